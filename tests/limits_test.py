@@ -1,6 +1,8 @@
 """What a client may cost others, however much it sends at once: memory for replies that it does not
 read, and the time of a worker."""
+import re
 import time
+from pathlib import Path
 
 from lib.nodes import Node, Nodes
 from lib.resp import Client, ReplyError, encode
@@ -175,3 +177,10 @@ def test_watching_many_keys_takes_time_for_each_and_no_more(nodes: Nodes):
     client.pipeline([("WATCH", *range(50_000)), ("WATCH", *range(50_000)), ("UNWATCH",)])
     cpu_s = float(node.info("cpu")["used_cpu_user"])
     assert cpu_s < 1, f"{cpu_s} s: is each searched for among all?"
+
+
+def test_the_kernel_has_room_for_all_clients_before_they_come(nodes: Nodes):
+    """Its table of descriptors grew as they came, and stopped the server for up to 150 ms."""
+    node = nodes.banyan(maxclients=900)
+    status = Path(f"/proc/{node.pid}/status").read_text()
+    assert int(re.search(r"FDSize:\s*(\d+)", status)[1]) >= 900

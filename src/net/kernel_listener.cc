@@ -14,7 +14,7 @@
 namespace banyan::net {
 namespace {
 
-constexpr int kAcceptsPerTurn = 1000;
+constexpr int kAcceptsPerTurn = 16;  // so that a flood of connections does not delay requests
 constexpr Duration kPause = 100ms;
 
 // Errors of accept() that are about the connection it would have returned, not about us.

@@ -71,6 +71,17 @@ DescriptorLimit raise_descriptor_limit(std::uint64_t wanted) {
   return result;
 }
 
+void reserve_descriptors(std::uint64_t count) {
+  constexpr std::uint64_t kCountMax = 1 << 20;  // 8 MB of the kernel's memory
+  rlimit limit{};
+  if (::getrlimit(RLIMIT_NOFILE, &limit) != 0) return;
+  const std::uint64_t allowed = raise_descriptor_limit(std::min(count, kCountMax)).now;
+  const auto last = static_cast<int>(std::min({count, kCountMax, allowed})) - 1;
+  const Descriptor any(::open("/", O_PATH | O_CLOEXEC));
+  const Descriptor highest(::fcntl(any.get(), F_DUPFD_CLOEXEC, last));
+  (void)::setrlimit(RLIMIT_NOFILE, &limit);
+}
+
 SystemLog::SystemLog(std::string identity, int local_facility) : identity_(std::move(identity)) {
   const int facility = local_facility < 0 ? LOG_USER : LOG_LOCAL0 + (local_facility << 3);
   ::openlog(identity_.c_str(), LOG_PID | LOG_NDELAY | LOG_NOWAIT, facility);

@@ -30,6 +30,10 @@ struct DescriptorLimit {
 };
 // Raises the number of descriptors that the process may have to `wanted`, or as far as it may.
 DescriptorLimit raise_descriptor_limit(std::uint64_t wanted);
+// Has the kernel make room for so many descriptors now. It would otherwise double its table as they
+// come, and in a process with threads each doubling stops the calling thread for 10 to 150 ms. Call
+// it before there are threads.
+void reserve_descriptors(std::uint64_t count);
 
 class SystemLog {
  public:

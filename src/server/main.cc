@@ -8,6 +8,7 @@
 #include "base/version.h"
 #include "config/command_line.h"
 #include "net/kernel_env.h"
+#include "os/daemon.h"
 #include "os/kernel_files.h"
 #include "protocols/sentinel/conf_lines.h"
 #include "server/service.h"
@@ -89,6 +90,7 @@ int main(int argc, char** argv) {
       return refuse(read.error());
   if (const Result<> gone = server::Service::enter_background(loaded->settings.process); !gone)
     return refuse(gone.error());
+  os::reserve_descriptors(loaded->settings.network.clients_max);
   net::KernelEnv env;
   server::Server server(env, *std::move(loaded), &env);
   server.watch_scripts(env.start_worker("scripts"));

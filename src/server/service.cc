@@ -89,6 +89,7 @@ Service::Service(net::KernelEnv& env, Server& server)
   server_.config().on_change({"maxclients"}, [this](config::Settings& settings) -> Result<> {
     const std::uint32_t wanted = settings.network.clients_max;
     TRY_DO(fit_clients_max(settings));
+    os::reserve_descriptors(settings.network.clients_max);  // better now than when clients come
     if (settings.network.clients_max == wanted) return {};
     return fail(
         fmt::format("The operating system is not able to handle the specified number of "

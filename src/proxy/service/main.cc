@@ -20,7 +20,9 @@
 int main(int argc, char** argv) {
   using namespace banyan;
   constexpr std::uint64_t kDescriptors = 1'000'000;  // or as many as it may have
+  constexpr std::uint64_t kDescriptorsReserved = 32'768;
   (void)os::raise_descriptor_limit(kDescriptors);
+  os::reserve_descriptors(kDescriptorsReserved);
   os::KernelFiles files;
   auto words = with_options_file(files, {argv + 1, argv + argc});
   if (!words) {
