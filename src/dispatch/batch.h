@@ -57,6 +57,7 @@ class Batch {
     if (names_members_) prefetch_members(database);
   }
 
+  std::span<const store::Key> keys() const { return keys_; }
   std::span<const Request> requests() const { return requests_; }
   std::span<const Bytes> words(const Request& request) const {
     DCHECK(request.word + request.word_count <= words_.size());

@@ -82,6 +82,9 @@ Dispatcher::Outcome Dispatcher::run(Session& session, resp::RequestParser& parse
     context().apart = parser.apart();
     const Bytes in_one_piece = context().apart.empty() ? rest : Bytes();
     batch_.prefetch(session.database);
+    if (session.state != nullptr && state_of(session).tracking.caches_reads() &&
+        !shared_.keyspace.is_threaded())
+      shared_.tracking.prefetch(batch_.keys());
     runner_.start_clock();
     for (const Request& request : batch_.requests()) {
       running_ = &request;

@@ -11,7 +11,8 @@ void Invalidations::on_read(const commands::Session& session, const commands::Co
       !has(spec.flags, commands::Flag::readonly) || spec.group == commands::Group::scripting)
     return;  // (Of a script, what its commands read.)
   for (const store::Key& key : keys) {
-    shared_.tracking.add(key, {session.id, message_delivery_.home_worker()});
+    shared_.tracking.add(key,
+                         {session.id, static_cast<std::uint16_t>(message_delivery_.home_worker())});
     if (shared_.tracking.is_over_limit()) [[unlikely]]
       limit(key.table % store::kPartitions, key.text);
   }

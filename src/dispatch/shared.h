@@ -115,7 +115,7 @@ struct Shared {
   Routes routes = {};
   OtherNodes* other_nodes = nullptr;  // in a cluster
   KeysInFlight keys_in_flight = {};
-  TrackingTable tracking = {};
+  TrackingTable tracking{keyspace.secret()};
   scripts::ScriptCache script_cache = {};
   scripts::FunctionLibraries functions = {};
   ScriptHost* script_host = nullptr;

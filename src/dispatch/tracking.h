@@ -10,11 +10,13 @@
 #include <array>
 #include <atomic>
 #include <cstdint>
+#include <memory>
 #include <optional>
+#include <span>
 #include <string>
-#include <unordered_map>
 #include <vector>
 
+#include "data/encodings/packed_table.h"
 #include "data/store/keyspace.h"
 
 namespace banyan::dispatch {
@@ -43,15 +45,20 @@ struct Tracking {
   }
 };
 
-struct Reader {
+struct [[gnu::packed]] Reader {
   std::uint64_t client;
-  unsigned worker;
-  friend auto operator<=>(const Reader&, const Reader&) = default;
+  std::uint16_t worker;
+  friend bool operator==(const Reader&, const Reader&) = default;
 };
-using Readers = std::vector<Reader>;  // sorted
+using Readers = std::vector<Reader>;  // in the order of their ids
 
 class TrackingTable {
  public:
+  // `secret`: of the keyspace.
+  explicit TrackingTable(const HashSecret& secret);
+
+  // Brings what add() will read into the cache. Only with a single worker: it takes no lock.
+  void prefetch(std::span<const store::Key> keys) const;
   void add(const store::Key& key, Reader reader);
   // The key has changed: forgets it.
   Readers take(const store::Key& key);
@@ -72,27 +79,15 @@ class TrackingTable {
   std::uint64_t readers() const { return readers_.load(std::memory_order_relaxed); }
 
  private:
-  struct Name {
-    std::string text;
-    std::uint64_t hash;
-  };
-  struct Hash {
-    using is_transparent = void;
-    std::size_t operator()(const Name& name) const { return name.hash; }
-    std::size_t operator()(const store::Key& key) const { return key.hash; }
-  };
-  struct Equal {
-    using is_transparent = void;
-    template <class A, class B>
-    bool operator()(const A& a, const B& b) const {
-      return a.hash == b.hash && Bytes(a.text) == Bytes(b.text);
-    }
-  };
-  using Part = std::unordered_map<Name, Readers, Hash, Equal>;
+  using Part = encodings::PackedTable;  // from a key to the bytes of its Readers
 
-  Readers erase(Part& part, Part::iterator at);
+  Part* find_part(const store::Key& key) const {
+    return parts_[key.table % store::kPartitions].get();
+  }
+  Readers erase(Part& part, Part::Slot slot);
 
-  std::array<Part, store::kPartitions> parts_;
+  HashSecret secret_;
+  std::array<std::unique_ptr<Part>, store::kPartitions> parts_;  // null until they are needed
   std::atomic<std::uint64_t> keys_ = 0, readers_ = 0;
   std::atomic<std::uint64_t> keys_max_ = 1'000'000;
 };
