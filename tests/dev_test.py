@@ -161,6 +161,8 @@ def test_the_demo_of_the_proxies_ends_well(nodes: Nodes):
     code, output = dev(nodes, "demo", "proxy", "--server", programs(nodes))
     assert code == 0 and "A proxy was killed: longest wait " in output, output
     assert " writes were acknowledged, 0 of them are lost." in output, output
+    if "network namespaces need privileges" not in output:
+        assert "a client of the virtual address" in output, output
 
 
 test_two_proxies_live_before_a_group_and_a_cluster.limit_s = 120

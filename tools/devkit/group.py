@@ -123,6 +123,7 @@ class Group:
         self.sentinels = [Member(folder / f"sentinel{number}", True) for number in (1, 2, 3)]
         self.members = self.nodes + self.sentinels
         self.has_quorum = False  # writes are answered when a majority has them
+        self.host = "127.0.0.1"  # by which its members name each other
 
     def ports(self, base: int) -> dict[Member, int]:
         return {member: base + index % 3 + SENTINELS_ABOVE * member.is_sentinel
@@ -137,19 +138,19 @@ class Group:
         ports = self.ports(base)
         at = reached_at or ports[first]
         if self.has_quorum:
-            voters = [f"127.0.0.1:{at if node is first else ports[node]}" for node in self.nodes]
+            voters = [f"{self.host}:{at if node is first else ports[node]}" for node in self.nodes]
             settings = [*settings, "repl-ack-mode quorum", f"repl-voters {' '.join(voters)}"]
         for node in self.nodes:
-            role = [] if node is first else [f"replicaof 127.0.0.1 {at}"]
+            role = [] if node is first else [f"replicaof {self.host} {at}"]
             node.configure(ports[node], settings + role)
         if reached_at:
             first.configure(ports[first], [*settings, f"replica-announce-port {reached_at}"])
         for sentinel in self.sentinels:
             sentinel.configure(ports[sentinel], [
-                f"sentinel monitor {NAME} 127.0.0.1 {at} 2",
+                f"sentinel monitor {NAME} {self.host} {at} 2",
                 f"sentinel down-after-milliseconds {NAME} {down_after_ms}",
                 f"sentinel failover-timeout {NAME} 20000",
-                *(f"sentinel known-replica {NAME} 127.0.0.1 {ports[node]}"
+                *(f"sentinel known-replica {NAME} {self.host} {ports[node]}"
                   for node in self.nodes if node is not first)])
 
     def start(self, program: Path) -> None:
