@@ -55,7 +55,7 @@ def test_bullmq_runs_jobs(nodes: Nodes):
 
 
 def test_bullmq_goes_on_after_a_failover(nodes: Nodes):
-    check_clients(nodes, [["node", node_scripts(nodes) / "bullmq_sentinels.mjs"]])
+    check_clients(nodes, [["node", node_scripts(nodes) / "bullmq_sentinels.mjs"]], threads=4)
 
 
 def test_applications_go_on_after_a_failover(nodes: Nodes):
@@ -65,7 +65,7 @@ def test_applications_go_on_after_a_failover(nodes: Nodes):
     check_clients(nodes, [["node", node_scripts(nodes) / "ioredis_scripts_sentinels.mjs"],
                           [PYTHON, SCRIPTS / "redis_py_lock_sentinels.py"],
                           [PYTHON, SCRIPTS / "rq_sentinels.py"],
-                          [RUBY, SCRIPTS / "sidekiq_sentinels.rb"]])
+                          [RUBY, SCRIPTS / "sidekiq_sentinels.rb"]], threads=4)
 
 
 test_scripts_of_ioredis_run.limit_s = 120  # npm may have to install

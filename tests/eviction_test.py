@@ -85,3 +85,18 @@ def test_large_values_that_are_still_being_freed_are_no_reason_to_evict_more(nod
     node.call("CONFIG", "SET", "maxmemory", used * 3 // 4)
     wait_until(lambda: int(node.info("memory")["used_memory"]) < used * 0.76, "it is freed", 30)
     assert 10 <= int(node.info("stats")["evicted_keys"]) <= 12, node.info("stats")["evicted_keys"]
+
+
+def test_volatile_policies_evict_only_keys_that_expire(nodes: Nodes):
+    for policy in ("volatile-lru", "volatile-lfu", "volatile-random", "volatile-ttl"):
+        node = nodes.banyan(threads=4, maxmemory_policy=policy, maxmemory_samples=10,
+                            maxmemory_eviction_tenacity=20)
+        client, value = node.client(), "v" * 1000
+        client.pipeline([("SET", f"stays{number}", value) for number in range(1000)])
+        node.call("CONFIG", "SET", "maxmemory", int(node.info("memory")["used_memory"]) + MEGABYTE)
+        for number in range(3000):
+            assert client.call("SET", f"goes{number}", value, "EX", 1000 + number) == "OK"
+        assert int(node.info("stats")["evicted_keys"]) > 1500, policy
+        assert client.call("EXISTS", *(f"stays{number}" for number in range(1000))) == 1000, policy
+        replies = client.pipeline([("SET", f"more{number}", value) for number in range(3000)])
+        assert str(replies[-1]).startswith("OOM"), policy

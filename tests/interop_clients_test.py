@@ -72,12 +72,12 @@ def node_scripts(nodes: Nodes) -> Path:
     return scripts
 
 
-def check_clients(nodes: Nodes, commands: list[list]) -> None:
+def check_clients(nodes: Nodes, commands: list[list], threads: int = 1) -> None:
     """All of them write, the primary dies and comes back, all of them write again."""
     if not server_path().exists():
         raise Skip("banyan-server is not built")
     group = Group(nodes.folder)
-    group.configure(free_ports(3), down_after_ms=1000)
+    group.configure(free_ports(3), down_after_ms=1000, settings=[f"threads {threads}"])
     try:
         group.start(server_path())
         ports = [sentinel.port for sentinel in group.sentinels]

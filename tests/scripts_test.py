@@ -1,4 +1,5 @@
 """Scripts and functions on whole servers: long ones, replicas, files, several workers."""
+import hashlib
 import threading
 
 from lib.digest import digest
@@ -82,6 +83,45 @@ def test_a_script_may_outlast_a_full_sync_of_its_replica(nodes: Nodes):
         assert replica.client().call("SCRIPT", "KILL") == "OK"
         assert "Script killed by user" in error_of(client, "PING")
         wait_until(lambda: replica.call("GET", "key") == b"new", "the replica has the new data")
+
+
+def test_workers_draw_different_random_numbers(nodes: Nodes):
+    node = nodes.banyan(threads=4)
+    clients = [node.client() for _ in range(4)]
+    assert len({client.call("EVAL", "return math.random(1e9)", 0) for client in clients}) == 4
+
+
+def test_memory_of_a_running_script_evicts_no_keys(nodes: Nodes):
+    node = nodes.banyan(threads=4, maxmemory="30mb", maxmemory_policy="allkeys-lru",
+                        busy_reply_threshold=50)
+    node.call("MSET", *(word for number in range(1000) for word in (f"key{number}", "v")))
+    clients = [node.client() for _ in range(4)]
+    hog = ("local t = {} for i = 1, 50 do t[i] = ('x'):rep(1e6) .. i end "
+           "local begun = os.clock() while os.clock() - begun < 0.3 do end")
+    for client in clients[:2]:  # the main worker, which evicts every 100 ms, has at most one
+        client.call("EVAL", hog, 0)
+    assert node.call("DBSIZE") == 1000
+
+
+def test_a_script_that_evalsha_uses_outlives_newer_ones(nodes: Nodes):
+    node = nodes.banyan()
+    node.call("EVAL", "return 7", 0)
+    name = hashlib.sha1(b"return 7").hexdigest()
+    assert node.call("EVALSHA", name, 0) == 7
+    node.client().pipeline([("EVAL", f"return 'once {number}'", 0) for number in range(500)])
+    wait_until(lambda: int(node.info("memory")["number_of_cached_scripts"]) <= 250, "old ones go")
+    assert node.call("EVALSHA", name, 0) == 7
+
+
+def test_a_library_keeps_its_variables_when_another_one_comes(nodes: Nodes):
+    client = nodes.banyan().client()
+    counter = "local n = 0 redis.register_function('{0}', function() n = n + 1 return n end)"
+    client.call("FUNCTION", "LOAD", "#!lua name=first\n" + counter.format("a"))
+    assert client.call("FCALL", "a", 0) == 1
+    client.call("FUNCTION", "LOAD", "#!lua name=second\n" + counter.format("b"))
+    assert client.call("FCALL", "a", 0) == 2
+    client.call("FUNCTION", "LOAD", "REPLACE", "#!lua name=first\n" + counter.format("a"))
+    assert client.call("FCALL", "a", 0) == 1
 
 
 def test_workers_run_scripts_with_different_keys_at_once(nodes: Nodes):

@@ -39,8 +39,11 @@ bool is_read_only(const CommandSpec& spec) { return has(spec.flags, Flag::readon
 }  // namespace
 
 scripts::Interpreter& Scripts::interpreter() {
-  if (interpreter_ == nullptr)
-    interpreter_ = std::make_unique<scripts::Interpreter>(static_cast<scripts::Host&>(*this));
+  if (interpreter_ == nullptr) {
+    interpreter_ = std::make_unique<scripts::Interpreter>(static_cast<scripts::Host&>(*this),
+                                                          scripts::Interpreter::kBytesMax, worker_);
+    has_interpreter_ = true;
+  }
   return *interpreter_;
 }
 
@@ -54,8 +57,13 @@ void Scripts::forget_old() {
   }
   if (function_generation_ == shared_.functions.generation()) return;
   function_generation_ = shared_.functions.generation();
-  for (const auto& [name, program] : functions_) interpreter().forget(program.reference);
-  functions_.clear();
+  // Libraries that are unchanged keep their local variables.
+  std::erase_if(functions_, [this](const auto& each) {
+    const auto& [name, program] = each;
+    if (shared_.functions.owner_of(name) == program.library.get()) return false;
+    interpreter().forget(program.reference);
+    return true;
+  });
 }
 
 Result<const Scripts::Program*> Scripts::find(const Found& found, std::span<const Bytes> words) {
@@ -69,22 +77,23 @@ Result<const Scripts::Program*> Scripts::find_function(const std::string& name) 
   if (const auto known = functions_.find(name); known != functions_.end()) return &known->second;
   const scripts::Library* const library = shared_.functions.owner_of(name);
   if (library == nullptr) return fail("Function not found");
-  TRY_DO(compile_library(*library));
+  TRY_DO(compile_library(shared_.functions.all().at(library->name)));
   return &functions_.at(name);
 }
 
 // What a text registers can depend on memory and on addresses, which it finds in the texts of
 // tables. So it may not be what it was when the library came.
-Result<> Scripts::compile_library(const scripts::Library& library) {
+Result<> Scripts::compile_library(const std::shared_ptr<const scripts::Library>& library) {
   TRY(const auto functions,
-      register_functions(Bytes(library.text).substr(library.text.find('\n'))));
+      register_functions(Bytes(library->text).substr(library->text.find('\n'))));
   using scripts::Function;
-  if (!std::ranges::equal(functions, library.functions, {}, &Function::name, &Function::name)) {
+  if (!std::ranges::equal(functions, library->functions, {}, &Function::name, &Function::name)) {
     for (const Function& function : functions) interpreter().forget(function.reference);
-    return fail(fmt::format("Library '{}' registers other functions each time", library.name));
+    return fail(fmt::format("Library '{}' registers other functions each time", library->name));
   }
   for (const Function& function : functions)
     functions_[lower(function.name)] = {.script = nullptr,
+                                        .library = library,
                                         .reference = function.reference,
                                         .traits = function.traits,
                                         .is_function = true,
@@ -114,7 +123,7 @@ Result<const Scripts::Program*> Scripts::find_text(Bytes text, bool is_kept) {
 Result<const Scripts::Program*> Scripts::find_digest(Bytes digest) {
   const auto known = by_digest_.find(digest);
   if (known != by_digest_.end()) return &known->second;
-  const std::shared_ptr<const scripts::Script> script = shared_.script_cache.find(digest);
+  const std::shared_ptr<const scripts::CachedScript> script = shared_.script_cache.find(digest);
   if (script == nullptr) return fail(Errc::custom, std::string(kNoScript));
   if (const auto other_case = by_digest_.find(script->digest); other_case != by_digest_.end())
     return &other_case->second;
@@ -123,8 +132,9 @@ Result<const Scripts::Program*> Scripts::find_digest(Bytes digest) {
   return &remember(script, reference);
 }
 
-const Scripts::Program& Scripts::remember(const std::shared_ptr<const scripts::Script>& script,
-                                          scripts::Interpreter::Reference reference) {
+const Scripts::Program& Scripts::remember(
+    const std::shared_ptr<const scripts::CachedScript>& script,
+    scripts::Interpreter::Reference reference) {
   const auto [place, is_new] = by_digest_.emplace(script->digest, Program{.script = script,
                                                                           .reference = reference,
                                                                           .traits = script->traits,
@@ -207,6 +217,7 @@ Result<> Scripts::run(Call& call) {
   const Found found = shared_.registry.resolve(call.words);
   TRY(const Program* const program, find(found, call.words));
   TRY_DO(check_program(*program, call.spec));
+  if (names_digest) program->script->note_use();
 
   Session& session = call.session;
   commands::Context& context = runner_.context();

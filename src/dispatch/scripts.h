@@ -9,6 +9,7 @@
 // Threads      One per worker, inside the gate; interrupt(): any.
 #pragma once
 
+#include <atomic>
 #include <mutex>
 #include <optional>
 #include <unordered_map>
@@ -65,16 +66,15 @@ class Scripts final : private scripts::Host {
 
   // Any thread: the running script asks at once whether to go on.
   void interrupt() {
-    if (interpreter_ != nullptr) interpreter_->interrupt();
+    if (has_interpreter_) interpreter_->interrupt();
   }
-  // Of the interpreter.
-  std::size_t memory_bytes() const {
-    return interpreter_ == nullptr ? 0 : interpreter_->memory_bytes();
-  }
+  // Any thread: of the interpreter.
+  std::size_t memory_bytes() const { return has_interpreter_ ? interpreter_->memory_bytes() : 0; }
 
  private:
   struct Program {
-    std::shared_ptr<const scripts::Script> script;
+    std::shared_ptr<const scripts::CachedScript> script;
+    std::shared_ptr<const scripts::Library> library = {};  // of a function
     scripts::Interpreter::Reference reference = 0;
     scripts::Trait traits = scripts::Trait::undeclared;
     bool is_function = false;
@@ -101,9 +101,9 @@ class Scripts final : private scripts::Host {
   Result<const Program*> find_text(Bytes text, bool is_kept);
   Result<const Program*> find_digest(Bytes digest);
   Result<const Program*> find_function(const std::string& name);  // in lower case
-  Result<> compile_library(const scripts::Library& library);
+  Result<> compile_library(const std::shared_ptr<const scripts::Library>& library);
   Result<std::vector<scripts::Function>> register_functions(Bytes code);
-  const Program& remember(const std::shared_ptr<const scripts::Script>& script,
+  const Program& remember(const std::shared_ptr<const scripts::CachedScript>& script,
                           scripts::Interpreter::Reference reference);
   Result<> check_program(const Program& program, const commands::CommandSpec& spec) const;
 
@@ -137,8 +137,9 @@ class Scripts final : private scripts::Host {
   Invalidations& invalidations_;
   unsigned worker_;
   std::unique_ptr<scripts::Interpreter> interpreter_;  // null until the first script
-  std::uint64_t generation_ = 0;                       // of the cache, that the maps hold
-  std::unordered_map<Bytes, Program> by_digest_;       // the names are in the scripts
+  std::atomic<bool> has_interpreter_ = false;
+  std::uint64_t generation_ = 0;                  // of the cache, that the maps hold
+  std::unordered_map<Bytes, Program> by_digest_;  // the names are in the scripts
   std::unordered_map<Bytes, const Program*> by_text_;
   std::uint64_t function_generation_ = 0;
   std::unordered_map<std::string, Program> functions_;  // by name, in lower case

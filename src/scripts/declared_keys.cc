@@ -114,8 +114,7 @@ class Reading {
     const bool is_label = i > 1 && at(i - 1).is_sign(":") && at(i - 2).is_sign(":");
     const bool is_field = i > 0 && !is_label && (at(i - 1).is_sign(".") || at(i - 1).is_sign(":"));
     if (is_field) return true;  // `redis` and `KEYS` are looked at as wholes
-    constexpr Bytes kOpaque[] = {"_G",   "getfenv", "setfenv",     "loadstring",
-                                 "load", "rawset",  "setmetatable"};
+    constexpr Bytes kOpaque[] = {"_G", "loadstring", "load", "rawset", "setmetatable"};
     if (std::ranges::find(kOpaque, name) != std::end(kOpaque)) return false;
     if (name == "KEYS") return is_plain_use_of_keys(i);
     if (callers_.contains(name))

@@ -5,6 +5,8 @@
 #include <cstdlib>
 
 #include "base/check.h"
+#include "data/encodings/allocation_class.h"
+#include "scripts/escapes.h"
 #include "scripts/libraries/libraries.h"
 #include "scripts/sandbox.h"
 #include "scripts/server_library.h"
@@ -19,17 +21,22 @@ constexpr std::size_t kUnlimited = ~std::size_t{0};
 
 }  // namespace
 
+// Counts what the allocator sets aside, since `maxmemory` leaves exactly that out.
 void* Interpreter::allocate(void* state, void* block, std::size_t old_size, std::size_t new_size) {
   RunState& run = *static_cast<RunState*>(state);
+  const auto taken = [](std::size_t size) {
+    return size == 0 ? 0 : encodings::allocation_class(size);
+  };
+  const std::size_t bytes =
+      run.memory_bytes.load(std::memory_order_relaxed) - taken(old_size) + taken(new_size);
+  if (new_size > old_size && bytes > run.memory_limit) return nullptr;
+  void* result = nullptr;
   if (new_size == 0) {
     std::free(block);
-    run.memory_bytes -= old_size;
+  } else if (result = std::realloc(block, new_size); result == nullptr) {
     return nullptr;
   }
-  if (new_size > old_size && run.memory_bytes + (new_size - old_size) > run.memory_limit)
-    return nullptr;
-  void* const result = std::realloc(block, new_size);
-  if (result != nullptr) run.memory_bytes += new_size - old_size;
+  run.memory_bytes.store(bytes, std::memory_order_relaxed);
   return result;
 }
 
@@ -40,11 +47,12 @@ int Interpreter::open(lua_State* lua) {
   return lua_gettop(lua);
 }
 
-Interpreter::Interpreter(Host& host, std::size_t bytes_max)
-    : state_(*this, host),
+Interpreter::Interpreter(Host& host, std::size_t bytes_max, unsigned worker)
+    : state_(*this, host, worker),
       bytes_max_(bytes_max),
       lua_(lua_newstate(allocate, static_cast<RunState*>(&state_))) {
   CHECK(lua_ != nullptr);
+  lua_atpanic(lua_, [](lua_State*) -> int { CHECK(false && "a Lua error outside of a script"); });
   lua_pushcfunction(lua_, open);
   const int status = lua_pcall(lua_, 0, LUA_MULTRET, 0);
   CHECK(status == 0 && lua_gettop(lua_) == kSandboxEnd);
@@ -55,7 +63,7 @@ Interpreter::~Interpreter() { lua_close(lua_); }
 // Leaves the function on the stack, or the text of an error. Nothing is collected meanwhile: what
 // the parser holds is safe whatever it has forgotten to protect.
 bool Interpreter::load_code(Bytes text, const char* name) {
-  const std::string code = without_tail_calls(text);
+  const std::string code = without_tail_calls(with_plain_escapes(text));
   lua_gc(lua_, LUA_GCSTOP, 0);
   const int status = luaL_loadbufferx(lua_, code.data(), code.size(), name, "t");
   lua_gc(lua_, LUA_GCRESTART, 0);
@@ -85,13 +93,13 @@ Result<std::vector<Function>> Interpreter::load_library(Bytes code) {
   state_.registered = &functions;
   lua_pushvalue(lua_, kRegistrationGlobals);
   lua_setfield(lua_, kFunctionMetatable, "__index");
-  const int status = call(0, 0);
+  const int status = call_function(0, 0);
   lua_pushvalue(lua_, kFunctionGlobals);
   lua_setfield(lua_, kFunctionMetatable, "__index");
   state_.registered = nullptr;
   std::string wrong;
   if (status != 0) {
-    if (lua_istable(lua_, -1)) lua_getfield(lua_, -1, "err");
+    if (lua_istable(lua_, -1)) push_raw_field(lua_, "err");
     const char* const text = lua_tostring(lua_, -1);
     wrong = fmt::format("Error registering functions: {}", text == nullptr ? "no text" : text);
   } else if (functions.empty()) {
@@ -120,6 +128,18 @@ int Interpreter::call(int argument_count, int result_count) {
   return status;
 }
 
+// What it loads or starts meanwhile gets the environment of functions, too.
+int Interpreter::call_function(int argument_count, int result_count) {
+  const auto use = [this](int environment) {
+    lua_pushvalue(lua_, environment);
+    lua_replace(lua_, LUA_GLOBALSINDEX);
+  };
+  use(kFunctionEnvironment);
+  const int status = call(argument_count, result_count);
+  use(kScriptEnvironment);
+  return status;
+}
+
 Interpreter::Outcome Interpreter::run(const Run& run, resp::ReplyWriter& reply) {
   CHECK(lua_gettop(lua_) == kSandboxEnd);
   state_.protocol = resp::Protocol::resp2;
@@ -129,23 +149,24 @@ Interpreter::Outcome Interpreter::run(const Run& run, resp::ReplyWriter& reply) 
     lua_rawgeti(lua_, LUA_REGISTRYINDEX, run.reference);
     push_words(run.keys);
     push_words(run.arguments);
-    status = call(2, 1);
+    status = call_function(2, 1);
   } else {
     push_words(run.keys);
     lua_setfield(lua_, kScriptGlobals, "KEYS");
     push_words(run.arguments);
     lua_setfield(lua_, kScriptGlobals, "ARGV");
     lua_rawgeti(lua_, LUA_REGISTRYINDEX, run.reference);
-    lua_pushvalue(lua_, kScriptEnvironment);  // an earlier run may have changed it
-    lua_setfenv(lua_, -2);
     status = call(0, 1);
   }
   Outcome outcome;
   if (status == 0) {
-    Written written = write_value(lua_, reply, state_.protocol == resp::Protocol::resp3);
+    // Without tables or strings that it holds many times, a value stays below that.
+    const std::size_t effort_max = bytes_max_ + 8 * memory_bytes();
+    Written written =
+        write_value(lua_, reply, state_.protocol == resp::Protocol::resp3, effort_max);
     outcome = {written.is_error, std::move(written.new_error)};
   } else {
-    const bool is_counted = lua_istable(lua_, -1) && is_counted_error(lua_, -1);
+    const bool is_counted = lua_istable(lua_, -1) && is_counted_error(lua_);
     std::string line = error_line(run.name);
     reply.error(line);
     outcome.has_failed = true;
@@ -153,7 +174,7 @@ Interpreter::Outcome Interpreter::run(const Run& run, resp::ReplyWriter& reply) 
   }
   lua_settop(lua_, kSandboxEnd);
   reset_json(lua_);
-  if (state_.memory_bytes > collected_above_) [[unlikely]]
+  if (memory_bytes() > collected_above_) [[unlikely]]
     collect();
   return outcome;
 }
@@ -163,10 +184,10 @@ Interpreter::Outcome Interpreter::run(const Run& run, resp::ReplyWriter& reply) 
 void Interpreter::collect() {
   std::size_t before = 0;
   do {
-    before = state_.memory_bytes;
+    before = memory_bytes();
     lua_gc(lua_, LUA_GCCOLLECT, 0);
-  } while (state_.memory_bytes < before - before / 8);
-  collected_above_ = std::max(kCollectedMin, 2 * state_.memory_bytes);
+  } while (memory_bytes() < before - before / 8);
+  collected_above_ = std::max(kCollectedMin, 2 * memory_bytes());
 }
 
 // "ERR user_script:1: what is wrong script: 5d41..., on @user_script:1."
@@ -177,8 +198,7 @@ std::string Interpreter::error_line(std::string_view name) {
                        text == nullptr ? "execution failure" : text);
   }
   const auto field = [this](const char* key) {
-    lua_pushstring(lua_, key);
-    lua_rawget(lua_, -2);
+    push_raw_field(lua_, key);
     std::string text = lua_isstring(lua_, -1) != 0 ? lua_tostring(lua_, -1) : "";
     lua_pop(lua_, 1);
     return text;

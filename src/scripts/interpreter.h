@@ -6,7 +6,7 @@
 //              can reach is protected (sandbox.h). It cannot load byte code. Its memory is limited,
 //              and given back after it. Strings and tables of Lua are never read after Lua could
 //              have freed them.
-// Threads      One at a time, but for interrupt().
+// Threads      One at a time, but for interrupt() and memory_bytes().
 // Failure      What goes wrong in a script becomes the error of its reply.
 #pragma once
 
@@ -28,7 +28,7 @@ class Interpreter {
  public:
   static constexpr std::size_t kBytesMax = 1024UL * 1024 * 1024;
   // `bytes_max`: what a running script may hold of memory.
-  explicit Interpreter(Host& host, std::size_t bytes_max = kBytesMax);
+  explicit Interpreter(Host& host, std::size_t bytes_max = kBytesMax, unsigned worker = 0);
   ~Interpreter();
   Interpreter(const Interpreter&) = delete;
   Interpreter& operator=(const Interpreter&) = delete;
@@ -59,7 +59,8 @@ class Interpreter {
   // Any thread: a running script asks its host at once whether to go on.
   void interrupt();
 
-  std::size_t memory_bytes() const { return state_.memory_bytes; }
+  // Any thread.
+  std::size_t memory_bytes() const { return state_.memory_bytes.load(std::memory_order_relaxed); }
 
  private:
   static void* allocate(void* state, void* block, std::size_t old_size, std::size_t new_size);
@@ -68,6 +69,7 @@ class Interpreter {
 
   bool load_code(Bytes text, const char* name);
   int call(int argument_count, int result_count);
+  int call_function(int argument_count, int result_count);
   void push_words(std::span<const Bytes> words);
   std::string error_line(std::string_view name);
   void hook(bool on);
@@ -76,7 +78,8 @@ class Interpreter {
   static constexpr std::size_t kCollectedMin = 8UL * 1024 * 1024;
 
   struct State : RunState {
-    State(Interpreter& its_owner, Host& its_host) : RunState(its_host), owner(its_owner) {}
+    State(Interpreter& its_owner, Host& its_host, unsigned its_worker)
+        : RunState(its_host, its_worker), owner(its_owner) {}
     Interpreter& owner;
   };
 

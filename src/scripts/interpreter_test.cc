@@ -113,9 +113,9 @@ TEST_F(InterpreterTest, nothing_can_be_changed_for_other_scripts) {
        {"x = 1", "redis = 1", "redis.call = 1", "string.len = 1", "_G.x = 1", "KEYS = {}",
         "setmetatable(_G, {})", "getmetatable(_G).__index = {}", "rawset(redis, 'a', 1)",
         "table.insert(redis, 1)", "table.sort(redis)", "table.remove(_G)", "cjson.encode = nil",
-        "getmetatable('').__index = {}", "getfenv(0).x = 1", "math.random = nil"})
+        "getmetatable('').__index = {}", "math.random = nil"})
     EXPECT_NE(run(text).find(kReadOnly), std::string::npos) << text << ": " << run(text);
-  (void)run("setfenv(1, {}) y = 1");
+  EXPECT_EQ(run("return table.move == nil"), ":1\r\n");
   (void)run("for name, value in pairs(redis) do if name == 'call' then value = nil end end");
   (void)run("local _, all = pairs(redis) all.call = nil");
   EXPECT_EQ(run("return redis.call('x')"), "+OK\r\n");
@@ -125,8 +125,9 @@ TEST_F(InterpreterTest, nothing_can_be_changed_for_other_scripts) {
 }
 
 TEST_F(InterpreterTest, what_leads_out_of_the_sandbox_is_missing) {
-  for (const std::string name : {"print", "dofile", "loadfile", "require", "package", "io", "debug",
-                                 "jit", "ffi", "module", "newproxy", "undefined"})
+  for (const std::string name :
+       {"print", "dofile", "loadfile", "require", "package", "io", "debug", "jit", "ffi", "module",
+        "newproxy", "getfenv", "setfenv", "undefined"})
     EXPECT_NE(run("return " + name)
                   .find("Script attempted to access nonexistent global variable '" + name + "'"),
               std::string::npos)
@@ -134,13 +135,66 @@ TEST_F(InterpreterTest, what_leads_out_of_the_sandbox_is_missing) {
   EXPECT_EQ(run("return (loadstring(string.dump(loadstring('return 1'))))"), "$-1\r\n");
   EXPECT_EQ(run("return (loadstring('\\27LJ\\2'))"), "$-1\r\n");
   EXPECT_EQ(run("return loadstring('return KEYS[1]')()", {"k"}), "$1\r\nk\r\n");
-  EXPECT_NE(run("setfenv(0, {})").find("invalid level"), std::string::npos);
+}
+
+TEST_F(InterpreterTest, loaded_code_is_in_the_sandbox_whichever_function_loads_it) {
+  for (const std::string loader :
+       {"loadstring(code)", "select(2, pcall(loadstring, code))",
+        "table.foreach({[code] = 'name'}, loadstring)", "coroutine.wrap(loadstring)(code)",
+        "load(function() local piece = code code = nil return piece end)"}) {
+    const auto run_loaded = [&](Bytes code) {
+      return run("local code = ARGV[1] return (" + loader + ")()", {"k"}, {code});
+    };
+    EXPECT_EQ(run_loaded("return KEYS[1]"), "$1\r\nk\r\n") << loader;
+    EXPECT_NE(run_loaded("return dofile").find("nonexistent global"), std::string::npos) << loader;
+    EXPECT_NE(run_loaded("string.upper = nil").find("readonly"), std::string::npos) << loader;
+  }
+}
+
+// A new version of LuaJIT may bring more; each must be judged before scripts get it.
+TEST_F(InterpreterTest, the_libraries_of_lua_have_only_known_functions) {
+  const auto names_in = [&](const std::string& library) {
+    const std::string reply = run("local all = {} for name in pairs(" + library +
+                                  ") do all[#all + 1] = name end table.sort(all) "
+                                  "return {ok = table.concat(all, ' ')}");
+    return reply.substr(1, reply.size() - 3);
+  };
+  EXPECT_EQ(names_in("table"), "concat foreach foreachi getn insert maxn remove sort");
+  EXPECT_EQ(names_in("string"),
+            "byte char dump find format gfind gmatch gsub len lower match rep reverse sub upper");
+  EXPECT_EQ(names_in("coroutine"), "create isyieldable resume running status wrap yield");
+}
+
+TEST_F(InterpreterTest, no_metamethod_runs_after_the_script) {
+  const std::string table = "setmetatable({err = 'X y'}, {__index = function() error('z') end})";
+  EXPECT_EQ(run("return " + table), "-X y\r\n");
+  EXPECT_TRUE(run("error(" + table + ")").starts_with("-X y"));
+}
+
+TEST_F(InterpreterTest, a_reply_without_end_is_an_error) {
+  for (const Bytes text :
+       {"local t = {} for i = 1, 60 do t = {t, t} end return t",
+        "local t = {} t[1], t[2] = t, t return t",
+        "local t, s = {}, ('x'):rep(1e6) for i = 1, 1e5 do t[i] = s end return t"})
+    EXPECT_EQ(run(text), "-ERR the reply of the script is too large\r\n") << text;
+}
+
+TEST_F(InterpreterTest, a_long_insert_can_be_ended) {
+  EXPECT_TRUE(run("table.insert({}, -2147483647, redis.call('interrupt'))").contains("killed"));
+}
+
+TEST_F(InterpreterTest, escapes_are_those_of_lua_5_1) {
+  EXPECT_EQ(run(R"(return 'a\.b\-\/\x41\65\n\\.' .. "\z" .. [[\.]] -- '\.)"),
+            "$15\r\na.b-/x41A\n\\.z\\.\r\n");
+  EXPECT_EQ(run("return loadstring(ARGV[1])()", {}, {R"(return '\.')"}), "$1\r\n.\r\n");
+  EXPECT_EQ(run("return math.mod(7, 4)"), ":3\r\n");
 }
 
 TEST_F(InterpreterTest, memory_is_limited_and_given_back) {
   const std::string reply = run("local t = {} while true do t[#t+1] = ('x'):rep(1e6) .. #t end");
   EXPECT_NE(reply.find("not enough memory"), std::string::npos) << reply;
   EXPECT_LT(interpreter_.memory_bytes(), kBytesMax / 4);
+  EXPECT_TRUE(run("local s = (' '):rep(1e6) load(function() return s end)").contains("memory"));
   EXPECT_NE(run("local function f() return f() + 1 end f()").find("stack overflow"),
             std::string::npos);
   for (const Bytes recursion :

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <array>
+#include <atomic>
 #include <vector>
 
 #include "scripts/host.h"
@@ -14,16 +15,17 @@ struct lua_State;
 namespace banyan::scripts {
 
 struct RunState {
-  explicit RunState(Host& its_host) : host(its_host) {}
+  RunState(Host& its_host, unsigned its_worker) : host(its_host), worker(its_worker) {}
 
   Host& host;
+  const unsigned worker;
   resp::Output scratch;                       // replies of commands
   std::vector<Bytes> words;                   // of the command that is being called,
   std::vector<std::array<char, 48>> numbers;  // and the texts of those that are numbers
   resp::Protocol protocol = resp::Protocol::resp2;
   std::vector<Function>* registered = nullptr;  // while a library is loaded
   int depth = 0;                                // of calls that take the thread's stack
-  std::size_t memory_bytes = 0;
+  std::atomic<std::size_t> memory_bytes = 0;    // other threads read it
   std::size_t memory_limit = ~std::size_t{0};
 };
 

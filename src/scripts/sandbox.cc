@@ -5,6 +5,8 @@
 
 #include "base/check.h"
 #include "scripts/libraries/libraries.h"
+#include "scripts/loading.h"
+#include "scripts/nested.h"
 #include "scripts/run_state.h"
 
 namespace banyan::scripts {
@@ -34,22 +36,6 @@ void push_hidden(lua_State* lua, int index) {
   lua_getfield(lua, -1, "__index");
   lua_remove(lua, -2);
 }
-
-// A function that calls back into Lua takes some of the thread's stack, which Lua does not count.
-class Nested {
- public:
-  explicit Nested(lua_State* lua) : depth_(state_of(lua).depth) {
-    constexpr int kDepthMax = 200;
-    if (depth_ >= kDepthMax) luaL_error(lua, "C stack overflow");
-    ++depth_;
-  }
-  ~Nested() { --depth_; }
-  Nested(const Nested&) = delete;
-  Nested& operator=(const Nested&) = delete;
-
- private:
-  int& depth_;
-};
 
 // Calls Lua's own function, the second upvalue, with the arguments of this one.
 int call_original(lua_State* lua) {
@@ -116,23 +102,6 @@ int pairs(lua_State* lua) {
   return 3;
 }
 
-int set_environment(lua_State* lua) {
-  luaL_checktype(lua, 2, LUA_TTABLE);
-  lua_settop(lua, 2);
-  if (!lua_isfunction(lua, 1)) {
-    const auto level = static_cast<int>(luaL_checkinteger(lua, 1));
-    lua_Debug where{};
-    luaL_argcheck(lua, level > 0 && lua_getstack(lua, level, &where) != 0, 1, "invalid level");
-    lua_getinfo(lua, "f", &where);
-    lua_replace(lua, 1);
-  }
-  if (lua_iscfunction(lua, 1) != 0)
-    return luaL_error(lua, "'setfenv' cannot change environment of given object");
-  lua_setfenv(lua, 1);
-  lua_settop(lua, 1);
-  return 1;
-}
-
 // A script cannot end or slow down the collection for others.
 int collect_garbage(lua_State* lua) {
   const std::string_view option = luaL_optstring(lua, 1, "collect");
@@ -194,50 +163,6 @@ int wrap_coroutine(lua_State* lua) {
   return 1;
 }
 
-// Text only: byte code could do anything. It runs in the environment of its caller.
-int load_text(lua_State* lua, Bytes text, const char* name) {
-  const int status = luaL_loadbufferx(lua, text.data(), text.size(), name, "t");
-  if (status != 0) {
-    lua_pushnil(lua);
-    lua_insert(lua, -2);
-    return 2;
-  }
-  lua_Debug caller{};
-  if (lua_getstack(lua, 1, &caller) != 0) {
-    lua_getinfo(lua, "f", &caller);
-    lua_getfenv(lua, -1);
-    lua_setfenv(lua, -3);
-    lua_pop(lua, 1);
-  }
-  return 1;
-}
-
-int load_string(lua_State* lua) {
-  std::size_t size = 0;
-  const char* const text = luaL_checklstring(lua, 1, &size);
-  return load_text(lua, {text, size}, luaL_optstring(lua, 2, text));
-}
-
-// The text comes in pieces, from a function.
-int load(lua_State* lua) {
-  luaL_checktype(lua, 1, LUA_TFUNCTION);
-  const std::string name = luaL_optstring(lua, 2, "=(load)");
-  std::string text;
-  while (true) {
-    const Nested nested(lua);
-    lua_pushvalue(lua, 1);
-    lua_call(lua, 0, 1);
-    std::size_t size = 0;
-    const char* const piece = lua_tolstring(lua, -1, &size);
-    if (piece == nullptr && !lua_isnil(lua, -1))
-      return luaL_error(lua, "reader function must return a string");
-    if (size == 0) break;
-    text.append(piece, size);
-    lua_pop(lua, 1);
-  }
-  return load_text(lua, text, name.c_str());
-}
-
 int insert(lua_State* lua) {
   luaL_checktype(lua, 1, LUA_TTABLE);
   check_writable(lua, 1);
@@ -249,6 +174,7 @@ int insert(lua_State* lua) {
     for (int i = std::max(end, at); i > at; --i) {
       lua_rawgeti(lua, 1, i - 1);
       lua_rawseti(lua, 1, i);
+      if (i % 4096 == 0) call_hook(lua);
     }
   }
   lua_rawseti(lua, 1, at);
@@ -310,6 +236,8 @@ class Builder {
   void set_functions();
   void set_libraries();
   void replace(const char* name, lua_CFunction by);
+  void add_alias(const char* alias, const char* name);
+  void clear_first_globals();
   void push_protected();
   void push_copy(int of);
   void refuse_missing_in(int index);
@@ -356,20 +284,15 @@ void Builder::push_guarded(lua_CFunction function, const char* original) {
 
 void Builder::set_functions() {
   for (const char* const name :
-       {"tostring", "getfenv", "next", "assert", "tonumber", "rawequal", "getmetatable", "type",
-        "select", "unpack", "gcinfo", "ipairs", "_VERSION", "error"}) {
+       {"tostring", "next", "assert", "tonumber", "rawequal", "getmetatable", "type", "select",
+        "unpack", "gcinfo", "ipairs", "_VERSION", "error"}) {
     lua_getglobal(lua_, name);
     lua_setfield(lua_, kGlobals, name);
   }
-  constexpr luaL_Reg kGuarded[] = {{"setmetatable", set_metatable},
-                                   {"rawset", raw_set},
-                                   {"rawget", raw_get},
-                                   {"setfenv", set_environment},
-                                   {"collectgarbage", collect_garbage},
-                                   {"pcall", protected_call},
-                                   {"xpcall", call_with_handler},
-                                   {"loadstring", load_string},
-                                   {"load", load}};
+  constexpr luaL_Reg kGuarded[] = {
+      {"setmetatable", set_metatable},     {"rawset", raw_set},       {"rawget", raw_get},
+      {"collectgarbage", collect_garbage}, {"pcall", protected_call}, {"xpcall", call_with_handler},
+      {"loadstring", load_string},         {"load", load_pieces}};
   for (const luaL_Reg& function : kGuarded) {
     push_guarded(function.func);
     lua_setfield(lua_, kGlobals, function.name);
@@ -385,6 +308,24 @@ void Builder::replace(const char* name, lua_CFunction by) {
   CHECK(lua_isfunction(lua_, -1));
   lua_pushcclosure(lua_, by, 2);
   lua_setfield(lua_, -2, name);
+}
+
+// In the library on the top of the stack: names of Lua 5.0 that Lua 5.1 still has.
+void Builder::add_alias(const char* alias, const char* name) {
+  lua_getfield(lua_, -1, name);
+  lua_setfield(lua_, -2, alias);
+}
+
+// The table into which Lua opened its libraries stays the environment of their functions. It has
+// dofile() and the unprotected libraries, so it must be empty if a script ever gets hold of it.
+void Builder::clear_first_globals() {
+  lua_pushnil(lua_);
+  while (lua_next(lua_, LUA_GLOBALSINDEX) != 0) {
+    lua_pop(lua_, 1);
+    lua_pushvalue(lua_, -1);
+    lua_pushnil(lua_);
+    lua_rawset(lua_, LUA_GLOBALSINDEX);
+  }
 }
 
 void Builder::set_libraries() {
@@ -403,15 +344,19 @@ void Builder::set_libraries() {
   replace_search(lua_);
   lua_pushcfunction(lua_, replace_in_string);
   lua_setfield(lua_, -2, "gsub");
+  add_alias("gfind", "gmatch");
   set("string");
   lua_getglobal(lua_, "table");
   push_guarded(insert);
   lua_setfield(lua_, -2, "insert");
   replace_sort(lua_);
+  lua_pushnil(lua_);
+  lua_setfield(lua_, -2, "move");  // LuaJIT's, which writes into protected tables
   for (const char* const name : {"remove", "sort"}) replace(name, change_table);
   set("table");
   lua_getglobal(lua_, "math");
-  replace_random(lua_);
+  replace_random(lua_, state_of(lua_).worker);
+  add_alias("mod", "fmod");
   set("math");
   lua_newtable(lua_);
   lua_pushcfunction(lua_, clock_seconds);
@@ -458,6 +403,7 @@ void Builder::build() {
   open_library(LUA_BITLIBNAME, luaopen_bit);
   set_functions();
   set_libraries();
+  clear_first_globals();
   lua_pushvalue(lua_, kScriptTable);
   push_protected();
   lua_pushvalue(lua_, -1);

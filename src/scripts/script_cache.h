@@ -2,11 +2,12 @@
 // compiled for itself (scripts.h).
 //
 // Vocabulary   A script's *digest* is the SHA-1 of its text. Clients forget to forget: of the
-//              scripts that came with EVAL only the last kKeptMax stay; those of SCRIPT LOAD stay
-//              until SCRIPT FLUSH.
+//              scripts that came with EVAL at most kKeptMax stay, the newest and those that EVALSHA
+//              uses; those of SCRIPT LOAD stay until SCRIPT FLUSH.
 // Threads      Any; clear() and drop_old() alone on the node.
 #pragma once
 
+#include <atomic>
 #include <deque>
 #include <map>
 #include <memory>
@@ -25,14 +26,23 @@ struct Script {
   bool declares_keys = false;  // certainly uses no others (declared_keys.h)
 };
 
+struct CachedScript : Script {
+  explicit CachedScript(Script script) : Script(std::move(script)) {}
+  // EVALSHA has named it: it outlives the next drop_old().
+  void note_use() const {
+    if (!was_used.load(std::memory_order_relaxed)) was_used.store(true, std::memory_order_relaxed);
+  }
+  mutable std::atomic<bool> was_used = false;
+};
+
 class ScriptCache {
  public:
   static constexpr std::size_t kKeptMax = 500;
 
   // Null when there is none.
-  std::shared_ptr<const Script> find(Bytes digest) const;
+  std::shared_ptr<const CachedScript> find(Bytes digest) const;
   // Returns the one that is there already, if there is.
-  std::shared_ptr<const Script> add(Script script, bool is_kept);
+  std::shared_ptr<const CachedScript> add(Script script, bool is_kept);
   void clear();
   bool has_too_many() const;  // of those that came with EVAL
   void drop_old();            // until there are fewer
@@ -47,7 +57,7 @@ class ScriptCache {
 
  private:
   struct Entry {
-    std::shared_ptr<const Script> script;
+    std::shared_ptr<const CachedScript> script;
     bool is_kept = false;
   };
   mutable Yielding<std::mutex> mutex_;

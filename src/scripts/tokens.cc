@@ -1,6 +1,7 @@
 #include "scripts/tokens.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace banyan::scripts {
 namespace {
@@ -10,12 +11,12 @@ bool is_digit(char c) { return c >= '0' && c <= '9'; }
 
 class Reader {
  public:
-  explicit Reader(Bytes code) : rest_(code) {}
+  Reader(Bytes code, const std::function<void(const Token&)>& visit) : rest_(code), visit_(visit) {}
 
-  std::optional<std::vector<Token>> read() {
+  bool read() {
     while (skip_blanks(), !rest_.empty())
-      if (!read_token()) return std::nullopt;
-    return std::move(tokens_);
+      if (!read_token()) return false;
+    return true;
   }
 
  private:
@@ -24,7 +25,7 @@ class Reader {
   }
 
   void add(Token::Kind kind, std::size_t size) {
-    tokens_.push_back({kind, rest_.substr(0, size)});
+    visit_({kind, rest_.substr(0, size)});
     rest_.remove_prefix(size);
   }
 
@@ -34,7 +35,7 @@ class Reader {
     if (rest_[0] != '[' || second == Bytes::npos || rest_[second] != '[') return std::nullopt;
     const std::string end = ']' + std::string(second - 1, '=') + ']';
     const std::size_t at = rest_.find(end, second + 1);
-    if (at == Bytes::npos) return std::nullopt;
+    if (at == Bytes::npos) return std::exchange(rest_, {});  // Lua will refuse it
     Bytes text = rest_.substr(second + 1, at - second - 1);
     if (text.starts_with('\n')) text.remove_prefix(1);
     rest_.remove_prefix(at + end.size());
@@ -52,7 +53,7 @@ class Reader {
     if (first == '"' || first == '\'') return read_string(first);
     if (first == '[') {
       if (const auto text = take_long()) {
-        tokens_.push_back({Token::Kind::string, *text});
+        visit_({Token::Kind::string, *text});
         return true;
       }
     }
@@ -80,8 +81,8 @@ class Reader {
         has_escapes = true;
         ++at;
       } else if (rest_[at] == quote) {
-        tokens_.push_back(has_escapes ? Token{Token::Kind::sign, "\\"}
-                                      : Token{Token::Kind::string, rest_.substr(1, at - 1)});
+        visit_({has_escapes ? Token::Kind::escaped_string : Token::Kind::string,
+                rest_.substr(1, at - 1)});
         rest_.remove_prefix(at + 1);
         return true;
       }
@@ -90,11 +91,20 @@ class Reader {
   }
 
   Bytes rest_;
-  std::vector<Token> tokens_;
+  const std::function<void(const Token&)>& visit_;
 };
 
 }  // namespace
 
-std::optional<std::vector<Token>> read_tokens(Bytes code) { return Reader(code).read(); }
+bool visit_tokens(Bytes code, const std::function<void(const Token&)>& visit) {
+  return Reader(code, visit).read();
+}
+
+std::optional<std::vector<Token>> read_tokens(Bytes code) {
+  std::vector<Token> tokens;
+  if (!visit_tokens(code, [&](const Token& token) { tokens.push_back(token); }))
+    return std::nullopt;
+  return tokens;
+}
 
 }  // namespace banyan::scripts

@@ -3,6 +3,7 @@
 // Threads   Pure functions.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <vector>
 
@@ -11,16 +12,16 @@
 namespace banyan::scripts {
 
 struct Token {
-  enum class Kind : std::uint8_t { name, string, number, sign };
+  enum class Kind : std::uint8_t { name, string, escaped_string, number, sign };
   Kind kind;
-  Bytes text;  // of a string: what it holds, unless it has escapes
+  Bytes text;  // of a string: what stands between its quotes or brackets
 
   bool is_sign(Bytes sign) const { return kind == Kind::sign && text == sign; }
   bool is_name(Bytes name) const { return kind == Kind::name && text == name; }
 };
 
-// Nothing when a string or comment has no end. Comments are left out; a string with escapes comes
-// as the sign "\\".
+// False, or nothing, when a string has no end. Comments are left out.
+bool visit_tokens(Bytes code, const std::function<void(const Token&)>& visit);
 std::optional<std::vector<Token>> read_tokens(Bytes code);
 
 }  // namespace banyan::scripts

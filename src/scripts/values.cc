@@ -14,6 +14,7 @@ namespace banyan::scripts {
 namespace {
 
 constexpr int kDepthMax = 2000;
+constexpr std::size_t kEffortOfValue = 64;
 
 Bytes take_line(Bytes& replies) {
   const std::size_t end = replies.find("\r\n");
@@ -154,8 +155,13 @@ int raise_error(lua_State* lua, Bytes text) {
   return lua_error(lua);
 }
 
-bool is_counted_error(lua_State* lua, int index) {
-  lua_getfield(lua, index, "ignore_error_stats_update");
+void push_raw_field(lua_State* lua, const char* name) {
+  lua_pushstring(lua, name);
+  lua_rawget(lua, -2);
+}
+
+bool is_counted_error(lua_State* lua) {
+  push_raw_field(lua, "ignore_error_stats_update");
   const bool is_counted = lua_toboolean(lua, -1) != 0;
   lua_pop(lua, 1);
   return is_counted;
@@ -179,18 +185,20 @@ std::int64_t to_integer(double number) {
 
 class ValueWriter {
  public:
-  ValueWriter(lua_State* lua, resp::ReplyWriter& reply, bool knows_resp3)
-      : lua_(lua), reply_(reply), knows_resp3_(knows_resp3) {}
+  ValueWriter(lua_State* lua, resp::ReplyWriter& reply, bool knows_resp3, std::size_t effort_max)
+      : lua_(lua), reply_(reply), knows_resp3_(knows_resp3), effort_max_(effort_max) {}
 
   // Writes the value on the top of the stack, and pops it.
   void write(int depth) {
+    effort_ += kEffortOfValue;
     if (depth > kDepthMax || lua_checkstack(lua_, 8) == 0) {
       reply_.error("ERR reached lua stack limit");
-    } else {
+    } else if (!is_too_large()) {
       write_any(depth);
     }
     lua_pop(lua_, 1);
   }
+  bool is_too_large() const { return effort_ > effort_max_; }
   Written take_result() { return std::move(result_); }
 
  private:
@@ -214,16 +222,16 @@ class ValueWriter {
     value ? reply_.integer(1) : reply_.null();
   }
 
-  Bytes text(int index) const {
+  Bytes text(int index) {
     std::size_t size = 0;
     const char* const data = lua_tolstring(lua_, index, &size);
+    effort_ += size;
     return {data, size};
   }
 
   // Whether the table has a field of this type, which is then on the top of the stack.
   bool get(const char* name, int type) {
-    lua_pushstring(lua_, name);
-    lua_rawget(lua_, -2);
+    push_raw_field(lua_, name);
     if (lua_type(lua_, -1) == type) return true;
     lua_pop(lua_, 1);
     return false;
@@ -240,7 +248,7 @@ class ValueWriter {
       lua_pop(lua_, 1);
       reply_.error(line);
       result_.is_error |= depth == 0;
-      if (!is_counted_error(lua_, -1)) result_.new_error = line;
+      if (!is_counted_error(lua_)) result_.new_error = line;
       return true;
     }
     if (get("ok", LUA_TSTRING)) {
@@ -308,15 +316,22 @@ class ValueWriter {
   lua_State* lua_;
   resp::ReplyWriter& reply_;
   bool knows_resp3_;
+  std::size_t effort_max_, effort_ = 0;
   Written result_;
 };
 
 }  // namespace
 
-Written write_value(lua_State* lua, resp::ReplyWriter& reply, bool knows_resp3) {
-  ValueWriter writer(lua, reply, knows_resp3);
+Written write_value(lua_State* lua, resp::ReplyWriter& reply, bool knows_resp3,
+                    std::size_t effort_max) {
+  const resp::Output::Mark mark = reply.output().mark();
+  ValueWriter writer(lua, reply, knows_resp3, effort_max);
   writer.write(0);
-  return writer.take_result();
+  if (!writer.is_too_large()) return writer.take_result();
+  constexpr Bytes kTooLarge = "ERR the reply of the script is too large";
+  reply.output().rollback(mark);
+  reply.error(kTooLarge);
+  return {.is_error = true, .new_error = std::string(kTooLarge)};
 }
 
 }  // namespace banyan::scripts

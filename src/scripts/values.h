@@ -21,17 +21,22 @@ void push_reply(lua_State* lua, Bytes& replies);
 void push_error(lua_State* lua, Bytes line, bool is_counted);
 // Raises {err = "ERR text"}.
 int raise_error(lua_State* lua, Bytes text);
-bool is_counted_error(lua_State* lua, int index);
+// These two look at the table on the top of the stack. They run no metamethod, so they may be
+// called outside of a protected call.
+bool is_counted_error(lua_State* lua);
+void push_raw_field(lua_State* lua, const char* name);
 
 // Text of a number that is a word of a command: all digits, where tostring() rounds.
 Bytes number_text(double number, std::span<char, 48> room);
 
 // Writes the value on the top of the stack, and pops it. `knows_resp3`: the script has asked for
-// RESP3 (redis.setresp), in which a boolean is one.
+// RESP3 (redis.setresp), in which a boolean is one. The reply is an error if its bytes, with 64
+// more for each value, exceed `effort_max`: a few tables that hold each other twice are endless.
 struct Written {
   bool is_error = false;
   std::string new_error;  // that the statistics do not have yet
 };
-Written write_value(lua_State* lua, resp::ReplyWriter& reply, bool knows_resp3);
+Written write_value(lua_State* lua, resp::ReplyWriter& reply, bool knows_resp3,
+                    std::size_t effort_max);
 
 }  // namespace banyan::scripts

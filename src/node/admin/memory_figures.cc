@@ -2,13 +2,13 @@
 
 #include <array>
 
-#include "dispatch/scripts.h"
 #include "node/admin/info_sections.h"
 #include "node/clients/metrics.h"
 #include "node/clients/worker.h"
 #include "node/cluster/cluster_driver.h"
 #include "node/replication/replication.h"
 #include "node/storage/aof.h"
+#include "node/storage/eviction.h"
 
 namespace banyan::node {
 
@@ -55,7 +55,7 @@ MemoryFigures memory_figures(Node& node) {
   const log::Figures log = node.log().figures();
   const auto backlog_size = static_cast<std::uint64_t>(log.backlog_size_bytes);
   figures.replication_buffers = log.all_bytes();
-  figures.not_counted = log.bytes_beyond_backlog();
+  figures.not_counted = log.bytes_beyond_backlog() + node.eviction().interpreter_bytes();
   figures.aof_buffer = static_cast<std::uint64_t>(node.aof().figures().waiting_bytes);
   if (ClusterDriver* const driver = node.cluster_driver())
     figures.cluster_links = driver->links().figures().bytes.load();
@@ -108,9 +108,8 @@ std::string used_lines(const MemoryFigures& m) {
 
 std::string script_lines(Node& node, const MemoryFigures& m) {
   const scripts::FunctionLibraries& functions = node.shared().functions;
-  std::uint64_t interpreters = 0;  // an interpreter runs both scripts and functions
-  for (const auto& worker : node.workers())
-    interpreters += worker->dispatcher().scripts().memory_bytes();
+  // An interpreter runs both scripts and functions.
+  const std::uint64_t interpreters = node.eviction().interpreter_bytes();
   return fmt::format(
       "used_memory_lua:{0}\r\nused_memory_vm_eval:{0}\r\nused_memory_lua_human:{1}\r\n"
       "used_memory_scripts_eval:{2}\r\nnumber_of_cached_scripts:{3}\r\nnumber_of_functions:{4}\r\n"

@@ -4,6 +4,7 @@
 #include <cmath>
 
 #include "commands/lfu.h"
+#include "dispatch/scripts.h"
 #include "node/clients/metrics.h"
 #include "resp/by_server.h"
 
@@ -87,8 +88,15 @@ std::int64_t Eviction::excess() const {
   node_.metrics().note_used_bytes(used);
   const std::int64_t excess = static_cast<std::int64_t>(used) - settings().max_bytes;
   if (excess <= 0) return excess;
-  return excess - node_.metrics().bytes_to_free -
-         static_cast<std::int64_t>(node_.log().figures().bytes_beyond_backlog());
+  const std::uint64_t not_counted =
+      node_.log().figures().bytes_beyond_backlog() + interpreter_bytes();
+  return excess - node_.metrics().bytes_to_free - static_cast<std::int64_t>(not_counted);
+}
+
+std::uint64_t Eviction::interpreter_bytes() const {
+  std::uint64_t bytes = 0;
+  for (const auto& worker : node_.workers()) bytes += worker->dispatcher().scripts().memory_bytes();
+  return bytes;
 }
 
 bool Eviction::make_room(dispatch::Dispatcher& dispatcher) {

@@ -42,6 +42,8 @@ class Eviction final : public dispatch::MemoryLimit {
     Duration total{}, present{};
   };
   Exceeded exceeded(Instant now) const;
+  // What the interpreters of scripts hold. As in Redis, it does not count for the limit.
+  std::uint64_t interpreter_bytes() const;
   void reset_statistics() { exceeded_total_us_ = 0; }
 
  private:

@@ -19,8 +19,9 @@ void push_struct(lua_State* lua);
 // one look into Lua's registry. A lua_State has one library of push_json(); those that scripts make
 // themselves (cjson.new) end with them.
 void reset_json(lua_State* lua);
-// Gives the table on the top of the stack, Lua's `math`, numbers that are the same everywhere.
-void replace_random(lua_State* lua);
+// Gives the table on the top of the stack, Lua's `math`, numbers that are the same everywhere
+// after math.randomseed(). Before that they depend on `sequence`; 0 has those of Redis.
+void replace_random(lua_State* lua, unsigned sequence);
 // Gives the one there, `string`, the searches for patterns of Lua 5.1, which can be interrupted.
 void replace_search(lua_State* lua);
 int replace_matches(lua_State* lua);  // its gsub(), which calls back into Lua

@@ -45,8 +45,10 @@ int seed(lua_State* lua) {
 
 }  // namespace
 
-void replace_random(lua_State* lua) {
-  *static_cast<Random48*>(lua_newuserdata(lua, sizeof(Random48))) = {};
+void replace_random(lua_State* lua, unsigned sequence) {
+  Random48 generator;
+  generator.state ^= sequence * 0x9e37'79b9'7f4aULL;
+  *static_cast<Random48*>(lua_newuserdata(lua, sizeof generator)) = generator;
   lua_pushvalue(lua, -1);
   lua_pushcclosure(lua, random, 1);
   lua_setfield(lua, -3, "random");
