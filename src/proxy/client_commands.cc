@@ -5,6 +5,7 @@
 #include <array>
 
 #include "base/number.h"
+#include "proxy/session_table.h"
 #include "proxy/transaction.h"
 #include "proxy/worker.h"
 #include "resp/request_writer.h"
@@ -58,13 +59,12 @@ std::string Session::describe() const {
   const auto of_way = [this](Channels::Way way) {
     return std::ranges::count_if(channels_, [way](const auto& each) { return each.first == way; });
   };
-  const bool waits = first_ != nullptr && first_->ticket.request != nullptr;
   return fmt::format(
       "id={} addr={} laddr={} fd={} name={} age={} idle={} flags={} db={} sub={} psub={} ssub={} "
       "multi={} qbuf={} obl={} user={} redir={} resp={} lib-name={} lib-ver={}\n",
       facts_.id, address(), local_address(), stream_->descriptor(), facts_.name,
       (now - facts_.since) / 1s, (now - facts_.last_request) / 1s,
-      waits                   ? "b"
+      is_blocked()            ? "b"
       : transaction_          ? "x"
       : is_subscriber()       ? "P"
       : access_.is_tracking() ? "t"
@@ -285,7 +285,7 @@ void Session::unblock_client(Words words) {
 
 // A command that waits at a server ends as if its time were over.
 bool Session::unblock(bool is_error) {
-  if (first_ == nullptr || first_->ticket.request == nullptr) return false;
+  if (!is_blocked()) return false;
   backend_->router.cancel(first_->ticket);
   settle(*first_, is_error                ? "-UNBLOCKED client unblocked via CLIENT UNBLOCK\r\n"
                   : access_.protocol == 3 ? "_\r\n"

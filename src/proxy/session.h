@@ -4,8 +4,8 @@
 // Vocabulary   A request that goes *alone* starts when all earlier ones are answered, and holds up
 //              the later ones: what waits at a server, and what changes the session.
 // Invariants   One reply for each request, in their order. A session without requests holds no
-//              buffers. It takes at most 64 requests or 64 KiB a turn, and stops reading with 1,024
-//              requests or 1 MiB under way, or 256 KiB of replies that the client does not take.
+//              buffers. It takes at most 64 requests or 64 KiB a turn, and none with 1,024 requests
+//              or 1 MiB under way, or 256 KiB of replies that the client does not take.
 // Threads      The loop's.
 // Failure      Errors of servers and of the way to them are replies. A protocol error ends it.
 #pragma once
@@ -13,7 +13,6 @@
 #include <memory>
 #include <set>
 #include <string>
-#include <vector>
 
 #include "base/env.h"
 #include "client/command_facts.h"
@@ -22,6 +21,7 @@
 #include "proxy/channels.h"
 #include "proxy/client_facts.h"
 #include "proxy/guard.h"
+#include "proxy/held_input.h"
 #include "proxy/pending_reply.h"
 #include "resp/request_parser.h"
 
@@ -29,9 +29,6 @@ namespace banyan::proxy {
 
 class Worker;
 class Transaction;
-
-// A text for people, as RESP3 marks it.
-std::string encode_text(Bytes text, int protocol);
 
 class Session final : private StreamHandler, public ChannelClient, private client::Tracker {
  public:
@@ -75,10 +72,8 @@ class Session final : private StreamHandler, public ChannelClient, private clien
   // Other users count from now on; `by` is the client that wants it so.
   void follow_users(const users::Users& users, std::uint64_t by);
   bool is_subscriber() const { return !channels_.empty(); }
-  // When all is answered and sent.
   void end_later() override;
-  // False: it does not wait at a server.
-  bool unblock(bool is_error);
+  bool unblock(bool is_error);  // false: it does not wait at a server
   void deliver(const client::Message& message) override;
   void forget_channels(std::span<const Channels::Channel> forgotten) override;
 
@@ -100,6 +95,9 @@ class Session final : private StreamHandler, public ChannelClient, private clien
   // ---- Bytes (session_io.cc).
   void on_readable() override;
   void on_writable() override { send(); }
+  bool may_read() const;
+  void end_input(bool is_broken);
+  bool is_blocked() const { return first_ != nullptr && first_->ticket.request != nullptr; }
   void take(Bytes& input);
   bool may_take() const;
   bool may_move() const;
@@ -216,7 +214,7 @@ class Session final : private StreamHandler, public ChannelClient, private clien
   ClientFacts facts_;
 
   resp::RequestParser parser_;
-  std::string held_;  // input that is no whole request, or has to wait
+  HeldInput held_;  // input that is no whole request, or has to wait
   std::string output_;
   std::size_t sent_ = 0;  // of output_
   PendingReply* first_ = nullptr;
@@ -231,7 +229,8 @@ class Session final : private StreamHandler, public ChannelClient, private clien
   std::unique_ptr<Guard> guard_;              // null: nothing is limited
   client::SessionId watch_ = client::SessionId::none;
   client::Place watch_place_ = client::kAnywhere;
-  bool begins_watch_ = false;  // WATCH is under way
+  bool begins_watch_ = false;    // WATCH is under way
+  bool has_lost_watch_ = false;  // with its server connection: EXEC fails
   std::set<Channels::Channel> channels_;
 
   bool is_logged_in_;
@@ -239,7 +238,7 @@ class Session final : private StreamHandler, public ChannelClient, private clien
   bool is_watched_ = false;  // its requests are timed, or guarded
   bool is_alone_ = false;    // a request that holds up the others is under way
   bool is_stopped_ = false;  // input waits for something else than more input
-  bool is_listening_ = true;
+  bool is_listening_ = true, has_input_ended_ = false, is_output_full_ = false;
   bool is_admitted_ = false;  // the guard has let the request in that comes next
   bool ends_ = false;         // when all is sent
   bool is_overdue_ = false;   // too much is held for the client: it ends

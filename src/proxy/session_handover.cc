@@ -20,7 +20,8 @@ bool Session::may_move() const {
   std::size_t names = 0;
   for (const auto& [way, name] : channels_) names += name.size() + 16;
   return names <= kMovableNames && transaction_ == nullptr && !is_watching() && !begins_watch_ &&
-         !ends_ && !is_overdue_ && held_.size() <= kMovableBytes && !stream_->is_encrypted();
+         !has_lost_watch_ && !ends_ && !is_overdue_ && held_.size() <= kMovableBytes &&
+         !stream_->is_encrypted();
 }
 
 bool Session::may_leave() const {
@@ -41,7 +42,7 @@ std::string Session::describe_for_successor() const {
       access_.password,
       std::string(is_logged_in_ ? "1" : "0") + std::to_string(static_cast<int>(replies_)),
       std::string(user()),
-      held_};
+      held_.all()};
   for (const auto& [way, name] : channels_)
     words.push_back(std::to_string(static_cast<int>(way)) + name);
   for (const client::Words& command : access_.tracking) {
@@ -69,7 +70,7 @@ void Session::resume(Words words) {
   facts_.library_version = words[5];
   is_logged_in_ = words[10].starts_with('1');
   replies_ = static_cast<ReplyMode>(read_number(words[10].substr(1)));
-  held_ = words[12];
+  held_.append(words[12]);
   written_at_ = worker_.loop().now() + 1us;  // at the latest
   Access access = {.protocol = static_cast<int>(read_number(words[6])),
                    .database = read_number(words[7]),

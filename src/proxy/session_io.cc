@@ -14,8 +14,8 @@ namespace {
 constexpr std::size_t kRequestsPerTurn = 64, kBytesPerTurn = 64 * 1024;
 constexpr std::size_t kPendingMax = 1024, kPendingBytesMax = 1024 * 1024;
 constexpr std::size_t kUnsentMax = 256 * 1024;  // then no more requests are taken
-constexpr std::size_t kHeldMax = 64 * 1024;     // of input that waits
-// What a client that does not read may make us hold, beyond one reply.
+constexpr std::size_t kHeldMax = 64 * 1024;     // of input that waits for servers
+// What a client that does not read may make us hold: of replies beyond one, and of requests.
 constexpr std::size_t kUntakenMax = 256UL * 1024 * 1024;
 constexpr Duration kForever = std::chrono::hours(24 * 365);
 
@@ -99,37 +99,61 @@ void Session::close() {
 
 // ---- Input.
 
+// A client may write a whole pipeline before it reads: then it would wait for us, and we for it.
+bool Session::may_read() const {
+  return !has_input_ended_ &&
+         (!is_stopped_ || held_.size() < kHeldMax || (is_output_full_ && is_logged_in_));
+}
+
 void Session::on_readable() {
-  if (is_stopped_ && held_.size() >= kHeldMax) return listen(false);
+  if (!may_read()) return listen(false);
   const std::span<char> room = worker_.read_buffer();
   const IoResult got = stream_->read(room.data(), room.size());
   if (got.status == IoResult::Status::would_block) return;
-  if (got.status != IoResult::Status::ok) {
-    ++(got.status == IoResult::Status::closed ? pool_.counters.client_eof
-                                              : pool_.counters.client_errors);
-    return close();
-  }
+  if (got.status != IoResult::Status::ok) return end_input(got.status != IoResult::Status::closed);
   if (ends_) return;
   facts_.last_request = worker_.loop().now();
   Bytes input(room.data(), got.count);
   if (held_.empty()) {
     take(input);
-    if (!input.empty() && is_open()) held_ = input;
-  } else {
-    held_ += input;
-    if (!is_stopped_) go_on();
+    if (!input.empty() && is_open()) held_.append(input);
+    return;
   }
+  held_.append(input, !is_stopped_);
+  if (!is_stopped_) return go_on();
+  if (!is_output_full_ || held_.size() - held_.front().size() <= kUntakenMax) return;
+  worker_.common().env.write_log_line(
+      fmt::format("banyan-proxy: client {} is disconnected: it has sent more than {} MiB of "
+                  "requests without reading its replies\n",
+                  address(), kUntakenMax >> 20));
+  ++pool_.counters.client_errors;
+  close();
+}
+
+// What the client has sent still runs, and is answered if it can hear that. But it waits for no
+// key: it may have gone, and what it took from a queue would be lost.
+void Session::end_input(bool is_broken) {
+  if (!std::exchange(has_input_ended_, true))
+    ++(is_broken ? pool_.counters.client_errors : pool_.counters.client_eof);
+  const bool is_owed_nothing = is_broken || (pending_ == 0 && output_.empty());
+  if (is_blocked() || (held_.empty() && is_owed_nothing)) return close();
+  listen(false);
+  worker_.schedule(*this);
 }
 
 void Session::go_on() {
-  if (!is_open() || held_.empty()) return;
-  Bytes input = held_;
+  if (!is_open()) return;
+  Bytes input = held_.front();
   take(input);
-  if (input.empty())
-    std::string().swap(held_);
-  else if (input.size() < held_.size())
-    held_.erase(0, held_.size() - input.size());
-  if (!is_listening_ && held_.size() < kHeldMax && is_open()) listen(true);
+  held_.remove(held_.front().size() - input.size());
+  if (!is_open()) return;
+  if (!is_stopped_ && !ends_) {
+    if (held_.extend_front())
+      stop(true);
+    else if (has_input_ended_)
+      end_later();
+  }
+  if (!is_listening_ && may_read()) listen(true);
 }
 
 void Session::listen(bool on) {
@@ -235,6 +259,7 @@ void Session::settle(PendingReply& reply, Bytes bytes) {
     release_first();
   }
   if (is_stopped_ && may_take()) worker_.schedule(*this);
+  if (ends_) worker_.expect_to_send(*this);  // also after a silent reply
 }
 
 void Session::release_first() {
@@ -275,15 +300,19 @@ void Session::send() {
         output_.erase(0, sent_);
         sent_ = 0;
       }
+      is_output_full_ = true;
+      if (!is_listening_ && may_read()) listen(true);
       return stream_->watch_writable(true);
     }
     if (done.status != IoResult::Status::ok) {
-      ++pool_.counters.client_errors;
-      return close();
+      end_input(true);
+      if (!is_open()) return;
+      break;
     }
     sent_ += done.count;
   }
   sent_ = 0;
+  is_output_full_ = false;
   if (output_.capacity() > 15) worker_.give_back_buffer(std::exchange(output_, {}));
   stream_->watch_writable(false);
   if (ends_ && first_ == nullptr) return close();
@@ -337,7 +366,10 @@ bool Session::run_other(const Request& request) {
     return true;
   }
   if (pending_ > 0) return false;
-  forward_alone(request);
+  if (has_input_ended_)
+    end_later();
+  else
+    forward_alone(request);
   return true;
 }
 

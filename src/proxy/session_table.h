@@ -7,6 +7,9 @@
 
 namespace banyan::proxy {
 
+// A text for people, as RESP3 marks it.
+std::string encode_text(Bytes text, int protocol);
+
 struct Session::OwnEntry {
   std::string_view name;  // lower case
   OwnCommand run;

@@ -88,8 +88,7 @@ void Session::push_invalidation(Bytes push) {
   if (!is_open() || ends_) return;
   append(push);
   // Of the replies that are held back until others have come, some may be older than the change.
-  const bool waits_at_server = first_ != nullptr && first_->ticket.request != nullptr;
-  if (pending_ > 0 && !waits_at_server) settle(enqueue(0), push);
+  if (pending_ > 0 && !is_blocked()) settle(enqueue(0), push);
 }
 
 }  // namespace banyan::proxy

@@ -1,0 +1,55 @@
+"""banyan-proxy: long pipelines, half-closed connections, and commands that need care because
+clients share the connections to servers."""
+import socket
+from contextlib import suppress
+
+from lib.cluster import make_cluster
+from lib.nodes import Nodes
+from lib.proxy import start_proxy, url_of
+from lib.resp import ReplyError, encode
+from lib.wait import wait_until
+from proxy_test import error_of
+
+
+def test_a_long_pipeline_is_written_before_anything_is_read(nodes: Nodes):
+    proxy = start_proxy(nodes, url_of(nodes.banyan()))
+    client = proxy.client(timeout_s=50)
+    # In each direction, more than the buffers of the kernel hold.
+    keys = [b"%01000d" % number for number in range(7)]
+    client.call("MSET", *(word for key in keys for word in (key, key)))
+    asked = keys * 6000
+    assert client.pipeline([("GET", key) for key in asked]) == asked
+
+
+def test_a_client_that_writes_and_never_reads_is_disconnected(nodes: Nodes):
+    proxy = start_proxy(nodes, url_of(nodes.banyan()))
+    client, other = proxy.client(timeout_s=50), proxy.client()
+    request = encode("ECHO", b"x" * 1_000_000)
+    with suppress(ConnectionError):
+        for _ in range(400):
+            client.send_raw(request)
+            assert other.call("GET", "k") is None
+    wait_until(lambda: "256 MiB of requests without reading" in proxy.log(), "the log says why")
+    assert other.call("CLIENT", "LIST").count(b"\n") == 1
+
+
+def test_a_client_that_has_shut_down_its_sending_side_gets_all_replies(nodes: Nodes):
+    server = nodes.banyan()
+    proxy = start_proxy(nodes, url_of(server))
+    for count in (1, 200, 10_000):
+        client = proxy.client()
+        client.send_raw(encode("INCR", count) * count + b"*2\r\n$4\r\nINC")
+        client.socket.shutdown(socket.SHUT_WR)
+        assert [client.answer() for _ in range(count)] == list(range(1, count + 1))
+        assert client.is_closed_by_peer(20)
+    silent = proxy.client()
+    silent.send_raw(encode("CLIENT", "REPLY", "OFF") + encode("INCR", "silent") * 500)
+    silent.socket.shutdown(socket.SHUT_WR)
+    assert silent.is_closed_by_peer(20) and server.call("GET", "silent") == b"500"
+    with proxy.client() as gone:
+        gone.send_raw(encode("INCR", "gone") * 1000)
+    wait_until(lambda: server.call("GET", "gone") == b"1000", "all of it has run")
+    waiting = proxy.client()
+    waiting.send_raw(encode("INCR", "before") + encode("BLPOP", "queue", 0))
+    waiting.socket.shutdown(socket.SHUT_WR)
+    assert waiting.is_closed_by_peer(20) and server.call("GET", "before") == b"1"
