@@ -213,8 +213,20 @@ std::string ClientServer::answer_data(Session& session, const Words& words) {
   const bool is_write = words[0] == "SET";
   if (is_write && truth_.now().groups[own_group()].primary != habits_.id)
     return "-READONLY You can't write against a read only replica.\r\n";
-  if (world.rng().chance(habits_.refusal))
-    return world.rng().chance(0.5) ? "-TRYAGAIN later\r\n" : "-CLUSTERDOWN for a moment\r\n";
+  if (world.rng().chance(habits_.refusal)) {
+    const bool is_first = world.rng().chance(0.5);
+    if (truth_.now().owners.empty())
+      return is_first ? "-LOADING again\r\n" : "-MASTERDOWN for a moment\r\n";
+    return is_first ? "-TRYAGAIN later\r\n" : "-CLUSTERDOWN for a moment\r\n";
+  }
+  std::string values;
+  for (std::size_t at = 1; at < words.size(); at += step)
+    values += run(number_of(words[at]), is_write);
+  if (words[0] == "MSET") return "+OK\r\n";
+  return words[0] == "MGET" ? fmt::format("*{}\r\n{}", words.size() - 1, values) : values;
+}
+
+std::string ClientServer::run(std::uint64_t number, bool is_write) {
   if (is_write) {
     ++truth_.runs[number];
     truth_.order.push_back(number);

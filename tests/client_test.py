@@ -153,6 +153,15 @@ def test_a_ring_has_each_key_on_its_server(nodes: Nodes):
             1 for key in ("c", "d", "nowhere") if "refused" in driver.ask(f"get {key}"))
 
 
+def test_a_script_that_answers_like_a_refusal_runs_once(nodes: Nodes):
+    server = nodes.banyan()
+    script = r"redis.call('incr',KEYS[1])return{err='LOADING\32x'}"  # the driver splits at spaces
+    with Driver(f"redis://{server.address}", "ask") as driver:
+        for way in ("", "together", "together get n ,"):
+            assert driver.ask(f"{way} eval {script} 1 n").endswith("error LOADING x")
+    assert server.call("GET", "n") == b"3"
+
+
 def wait_subscriber(driver: Driver, nodes: list[Node], question: str = "NUMSUB") -> None:
     """The library does nothing while no thread calls it."""
     wait_until(lambda: driver.ask("exists k") and any(

@@ -53,3 +53,28 @@ def test_a_client_that_has_shut_down_its_sending_side_gets_all_replies(nodes: No
     waiting.send_raw(encode("INCR", "before") + encode("BLPOP", "queue", 0))
     waiting.socket.shutdown(socket.SHUT_WR)
     assert waiting.is_closed_by_peer(20) and server.call("GET", "before") == b"1"
+
+
+def test_a_script_that_answers_like_a_refusal_runs_once(nodes: Nodes):
+    primaries, _ = make_cluster(nodes, 2, 0)
+    script = "redis.call('INCR', KEYS[1]) return redis.error_reply(ARGV[1])"
+    for url in (url_of(nodes.banyan()), f"redis+cluster://{primaries[0].address}"):
+        proxy = start_proxy(nodes, url)
+        digest = proxy.call("SCRIPT", "LOAD", script)
+        for text in ("TRYAGAIN later", "LOADING x", "READONLY mode", "CLUSTERDOWN x", "MOVED away",
+                     "MASTERDOWN x", "UNBLOCKED x", "NOSCRIPT here"):
+            assert proxy.error_of("EVAL", script, 1, text, text) == text
+            assert proxy.error_of("EVALSHA", digest, 1, text, text) == text
+            assert proxy.call("GET", text) == b"2", (url, text)
+
+
+def test_a_script_that_a_replica_refuses_goes_to_the_primary(nodes: Nodes):
+    first, second = nodes.banyan(), nodes.banyan()
+    second.follow(first)
+    proxy = start_proxy(nodes, url_of(first, second))
+    script = "return redis.call('INCR', KEYS[1])"
+    assert proxy.call("EVAL", script, 1, "n") == 1
+    nodes.wait_in_step(first, second)
+    second.call("REPLICAOF", "NO", "ONE")
+    first.follow(second)
+    assert proxy.call("EVAL", script, 1, "n") == 2

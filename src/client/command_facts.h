@@ -75,6 +75,9 @@ inline bool has_right_arity(const CommandFacts& facts, std::size_t words) {
   return facts.arity >= 0 ? words == static_cast<std::size_t>(facts.arity)
                           : words >= static_cast<std::size_t>(-facts.arity);
 }
+inline bool runs_script(const CommandFacts& facts) {
+  return facts.count_at != 0 && (facts.name.starts_with("eval") || facts.name.starts_with("fcall"));
+}
 // It waits at the server, as its words say.
 bool will_block(const CommandFacts& facts, std::span<const Bytes> words);
 

@@ -38,6 +38,7 @@ Command make_command(Router& router, const CommandFacts* facts, std::span<const 
     else if (facts->name == "publish" && !router.has_one_group() && words.size() > 1)
       command.place = router.place_of_channel(words[1]);  // where its subscribers of a ring are
     command.is_readonly = facts->is_readonly;
+    command.runs_script = runs_script(*facts);
     // What ends a script must not wait behind it.
     command.blocks =
         will_block(*facts, words) || facts->name == "script|kill" || facts->name == "function|kill";

@@ -47,6 +47,7 @@ struct Command {
   std::uint64_t sender = 0;  // of those with one number, none overtakes an earlier one; 0: any may
   bool is_part = false;      // of a command for several groups
   bool is_transaction = false;  // MULTI ... EXEC: if it is refused, nothing of it has run
+  bool runs_script = false;     // see is_refusal()
   Duration timeout = 10s;
 };
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "client/refusal.h"
 #include "resp/request_writer.h"
 
 namespace banyan::client {
@@ -14,8 +15,6 @@ constexpr Duration kFirstPause = 10ms, kLongestPause = 200ms;
 constexpr Duration kQuestionTime = 500ms, kDetourPause = 1ms;
 constexpr unsigned kRedirectionsAtOnce = 5;
 constexpr std::size_t kKeptBytes = 1024;  // of a command that has ended, for the next one
-// A primary that has just taken over, or that is about to be replaced.
-constexpr Bytes kWithoutLease = "NOREPLICAS No majority of the Sentinels";
 
 std::int64_t ms(Duration length) { return length / 1ms; }
 
@@ -312,6 +311,7 @@ bool Router::has_missed_write(const Request& request, const Server& from) const 
 bool Router::react(Request& request, Server& from, Bytes error) {
   if (request.only != nullptr) return false;
   error = error.substr(1, error.size() - 3);
+  if (!is_refusal(error, deployment_.has_slots(), request.command.runs_script)) return false;
   const Bytes code = error.substr(0, error.find(' '));
   if (request.command.session != SessionId::none) {  // it has to begin anew
     if (code == "MOVED") (void)redirect(request, from, error);
@@ -333,9 +333,6 @@ bool Router::react(Request& request, Server& from, Bytes error) {
   } else if (code == "READONLY" || code == "BEHIND") {
     if (from.group == nullptr || !from.group->has_alternatives) return false;
     if (request.command.from == ReadFrom::primary) doubt(*from.group);
-  } else if (code != "TRYAGAIN" && code != "LOADING" && code != "MASTERDOWN" &&
-             code != "CLUSTERDOWN" && code != "UNBLOCKED" && !error.starts_with(kWithoutLease)) {
-    return false;
   }
   Request::Delay& delay = request.delay();
   delay.last_error = name_of(from) + ": " + std::string(error);

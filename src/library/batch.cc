@@ -5,6 +5,7 @@
 #include <thread>
 
 #include "base/check.h"
+#include "client/refusal.h"
 #include "library/words.h"
 #include "resp/header_line.h"
 #include "resp/request_parser.h"
@@ -20,13 +21,10 @@ constexpr banyan::Duration kPause = 10ms;
 constexpr Bytes kNoWords = "*0\r\n";  // which no server answers
 
 // The server has not run the command; another one will, or the same one later.
-bool can_go_on(const Node& reply) {
-  if (reply.kind != Kind::error) return false;
-  const Bytes code = reply.view().substr(0, reply.view().find(' '));
-  for (const Bytes each : {"MOVED", "ASK", "TRYAGAIN", "LOADING", "READONLY", "MASTERDOWN",
-                           "CLUSTERDOWN", "UNBLOCKED", "BEHIND"})
-    if (code == each) return true;
-  return false;
+bool can_go_on(Engine& engine, const Node& reply, const client::CommandFacts* facts) {
+  return reply.kind == Kind::error &&
+         client::is_refusal(reply.view(), engine.router().deployment().has_slots(),
+                            facts != nullptr && client::runs_script(*facts));
 }
 
 }  // namespace
@@ -116,6 +114,8 @@ client::Command Batch::command_for(const client::Router& router, const Numbers& 
     const Item& item = items_[number];
     command.is_readonly = command.is_readonly && item.facts != nullptr && item.facts->is_readonly;
     command.blocks = command.blocks || blocks(number);
+    command.runs_script =
+        command.runs_script || (item.facts != nullptr && client::runs_script(*item.facts));
     if (command.place == client::kAnywhere && !router.has_one_group())
       command.place = place_of(router, number);
   }
@@ -161,8 +161,9 @@ void Batch::run(Engine& engine, const client::CallOptions& options) {
 void Batch::run_segment(Engine& engine, Numbers numbers, const client::CallOptions& options) {
   while (!numbers.empty()) {
     run_once(engine, numbers, options);
-    std::erase_if(numbers, [this](std::size_t number) {
-      return failures_.contains(number) || !can_go_on(replies_[number]);
+    std::erase_if(numbers, [&](std::size_t number) {
+      return failures_.contains(number) ||
+             !can_go_on(engine, replies_[number], items_[number].facts);
     });
     if (numbers.empty()) return;
     run_alone(engine, numbers[0], options);
@@ -273,7 +274,7 @@ Batch::Committed Batch::commit(Engine& engine, const client::CallOptions& option
       return Committed::yes;
     }
   }
-  if (can_go_on(refusal)) return Committed::again;
+  if (can_go_on(engine, refusal, nullptr)) return Committed::again;
   fail_all(library::to_error(refusal));
   return Committed::yes;
 }

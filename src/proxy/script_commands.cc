@@ -24,11 +24,13 @@ class Session::ScriptCall final : public client::Answer {
       is_loading_ = false;
       return start();
     }
+    // A script that has run may answer NOSCRIPT, too, with words of its own.
+    const bool is_missing = reply.starts_with("-NOSCRIPT No matching script.");
     const std::string* const text =
-        reply.starts_with("-NOSCRIPT") && !was_loaded_ ? worker_.scripts().find(digest_) : nullptr;
+        is_missing && !was_loaded_ ? worker_.scripts().find(digest_) : nullptr;
     if (text == nullptr) {
       const std::unique_ptr<ScriptCall> self(this);
-      if (!reply.starts_with("-NOSCRIPT")) backend_.scripts.insert(digest_);
+      if (!is_missing) backend_.scripts.insert(digest_);
       return pending_.on_reply(reply);
     }
     is_loading_ = was_loaded_ = true;
