@@ -78,3 +78,22 @@ def test_a_script_that_a_replica_refuses_goes_to_the_primary(nodes: Nodes):
     second.call("REPLICAOF", "NO", "ONE")
     first.follow(second)
     assert proxy.call("EVAL", script, 1, "n") == 2
+
+
+def test_a_watch_is_kept_or_fails_the_transaction(nodes: Nodes):
+    proxy = start_proxy(nodes, url_of(nodes.banyan()))
+    client = proxy.client()
+
+    def commit():
+        return client.pipeline([("MULTI",), ("SET", "w", 0), ("EXEC",)])[2]
+    for between in (("SELECT", 0), ("HELLO", 2)):
+        client.pipeline([("WATCH", "w"), between])
+        assert commit() == ["OK"]
+        client.pipeline([("WATCH", "w"), between])
+        proxy.call("INCR", "w")
+        assert commit() is None
+    client.pipeline([("WATCH", "w"), ("SELECT", 1), ("SELECT", 0), ("WATCH", "other")])
+    assert commit() is None and commit() == ["OK"]
+    for end in ("UNWATCH", "RESET"):
+        client.pipeline([("WATCH", "w"), ("SELECT", 1), ("SELECT", 0), (end,)])
+        assert commit() == ["OK"]

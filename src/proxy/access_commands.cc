@@ -82,7 +82,11 @@ void Session::change_access(const Access& access, std::string text, bool is_logi
 }
 
 void Session::enter(const Access& access) {
-  forget_watch();
+  if (is_watching()) {
+    if (access == access_) return;
+    forget_watch();
+    has_lost_watch_ = true;
+  }
   if (access.user != access_.user || access.password != access_.password) forget_channels();
   const bool has_tracked = access_.is_tracking();
   if (has_tracked) backend_->router.set_tracker(nullptr);
@@ -206,6 +210,7 @@ std::string Session::hello_text(int protocol) const {
 
 void Session::reset(const Request&) {
   transaction_.reset();
+  forget_watch();
   forget_channels();
   facts_.name.clear();
   replies_ = ReplyMode::on;

@@ -131,6 +131,10 @@ void Session::exec(const Request& request) {
     return reply_error(leaves_slot ? "CROSSSLOT Keys in request don't hash to the same slot"
                                    : "EXECABORT Transaction discarded because of previous errors.");
   }
+  if (has_lost_watch_) {
+    forget_watch();
+    return reply(access_.protocol == 3 ? "_\r\n" : "*-1\r\n");
+  }
   if (transaction->count() == 0 && !is_watching()) return reply("*0\r\n");
   client::Command command = transaction->take_command();
   command.timeout = request_timeout();
@@ -175,6 +179,7 @@ void Session::unwatch(const Request&) {
 }
 
 void Session::forget_watch() {
+  has_lost_watch_ = false;
   if (!is_watching()) return;
   backend_->router.close_session(std::exchange(watch_, client::SessionId::none), false);
 }
