@@ -97,3 +97,21 @@ def test_a_watch_is_kept_or_fails_the_transaction(nodes: Nodes):
     for end in ("UNWATCH", "RESET"):
         client.pipeline([("WATCH", "w"), ("SELECT", 1), ("SELECT", 0), (end,)])
         assert commit() == ["OK"]
+
+
+def test_commands_about_other_clients_take_the_rights_at_the_servers(nodes: Nodes):
+    server = nodes.banyan()
+    server.call("ACL", "SETUSER", "low", "on", ">x", "~low:*", "+get")
+    server.call("CONFIG", "SET", "requirepass", "secret")
+    proxy = start_proxy(nodes, url_of(server), "--slowlog-slower-than", "0")
+    stranger, low, admin = (proxy.client() for _ in range(3))
+    assert low.call("AUTH", "low", "x") == admin.call("AUTH", "secret") == "OK"
+    commands = [("CLIENT", "LIST"), ("CLIENT", "UNBLOCK", 1), ("PROXY", "HOTKEYS"),
+                ("SLOWLOG", "GET"), ("SLOWLOG", "LEN"), ("SLOWLOG", "RESET"),
+                ("CLIENT", "KILL", "USER", "low")]
+    for client, code in ((stranger, "NOAUTH"), (low, "NOPERM")):
+        *replies, last = client.pipeline([*commands, ("ECHO", "last")])
+        assert [str(reply).split()[0] for reply in replies] == [code] * 7 and last == b"last"
+    replies = admin.pipeline([*commands, ("ECHO", "last")])
+    assert b"user=low" in replies[0] and replies[5:] == ["OK", 1, b"last"], replies
+    assert not any(isinstance(reply, ReplyError) for reply in replies), replies

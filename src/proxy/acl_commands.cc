@@ -1,9 +1,88 @@
-// The users of --acl-file: logging in, ACL, and what a changed file means for clients.
+// The users of --acl-file: logging in, ACL, and what a changed file means for clients. And what the
+// users of the servers may do with the proxy itself.
 #include <fmt/core.h>
 
 #include "proxy/ask_workers.h"
+#include "resp/request_writer.h"
 
 namespace banyan::proxy {
+namespace {
+
+// For a command that shows or ends what other clients do: one that takes the same rights at a
+// server, and does nothing there. Empty for all others.
+std::vector<Bytes> harmless_form(Bytes name, Bytes verb) {
+  constexpr Bytes kNoClient = "9223372036854775807";
+  const auto is = [&](Bytes a, Bytes b) {
+    return equals_ignoring_case(name, a) && equals_ignoring_case(verb, b);
+  };
+  if (is("client", "list")) return {"CLIENT", "LIST", "TYPE", "master"};
+  if (is("client", "kill")) return {"CLIENT", "KILL", "ID", kNoClient};
+  if (is("client", "unblock")) return {"CLIENT", "UNBLOCK", kNoClient};
+  if (is("slowlog", "len")) return {"SLOWLOG", "LEN"};
+  if (is("slowlog", "get") || is("slowlog", "reset") || is("proxy", "hotkeys"))
+    return {"SLOWLOG", "GET", "0"};
+  return {};
+}
+
+}  // namespace
+
+// Runs a command of the proxy when a server has accepted its harmless form. Any error refuses it: a
+// server says that it lacks a command before it asks for a password.
+class Session::Permit final : public client::Answer {
+ public:
+  Permit(PendingReply& pending, OwnCommand run, const Request& request)
+      : pending_(pending),
+        run_(run),
+        words_(request.words.begin(), request.words.end()),
+        facts_(request.facts) {}
+
+  void on_reply(Bytes reply) override {
+    const std::unique_ptr<Permit> self(this);
+    Session* const session = release();
+    if (session == nullptr) return;
+    if (reply.starts_with('-')) return session->reply(reply);
+    const std::vector<Bytes> words(words_.begin(), words_.end());
+    (session->*run_)({.words = words, .raw = {}, .facts = facts_});
+  }
+  void on_failure(const client::Failure& failure) override {
+    const std::unique_ptr<Permit> self(this);
+    if (Session* const session = release())
+      session->reply_error("ERR no server has confirmed the right to this command: " +
+                           failure.error.describe());
+  }
+
+ private:
+  // The requests behind it go on at the end of the turn. Null: the client has gone.
+  Session* release() {
+    Session* const session = pending_.session;
+    pending_.on_reply({});
+    return session;
+  }
+
+  PendingReply& pending_;
+  const OwnCommand run_;
+  const std::vector<std::string> words_;
+  const client::CommandFacts* const facts_;
+};
+
+void Session::run_if_permitted(OwnCommand own, const Request& request) {
+  const bool knows_users = worker_.users() != nullptr || !pool_.pool().password.empty();
+  const std::vector<Bytes> question = knows_users || request.words.size() < 2
+                                          ? std::vector<Bytes>()
+                                          : harmless_form(request.words[0], request.words[1]);
+  if (question.empty()) return (this->*own)(request);
+  client::Command command{.is_readonly = true, .timeout = request_timeout()};
+  resp::append_command(command.bytes, question);
+  PendingReply& pending = enqueue(0);
+  pending.is_silent = is_alone_ = true;
+  auto permit = std::make_unique<Permit>(pending, own, request);
+  backend_->router.start(std::move(command), *permit.release());
+}
+
+Bytes Session::user() const {
+  if (guard_ != nullptr && guard_->user() != nullptr) return guard_->user()->name;
+  return access_.user.empty() ? "default" : Bytes(access_.user);
+}
 
 bool Session::needs_login() const {
   if (const SharedUsers& users = worker_.users()) return users->needs_password();

@@ -65,10 +65,7 @@ class Session final : private StreamHandler, public ChannelClient, private clien
   std::string address() const;
   std::string local_address() const;
   std::string describe() const;  // as a line of CLIENT LIST
-  Bytes user() const {
-    if (guard_ != nullptr && guard_->user() != nullptr) return guard_->user()->name;
-    return access_.user.empty() ? "default" : Bytes(access_.user);
-  }
+  Bytes user() const;
   // Other users count from now on; `by` is the client that wants it so.
   void follow_users(const users::Users& users, std::uint64_t by);
   bool is_subscriber() const { return !channels_.empty(); }
@@ -160,7 +157,9 @@ class Session final : private StreamHandler, public ChannelClient, private clien
   void enter(const Access& access);
   std::string hello_text(int protocol) const;
 
-  // ---- Users of a file (acl_commands.cc).
+  // ---- Users of a file, and those of the servers (acl_commands.cc).
+  class Permit;
+  void run_if_permitted(OwnCommand own, const Request& request);
   bool needs_login() const;
   bool log_in_as(Bytes name, Bytes password);
   void acl(const Request& request);

@@ -358,7 +358,7 @@ bool Session::run_other(const Request& request) {
     if (count < own->least || count > own->most)
       reply_arity(name);
     else
-      (this->*own->run)(request);
+      run_if_permitted(own->run, request);
     return true;
   }
   if (request.facts == nullptr || !client::will_block(*request.facts, request.words)) {
