@@ -153,6 +153,12 @@ def test_a_ring_has_each_key_on_its_server(nodes: Nodes):
             1 for key in ("c", "d", "nowhere") if "refused" in driver.ask(f"get {key}"))
 
 
+def test_a_ring_whose_servers_differ_in_their_login_is_refused(nodes: Nodes):
+    address = nodes.banyan().address
+    with Driver(f"ring:jedis,redis://{address}*1,redis://{address}/1*1", "ask") as driver:
+        assert driver.process.wait(20) != 0
+
+
 def test_a_script_that_answers_like_a_refusal_runs_once(nodes: Nodes):
     server = nodes.banyan()
     script = r"redis.call('incr',KEYS[1])return{err='LOADING\32x'}"  # the driver splits at spaces

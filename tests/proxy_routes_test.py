@@ -170,3 +170,9 @@ def test_replicas_are_read_from_in_their_order(nodes: Nodes):
         wait_until(lambda: client.call("GET", "k") == b"v" and reads(first) > count,
                    "the next one answers")
     assert "--prefer" in refusal("--listen", "1", url_of(primary), "--prefer", "a:b")
+
+
+def test_a_ring_whose_urls_differ_in_their_login_is_refused(_: Nodes):
+    for second in ("rediss://127.0.0.1:2", "redis://127.0.0.1:2/1", "redis://:secret@127.0.0.1:2"):
+        said = refusal("--listen", "1", "redis://127.0.0.1:1", second)
+        assert "127.0.0.1:2: all URLs of a ring need the same" in said and "secret" not in said

@@ -136,4 +136,10 @@ Result<Deployment> parse_url(Bytes url) {
   return parsed;
 }
 
+bool have_same_login(const Deployment& first, const Deployment& second) {
+  const Login &a = first.login, &b = second.login;
+  return a.is_encrypted == b.is_encrypted && a.user == b.user && a.password == b.password &&
+         a.database == b.database;
+}
+
 }  // namespace banyan::client

@@ -18,4 +18,7 @@ namespace banyan::client {
 // A deployment with one origin.
 Result<Deployment> parse_url(Bytes url);
 
+// Whether two URLs agree in TLS, user, password and database, of which a Router has only one each.
+bool have_same_login(const Deployment& first, const Deployment& second);
+
 }  // namespace banyan::client

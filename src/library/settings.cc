@@ -99,6 +99,10 @@ void add_member(Settings& ring, std::string_view url, int weight, std::string_vi
     if (is_first) ring.deployment.origins.emplace_back();  // later ones do not hide the error
     return;
   }
+  if (!is_first && !client::have_same_login(*parsed, ring.deployment)) {
+    ring.error = "all servers of a ring need the same user, password and database, and TLS or none";
+    return;
+  }
   client::Origin& origin = parsed->origins[0];
   std::string named(name);
   if (named.empty() && *ring.places != Places::jedis)

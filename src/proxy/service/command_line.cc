@@ -166,7 +166,11 @@ class Parser {
     while (at_ < arguments_.size() && !arguments_[at_].starts_with('-')) {
       TRY(client::Deployment more, client::parse_url(arguments_[at_]));
       if (more.is_cluster || pool.servers.is_cluster)
-        return fail("a cluster cannot be part of a ring: " + arguments_[at_]);
+        return fail("a cluster cannot be part of a ring: " + name_of(more.origins[0]));
+      if (!client::have_same_login(more, pool.servers))
+        return fail(fmt::format(
+            "{}: all URLs of a ring need the same user, password and database, and TLS or none",
+            name_of(more.origins[0])));
       ++at_;
       pool.servers.origins.push_back(std::move(more.origins[0]));
     }

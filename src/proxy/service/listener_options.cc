@@ -74,8 +74,7 @@ Result<> add_prefix(Pool& pool, const std::string& prefix, const std::string& ur
   if (prefix.empty()) return fail("--prefix: it is empty; the URL of --listen has the other keys");
   if (more.is_cluster || servers.is_cluster)
     return fail(fmt::format("--prefix {}: a cluster cannot share a --listen with others", prefix));
-  if (more.login.greeting() != servers.login.greeting() ||
-      more.login.is_encrypted != servers.login.is_encrypted)
+  if (!client::have_same_login(more, servers))
     return fail(
         fmt::format("--prefix {}: user, password and database must be those of --listen", prefix));
   if (servers.placement == nullptr)
