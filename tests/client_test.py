@@ -188,9 +188,9 @@ def test_subscribers_go_on_and_hear_of_gaps(nodes: Nodes):
         wait_subscriber(driver, data)
         data[0].call("PUBLISH", "news", "first")
         assert driver.ask("hear") == "news first"
-        data[0].kill()
-        wait_until(lambda: any(port_told_by(watcher) != data[0].port for watcher in watchers),
-                   "a Sentinel tells of the new primary", 30)
+        data[0].pause()  # its connections stay open
+        wait_until(lambda: all(port_told_by(watcher) != data[0].port for watcher in watchers),
+                   "the Sentinels tell of the new primary", 30)
         new = next(node for node in data[1:] if node.port == port_told_by(watchers[0]))
         wait_subscriber(driver, data[1:])
         new.call("PUBLISH", "news", "second")

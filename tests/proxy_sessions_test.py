@@ -115,3 +115,13 @@ def test_commands_about_other_clients_take_the_rights_at_the_servers(nodes: Node
     replies = admin.pipeline([*commands, ("ECHO", "last")])
     assert b"user=low" in replies[0] and replies[5:] == ["OK", 1, b"last"], replies
     assert not any(isinstance(reply, ReplyError) for reply in replies), replies
+
+
+def test_events_of_keys_come_from_all_servers_of_a_ring(nodes: Nodes):
+    servers = [nodes.banyan(notify_keyspace_events="KEA") for _ in range(2)]
+    ring = start_proxy(nodes, *map(url_of, servers), "--ring", "modula:md5")
+    subscriber = ring.client()
+    subscriber.call("SUBSCRIBE", "__keyevent@0__:set")
+    keys = {b"k%d" % number for number in range(20)}
+    ring.client().pipeline([("SET", key, 1) for key in keys])
+    assert {subscriber.answer()[2] for _ in keys} == keys

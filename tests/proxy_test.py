@@ -12,6 +12,8 @@ from lib.ports import free_ports
 from lib.proxy import Proxy, start_proxy, url_of
 from lib.resp import Client, ReplyError
 from lib.wait import wait_until
+from proxy_succession_test import replace
+from sentinel_test import port_told_by, sentinel, wait_known
 from slot_migration_test import move, wait_over
 
 PYTHON = "/usr/bin/python3"  # with the packages of Debian
@@ -331,6 +333,21 @@ def test_channels(nodes: Nodes):
     check_channels(start_proxy(nodes, f"redis+cluster://{primaries[0].address}"))
 
 
+def test_subscribers_leave_a_frozen_primary(nodes: Nodes):
+    primary, replica = (nodes.banyan(repl_diskless_sync_delay=0) for _ in range(2))
+    replica.follow(primary)
+    watchers = [sentinel(nodes, server_path(), primary, "sentinel down-after-milliseconds g 1000")
+                for _ in range(3)]
+    wait_known(watchers, 1)
+    hosts = ",".join(node.address for node in watchers)
+    subscriber = start_proxy(nodes, f"redis+sentinel://{hosts}/g").client()
+    subscriber.call("SUBSCRIBE", "news")
+    primary.pause()
+    wait_until(lambda: port_told_by(watchers[0]) == replica.port, "the replica takes over", 60)
+    wait_until(lambda: replica.call("PUBLISH", "news", "x") == 1, "the proxy listens there", 30)
+    assert subscriber.answer() == [b"message", b"news", b"x"]
+
+
 def test_a_subscriber_that_does_not_read_ends(nodes: Nodes):
     proxy = start_proxy(nodes, url_of(nodes.banyan()))
     slow, quick = proxy.client(), proxy.client()
@@ -370,3 +387,4 @@ def test_passwords(nodes: Nodes):
 test_slots_move_and_nobody_notices.limit_s = 180
 test_redis_py_goes_on_while_slots_move_and_a_primary_dies.limit_s = 180
 test_a_sentinel_group_loses_its_primary.limit_s = 180
+test_subscribers_leave_a_frozen_primary.limit_s = 180

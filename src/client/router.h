@@ -77,6 +77,7 @@ class Router final : private Server::Owner, private RequestOwner, private Asker 
   // The group's number stays, and tells how often it has got a new primary.
   std::pair<std::size_t, unsigned> group_at(Place place) const;
   std::optional<Address> primary_at(Place place) const;
+  bool is_primary(const Address& address) const;  // of any group
   bool is_cluster() const { return deployment_.is_cluster; }
   bool has_one_group() const { return !deployment_.has_slots() && groups_.size() == 1; }
   // One server, that nothing can replace.

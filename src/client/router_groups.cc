@@ -140,6 +140,12 @@ std::optional<Address> Router::primary_at(Place place) const {
   return group->primary->address();
 }
 
+bool Router::is_primary(const Address& address) const {
+  return std::ranges::any_of(groups_, [&](const auto& group) {
+    return group->primary != nullptr && group->primary->address() == address;
+  });
+}
+
 Server* Router::choose(const Request& request) {
   if (request.only != nullptr) return request.only;
   if (request.target != nullptr) return request.target;

@@ -6,7 +6,7 @@
 namespace banyan::client {
 namespace {
 
-constexpr Duration kPause = 50ms;
+constexpr Duration kPause = 50ms, kNextLook = 100ms;
 constexpr std::array<const char*, 3> kPrefixes = {"", "P", "S"};  // of the verbs, by Way
 
 }  // namespace
@@ -16,7 +16,22 @@ Subscriber::Subscriber(Loop& loop, const Login& login, Where where, OnMessage on
   connect();
 }
 
-Subscriber::~Subscriber() { loop_.cancel(retry_); }
+Subscriber::~Subscriber() {
+  loop_.cancel(retry_);
+  loop_.cancel(look_);
+}
+
+void Subscriber::follow(WillDo will_do) {
+  will_do_ = std::move(will_do);
+  look();
+}
+
+void Subscriber::look() {
+  look_ = loop_.call_after(kNextLook, [this] { look(); });
+  const std::optional<Address> named = where_();
+  // After MOVED, the link is ahead of what `where_` knows: only a change of that counts.
+  if (named && named != address_ && named != named_ && !will_do_(address_)) start_anew();
+}
 
 void Subscriber::add(Way way, const std::string& name) {
   const auto [channel, is_new] = channels_.emplace(way, name);
@@ -46,7 +61,8 @@ void Subscriber::say(const char* verb, const Channel& channel) {
 }
 
 void Subscriber::connect() {
-  const std::optional<Address> to = moved_to_ ? std::exchange(moved_to_, std::nullopt) : where_();
+  named_ = where_();
+  const std::optional<Address> to = moved_to_ ? std::exchange(moved_to_, std::nullopt) : named_;
   if (!to) return try_later();
   address_ = *to;
   link_ = std::make_unique<Link>(loop_, address_, login_, static_cast<Link::Owner&>(*this));

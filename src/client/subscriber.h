@@ -39,6 +39,11 @@ class Subscriber final : private Link::Owner {
   Subscriber(const Subscriber&) = delete;
   Subscriber& operator=(const Subscriber&) = delete;
 
+  // From now on it goes along when `where` names another server, unless its own one will do: a
+  // replaced primary may be frozen or cut off, and never end the connection.
+  using WillDo = std::function<bool(const Address&)>;
+  void follow(WillDo will_do);
+
   // Is called whenever is_complete() has become true.
   void set_on_complete(std::function<void()> on_complete) { on_complete_ = std::move(on_complete); }
   // Set: a channel that this user may not have is given up, and told with the server's words. Not
@@ -63,6 +68,7 @@ class Subscriber final : private Link::Owner {
   void on_push(Link& link, const resp::Value& value) override;
   void connect();
   void try_later();
+  void look();
   void say(const char* verb, const Channel& channel);
   void confirm();
 
@@ -72,11 +78,13 @@ class Subscriber final : private Link::Owner {
   OnMessage on_message_;
   std::function<void()> on_complete_;
   OnRefused on_refused_;
+  WillDo will_do_;
   std::set<Channel> channels_;
   std::unique_ptr<Link> link_;
   Address address_;                  // of `link_`
   std::optional<Address> moved_to_;  // where the server has said that a sharded channel is
-  TimerId retry_ = TimerId::none;
+  std::optional<Address> named_;     // by `where_`, when `link_` was made
+  TimerId retry_ = TimerId::none, look_ = TimerId::none;
   std::deque<Channel> unconfirmed_;  // in the order in which they were sent
   bool has_gap_ = false;
   std::string error_;

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "client/subscriptions.h"
+
 namespace banyan::v1::detail {
 namespace {
 
@@ -25,26 +27,17 @@ void Listener::deliver(std::function<void(const Message&)> to) {
   engine_ = &core_->listening_engine();
 }
 
-std::vector<client::Place> Listener::places_for(Way way, const std::string& channel) const {
-  const client::Router& router = engine_->router();
-  if (router.has_one_group() || (router.is_cluster() && way != Way::shard))
-    return {client::kAnywhere};
-  if (way == Way::pattern) return router.all_places();
-  return {router.place_of(channel)};
-}
-
 void Listener::add(Channels kind, const Words& channels) {
   if (engine_ == nullptr) engine_ = &core_->engine();
   const auto way = static_cast<Way>(kind);
   const library::Engine::Lock lock = engine_->enter();
   for (std::size_t i = 0; i < channels.size(); ++i) {
     const std::string channel(channels.data()[i].text());
-    for (const client::Place place : places_for(way, channel)) {
+    for (const client::Place place : client::find_channel_places(engine_->router(), way, channel)) {
       std::unique_ptr<client::Subscriber>& subscriber = subscribers_[place];
       if (subscriber == nullptr)
-        subscriber = std::make_unique<client::Subscriber>(
-            engine_->loop(), core_->settings().deployment.login,
-            [this, place] { return engine_->router().primary_at(place); },
+        subscriber = client::make_subscriber(
+            engine_->loop(), engine_->router(), place,
             [this](const client::Message& message) { on_message(message); });
       subscriber->add(way, channel);
     }
@@ -57,9 +50,7 @@ void Listener::remove(Channels kind, const Words& channels) {
   const library::Engine::Lock lock = engine_->enter();
   for (std::size_t i = 0; i < channels.size(); ++i) {
     const std::string channel(channels.data()[i].text());
-    for (const client::Place place : places_for(way, channel))
-      if (const auto found = subscribers_.find(place); found != subscribers_.end())
-        found->second->remove(way, channel);
+    for (const auto& [place, subscriber] : subscribers_) subscriber->remove(way, channel);
   }
 }
 

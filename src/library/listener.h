@@ -1,8 +1,9 @@
 // Listener: the channels of one Subscription, and the messages that wait to be read.
 //
 // How it works  Channels of a ring, and sharded ones of a cluster, live where a key of their name
-//               would; other channels of a cluster on any node, patterns on all servers of a ring.
-//               While no thread calls next() or the client, messages wait in the kernel.
+//               would; other channels of a cluster on any node, patterns and events of keys on all
+//               servers of a ring. While no thread calls next() or the client, messages wait in the
+//               kernel.
 // Threads       next(): one at a time. The callback runs on the thread of the library.
 #pragma once
 
@@ -35,7 +36,6 @@ class Listener {
     std::function<void(const Message&)> to;  // null: the Listener has gone
   };
 
-  std::vector<client::Place> places_for(Way way, const std::string& channel) const;
   void on_message(const client::Message& message);
 
   const std::shared_ptr<Core> core_;

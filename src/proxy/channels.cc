@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "client/subscriptions.h"
+
 namespace banyan::proxy {
 namespace {
 
@@ -10,20 +12,15 @@ constexpr Duration kPatience = 10s;
 
 }  // namespace
 
-// In a cluster, any node has the messages of all; a ring has no such thing.
 std::vector<client::Place> Channels::places_for(const Channel& channel) const {
-  if (router_.has_one_group() || (router_.is_cluster() && channel.first != Way::shard))
-    return {client::kAnywhere};
-  if (channel.first == Way::pattern && router_.deployment().slots == 0) return router_.all_places();
-  return {router_.place_of_channel(channel.second)};
+  return client::find_channel_places(router_, channel.first, channel.second);
 }
 
 client::Subscriber& Channels::subscriber_at(client::Place place) {
   std::unique_ptr<client::Subscriber>& subscriber = subscribers_[place];
   if (subscriber == nullptr) {
-    subscriber = std::make_unique<client::Subscriber>(
-        loop_, router_.deployment().login, [this, place] { return router_.primary_at(place); },
-        [this](const client::Message& message) { on_message(message); });
+    subscriber = client::make_subscriber(
+        loop_, router_, place, [this](const client::Message& message) { on_message(message); });
     subscriber->set_on_complete([this] { on_complete(); });
     subscriber->set_on_refused(
         [this](const Channel& channel, const std::string& error) { on_refused(channel, error); });
@@ -44,8 +41,8 @@ void Channels::remove(ChannelClient& client, const Channel& channel) {
   if (found == clients_.end() || found->second.erase(&client) == 0 || !found->second.empty())
     return;
   clients_.erase(found);
-  for (const client::Place place : places_for(channel))
-    subscriber_at(place).remove(channel.first, channel.second);
+  for (const auto& [place, subscriber] : subscribers_)
+    subscriber->remove(channel.first, channel.second);
 }
 
 void Channels::confirm(ChannelClient& client, PendingReply& pending, std::string reply,

@@ -1,0 +1,28 @@
+#include "client/subscriptions.h"
+
+#include <utility>
+
+namespace banyan::client {
+
+// In a cluster, any node has the messages of all; a ring has no such thing.
+std::vector<Place> find_channel_places(const Router& router, Subscriber::Way way, Bytes name) {
+  using Way = Subscriber::Way;
+  if (router.has_one_group() || (router.is_cluster() && way != Way::shard)) return {kAnywhere};
+  const bool is_event = name.starts_with("__keyspace@") || name.starts_with("__keyevent@");
+  const bool comes_from_all = way == Way::pattern || (way == Way::channel && is_event);
+  if (comes_from_all && !router.deployment().has_slots()) return router.all_places();
+  return {router.place_of_channel(name)};
+}
+
+std::unique_ptr<Subscriber> make_subscriber(Loop& loop, const Router& router, Place place,
+                                            Subscriber::OnMessage on_message) {
+  auto subscriber = std::make_unique<Subscriber>(
+      loop, router.deployment().login, [&router, place] { return router.primary_at(place); },
+      std::move(on_message));
+  subscriber->follow([&router, place](const Address& address) {
+    return place == kAnywhere && router.is_primary(address);
+  });
+  return subscriber;
+}
+
+}  // namespace banyan::client
