@@ -172,6 +172,20 @@ def test_replicas_are_read_from_in_their_order(nodes: Nodes):
     assert "--prefer" in refusal("--listen", "1", url_of(primary), "--prefer", "a:b")
 
 
+def test_a_read_in_parts_finds_own_writes(nodes: Nodes):
+    groups = [make_group(nodes), make_group(nodes)]
+    proxy = start_proxy(nodes, url_of(*groups[0][:2]), "--prefix", "b", url_of(*groups[1][:2]),
+                        "--reads", "prefer-replica", "--max-lag", "5000", "--read-own-writes")
+    with proxy.client() as writer, proxy.client() as other:
+        writer.call("MSET", "a", "old", "b", "old")
+        wait_until(lambda: [other.call("GET", key) for key in "ab"] == [b"old"] * 2
+                   and all(reads(replica) for _, replica, _ in groups), "replicas answer", 30)
+        for _, _, link in groups:
+            link.stall()
+        writer.call("MSET", "a", "new", "b", "new")
+        assert writer.call("MGET", "a", "b") == [b"new"] * 2
+
+
 def test_a_ring_whose_urls_differ_in_their_login_is_refused(_: Nodes):
     for second in ("rediss://127.0.0.1:2", "redis://127.0.0.1:2/1", "redis://:secret@127.0.0.1:2"):
         said = refusal("--listen", "1", "redis://127.0.0.1:1", second)

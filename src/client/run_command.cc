@@ -30,6 +30,7 @@ class Parts {
         facts_(*find_command(words)),
         options_{.timeout = options.timeout,
                  .from = options.from,
+                 .as_of = options.as_of,
                  .caching = options.caching,
                  .sender = options.sender},
         deadline_(router.now() + options.timeout),
