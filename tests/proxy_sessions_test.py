@@ -117,6 +117,16 @@ def test_commands_about_other_clients_take_the_rights_at_the_servers(nodes: Node
     assert not any(isinstance(reply, ReplyError) for reply in replies), replies
 
 
+def test_commands_for_one_server_by_name_are_refused(nodes: Nodes):
+    server = nodes.banyan()
+    proxy = start_proxy(nodes, url_of(server))
+    for words in (("SHUTDOWN", "NOSAVE"), ("REPLICAOF", "NO", "ONE"), ("SLAVEOF", "NO", "ONE"),
+                  ("FAILOVER",)):
+        assert proxy.error_of(*words) == \
+            f"ERR {words[0]} needs a connection to a server, not to a proxy"
+    assert server.is_running()
+
+
 def test_events_of_keys_come_from_all_servers_of_a_ring(nodes: Nodes):
     servers = [nodes.banyan(notify_keyspace_events="KEA") for _ in range(2)]
     ring = start_proxy(nodes, *map(url_of, servers), "--ring", "modula:md5")
