@@ -168,6 +168,18 @@ def test_a_script_that_answers_like_a_refusal_runs_once(nodes: Nodes):
     assert server.call("GET", "n") == b"3"
 
 
+def test_pipelines_of_a_ring_publish_where_the_subscribers_are(nodes: Nodes):
+    servers = [nodes.banyan(), nodes.banyan()]
+    urls = ",".join(f"redis://{server.address}*1" for server in servers)
+    with Driver(f"ring:jedis,{urls}", "ask") as driver:
+        for name in (f"c{number}" for number in range(20)):
+            driver.ask(f"set {name} x")
+            with next(each for each in servers if each.call("EXISTS", name)).client() as subscriber:
+                subscriber.call("SUBSCRIBE", name)
+                for way in ("together", "atomic"):
+                    assert driver.ask(f"{way} publish {name} m") == "1"
+
+
 def wait_subscriber(driver: Driver, nodes: list[Node], question: str = "NUMSUB") -> None:
     """The library does nothing while no thread calls it."""
     wait_until(lambda: driver.ask("exists k") and any(

@@ -127,6 +127,33 @@ def test_commands_for_one_server_by_name_are_refused(nodes: Nodes):
     assert server.is_running()
 
 
+def test_commands_without_keys_in_a_transaction(nodes: Nodes):
+    servers = [nodes.banyan(), nodes.banyan()]
+    ring = start_proxy(nodes, *map(url_of, servers), "--ring", "modula:md5")
+    client, subscriber = ring.client(), ring.client()
+    names = [f"c{number}" for number in range(10)]
+    for name in names:
+        subscriber.call("SUBSCRIBE", name)
+    for name in names:
+        assert client.pipeline([("MULTI",), ("PUBLISH", name, "m"), ("EXEC",)])[2] == [1]
+        assert client.pipeline([("MULTI",), ("SET", name, 1), ("PUBLISH", name, "m"), ("PING",),
+                                ("EXEC",)])[4] == ["OK", 1, "PONG"]
+    client.call("MULTI")
+    assert any(error_of(lambda name=name: client.call("PUBLISH", name, "m")).startswith("CROSSSLOT")
+               for name in names)
+    client.call("DISCARD")
+    single = start_proxy(nodes, url_of(servers[0])).client()
+    for by, words, why in (
+            (client, ("FLUSHALL",), "concerns all servers"),
+            (client, ("SCAN", 0), "concerns all servers"),
+            (single, ("CLIENT", "KILL", "TYPE", "pubsub"), "cannot be part"),
+            (single, ("CLUSTER", "INFO"), "cannot be part"),
+            (single, ("SHUTDOWN", "NOSAVE"), "cannot be part")):
+        _, queued, done = by.pipeline([("MULTI",), words, ("EXEC",)])
+        assert why in str(queued) and str(done).startswith("EXECABORT"), (words, queued, done)
+    assert single.pipeline([("MULTI",), ("FLUSHALL",), ("EXEC",)])[2] == ["OK"]
+
+
 def test_events_of_keys_come_from_all_servers_of_a_ring(nodes: Nodes):
     servers = [nodes.banyan(notify_keyspace_events="KEA") for _ in range(2)]
     ring = start_proxy(nodes, *map(url_of, servers), "--ring", "modula:md5")

@@ -58,6 +58,8 @@ Result<Place> find_place(const Router& router, const CommandFacts& facts,
                          std::span<const Bytes> words) {
   if (router.has_one_group()) return Place{0};
   if (!has_right_arity(facts, words.size())) return kAnywhere;  // any server refuses it
+  // Only the nodes of a cluster pass messages on to each other.
+  if (facts.name == "publish" && !router.is_cluster()) return router.place_of_channel(words[1]);
   std::vector<std::size_t> keys, patterns;
   find_keys(facts, words, keys);
   find_patterns(facts, words, patterns);

@@ -25,8 +25,8 @@ Command make_command(Router& router, std::span<const Bytes> words, const CallOpt
 Command make_command(Router& router, const CommandFacts* facts, std::span<const Bytes> words,
                      const CallOptions& options);
 
-// Where all keys of a command are; kAnywhere: it has none. An error when they are in several
-// places, or can be.
+// Where all keys of a command are, or the subscribers of PUBLISH; kAnywhere: it has none. An error
+// when they are in several places, or can be.
 Result<Place> find_place(const Router& router, const CommandFacts& facts,
                          std::span<const Bytes> words);
 

@@ -89,6 +89,10 @@ std::string Batch::key_of(std::size_t number) const {
 
 client::Place Batch::place_of(const client::Router& router, std::size_t number) const {
   if (place_) return *place_;
+  const client::CommandFacts* const facts = items_[number].facts;
+  if (facts != nullptr && facts->name == "publish" && !router.is_cluster())
+    if (const std::vector<std::string> words = words_of(number); words.size() > 1)
+      return router.place_of_channel(words[1]);
   const std::string key = key_of(number);
   return key.empty() ? client::kAnywhere : router.place_of(key);
 }

@@ -8,16 +8,36 @@
 #include "resp/request_writer.h"
 
 namespace banyan::proxy {
+namespace {
 
-std::string Transaction::add(const client::Router& router, std::span<const Bytes> words) {
+bool concerns_all_servers(const client::CommandFacts& facts) {
+  return facts.name == "scan" ||
+         (facts.spread == client::Spread::everywhere && facts.name != "ping");
+}
+
+// As outside of a transaction: a command of a module has its key first.
+Result<client::Place> place_of_command(const client::Router& router,
+                                       const client::CommandFacts* facts,
+                                       std::span<const Bytes> words) {
+  if (facts != nullptr) return find_place(router, *facts, words);
+  return words.size() > 1 ? router.place_of(words[1]) : client::kAnywhere;
+}
+
+}  // namespace
+
+std::string Transaction::add(const client::Router& router, std::span<const Bytes> words,
+                             bool is_for_servers) {
   const client::CommandFacts* const facts = client::find_command(words);
   std::string wrong;
   if (facts != nullptr && !client::has_right_arity(*facts, words.size())) {
     wrong = fmt::format("ERR wrong number of arguments for '{}' command", facts->name);
-  } else if (facts != nullptr && facts->changes_connection) {
+  } else if (!is_for_servers || (facts != nullptr && facts->changes_connection)) {
     wrong = fmt::format("ERR {} cannot be part of a transaction through a proxy", upper(words[0]));
-  } else if (facts != nullptr) {
-    const Result<client::Place> place = find_place(router, *facts, words);
+  } else if (facts != nullptr && concerns_all_servers(*facts) && !router.has_one_group()) {
+    wrong =
+        fmt::format("ERR {} concerns all servers, and a transaction runs on one", upper(words[0]));
+  } else {
+    const Result<client::Place> place = place_of_command(router, facts, words);
     if (!place || (*place != client::kAnywhere && place_ != client::kAnywhere && *place != place_))
       wrong = "CROSSSLOT Keys in request don't hash to the same slot";
     else if (*place != client::kAnywhere)

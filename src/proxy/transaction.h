@@ -13,8 +13,8 @@ namespace banyan::proxy {
 
 class Transaction {
  public:
-  // Returns the text of an error, or an empty one.
-  std::string add(const client::Router& router, std::span<const Bytes> words);
+  // Returns the text of an error, or an empty one. `is_for_servers`: a server may get the command.
+  std::string add(const client::Router& router, std::span<const Bytes> words, bool is_for_servers);
   void refuse() { is_refused_ = true; }
 
   bool is_refused() const { return is_refused_; }

@@ -3,8 +3,9 @@
 
 #include <memory>
 
-#include "proxy/session.h"
+#include "proxy/session_table.h"
 #include "proxy/transaction.h"
+#include "proxy/worker.h"
 #include "resp/request_writer.h"
 
 namespace banyan::proxy {
@@ -25,6 +26,13 @@ Bytes last_of(Bytes replies) {
 bool is_redirected(Bytes replies) {
   while (replies.starts_with('+')) replies.remove_prefix(replies.find('\n') + 1);
   return replies.starts_with("-MOVED") || replies.starts_with("-ASK");
+}
+
+// Of the commands that the proxy answers or refuses itself. The others would show or end the
+// connections that all clients share, or hit one server by chance.
+bool means_the_same_at_servers(Bytes name) {
+  return name.starts_with("eval") || name == "script" || name == "echo" || name == "ping" ||
+         name == "info";
 }
 
 }  // namespace
@@ -116,7 +124,10 @@ void Session::queue(const Request& request) {
     transaction_->refuse();
     return reply_error("ERR the transaction is too large for a proxy");
   }
-  const std::string wrong = transaction_->add(backend_->router, request.words);
+  const OwnEntry* const own = find_own(request.words[0]);
+  const bool is_for_servers = own == nullptr || means_the_same_at_servers(own->name) ||
+                              (own->name == "acl" && worker_.users() == nullptr);
+  const std::string wrong = transaction_->add(backend_->router, request.words, is_for_servers);
   wrong.empty() ? reply("+QUEUED\r\n") : reply_error(wrong);
 }
 
