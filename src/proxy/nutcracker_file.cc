@@ -116,6 +116,10 @@ Result<Pool> complete(PoolDraft draft, std::vector<std::string>& warnings) {
     return fail("sentinel_auth: there are no sentinels");
   if (draft.has("reads") && !draft.has("sentinels") && !draft.has("cluster"))
     return fail("reads: only sentinels and clusters tell which replicas there are");
+  const bool reads_replicas = draft.pool.reads != client::ReadFrom::primary;
+  if (draft.has("max_lag") && !reads_replicas)
+    return fail("max_lag: it belongs to reads: replica, prefer-replica or nearest");
+  if (!draft.has("max_lag") && reads_replicas) draft.pool.servers.lag_max = kDefaultLagMax;
   if (!draft.ejects) draft.pool.servers.ejection = {};
   if (draft.ejects && draft.has("sentinels"))
     return fail(

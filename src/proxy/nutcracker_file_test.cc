@@ -119,6 +119,19 @@ TEST(NutcrackerFile, ignores_redis_db_where_twemproxy_does) {
             "line 1: pool 'alpha': database: it cannot stand beside redis_db");
 }
 
+TEST(NutcrackerFile, bounds_the_lag_of_replicas_as_it_says) {
+  const std::string group = "  sentinels:\n   - s1:26379\n", servers = "   - users:1\n";
+  const auto lag_of = [&](const std::string& keys) {
+    return parsed(file(group + keys, servers)).pools[0].servers.lag_max;
+  };
+  EXPECT_EQ(lag_of(""), 0ms);
+  EXPECT_EQ(lag_of("  max_lag: 300\n  reads: replica\n"), 300ms);
+  EXPECT_EQ(lag_of("  reads: replica\n  max_lag: 0\n"), 0ms);
+  EXPECT_EQ(
+      refusal(file(group + "  max_lag: 300\n", servers)),
+      "line 1: pool 'alpha': max_lag: it belongs to reads: replica, prefer-replica or nearest");
+}
+
 TEST(NutcrackerFile, may_name_groups_of_sentinels) {
   const Pool pool = parsed(file("  sentinels:\n   - s1:26379\n   - '[::1]:26379'\n  zone: a\n"
                                 "  sentinel_auth: pw\n  reads: nearest\n",
@@ -130,6 +143,7 @@ TEST(NutcrackerFile, may_name_groups_of_sentinels) {
   EXPECT_EQ(pool.servers.origins[1].servers[1].to_string(), "[::1]:26379");
   EXPECT_EQ(pool.servers.sentinel_login.password, "pw");
   EXPECT_EQ(pool.reads, client::ReadFrom::nearest);
+  EXPECT_EQ(pool.servers.lag_max, 1s);
   EXPECT_TRUE(pool.servers.login.asks_for_zone);
   EXPECT_EQ(
       refusal(file("  sentinels:\n   - s1:26379\n")),

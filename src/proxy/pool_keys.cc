@@ -224,6 +224,11 @@ constexpr Key kKeys[] = {
     {"cluster", add_address<&PoolDraft::cluster>, true},
     {"database", set_number<&PoolDraft::database>},
     {"reads", set_reads},
+    {"max_lag",
+     [](PoolDraft& draft, Bytes text) -> Result<> {
+       TRY(draft.pool.servers.lag_max, parse_ms(text));
+       return {};
+     }},
     {"zone",
      [](PoolDraft& draft, Bytes text) -> Result<> {
        draft.pool.servers.zone = text;

@@ -16,6 +16,9 @@ namespace banyan::proxy {
 // Where reads go, in the words of users.
 Result<client::ReadFrom> parse_reads(Bytes way);
 
+// How old the data of a replica may be, unless the operator says otherwise.
+inline constexpr Duration kDefaultLagMax = 1s;
+
 struct HotLimits {
   std::size_t keys = 0, bytes = 0;  // 0: nothing is kept
 };

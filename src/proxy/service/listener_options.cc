@@ -12,12 +12,22 @@ namespace banyan::proxy {
 
 namespace {
 
-constexpr Duration kLagMax = 1s;
 constexpr std::int64_t kLagMsLargest = 86'400'000;
 
 Result<> set_reads(Pool& pool, const std::string& way) {
   TRY_IN(pool.reads, parse_reads(way), "--reads");
-  pool.servers.lag_max = pool.reads == client::ReadFrom::primary ? 0us : kLagMax;
+  pool.servers.lag_max = pool.reads == client::ReadFrom::primary ? 0us : kDefaultLagMax;
+  return {};
+}
+
+// USER,USER...
+Result<> set_readers(Pool& pool, const std::string& text) {
+  if (pool.reads == client::ReadFrom::primary)
+    return fail("--reads-for belongs behind --reads replica, prefer-replica or nearest");
+  for (const auto name : std::views::split(text, ','))
+    pool.readers.emplace_back(name.begin(), name.end());
+  if (text.empty() || std::ranges::count(pool.readers, "") > 0)
+    return fail("--reads-for: a name is empty");
   return {};
 }
 
