@@ -154,6 +154,22 @@ def test_commands_without_keys_in_a_transaction(nodes: Nodes):
     assert single.pipeline([("MULTI",), ("FLUSHALL",), ("EXEC",)])[2] == ["OK"]
 
 
+def test_no_message_comes_before_the_confirmation(nodes: Nodes):
+    default, other = nodes.banyan(), nodes.banyan()
+    proxy = start_proxy(nodes, url_of(default), "--prefix", "b", url_of(other))
+    first, second = proxy.client(), proxy.client()
+    first.call("SUBSCRIBE", "a")
+    other.pause()
+    second.send("SUBSCRIBE", "a", "b")
+    wait_until(lambda: b" sub=2 " in proxy.call("CLIENT", "LIST"), "the proxy has the request")
+    default.call("PUBLISH", "a", "early")
+    assert first.answer()[2] == b"early"
+    other.resume()
+    assert [second.answer()[0], second.answer()[0]] == [b"subscribe"] * 2
+    default.call("PUBLISH", "a", "late")
+    assert second.answer() == [b"message", b"a", b"late"]
+
+
 def test_events_of_keys_come_from_all_servers_of_a_ring(nodes: Nodes):
     servers = [nodes.banyan(notify_keyspace_events="KEA") for _ in range(2)]
     ring = start_proxy(nodes, *map(url_of, servers), "--ring", "modula:md5")

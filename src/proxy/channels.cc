@@ -1,6 +1,7 @@
 #include "proxy/channels.h"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "client/subscriptions.h"
@@ -29,11 +30,11 @@ client::Subscriber& Channels::subscriber_at(client::Place place) {
 }
 
 void Channels::add(ChannelClient& client, const Channel& channel) {
-  std::set<ChannelClient*>& clients = clients_[channel];
+  Clients& clients = clients_[channel];
   if (clients.empty())
     for (const client::Place place : places_for(channel))
       subscriber_at(place).add(channel.first, channel.second);
-  clients.insert(&client);
+  clients.emplace(&client, true);
 }
 
 void Channels::remove(ChannelClient& client, const Channel& channel) {
@@ -47,9 +48,18 @@ void Channels::remove(ChannelClient& client, const Channel& channel) {
 
 void Channels::confirm(ChannelClient& client, PendingReply& pending, std::string reply,
                        std::vector<Channel> added) {
+  set_hearing(client, added, false);
   waiting_.push_back(
       {&client, &pending, std::move(reply), std::move(added), loop_.now() + kPatience});
   on_complete();
+}
+
+void Channels::set_hearing(ChannelClient& client, const std::vector<Channel>& channels,
+                           bool hears) {
+  for (const Channel& channel : channels)
+    if (const auto found = clients_.find(channel);
+        found != clients_.end() && found->second.contains(&client))
+      found->second[&client] = hears;
 }
 
 // Servers that have none of them do not matter.
@@ -69,15 +79,18 @@ void Channels::on_complete() {
     confirmed.push_back(std::move(waiting));
     return true;
   });
-  for (const Waiting& waiting : confirmed) waiting.pending->on_reply(waiting.reply);
+  for (const Waiting& waiting : confirmed) {
+    if (waiting.pending->session != nullptr) set_hearing(*waiting.client, waiting.added, true);
+    waiting.pending->on_reply(waiting.reply);
+  }
 }
 
 void Channels::on_refused(const Channel& channel, const std::string& error) {
   const auto found = clients_.find(channel);
   if (found == clients_.end()) return;
-  const std::set<ChannelClient*> clients = std::move(found->second);
+  const Clients clients = std::move(found->second);
   clients_.erase(found);
-  for (ChannelClient* client : clients) {
+  for (ChannelClient* client : std::views::keys(clients)) {
     const auto waiting = std::ranges::find_if(waiting_, [client](const Waiting& each) {
       return each.client == client && each.pending->session != nullptr;
     });
@@ -117,7 +130,8 @@ void Channels::on_message(const client::Message& message) {
                                            : Way::channel;
   const auto found = clients_.find({way, way == Way::pattern ? message.pattern : message.channel});
   if (found == clients_.end()) return;
-  for (ChannelClient* client : found->second) client->deliver(message);
+  for (const auto& [client, hears] : found->second)
+    if (hears) client->deliver(message);
 }
 
 }  // namespace banyan::proxy

@@ -2,7 +2,8 @@
 // every message once, for all of them.
 //
 // Vocabulary   A channel is subscribed by its name, by a pattern, or sharded: `Way`.
-// Invariants   A client hears that it is subscribed when the server has confirmed it.
+// Invariants   A client hears that it is subscribed when the server has confirmed it, and gets no
+//              message of the channel before that.
 // Threads      The loop's.
 // Failure      A client whose channels are not confirmed in time gets an error, and is closed. What
 //              is sent while a connection is made anew is missed, as without a proxy.
@@ -52,6 +53,7 @@ class Channels {
   bool is_idle() const { return subscribers_.empty(); }
 
  private:
+  using Clients = std::map<ChannelClient*, bool>;  // false: it waits for the confirmation
   struct Waiting {
     ChannelClient* client;  // unless `pending` says that it has gone
     PendingReply* pending;
@@ -63,13 +65,14 @@ class Channels {
   std::vector<client::Place> places_for(const Channel& channel) const;
   client::Subscriber& subscriber_at(client::Place place);
   void on_message(const client::Message& message);
+  void set_hearing(ChannelClient& client, const std::vector<Channel>& channels, bool hears);
   bool are_confirmed(const std::vector<Channel>& channels) const;
   void on_complete();
   void on_refused(const Channel& channel, const std::string& error);
 
   Loop& loop_;
   const client::Router& router_;
-  std::map<Channel, std::set<ChannelClient*>> clients_;
+  std::map<Channel, Clients> clients_;
   std::map<client::Place, std::unique_ptr<client::Subscriber>> subscribers_;
   std::vector<Waiting> waiting_;
 };
