@@ -1,10 +1,11 @@
 """What operators see of a proxy, and the limits that they set."""
 import os
 import signal
+import subprocess
 import time
 from pathlib import Path
 
-from lib.nodes import Nodes
+from lib.nodes import ROOT, Nodes
 from lib.ports import free_ports
 from lib.prometheus import fetch, metrics
 from lib.proxy import Proxy, start_proxy, url_of
@@ -286,3 +287,19 @@ def test_the_options_stand_beside_twemproxys_file(nodes: Nodes):
         wait_until(lambda: "beta: 1 of 1 servers answer" in fetch(port, "/health").body, "beta")
         assert metrics(port)["banyan_proxy_clients"].one(pool="beta") == 0
     proxy.close()
+
+
+def test_the_check_of_a_virtual_address_asks_the_workers_alone(nodes: Nodes):
+    def passes(*words) -> bool:
+        return subprocess.run([ROOT / "packaging/vip/check-proxy", *map(str, words)],
+                              capture_output=True).returncode == 0
+    server, port = nodes.banyan(), free_ports(1)
+    proxy = start_proxy(nodes, url_of(server), "--workers", "2", "--metrics", str(port))
+    ours = start_ours(nodes, "a:\n  listen: PORT1\n  redis: true\n"
+                      f"  servers:\n   - {server.address}:1\n")
+    server.kill()
+    wait_until(lambda: passes("127.0.0.1", ours.statistics_port), "the statistics count")
+    ours.close()
+    wait_until(lambda: passes("--metrics", "127.0.0.1", port), "the page counts")
+    proxy.pause()
+    wait_until(lambda: not passes("--metrics", "127.0.0.1", port), "a frozen proxy fails")

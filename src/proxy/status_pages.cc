@@ -33,7 +33,12 @@ void StatusPages::answer(const http::Request& request, http::Server::Answer answ
       answer({.status = health.is_well ? http::Status::ok : http::Status::unavailable,
               .body = (health.is_well ? "OK\n" : "") + health.report});
     });
-  answer({.status = http::Status::not_found, .body = "The pages are /metrics and /health.\n"});
+  if (request.path == "/alive")
+    return proxy_.main_worker().ask_all(
+        [](Worker&) { return std::string(); },
+        [answer = std::move(answer)](std::span<const std::string>) { answer({.body = "OK\n"}); });
+  answer(
+      {.status = http::Status::not_found, .body = "The pages are /metrics, /health and /alive.\n"});
 }
 
 }  // namespace banyan::proxy

@@ -1,5 +1,5 @@
-// StatusPages: what a proxy tells monitoring over HTTP: /metrics for Prometheus, and /health for
-// load balancers.
+// StatusPages: what a proxy tells monitoring over HTTP: /metrics for Prometheus, /health for load
+// balancers, and /alive, which asks the workers and no server, for a virtual address.
 //
 // Threads   The main loop's. Destroyed after Env::run(), before the Proxy.
 // Failure   start() says why it cannot listen.

@@ -33,7 +33,7 @@ const char* const kUsage =
     "  --tls-listen ADDRESS   where clients of the --listen before it connect with TLS\n"
     "\n"
     "Operation, but for TLS also with -c:\n"
-    "  --metrics ADDRESS where /metrics (for Prometheus) and /health are served over HTTP\n"
+    "  --metrics ADDRESS where /metrics (for Prometheus), /health and /alive are served by HTTP\n"
     "  --acl-file FILE   users, as Redis has them in such a file; the servers do not know them\n"
     "  --max-clients N   at once\n"
     "  --max-reply BYTES for one request\n"
