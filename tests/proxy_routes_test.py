@@ -190,3 +190,17 @@ def test_a_ring_whose_urls_differ_in_their_login_is_refused(_: Nodes):
     for second in ("rediss://127.0.0.1:2", "redis://127.0.0.1:2/1", "redis://:secret@127.0.0.1:2"):
         said = refusal("--listen", "1", "redis://127.0.0.1:1", second)
         assert "127.0.0.1:2: all URLs of a ring need the same" in said and "secret" not in said
+
+
+def test_only_some_users_read_from_replicas(nodes: Nodes):
+    primary, replica, _ = make_group(nodes)
+    for node in (primary, replica):
+        node.call("ACL", "SETUSER", "reports", "on", ">x", "~*", "+@all")
+    proxy = before(nodes, primary, replica, options=(
+        "--reads", "replica", "--max-lag", "0", "--reads-for", "other,reports"))
+    with proxy.client() as client:
+        client.call("GET", "k")
+        assert (reads(primary), reads(replica)) == (1, 0)
+        client.call("AUTH", "reports", "x")
+        wait_until(lambda: client.call("GET", "k") is None and reads(replica), "it reads there")
+    assert "belongs behind --reads" in refusal("--listen", "1", url_of(primary), "--reads-for", "a")

@@ -1,6 +1,7 @@
 // The bytes of a session: input, requests on their way, replies in their order.
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "client/command_facts.h"
@@ -379,8 +380,10 @@ Duration Session::request_timeout() const {
 }
 
 client::CallOptions Session::options(const Request& request) const {
+  const std::vector<std::string>& readers = pool_.pool().readers;
+  const bool is_reader = readers.empty() || std::ranges::count(readers, user()) > 0;
   return {.timeout = request_timeout(),
-          .from = pool_.pool().reads,
+          .from = is_reader ? pool_.pool().reads : client::ReadFrom::primary,
           .as_of = !pool_.pool().reads_own_writes ? Instant()
                    : writes_ > 0                  ? Instant::max()
                                                   : written_at_,

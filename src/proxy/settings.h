@@ -40,8 +40,9 @@ struct Pool {
   std::string password = {};    // that clients have to give; empty: none
   bool connects_early = false;  // before the first request
   client::ReadFrom reads = client::ReadFrom::primary;
-  bool reads_own_writes = false;  // also from replicas; needs servers.lag_max
-  HotLimits hot = {};             // of values that the proxy answers itself
+  std::vector<std::string> readers = {};  // the users that `reads` is for; empty: all
+  bool reads_own_writes = false;          // also from replicas; needs servers.lag_max
+  HotLimits hot = {};                     // of values that the proxy answers itself
 };
 
 struct Settings {

@@ -47,6 +47,7 @@ const char* const kUsage =
     "  --prefix TEXT URL keys that begin with TEXT are on these servers; the longest TEXT counts\n"
     "  --reads WAY       primary; replica; prefer-replica: the primary while no replica will do;\n"
     "                    nearest: any server, those of --zone first\n"
+    "  --reads-for USER,USER...   --reads is for these users; all others read from the primary\n"
     "  --max-lag MS      how old the data of a replica may be (1000); 0: any age\n"
     "  --read-own-writes a client finds what it wrote: it reads from the primary until a replica\n"
     "                    has that\n"

@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <ranges>
 
 #include "base/number.h"
 #include "client/url.h"
@@ -113,8 +114,9 @@ Result<std::size_t> take_listener_option(Pool& pool, std::span<const std::string
   }
   using Set = Result<> (*)(Pool&, const std::string&);
   static constexpr std::pair<std::string_view, Set> kWithValue[] = {
-      {"--hot-keys", set_hot}, {"--max-lag", set_lag}, {"--prefer", set_order},
-      {"--reads", set_reads},  {"--slots", set_slots}, {"--zone", set_zone}};
+      {"--hot-keys", set_hot}, {"--max-lag", set_lag},       {"--prefer", set_order},
+      {"--reads", set_reads},  {"--reads-for", set_readers}, {"--slots", set_slots},
+      {"--zone", set_zone}};
   for (const auto& [name, set] : kWithValue) {
     if (name != option) continue;
     if (words.size() < 2) return fail(option + " needs a value");
