@@ -19,6 +19,10 @@ std::string list(std::initializer_list<std::string> items) {
   return out;
 }
 
+std::uint64_t number_of(Bytes key) {
+  return parse_unsigned(key.substr(key.find(':') + 1)).value_or(0);
+}
+
 std::string endpoint(NodeId node) { return fmt::format("{}:{}", ip_of(node), ClientServer::kPort); }
 
 }  // namespace
@@ -196,21 +200,24 @@ std::optional<std::string> ClientServer::redirect(const Session& session, const 
     if (target == state.targets.end() || number % 2 == 0) return std::nullopt;
     return fmt::format("-ASK {} {}\r\n", slot, endpoint(state.groups[target->second].primary));
   }
-  if (state.owners[slot] == own && session.reads_replica && words[0] == "GET") return std::nullopt;
+  if (state.owners[slot] == own && session.reads_replica && words[0].ends_with("GET"))
+    return std::nullopt;
   const Truth::State& known = heard();
   const NodeId owner = known.groups[known.owners[slot]].primary;
   if (owner == habits_.id) return "-CLUSTERDOWN Hash slot not served\r\n";  // it has lost it
   return fmt::format("-MOVED {} {}\r\n", slot, endpoint(owner));
 }
 
-// "GET {tag}:number" and "SET {tag}:number value".
+// "GET {tag}:number", "SET {tag}:number value", and MGET and MSET of such keys.
 std::string ClientServer::answer_data(Session& session, const Words& words) {
-  const Bytes key = words.at(1);
-  const std::uint64_t number = parse_unsigned(key.substr(key.find(':') + 1)).value_or(0);
+  const bool is_write = words[0].ends_with("SET");
+  const std::size_t step = is_write ? 2 : 1;
+  for (std::size_t at = 1; at < words.size() && !truth_.now().owners.empty(); at += step)
+    if (topology::cluster_slot(words[at]) != topology::cluster_slot(words[1]))
+      return "-CROSSSLOT Keys in request don't hash to the same slot\r\n";
   World& world = truth_.world();
   if (world.now() < ready_at_) return "-LOADING the data\r\n";
-  if (const auto elsewhere = redirect(session, words, number)) return *elsewhere;
-  const bool is_write = words[0] == "SET";
+  if (const auto elsewhere = redirect(session, words, number_of(words.at(1)))) return *elsewhere;
   if (is_write && truth_.now().groups[own_group()].primary != habits_.id)
     return "-READONLY You can't write against a read only replica.\r\n";
   if (world.rng().chance(habits_.refusal)) {
@@ -230,10 +237,10 @@ std::string ClientServer::run(std::uint64_t number, bool is_write) {
   if (is_write) {
     ++truth_.runs[number];
     truth_.order.push_back(number);
-    truth_.ran_at.push_back(world.now());
+    truth_.ran_at.push_back(truth_.world().now());
   } else if (truth_.runs.contains(number)) {
-    const auto run = std::ranges::find(truth_.order, number) - truth_.order.begin();
-    if (position() <= static_cast<std::size_t>(run)) return bulk("absent");
+    const auto written = std::ranges::find(truth_.order, number) - truth_.order.begin();
+    if (position() <= static_cast<std::size_t>(written)) return bulk("absent");
   }
   return bulk(std::to_string(number));
 }

@@ -77,6 +77,7 @@ class ClientServer final : public Node {
 
   std::string answer(Session& session, const Words& words);
   std::string answer_data(Session& session, const Words& words);
+  std::string run(std::uint64_t number, bool is_write);
   std::string answer_sentinel(const Words& words) const;
   std::optional<std::string> redirect(const Session& session, const Words& words,
                                       std::uint64_t number) const;

@@ -64,9 +64,11 @@ class ProxyScenario {
   static constexpr std::uint16_t kProxyPort = 7000;
   static constexpr std::size_t kClients = 4, kKnownMax = 200;
 
+  // One key of a request.
   struct Sent {
     std::uint64_t number;
     bool is_write;
+    std::size_t keys = 1;  // of the request, at its first key
   };
 
   // A client with the requests that it still waits for.
@@ -121,20 +123,35 @@ class ProxyScenario {
     std::string bytes;
     const std::string& tag = groups_.tag_of(rng_.below(ClientGroups::kSlotsInUse));
     for (std::uint64_t count = 1 + rng_.below(20); count > 0; --count) {
-      // Odd ones are moved earlier than the others, while a slot migrates key by key.
-      last_number_ += 2;
-      if (rng_.chance(0.5)) {
-        resp::append_command(bytes, {"SET", fmt::format("{}:{}", tag, last_number_), "x"});
-        user.awaited.push_back({last_number_, true});
-        writes_[last_number_] = {user.connection, tag};
-        user.written[tag] = last_number_;
-      } else {
-        const auto [of, number] = choose_read(user, tag);
-        resp::append_command(bytes, {"GET", fmt::format("{}:{}", of, number)});
-        user.awaited.push_back({number, false});
+      const bool is_write = rng_.chance(0.5);
+      std::vector<std::string> words = {is_write ? "SET" : "GET"};
+      if (rng_.chance(0.8)) {
+        add_key(user, tag, is_write, words);
+      } else {  // the proxy splits it by slots, and gathers the replies
+        words[0] = "M" + words[0];
+        const std::size_t keys = 2 + rng_.below(4), first = user.awaited.size();
+        for (std::size_t i = 0; i < keys; ++i)
+          add_key(user, groups_.tag_of(rng_.below(ClientGroups::kSlotsInUse)), is_write, words);
+        user.awaited[first].keys = keys;
       }
+      resp::append_command(bytes, std::vector<Bytes>(words.begin(), words.end()));
     }
     user.client.send(bytes);
+  }
+
+  void add_key(User& user, const std::string& tag, bool is_write, std::vector<std::string>& words) {
+    // Odd ones are moved earlier than the others, while a slot migrates key by key.
+    last_number_ += 2;
+    if (is_write) {
+      words.insert(words.end(), {fmt::format("{}:{}", tag, last_number_), "x"});
+      user.awaited.push_back({last_number_, true});
+      writes_[last_number_] = {user.connection, tag};
+      user.written[tag] = last_number_;
+    } else {
+      const auto [of, number] = choose_read(user, tag);
+      words.push_back(fmt::format("{}:{}", of, number));
+      user.awaited.push_back({number, false});
+    }
   }
 
   // What was never written; what this client has written; or what replicas must have by now.
@@ -160,20 +177,34 @@ class ProxyScenario {
     while (const auto line = user.client.take_line()) {
       if (line->starts_with('$')) continue;
       if (user.awaited.empty()) return complain("a reply without a request: " + *line);
-      const Sent sent = user.awaited.front();
-      user.awaited.pop_front();
-      if (line->starts_with("-ERR")) {
-        ++report_.refused;
-        if (sent.is_write) writes_.erase(sent.number);  // it may still run, at any time
-        if (must_succeed_) complain(fmt::format("request {} failed: {}", sent.number, *line));
-      } else if (*line == "absent" && !writes_.contains(sent.number)) {
-        ++report_.answered;
-      } else if (*line != std::to_string(sent.number)) {
-        complain(fmt::format("request {} got the reply '{}'", sent.number, *line));
-      } else {
-        ++report_.answered;
-        if (sent.is_write) note_known(sent.number);
+      const Sent first = user.awaited.front();
+      if (line->starts_with('*')) {
+        if (first.is_write || *line != fmt::format("*{}", first.keys))
+          complain(fmt::format("request {} got the reply '{}'", first.number, *line));
+        continue;
       }
+      // An error, and the OK of MSET, are for all keys; MGET has a value for each.
+      const bool is_for_all = line->starts_with('-') || first.is_write;
+      for (std::size_t keys = is_for_all ? first.keys : 1; keys > 0; --keys) {
+        const Sent sent = user.awaited.front();
+        user.awaited.pop_front();
+        judge(sent, first.keys > 1 && *line == "+OK" ? std::to_string(sent.number) : *line);
+      }
+    }
+  }
+
+  void judge(const Sent& sent, const std::string& reply) {
+    if (reply.starts_with("-ERR")) {
+      ++report_.refused;
+      if (sent.is_write) writes_.erase(sent.number);  // it may still run, at any time
+      if (must_succeed_) complain(fmt::format("request {} failed: {}", sent.number, reply));
+    } else if (reply == "absent" && !writes_.contains(sent.number)) {
+      ++report_.answered;
+    } else if (reply != std::to_string(sent.number)) {
+      complain(fmt::format("request {} got the reply '{}'", sent.number, reply));
+    } else {
+      ++report_.answered;
+      if (sent.is_write) note_known(sent.number);
     }
   }
 

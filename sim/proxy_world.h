@@ -1,5 +1,5 @@
 // The proxy world: clients that send pipelines through banyan-proxy to servers that fail over, move
-// slots, crash and lose messages.
+// slots, crash and lose messages. Some requests are MGET and MSET with keys of several slots.
 //
 // Goal      Each request of a client has one reply, its own, in the order of the requests. No write
 //           runs twice. In a cluster, the writes of a connection to a slot run in their order,

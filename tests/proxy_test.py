@@ -218,7 +218,7 @@ def test_scripts_survive_a_restart(nodes: Nodes):
     assert error_of(lambda: proxy.call("EVALSHA", "0" * 40, 0)).startswith("NOSCRIPT")
 
 
-def test_redis_py_goes_on_while_slots_move_and_a_primary_dies(nodes: Nodes):
+def test_redis_py_goes_on_through_moves_a_new_proxy_and_a_failover(nodes: Nodes):
     need_redis_py()
     primaries, replicas = make_cluster(nodes)
     url = "redis+cluster://" + ",".join(node.address for node in primaries)
@@ -235,6 +235,9 @@ def test_redis_py_goes_on_while_slots_move_and_a_primary_dies(nodes: Nodes):
         for first in range(0, 5000, 1000):
             move(primaries[0], primaries[1], first, first + 999)
             wait_over(primaries[0])
+        wait_rounds()
+        replace(proxy)
+        wait_until(lambda: not proxy.is_running(), "all clients have left the old process", 40)
         wait_rounds()
         primaries[1].kill()
         wait_rounds()
@@ -385,6 +388,6 @@ def test_passwords(nodes: Nodes):
 
 
 test_slots_move_and_nobody_notices.limit_s = 180
-test_redis_py_goes_on_while_slots_move_and_a_primary_dies.limit_s = 180
+test_redis_py_goes_on_through_moves_a_new_proxy_and_a_failover.limit_s = 180
 test_a_sentinel_group_loses_its_primary.limit_s = 180
 test_subscribers_leave_a_frozen_primary.limit_s = 180
