@@ -153,6 +153,33 @@ def test_a_ring_has_each_key_on_its_server(nodes: Nodes):
             1 for key in ("c", "d", "nowhere") if "refused" in driver.ask(f"get {key}"))
 
 
+def test_a_ring_whose_servers_differ_in_their_login_is_refused(nodes: Nodes):
+    address = nodes.banyan().address
+    with Driver(f"ring:jedis,redis://{address}*1,redis://{address}/1*1", "ask") as driver:
+        assert driver.process.wait(20) != 0
+
+
+def test_a_script_that_answers_like_a_refusal_runs_once(nodes: Nodes):
+    server = nodes.banyan()
+    script = r"redis.call('incr',KEYS[1])return{err='LOADING\32x'}"  # the driver splits at spaces
+    with Driver(f"redis://{server.address}", "ask") as driver:
+        for way in ("", "together", "together get n ,"):
+            assert driver.ask(f"{way} eval {script} 1 n").endswith("error LOADING x")
+    assert server.call("GET", "n") == b"3"
+
+
+def test_pipelines_of_a_ring_publish_where_the_subscribers_are(nodes: Nodes):
+    servers = [nodes.banyan(), nodes.banyan()]
+    urls = ",".join(f"redis://{server.address}*1" for server in servers)
+    with Driver(f"ring:jedis,{urls}", "ask") as driver:
+        for name in (f"c{number}" for number in range(20)):
+            driver.ask(f"set {name} x")
+            with next(each for each in servers if each.call("EXISTS", name)).client() as subscriber:
+                subscriber.call("SUBSCRIBE", name)
+                for way in ("together", "atomic"):
+                    assert driver.ask(f"{way} publish {name} m") == "1"
+
+
 def wait_subscriber(driver: Driver, nodes: list[Node], question: str = "NUMSUB") -> None:
     """The library does nothing while no thread calls it."""
     wait_until(lambda: driver.ask("exists k") and any(
@@ -173,9 +200,9 @@ def test_subscribers_go_on_and_hear_of_gaps(nodes: Nodes):
         wait_subscriber(driver, data)
         data[0].call("PUBLISH", "news", "first")
         assert driver.ask("hear") == "news first"
-        data[0].kill()
-        wait_until(lambda: any(port_told_by(watcher) != data[0].port for watcher in watchers),
-                   "a Sentinel tells of the new primary", 30)
+        data[0].pause()  # its connections stay open
+        wait_until(lambda: all(port_told_by(watcher) != data[0].port for watcher in watchers),
+                   "the Sentinels tell of the new primary", 30)
         new = next(node for node in data[1:] if node.port == port_told_by(watchers[0]))
         wait_subscriber(driver, data[1:])
         new.call("PUBLISH", "news", "second")

@@ -16,6 +16,9 @@ namespace banyan::proxy {
 // Where reads go, in the words of users.
 Result<client::ReadFrom> parse_reads(Bytes way);
 
+// How old the data of a replica may be, unless the operator says otherwise.
+inline constexpr Duration kDefaultLagMax = 1s;
+
 struct HotLimits {
   std::size_t keys = 0, bytes = 0;  // 0: nothing is kept
 };
@@ -37,8 +40,9 @@ struct Pool {
   std::string password = {};    // that clients have to give; empty: none
   bool connects_early = false;  // before the first request
   client::ReadFrom reads = client::ReadFrom::primary;
-  bool reads_own_writes = false;  // also from replicas; needs servers.lag_max
-  HotLimits hot = {};             // of values that the proxy answers itself
+  std::vector<std::string> readers = {};  // the users that `reads` is for; empty: all
+  bool reads_own_writes = false;          // also from replicas; needs servers.lag_max
+  HotLimits hot = {};                     // of values that the proxy answers itself
 };
 
 struct Settings {

@@ -33,7 +33,7 @@ const char* const kUsage =
     "  --tls-listen ADDRESS   where clients of the --listen before it connect with TLS\n"
     "\n"
     "Operation, but for TLS also with -c:\n"
-    "  --metrics ADDRESS where /metrics (for Prometheus) and /health are served over HTTP\n"
+    "  --metrics ADDRESS where /metrics (for Prometheus), /health and /alive are served by HTTP\n"
     "  --acl-file FILE   users, as Redis has them in such a file; the servers do not know them\n"
     "  --max-clients N   at once\n"
     "  --max-reply BYTES for one request\n"
@@ -47,6 +47,7 @@ const char* const kUsage =
     "  --prefix TEXT URL keys that begin with TEXT are on these servers; the longest TEXT counts\n"
     "  --reads WAY       primary; replica; prefer-replica: the primary while no replica will do;\n"
     "                    nearest: any server, those of --zone first\n"
+    "  --reads-for USER,USER...   --reads is for these users; all others read from the primary\n"
     "  --max-lag MS      how old the data of a replica may be (1000); 0: any age\n"
     "  --read-own-writes a client finds what it wrote: it reads from the primary until a replica\n"
     "                    has that\n"
@@ -166,7 +167,11 @@ class Parser {
     while (at_ < arguments_.size() && !arguments_[at_].starts_with('-')) {
       TRY(client::Deployment more, client::parse_url(arguments_[at_]));
       if (more.is_cluster || pool.servers.is_cluster)
-        return fail("a cluster cannot be part of a ring: " + arguments_[at_]);
+        return fail("a cluster cannot be part of a ring: " + name_of(more.origins[0]));
+      if (!client::have_same_login(more, pool.servers))
+        return fail(fmt::format(
+            "{}: all URLs of a ring need the same user, password and database, and TLS or none",
+            name_of(more.origins[0])));
       ++at_;
       pool.servers.origins.push_back(std::move(more.origins[0]));
     }

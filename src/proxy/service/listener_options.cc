@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <ranges>
 
 #include "base/number.h"
 #include "client/url.h"
@@ -12,12 +13,22 @@ namespace banyan::proxy {
 
 namespace {
 
-constexpr Duration kLagMax = 1s;
 constexpr std::int64_t kLagMsLargest = 86'400'000;
 
 Result<> set_reads(Pool& pool, const std::string& way) {
   TRY_IN(pool.reads, parse_reads(way), "--reads");
-  pool.servers.lag_max = pool.reads == client::ReadFrom::primary ? 0us : kLagMax;
+  pool.servers.lag_max = pool.reads == client::ReadFrom::primary ? 0us : kDefaultLagMax;
+  return {};
+}
+
+// USER,USER...
+Result<> set_readers(Pool& pool, const std::string& text) {
+  if (pool.reads == client::ReadFrom::primary)
+    return fail("--reads-for belongs behind --reads replica, prefer-replica or nearest");
+  for (const auto name : std::views::split(text, ','))
+    pool.readers.emplace_back(name.begin(), name.end());
+  if (text.empty() || std::ranges::count(pool.readers, "") > 0)
+    return fail("--reads-for: a name is empty");
   return {};
 }
 
@@ -74,8 +85,7 @@ Result<> add_prefix(Pool& pool, const std::string& prefix, const std::string& ur
   if (prefix.empty()) return fail("--prefix: it is empty; the URL of --listen has the other keys");
   if (more.is_cluster || servers.is_cluster)
     return fail(fmt::format("--prefix {}: a cluster cannot share a --listen with others", prefix));
-  if (more.login.greeting() != servers.login.greeting() ||
-      more.login.is_encrypted != servers.login.is_encrypted)
+  if (!client::have_same_login(more, servers))
     return fail(
         fmt::format("--prefix {}: user, password and database must be those of --listen", prefix));
   if (servers.placement == nullptr)
@@ -104,8 +114,9 @@ Result<std::size_t> take_listener_option(Pool& pool, std::span<const std::string
   }
   using Set = Result<> (*)(Pool&, const std::string&);
   static constexpr std::pair<std::string_view, Set> kWithValue[] = {
-      {"--hot-keys", set_hot}, {"--max-lag", set_lag}, {"--prefer", set_order},
-      {"--reads", set_reads},  {"--slots", set_slots}, {"--zone", set_zone}};
+      {"--hot-keys", set_hot}, {"--max-lag", set_lag},       {"--prefer", set_order},
+      {"--reads", set_reads},  {"--reads-for", set_readers}, {"--slots", set_slots},
+      {"--zone", set_zone}};
   for (const auto& [name, set] : kWithValue) {
     if (name != option) continue;
     if (words.size() < 2) return fail(option + " needs a value");
