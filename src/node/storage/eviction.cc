@@ -213,7 +213,7 @@ bool Eviction::gather(commands::Context& context, Share& share) {
       is_random() ? 1 : static_cast<std::size_t>(std::min(settings().samples, kSamplesMax));
   unsigned sampled = 0;
   for (unsigned i = 0; i < keyspace.database_count() && sampled < kDatabasesAtOnce; ++i) {
-    share.database = (share.database + 1) % keyspace.database_count();
+    if (++share.database >= keyspace.database_count()) share.database = 0;  // spares a division
     if (!keyspace.database(share.database).is_open()) continue;
     const bool any = share.pool.gather(
         keyspace, {.database = share.database, .keys = samples, .only_expiring = is_volatile()},
