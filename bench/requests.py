@@ -63,6 +63,7 @@ for i = 1, 1000 do
   words[#words + 1] = 'item:' .. sum
 end
 return #table.concat(words, ',')"""
+SUM = "local sum = 0 for i = 1, 20000 do sum = sum + i % 7 * 2 end return sum"
 # With --scripts, beside GET.
 SCRIPT_WORKLOADS = {
     "GET while tracking, one at a time": ("GET key:__rand_int__", 1, 200_000),
@@ -71,6 +72,7 @@ SCRIPT_WORKLOADS = {
     "EVALSHA, limiter": (f"EVALSHA {hashlib.sha1(LIMITER.encode()).hexdigest()} 1 "
                          "limit:__rand_int__ 10 100", 16, 200_000),
     "EVAL of a loop": (f'EVAL "{LOOP}" 0', 16, 20_000),
+    "EVAL of arithmetic": (f'EVAL "{SUM}" 0', 16, 10_000),
 }
 # With --rules, beside SET and GET: for a user with ten of them.
 RULES = ["-@all", "+@read", "+@write", "+@connection", "-@dangerous", "+info", "~counter:*",

@@ -28,7 +28,8 @@ from load import Server, request, run_first
 from requests import KEYS, processor_seconds
 
 PERIOD_S = 0.001
-SECONDS = 8
+SECONDS = 5
+CONNECTING = 5  # processes: each waits for its handshake before it begins the next
 
 
 class TlsServer(Server):
@@ -76,7 +77,8 @@ def connect_at_rate(port: int, certificates: Certificates, rate: int, done) -> N
             with context.wrap_socket(plain) as client:
                 client.sendall(b"PING\r\n")
                 client.recv(16)
-        done.value += 1
+        with done.get_lock():
+            done.value += 1
 
 
 def probe(port: int, certificates: Certificates, out) -> None:
@@ -108,10 +110,10 @@ def measure_handshakes(server: TlsServer, certificates: Certificates,
                        rate: int) -> tuple[float, float, float]:
     """The percentile without and with handshakes, and how many there were in a second."""
     quiet = waits_of_another(server, certificates)
-    done = multiprocessing.Value("i", 0)
+    done, rate_of_each = multiprocessing.Value("i", 0), rate // CONNECTING
     connecting = [multiprocessing.Process(target=connect_at_rate, daemon=True,
-                                          args=(server.tls_port, certificates, rate // 2, done))
-                  for _ in range(2)]
+                                          args=(server.tls_port, certificates, rate_of_each, done))
+                  for _ in range(CONNECTING)]
     for each in connecting:
         each.start()
     loud = waits_of_another(server, certificates)
