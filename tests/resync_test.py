@@ -1,5 +1,8 @@
 """Synchronisations that other systems got wrong: endless ones, those of data that only look alike,
 and those during which the primary dies."""
+import os
+import resource
+import select
 import shutil
 
 from lib.digest import first_difference
@@ -33,6 +36,57 @@ def test_a_sync_does_not_start_over_though_more_is_written_meanwhile_than_the_li
     assert syncs(primary) == (1, 0)
     assert not list(primary.folder.glob("temp-*"))
     assert_same(nodes, primary, replica)
+
+
+def stalled_sync(nodes: Nodes) -> Node:
+    """A primary with a replica that asks for a snapshot and never acknowledges it."""
+    primary = nodes.banyan(client_output_buffer_limit=["replica", "2mb", "1mb", "1"],
+                           repl_backlog_size="1mb", **FAST)
+    replica = fake_replica(primary.port)
+    primary.clients.append(replica)
+    replica.read_line()
+    return primary
+
+
+def write_megabytes(primary: Node, count: int) -> None:
+    with primary.client() as client:
+        for _ in range(count):
+            client.call("SET", "k", b"x" * 2**20)
+
+
+def test_the_writes_for_a_replica_go_to_the_disk_as_fast_as_it_takes_them(nodes: Nodes):
+    primary = stalled_sync(nodes)
+    os.mkfifo(primary.folder / "temp-replica-1.log")  # a disk that takes what the test reads
+    disk = os.open(primary.folder / "temp-replica-1.log", os.O_RDWR)
+    write_megabytes(primary, 30)
+    wait_until(lambda: "is kept on disk" in primary.log(), "the first write begins")
+    # From here on no tick begins a write: only the end of the one before does.
+    primary.call("CONFIG", "SET", "client-output-buffer-limit", "replica 0 0 0")
+    taken = 0
+    while taken < 29 * 2**20:  # all but the backlog
+        assert select.select([disk], [], [], 20)[0], f"no write follows after {taken} bytes"
+        taken += len(os.read(disk, 2**20))
+    os.close(disk)
+    wait_until(lambda: int(primary.info("memory")["used_memory"]) < 20 * 2**20, "memory is free")
+
+
+def test_a_sync_ends_when_the_disk_refuses_the_writes_for_it(nodes: Nodes):
+    primary = stalled_sync(nodes)
+    resource.prlimit(primary.pid, resource.RLIMIT_FSIZE, (2**20, 2**20))
+    write_megabytes(primary, 10)
+    wait_until(lambda: primary.info("replication")["connected_slaves"] == "0", "the link ends")
+    assert "cannot be kept on disk" in primary.log()
+    replica = nodes.banyan(**FAST)
+    replica.follow(primary)
+    assert_same(nodes, primary, replica)
+
+
+def test_a_sync_ends_when_the_disk_is_too_slow_for_the_writes_for_it(nodes: Nodes):
+    primary = stalled_sync(nodes)
+    os.mkfifo(primary.folder / "temp-replica-1.log")  # a write to it never ends
+    write_megabytes(primary, 270)
+    wait_until(lambda: primary.info("replication")["connected_slaves"] == "0", "the link ends")
+    assert "overcoming of output buffer limits" in primary.log()
 
 
 def test_a_value_larger_than_the_limit_ends_no_link_once_it_is_sent(nodes: Nodes):

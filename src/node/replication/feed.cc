@@ -190,8 +190,8 @@ void Feed::flush() {
   if (!over_ && streaming_) pump();
 }
 
-bool Feed::move_log_to_disk(std::int64_t left, const std::string& path) {
-  if (reader_ == nullptr || reader_->is_cut_off()) return true;
+void Feed::move_log_to_disk(std::int64_t left, const std::string& path) {
+  if (reader_ == nullptr || reader_->is_cut_off()) return;
   if (disk_ == nullptr) {
     logger_.notice(
         "Replica {} lags during its synchronization: what it still needs of the writes "
@@ -199,8 +199,23 @@ bool Feed::move_log_to_disk(std::int64_t left, const std::string& path) {
         core_->name());
     disk_ = std::make_unique<LogOnDisk>(worker_.loop(), worker_.files(), path);
   }
-  disk_->take(*reader_, left);
-  return !disk_->has_failed();
+  write_to_disk(left);
+}
+
+// Each write begins when the one before has ended, so the disk sets the pace.
+void Feed::write_to_disk(std::int64_t left) {
+  if (over_ || reader_->is_cut_off()) return;
+  if (disk_->has_failed()) {
+    logger_.warning(
+        "Replica {} must begin its synchronization again: the writes that it still needs cannot "
+        "be kept on disk. Check the free space in 'dir'.",
+        core_->name());
+    return close("the writes for it cannot be kept on disk");
+  }
+  disk_->take(*reader_, left, [this, left] {
+    const Worker::Inside inside(worker_);
+    write_to_disk(left);
+  });
 }
 
 // True when the log is next.

@@ -53,9 +53,9 @@ class Feed final : private StreamHandler, public RdbTarget {
   std::size_t lag_bytes() const;
   // It has had all of the log at least once since its snapshot.
   bool has_caught_up() const { return has_caught_up_; }
-  // Moves what the replica has to get of the log to the disk, but for so many bytes. False: the
-  // disk takes no more.
-  bool move_log_to_disk(std::int64_t left, const std::string& path);
+  // Moves what the replica has to get of the log to the disk, but for so many bytes. Ends the
+  // feed if the disk takes no more.
+  void move_log_to_disk(std::int64_t left, const std::string& path);
 
   void on(const replication::feed::Event& event);
   void tick(Duration timeout);
@@ -77,6 +77,7 @@ class Feed final : private StreamHandler, public RdbTarget {
   void send(std::string text);
   void send_file();
   void read_file();
+  void write_to_disk(std::int64_t left);
   bool send_from_disk();
   void flush();
   bool write(Bytes bytes, std::size_t* sent);

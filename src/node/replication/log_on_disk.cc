@@ -13,7 +13,7 @@ LogOnDisk::LogOnDisk(Loop& loop, Files& files, const std::string& path) : loop_(
   (void)files.remove(path);  // it lasts as long as it is open
 }
 
-void LogOnDisk::take(log::Reader& reader, std::int64_t left) {
+void LogOnDisk::take(log::Reader& reader, std::int64_t left, Task done) {
   if (is_writing_ || has_failed_ || reader.lag_bytes() <= left) return;
   struct Work {
     std::string bytes;
@@ -30,17 +30,19 @@ void LogOnDisk::take(log::Reader& reader, std::int64_t left) {
   }
   is_writing_ = true;
   loop_.offload([work, target = target_] { work->result = target->write_all(work->bytes); },
-                [this, work, is_gone = is_gone_] {
+                [this, work, is_gone = is_gone_, done = std::move(done)]() mutable {
                   if (*is_gone) return;
                   is_writing_ = false;
-                  has_failed_ = !work->result;
+                  if (!work->result) has_failed_ = true;
                   if (!has_failed_) written_ += work->bytes.size();
+                  done();
                 });
 }
 
 std::string LogOnDisk::read(std::size_t max) {
   std::string out(std::min<std::uint64_t>(max, written_ - read_), '\0');
-  if (out.empty()) return out;
+  // After a failed write the file has a gap: a read that succeeds must not hide that.
+  if (out.empty() || has_failed_) return {};
   const Result<std::size_t> count = source_->read(out.data(), out.size());
   has_failed_ = !count || *count == 0;
   out.resize(has_failed_ ? 0 : *count);

@@ -25,8 +25,9 @@ class LogOnDisk {
   LogOnDisk(const LogOnDisk&) = delete;
   LogOnDisk& operator=(const LogOnDisk&) = delete;
 
-  // Moves bytes from the reader to the file until `left` remain, unless that is being done.
-  void take(log::Reader& reader, std::int64_t left);
+  // Moves up to kWriteMax bytes from the reader to the file, if it has more than `left` and no
+  // write is under way. `done` runs when that write has ended, well or not, unless this is gone.
+  void take(log::Reader& reader, std::int64_t left, Task done);
   bool has_failed() const { return has_failed_; }
   bool is_empty() const { return !is_writing_ && read_ == written_; }
   // The next bytes that are in the file: empty if there are none yet, or after a failure.

@@ -14,6 +14,8 @@ namespace feed = replication::feed;
 namespace {
 
 constexpr Duration kRefusalLogPeriod = 10min;
+// So far a replica may be over its limit while the disk takes what it needs.
+constexpr std::int64_t kDiskLagBytesMax = 256 * 1024 * 1024;
 
 }  // namespace
 
@@ -100,7 +102,7 @@ void Replicas::tick() {
 }
 
 // client-output-buffer-limit replica: disconnects a replica that lags too far. One that is not in
-// sync yet would only start over: what it needs goes to the disk instead.
+// sync yet would only start over: what it needs goes to the disk instead, if that keeps up.
 void Replicas::enforce_output_limits() {
   const config::OutputLimit& limit = node_.settings().limits.replica_output;
   const std::int64_t backlog_bytes = node_.log().figures().backlog_size_bytes;
@@ -110,10 +112,9 @@ void Replicas::enforce_output_limits() {
     const bool soft = limit.soft_bytes > 0 && lag > limit.soft_bytes;
     const bool hard = limit.hard_bytes > 0 && lag > std::max(limit.hard_bytes, backlog_bytes);
     if (!feed.has_caught_up()) {
-      const bool has_room =
-          (!soft && !hard) ||
-          feed.move_log_to_disk(backlog_bytes, fmt::format("temp-replica-{}.log", feed.id()));
-      if (has_room) return;
+      if (!soft && !hard) return;
+      if (lag - kDiskLagBytesMax <= std::max({limit.hard_bytes, limit.soft_bytes, backlog_bytes}))
+        return feed.move_log_to_disk(backlog_bytes, fmt::format("temp-replica-{}.log", feed.id()));
     }
     if (!soft) over_soft_limit_.erase(feed.id());
     const Instant since = soft ? over_soft_limit_.try_emplace(feed.id(), now).first->second : now;
