@@ -1,25 +1,28 @@
 """Writes that a majority of voters confirms (repl-ack-mode quorum)."""
 import os
 import re
+import subprocess
 import threading
 import time
 from pathlib import Path
 
-from lib.nodes import Node, Nodes, Skip, server_path
+from lib.nodes import ROOT, Node, Nodes, Skip, server_path
 from lib.ports import free_port
 from lib.resp import ReplyError
+from lib.switches import start_sentinel
 from lib.trouble import slow_syncs
 from lib.wait import wait_until
 
 
 class Group:
-    """Voters on this machine, the first of them configured as primary."""
+    """Voters on this machine, the first of them configured as primary. `also` is named in
+    repl-voters, too."""
 
-    def __init__(self, nodes: Nodes, count: int = 3, **settings):
+    def __init__(self, nodes: Nodes, count: int = 3, also: Node | None = None, **settings):
         if not server_path().exists():
             raise Skip(f"{server_path().name} is not built")
         ports = [free_port() for _ in range(count)]
-        voters = [f"127.0.0.1:{port}" for port in ports]
+        voters = [f"127.0.0.1:{port}" for port in ports] + ([also.address] if also else [])
         self.nodes = []
         for at, port in enumerate(ports):
             mine = {"save": "", "repl-ack-mode": "quorum", "repl-voters": voters, **settings}
@@ -44,6 +47,10 @@ class Group:
             return len(found) == 1
         wait_until(leads, "a voter leads", within_s)
         return found[0]
+
+    def wait_complete(self) -> None:
+        wait_until(lambda: all(node.info("replication")["quorum_complete"] == "1"
+                               for node in self.nodes), "all are complete", 20)
 
 
 def test_a_write_is_answered_when_a_majority_has_it(nodes: Nodes):
@@ -103,8 +110,7 @@ def test_a_group_that_lost_power_has_what_was_confirmed(nodes: Nodes):
     leader = group.wait_leader()
     for number in range(50):
         assert leader.call("SET", f"key:{number}", number) == "OK"
-    wait_until(lambda: all(node.info("replication")["quorum_complete"] == "1"
-                           for node in group.nodes), "all disks are complete")
+    group.wait_complete()
     for node in group.nodes:
         node.kill()
     for node in group.nodes[:2]:  # two are enough: their disks are complete
@@ -175,8 +181,7 @@ def test_a_leader_that_was_replaced_confirms_nothing(nodes: Nodes):
     clients = [leader.client(timeout_s=20) for _ in range(12)]
     for number, client in enumerate(clients):
         assert client.call("SET", f"key:{number}", "kept") == "OK"
-    wait_until(lambda: all(node.info("replication")["quorum_complete"] == "1"
-                           for node in group.nodes), "all are complete")
+    group.wait_complete()
     leader.pause()
     heir = group.nodes[1]
     heir.call("REPLICAOF", "NO", "ONE")
@@ -196,8 +201,7 @@ def test_a_leader_that_was_replaced_confirms_nothing(nodes: Nodes):
 def test_a_replaced_leader_that_cannot_store_its_promise_answers_reads(nodes: Nodes):
     group = Group(nodes, appendonly="yes", appendfsync="always")
     leader, heir = group.wait_leader(), group.nodes[1]
-    wait_until(lambda: all(node.info("replication")["quorum_complete"] == "1"
-                           for node in group.nodes), "all are complete")
+    group.wait_complete()
     file = leader.folder / "voter.conf"
     file.unlink()
     file.mkdir()
@@ -254,3 +258,19 @@ def test_a_group_grows_from_one_voter(nodes: Nodes):
     second.pause()
     assert leader.error_of("SET", "alone", "1").startswith("UNCERTAIN")
     second.resume()
+
+
+def test_sentinel_promotes_a_voter_only(nodes: Nodes):
+    group = Group(nodes, **{"repl-diskless-sync-delay": 0})
+    leader = group.wait_leader()
+    nodes.banyan(replica_priority=1).follow(leader)
+    group.wait_complete()
+    sentinel = start_sentinel(nodes, leader)
+    wait_until(lambda: sum(b"ok" in replica for replica in sentinel.call(
+        "SENTINEL", "REPLICAS", "g")) == 3, "it knows that all replicas are linked", 30)
+    wait_until(lambda: sentinel.call("SENTINEL", "FAILOVER", "g"), "it takes the order")
+
+    def named() -> int:
+        return int(sentinel.call("SENTINEL", "GET-MASTER-ADDR-BY-NAME", "g")[1])
+    wait_until(lambda: named() != leader.port, "another node is the primary", 20)
+    assert named() in [node.port for node in group.nodes]

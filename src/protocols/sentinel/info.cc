@@ -47,6 +47,8 @@ void read_field(Bytes name, Bytes value, Info& info) {
   if (name == "master_replid") info.replid = value;
   if (name == "dropped_writes") info.dropped_writes = integer(0);
   if (name == "dropped_writes_file") info.dropped_file = value;
+  if (name == "quorum_state") info.has_quorum = true;
+  if (name == "quorum_self") info.is_voter = !value.empty();
   if (name == "role") info.is_replica = value == "slave";
   if (is_numbered(name, "db")) info.has_keys = true;
   if (name == "loading") info.is_loading = value == "1";

@@ -20,6 +20,8 @@ struct Info {
   std::int64_t offset = 0;        // how much data it has
   bool has_keys = false;
   bool is_loading = false;  // its data, from a file
+  bool has_quorum = false;  // repl-ack-mode quorum
+  bool is_voter = false;    // and it is in repl-voters
   // Of Banyan servers: the number of writes dropped since the start because the new primary did not
   // have them, and the last file with such writes.
   std::int64_t dropped_writes = 0;

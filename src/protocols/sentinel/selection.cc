@@ -47,12 +47,25 @@ bool shares_history(const Group& group, const Peer& replica) {
   return replica.info->replid == group.primary.info->replid;
 }
 
+// Only a voter asks the others before it leads: any other replica would take writes at once,
+// without those that were certain. A server that loads its data does not report its mode yet.
+bool needs_voter(const Group& group) {
+  const auto& primary = group.primary.info;
+  if (primary && (primary->has_quorum || !primary->is_loading)) return primary->has_quorum;
+  return std::ranges::any_of(
+      group.replicas, [](const Peer& replica) { return replica.info && replica.info->has_quorum; });
+}
+
 }  // namespace
 
 Peer* select_replica(Group& group, const Step& step) {
   const Duration link_down = link_down_max(group, step);
   const Order& order = group.failover.order;
+  const bool only_voters = needs_voter(group);
   const auto is_wanted = [&](const Peer& replica) {
+    // A replica in quorum mode that is no voter can never lead.
+    if (replica.info && (only_voters || replica.info->has_quorum) && !replica.info->is_voter)
+      return false;
     return (order.wanted == 0 || order.wanted == replica.id) &&
            (!order.is_coordinated || (replica.info && replica.info->is_link_up));
   };

@@ -251,6 +251,19 @@ TEST_F(SentinelTest, the_next_attempt_comes_as_soon_as_there_is_a_replica_for_it
   EXPECT_EQ(group().current_primary().host, "r1");
 }
 
+TEST_F(SentinelTest, in_a_quorum_group_only_a_voter_is_promoted) {
+  servers["p"].more = "quorum_state:leading\r\nquorum_self:p:6379\r\n";
+  servers["r1"].priority = 1;
+  servers["r2"].more = "quorum_state:following\r\nquorum_self:\r\n";
+  run_for(10s);
+  kill("p");
+  run_for(10s);
+  EXPECT_TRUE(heard("-failover-abort-no-good-slave"));
+  servers["r2"].more = "quorum_state:following\r\nquorum_self:r2:6379\r\n";
+  run_for(3s);
+  EXPECT_EQ(group().current_primary().host, "r2");
+}
+
 TEST_F(SentinelTest, a_new_configuration_is_told_at_once_though_the_disk_is_slow) {
   run_for(5s);
   stores = false;
