@@ -260,6 +260,20 @@ def test_a_group_grows_from_one_voter(nodes: Nodes):
     second.resume()
 
 
+def test_failover_hands_the_role_to_a_voter_only(nodes: Nodes):
+    group = Group(nodes, **{"repl-diskless-sync-delay": 0})
+    leader, heir = group.wait_leader(), group.nodes[1]
+    outsider = nodes.banyan()
+    outsider.follow(leader)
+    group.wait_complete()
+    assert leader.call("SET", "x", "kept") == "OK"
+    assert "not a voter" in leader.error_of("FAILOVER", "TO", "127.0.0.1", outsider.port)
+    wait_until(lambda: leader.call("FAILOVER", "TO", "127.0.0.1", heir.port), "it is online")
+    wait_until(lambda: heir.call("SET", "later", 1) == "OK", "it leads", 20)
+    assert heir.call("GET", "x") == b"kept"
+    wait_until(lambda: leader.call("GET", "later") == b"1", "the old leader follows", 20)
+
+
 def test_sentinel_promotes_a_voter_only(nodes: Nodes):
     group = Group(nodes, **{"repl-diskless-sync-delay": 0})
     leader = group.wait_leader()
@@ -274,3 +288,16 @@ def test_sentinel_promotes_a_voter_only(nodes: Nodes):
         return int(sentinel.call("SENTINEL", "GET-MASTER-ADDR-BY-NAME", "g")[1])
     wait_until(lambda: named() != leader.port, "another node is the primary", 20)
     assert named() in [node.port for node in group.nodes]
+
+
+def test_a_redis_among_the_voters_follows_and_does_not_count(nodes: Nodes):
+    redis = nodes.redis()
+    group = Group(nodes, 2, also=redis, **{"repl-diskless-sync-delay": 0})
+    leader = group.wait_leader()
+    assert f"{redis.address} is in repl-voters, but does not vote" in leader.log()
+    redis.follow(leader)
+    assert leader.call("SET", "x", 1) == "OK"
+    wait_until(lambda: redis.call("GET", "x") == b"1", "it follows")
+    group.nodes[1].kill()
+    assert leader.call("CONFIG", "SET", "repl-ack-timeout", 1500) == "OK"  # Redis confirms in 1 s
+    assert leader.error_of("SET", "x", 2).startswith(("UNCERTAIN", "NOREPLICAS"))

@@ -234,10 +234,8 @@ void QuorumGroup::reply(const voting::Reply& action) {
 }
 
 void QuorumGroup::on_answer(const std::string& voter, const resp::Value& answer) {
-  if (answer.is_error()) {
-    node_.logger().verbose("The voter {} answers: {}", voter, replication::printable(answer.text));
-    return;
-  }
+  if (answer.is_error()) return on_refusal(voter, answer.text);
+  refusing_.erase(voter);
   const auto& items = answer.items;
   const auto is_epoch = [&](std::size_t i) {
     return items[i].integer >= 0 && items[i].integer <= std::int64_t(quorum::kEpochMax);
@@ -255,6 +253,16 @@ void QuorumGroup::on_answer(const std::string& voter, const resp::Value& answer)
                          .voters = split(items[7].text)}});
 }
 
+void QuorumGroup::on_refusal(const std::string& voter, Bytes error) {
+  if (error.starts_with("LOADING")) return;
+  const bool is_foreign = error.starts_with("ERR unknown command");
+  if (refusing_.insert(voter).second)
+    node_.logger().warning(
+        "{} is in repl-voters, but does not vote: {}. The others must make up the majority.", voter,
+        is_foreign ? "it is no Banyan server" : replication::printable(error));
+  if (is_foreign) tell(voting::CannotVote{voter});
+}
+
 // One of the voters is this node: the one that answers with our own run id.
 void QuorumGroup::find_self() {
   asked_for_self_at_ = node_.main_worker().loop().now();
@@ -263,10 +271,20 @@ void QuorumGroup::find_self() {
 
 // ---- The data.
 
-void QuorumGroup::on_confirmed(const std::string& replica, std::int64_t offset) {
-  if (!is_on() || !leads()) return;
+// To be named is not enough: a server that is not in quorum mode promises nothing, and no
+// candidate would fetch what only it has confirmed.
+const std::string* QuorumGroup::voter_of(const replication::ReplicaFeed& replica) const {
+  if (!is_on() || !replica.profile().capa_quorum) return nullptr;
+  const std::string name = replica.name();
   for (const std::string& voter : core_->voters())
-    if (links_.is_same(voter, replica)) return tell(voting::Confirmed{voter, offset});
+    if (links_.is_same(voter, name)) return &voter;
+  return nullptr;
+}
+
+void QuorumGroup::on_confirmed(const replication::ReplicaFeed& replica) {
+  if (!is_on() || !leads()) return;
+  if (const std::string* voter = voter_of(replica))
+    tell(voting::Confirmed{*voter, replica.acked()});
 }
 
 // Acknowledgements that repeat the last one are no news, but signs of life.
@@ -276,7 +294,7 @@ void QuorumGroup::hear_silent_replicas(Instant now) {
     const replication::ReplicaFeed& core = feed->core();
     if (core.state() == replication::ReplicaFeed::State::online && !core.is_in_doubt() &&
         core.lag(now) <= kAlive)
-      on_confirmed(core.name(), core.acked());
+      on_confirmed(core);
   }
 }
 

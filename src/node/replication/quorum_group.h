@@ -12,6 +12,7 @@
 
 #include <deque>
 #include <memory>
+#include <set>
 #include <string>
 
 #include "node/clients/deferred.h"
@@ -55,7 +56,7 @@ class QuorumGroup {
   void ask(const DeferredReply& client, voting::Event question);
 
   // ---- What happens to the data.
-  void on_confirmed(const std::string& replica, std::int64_t offset);
+  void on_confirmed(const replication::ReplicaFeed& replica);
   void on_marker(std::uint64_t epoch);    // a record in the stream: the epoch has begun
   void on_snapshot(std::uint64_t epoch);  // of the history of the new data
   void on_data() {
@@ -65,6 +66,10 @@ class QuorumGroup {
   // Writes the marker of our own epoch. Alone on the node.
   void write_marker();
 
+  // This node has found itself in repl-voters.
+  bool is_voter() const { return is_on() && !core_->self().empty(); }
+  // The name in repl-voters of this replica of ours; null: it is no voter.
+  const std::string* voter_of(const replication::ReplicaFeed& replica) const;
   bool leads() const { return core_->state() == voting::Voter::State::leading; }
   bool fetches() const { return is_on() && core_->state() == voting::Voter::State::fetching; }
   // It has everything that it ever confirmed.
@@ -87,6 +92,7 @@ class QuorumGroup {
   void store();
   void reply(const voting::Reply& action);
   void on_answer(const std::string& voter, const resp::Value& answer);
+  void on_refusal(const std::string& voter, Bytes error);
   void find_self();
   void hear_silent_replicas(Instant now);
   void begin_leading(voting::Epoch epoch);
@@ -109,6 +115,7 @@ class QuorumGroup {
   std::int64_t marker_end_ = 0;
   std::optional<Instant> without_leader_since_{};
   Instant asked_for_self_at_{};
+  std::set<std::string> refusing_;  // voters whose error is in the log
   std::uint64_t last_token_ = 0;
   std::map<std::uint64_t, DeferredReply> clients_;
 };

@@ -230,6 +230,8 @@ replication::failover::View Replication::view() const {
   for (const auto& [id, feed] : replicas_.all()) {
     const replication::ReplicaFeed& core = feed->core();
     if (*replication::info_name(core.state()) == '\0') continue;
+    // Any other replica would lead without asking the voters.
+    if (quorum_.is_on() && quorum_.voter_of(core) == nullptr) continue;
     view.replicas.push_back({.address = {core.ip(), core.profile().listening_port},
                              .acked = core.acked(),
                              .is_online = core.state() == replication::ReplicaFeed::State::online &&
@@ -279,7 +281,7 @@ void Replication::on_acks(Feed& feed) {
   if (feed.core().is_in_doubt()) return acknowledgements_.remove_replica(feed.id());
   const log::Offset acked(feed.core().acked());
   if (!is_replica()) dropped_.on_copied(history_.now().id, acked);
-  quorum_.on_confirmed(feed.core().name(), acked.bytes());
+  quorum_.on_confirmed(feed.core());
   if (acknowledgements_.on_replica(feed.id(), acked, log::Offset(feed.core().fsynced())))
     replicas_.note_change();
   failover_.on_acks();

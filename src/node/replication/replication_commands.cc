@@ -64,6 +64,15 @@ Result<replication::failover::Request> failover_request(const Call& call) {
   return request;
 }
 
+bool follows_without_vote(const Replication& ours, const replication::Address& address) {
+  return ours.quorum().is_on() && std::ranges::any_of(ours.replicas().all(), [&](const auto& each) {
+           const replication::ReplicaFeed& replica = each.second->core();
+           return replica.ip() == address.host &&
+                  replica.profile().listening_port == address.port &&
+                  ours.quorum().voter_of(replica) == nullptr;
+         });
+}
+
 Result<> begin_failover(Call& call) {
   if (node_of(call).cluster_driver() != nullptr)
     return fail("FAILOVER not allowed in cluster mode. Use CLUSTER FAILOVER command instead.");
@@ -81,6 +90,8 @@ Result<> begin_failover(Call& call) {
     // The new primary inherits the lease, so a primary without one cannot hand over.
     if (node.policy().lease.is_over(node.main_worker().loop().precise_now()))
       return answer_error(client, "NOREPLICAS The lease of this primary is over.");
+    if (request.target && follows_without_vote(node.replication(), *request.target))
+      return answer_error(client, "ERR FAILOVER target replica is not a voter.");
     node.main_worker().alone([&] {
       if (is_there(client)) done = aborts ? failover.abort() : failover.begin(request);
     });

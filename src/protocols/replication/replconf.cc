@@ -64,6 +64,7 @@ void set_capa(Bytes value,
   if (equals_ignoring_case(value, "psync2")) profile.capa_psync2 = true;
   if (equals_ignoring_case(value, "history")) profile.capa_history = true;
   if (equals_ignoring_case(value, "filters")) profile.capa_filters = true;
+  if (equals_ignoring_case(value, "quorum")) profile.capa_quorum = true;
   if (equals_ignoring_case(value, "fetches")) profile.fetches = true;
 }
 

@@ -33,6 +33,7 @@ struct ReplicaProfile {
   bool capa_history = false;  // ours only: wants to know which history we were in before
   bool fetches = false;       // a voter that is to lead takes what we have more, though we do not
   bool capa_filters = false;  // ours only: knows keys of RedisBloom's types
+  bool capa_quorum = false;   // ours only: it has repl-ack-mode quorum, and keeps its promises
   bool rdb_only = false;
   SnapshotFilter filter;
 

@@ -144,6 +144,7 @@ void ReplicaLink::send_step(State step, Actions& out) const {
   } else if (step == State::capa_sent) {
     SendCommand capa{
         {"REPLCONF", "capa", "eof", "capa", "psync2", "capa", "history", "capa", "filters"}};
+    if (session_.acks_at_once) capa.words.insert(capa.words.end(), {"capa", "quorum"});
     if (session_.fetches) capa.words.insert(capa.words.end(), {"capa", "fetches"});
     out.emplace_back(std::move(capa));
   } else if (step == State::version_sent) {

@@ -142,6 +142,7 @@ void Voter::give_up(Actions& out) {
   }
   state_ = State::following;
   votes_.clear();
+  cannot_vote_.clear();
   marker_end_.reset();
 }
 
@@ -205,6 +206,10 @@ void Voter::handle(const Answered& event, const Data& data, Instant now, Actions
   }
 }
 
+void Voter::handle(const CannotVote& event, const Data& data, Instant now, Actions& out) {
+  if (state_ == State::asking && cannot_vote_.insert(event.voter).second) decide(data, now, out);
+}
+
 // Another candidate has asked for the same epoch: perhaps neither gets a majority.
 bool Voter::is_split() const {
   return std::ranges::any_of(peers_, [&](const auto& peer) {
@@ -238,7 +243,10 @@ bool Voter::may_start(Instant now) const {
 
 void Voter::decide(const Data& data, Instant now, Actions& out) {
   const auto sure = std::ranges::count_if(votes_, [](const auto& v) { return v.second.is_sure; });
-  const bool has_all = votes_.size() == voters_.size();
+  const bool has_all =
+      votes_.size() >= majority() && std::ranges::all_of(voters_, [&](const std::string& voter) {
+        return votes_.contains(voter) || cannot_vote_.contains(voter);
+      });
   if (static_cast<std::size_t>(sure) < majority() && !has_all) return;
   if (static_cast<std::size_t>(sure) < majority())
     out.emplace_back(LogLine{LogLevel::notice,

@@ -16,8 +16,8 @@
 //              Nothing becomes certain before the marker of its leader's epoch is.
 //              The lists of two voters differ by one voter at most: then their majorities share a
 //              voter, too.
-//              Without a majority of sure voters, a leader needs the promises of all voters: then
-//              no data can be more complete.
+//              Without a majority of sure voters, a leader needs the promises of all that can vote,
+//              and of a majority: then no data can be more complete.
 // Threads      None.
 // Failure      Lost messages are repeated by tick(). A voter that cannot store its promise does not
 //              give it: Persist is a barrier.
@@ -29,6 +29,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <variant>
 #include <vector>
@@ -92,6 +93,11 @@ struct Answered {
   std::string voter;
   Answer answer;
 };
+// The server at this address does not know the questions (Redis). Its confirmations do not count,
+// so it has no more to give than a voter that has lost all data.
+struct CannotVote {
+  std::string voter;
+};
 struct MarkerWritten {  // after Lead
   std::int64_t end = 0;
 };
@@ -101,7 +107,7 @@ struct Confirmed {  // a voter has our log so far
 };
 struct DataChanged {};  // of a voter that follows or fetches
 using Event = std::variant<LeadOrdered, LeadWanted, FollowOrdered, PromiseAsked, LeaderHeard,
-                           StateAsked, Answered, MarkerWritten, Confirmed, DataChanged>;
+                           StateAsked, Answered, CannotVote, MarkerWritten, Confirmed, DataChanged>;
 
 // ---- Actions.
 struct Persist {
@@ -187,6 +193,7 @@ class Voter {
   void handle(const LeaderHeard& event, const Data& data, Instant now, Actions& out);
   void handle(const StateAsked& event, const Data& data, Instant now, Actions& out);
   void handle(const Answered& event, const Data& data, Instant now, Actions& out);
+  void handle(const CannotVote& event, const Data& data, Instant now, Actions& out);
   void handle(const MarkerWritten& event, const Data& data, Instant now, Actions& out);
   void handle(const Confirmed& event, const Data& data, Instant now, Actions& out);
   void handle(const DataChanged& event, const Data& data, Instant now, Actions& out);
@@ -214,6 +221,7 @@ class Voter {
   bool wants_to_lead_ = false;
   Epoch seen_{};                         // the highest that any voter has promised
   std::map<std::string, Answer> votes_;  // while asking
+  std::set<std::string> cannot_vote_;    // while asking
   Rank wanted_{};                        // while fetching
   Instant asked_at_{}, linked_at_{}, led_at_{};
   // While not sure: what the leader had after our restart.

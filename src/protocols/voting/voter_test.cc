@@ -52,6 +52,19 @@ TEST(OnlyVoter, leads_if_it_is_the_primary) {
   EXPECT_EQ(voter.state(), Voter::State::leading);
 }
 
+TEST_F(VoterTest, a_server_that_cannot_vote_is_not_waited_for_and_makes_no_majority) {
+  voter = Voter({}, false);
+  voter.set_voters("a", {"a", "b", "c"});
+  after(LeadOrdered{});
+  after(CannotVote{"b"});
+  EXPECT_EQ(find<Lead>(after(CannotVote{"c"})), nullptr);
+  after(FollowOrdered{});
+  after(LeadOrdered{});
+  EXPECT_EQ(find<Lead>(after(Answered{"b", {.promised = voter.promise()}})), nullptr)
+      << "c may be a voter by now, with more data";
+  EXPECT_NE(find<Lead>(after(CannotVote{"c"})), nullptr);
+}
+
 TEST_F(VoterTest, promises_an_epoch_to_one_candidate) {
   const auto promised = [&](std::uint64_t epoch, const char* candidate) {
     const Actions actions = after(PromiseAsked{1, {Epoch{epoch}, candidate}});
