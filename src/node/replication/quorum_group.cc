@@ -161,10 +161,7 @@ void QuorumGroup::carry_out(const voting::Action& action) {
                  },
                  [&](const voting::Fetch& a) { follow(a.voter); },
                  [&](const voting::Lead& a) { begin_leading(a.epoch); },
-                 [&](const voting::Follow& a) {
-                   if (node_.cluster_driver() == nullptr)
-                     follow(a.leader);  // the cluster says whom
-                 },
+                 [&](const voting::Follow& a) { follow_leader(a.leader); },
              },
              action);
 }
@@ -351,6 +348,13 @@ void QuorumGroup::leave_leader() {
   node_.acknowledgements().release_all();
   replicas_.close_all("this node does not lead any more");
   node_.log_history().on(replication::primary_clock::RoleChanged{.is_primary = false});
+}
+
+// The cluster says which node to follow. That one may have refused the link while it did not lead
+// yet, so try again at once.
+void QuorumGroup::follow_leader(const std::string& leader) {
+  if (node_.cluster_driver() == nullptr) return follow(leader);
+  if (const auto primary = owner_.link().primary()) owner_.follow_voter(*primary);
 }
 
 void QuorumGroup::follow(const std::string& voter) {

@@ -97,6 +97,7 @@ class QuorumGroup {
   void hear_silent_replicas(Instant now);
   void begin_leading(voting::Epoch epoch);
   void leave_leader();
+  void follow_leader(const std::string& leader);
   void follow(const std::string& voter);
   void publish();
   dispatch::Standing standing() const;

@@ -400,7 +400,8 @@ bool ReplicaLink::has_unsynced() const {
 }
 
 void ReplicaLink::handle(const PrimaryReady&, Instant now, Actions& out) {
-  if (state_ == State::connect) start_attempt(now, "Connecting to MASTER {}:{}", out);
+  if (state_ == State::connect) return start_attempt(now, "Connecting to MASTER {}:{}", out);
+  next_attempt_ = now;  // a refusal from before may be on its way
 }
 
 void ReplicaLink::handle(const AckRequested&, Instant now, Actions& out) {

@@ -12,8 +12,8 @@
 //              effect), SnapshotLoaded (the new data is complete), OldDataDropped, and a change of
 //              role. A sync that fails earlier leaves data and position as they were.
 //              Two attempts to connect are at least kRetryPause apart, unless REPLICAOF changes
-//              the primary. Invalid input of the primary causes at worst a log line and a
-//              retry.
+//              the primary or PrimaryReady comes. Invalid input of the primary causes at worst a
+//              log line and a retry.
 // Threads      None. Owned by one thread.
 // Failure      None of its own.
 //

@@ -27,6 +27,15 @@ TEST_F(ReplicaLinkTest, connects_at_once_when_told_its_primary) {
   EXPECT_STREQ(role_name(link.state()), "connecting");
 }
 
+TEST_F(ReplicaLinkTest, a_refusal_from_before_the_primary_was_ready_causes_no_pause) {
+  until_psync();
+  after(PrimaryReady{});
+  after_line("-NOMASTERLINK Can't SYNC while not connected with my master");
+  EXPECT_TRUE(find<Connect>());
+  after(ConnectFailed{"refused"});
+  expect_retry_after_pause();
+}
+
 TEST_F(ReplicaLinkTest, sends_the_whole_handshake_in_the_order_of_redis) {
   link.set_settings({.listening_port = 6380,
                      .announce_ip = "1.2.3.4",
