@@ -15,6 +15,15 @@ constexpr int kBusPortDistance = 10000;
 
 NodeId fresh_id(Env& env) { return NodeId::parse(random_hex(env, NodeId::kBytes)).value(); }
 
+// In a shard with repl-ack-mode quorum only a voter may take over. A replica that is not in that
+// mode itself knows such a shard by its replication id.
+bool may_take_over(Node& node) {
+  const config::Settings& s = node.settings();
+  if (s.cluster.replica_no_failover || s.replication.priority == 0) return false;
+  if (s.replication.needs_quorum()) return node.replication().quorum().is_voter();
+  return replication::epoch_of(node.log_history().now().id.text()) == 0;
+}
+
 }  // namespace
 
 ClusterDriver::ClusterDriver(Node& node)
@@ -74,7 +83,7 @@ cluster::Settings ClusterDriver::cluster_settings() const {
           .migration_barrier = static_cast<std::size_t>(s.migration_barrier),
           .migrates_replicas = s.replica_migration,
           .needs_full_coverage = s.require_full_coverage,
-          .no_failover = s.replica_no_failover || node_.settings().replication.priority == 0,
+          .no_failover = !may_take_over(node_),
           .priority = static_cast<int>(node_.settings().replication.priority),
           .announced = {.host = s.announce_ip,
                         .port = s.announce_port != 0 ? s.announce_port : port,
@@ -212,11 +221,26 @@ void ClusterDriver::tick() {
   node_.env().main_loop().call_after(core_->until_tick(), [this] { tick(); });
   links_.close_useless(
       static_cast<std::size_t>(node_.settings().cluster.link_send_buffer_max_bytes));
+  if (state().settings.no_failover == may_take_over(node_)) on_settings();
   tell(data_status_.look());
   run([](Cluster& core, Time time, Actions& out) { core.tick(time, out); });
+  keep_wanting_to_lead();
   leftover_keys_.tick();
   shutdown_failover_.tick();
   if (node_.settings().cluster.slot_stats) slot_sizes_.step();
+}
+
+// A voter stops trying to lead when it hears of another leader, such as the one that fresh voters
+// elect before the shard exists. If the cluster makes this node the primary all the same, no
+// election would ever tell it to lead.
+void ClusterDriver::keep_wanting_to_lead() {
+  QuorumGroup& quorum = node_.replication().quorum();
+  if (!quorum.is_voter() || quorum.leads() || !state().self().is_primary() || state().is_fed)
+    return;
+  const auto follows_us = [&](const auto& each) { return each.second.primary == state().id; };
+  if (state().self().slots.empty() && std::ranges::none_of(state().nodes, follows_us)) return;
+  const Worker::Inside inside(node_.main_worker());
+  quorum.want_to_lead();
 }
 
 // A replica that is to take over waits for the last byte, so report it at once.

@@ -67,6 +67,7 @@ class ClusterDriver final : public Membership, private dispatch::OtherNodes {
  private:
   void run_core(const CoreCall& act) override;
   void tick();
+  void keep_wanting_to_lead();
   void carry_out(const cluster::Action& action);
   cluster::Settings cluster_settings() const;
   cluster::Configuration fresh_configuration() const;

@@ -4,6 +4,7 @@
 #include "config/checks.h"
 #include "node/clients/deferred.h"
 #include "node/cluster/cluster_handlers.h"
+#include "node/replication/replication.h"
 
 namespace banyan::node {
 
@@ -181,6 +182,9 @@ Result<> cluster_fail_over(Call& call, ClusterDriver& driver) {
   } else if (call.size() != 2) {
     return fail(Errc::syntax);
   }
+  const QuorumGroup& quorum = driver.node().replication().quorum();
+  if (quorum.is_on() && !quorum.is_voter())
+    return fail("This node is not in repl-voters: it cannot lead its shard");
   return reply_ok(call, driver.run([&](Cluster& core, Time now, Actions& out) {
     return core.fail_over(kind, now, out);
   }));

@@ -322,6 +322,10 @@ std::uint64_t QuorumGroup::epoch_min() const {
 
 // ---- The role.
 
+void QuorumGroup::want_to_lead() {
+  if (core_->state() == Voter::State::following) tell(voting::LeadWanted{});
+}
+
 void QuorumGroup::on_follow() {
   if (!acts_itself_) tell(voting::FollowOrdered{});
 }

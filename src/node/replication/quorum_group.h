@@ -51,7 +51,8 @@ class QuorumGroup {
 
   // ---- Orders from outside.
   void lead() { tell(voting::LeadOrdered{}); }
-  void on_follow();  // this node has been told to follow another one
+  void want_to_lead();  // as soon as no other voter does
+  void on_follow();     // this node has been told to follow another one
   // A question of another voter.
   void ask(const DeferredReply& client, voting::Event question);
 

@@ -35,7 +35,8 @@ Bytes find_obstacle(const State& state) {
   if (state.handover.can_start) return {};
   if (settings.no_failover)
     return "Failover is disabled here, by 'cluster-replica-no-failover yes' or 'replica-priority "
-           "0'. CLUSTER FAILOVER FORCE promotes this replica.";
+           "0' (CLUSTER FAILOVER FORCE promotes this replica), or because its shard has "
+           "'repl-ack-mode quorum' and this replica is no voter.";
   if (settings.validity_factor == 0) return {};
   if (data.silence >= kNeverHeard)
     return "This replica has not reached its master since it was restarted, and its data may be "
