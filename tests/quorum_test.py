@@ -301,3 +301,27 @@ def test_a_redis_among_the_voters_follows_and_does_not_count(nodes: Nodes):
     group.nodes[1].kill()
     assert leader.call("CONFIG", "SET", "repl-ack-timeout", 1500) == "OK"  # Redis confirms in 1 s
     assert leader.error_of("SET", "x", 2).startswith(("UNCERTAIN", "NOREPLICAS"))
+
+
+def test_replicas_that_have_gone_still_count_for_client_durability(nodes: Nodes):
+    primary = nodes.banyan(repl_diskless_sync_delay=0)
+    early = primary.client()
+    early.call("CLIENT", "DURABILITY", "QUORUM")
+    replicas = [nodes.banyan() for _ in range(3)]
+    for replica in replicas:
+        replica.follow(primary)
+    with primary.client() as client:
+        client.call("CLIENT", "DURABILITY", "QUORUM", "NODES", 6)  # which needs all three
+        wait_until(lambda: client.call("SET", "x", 1) == "OK", "all replicas confirm")
+    for replica in replicas[1:]:
+        replica.kill()
+    wait_until(lambda: primary.info("replication")["connected_slaves"] == "1", "two have gone")
+    late = primary.client()
+    late.call("CLIENT", "DURABILITY", "QUORUM")
+    for client in early, late:
+        try:
+            raise AssertionError(f"{client.call('SET', 'x', 2)} with two nodes of four")
+        except ReplyError as error:
+            assert str(error).startswith(("NOREPLICAS", "UNCERTAIN")), error
+    late.call("CLIENT", "DURABILITY", "QUORUM", "NODES", 2)
+    wait_until(lambda: late.call("SET", "x", 3) == "OK", "the client knows the group better")

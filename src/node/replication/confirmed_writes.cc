@@ -10,13 +10,21 @@ namespace {
 constexpr std::int64_t kGroupMax = 1000;  // nodes
 }
 
+// Replicas that have gone still belong to the group: they may be the majority on the other side
+// of a partition.
+std::size_t ConfirmedWrites::copies() const {
+  if (!wish_.on_majority) return 0;
+  const std::size_t seen = 1 + std::max<std::size_t>(node_.replication().replicas().good_max(), 1);
+  return (wish_.nodes != 0 ? wish_.nodes : seen) / 2;  // with the primary, a majority
+}
+
 Result<> ConfirmedWrites::admit() const {
   const config::Persistence& file = node_.settings().persistence;
   if (wish_.on_disk && (!file.append_only || file.fsync == config::FsyncPolicy::never))
     return fail(
         "CLIENT DURABILITY FSYNC needs an append-only file that is synced: see appendonly and "
         "appendfsync.");
-  if (node_.replication().replicas().good() >= wish_.copies) return {};
+  if (node_.replication().replicas().good() >= copies()) return {};
   return fail(Errc::custom,
               "NOREPLICAS Fewer replicas are connected than CLIENT DURABILITY needs. The command "
               "was not run.");
@@ -29,7 +37,7 @@ void ConfirmedWrites::hold(std::string reply) {
                              .number = ++session_.deferrals,
                              .silent = session_.reply_mode != commands::ReplyMode::on};
   const log::Need need{.offset = log::Offset(session_.last_write_offset),
-                       .copies = wish_.copies,
+                       .copies = copies(),
                        .local_disk = wish_.on_disk,
                        .deadline = worker.loop().precise_now() + wish_.patience};
   node_.env().main_loop().post([&node = node_, client, need, reply = std::move(reply)]() mutable {
@@ -50,8 +58,7 @@ Result<> client_durability(commands::Call& call) {
   Node& node = node_of(call);
   const bool is_quorum = call.is(2, "quorum"), is_fsync = call.is(2, "fsync");
   if (!is_quorum && !is_fsync && !call.is(2, "async")) return fail(Errc::syntax);
-  ConfirmedWrites::Wish wish{.on_disk = is_fsync};
-  std::size_t group = 1 + std::max<std::size_t>(node.replication().replicas().good(), 1);
+  ConfirmedWrites::Wish wish{.on_majority = is_quorum, .on_disk = is_fsync};
   for (std::size_t i = 3; i < call.size(); i += 2) {
     if (i + 1 == call.size()) return fail(Errc::syntax);
     if (call.is(i, "timeout") && (is_quorum || is_fsync)) {
@@ -61,12 +68,11 @@ Result<> client_durability(commands::Call& call) {
       const auto nodes = parse_int(call.arg(i + 1));
       if (!nodes || *nodes < 2 || *nodes > kGroupMax)
         return fail("a group has 2 to 1000 nodes, with the primary");
-      group = static_cast<std::size_t>(*nodes);
+      wish.nodes = static_cast<std::size_t>(*nodes);
     } else {
       return fail(Errc::syntax);
     }
   }
-  if (is_quorum) wish.copies = group / 2;  // with the primary, a majority
   dispatch::state_of(*session).guard =
       is_quorum || is_fsync ? std::make_unique<ConfirmedWrites>(node, *session, wish) : nullptr;
   call.reply.ok();

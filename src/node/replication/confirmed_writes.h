@@ -14,8 +14,9 @@ namespace banyan::node {
 class ConfirmedWrites final : public dispatch::WriteGuard {
  public:
   struct Wish {
-    std::size_t copies = 0;  // replicas that must have a write
-    bool on_disk = false;    // and this node on its disk
+    bool on_majority = false;  // of the group
+    std::size_t nodes = 0;     // of the group; 0: the client has not said it
+    bool on_disk = false;      // of this node
     Duration patience = 1s;
   };
   ConfirmedWrites(Node& node, ClientSession& session, Wish wish)
@@ -25,6 +26,8 @@ class ConfirmedWrites final : public dispatch::WriteGuard {
   void hold(std::string reply) override;
 
  private:
+  std::size_t copies() const;  // replicas that must have a write
+
   Node& node_;
   ClientSession& session_;
   const Wish wish_;

@@ -143,6 +143,13 @@ void Replicas::refresh_policy() {
   const replication::GoodReplicasRule rule{
       .replicas_min = static_cast<int>(s.min_replicas_to_write), .lag_max = s.min_replicas_max_lag};
   const int good = count_good();
+  // What has no port is a tool, such as banyan-relay: it keeps no copy.
+  std::vector<const replication::ReplicaFeed*> servers;
+  for (const auto& [id, feed] : feeds_)
+    if (feed->core().profile().listening_port != 0) servers.push_back(&feed->core());
+  const int in_step =
+      replication::count_good_replicas(servers, node_.main_worker().loop().now(), s.timeout);
+  good_max_ = std::max(good_max_.load(), static_cast<std::size_t>(in_step));
   good_ = static_cast<std::size_t>(good);
   const bool lacks = !replication::has_enough_good_replicas(rule, good) || lacks_majority_;
   if (node_.policy().lacks_good_replicas == lacks) return;

@@ -44,7 +44,8 @@ class Replicas {
   void note_change() { has_changed_ = true; }
   // min-replicas-to-write.
   int count_good() const;
-  std::size_t good() const { return good_; }  // as last counted; any thread
+  std::size_t good() const { return good_; }          // as last counted; any thread
+  std::size_t good_max() const { return good_max_; }  // since the start; any thread
   // How old the oldest write is that a replica has not acknowledged.
   std::int64_t lag_ms(const replication::ReplicaFeed& replica) const;
   void refresh_policy();
@@ -62,7 +63,7 @@ class Replicas {
   std::vector<std::unique_ptr<Feed>> ended_;
   std::uint64_t last_id_ = 0;
   bool has_changed_ = false, lacks_majority_ = false;
-  std::atomic<std::size_t> good_ = 0;
+  std::atomic<std::size_t> good_ = 0, good_max_ = 0;
   std::map<std::uint64_t, Instant> over_soft_limit_;  // since when
   // Replicas that cannot hold filters, by name, and when that was logged: they come each second.
   std::map<std::string, Instant> refused_;
