@@ -325,3 +325,15 @@ def test_replicas_that_have_gone_still_count_for_client_durability(nodes: Nodes)
             assert str(error).startswith(("NOREPLICAS", "UNCERTAIN")), error
     late.call("CLIENT", "DURABILITY", "QUORUM", "NODES", 2)
     wait_until(lambda: late.call("SET", "x", 3) == "OK", "the client knows the group better")
+
+
+def test_the_demo_of_a_split_loses_nothing(nodes: Nodes):
+    if not server_path().exists():
+        raise Skip(f"{server_path().name} is not built")
+    done = subprocess.run([ROOT / "dev", "demo", "split", "--quorum", "--server", server_path()],
+                          env=os.environ | {"BANYAN_VAR": str(nodes.folder)}, text=True,
+                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+    assert done.returncode == 0 and "; 0 writes were lost" in done.stdout, done.stdout
+
+
+test_the_demo_of_a_split_loses_nothing.limit_s = 120
