@@ -199,7 +199,7 @@ class Scenario {
     const NodeId other = world_.nodes()[rng_.below(kNodes)];
     const Duration delay = draw_up_to(rng_, 30ms);
     server::Server* const leader = find_leader();
-    switch (rng_.below(4)) {
+    switch (rng_.below(5)) {
       case 0:  // a rival
         return order(other, std::nullopt);
       case 1:  // the present leader does not hear of it, or of anything
@@ -210,9 +210,23 @@ class Scenario {
       case 2:  // a voter dies while it gives its promise, and a rival wants the same one
         if (habits_.has_disks && other != candidate) break_promise(candidate, other, delay);
         return;
+      case 3:  // the present leader stands still meanwhile
+        if (leader != nullptr && node_of(*leader) != candidate)
+          overtake(node_of(*leader), candidate);
+        return;
       default:
         return;
     }
+  }
+
+  // When it goes on, it finds the requests that came meanwhile and, behind them, the order to
+  // follow: all in one turn. After more than repl-ack-timeout it might refuse them.
+  void overtake(NodeId leader, NodeId heir) {
+    const Duration length = 400ms + draw_up_to(rng_, 400ms);
+    world_.pause(leader, length);
+    world_.after(length - 1ms, [this, leader, heir] {
+      if (!is_healed_) order(leader, replication::Address{ip_of(heir), ServerNode::kPort});
+    });
   }
 
   void break_promise(NodeId candidate, NodeId rival, Duration delay) {
