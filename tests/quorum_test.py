@@ -1,25 +1,28 @@
 """Writes that a majority of voters confirms (repl-ack-mode quorum)."""
 import os
 import re
+import subprocess
 import threading
 import time
 from pathlib import Path
 
-from lib.nodes import Node, Nodes, Skip, server_path
+from lib.nodes import ROOT, Node, Nodes, Skip, server_path
 from lib.ports import free_port
 from lib.resp import ReplyError
+from lib.switches import start_sentinel
 from lib.trouble import slow_syncs
 from lib.wait import wait_until
 
 
 class Group:
-    """Voters on this machine, the first of them configured as primary."""
+    """Voters on this machine, the first of them configured as primary. `also` is named in
+    repl-voters, too."""
 
-    def __init__(self, nodes: Nodes, count: int = 3, **settings):
+    def __init__(self, nodes: Nodes, count: int = 3, also: Node | None = None, **settings):
         if not server_path().exists():
             raise Skip(f"{server_path().name} is not built")
         ports = [free_port() for _ in range(count)]
-        voters = [f"127.0.0.1:{port}" for port in ports]
+        voters = [f"127.0.0.1:{port}" for port in ports] + ([also.address] if also else [])
         self.nodes = []
         for at, port in enumerate(ports):
             mine = {"save": "", "repl-ack-mode": "quorum", "repl-voters": voters, **settings}
@@ -44,6 +47,10 @@ class Group:
             return len(found) == 1
         wait_until(leads, "a voter leads", within_s)
         return found[0]
+
+    def wait_complete(self) -> None:
+        wait_until(lambda: all(node.info("replication")["quorum_complete"] == "1"
+                               for node in self.nodes), "all are complete", 20)
 
 
 def test_a_write_is_answered_when_a_majority_has_it(nodes: Nodes):
@@ -103,8 +110,7 @@ def test_a_group_that_lost_power_has_what_was_confirmed(nodes: Nodes):
     leader = group.wait_leader()
     for number in range(50):
         assert leader.call("SET", f"key:{number}", number) == "OK"
-    wait_until(lambda: all(node.info("replication")["quorum_complete"] == "1"
-                           for node in group.nodes), "all disks are complete")
+    group.wait_complete()
     for node in group.nodes:
         node.kill()
     for node in group.nodes[:2]:  # two are enough: their disks are complete
@@ -175,8 +181,7 @@ def test_a_leader_that_was_replaced_confirms_nothing(nodes: Nodes):
     clients = [leader.client(timeout_s=20) for _ in range(12)]
     for number, client in enumerate(clients):
         assert client.call("SET", f"key:{number}", "kept") == "OK"
-    wait_until(lambda: all(node.info("replication")["quorum_complete"] == "1"
-                           for node in group.nodes), "all are complete")
+    group.wait_complete()
     leader.pause()
     heir = group.nodes[1]
     heir.call("REPLICAOF", "NO", "ONE")
@@ -196,8 +201,7 @@ def test_a_leader_that_was_replaced_confirms_nothing(nodes: Nodes):
 def test_a_replaced_leader_that_cannot_store_its_promise_answers_reads(nodes: Nodes):
     group = Group(nodes, appendonly="yes", appendfsync="always")
     leader, heir = group.wait_leader(), group.nodes[1]
-    wait_until(lambda: all(node.info("replication")["quorum_complete"] == "1"
-                           for node in group.nodes), "all are complete")
+    group.wait_complete()
     file = leader.folder / "voter.conf"
     file.unlink()
     file.mkdir()
@@ -254,3 +258,82 @@ def test_a_group_grows_from_one_voter(nodes: Nodes):
     second.pause()
     assert leader.error_of("SET", "alone", "1").startswith("UNCERTAIN")
     second.resume()
+
+
+def test_failover_hands_the_role_to_a_voter_only(nodes: Nodes):
+    group = Group(nodes, **{"repl-diskless-sync-delay": 0})
+    leader, heir = group.wait_leader(), group.nodes[1]
+    outsider = nodes.banyan()
+    outsider.follow(leader)
+    group.wait_complete()
+    assert leader.call("SET", "x", "kept") == "OK"
+    assert "not a voter" in leader.error_of("FAILOVER", "TO", "127.0.0.1", outsider.port)
+    wait_until(lambda: leader.call("FAILOVER", "TO", "127.0.0.1", heir.port), "it is online")
+    wait_until(lambda: heir.call("SET", "later", 1) == "OK", "it leads", 20)
+    assert heir.call("GET", "x") == b"kept"
+    wait_until(lambda: leader.call("GET", "later") == b"1", "the old leader follows", 20)
+
+
+def test_sentinel_promotes_a_voter_only(nodes: Nodes):
+    group = Group(nodes, **{"repl-diskless-sync-delay": 0})
+    leader = group.wait_leader()
+    nodes.banyan(replica_priority=1).follow(leader)
+    group.wait_complete()
+    sentinel = start_sentinel(nodes, leader)
+    wait_until(lambda: sum(b"ok" in replica for replica in sentinel.call(
+        "SENTINEL", "REPLICAS", "g")) == 3, "it knows that all replicas are linked", 30)
+    wait_until(lambda: sentinel.call("SENTINEL", "FAILOVER", "g"), "it takes the order")
+
+    def named() -> int:
+        return int(sentinel.call("SENTINEL", "GET-MASTER-ADDR-BY-NAME", "g")[1])
+    wait_until(lambda: named() != leader.port, "another node is the primary", 20)
+    assert named() in [node.port for node in group.nodes]
+
+
+def test_a_redis_among_the_voters_follows_and_does_not_count(nodes: Nodes):
+    redis = nodes.redis()
+    group = Group(nodes, 2, also=redis, **{"repl-diskless-sync-delay": 0})
+    leader = group.wait_leader()
+    assert f"{redis.address} is in repl-voters, but does not vote" in leader.log()
+    redis.follow(leader)
+    assert leader.call("SET", "x", 1) == "OK"
+    wait_until(lambda: redis.call("GET", "x") == b"1", "it follows")
+    group.nodes[1].kill()
+    assert leader.call("CONFIG", "SET", "repl-ack-timeout", 1500) == "OK"  # Redis confirms in 1 s
+    assert leader.error_of("SET", "x", 2).startswith(("UNCERTAIN", "NOREPLICAS"))
+
+
+def test_replicas_that_have_gone_still_count_for_client_durability(nodes: Nodes):
+    primary = nodes.banyan(repl_diskless_sync_delay=0)
+    early = primary.client()
+    early.call("CLIENT", "DURABILITY", "QUORUM")
+    replicas = [nodes.banyan() for _ in range(3)]
+    for replica in replicas:
+        replica.follow(primary)
+    with primary.client() as client:
+        client.call("CLIENT", "DURABILITY", "QUORUM", "NODES", 6)  # which needs all three
+        wait_until(lambda: client.call("SET", "x", 1) == "OK", "all replicas confirm")
+    for replica in replicas[1:]:
+        replica.kill()
+    wait_until(lambda: primary.info("replication")["connected_slaves"] == "1", "two have gone")
+    late = primary.client()
+    late.call("CLIENT", "DURABILITY", "QUORUM")
+    for client in early, late:
+        try:
+            raise AssertionError(f"{client.call('SET', 'x', 2)} with two nodes of four")
+        except ReplyError as error:
+            assert str(error).startswith(("NOREPLICAS", "UNCERTAIN")), error
+    late.call("CLIENT", "DURABILITY", "QUORUM", "NODES", 2)
+    wait_until(lambda: late.call("SET", "x", 3) == "OK", "the client knows the group better")
+
+
+def test_the_demo_of_a_split_loses_nothing(nodes: Nodes):
+    if not server_path().exists():
+        raise Skip(f"{server_path().name} is not built")
+    done = subprocess.run([ROOT / "dev", "demo", "split", "--quorum", "--server", server_path()],
+                          env=os.environ | {"BANYAN_VAR": str(nodes.folder)}, text=True,
+                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+    assert done.returncode == 0 and "; 0 writes were lost" in done.stdout, done.stdout
+
+
+test_the_demo_of_a_split_loses_nothing.limit_s = 120
