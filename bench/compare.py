@@ -24,13 +24,14 @@ from pathlib import Path
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from load import Client, Server, request
-from requests import measure, processor_seconds, split_cores
+from requests import measure, processor_seconds, send, split_cores
 
 # Our time as a share of redis-server's that we want to reach, in the order of measuring: what a
 # workload reads was written by one before it.
 GOALS = {"SET, one at a time": 0.72, "GET, one at a time": 0.72, "SET": 0.28, "GET": 0.28,
          "INCR": 0.32, "LPUSH": 0.45, "LRANGE of 100": 0.45, "SADD": 0.40, "SPOP": 0.30,
          "HSET": 0.40, "XADD": 0.40, "ZADD": 0.30, "ZRANGE of 50": 0.30}
+WAITS = "p99 of a single GET"  # is to be no longer than the reference's
 SHARE = 0.2  # of the requests that requests.py sends
 BEFORE = {"SET": 0.5, "LPUSH": 0.01, "SADD": 0.2, "ZADD": 0.1}  # unmeasured: what others read
 KEYS = 100_000  # beside memcached
@@ -101,7 +102,7 @@ def print_times(title: str, times: Times) -> None:
     for name, rounds in times.items():
         ours, theirs, *bare = (statistics.median(side) for side in zip(*rounds))
         ratio = statistics.median(each[0] / each[1] for each in rounds)
-        goal = f"{GOALS[name]:>8.2f}" if title == "redis-server" else ""
+        goal = f"{GOALS.get(name, 1):>8.2f}" if title == "redis-server" else ""
         print(f"{name:<22}{ours:>10.2f}{theirs:>10.2f}" + "".join(f"{each:>8.2f}" for each in bare)
               + f"{ratio:>8.2f}{goal}")
 
@@ -133,6 +134,10 @@ def main() -> None:
             for name in chosen:
                 times.setdefault(name, []).append(
                     tuple(measure(server, name, client_cores, SHARE) for server in pair))
+            if not options.only:
+                times.setdefault(WAITS, []).append(tuple(
+                    send(server, ["-n", "40000", "GET", "key:__rand_int__"], client_cores)
+                    for server in pair))
             if memcached is not None:
                 beside_memcached(pair[0], memcached, server_cores, memcached_times)
     print_times("redis-server" if options.reference == "redis-server" else "reference", times)

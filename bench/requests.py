@@ -94,6 +94,16 @@ def processor_seconds(pid: int) -> float:
     return sum(int(state.read_text().split()[0]) for state in states) / 1e9
 
 
+def send(server: Server, words: list[str], client_cores: set[int]) -> float:
+    """Runs redis-benchmark, and returns the 99th percentile of its waits in microseconds."""
+    done = subprocess.run(["redis-benchmark", "-p", str(server.port), "--csv", "-c", "50", "-r",
+                           str(KEYS), *words], capture_output=True, text=True,
+                          preexec_fn=lambda: os.sched_setaffinity(0, client_cores))
+    if done.returncode != 0:
+        raise SystemExit(f"redis-benchmark: {done.stderr}")
+    return float(done.stdout.split(",")[-2].strip('"')) * 1000
+
+
 def measure(server: Server, name: str, client_cores: set[int], share: float = 1) -> float:
     """Sends this share of the workload's requests."""
     command, depth, whole = (WORKLOADS | FILTER_WORKLOADS | SCRIPT_WORKLOADS | RULE_WORKLOADS)[name]
@@ -104,10 +114,7 @@ def measure(server: Server, name: str, client_cores: set[int], share: float = 1)
                                  *(rule.encode() for rule in RULES))
         more = ["--user", "bound", "-a", "secret"]
     before = processor_seconds(server.process.pid)
-    subprocess.run(["redis-benchmark", "-p", str(server.port), "-q", "-c", "50", "-P", str(depth),
-                    "-n", str(count), "-r", str(KEYS), *more, *shlex.split(command)],
-                   check=True, stdout=subprocess.DEVNULL,
-                   preexec_fn=lambda: os.sched_setaffinity(0, client_cores))
+    send(server, ["-P", str(depth), "-n", str(count), *more, *shlex.split(command)], client_cores)
     return (processor_seconds(server.process.pid) - before) / count * 1e6
 
 

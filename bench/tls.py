@@ -1,12 +1,12 @@
 #!/usr/bin/env python3
 """What encryption costs a server, and what handshakes cost its other clients.
 
-usage: tls.py [--rounds N] [--rate N] [--only get,handshakes] NAME=CMD [NAME=CMD ...]
+usage: tls.py [--rounds N] [--rate N] [--key ec] [--only get,handshakes] NAME=CMD [NAME=CMD ...]
 
 - GET: processor time per request, one at a time and 32 at a time, as requests.py measures it.
 - Handshakes: a prober asks for a key 1,000 times a second, by the clock, while other clients
-  connect --rate times a second, with a handshake of RSA 2048 each. Prints the 99th percentile of
-  its waits without them and with them.
+  connect --rate times a second, with a full handshake each. Prints the 99th
+  percentile of its waits without them and with them.
 
 For GET, the server gets the last core, the clients the others. Prints the medians of all rounds.
 """
@@ -14,6 +14,7 @@ import argparse
 import multiprocessing
 import os
 import socket
+import ssl
 import statistics
 import subprocess
 import sys
@@ -68,7 +69,9 @@ def wait_until(due: float) -> None:
 
 
 def connect_at_rate(port: int, certificates: Certificates, rate: int, done) -> None:
-    context = certificates.context(None)  # or signing would take a core, too
+    context = certificates.context(None)  # signing and verifying would take a core, too
+    context.verify_mode = ssl.CERT_NONE
+    context.set_ecdh_curve("prime256v1")  # some systems prefer P-384, which costs 6 ms on each side
     due = time.perf_counter()
     while True:
         due += 1 / rate
@@ -128,6 +131,7 @@ def main() -> None:
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--rate", type=int, default=500)
+    parser.add_argument("--key", default="rsa:2048", help="of the certificate; or ec, for P-256")
     parser.add_argument("--only", default="get,handshakes")
     parser.add_argument("servers", nargs="+", metavar="NAME=CMD")
     options = parser.parse_args()
@@ -136,7 +140,7 @@ def main() -> None:
     server_cores = {max(cores)}
     client_cores = cores - server_cores or cores
     with tempfile.TemporaryDirectory() as folder:
-        certificates = Certificates(Path(folder) / "tls", key="rsa:2048")
+        certificates = Certificates(Path(folder) / "tls", key=options.key)
         for depth in (1, 32) if "get" in options.only else ():
             times: dict[str, list[float]] = {name: [] for name in commands}
             for _ in range(options.rounds):

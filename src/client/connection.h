@@ -36,8 +36,9 @@ class ConnectionHandler {
   ~ConnectionHandler() = default;
 };
 
-// Of what is used soon: asks for its first cache lines.
+// Of what is used soon, or null: asks for its first cache lines.
 inline void fetch_lines(const void* object, std::size_t lines) {
+  if (object == nullptr) return;
   for (std::size_t i = 0; i < lines; ++i) prefetch_line(static_cast<const char*>(object) + i * 64);
 }
 
