@@ -95,3 +95,12 @@ def test_monitor_shows_the_commands_of_all_workers_in_order(nodes: Nodes):
     monitor.close()
     wait_until(lambda: " flags=O " not in node.call("CLIENT", "LIST").decode(), "it has left")
     assert node.call("GET", "counter") == b"400"
+
+
+def test_a_flush_forgets_the_keys_of_clients_that_track_no_more(nodes: Nodes):
+    node = nodes.banyan()
+    node.client().pipeline([("CLIENT", "TRACKING", "ON"), ("GET", "a"),
+                            ("CLIENT", "TRACKING", "OFF")])
+    assert node.info("stats")["tracking_total_keys"] == "1"
+    node.call("FLUSHALL")
+    assert node.info("stats")["tracking_total_keys"] == "0"

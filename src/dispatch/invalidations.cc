@@ -35,11 +35,10 @@ void Invalidations::on_change(const store::Key& key, std::uint64_t by) {
 }
 
 void Invalidations::on_replace() {
-  if (shared_.pubsub.count(Topic::cached_keys) == 0) return;
   for (unsigned partition = 0; partition < store::kPartitions; ++partition)
     while (shared_.tracking.forget_one(partition)) {
     }
-  has_replaced_ = context_.aftermath = true;
+  if (shared_.pubsub.count(Topic::cached_keys) != 0) has_replaced_ = context_.aftermath = true;
 }
 
 void Invalidations::limit(unsigned partition, Bytes kept) {
