@@ -36,8 +36,6 @@ struct Call final : Answer {
   std::optional<client::Failure> failure;
 };
 
-using Kind = ClientGroups::Kind;
-
 class Scenario {
  public:
   Scenario(std::uint64_t seed, bool trace)
@@ -66,6 +64,8 @@ class Scenario {
   }
 
  private:
+  using Kind = ClientGroups::Kind;
+
   // ---- What the client does.
 
   void go_on(Duration length, bool calls) {
