@@ -31,7 +31,7 @@ class EvictionPool {
  public:
   static constexpr std::size_t kSize = 16;
 
-  explicit EvictionPool(unsigned databases) : rows_(databases) {}
+  explicit EvictionPool(unsigned databases) : rows_(databases), surpluses_(databases) {}
 
   // Looks at about `keys` keys of a database.
   struct Sample {
@@ -46,7 +46,9 @@ class EvictionPool {
               const Score& score) {
     Row& row = rows_[sample.database];
     const TableSet& tables = keyspace.database(sample.database);
-    std::size_t seen = 0;
+    // Buckets are read whole: what the last sample saw too many counts for this one.
+    std::size_t& surplus = surpluses_[sample.database];
+    std::size_t seen = empty() ? 0 : surplus;
     for (unsigned draws = 0; seen < sample.keys;) {
       if (row.left == 0) {
         if (draws++ == kDrawsMax) break;
@@ -60,6 +62,7 @@ class EvictionPool {
       if (here == 0 || row.bucket == kNoBucket)
         row = {next_table(tables, row.table, sample.only_expiring), 0, row.left};
     }
+    surplus = seen - std::min(seen, sample.keys);
     return seen != 0;
   }
 
@@ -131,6 +134,7 @@ class EvictionPool {
   }
 
   std::vector<Row> rows_;                         // by database
+  std::vector<std::size_t> surpluses_;            // too
   std::array<Candidate, kSize> candidates_ = {};  // by score, the best one last
   std::size_t count_ = 0;
 };
