@@ -23,7 +23,7 @@ from .common import BUILD, CPUS, ROOT, DevError, Stopwatch, Tally, failure, run,
 # The program that ships is built as `release`. `checked` is the same with every CHECK, DCHECKs too.
 UNIT_PRESETS = {"unit": "checked", "asan": "asan", "tsan": "tsan"}
 SLOWEST_TOLD = 12
-UNIT_LIMIT_S, RUNNER_LIMIT_S = 400, 900
+UNIT_LIMIT_S, RUNNER_LIMIT_S = 800, 1800  # only to end what hangs, also on a slow machine
 DIFFERENTIAL = [sys.executable, "tests/differential.py", "--commands", "3000000", "--server",
                 BUILD / "checked/bin/banyan-server"]
 SANITIZER_OPTIONS = {
