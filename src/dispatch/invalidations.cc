@@ -35,8 +35,8 @@ void Invalidations::on_change(const store::Key& key, std::uint64_t by) {
 }
 
 void Invalidations::on_replace() {
-  for (unsigned partition = 0; partition < store::kPartitions; ++partition)
-    while (shared_.tracking.forget_one(partition)) {
+  for (unsigned part = 0; part < store::kPartitions && shared_.tracking.keys() != 0; ++part)
+    while (shared_.tracking.forget_one(part)) {
     }
   if (shared_.pubsub.count(Topic::cached_keys) != 0) has_replaced_ = context_.aftermath = true;
 }
