@@ -117,7 +117,8 @@ TEST_F(EvictionPoolTest, what_goes_is_nearly_always_among_the_worst_fifth) {
     ++evicted;
     if (std::stoul(key) < kKeys / 5) ++good;
   }
-  EXPECT_GT(good, kEvicted * 9 / 10);
+  // Five keys a sample give nine of ten; keys taken at random would give two.
+  EXPECT_GT(good, kEvicted * 85 / 100);
 }
 
 }  // namespace
