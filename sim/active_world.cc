@@ -1,187 +1,294 @@
 #include "sim/active_world.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "node/active/active_site.h"
+#include "node/cluster/cluster_driver.h"
+#include "node/replication/replication.h"
 #include "node/storage/digest.h"
+#include "protocols/active/writes_for_test.h"
 #include "resp/request_writer.h"
+#include "sim/active_checker.h"
 #include "sim/client.h"
 #include "sim/server_node.h"
 
 namespace banyan::sim {
 namespace {
 
-constexpr Duration kTrouble = 15s, kHealing = 120s;
-constexpr const char* kNames[] = {"ams", "fra", "rom"};
+constexpr Duration kSiteTrouble = 8s, kSiteHealing = 150s;
+constexpr const char* kSiteNames[] = {"ams", "fra", "rom"};
 
-using Words = std::vector<std::string>;
-
-// What a command does must follow from the data alone, or be logged so.
-Words draw_write(Rng& rng, bool has_unclear) {
-  const std::string number = std::to_string(rng.below(100)), other = std::to_string(rng.below(5));
-  const std::string text = "t" + std::to_string(rng.below(4)), count = "n" + text;
-  const std::vector<Words> known = {
-      {"SET", text, number},
-      {"SET", text, number, "PX", std::to_string(rng.below(3000) + 1)},
-      {"DEL", text},
-      {"INCR", count},
-      {"INCRBY", count, number},
-      {"SET", count, number},
-      {"GETDEL", count},
-      {"PEXPIRE", count, std::to_string(rng.below(3000) + 1)},
-      {"HSET", "h", other, number},
-      {"HINCRBY", "h", "c" + other, number},
-      {"HDEL", "h", other},
-      {"HDEL", "h", "c" + other},
-      {"SADD", "s", other},
-      {"SREM", "s", other},
-      {"SPOP", "s"},
-      {"ZADD", "z", number, other},
-      {"ZINCRBY", "z", number, other},
-      {"ZREM", "z", other},
-      {"DEL", rng.chance(0.5) ? "h" : "s"},
-      {"PERSIST", count}};
-  const std::vector<Words> unclear = {{"APPEND", text, number},
-                                      {"SETBIT", "bits", other, "1"},
-                                      {"RPUSH", "l", number},
-                                      {"LPOP", "l"},
-                                      {"ZPOPMIN", "z"},
-                                      {"SUNIONSTORE", "u", "s"},
-                                      {"ZADD", "z", "GT", number, other, number, "x"},
-                                      {"FLUSHDB"}};
-  const bool is_unclear = has_unclear && rng.chance(0.15);
-  const auto& from = is_unclear ? unclear : known;
-  return from[rng.below(from.size())];
-}
-
-class Scenario {
+class SitesScenario {
  public:
-  Scenario(std::uint64_t seed, bool trace)
-      : rng_(seed),
-        has_disks_(rng_.chance(0.5)),
-        has_unclear_(rng_.chance(0.5)),
-        sites_(rng_.chance(0.5) ? 2 : 3),
-        world_(rng_.next(), {.faults = draw_active_faults(), .trace = trace}) {
-    for (std::size_t i = 0; i < sites_; ++i)
-      world_.add_node(kNames[i], [this, i](Env& env) { return start(env, i); });
-    for (std::size_t i = 0; i < sites_; ++i) {
-      clients_.push_back(std::make_unique<Client>(world_, fmt::format("client{}", i)));
-      connect(i);
+  SitesScenario(std::uint64_t seed, bool trace)
+      : rng_(seed), world_(rng_.next(), {.faults = faults_.healed(), .trace = trace}) {
+    for (std::size_t site = 0; site < site_count_; ++site) {
+      const std::size_t size = shape_ == Shape::single   ? 1
+                               : shape_ == Shape::groups ? (site == 0 ? 2 : 1)
+                                                         : 2 + site % 2;
+      primaries_.push_back(members_.size());
+      for (std::size_t i = 0; i < size; ++i) add_member(site, i);
     }
+    for (const char* const tag : {"{a}", "{b}", "{c}"}) checkers_.emplace_back(tag);
   }
 
   Result<ActiveReport> run() {
-    while (world_.now() < Instant(kTrouble)) {
-      // Until they have met, and know it after a crash, only one site may be written to.
-      if (!has_met_ && !are_equal()) met_at_ = world_.now();
-      has_met_ = has_met_ || world_.now() - met_at_ > 1s;
-      tick(has_met_);
+    if (shape_ == Shape::clusters) make_clusters();
+    if (!settle(30s)) return failure("the sites do not meet");
+    world_.begin_trouble(faults_);
+    for (const Instant end = world_.now() + kSiteTrouble; world_.now() < end;) {
+      step(Duration(rng_.between(500, 8'000)));
+      write();
+      operate();
+      if (const Result<> checked = check(false); !checked) return failure(checked.error().text());
     }
     world_.heal();
-    const Instant limit = world_.now() + kHealing;
-    while (!are_equal()) {
-      if (world_.now() > limit)
-        return fail(fmt::format("the sites do not agree\n{}{}", describe(), world_.logs()));
-      tick(false);
-    }
-    return ActiveReport{
-        .event_hash = world_.event_hash(), .written = written_, .conflicts = count_conflicts()};
+    if (!settle(kSiteHealing)) return failure("the sites do not agree");
+    if (const Result<> checked = check(true); !checked) return failure(checked.error().text());
+    report_.event_hash = world_.event_hash();
+    for (const Member& member : members_)
+      report_.conflicts += server_of(member)->active_site().data().conflicts().size();
+    return report_;
   }
 
  private:
-  Faults draw_active_faults() {
+  enum class Shape : std::uint8_t { single, groups, clusters };
+  struct Member {
+    std::size_t site;
+    NodeId node;
+    std::unique_ptr<Client> client;
+    std::deque<std::function<void()>> awaited{};
+  };
+
+  // ---- The sites.
+
+  void add_member(std::size_t site, std::size_t number) {
+    const std::string name = fmt::format("{}{}", kSiteNames[site], number);
+    const NodeId node = world_.add_node(
+        name, [this, at = members_.size()](Env& env) { return ServerNode::start(env, {}, settings_of(at)); });
+    members_.push_back({site, node, std::make_unique<Client>(world_, "client-" + name)});
+  }
+
+  std::string settings_of(std::size_t at) const {
+    const std::size_t site = members_[at].site;
+    std::string text = fmt::format(
+        "repl-diskless-sync-delay 0\nsave ''\nrepl-timeout 3\ndatabases 1\nactive-site {}\nactive-peer",
+        kSiteNames[site]);
+    for (const Member& other : members_) {
+      const bool is_linked = !is_chain_ || site == 1 || other.site == 1;
+      text += fmt::format(" {} {} {}", kSiteNames[other.site], ip_of(other.node),
+                          is_linked ? ServerNode::kPort : 0);
+    }
+    text += has_copies_ ? "\nactive-backlog-size 64kb\n" : "\n";
+    if (!loses(site)) text += "appendonly yes\nappendfsync always\nauto-aof-rewrite-min-size 200kb\n";
+    if (shape_ == Shape::clusters)
+      text += "cluster-enabled yes\ncluster-node-timeout 3000\ncluster-allow-replica-migration no\n";
+    if (shape_ == Shape::groups && primaries_[site] != at)
+      text += fmt::format("replicaof {} {}\n", ip_of(members_[primaries_[site]].node), ServerNode::kPort);
+    return text;
+  }
+
+  // The first site may lose writes: in a failover, or since it has no disk.
+  bool loses(std::size_t site) const {
+    return site == 0 && (shape_ == Shape::groups || (shape_ == Shape::single && lacks_disk_));
+  }
+  server::Server* server_of(const Member& member) { return find_server(world_, member.node); }
+
+  void make_clusters() {
+    step(200ms);
+    step(1s);
+    for (std::size_t site = 0; site < site_count_; ++site) {
+      const std::size_t size = 2 + site % 2;
+      for (std::size_t i = 0; i < size; ++i) {
+        Member& member = members_[primaries_[site] + i];
+        say(member, {"CLUSTER", "SET-CONFIG-EPOCH", std::to_string(i + 1)});
+        say(member, {"CLUSTER", "ADDSLOTSRANGE", std::to_string(i * active::kSlots / size),
+                     std::to_string((i + 1) * active::kSlots / size - 1)});
+        if (i > 0) say(member, {"CLUSTER", "MEET", ip_of(members_[primaries_[site]].node), "6379"});
+      }
+    }
+    step(3s);
+  }
+
+  Faults draw_site_faults() {
     Faults faults = draw_faults(rng_);
     faults.latency_mean = std::min<Duration>(faults.latency_mean, 50ms);
     faults.socket_buffer_bytes = std::max<std::size_t>(faults.socket_buffer_bytes, 16 * 1024);
-    if (!has_disks_) faults.crashes_per_s = 0;
+    faults.write_error = faults.sync_error = 0;
+    faults.partitions_per_s *= 3;
+    if (shape_ == Shape::groups) faults.crashes_per_s = 0;  // only with a failover
     return faults;
   }
 
-  std::unique_ptr<Node> start(Env& env, std::size_t i) {
-    std::string text = fmt::format(
-        "repl-diskless-sync-delay 0\nsave ''\nrepl-timeout 3\nactive-site {}\nactive-peer",
-        kNames[i]);
-    for (std::size_t other = 0; other < sites_; ++other)
-      if (other != i)
-        text += fmt::format(" {} {} {}", kNames[other], ip_of(world_.nodes()[other]),
-                            ServerNode::kPort);
-    text += "\n";
-    if (has_disks_) text += "appendonly yes\nappendfsync always\n";
-    return ServerNode::start(env, {}, text);
+  // ---- Clients and operators.
+
+  void send(Member& member, const active::TestWords& words) {
+    std::string command;
+    resp::append_command(command, std::vector<Bytes>(words.begin(), words.end()));
+    member.client->send(command);
+  }
+  void say(Member& member, const active::TestWords& words) {
+    send(member, {"CLIENT", "REPLY", "SKIP"});
+    send(member, words);
   }
 
-  void connect(std::size_t i) { clients_[i]->connect(world_.nodes()[i], ServerNode::kPort); }
-
-  void tick(bool writes) {
-    world_.run_for(Duration(rng_.between(500, 5'000)));
-    for (std::size_t i = 0; i < clients_.size(); ++i) {
-      Client& client = *clients_[i];
-      while (client.take_line()) ++written_;
-      if (client.state() != Client::State::connected && client.state() != Client::State::connecting)
-        connect(i);
-      if (!writes || !client.is_connected() || rng_.chance(0.5)) continue;
-      const Words words = draw_write(rng_, has_unclear_);
-      std::string command;
-      resp::append_command(command, std::vector<Bytes>(words.begin(), words.end()));
-      client.send(command);
+  void step(Duration length) {
+    world_.run_for(length);
+    for (Member& member : members_) {
+      while (const std::optional<std::string> line = member.client->take_line()) {
+        if (member.awaited.empty()) continue;
+        if (!line->starts_with('-') && !loses(member.site)) member.awaited.front()();
+        member.awaited.pop_front();
+        ++report_.written;
+      }
+      if (member.client->is_connected() || member.client->state() == Client::State::connecting) continue;
+      member.awaited.clear();
+      member.client->connect(member.node, ServerNode::kPort);
     }
   }
 
+  // The primary that serves the keys of a checker in a site.
+  Member* owner(std::size_t site, const ActiveChecker& checker) {
+    const auto slot = static_cast<cluster::Slot>(store::slot_of(checker.tag()));
+    for (Member& member : members_) {
+      server::Server* const server = member.site == site ? server_of(member) : nullptr;
+      if (server == nullptr || !server->active_site().leads()) continue;
+      const node::ClusterDriver* const driver = server->cluster_driver();
+      if (driver == nullptr || driver->core().serves(slot, driver->now().instant)) return &member;
+    }
+    return nullptr;
+  }
+
+  void write() {
+    for (std::size_t site = 0; site < site_count_; ++site) {
+      ActiveChecker& checker = checkers_[rng_.below(checkers_.size())];
+      Member* const member = owner(site, checker);
+      if (member == nullptr || !member->client->is_connected() || rng_.chance(0.4)) continue;
+      if (has_flushes_ && rng_.chance(0.004)) {
+        say(*member, {"FLUSHDB"});
+      } else if (rng_.chance(0.7)) {
+        const auto family = static_cast<unsigned>(rng_.below(active::kTestFamilies));
+        say(*member, active::draw_write(rng_, family, checker.tag()));
+      } else {
+        ActiveChecker::Write known = checker.draw(rng_, *server_of(*member));
+        if (known.words[0] == "SET" && loses(site)) continue;  // it may see what it then loses
+        send(*member, known.words);
+        member->awaited.push_back(std::move(known.on_acknowledged));
+      }
+    }
+  }
+
+  void operate() {
+    if (shape_ == Shape::groups && rng_.chance(0.002)) fail_over();
+    if (shape_ == Shape::clusters && rng_.chance(0.006)) move_slots();
+  }
+
+  void fail_over() {
+    Member &primary = members_[primaries_[0]], &replica = members_[1 - primaries_[0]];
+    server::Server* const next = server_of(replica);
+    if (next == nullptr || !world_.is_up(primary.node)) return;
+    primaries_[0] = 1 - primaries_[0];
+    world_.crash(primary.node);
+    world_.env(replica.node).main_loop().post([next] {
+      const node::Worker::Inside inside(next->main_worker());
+      next->replication().follow(std::nullopt, "");
+    });
+    world_.after(Duration(rng_.between(100'000, 900'000)), [this, node = primary.node] { world_.restart(node); });
+  }
+
+  void move_slots() {
+    const std::size_t site = rng_.below(site_count_);
+    const ActiveChecker& checker = checkers_[rng_.below(checkers_.size())];
+    Member* const source = owner(site, checker);
+    server::Server* const target = server_of(members_[primaries_[site] + rng_.below(2 + site % 2)]);
+    if (source == nullptr || target == nullptr) return;
+    const std::uint32_t slot = store::slot_of(checker.tag());
+    say(*source, {"CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", std::to_string(slot),
+                  std::to_string(slot + rng_.below(2)), "NODE", target->cluster_driver()->state().id.str()});
+  }
+
+  // ---- What must hold.
+
+  Result<> check(bool is_end) {
+    if (has_flushes_) return {};
+    for (ActiveChecker& checker : checkers_)
+      for (std::size_t site = 0; site < site_count_; ++site) {
+        Member* const member = owner(site, checker);
+        if (member == nullptr) continue;
+        if (is_end) TRY_DO(checker.check_end(*server_of(*member)));
+        if (!has_copies_ && !loses(0)) TRY_DO(checker.check_now(*server_of(*member)));
+        if (!has_copies_ && site > 0) checker.note_sum(*server_of(*member));
+      }
+    return {};
+  }
+
   // By key: what it holds, and until when.
-  static std::map<std::string, std::string> content_of(server::Server& server) {
-    std::map<std::string, std::string> content;
+  static void add_content(server::Server& server, std::map<std::string, std::string>& content) {
     server.keyspace().for_each(0, [&](const store::Entry& entry) {
       node::Digest value;
       value.add_value(entry);
-      content[std::string(entry.key())] = fmt::format("{} until {}", value.text(), entry.expiry());
+      content[std::string(entry.key())] += fmt::format("{} until {}", value.text(), entry.expiry());
     });
-    return content;
   }
 
   bool are_equal() {
-    std::vector<std::map<std::string, std::string>> contents;
-    for (const NodeId node : world_.nodes()) {
-      server::Server* const server = find_server(world_, node);
-      if (server == nullptr || !server->active_site().is_in_step()) return false;
-      contents.push_back(content_of(*server));
+    std::vector<std::map<std::string, std::string>> contents(site_count_);
+    for (const Member& member : members_) {
+      server::Server* const server = server_of(member);
+      if (server == nullptr || !member.awaited.empty() || member.client->unsent() > 0) return false;
+      const bool is_replica = server->policy().is_replica;
+      if (is_replica ? !server->active_site().data().site().is_at_rest() : !server->active_site().is_in_step())
+        return false;
+    }
+    for (const Member& member : members_) {
+      server::Server& server = *server_of(member);
+      add_content(server, server.policy().is_replica ? contents.emplace_back() : contents[member.site]);
     }
     return std::ranges::count(contents, contents[0]) == std::ssize(contents);
   }
 
-  std::uint64_t count_conflicts() {
-    std::uint64_t count = 0;
-    for (const NodeId node : world_.nodes())
-      count += find_server(world_, node)->active_site().conflicts().size();
-    return count;
+  bool settle(Duration limit) {
+    int in_a_row = 0;
+    for (const Instant end = world_.now() + limit; world_.now() < end && in_a_row < 3;) {
+      step(500ms);
+      in_a_row = are_equal() ? in_a_row + 1 : 0;
+    }
+    return in_a_row == 3;
   }
 
-  std::string describe() {
-    std::string out =
-        fmt::format("disks: {}, unclear: {}, sites: {}\n", has_disks_, has_unclear_, sites_);
-    for (const NodeId node : world_.nodes()) {
-      server::Server* const server = find_server(world_, node);
+  std::unexpected<Error> failure(Bytes what) {
+    std::string out = fmt::format(
+        "{}\nshape {}, {} sites, copies: {}, lacks a disk: {}, flushes: {}, chain: {}\n", what,
+        static_cast<int>(shape_), site_count_, has_copies_, loses(0), has_flushes_, is_chain_);
+    for (const Member& member : members_) {
+      server::Server* const server = server_of(member);
       if (server == nullptr) continue;
       out += server->active_site().info();
-      for (const auto& [key, value] : content_of(*server))
-        out += fmt::format("  {}: {}\n", key, value);
+      std::map<std::string, std::string> content;
+      add_content(*server, content);
+      for (const auto& [key, value] : content) out += fmt::format("  {}: {}\n", key, value);
     }
-    return out;
+    return fail(out + world_.logs());
   }
 
   Rng rng_;
-  const bool has_disks_, has_unclear_;
-  const std::size_t sites_;
+  const Shape shape_ = static_cast<Shape>(rng_.below(3));
+  const std::size_t site_count_ = rng_.chance(shape_ == Shape::clusters ? 0.8 : 0.5) ? 2 : 3;
+  const bool has_copies_ = rng_.chance(0.3), lacks_disk_ = rng_.chance(0.3);
+  const bool has_flushes_ = rng_.chance(0.2);
+  const bool is_chain_ = site_count_ == 3 && rng_.chance(0.3);  // the outer two have no link
+  const Faults faults_ = draw_site_faults();
   World world_;
-  std::vector<std::unique_ptr<Client>> clients_;
-  bool has_met_ = false;
-  Instant met_at_{};
-  std::uint64_t written_ = 0;
+  std::vector<Member> members_;
+  std::vector<std::size_t> primaries_;  // by site; of a cluster, its first member
+  std::deque<ActiveChecker> checkers_;
+  ActiveReport report_;
 };
 
 }  // namespace
 
 Result<ActiveReport> run_active_world(std::uint64_t seed, bool trace) {
-  return Scenario(seed, trace).run();
+  return SitesScenario(seed, trace).run();
 }
 
 }  // namespace banyan::sim

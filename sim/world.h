@@ -53,6 +53,11 @@ class World {
   void pause(NodeId node, Duration length);
   void signal(NodeId node, Signal signal);
   void jump_wall(NodeId node, Duration by);
+  // For a world that began with faults.healed().
+  void begin_trouble(const Faults& faults) {
+    faults_ = faults;
+    expect_trouble();
+  }
   // Ends all trouble: links, rates, errors. Crashed nodes are restarted.
   void heal();
 

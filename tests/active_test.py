@@ -1,334 +1,218 @@
-"""Two sites that both take writes (active-site)."""
+"""Sites that all take writes (active-site). src/protocols/active has the tests of what merges."""
 import random
-import time
 
-from lib.cutter import Cutter
-from lib.fake import FakePrimary, Talk
-from lib.nodes import Node, Nodes, Skip, server_path
-from lib.ports import free_port
-from lib.resp import encode
-from lib.site_note import send_note
+from lib.nodes import Node, Nodes
+from lib.sites import Sites
 from lib.wait import wait_until
 
 
-class Sites:
-    """Several of them; what one gets of another passes a cutter: doors["ams", "fra"] is where ams
-    follows fra."""
-
-    def __init__(self, nodes: Nodes, names: tuple[str, ...] = ("ams", "fra"), **settings):
-        if not server_path().exists():
-            raise Skip(f"{server_path().name} is not built")
-        ports = {name: free_port() for name in names}
-        self.doors = {(name, other): Cutter(ports[other])
-                      for name in names for other in names if name != other}
-        self.nodes = []
-        for name in names:
-            peers = [[other, "127.0.0.1", str(self.doors[name, other].port)]
-                     for other in names if other != name]
-            mine = {"save": "", "active-site": name, "enable-debug-command": "yes",
-                    "active-peer": sum(peers, []), **settings}
-            node = Node(server_path(), nodes.folder / name, mine, ports[name])
-            nodes.nodes.append(node)
-            self.nodes.append(node)
-            node.start()
-        self.wait_equal()
-
-    def state(self, node: Node) -> dict[str, str]:
-        return node.info("active")
-
-    def wait_equal(self) -> None:
-        def are_equal() -> bool:
-            states = [self.state(node) for node in self.nodes]
-            return (all(state.get("active_state") == "online" and state["active_unseen_keys"] == "0"
-                        for state in states)
-                    and len({node.call("DEBUG", "DIGEST") for node in self.nodes}) == 1)
-        wait_until(are_equal, "both sites have the same data", 30)
-
-    def cut(self) -> None:
-        for door in self.doors.values():
-            door.refuse()
-            door.cut()
-
-    def mend(self) -> None:
-        for door in self.doors.values():
-            door.resume()
-
-    def close(self) -> None:
-        for door in self.doors.values():
-            door.close()
+def state_of(node: Node) -> str:
+    return node.info("active")["active_state"]
 
 
 def test_both_sites_take_writes_and_agree_after_a_cut(nodes: Nodes):
-    sites = Sites(nodes)
+    sites = Sites(nodes, threads=2)
     ams, fra = sites.nodes
-    try:
-        for node in sites.nodes:
-            assert node.call("SET", "visits", 0) == "OK"
-        sites.wait_equal()
-        ams.call("HSET", "cart", "apples", 1)
-        sites.wait_equal()
-        sites.cut()
-        for _ in range(10):
-            ams.call("INCR", "visits")
-            fra.call("INCRBY", "visits", 2)
-        ams.call("DEL", "cart")
-        fra.call("HSET", "cart", "pears", 2)
-        ams.call("ZINCRBY", "scores", 5, "ann")
-        fra.call("ZINCRBY", "scores", 7, "ann")
-        ams.call("SET", "title", "first")
-        time.sleep(0.1)  # the later value is to win
-        fra.call("SET", "title", "second")
-        sites.mend()
-        sites.wait_equal()
-        assert ams.call("GET", "visits") == b"30"
-        assert ams.call("HGETALL", "cart") == [b"pears", b"2"], "what ams had not seen stays"
-        assert ams.call("ZSCORE", "scores", "ann") == b"12"
-        assert ams.call("GET", "title") == b"second"
-        lost = ams.call("ACTIVE", "CONFLICTS")
-        assert [b"value", 0, b"title", b"", b"first", b"ams"] in lost, lost
-    finally:
-        sites.close()
+    ams.call("HSET", "cart", "apples", 1)
+    ams.call("RPUSH", "jobs", "a", "b")
+    sites.wait_equal()
+    listener = ams.client()
+    listener.call("SUBSCRIBE", "__active__:+conflict")
+    sites.cut()
+    ams.call("SET", "title", "first")
+    set_at = ams.call("TIME")
+    for _ in range(10):
+        ams.call("INCR", "visits")
+        fra.call("EVAL", "return redis.call('incrby', KEYS[1], 2)", 1, "visits")
+    ams.call("DEL", "cart")
+    fra.call("HSET", "cart", "pears", 2)
+    assert ams.call("BLPOP", "jobs", 1) == [b"jobs", b"a"]
+    fra.call("RPUSH", "jobs", "c")
+    fra.call("COPY", "jobs", "jobs", "DB", 1)
+
+    def microseconds(time: list[bytes]) -> int:
+        return int(time[0]) * 1_000_000 + int(time[1])
+    wait_until(lambda: microseconds(fra.call("TIME")) > microseconds(set_at) + 5000, "it is later")
+    fra.call("SET", "title", "second")
+    sites.mend()
+    sites.wait_equal()
+    assert ams.call("GET", "visits") == b"30"
+    assert ams.call("HGETALL", "cart") == [b"pears", b"2"], "what ams had not seen stays"
+    assert ams.call("LRANGE", "jobs", 0, -1) == [b"b", b"c"]
+    assert ams.call("GET", "title") == b"second"
+    assert ams.call("ACTIVE", "CONFLICTS") == [[b"value", 0, b"title", b"", b"first", b"ams"]]
+    assert listener.read()[2] == b'value 0 "title" "" "first" ams'
+
+
+def test_waiting_clients_and_subscribers_hear_of_the_other_site(nodes: Nodes):
+    ams, fra = Sites(nodes).nodes
+    waiter, listener = fra.client(), fra.client()
+    listener.call("SUBSCRIBE", "news")
+    waiter.send("BLPOP", "jobs", 0)
+    ams.call("RPUSH", "jobs", "a")
+    ams.call("PUBLISH", "news", "hello")
+    assert waiter.read() == [b"jobs", b"a"]
+    assert listener.read() == [b"message", b"news", b"hello"]
+    wait_until(lambda: ams.call("EXISTS", "jobs") == 0, "the job is gone on both sites")
+
+
+def test_a_site_goes_on_from_its_files(nodes: Nodes):
+    """With writes that the other one lacks, from the base of the file and from behind it."""
+    sites = Sites(nodes, appendonly="yes", aof_use_rdb_preamble="no")
+    ams, fra = sites.nodes
+    sites.cut()
+    for node in sites.nodes:
+        node.call("INCR", "count")
+    ams.call("BGREWRITEAOF")
+    wait_until(lambda: ams.info("persistence")["aof_rewrites"] == "1"
+               and ams.info("persistence")["aof_rewrite_in_progress"] == "0", "it is rewritten")
+    ams.call("INCR", "count")
+    ams.kill()
+    ams.restart()
+    ams.call("INCR", "count")
+    sites.mend()
+    sites.wait_equal()
+    assert fra.call("GET", "count") == b"4"
+    assert "+peer-exchange" not in ams.log() + fra.log()
 
 
 def test_a_site_that_lost_everything_copies_the_other(nodes: Nodes):
     sites = Sites(nodes)
     ams, fra = sites.nodes
-    try:
-        for key in range(500):
-            ams.call("SET", f"key:{key}", key)
-        sites.wait_equal()
-        ams.kill()
-        fra.call("SET", "meanwhile", 1)
-        ams.restart()
-        sites.wait_equal()
-        assert ams.call("DBSIZE") == 501
-    finally:
-        sites.close()
+    ams.call("FUNCTION", "LOAD", "#!lua name=l\nredis.register_function('f', function() end)")
+    for key in range(40):
+        ams.call("SET", f"key:{key}", random.randbytes(100_000))
+    ams.call("SET", "count", 10)
+    sites.wait_equal()
+    sites.cut()
+    ams.kill()
+    ams.restart()
+    ams.call("INCR", "count")
+    sites.mend()
+    door = sites.doors["ams", "fra"]
+    before = door.passed["down"]
+    door.cut_after(2_500_000)
+    wait_until(lambda: door.passed["down"] >= before + 2_500_000, "a part has passed")
+    fra.call("DEL", *[f"key:{key}" for key in range(0, 40, 2)])
+    sites.wait_equal()
+    assert ams.call("DBSIZE") == 21 and ams.call("GET", "count") == b"11"
+    assert ams.call("FCALL", "f", 0) is None
+
+
+def test_a_cut_may_outlast_the_backlog_of_both(nodes: Nodes):
+    sites = Sites(nodes, active_backlog_size="16kb")
+    ams, fra = sites.nodes
+    ams.call("MSET", "count", 100, "gone:ams", 1, "gone:fra", 1)
+    sites.wait_equal()
+    sites.cut()
+    for node, name in zip(sites.nodes, ("ams", "fra")):
+        node.call("DEL", f"gone:{name}")
+        for key in range(100):
+            node.call("INCR", "count")
+            node.call("SET", f"{name}:{key}", "x" * 1000)
+        wait_until(lambda: node.info("active")["active_marked_keys"] != "0", "the journal is full")
+    sites.mend()
+    sites.wait_equal()
+    assert fra.call("GET", "count") == b"300" and fra.call("DBSIZE") == 201
+    wait_until(lambda: ams.info("active")["active_marked_keys"] == "0", "nothing is kept")
 
 
 def test_keys_with_a_home_are_written_there(nodes: Nodes):
-    sites = Sites(nodes, **{"active-home": ["lock:*", "fra"]})
-    ams, fra = sites.nodes
-    try:
-        assert ams.error_of("SET", "lock:a", 1) == "HOMESITE lock:a is written at fra"
-        assert fra.call("SET", "lock:a", 1, "NX") == "OK"
-        sites.wait_equal()
-        assert ams.call("GET", "lock:a") == b"1"
-    finally:
-        sites.close()
+    ams, fra = Sites(nodes, active_home=["lock:*", "fra"]).nodes
+    assert ams.error_of("SET", "lock:a", 1) == "HOMESITE lock:a is written at fra"
+    assert fra.call("SET", "lock:a", 1, "NX", "EX", 100) == "OK"
+    assert fra.info("active")["active_locks_without_home"] == "0"
+    fra.call("SET", "other", 1, "NX", "EX", 100)
+    assert fra.info("active")["active_locks_without_home"] == "1"
+    assert "No site" in ams.error_of("ACTIVE", "HOME", "lock:*", "rom")
+    assert ams.call("ACTIVE", "HOME", "lock:*", "ams") == "OK"
+    assert ams.call("SET", "lock:b", 1) == "OK"
+    assert ams.error_of("SWAPDB", 0, 1) == "ERR SWAPDB is not allowed on an active site"
 
 
-def test_a_promoted_replica_goes_on_for_its_site(nodes: Nodes):
-    sites = Sites(nodes, appendonly="yes")
-    ams, fra = sites.nodes
-    try:
-        replica = Node(server_path(), nodes.folder / "replica",
-                       {**ams.settings, "replicaof": ["127.0.0.1", str(ams.port)]}, free_port())
-        nodes.nodes.append(replica)
-        replica.start()
-        replica.wait_link_up()
-        ams.call("SET", "before", 1)
-        sites.wait_equal()
-        sites.cut()
-        ams.call("INCR", "count")
-        fra.call("INCR", "count")
-        nodes.wait_in_step(ams, replica)
-        ams.kill()
-        assert replica.call("REPLICAOF", "NO", "ONE") == "OK"
-        replica.call("INCR", "count")
-        sites.mend()
-        assert fra.call("CONFIG", "SET", "active-peer", f"ams 127.0.0.1 {replica.port}") == "OK"
-        sites.nodes = [replica, fra]
-        sites.wait_equal()
-        assert fra.call("GET", "count") == b"3"
-    finally:
-        sites.close()
-
-
-def test_what_the_other_site_had_merged_is_not_taken_for_its_own(nodes: Nodes):
-    """The stream goes on in the middle of such writes: only the note behind them tells."""
-    def script(talk: Talk, _: int) -> None:
-        talk.until_psync()
-        talk.send(f"+FULLRESYNC {'1' * 40} 100\r\n$18\r\n".encode() + b"REDIS0011\xff" + bytes(8))
-        talk.send(encode("SET", "merged", 1) + send_note("e", "ams", 5)
-                  + encode("SET", "own", 1) + send_note("o", "fra", 6))
-        talk.wait_closed()
-
-    with FakePrimary(script, tries=1) as other:
-        site = nodes.banyan(**{"active-site": "ams",
-                               "active-peer": ["fra", "127.0.0.1", str(other.port)]})
-        wait_until(lambda: site.call("EXISTS", "own") == 1, "the write of the other site")
-        assert site.call("EXISTS", "merged") == 0
-
-
-def test_a_server_without_another_site_says_so(nodes: Nodes):
-    assert nodes.banyan().call("ACTIVE", "STATUS") == b"active_state:off\r\n"
-
-
-def test_sites_with_data_of_their_own_refuse_each_other_again(nodes: Nodes):
-    """Also when the other site writes before the link has ended."""
-    asked: list[bytes] = []
-
-    def script(talk: Talk, _: int) -> None:
-        asked.append(talk.until_psync()[1])
-        rdb = b"REDIS0011\xfe\x00\x00\x06theirs\x01v\xff" + bytes(8)
-        talk.send(f"+FULLRESYNC {'1' * 40} 100\r\n${len(rdb)}\r\n".encode() + rdb
-                  + encode("SET", "new", 1) + send_note("o", "fra", 6))
-        talk.wait_closed()
-
-    site = nodes.banyan()
-    site.call("SET", "own", 1)
-    site.call("SAVE")
-    site.stop()
-    with FakePrimary(script, tries=2) as other:
-        site.start("--active-site", "ams", "--active-peer", "fra", "127.0.0.1", str(other.port))
-        wait_until(lambda: len(asked) == 2, "the site tries again")
-        assert asked == [b"?", b"?"], "it has none of the other's data"
-        assert site.call("KEYS", "*") == [b"own"]
-
-
-def test_a_client_waits_until_the_other_site_has_its_writes(nodes: Nodes):
+def test_clients_may_wait_for_the_other_site_or_be_refused(nodes: Nodes):
     sites = Sites(nodes)
     ams, _ = sites.nodes
-    try:
-        with ams.client() as client:
-            client.call("SET", "k", 1)
-            assert client.call("WAITSITES", 1, 10_000) == 1
-            sites.cut()
-            client.call("SET", "k", 2)
-            assert client.call("WAITSITES", 1, 50) == 0
-    finally:
-        sites.close()
-    alone = nodes.banyan()
-    assert alone.call("ACTIVE", "STATUS") == b"active_state:off\r\n"
-    assert alone.error_of("WAITSITES", 1, 50).startswith("ERR WAITSITES needs")
+    with ams.client() as client:
+        client.call("SET", "k", 1)
+        assert client.call("WAITSITES", 1, 30_000) == 1
+        sites.cut()
+        client.call("SET", "k", 2)
+        assert client.call("WAITSITES", 1, 50) == 0
+    ams.call("CONFIG", "SET", "active-max-lag", 50)
+    wait_until(lambda: ams.error_of("DEL", "none").startswith("SITELAG"), "writes are refused")
+    sites.mend()
+    wait_until(lambda: "no error" in ams.error_of("DEL", "none"), "writes are taken again")
+
+
+def test_a_site_needs_one_right_and_says_why_it_is_refused(nodes: Nodes):
+    fra = nodes.banyan(active_site="fra", active_peer=["ams", "-", "0"])
+    fra.call("ACL", "SETUSER", "site", "on", ">secret", "+active")
+    fra.call("SET", "k", "v")
+    ams = nodes.banyan(active_site="ams", active_peer=["rom", "127.0.0.1", str(fra.port)],
+                       active_user="site", active_auth="wrong")
+    wait_until(lambda: "-peer-refused rom: WRONGPASS" in ams.log(), "the password is refused")
+    ams.call("CONFIG", "SET", "active-auth", "secret", "active-peer", f"x 127.0.0.1 {fra.port}")
+    wait_until(lambda: "This site is called fra" in ams.log(), "the name is refused")
+    ams.call("CONFIG", "SET", "active-peer", f"fra 127.0.0.1 {fra.port}")
+    wait_until(lambda: ams.call("GET", "k") == b"v", "the write arrives")
+
+
+def test_sites_with_data_of_their_own_refuse_each_other(nodes: Nodes):
+    ams, fra = (nodes.banyan(active_site=name) for name in ("ams", "fra"))
+    for node, other, name in ((ams, fra, "fra"), (fra, ams, "ams")):
+        node.call("SET", f"not:{name}", 1)
+        wait_until(lambda: node.info("active")["active_fresh_bytes"] == "0", "it is at rest")
+        node.call("CONFIG", "SET", "active-peer", f"{name} 127.0.0.1 {other.port}")
+    wait_until(lambda: "empty one of them" in fra.log(), "they refuse each other")
+    fra.call("FLUSHALL")
+    wait_until(lambda: fra.call("KEYS", "*") == [b"not:fra"], "the empty one copies", 30)
+    wait_until(lambda: state_of(ams) == "online", "they are connected", 30)
+    assert ams.call("KEYS", "*") == [b"not:fra"]
 
 
 def test_verify_names_the_keys_that_differ(nodes: Nodes):
     sites = Sites(nodes)
     ams, fra = sites.nodes
-    try:
-        for key in range(3000):
-            ams.call("SET", f"key:{key}", key)
-        ams.call("HSET", "cart", "apples", 1)
-        sites.wait_equal()
-        assert ams.call("ACTIVE", "VERIFY") == []
-        # Not in the log, so that the other site never hears of it.
-        fra.call("DEBUG", "POPULATE", 2, "only here")
-        assert sorted(fra.call("ACTIVE", "VERIFY")) == [[0, b"only here:0"], [0, b"only here:1"]]
-        assert ams.call("ACTIVE", "VERIFY") == []
-    finally:
-        sites.close()
+    ams.call("MSET", *[word for key in range(3000) for word in (f"key:{key}", key)])
+    ams.call("HSET", "cart", "apples", 1)
+    sites.wait_equal()
+    assert ams.call("ACTIVE", "VERIFY") == []
+    fra.call("DEBUG", "POPULATE", 2, "only here")  # that is not in the log
+    assert sorted(fra.call("ACTIVE", "VERIFY")) == [[0, b"only here:0"], [0, b"only here:1"]]
+    assert ams.call("ACTIVE", "VERIFY") == []
 
 
-def test_a_forgotten_site_may_return_only_empty(nodes: Nodes):
+def test_a_forgotten_site_returns_by_a_copy(nodes: Nodes):
     sites = Sites(nodes)
     ams, fra = sites.nodes
-    try:
-        ams.call("MSET", "both", 1, "kept", 1)
-        sites.wait_equal()
-        assert "is connected" in ams.error_of("ACTIVE", "FORGET", "fra")
-        assert "No other site" in ams.error_of("ACTIVE", "FORGET", "rom")
-        sites.cut()
-        fra.call("SET", "late", 1)
-        ams.call("DEL", "both")
-        wait_until(lambda: sites.state(ams)["active_state"] == "connecting", "ams misses fra")
-        assert ams.call("ACTIVE", "FORGET", "fra") == "OK"
-        assert sites.state(ams)["active_unseen_keys"] == "0"
-        sites.mend()
-        wait_until(lambda: sites.state(fra)["active_state"] == "refused", "fra has data", 30)
-        fra.call("FLUSHALL")
-        sites.wait_equal()
-        keys = ams.call("KEYS", "*")
-        assert keys == [b"kept"], keys
-    finally:
-        sites.close()
-
-
-def test_a_first_copy_that_breaks_begins_anew(nodes: Nodes):
-    """Although the other site has never had this one's data, and deletes keys meanwhile."""
-    sites = Sites(nodes)
-    ams, fra = sites.nodes
-    to_ams, to_fra = sites.doors["fra", "ams"], sites.doors["ams", "fra"]
-    try:
-        fra.stop()
-        to_fra.refuse()
-        to_fra.cut()
-        for key in range(40):
-            ams.call("SET", f"key:{key}", random.randbytes(100_000))
-        before = to_ams.passed["down"]
-        to_ams.cut_after(2_500_000)
-        fra.start()
-        wait_until(lambda: to_ams.passed["down"] >= before + 2_500_000, "a part has passed")
-        to_ams.refuse()
-        wait_until(lambda: sites.state(fra)["active_state"] == "connecting", "fra misses ams")
-        assert 0 < fra.call("DBSIZE") < 40
-        ams.call("DEL", *[f"key:{key}" for key in range(0, 40, 2)])
-        sites.mend()
-        sites.wait_equal()
-        assert fra.call("DBSIZE") == 20
-    finally:
-        sites.close()
-
-
-def test_three_sites_agree(nodes: Nodes):
-    sites = Sites(nodes, ("ams", "fra", "rom"))
-    ams, fra, rom = sites.nodes
-    try:
-        ams.call("SET", "visits", 100)
-        ams.call("HSET", "cart", "apples", 1)
-        sites.wait_equal()
-        sites.cut()
-        for site, count in ((ams, 1), (fra, 20), (rom, 300)):
-            site.call("INCRBY", "visits", count)
-            site.call("SADD", "likes", count)
-        ams.call("DEL", "cart")
-        rom.call("HSET", "cart", "pears", 2)
-        sites.mend()
-        sites.wait_equal()
-        for site in sites.nodes:
-            assert site.call("GET", "visits") == b"421"
-            assert site.call("SCARD", "likes") == 3
-            assert site.call("HGETALL", "cart") == [b"pears", b"2"]
-    finally:
-        sites.close()
+    ams.call("MSET", "gone", 1, "kept", 1)
+    sites.wait_equal()
+    assert "is connected" in ams.error_of("ACTIVE", "FORGET", "fra")
+    assert "No other site" in ams.error_of("ACTIVE", "FORGET", "rom")
+    sites.cut()
+    fra.call("SET", "late", 1)
+    ams.call("DEL", "gone")
+    wait_until(lambda: state_of(ams) == "down", "ams misses fra")
+    assert ams.call("ACTIVE", "FORGET", "fra") == "OK"
+    wait_until(lambda: ams.info("active")["active_fresh_bytes"] == "0", "nothing is kept")
+    sites.mend()
+    sites.wait_equal()
+    assert sorted(ams.call("KEYS", "*")) == [b"kept", b"late"]
 
 
 def test_writes_reach_a_site_through_another_one(nodes: Nodes):
-    """Also those that cannot be run as they are: both others have written to the key."""
     sites = Sites(nodes, ("ams", "fra", "rom"))
     ams, fra, rom = sites.nodes
-    try:
-        ams.call("SET", "visits", 1)
-        sites.wait_equal()
-        for pair in (("ams", "rom"), ("rom", "ams")):
-            sites.doors[pair].refuse()
-        ams.call("INCR", "visits")
-        rom.call("INCRBY", "visits", 10)
-        for site in sites.nodes:
-            wait_until(lambda site=site: site.call("GET", "visits") == b"12", "both are counted")
-        ams.kill()
-        fra.call("INCRBY", "visits", 100)
-        wait_until(lambda: rom.call("GET", "visits") == b"112", "two sites go on")
-    finally:
-        sites.close()
-
-
-def test_a_site_copies_another_one_that_is_written_to(nodes: Nodes):
-    """A third site sends the newest writes meanwhile."""
-    sites = Sites(nodes, ("ams", "fra", "rom"), **{"repl-backlog-size": "16kb"})
-    ams, _, rom = sites.nodes
-    try:
-        sites.doors["ams", "rom"].refuse()
-        for key in range(100):
-            rom.call("SET", f"key:{key}", "x" * 1000)
-        sites.doors["ams", "rom"].resume()
-
-        def is_online() -> bool:
-            rom.call("INCR", "visits")
-            return sites.state(ams)["active_state"] == "online"
-        wait_until(is_online, "the copy ends", 30)
-        sites.wait_equal()
-        assert ams.call("DBSIZE") == 101
-    finally:
-        sites.close()
+    sites.cut()
+    for site, count in ((ams, 1), (fra, 20), (rom, 300)):
+        site.call("INCRBY", "visits", count)
+    for pair, door in sites.doors.items():
+        if "fra" in pair:
+            door.resume()
+    for site in sites.nodes:
+        wait_until(lambda: site.call("GET", "visits") == b"321", "all are counted")
+        wait_until(lambda: site.info("active")["active_fresh_bytes"] == "0", "nothing is kept")
+    ams.kill()
+    fra.call("INCRBY", "visits", 4000)
+    wait_until(lambda: rom.call("GET", "visits") == b"4321", "two sites go on")

@@ -65,4 +65,14 @@ class Call {
   bool is(std::size_t i, Bytes token) const { return equals_ignoring_case(arg(i), token); }
 };
 
+// Runs the handlers on one of several active sites, and logs their effects so that these can be
+// merged. `id`: of the command, in the registry.
+class SiteRules {
+ public:
+  virtual Result<> run(Call& call, std::size_t id) const = 0;
+
+ protected:
+  ~SiteRules() = default;
+};
+
 }  // namespace banyan::commands

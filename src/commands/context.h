@@ -91,6 +91,8 @@ struct OwnKey {
   std::string key;
 };
 
+class SiteRules;
+
 struct Context {
   store::Keyspace& keyspace;
   Rng rng;
@@ -121,6 +123,8 @@ struct Context {
   // What the log calls the deletions that an expiry, and that other commands, bring about.
   Bytes expiry_deletion = "DEL";
   Bytes own_deletion = "DEL";
+  // Of one of several active sites: the log then names each member that a command changes.
+  const SiteRules* site = nullptr;
 };
 
 }  // namespace banyan::commands

@@ -29,7 +29,7 @@ class Effects {
       if (encoded_.capacity() > kBytesKept) [[unlikely]]
         encoded_.shrink_to_fit();
     }
-    count_ = 0;
+    count_ = count_before_ = 0;
   }
 
   // False: what instead() and before() are given goes nowhere.
@@ -39,7 +39,11 @@ class Effects {
   void changed(std::uint64_t n = 1) { dirty_ += n; }
   std::uint64_t dirty() const { return dirty_; }
 
-  void before(std::initializer_list<Bytes> words) { add(words); }
+  void before(std::initializer_list<Bytes> words) {
+    add(words);
+    count_before_ = count_;
+    size_before_ = encoded_.size();
+  }
   void instead(std::initializer_list<Bytes> words) {
     verbatim_ = false;
     add(words);
@@ -49,6 +53,12 @@ class Effects {
     add(words);
   }
   void nothing() { verbatim_ = false; }
+  // Takes back what instead() was given, and the words as received.
+  void take_back() {
+    verbatim_ = false;
+    count_ = count_before_;
+    encoded_.resize(count_ == 0 ? 0 : size_before_);
+  }
 
   bool verbatim() const { return verbatim_; }
   // The commands given, as RESP requests one after the other.
@@ -64,7 +74,8 @@ class Effects {
   static constexpr std::size_t kBytesKept = 1024 * 1024;
 
   std::uint64_t dirty_ = 0;
-  unsigned count_ = 0;
+  unsigned count_ = 0, count_before_ = 0;
+  std::size_t size_before_ = 0;
   bool wanted_ = false;
   bool verbatim_ = true;
   std::string encoded_;

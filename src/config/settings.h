@@ -33,7 +33,7 @@ struct ActiveSite {
   std::string name;  // empty: there is one site
   struct Peer {
     std::string name, host;
-    std::uint16_t port = 0;
+    std::uint16_t port = 0;  // 0: its writes come through other sites
     friend bool operator==(const Peer&, const Peer&) = default;
   };
   std::vector<Peer> peers;
@@ -72,6 +72,10 @@ struct Replication {
   std::chrono::milliseconds ack_timeout{1000};
   bool linearizable_reads = false;
   ActiveSite active;
+  std::string active_user, active_password;
+  std::int64_t active_backlog_bytes = std::int64_t{1} << 30;
+  std::chrono::milliseconds active_max_lag{0};
+  std::int64_t active_conflicts_max = 1024;
   PropagationErrors propagation_errors = PropagationErrors::ignore;
 
   bool needs_quorum() const { return ack_mode == AckMode::quorum; }

@@ -1,6 +1,8 @@
 // The settings of active sites.
 #include <fmt/format.h>
 
+#include <set>
+
 #include "base/number.h"
 #include "config/specials.h"
 #include "config/words.h"
@@ -45,14 +47,14 @@ Result<> assign_active_peer(Settings& settings, Words words, LoadState*) {
   std::vector<ActiveSite::Peer> peers;
   if (is_nothing(words)) words = {};
   if (words.size() % 3 != 0)
-    return fail("name each other site, and the host and port of its primary");
-  if (words.size() > 3 * kPeersMax) return fail("there may be 8 sites");
+    return fail("name each other site, and the host and port of one of its nodes");
+  std::set<std::string> names;
   for (std::size_t i = 0; i < words.size(); i += 3) {
     const auto port = parse_int(words[i + 2]);
     if (!is_name(words[i])) return fail(kBadName);
-    if (std::ranges::find(peers, words[i], &ActiveSite::Peer::name) != peers.end())
-      return fail("a site is named twice");
-    if (!port || *port < 1 || *port > 65535) return fail("invalid port");
+    names.insert(words[i]);
+    if (names.size() > kPeersMax) return fail("there may be 8 sites");
+    if (!port || *port < 0 || *port > 65535) return fail("invalid port");
     peers.push_back({words[i], words[i + 1], static_cast<std::uint16_t>(*port)});
   }
   settings.replication.active.peers = std::move(peers);

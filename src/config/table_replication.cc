@@ -168,12 +168,33 @@ constexpr Setting kTable[] = {
     {.name = "active-peer",
      .kind = kActivePeer,
      .flags = Flag::several_words,
-     .summary = "Of each other site: its name, and the host and port of its primary."},
+     .summary = "Of each other site: its name, and the host and port of one of its nodes. A name "
+                "may come again with another node; with port 0 its writes come through other sites."},
     {.name = "active-home",
      .kind = kActiveHome,
-     .flags = Flag::immutable | Flag::several_words,
+     .flags = Flag::several_words,
      .summary = "Pairs of a pattern and a site: keys that match are written at that site only, the "
                 "others refuse it with -HOMESITE."},
+    {.name = "active-user",
+     .kind = optional_text<In<&Replication::active_user>>(),
+     .flags = Flag::sensitive,
+     .summary = "The user name with which a site logs in to the others. It needs `+active` only."},
+    {.name = "active-auth",
+     .kind = optional_text<In<&Replication::active_password>>(),
+     .flags = Flag::sensitive,
+     .summary = "The password with which a site logs in to the others; without one, `masteruser` "
+                "and `masterauth` are used."},
+    {.name = "active-backlog-size",
+     .kind = integer<In<&Replication::active_backlog_bytes>>(1, kInt64Max, Notation::memory),
+     .summary = "Bytes of writes kept for a site that lacks them. After a longer cut, one site "
+                "copies the other and writes its own changes again."},
+    {.name = "active-max-lag",
+     .kind = integer<In<&Replication::active_max_lag>>(0, kMillisecondsMax),
+     .summary = "Milliseconds for which another site may lack a write before this one refuses "
+                "further writes; 0 never refuses them."},
+    {.name = "active-conflict-log-max-len",
+     .kind = integer<In<&Replication::active_conflicts_max>>(0, kInt64Max),
+     .summary = "How many lost writes ACTIVE CONFLICTS keeps."},
     {.name = "propagation-error-behavior",
      .kind = choice<In<&Replication::propagation_errors>>(kPropagationErrors),
      .summary = "What to do when a write from the primary or from the append-only file fails here: "

@@ -113,8 +113,8 @@ Result<> admit_at_home(const Policy& policy, const Session& session, const Comma
   for (const store::Key& key : keys)
     for (const Home& home : policy.other_homes)
       if (glob_match(home.pattern, key.text))
-        return fail(Errc::custom,
-                    fmt::format("HOMESITE {} is written at {}", excerpt(key.text), home.site));
+        return fail(Errc::custom, home.site.empty() ? "SITELAG Another site exceeds active-max-lag"
+                    : fmt::format("HOMESITE {} is written at {}", excerpt(key.text), home.site));
   return {};
 }
 

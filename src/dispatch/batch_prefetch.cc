@@ -32,7 +32,7 @@ void in_pieces(store::Keyspace& keyspace, unsigned worker, std::span<const store
 }  // namespace
 
 void Batch::prefetch_entries(unsigned database) {
-  if (keyspace_.has_slots())  // of a cluster: too many tables for the cache
+  if (keyspace_.is_by_slot())  // too many tables for the cache
     for (const store::Key& key : keys_) {
       const store::Table* const table = &keyspace_.table(database, key);
       keyspace_.is_threaded() ? prefetch_line(table) : touch(table);  // others may write to it

@@ -39,7 +39,7 @@ class WriteLease {
 
 // Keys that only another site writes (active-home).
 struct Home {
-  std::string pattern, site;
+  std::string pattern, site;  // without a site: refused for active-max-lag
 };
 
 struct Policy {

@@ -89,7 +89,8 @@ class Runner {
                         .registry = shared_.registry,
                         .node = shared_.node,
                         .string_bytes_max = shared_.string_bytes_max};
-    Result<> result = command.found.spec->run(call);
+    Result<> result = context_.site == nullptr ? command.found.spec->run(call)
+                                               : context_.site->run(call, command.found.id);
     if (!result) [[unlikely]] {
       output.rollback(mark);
       resp::ReplyWriter(output, session.protocol).error(result.error());

@@ -238,7 +238,6 @@ void Follower::handle(const link::AdoptSnapshot& action) {
 
 Result<> Follower::on_aux(Bytes key, Bytes value) {
   if (key == "repl-stream-db") stream_database_ = parse_int(value).value_or(0);
-  sink_.on_aux(key, value);
   return {};
 }
 
@@ -291,14 +290,11 @@ void Follower::take(std::span<const Bytes> words, std::size_t size) {
     in_block_ = true;
   } else if (is("EXEC")) {
     end_block();
-  } else if (in_block_ && !words.empty()) {
+  } else if (in_block_ && !words.empty() && !is("PING")) {
     block_.push_back({database_, {words.begin(), words.end()}});
   } else if (is("REPLCONF")) {
     wants_ack_ = words.size() > 1 && equals_ignoring_case(words[1], "GETACK");
-  } else if (is("PING")) {
-    if (words.size() == 2)
-      sink_.on_note(words[1], {{link_.position()->replid, offset_ + block_bytes_}, database_});
-  } else if (!words.empty()) {
+  } else if (!words.empty() && !is("PING")) {
     const Command command{database_, words};
     sink_.on_change({.commands = {&command, 1}, .offset = offset_ + block_bytes_});
   }

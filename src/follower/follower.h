@@ -30,9 +30,6 @@ class ChangeSink {
   virtual void on_function(Bytes code) = 0;
   virtual void on_snapshot_end(const StreamPosition& at) = 0;
   virtual void on_change(const Change& change) = 0;
-  // PING with an argument: what a primary tells those that follow it. `at` is behind it.
-  virtual void on_note(Bytes /*text*/, const StreamPosition& /*at*/) {}
-  virtual void on_aux(Bytes /*key*/, Bytes /*value*/) {}  // of the snapshot
   virtual void on_log_line(const LogLine& line) = 0;
 
  protected:

@@ -108,6 +108,7 @@ Server::Server(Env& env, config::Loaded loaded, HostServices* services)
   shared_.script_host = &long_scripts_;
   start_workers();
   apply_limits();
+  if (!config_.is_sentinel()) active_site_.prepare();
   snapshots_ = std::make_unique<Snapshots>(*this);
   parts_.snapshots = snapshots_.get();
   replication_ = std::make_unique<Replication>(*this);
@@ -285,13 +286,13 @@ void Server::on_loaded(const Restored& restored) {
     policy_.loading = false;
     policy_.refresh();
   });
-  active_site_.on_role();  // before the other site can ask for the data
 }
 
 Result<> Server::begin_serving() {
   if (settings().persistence.append_only) TRY_DO(aof_.begin());
   TRY_DO(replication_->start());
   if (cluster_driver_ != nullptr) TRY_DO(cluster_driver_->start());
+  active_site_.start();
   if (settings().network.port != 0) logger_.notice("Ready to accept connections tcp");
   if (!settings().network.unix_socket.empty()) logger_.notice("Ready to accept connections unix");
   if (settings().tls.port != 0) logger_.notice("Ready to accept connections tls");
@@ -300,11 +301,10 @@ Result<> Server::begin_serving() {
 }
 
 persist::RdbInfo Server::rdb_info(bool is_aof_base) {
-  std::string site_note = active_site_.note_for_snapshot();  // before the position of the cut
   persist::RdbInfo info = replication_->rdb_info();
   info.had_aof = aof_.is_complete();
   info.is_aof_base = is_aof_base;
-  info.site_note = std::move(site_note);
+  info.site_note = active_site_.state_for_snapshot();
   // While the first base is written, a crash may leave the new append-only file or an old one. The
   // times of the files tell which.
   if (!is_aof_base && aof_.is_enabled() && !aof_.is_complete()) info.cut_ms = 0;
@@ -338,7 +338,7 @@ bool Server::end_turn() {
   const Worker::Inside inside(main_worker());  // INFO, alone, looks at all of these
   bool more = persistence_.step();
   more = snapshots_->step() || more;
-  active_site_.on_turn();
+  more = active_site_.on_turn() || more;
   replication_->on_turn();
   return (cluster_driver_ != nullptr && cluster_driver_->on_turn()) || more;
 }

@@ -209,8 +209,8 @@ void Server::add_settings_hooks() {
   config_.on_change({"repl-voters"}, [this](Settings& wanted) -> Result<> {
     return replication_->quorum().change_voters(wanted.replication.voters);
   });
-  config_.on_change({"active-peer"}, [this](Settings&) -> Result<> {
-    main_worker().loop().post([this] { active_site_.on_settings(); });
+  config_.on_change({"active-peer", "active-home"}, [this](Settings&) -> Result<> {
+    main_worker().dispatcher().post([this] { active_site_.on_settings(); });
     return {};
   });
   // Last: no other hook can fail behind it, and the old passwords need not come back.

@@ -69,7 +69,7 @@ def shown(reply) -> str:
 
 def are_equal(clients: list[Client]) -> bool:
     states = [info(client, "active") for client in clients]
-    return (all(state.get("active_state") == "online" and state["active_unseen_keys"] == "0"
+    return (all(state.get("active_state") == "online" and state["active_fresh_bytes"] == "0"
                 for state in states)
             and len({client.call("DEBUG", "DIGEST") for client in clients}) == 1)
 

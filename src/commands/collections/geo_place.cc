@@ -95,7 +95,8 @@ Result<> geoadd(Call& call) {
   call.words = words;
   Result<> result = zadd(call);
   call.words = received;
-  if (result && call.effects().dirty() > 0) call.effects().instead(std::span<const Bytes>(words));
+  if (result && call.effects().dirty() > 0 && call.effects().verbatim())
+    call.effects().instead(std::span<const Bytes>(words));
   return result;
 }
 

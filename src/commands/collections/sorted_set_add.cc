@@ -89,7 +89,12 @@ Result<Totals> add_all(Call& call, SortedSet& set, const AddWords& words, double
     if (added.what == What::not_a_number) return fail("resulting score is not a number (NaN)");
     if (added.what == What::added) ++totals.added;
     if (added.what == What::updated) ++totals.updated;
-    if (added.what != What::refused) totals.score = added.score;
+    if (added.what == What::refused) continue;
+    totals.score = added.score;
+    // Other sites may have other scores: the options are judged here.
+    if (call.db.context().site != nullptr && words.first_score > 2)
+      call.effects().instead({words.options.increment ? "ZINCRBY" : "ZADD", call.key().text,
+                              call.arg(i), call.arg(i + 1)});
   }
   return totals;
 }

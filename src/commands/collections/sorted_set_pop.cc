@@ -49,6 +49,7 @@ void take(Call& call, const Source& source, End end, std::size_t count,
     call.reply.bulk(member);
     call.reply.real(score);
   });
+  log_removal(call, *source.key, set, range);
   set.erase(range);
   call.effects().changed(count - 1);
   call.db.changed(*source.key, EventKind::sorted_set, is_min ? "zpopmin" : "zpopmax");
@@ -85,7 +86,7 @@ Result<> blocking_pop(Call& call, End end) {
   call.reply.array(3);
   call.reply.bulk(source.key->text);
   take(call, source, end, 1, [] {});
-  call.effects().instead({plain_name(end), source.key->text});
+  if (call.effects().verbatim()) call.effects().instead({plain_name(end), source.key->text});
   return {};
 }
 
@@ -126,7 +127,8 @@ void reply_multi(Call& call, const Source& source, const MultiOptions& options) 
   call.reply.bulk(source.key->text);
   call.reply.array(count);
   take(call, source, options.end, count, [&] { call.reply.array(2); });
-  call.effects().instead({plain_name(options.end), source.key->text, std::to_string(count)});
+  if (call.effects().verbatim())
+    call.effects().instead({plain_name(options.end), source.key->text, std::to_string(count)});
 }
 
 }  // namespace

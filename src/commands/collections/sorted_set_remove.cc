@@ -29,7 +29,11 @@ Result<> remove_range(Call& call, const RangeIn& range_in) {
   TRY(const Database::Place place, call.db.place(call.key(), values::Type::sorted_set));
   RankRange range;
   if (place) range = range_in(SortedSetView(place.entry()->body()));
-  if (range.count > 0) SortedSet(call.db.writable(place)->body()).erase(range);
+  if (range.count > 0) {
+    SortedSet set(call.db.writable(place)->body());
+    log_removal(call, call.key(), set, range);
+    set.erase(range);
+  }
   report(call, place, range.count, call.spec.name);
   return {};
 }

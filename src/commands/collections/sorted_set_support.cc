@@ -77,6 +77,15 @@ Result<const Entry*> find_sorted_set(Call& call, std::size_t key) {
   return call.db.find(call.key(key), values::Type::sorted_set);
 }
 
+void log_removal(Call& call, const store::Key& key, const values::SortedSetView& set,
+                 values::RankRange range) {
+  if (call.db.context().site == nullptr) return;
+  std::vector<std::string> words{"ZREM", std::string(key.text)};
+  set.visit(range, values::Direction::up,
+            [&](Bytes member, double) { words.emplace_back(member); });
+  call.effects().instead(std::vector<Bytes>(words.begin(), words.end()));
+}
+
 void erase_if_empty(Call& call, const store::Key& key, const Database::Place& place) {
   if (values::SortedSetView(place.entry()->body()).size() > 0) return;
   call.db.erase(place);

@@ -27,6 +27,10 @@ Result<std::int64_t> positive_int_arg(const Call& call, std::size_t i);
 // Null when the key is missing.
 Result<const store::Entry*> find_sorted_set(Call& call, std::size_t key = 0);
 
+// Before members are erased by rank: an active site logs their names.
+void log_removal(Call& call, const store::Key& key, const values::SortedSetView& set,
+                 values::RankRange range);
+
 // After members were erased: an empty set goes too. The event of the erasing was raised already.
 void erase_if_empty(Call& call, const store::Key& key, const commands::Database::Place& place);
 

@@ -14,6 +14,10 @@ namespace banyan::streams {
 using commands::Call;
 using values::StreamId;
 
+// On an active site, entries of other sites that a group has passed without delivering them are
+// pending for this consumer. XREADGROUP gives them out before the new ones.
+inline constexpr Bytes kLateConsumer = "active:late";
+
 std::unexpected<Error> invalid_stream_id();
 
 // "<ms>" or "<ms>-<seq>"; a missing sequence is 0.

@@ -245,11 +245,38 @@ void deliver(Call& call, const GroupRead& read, StreamConsumer& consumer, Stream
   log_claim(call, read.name, read.group, pending);
 }
 
+// The first entry that waits for the group as a late one.
+std::optional<StreamId> first_late(const Call& call, const GroupRead& read) {
+  if (call.db.context().site == nullptr) return std::nullopt;
+  const StreamConsumer* const late = read.group.find_consumer(kLateConsumer);
+  if (late == nullptr) return std::nullopt;
+  const auto& ids = late->pending;
+  for (auto at = ids.begin(); !ids.is_end(at); at = ids.next(at))
+    if (read.stream.contains(ids.at(at))) return ids.at(at);
+  return std::nullopt;
+}
+
+std::size_t reply_late(Call& call, const GroupRead& read, const ReadOptions& options,
+                       StreamConsumer& consumer) {
+  std::size_t count = 0;
+  for (; options.count == 0 || count < options.count; ++count) {
+    const std::optional<StreamId> id = first_late(call, read);
+    if (!id || consumer.name == kLateConsumer) break;
+    (void)reply_entry_with_id(call, read.stream, *id);
+    deliver(call, read, consumer, *id);
+    if (!options.no_ack) continue;
+    read.group.acknowledge(*id);
+    call.effects().instead(
+        {"XACK", read.name.key.text, read.name.group, values::StreamIdText(*id).text()});
+  }
+  return count;
+}
+
 void reply_new(Call& call, const GroupRead& read, const ReadOptions& options,
                StreamConsumer& consumer) {
   const auto array = call.reply.begin_array();
-  StreamReader reader(read.stream, read.group.last_id.next().value(), kStreamIdMax);
-  std::size_t count = 0;
+  std::size_t count = reply_late(call, read, options, consumer);
+  StreamReader reader(read.stream, read.group.last_id.next().value_or(kStreamIdMax), kStreamIdMax);
   while ((options.count == 0 || count < options.count) && reader.next()) {
     const StreamId id = reader.entry().id;
     read.stream.note_delivery(read.group, id);
@@ -278,7 +305,8 @@ Result<> xreadgroup(Call& call) {
     if (read.history) {
       reply.add(read.name.key.text);
       reply_history(call, read, consumer, options.count);
-    } else if (read.stream.size() > 0 && read.stream.last_live_id() > read.group.last_id) {
+    } else if ((read.stream.size() > 0 && read.stream.last_live_id() > read.group.last_id) ||
+               first_late(call, read)) {
       reply.add(read.name.key.text);
       reply_new(call, read, options, consumer);
     }

@@ -45,6 +45,7 @@ void Log::restart_at(Offset next) {
   chain_.start(next);
   written_ = next;
   selected_database_ = -1;
+  stamped_at_ = 0;
   published_.store(next.bytes(), std::memory_order_release);
   trim_from_ = next + static_cast<std::int64_t>(kBlockBytes);
 }
@@ -59,6 +60,8 @@ Offset Log::append_with(const EntryInfo& info, const Write& fill) {
     if (!active()) return next();
     const Offset start = written_;
     CHECK(start == next());
+    if (!stamp_.empty() && info.database != kNoDatabase) [[unlikely]]
+      stamp(info.time);
     fill();
     if (written_ == start) return start;
     mark(start, info);
@@ -89,6 +92,21 @@ Offset Log::append_block(const EntryInfo& info, Bytes body, std::uint16_t last_d
 
 void Log::select(std::uint16_t database) {
   if (database != selected_database_ && database != kNoDatabase) write_select(database);
+}
+
+void Log::stamp_with(std::string text) {
+  Locked lock(*this);
+  stamp_ = std::move(text);
+  stamped_at_ = 0;
+}
+
+// Workers read the clock at different moments: only a large step back is one of the clock.
+void Log::stamp(UnixMs time) {
+  constexpr UnixMs kStepBackMin = 1000;
+  if (time <= stamped_at_ && time > stamped_at_ - kStepBackMin) return;
+  stamped_at_ = time;
+  const std::string text = stamp_ + std::to_string(time);
+  write("*2\r\n$4\r\nPING\r\n$" + std::to_string(text.size()) + "\r\n" + text + "\r\n");
 }
 
 void Log::forget_database() {

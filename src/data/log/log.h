@@ -83,6 +83,9 @@ class Log {
   // and at a promotion.
   void forget_database();
 
+  // From now on PING with `text` and the time stands before the first write of each millisecond.
+  void stamp_with(std::string text);
+
   // A replica keeps its primary's stream byte for byte. Stores `bytes` as unfinished.
   // While inactive, appends nothing.
   void append_raw(Bytes bytes);
@@ -146,6 +149,7 @@ class Log {
   template <class Write>
   Offset append_with(const EntryInfo& info, const Write& fill);
   void select(std::uint16_t database);
+  void stamp(UnixMs time);
   void write(Bytes bytes);
   void write_over_blocks(Bytes bytes);
   void write_select(std::uint16_t database);
@@ -161,6 +165,8 @@ class Log {
   std::int64_t backlog_size_bytes_ = 0;
   Offset trim_from_;                     // no use in trying while next() is less
   std::int32_t selected_database_ = -1;  // -1 = unknown to the stream's readers
+  std::string stamp_;
+  UnixMs stamped_at_ = 0;
   bool armed_ = false;
   std::size_t readers_ = 0;
   Task on_append_;

@@ -16,8 +16,9 @@ std::uint32_t slot_of(Bytes key) {
 
 Keyspace::Keyspace(const KeyspaceOptions& options)
     : slots_(options.slots),
+      by_slot_(options.slots || options.by_slot),
       threaded_(options.workers > 1),
-      table_count_(options.slots ? 16384 : 1U << kTableBits),
+      table_count_(by_slot_ ? 16384 : 1U << kTableBits),
       empty_tables_(options.databases > 1 ? std::make_unique<Table[]>(table_count_) : nullptr),
       context_{.secret = options.secret, .empty_tables = empty_tables_.get()},
       guard_(context_),

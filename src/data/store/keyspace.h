@@ -1,7 +1,7 @@
 // Keyspace: databases × tables, the locks of their partitions, and snapshots of them.
 //
-// Vocabulary   A key's *table* is its slot in cluster mode, else a share of its hash. Table t
-//              belongs to *partition* t % 64; a LockSet has one bit per partition.
+// Vocabulary   A key's *table* is its slot in a cluster or an active site, else a share of its hash.
+//              Table t belongs to *partition* t % 64; a LockSet has one bit per partition.
 // Threads      A table's contents: under the lock of its partition, or, to read them only, shared
 //              (SharedReads); inside the gate. The set of databases (flush, swap), snapshots: under
 //              the exclusive gate.
@@ -33,6 +33,7 @@ struct KeyspaceOptions {
   bool slots = false;  // a table per cluster slot
   unsigned workers = 1;
   HashSecret secret;
+  bool by_slot = false;  // the same tables without the rules of a cluster
 };
 
 // The cluster slot of a key: CRC16 of its hash tag, the part between the first '{' and the first
@@ -49,6 +50,7 @@ class Keyspace {
   unsigned database_count() const { return static_cast<unsigned>(databases_.size()); }
   std::uint32_t table_count() const { return table_count_; }
   bool has_slots() const { return slots_; }
+  bool is_by_slot() const { return by_slot_; }
   bool is_threaded() const { return threaded_; }
 
   Key key(Bytes text) const {
@@ -59,7 +61,8 @@ class Keyspace {
   void fill_key(Key& key, Bytes text) const {
     key.text = text;
     key.hash = hash_bytes(text, context_.secret);
-    key.table = slots_ ? slot_of(text) : static_cast<std::uint32_t>(key.hash >> (64 - kTableBits));
+    key.table =
+        by_slot_ ? slot_of(text) : static_cast<std::uint32_t>(key.hash >> (64 - kTableBits));
   }
   Table& table(unsigned database, const Key& key) { return databases_[database]->table(key.table); }
   // To insert the key. (The table() of a database without keys is not its own.)
@@ -174,7 +177,7 @@ class Keyspace {
     lock.unlock();
   }
 
-  bool slots_;
+  bool slots_, by_slot_;
   bool threaded_;
   std::uint32_t table_count_;
   std::unique_ptr<Table[]> empty_tables_;

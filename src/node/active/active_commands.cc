@@ -1,4 +1,6 @@
 // ACTIVE and WAITSITES: what operators and clients ask an active site.
+#include <fmt/core.h>
+
 #include "node/active/active_site.h"
 #include "node/clients/access.h"
 #include "node/clients/deferred.h"
@@ -58,21 +60,21 @@ Result<> waitsites(Call& call) {
   if (patience > 0ms) need.deadline = client.worker->loop().precise_now() + patience;
   if (client.part != 0) {  // a transaction does not wait
     node.env().main_loop().post(
-        [&node, client, need] { answer_sites(client, node.active_site().sites().reached(need)); });
+        [&node, client, need] { answer_sites(client, node.active_site().acknowledgements().reached(need)); });
     return {};
   }
   auto& session = static_cast<ClientSession&>(call.session);
   session.unblock = [&node, &session, client, need](Unblock how) {
     const DeferredReply unblocked = take_over(client, session);
     node.env().main_loop().post([&node, unblocked, need, how] {
-      (void)node.active_site().sites().cancel(unblocked.id);
+      (void)node.active_site().acknowledgements().cancel(unblocked.id);
       if (how == Unblock::error)
         return answer_error(unblocked, "UNBLOCKED client unblocked via CLIENT UNBLOCK");
-      answer_sites(unblocked, node.active_site().sites().reached(need));
+      answer_sites(unblocked, node.active_site().acknowledgements().reached(need));
     });
   };
   node.env().main_loop().post([&node, client, need] {
-    node.active_site().sites().wait(need, client.id, [client](const log::Release& release) {
+    node.active_site().acknowledgements().wait(need, client.id, [client](const log::Release& release) {
       if (release.why != log::Release::Why::role_changed) return answer_sites(client, release);
       answer_error(client, "UNBLOCKED this node is a replica now", true);
     });
@@ -80,16 +82,30 @@ Result<> waitsites(Call& call) {
   return {};
 }
 
-const char* name_of(active::Conflict::Kind kind) {
-  switch (kind) {
-    case active::Conflict::Kind::value:
-      return "value";
-    case active::Conflict::Kind::type:
-      return "type";
-    case active::Conflict::Kind::increment:
-      return "increment";
-  }
-  return "unknown";
+Result<> peer(Call& call) {
+  TRY(const DeferredReply client, defer_reply(call));
+  Node& node = node_of(call);
+  std::vector<std::string> words(call.words.begin() + 2, call.words.end());
+  node.env().main_loop().post([&node, client, words = std::move(words)] {
+    const Worker::Inside inside(node.main_worker());
+    node.active_site().serve(client, words);
+  });
+  return {};
+}
+
+Result<> home(Call& call) {
+  Node& node = node_of(call);
+  const config::ActiveSite& settings = node.settings().replication.active;
+  const Bytes site = call.arg(3);
+  if (settings.name.empty() ||
+      (site != settings.name && std::ranges::count(settings.peers, site, &config::ActiveSite::Peer::name) == 0))
+    return fail(fmt::format("No site is called '{}'.", site.substr(0, 128)));
+  auto& homes = node.config().edit().replication.active.homes;
+  std::erase_if(homes, [&](const auto& each) { return each.pattern == call.arg(2); });
+  homes.push_back({std::string(call.arg(2)), std::string(site)});
+  node.active_site().on_settings();
+  call.reply.ok();
+  return {};
 }
 
 Result<> conflicts(Call& call) {
@@ -99,7 +115,8 @@ Result<> conflicts(Call& call) {
     TRY(count, call.int_arg(2));
     if (count < 0) return fail("value is out of range, must be positive");
   }
-  const auto& all = node_of(call).active_site().conflicts();
+  ActiveSite& site = node_of(call).active_site();
+  const auto all = site.is_on() ? site.data().conflicts() : std::deque<active::Conflict>();
   const std::size_t shown = std::min(all.size(), static_cast<std::size_t>(count));
   call.reply.array(shown);
   for (std::size_t i = 0; i < shown; ++i) {
@@ -110,7 +127,7 @@ Result<> conflicts(Call& call) {
     call.reply.bulk(conflict.key);
     call.reply.bulk(conflict.cell);
     call.reply.bulk(conflict.lost);
-    call.reply.bulk(node_of(call).active_site().name_of(conflict.site));
+    call.reply.bulk(conflict.site);
   }
   return {};
 }
@@ -129,14 +146,32 @@ constexpr CommandSpec kSubcommands[] = {
      .syntax = "[count]",
      .run = conflicts},
     {.name = "active|forget",
-     .summary = "Gives a lost site up: it may return only empty.",
-     .complexity = "O(N) with N keys that it has not seen",
+     .summary = "Keeps nothing more for a lost site: if it returns, it copies this one.",
+     .complexity = "O(1)",
      .since = "7.2.0",
      .group = Group::server,
      .arity = exactly(3),
      .flags = kWaiting,
      .syntax = "site",
      .run = forget},
+    {.name = "active|home",
+     .summary = "Names the only site that writes keys of a pattern, on this node.",
+     .complexity = "O(N) with N patterns",
+     .since = "7.2.0",
+     .group = Group::server,
+     .arity = exactly(4),
+     .flags = kFlags | Flag::main_worker,
+     .syntax = "pattern site",
+     .run = home},
+    {.name = "active|peer",
+     .summary = "What active sites ask each other.",
+     .complexity = "Depends on the request.",
+     .since = "7.2.0",
+     .group = Group::server,
+     .arity = at_least(3),
+     .flags = kWaiting | Flag::stale | Flag::no_multi | Flag::skip_slowlog | Flag::while_paused,
+     .syntax = "request [argument ...]",
+     .run = peer},
     {.name = "active|status",
      .summary = "How far this site and the others are in step.",
      .complexity = "O(1)",

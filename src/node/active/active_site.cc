@@ -1,251 +1,238 @@
 #include "node/active/active_site.h"
 
-#include <fmt/core.h>
-
-#include <array>
-
-#include "node/clients/pause.h"
-#include "node/clients/worker.h"
-#include "node/log/log_history.h"
+#include "node/replication/replication.h"
 
 namespace banyan::node {
 
-using active::Seen;
-using follower::SiteNote;
-
 namespace {
-constexpr Duration kCalm = 500ms;
-}
+
+constexpr std::int64_t kUnreadBytesMax = 256 * 1024;
+constexpr std::size_t kRepairBytesAtOnce = 64 * 1024, kIndexedBytesAtOnce = 32 * 1024;
+// A journal that is longer belongs to a cut. Its index will be needed, and is made meanwhile.
+constexpr std::size_t kUnindexedSectionsMax = 2048;
+
+}  // namespace
 
 // ---- The role.
 
-void ActiveSite::on_role() {
-  const config::ActiveSite& settings = node_.settings().replication.active;
-  const bool leads = !settings.name.empty() && !settings.peers.empty() &&
-                     !node_.policy().is_replica && !node_.policy().loading &&
-                     std::ranges::find(settings.peers, settings.name,
-                                       &config::ActiveSite::Peer::name) == settings.peers.end();
-  if (leads != is_on()) leads ? start() : stop();
-}
-
-void ActiveSite::on_settings() {
-  if (!is_on()) return on_role();
-  const auto& peers = node_.settings().replication.active.peers;
-  const auto is_known = [&](const config::ActiveSite::Peer& peer) {
-    return std::ranges::find(names_, peer.name) != names_.end();
-  };
-  if (peers.size() + 1 != names_.size() || !std::ranges::all_of(peers, is_known)) {
-    stop();
-    return on_role();
-  }
-  for (const auto& link : links_)
-    link->move_to(*std::ranges::find(peers, link->name(), &config::ActiveSite::Peer::name));
-}
-
-void ActiveSite::stop() {
-  node_.log_history().set_site_note(present_note());
-  links_.clear();
-  copying_ = nullptr;
-  reader_.reset();
-  merge_.reset();
-  for (std::size_t site = 0; site < names_.size(); ++site) sites_.remove_replica(site + 1);
-  sites_.release_all();
+void ActiveSite::prepare() {
+  if (node_.settings().replication.active.name.empty()) return;
+  context_ = std::make_unique<SiteContext>(node_);
+  feeds_.emplace(*context_);
+  if (node_.settings().cluster.enabled) slots_ = {};
 }
 
 void ActiveSite::start() {
+  const Worker::Inside inside(node_.main_worker());
+  has_started_ = is_on();
+  on_settings();
+  on_role();
+}
+
+void ActiveSite::on_role() {
+  if (!has_started_) return;
+  const QuorumGroup& quorum = node_.replication().quorum();
+  if (generation_ != data().generation()) set_leading(false);
+  set_leading(!node_.policy().is_replica && node_.policy().standing == dispatch::Standing::leads &&
+              (!quorum.is_on() || quorum.leads()));
+}
+
+void ActiveSite::set_leading(bool leads) {
+  generation_ = data().generation();
+  if (std::exchange(leads_, leads) == leads) return;
+  if (leads) node_.main_worker().alone([&] { node_.log_history().activate(); });
+  if (!leads) {
+    data().begin_writer();
+    feeds_->end_all();
+    if (check_) check_->cancel();
+    check_.reset();
+    unkept_.clear();
+    context_->kept = {};
+    acknowledgements_.release_all();
+  }
+  write_slots();
+  make_peers();
+}
+
+void ActiveSite::on_settings() {
+  if (!has_started_) return;
+  make_peers();
+  set_homes(lags_);
+}
+
+void ActiveSite::make_peers() {
+  const config::ActiveSite& settings = node_.settings().replication.active;
+  std::map<std::string, std::vector<Address>> wanted;
+  for (const config::ActiveSite::Peer& peer : settings.peers) {
+    if (peer.name == settings.name) continue;  // all sites may have the same line
+    std::vector<Address>& addresses = wanted[peer.name];
+    if (peer.port != 0) addresses.push_back({peer.host, peer.port, {}});
+  }
+  std::vector<std::string> names;
+  for (const auto& [name, addresses] : wanted) names.push_back(name);
+  data().peers().set_names(names);
+  const auto own = names.insert(std::ranges::upper_bound(names, settings.name), settings.name);
+  const auto number = static_cast<unsigned>(own - names.begin());
+  const bool has_same_names = std::exchange(context_->names, names) == names;
+  if (!has_same_names) node_.main_worker().alone([&] { data().rules().set_site_number(number); });
+  if (!has_same_names || !leads_)
+    for (std::size_t site = 1; site <= active::kSitesMax; ++site) acknowledgements_.remove_replica(site);
+  peers_.remove_if([&](const SitePeer& peer) {
+    return !leads_ || !has_same_names || wanted.at(peer.name()) != peer.addresses();
+  });
+  for (auto& [name, addresses] : wanted)
+    if (leads_ && std::ranges::count(peers_, name, &SitePeer::name) == 0)
+      peers_.emplace_back(*context_, *feeds_, name, std::move(addresses)).tick();
+  peers_.sort([](const SitePeer& one, const SitePeer& other) { return one.name() < other.name(); });
+}
+
+void ActiveSite::set_homes(bool lags) {
   const config::ActiveSite& settings = node_.settings().replication.active;
   node_.main_worker().alone([&] {
-    node_.policy().other_homes.clear();
+    std::vector<dispatch::Home>& homes = node_.policy().other_homes;
+    homes.clear();
+    if ((lags_ = lags)) homes.push_back({"*", ""});
     for (const config::ActiveSite::Home& home : settings.homes)
-      if (home.site != settings.name)
-        node_.policy().other_homes.push_back({home.pattern, home.site});
+      if (home.site != settings.name) homes.push_back({home.pattern, home.site});
     node_.policy().refresh();
   });
-  session_.kind = commands::SessionKind::internal;
-  session_.authenticated = true;
-  session_.imports_slots = true;  // what has expired is deleted by a write of its own
-  names_ = {settings.name};
-  for (const config::ActiveSite::Peer& peer : settings.peers) names_.push_back(peer.name);
-  std::ranges::sort(names_);
-  self_ = *number_of(settings.name);
-  merge_.emplace(self_, names_.size());
-  conflicts_.clear();  // they name sites by number
-  unchecked_ = {};
-  node_.log_history().keep_active(true);
-  read_restored_log();
-  begin_joining();
-  for (const config::ActiveSite::Peer& peer : settings.peers) {
-    const auto position = restored_positions_.find(peer.name);
-    links_.push_back(std::make_unique<SiteLink>(
-        node_, static_cast<SiteMerger&>(*this), *number_of(peer.name), peer,
-        position == restored_positions_.end() ? std::nullopt : std::optional(position->second)));
-  }
 }
 
-// New sites meet before the first write, and one that has crashed gets back what it has lost. If no
-// other one is there, this one begins alone.
-void ActiveSite::begin_joining() {
-  constexpr Duration kJoiningMax = 3s;
-  joins_until_ = node_.main_worker().loop().now() + kJoiningMax;
+std::string ActiveSite::state_for_snapshot() {
+  if (!is_on()) return "";
+  data().read();
+  return data().site().save();
+}
+
+// ---- Slots.
+
+void ActiveSite::set_slots(SiteSlots slots, bool is_primary) {
+  slots_ = std::move(slots);
+  if (is_primary) write_slots();
+}
+
+void ActiveSite::write_slots() {
+  context_->served = leads_ ? slots_.served : active::Slots();
+  if (leads_ && slots_.owned != data().site().own_slots())
+    node_.main_worker().alone([&] {
+      data().read();
+      const active::Slots added = slots_.owned.without(data().site().has());
+      active::Site::write_own_slots(slots_.owned, data().has_keys(added), data());
+    });
+  for (SitePeer& peer : peers_) peer.make_links();
+  ++context_->version;
+}
+
+std::string ActiveSite::export_slots(const active::Slots& slots) {
+  data().read();
+  return data().site().pack(slots);
+}
+
+Result<> ActiveSite::import_slots(Bytes state, const active::Slots& slots) {
+  if (!leads_) return fail("The target has no active-site");
+  active::Unpacker in(state);
+  const std::optional<active::SlotState> read = active::SlotState::unpack(in);
+  if (!read || read->slots != slots) return fail("What the source knows of other sites cannot be read");
+  data().read();
+  active::Block out(data());
+  out.note(0, active::Note::replaced, state);
+  out.commit();
+  return {};
+}
+
+void ActiveSite::forget_slots(const active::Slots& slots) {
+  if (!leads_) return;
+  const active::Slots known = data().site().has().only(slots).without(slots_.owned);
+  if (known.empty()) return;
   node_.main_worker().alone([&] {
-    node_.pause().begin(PausePurpose::joining, node_.main_worker().loop().now(), kJoiningMax,
-                        dispatch::PauseKind::write);
+    data().read();
+    active::Site::write_forget(known, data());
   });
 }
 
-void ActiveSite::end_joining() {
-  const bool is_over = node_.main_worker().loop().now() >= *joins_until_;
-  const bool are_here = std::ranges::all_of(links_, [&](const auto& link) {
-    return link->state() == SiteLink::State::online && link->is_idle() &&
-           heard_[link->number()] != Seen{};
-  });
-  if (!is_over && !are_here) return;
-  joins_until_.reset();
-  node_.main_worker().alone([&] {
-    if (node_.pause().is_on(PausePurpose::joining)) node_.pause().end(PausePurpose::joining);
-  });
-  note_own_writes();  // what we still lack of our own is lost
-}
+// ---- Work.
 
-bool ActiveSite::has_data() const {
-  for (unsigned i = 0; i < node_.keyspace().database_count(); ++i)
-    if (node_.keyspace().database(i).size() > 0) return true;
-  return false;
+bool ActiveSite::on_turn() {
+  if (!has_started_) return false;
+  if (generation_ != data().generation()) on_role();
+  if (data().unread_bytes() > kUnreadBytesMax) data().read();
+  bool more = data().site().journal().unindexed() > kUnindexedSectionsMax &&
+              data().site().index_some(kIndexedBytesAtOnce);
+  if (!leads_) return more;
+  for (SitePeer& peer : peers_)
+    for (SiteLink& link : peer.links()) more = link.on_turn() || more;
+  if (is_maintaining_) more = (is_maintaining_ = maintain()) || more;
+  if (acknowledged_version_ != context_->version) acknowledge();
+  if (check_ && !check_->step()) check_.reset();
+  return feeds_->on_turn() || more;
 }
 
 void ActiveSite::tick() {
-  check_.tick();
-  if (!is_on()) return on_role();
-  settle_doubts();
-  check_copies();
-  for (const auto& link : links_) link->tick();
-  advance();
-  if (joins_until_) end_joining();
-}
-
-void ActiveSite::mark_given_up(std::size_t site, const active::Stamp& by) {
-  given_up_[site] = by;
-  Seen all;
-  all.fill(std::numeric_limits<active::Clock>::max());
-  merge_->hear(site, all);
-}
-
-bool ActiveSite::is_in_step() const {
-  return is_on() && merge_->size() == 0 && unnoted_.empty() &&
-         std::ranges::all_of(links_, [](const auto& link) {
-           return link->state() == SiteLink::State::online && link->is_idle();
-         });
-}
-
-// ---- Names and numbers of sites.
-
-std::optional<std::size_t> ActiveSite::number_of(const std::string& site) const {
-  const auto found = std::ranges::find(names_, site);
-  if (found == names_.end()) return std::nullopt;
-  return static_cast<std::size_t>(found - names_.begin());
-}
-
-Seen ActiveSite::seen_in(const SiteNote::Clocks& clocks) const {
-  Seen seen{};
-  for (const auto& [name, clock] : clocks)
-    if (const auto number = number_of(name)) seen[*number] = clock;
-  return seen;
-}
-
-SiteNote::Clocks ActiveSite::clocks_of(const Seen& seen) const {
-  SiteNote::Clocks clocks;
-  for (std::size_t site = 0; site < names_.size(); ++site)
-    if (seen[site] != 0) clocks[names_[site]] = seen[site];
-  return clocks;
-}
-
-// Whether a site was given up, and has not copied another one since.
-bool ActiveSite::is_void(std::size_t site, const Seen& seen) const {
-  return given_up_[site] && seen[given_up_[site]->site] < given_up_[site]->clock;
-}
-
-// ---- The other sites.
-
-void ActiveSite::advance() {
-  if (copying_ != nullptr || std::exchange(is_advancing_, true)) return;
-  for (bool any = true; any;) {
-    any = false;
-    for (const auto& link : links_) any = link->advance() || any;
+  if (!has_started_) return;
+  on_role();
+  data().read();
+  data().measure_memory();
+  const auto max_lag = node_.settings().replication.active_max_lag;
+  bool lags = false;
+  for (SitePeer& peer : peers_) {
+    peer.tick();
+    lags = lags || (max_lag > 0ms && !data().site().given_up().contains(peer.name()) &&
+                    peer.lag_ms() > max_lag.count());
   }
-  is_advancing_ = false;
+  if (lags != lags_) set_homes(lags);
+  if (!leads_) return;
+  advance_kept();
+  is_maintaining_ = true;
+  // Of a migration that a crash or a failover has ended.
+  const active::Slots others = data().site().has().without(slots_.owned).without(slots_.importing);
+  if (!others.empty() && context_->may_write() && !data().has_keys(others)) forget_slots(others);
 }
 
-// Whether that site has given this one up.
-bool ActiveSite::gives_us_up(const SiteNote& note) const {
-  const auto found = note.given_up.find(names_[self_]);
-  if (found == note.given_up.end()) return false;
-  const auto by = number_of(found->second.first);
-  return by && seen_[*by] < found->second.second;
-}
-
-ActiveSite::Verdict ActiveSite::judge(const SiteLink& from, const SiteSection& section) const {
-  if (!section.message.empty()) return Verdict::skip;
-  const SiteNote& note = section.note;
-  if (gives_us_up(note) || is_void(from.number(), seen_in(note.seen))) return Verdict::copy;
-  const auto author = number_of(note.author);
-  if (!author || note.clock <= seen_[*author]) return Verdict::skip;
-  const Seen had = seen_in(note.had);
-  for (std::size_t site = 0; site < names_.size(); ++site)
-    if (had[site] > seen_[site]) return Verdict::wait;
-  // Its author has lost what it wrote last before a crash, but we have got that.
-  return had[*author] < seen_[*author] ? Verdict::copy : Verdict::merge;
-}
-
-void ActiveSite::hear(std::size_t site, const Seen& seen) {
-  if (is_void(site, seen)) return;
-  merge_->hear(site, seen, given_up_[site].has_value());
-  given_up_[site].reset();
-  const auto later = std::ranges::upper_bound(own_ends_, seen[self_], {},
-                                              &std::pair<active::Clock, std::int64_t>::first);
-  if (later == own_ends_.begin()) return;
-  const log::Offset end(std::prev(later)->second);
-  sites_.on_replica(site + 1, end, end);
-}
-
-void ActiveSite::take(const SiteLink& from, const SiteSection& section, bool is_merged) {
-  const Worker::Inside inside(node_.main_worker());
-  if (!section.message.empty())
-    return node_.main_worker().alone([&] {
-      note_all_own_writes();
-      check_.hear(section.message, from.name(), heard_[from.number()], *merge_);
-    });
-  const SiteNote& note = section.note;
-  if (is_merged) take_section(section);
-  // Behind the last piece of a copy, it has positions in all streams.
-  if (note.author.empty() && !note.is_partial && note.positions.size() + 1 == names_.size())
-    unchecked_[from.number()] = true;
-  heard_[from.number()] = seen_in(note.seen);
-  for (const auto& [name, by] : note.given_up) {
-    const auto site = number_of(name), author = number_of(by.first);
-    if (site && author && *site != self_ && heard_[*site][*author] < by.second)
-      mark_given_up(*site, {by.second, *author});
+// Other sites put writes to rest when this one says that it keeps them.
+void ActiveSite::advance_kept() {
+  const active::Progress& has = data().site().has();
+  if (has != (unkept_.empty() ? context_->kept : unkept_.back().second))
+    unkept_.emplace_back(node_.log().next(), has);
+  std::int64_t acknowledged = node_.log().next().bytes();
+  for (const auto& [id, feed] : node_.replication().replicas().all())
+    if (feed->core().state() == replication::ReplicaFeed::State::online &&
+        feed->core().profile().listening_port != 0)
+      acknowledged = std::min(acknowledged, feed->core().acked());
+  for (; !unkept_.empty() && unkept_.front().first.bytes() <= acknowledged; unkept_.pop_front()) {
+    context_->kept = std::move(unkept_.front().second);
+    ++context_->version;
   }
-  hear(from.number(), heard_[from.number()]);
+  if (!unkept_.empty()) node_.acknowledgements().request();
 }
 
-bool ActiveSite::are_told() const {
-  return std::ranges::all_of(links_, [&](const auto& link) {
-    return link->state() != SiteLink::State::online ||
-           !active::lacks(heard_[link->number()], seen_);
+// Repairs come first: replicas take a trim for the word that all of them are written.
+bool ActiveSite::maintain() {
+  constexpr UnixMs kSparedMs = 5000;
+  active::Site& site = data().site();
+  context_->is_trimming = false;
+  if (!context_->may_write() || site.is_at_rest()) return false;
+  active::Peers::Limit limit{
+      static_cast<std::size_t>(node_.settings().replication.active_backlog_bytes)};
+  if (context_->now() < context_->copies_until && site.journal().section_bytes() <= limit.bytes)
+    limit = {SiteContext::kCopyJournalBytes,
+             static_cast<active::Time>(data().now() - kSparedMs) * active::kTimePerMs};
+  data().alone([&] {
+    context_->is_trimming =
+        site.write_repairs(data(), kRepairBytesAtOnce) || data().peers().trim(limit, data());
+    if (!context_->is_trimming) site.write_floor(data());
   });
+  return context_->is_trimming;
 }
 
-// Writes that could not be merged cell by cell may leave a difference. When all is calm, each site
-// writes the outcome once more, one after the other.
-void ActiveSite::settle_doubts() {
-  const Instant now = node_.main_worker().loop().now();
-  const Duration calm = kCalm * (1 + 2 * static_cast<int>(self_));
-  if (doubts_.empty() || now - doubted_at_ < calm || !are_told()) return;
-  const Worker::Inside inside(node_.main_worker());
-  node_.main_worker().dispatcher().apply_together([&] {
-    write_whole({doubts_.begin(), doubts_.end()});
-    doubts_.clear();
-  });
+void ActiveSite::acknowledge() {
+  acknowledged_version_ = context_->version;
+  std::uint64_t number = 0;
+  for (const SitePeer& peer : peers_) {
+    ++number;
+    if (!data().peers().was_heard(peer.name())) continue;
+    const log::Offset offset = data().offset_reached(data().peers().has(peer.name()));
+    acknowledgements_.on_replica(number, offset, offset);
+  }
 }
 
 }  // namespace banyan::node

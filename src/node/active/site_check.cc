@@ -2,108 +2,98 @@
 
 #include <fmt/core.h>
 
-#include "base/number.h"
-#include "commands/database.h"
-#include "node/clients/worker.h"
 #include "node/storage/digest.h"
-#include "resp/request_parser.h"
-#include "resp/request_writer.h"
 
 namespace banyan::node {
 
 namespace {
 
 constexpr std::uint64_t kKeysPerStep = 1000;
-constexpr Duration kPatience = 10s;
 
-std::string digest_of(const store::Entry& entry) {
+std::string digest_of(const store::Entry* entry) {
+  if (entry == nullptr) return "";
   Digest digest;
-  digest.add_value(entry);
-  return fmt::format("{}:{}", digest.text(), entry.expiry());
+  digest.add_value(*entry);
+  return fmt::format("{}:{}", digest.text(), entry->expiry());
+}
+
+// Calls visit(database, key, digest, whether this site has that digest) for keys at rest.
+template <class Visit>
+void for_each_at_rest(SiteContext& context, Bytes keys, const Visit& visit) {
+  context.data.alone([&] {
+    (void)context.data.site().index_some(SIZE_MAX);
+    for (active::Unpacker in(keys); !in.is_at_end();) {
+      const auto database = static_cast<unsigned>(in.number(UINT16_MAX));
+      const Bytes key = in.text(), digest = in.text();
+      if (!context.data.site().journal().has_writes(database, key))
+        visit(database, key, digest, digest_of(context.data.find(database, key)) == digest);
+    }
+  });
+}
+
+void add_key(active::Packer& out, unsigned database, Bytes key, Bytes digest) {
+  out.number(database);
+  out.text(key);
+  out.text(digest);
 }
 
 }  // namespace
 
-bool SiteCheck::begin(const std::string& site, Done done) {
-  if (run_) return false;
-  run_.emplace(Run{.done = std::move(done), .site = site});
-  ask();
-  return true;
+SiteCheck::SiteCheck(SiteContext& context, SitePeer& peer, const DeferredReply& client)
+    : context_(context), client_(client) {
+  for (const SiteLink& link : peer.links())
+    targets_.emplace_back(context.node, link);
 }
 
-// ["verify", site, number, database, key, digest, ...]
+bool SiteCheck::step() {
+  for (Target& target : targets_) {
+    if (target.connection.has_failed()) return cancel(), false;
+    if (target.connection.awaited() > 0) return true;
+  }
+  if (database_ < context_.node.keyspace().database_count() && found_.size() < kKeysPerStep) {
+    ask();
+    context_.node.wake_main();
+    return true;
+  }
+  answer(client_, [keys = std::move(found_)](resp::ReplyWriter& reply) {
+    reply.array(keys.size());
+    for (const auto& [database, key] : keys) {
+      reply.array(2);
+      reply.integer(database);
+      reply.bulk(key);
+    }
+  });
+  return false;
+}
+
 void SiteCheck::ask() {
-  run_->number = ++questions_;
-  run_->asked_at = node_.main_worker().loop().now();
-  std::vector<std::string> words{"verify", run_->site, std::to_string(run_->number),
-                                 std::to_string(run_->database)};
-  const UnixMs now = node_.env().unix_ms();
-  run_->cursor = node_.keyspace().scan(run_->database, run_->cursor, kKeysPerStep,
-                                       [&](const store::Entry& entry) {
-                                         if (entry.is_expired(now)) return;
-                                         words.emplace_back(entry.key());
-                                         words.push_back(digest_of(entry));
-                                       });
-  send(std::vector<Bytes>(words.begin(), words.end()));
+  std::map<Target*, active::Packer> questions;
+  cursor_ = context_.node.keyspace().scan(
+      database_, cursor_, kKeysPerStep, [&](const store::Entry& entry) {
+        for (Target& target : targets_)
+          if (target.slots.at(store::slot_of(entry.key())) && !entry.is_expired(context_.data.now()))
+            add_key(questions[&target], database_, entry.key(), digest_of(&entry));
+      });
+  if (cursor_ == 0) ++database_;
+  for (Target& target : targets_)
+    if (questions.contains(&target))
+      target.connection.ask({"COMPARE", questions[&target].bytes},
+                            [this](const resp::Value& reply) { take(reply.text); });
 }
 
-void SiteCheck::send(std::span<const Bytes> words) {
-  std::string text;
-  resp::append_command(text, words);
-  node_.log().append({.time = node_.env().unix_ms()}, resp::encode_command({"PING", text}));
+std::string SiteCheck::compare(SiteContext& context, Bytes question) {
+  active::Packer out;
+  for_each_at_rest(context, question, [&](unsigned database, Bytes key, Bytes digest, bool is_same) {
+    if (!is_same) add_key(out, database, key, digest);
+  });
+  return std::move(out.bytes);
 }
 
-void SiteCheck::hear(Bytes text, const std::string& from, const active::Seen& seen,
-                     const active::Merge& merge) {
-  constexpr resp::Limits kLimits{.bulk_max = SIZE_MAX / 2, .arguments_max = INT32_MAX};
-  resp::RequestParser parser;
-  std::vector<Bytes> words;
-  if (parser.parse(text, kLimits, words) != resp::RequestParser::Outcome::command) return;
-  if (words.size() >= 4 && words[0] == "verify") {
-    if (words[1] == node_.settings().replication.active.name)
-      compare(std::span<const Bytes>(words).subspan(2), seen, merge);
-  } else if (words.size() >= 2 && words[0] == "differ" && run_ && run_->site == from &&
-             words[1] == std::to_string(run_->number)) {
-    take(std::span<const Bytes>(words).subspan(2));
-  }
-}
-
-// Answers ["differ", number, key, ...].
-void SiteCheck::compare(std::span<const Bytes> words, const active::Seen& seen,
-                        const active::Merge& merge) {
-  const auto number = parse_unsigned(words[1]);
-  if (!number || *number >= node_.keyspace().database_count()) return;
-  const auto database = static_cast<unsigned>(*number);
-  commands::Context& context = node_.main_worker().dispatcher().context();
-  context.expiry = commands::ExpiryMode::ignore;
-  commands::Database data(context, database);
-  std::vector<Bytes> found{"differ", words[0]};
-  for (std::size_t i = 2; i + 1 < words.size(); i += 2) {
-    if (merge.has_unseen(database, std::string(words[i]), seen)) continue;
-    const store::Entry* const entry = data.peek(data.key(words[i]));
-    if (entry == nullptr || digest_of(*entry) != words[i + 1]) found.push_back(words[i]);
-  }
-  send(found);
-}
-
-void SiteCheck::take(std::span<const Bytes> keys) {
-  for (const Bytes key : keys) run_->differing.emplace_back(run_->database, key);
-  if (run_->cursor == 0) ++run_->database;
-  while (run_->cursor == 0 && run_->database < node_.keyspace().database_count() &&
-         node_.keyspace().database(run_->database).size() == 0)
-    ++run_->database;
-  if (run_->database < node_.keyspace().database_count() && run_->differing.size() < kKeysMax)
-    return ask();
-  Run run = std::move(*run_);
-  run_.reset();
-  run.done(std::move(run.differing));
-}
-
-void SiteCheck::tick() {
-  if (!run_ || node_.main_worker().loop().now() - run_->asked_at < kPatience) return;
-  Run run = std::move(*run_);
-  run_.reset();
-  run.done(std::nullopt);
+// One that has changed here since the question proves nothing.
+void SiteCheck::take(Bytes differing) {
+  for_each_at_rest(context_, differing, [&](unsigned database, Bytes key, Bytes, bool is_same) {
+    if (is_same) found_.emplace_back(database, key);
+  });
 }
 
 }  // namespace banyan::node

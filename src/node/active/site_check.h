@@ -1,56 +1,40 @@
 // SiteCheck: finds the keys of which another site has other values (ACTIVE VERIFY).
 //
-// How it works One site sends some of its keys, with digests of their values, in its replication
-//              stream. At that place the other one has all writes that the first had, so another
-//              value is a fault, unless it has written to the key itself since. It answers in its
-//              own stream, and the next keys follow.
-// Cost         Each step looks at some thousand keys, alone on the node.
-// Threads      The main worker's, alone on the node but for tick().
-// Failure      Without an answer for some seconds, it ends without a result.
+// How it works It sends the names and digests of a thousand keys at a time to the primaries of the
+//              other site. Keys with writes that are not at rest, here or there, are passed over.
+// Threads      The main worker's, inside the gate.
+// Failure      Without an answer for some seconds, it ends with an error.
 #pragma once
 
-#include <functional>
-#include <optional>
-
-#include "node/node.h"
-#include "protocols/active/merge.h"
+#include "node/active/site_peer.h"
 
 namespace banyan::node {
 
 class SiteCheck {
  public:
-  explicit SiteCheck(Node& node) : node_(node) {}
+  // Answers `client` with the first thousand, or a few more.
+  SiteCheck(SiteContext& context, SitePeer& peer, const DeferredReply& client);
+  bool step();  // false: it is over
+  void cancel() { answer_error(client_, "ERR The other site does not answer."); }
 
-  using Keys = std::vector<std::pair<unsigned, std::string>>;
-  using Done = std::move_only_function<void(std::optional<Keys>)>;  // none: no answer
-  static constexpr std::size_t kKeysMax = 1000;  // after as many it ends, or a few more
-
-  // The other sites have been told of all writes before this moment. False: another one is running.
-  bool begin(const std::string& site, Done done);
-  static bool is_message(Bytes text) { return text.starts_with('*'); }
-  // From another site, which has seen that. `merge` knows what it lacks.
-  void hear(Bytes text, const std::string& from, const active::Seen& seen,
-            const active::Merge& merge);
-  void tick();
+  // Of a question's keys, those that differ here, in the same form.
+  static std::string compare(SiteContext& context, Bytes question);
 
  private:
-  void ask();
-  void compare(std::span<const Bytes> words, const active::Seen& seen, const active::Merge& merge);
-  void take(std::span<const Bytes> keys);
-  void send(std::span<const Bytes> words);
-
-  struct Run {
-    Done done;
-    std::string site;          // that is asked
-    std::uint64_t number = 0;  // of the question
-    unsigned database = 0;
-    std::uint64_t cursor = 0;
-    Keys differing{};
-    Instant asked_at{};
+  struct Target {
+    Target(Node& node, const SiteLink& link) : slots(link.slots()), connection(node, link.address()) {}
+    active::Slots slots;
+    SiteConnection connection;
   };
-  Node& node_;
-  std::optional<Run> run_;
-  std::uint64_t questions_ = 0;
+  void ask();
+  void take(Bytes differing);
+
+  SiteContext& context_;
+  const DeferredReply client_;
+  std::list<Target> targets_;
+  unsigned database_ = 0;
+  std::uint64_t cursor_ = 0;
+  std::vector<active::KeyName> found_;
 };
 
 }  // namespace banyan::node

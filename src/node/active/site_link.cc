@@ -1,218 +1,197 @@
 #include "node/active/site_link.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
-#include "data/persist/dump.h"
-#include "node/active/site_check.h"
-#include "node/clients/worker.h"
+#include "protocols/active/copy.h"
 
 namespace banyan::node {
 
-using follower::SiteNote;
-using follower::StreamPosition;
+using active::Slots;
 
 namespace {
 
-constexpr Duration kRefusalPause = 5s;
-constexpr Duration kBusyPause = 500ms;
-constexpr Duration kSectionPatience = 3s;  // for another site to send what a section needs
-constexpr std::size_t kMergedAtOnce = 1024 * 1024;
+constexpr Duration kLinkRetryPause = 200ms, kPlanPeriod = 1s, kLinkRefusalPause = 2s;
+constexpr Duration kMergeSlice = 150us;
+// Enough for a round trip of half a second.
+constexpr std::size_t kPullsOpen = 256, kPullsAtOnce = 32;
 
 }  // namespace
 
-SiteLink::SiteLink(Node& node, SiteMerger& merger, std::size_t number,
-                   config::ActiveSite::Peer peer, std::optional<StreamPosition> position)
-    : node_(node),
-      merger_(merger),
-      number_(number),
-      peer_(std::move(peer)),
-      position_(std::move(position)) {
+SiteLink::SiteLink(SiteContext& context, SiteFeeds& feeds, std::string site, Address address,
+                   Slots slots)
+    : context_(context),
+      feeds_(feeds),
+      site_(std::move(site)),
+      address_(std::move(address)),
+      slots_(std::move(slots)) {
   connect();
 }
 
+SiteLink::State SiteLink::state() const {
+  if (is_refused_) return State::refused;
+  if (is_exchanging_) return State::exchanging;
+  if (!plan_) return State::down;
+  return is_complete_ ? State::online : State::catching_up;
+}
+
+std::string SiteLink::standing(const Slots& slots) {
+  active::Standing standing = context_.standing(slots);
+  standing.too_old = too_old_;
+  active::Packer out;
+  standing.pack(out);
+  return std::move(out.bytes);
+}
+
 void SiteLink::connect() {
-  const config::Replication& settings = node_.settings().replication;
-  state_ = State::connecting;
-  retry_at_.reset();
-  writes_.clear();
-  sections_.clear();
-  waits_since_.reset();
-  follower_.emplace(node_.main_worker().loop(), static_cast<follower::ChangeSink&>(*this),
-                    follower::Follower::Settings{.user = settings.primary_user,
-                                                 .password = settings.primary_password,
-                                                 .is_encrypted = node_.settings().tls.replication},
-                    position_);
-  follower_->follow({peer_.host, peer_.port, {}});
+  connect_later(Duration::max() / 2);
+  connection_.emplace(context_.node, address_);
+  connection_->ask({"FOLLOW", context_.data.site().name(), standing(slots_), site_,
+                    fmt::format("{}", fmt::join(context_.names, ",")),
+                    std::to_string(context_.node.keyspace().database_count())},
+                   [this](const resp::Value& reply) { take_plan(reply); });
 }
 
-void SiteLink::move_to(const config::ActiveSite::Peer& peer) {
-  if (peer == peer_) return;
-  peer_ = peer;
-  if (follower_) follower_->follow({peer_.host, peer_.port, {}});
+void SiteLink::connect_later(Duration pause) {
+  connection_.reset();
+  plan_.reset();
+  left_out_ = {};
+  first_answer_.reset();
+  answers_.clear();
+  is_complete_ = false;
+  connects_at_ = context_.now() + pause;
 }
 
-void SiteLink::try_again(State state, Duration pause) {
-  state_ = state;
-  retry_at_ = node_.main_worker().loop().now() + pause;
-  copy_.reset();
-  merger_.end_copy(*this);
+void SiteLink::take_plan(const resp::Value& reply) {
+  active::Unpacker in(reply.text);
+  const auto next = [&] { return slots_.only(active::Progress::unpack(in)); };
+  plan_ = active::Plan{.follow = next().without(left_out_), .copy = next(), .refused = next()};
+  too_old_ = too_old_.only(plan_->copy);
+  if (context_.copier != this) to_copy_ = plan_->copy;
+  is_exchanging_ = plan_->follow != slots_;
+  is_refused_ = !plan_->refused.empty();
+  failure_ = is_refused_ ? "both sites have data that the other never had: empty one of them "
+                           "(FLUSHALL), and it will copy the other"
+                         : "";
+  if (is_exchanging_) connects_at_ = context_.now() + kPlanPeriod;
+  pull();
 }
 
-void SiteLink::refuse(const std::string& why) {
-  node_.logger().warning("Site {} is refused: {}.", peer_.name, why);
-  try_again(State::refused, kRefusalPause);
-}
-
-void SiteLink::copy_anew() {
-  position_.reset();
-  try_again(State::connecting, kBusyPause);
+void SiteLink::stop_following(const Slots& slots) {
+  left_out_.add(slots.slots());
+  if (!plan_ || plan_->follow.only(slots).empty()) return;
+  plan_->follow = plan_->follow.without(slots);
+  is_exchanging_ = true;
+  connects_at_ = std::min(connects_at_, context_.now() + kPlanPeriod);
 }
 
 void SiteLink::tick() {
-  const Instant now = node_.main_worker().loop().now();
-  if (retry_at_) {
-    follower_.reset();
-    if (now >= *retry_at_) connect();
-    return;
+  if (copy_connection_ && copy_connection_->has_failed()) end_copy();
+  if (connection_ && connection_->has_failed() && answers_.empty()) {
+    failure_ = connection_->failure();
+    is_refused_ = connection_->is_refused();
+    is_exchanging_ = is_exchanging_ && context_.copier == this;
+    connect_later(is_refused_ ? kLinkRefusalPause : kLinkRetryPause);
   }
-  follower_->tick();
-  const State before = std::exchange(state_, follower_->is_copying()     ? State::copying
-                                             : follower_->is_streaming() ? State::online
-                                                                         : State::connecting);
-  // From the request on, nothing may be taken that is later than the copy.
-  if (!position_ && follower_->is_asking() && !merger_.begin_copy(*this))
-    return try_again(State::connecting, kBusyPause);
-  if (state_ == State::connecting && !follower_->is_asking()) merger_.end_copy(*this);
-  if (before != State::online && state_ == State::online)
-    node_.logger().notice("Site {} is connected.", peer_.name);
-  if (waits_since_ && now - *waits_since_ > kSectionPatience) {
-    node_.logger().notice("Site {} has writes of a site that cannot be reached: copying it.",
-                          peer_.name);
-    copy_anew();
-  }
+  if (context_.now() >= connects_at_) connect();
+  ask_for_copy();
 }
 
-// ---- The stream.
+// ---- Sections.
 
-void SiteLink::on_change(const follower::Change& change) {
-  for (const follower::Command& command : change.commands) {
-    if (retry_at_) return;
-    if (static_cast<std::size_t>(command.database) >= node_.keyspace().database_count())
-      return refuse("it has more databases");
-    writes_.push_back(
-        {static_cast<unsigned>(command.database), {command.words.begin(), command.words.end()}});
-  }
+void SiteLink::pull() {
+  while (connection_->awaited() + answers_.size() + kPullsAtOnce <= kPullsOpen &&
+         !connection_->has_failed())
+    connection_->ask(
+        {"PULL"}, [this](resp::Value reply) { answers_.push_back(std::move(reply.text)); },
+        kPullsAtOnce);
 }
 
-void SiteLink::on_note(Bytes text, const StreamPosition& at) {
-  if (retry_at_) return;
-  auto note = follower::parse_site_note(text);
-  if (!note && text.starts_with("active:")) return refuse("it has another version");
-  if (!note && !SiteCheck::is_message(text)) return;
-  if (note && note->kind == SiteNote::Kind::own && note->author != peer_.name)
-    return refuse("it is called " + note->author);
-  if (!note) {
-    sections_.push_back({.note = {}, .writes = {}, .at = at, .message = std::string(text)});
-  } else if (note->kind == SiteNote::Kind::theirs) {
-    return writes_.clear();
-  } else {
-    sections_.push_back({std::move(*note), std::exchange(writes_, {}), at});
-  }
-  merger_.advance();
-}
-
-bool SiteLink::advance() {
-  bool any = false;
-  while (!sections_.empty() && !retry_at_) {
-    const SiteSection& section = sections_.front();
-    using Verdict = SiteMerger::Verdict;
-    const Verdict verdict = merger_.judge(*this, section);
-    if (verdict == Verdict::wait) {
-      if (!waits_since_) waits_since_ = node_.main_worker().loop().now();
-      return any;
+bool SiteLink::on_turn() {
+  if ((answers_.empty() && !copy_) || !context_.may_write()) return false;
+  Loop& loop = context_.node.main_worker().loop();
+  active::Site& site = context_.data.site();
+  bool goes_on = true;
+  context_.data.alone([&] {
+    if (copy_) return take_copy();
+    active::Block out(context_.data);
+    // To show a list costs as much as its history is long, however little has changed.
+    const Instant start = loop.precise_now();
+    for (std::size_t steps = 1; goes_on && !answers_.empty(); ++steps) {
+      goes_on = take_some(out);
+      if (loop.precise_now() - start > kMergeSlice && steps * 8 > site.waiting_size()) break;
     }
-    waits_since_.reset();
-    if (verdict == Verdict::copy) {
-      copy_anew();
-      return any;
-    }
-    position_ = section.at;
-    merger_.take(*this, section, verdict == Verdict::merge);
-    sections_.pop_front();
-    any = true;
+    site.finish(out);
+  });
+  ++context_.version;
+  if (!goes_on) connect_later(kLinkRetryPause);
+  if (plan_) pull();
+  ask_for_copy();
+  return !answers_.empty();
+}
+
+// One section, or a report. False: the link must begin anew.
+bool SiteLink::take_some(active::Block& out) {
+  if (!first_answer_) first_answer_.emplace(answers_.front());
+  active::Unpacker& in = *first_answer_;
+  if (in.number(1) != 0) {
+    last_section_ = active::Section::unpack(in, last_section_ ? &*last_section_ : nullptr);
+    if (!in.is_good()) return false;
+    feeds_.on_section(site_, *last_section_);
+    const auto verdict = context_.data.site().take(*last_section_, plan_->follow, out);
+    if (verdict == active::Site::Verdict::too_old) too_old_ = plan_->follow.only(*last_section_->had);
+    return verdict == active::Site::Verdict::taken;
   }
-  return any;
+  active::Report report = active::Report::unpack(in);
+  skew_ms_ = static_cast<std::int64_t>(in.number(INT64_MAX)) - context_.data.now();
+  if (!in.is_good()) return false;
+  first_answer_.reset();
+  answers_.pop_front();
+  report.has = report.has.only(plan_->follow);
+  for (auto& [name, kept] : report.kept) kept = kept.only(report.has);
+  is_complete_ = is_complete_ || report.is_complete;
+  return context_.data.peers().hear(site_, report);
 }
 
-// ---- A copy.
+// ---- Copies.
 
-void SiteLink::on_snapshot_begin() {
-  writes_.clear();
-  sections_.clear();
-  waits_since_.reset();
-  position_.reset();  // until all of it is here
-  if (!merger_.begin_copy(*this)) return try_again(State::connecting, kBusyPause);
-  state_ = State::copying;
-  copy_.emplace();
-}
-
-void SiteLink::on_aux(Bytes key, Bytes value) {
-  if (copy_ && key == "active-site") copy_->note = follower::parse_site_note(value);
-}
-
-// Before its first key is taken, or when it has none.
-bool SiteLink::may_copy() {
-  if (!copy_) return false;
-  if (std::exchange(copy_->is_judged, true)) return true;
-  if (merger_.judge_copy(*this, *copy_)) return true;
-  try_again(State::connecting, kBusyPause);
-  return false;
-}
-
-void SiteLink::on_key(std::int64_t database, const persist::RdbKey& key, int version) {
-  if (!may_copy()) return;
-  if (static_cast<std::size_t>(database) >= node_.keyspace().database_count())
-    return refuse("it has more databases");
-  if (!copy_->is_first) {
-    if (copy_->note && copy_->note->is_partial) {
-      node_.logger().notice("Site {} has not copied all data yet.", peer_.name);
-      return try_again(State::connecting, kBusyPause);
-    }
-    if (!copy_->shares_past) {  // then it is not known which of two values is right
-      node_.logger().warning(
-          "This site and {} have data that the other never had, or one was given up. "
-          "Empty one of them (FLUSHALL): it will copy the other.",
-          peer_.name);
-      return try_again(State::refused, kRefusalPause);
-    }
-    copy_->keys.insert(fmt::format("{}:{}", database, key.key));
+void SiteLink::ask_for_copy() {
+  if (to_copy_.empty() || copy_ || (copy_connection_ && copy_connection_->awaited() > 0)) return;
+  if ((context_.copier != nullptr && context_.copier != this) || !context_.prepare_copy()) return;
+  if (std::exchange(context_.copier, this) == nullptr) {
+    // Other sites may have writes of this one that the copy replaces, under their positions.
+    context_.data.begin_writer();
+    copy_connection_.emplace(context_.node, address_);
   }
-  std::string dump;
-  persist::begin_dump(dump, key.type);
-  dump += key.payload;
-  persist::end_dump(dump, version);
-  copy_->bytes += dump.size();
-  copy_->writes.push_back(
-      {static_cast<unsigned>(database),
-       {"RESTORE", std::string(key.key), std::to_string(key.meta.expires_at.value_or(0)),
-        std::move(dump), "REPLACE", "ABSTTL"}});
-  if (copy_->bytes <= kMergedAtOnce) return;
-  merger_.take_copy(*this, *copy_, false);
-  copy_->bytes = 0;
+  context_.copying = to_copy_;
+  copy_connection_->ask({"COPY", context_.data.site().name(), standing(to_copy_)},
+                        [this](resp::Value reply) { copy_ = std::move(reply); });
 }
 
-void SiteLink::on_function(Bytes code) {
-  if (may_copy()) copy_->writes.push_back({0, {"FUNCTION", "LOAD", "REPLACE", std::string(code)}});
+// The keys, then the libraries of functions.
+void SiteLink::take_copy() {
+  const resp::Value reply = *std::exchange(copy_, std::nullopt);
+  const Slots taken = reply.items.empty() ? Slots()
+                                          : active::take_copy(context_.data.site(), reply.items[0].text,
+                                                              to_copy_, context_.names, context_.data);
+  active::Block out(context_.data);
+  for (std::size_t i = 1; i < reply.items.size(); ++i)
+    out.run(0, {"FUNCTION", "LOAD", reply.items[i].text});
+  out.commit();
+  context_.kept = context_.kept.without(taken);
+  context_.copying = to_copy_ = to_copy_.without(taken);
+  too_old_ = too_old_.without(taken);
+  if (!taken.empty() && !to_copy_.empty()) return;
+  end_copy();
+  if (!taken.empty()) connects_at_ = context_.now();
 }
 
-void SiteLink::on_snapshot_end(const StreamPosition& at) {
-  if (!may_copy()) return;
-  position_ = at;
-  merger_.take_copy(*this, *copy_, true);
-  node_.logger().notice("The data of site {} are here.", peer_.name);
-  state_ = State::online;
+void SiteLink::end_copy() {
+  to_copy_ = {};
   copy_.reset();
-  merger_.end_copy(*this);
+  copy_connection_.reset();
+  if (context_.copier != this) return;
+  context_.copier = nullptr;
+  context_.copying = {};
 }
 
 }  // namespace banyan::node

@@ -1,126 +1,68 @@
-// SiteLink: this site follows the primary of another one, and hands on what comes in its stream.
+// SiteLink: takes the writes to some slots from one primary of another site (site_feeds.h), and
+// merges them. Slots that cannot follow are copied (protocols/active/copy.h), over a second
+// connection and a megabyte at a time, while the others go on.
 //
-// Vocabulary   A *section* is what one site has written between two notes. The stream has the
-//              site's own ones, and those that it has merged from others, in the order in which it
-//              saw them.
-// Invariants   A section is taken when this site has all that its author had seen; until then it
-//              waits here, with all behind it.
-// Threads      The main worker's.
-// Failure      After a cut that outlasts the other site's backlog, or when a section waits for too
-//              long, this site copies the other one.
+// Threads   The main worker's, inside the gate.
+// Failure   Whatever goes wrong, it connects anew and says what this site has.
 #pragma once
 
-#include <deque>
-#include <string>
-#include <unordered_set>
-#include <vector>
-
-#include "config/settings.h"
-#include "follower/follower.h"
-#include "follower/site_note.h"
-#include "node/node.h"
-#include "protocols/active/merge.h"
+#include "node/active/site_connection.h"
+#include "node/active/site_feeds.h"
 
 namespace banyan::node {
 
-struct SiteWrite {
-  unsigned database = 0;
-  std::vector<std::string> words;
-};
-
-std::vector<SiteWrite> parse_writes(Bytes text);
-std::string text_of(std::span<const SiteWrite> writes);
-
-struct SiteSection {
-  follower::SiteNote note;
-  std::vector<SiteWrite> writes;
-  follower::StreamPosition at;  // behind it
-  std::string message{};        // of ACTIVE VERIFY, instead of writes
-};
-
-// A copy of another site that is under way.
-struct SiteCopy {
-  std::optional<follower::SiteNote> note{};  // where it was taken
-  active::Seen seen{};                       // what the other site had
-  bool is_first = false;                     // this site has no data of its own
-  bool shares_past = false;                  // the other site's data and ours
-  bool is_judged = false;
-  std::unordered_set<std::string> keys{};
-  std::vector<SiteWrite> writes{};
-  std::size_t bytes = 0;
-};
-
-class SiteLink;
-
-// Merges what links bring.
-class SiteMerger {
+class SiteLink {
  public:
-  enum class Verdict : std::uint8_t { skip, merge, wait, copy };
+  // From the worst to the best.
+  enum class State : std::uint8_t { refused, down, exchanging, catching_up, online };
 
-  // Takes the sections of all links whose turn it is.
-  virtual void advance() = 0;
-  virtual Verdict judge(const SiteLink& from, const SiteSection& section) const = 0;
-  virtual void take(const SiteLink& from, const SiteSection& section, bool is_merged) = 0;
-  virtual bool begin_copy(const SiteLink& from) = 0;  // one at a time
-  virtual void end_copy(const SiteLink& from) = 0;
-  // False: it must be tried again.
-  virtual bool judge_copy(const SiteLink& from, SiteCopy& copy) = 0;
-  virtual void take_copy(const SiteLink& from, SiteCopy& copy, bool is_last) = 0;
+  SiteLink(SiteContext& context, SiteFeeds& feeds, std::string site, Address address,
+           active::Slots slots);
+  ~SiteLink() { end_copy(); }
+  SiteLink(const SiteLink&) = delete;
 
- protected:
-  ~SiteMerger() = default;
-};
-
-class SiteLink final : private follower::ChangeSink {
- public:
-  enum class State : std::uint8_t { connecting, copying, online, refused };
-
-  // `number`: of the other site. `position`: where an earlier run ended.
-  SiteLink(Node& node, SiteMerger& merger, std::size_t number, config::ActiveSite::Peer peer,
-           std::optional<follower::StreamPosition> position);
+  const Address& address() const { return address_; }
+  const active::Slots& slots() const { return slots_; }
+  State state() const;
+  const std::string& failure() const { return failure_; }
+  std::int64_t skew_ms() const { return skew_ms_; }
 
   void tick();
-  void move_to(const config::ActiveSite::Peer& peer);
-  // Nothing was taken, since another site is copied.
-  void wait_anew() { waits_since_.reset(); }
-  // Takes the sections whose turn it is; true if there was one.
-  bool advance();
-
-  const std::string& name() const { return peer_.name; }
-  std::size_t number() const { return number_; }
-  State state() const { return state_; }
-  bool is_idle() const { return sections_.empty() && writes_.empty(); }
-  const std::optional<follower::StreamPosition>& position() const { return position_; }
+  bool on_turn();  // true if there is more to do at once
+  // The other site copies these slots from here: what it has sent of them does not count any more.
+  void stop_following(const active::Slots& slots);
+  void end_copy();
 
  private:
-  void on_snapshot_begin() override;
-  void on_aux(Bytes key, Bytes value) override;
-  void on_key(std::int64_t database, const persist::RdbKey& key, int version) override;
-  void on_function(Bytes code) override;
-  void on_snapshot_end(const follower::StreamPosition& at) override;
-  void on_change(const follower::Change& change) override;
-  void on_note(Bytes text, const follower::StreamPosition& at) override;
-  void on_log_line(const LogLine& line) override { node_.logger().write(line); }
-
   void connect();
-  void try_again(State state, Duration pause);
-  void refuse(const std::string& why);
-  void copy_anew();
-  bool may_copy();
+  void connect_later(Duration pause);
+  void take_plan(const resp::Value& reply);
+  void pull();
+  bool take_some(active::Block& out);
+  std::string standing(const active::Slots& slots);
+  void ask_for_copy();
+  void take_copy();
 
-  Node& node_;
-  SiteMerger& merger_;
-  const std::size_t number_;
-  config::ActiveSite::Peer peer_;
-  std::optional<follower::Follower> follower_;
-  State state_ = State::connecting;
-  std::optional<Instant> retry_at_;  // until then, what still comes is dropped
+  SiteContext& context_;
+  SiteFeeds& feeds_;
+  const std::string site_;
+  const Address address_;
+  const active::Slots slots_;
 
-  std::optional<follower::StreamPosition> position_;  // none: it must be copied
-  std::vector<SiteWrite> writes_;                     // behind its last note
-  std::deque<SiteSection> sections_;
-  std::optional<Instant> waits_since_;
-  std::optional<SiteCopy> copy_;
+  std::optional<SiteConnection> connection_;
+  Instant connects_at_{};
+  std::optional<active::Plan> plan_;
+  active::Slots left_out_, too_old_;
+  std::deque<std::string> answers_;
+  std::optional<active::Unpacker> first_answer_;
+  std::optional<active::Section> last_section_;
+  bool is_complete_ = false, is_exchanging_ = false, is_refused_ = false;
+  std::string failure_;
+  std::int64_t skew_ms_ = 0;
+
+  std::optional<SiteConnection> copy_connection_;
+  active::Slots to_copy_;
+  std::optional<resp::Value> copy_;
 };
 
 }  // namespace banyan::node

@@ -1,3 +1,4 @@
+#include "node/active/active_site.h"
 #include "node/admin/metrics_page.h"
 
 #include <cmath>
@@ -235,6 +236,27 @@ void add_replicas(Exposition& page, Node& node) {
       });
 }
 
+void add_sites(Exposition& page, Node& node) {
+  ActiveSite& site = node.active_site();
+  if (!site.is_on()) return;
+  const auto add = [&](std::string_view name, std::string_view help, const auto& figure) {
+    page.begin(name, Type::gauge, help);
+    for (SitePeer& peer : site.peers())
+      page.add({{"site", peer.name()}}, static_cast<double>(figure(peer)));
+  };
+  add("banyan_site_online", "1: this site follows the other one.",
+      [](SitePeer& peer) { return peer.state() == SiteLink::State::online; });
+  add("banyan_site_lag_milliseconds", "The age of the oldest write that the other site lacks.",
+      [](SitePeer& peer) { return peer.lag_ms(); });
+  page.one("banyan_site_fresh_bytes", Type::gauge, "Memory for writes that some site may lack.",
+           static_cast<double>(site.data().memory_bytes()));
+  page.begin("banyan_site_conflicts_total", Type::counter, "Writes lost to those of other sites.");
+  for (std::size_t i = 0; i < active::Conflict::kKinds; ++i) {
+    const auto kind = static_cast<active::Conflict::Kind>(i);
+    page.add({{"kind", name_of(kind)}}, static_cast<double>(site.data().count(kind)));
+  }
+}
+
 void add_slow_commands(Exposition& page, Node& node) {
   const SlowLog& slow = node.slow_log();
   const auto newest = slow.newest(1);
@@ -288,6 +310,7 @@ void add_moving_slots(Exposition& page, Node& node) {
 void add_data(Exposition& page, Node& node) {
   add_databases(page, node);
   add_replicas(page, node);
+  add_sites(page, node);
   page.one("banyan_dropped_writes_total", Type::counter,
            "Writes of this node that its new primary did not have; they are in a file.",
            static_cast<double>(node.replication().dropped_writes().count()));

@@ -10,8 +10,7 @@ using dispatch::PauseKind;
 
 namespace {
 constexpr std::string_view kReasons[] = {"client_pause", "shutdown_in_progress",
-                                         "failover_in_progress", "slot_migration_in_progress",
-                                         "site_is_joining"};
+                                         "failover_in_progress", "slot_migration_in_progress"};
 }
 
 void Pause::begin(PausePurpose purpose, Instant now, Duration length, PauseKind kind) {

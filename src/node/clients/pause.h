@@ -23,7 +23,6 @@ enum class PausePurpose : std::uint8_t {
   shutdown,
   failover,
   slot_migration,
-  joining,  // another site
 };
 
 class Pause {
@@ -60,7 +59,7 @@ class Pause {
   void on_timer();
 
   Node& node_;
-  std::array<One, 5> all_;
+  std::array<One, 4> all_;
   TimerId timer_ = TimerId::none;
 };
 

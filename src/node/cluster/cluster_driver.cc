@@ -212,6 +212,7 @@ void ClusterDriver::run_core(const CoreCall& act) {
   const Worker::Inside inside(node_.main_worker());
   Actions actions;
   act(*core_, now(), actions);
+  site_view_.refresh();
   routes_.refresh();
   for (const Action& action : actions) carry_out(action);
   nodes_conf_.answer_waiting();
@@ -337,6 +338,7 @@ void ClusterDriver::delete_keys(const SlotSet& slots) {
       slots.for_each([&](Slot slot) { worker->dispatcher().stats().slots.at(slot) = {}; });
   };
   if (node_.settings().cluster.slot_stats) node_.main_worker().alone(forget_costs);
+  node_.active_site().forget_slots(site_slots(slots));
   leftover_keys_.add(slots);
 }
 
@@ -358,6 +360,7 @@ void ClusterDriver::on_replaced_data() {
 }
 
 void ClusterDriver::on_migrations() {
+  site_view_.refresh();
   routes_.refresh_all();
   nodes_conf_.save([](const Result<>&) {});
 }

@@ -16,6 +16,7 @@
 #include "node/cluster/leftover_keys.h"
 #include "node/cluster/nodes_conf.h"
 #include "node/cluster/shutdown_failover.h"
+#include "node/cluster/site_view.h"
 #include "node/cluster/slot_keys.h"
 #include "node/cluster/slot_migration/slot_migrations.h"
 #include "node/cluster/slot_routes.h"
@@ -97,6 +98,7 @@ class ClusterDriver final : public Membership, private dispatch::OtherNodes {
   DataStatus data_status_;
   ShutdownFailover shutdown_failover_;
   SlotMigrations slot_migrations_;
+  SiteView site_view_{*this, slot_migrations_.target()};
   SlotKeys slot_keys_;
   LeftoverKeys leftover_keys_;
   SlotSizes slot_sizes_;

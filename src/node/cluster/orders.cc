@@ -245,6 +245,9 @@ Result<> cluster_set_slot(Call& call, ClusterDriver& driver) {
   const std::optional<Action> action = set_slot_action(call, size);
   if (!action)
     return fail("Invalid CLUSTER SETSLOT action or number of arguments. Try CLUSTER HELP");
+  const bool opens = action == Action::migrating || action == Action::importing;
+  if (opens && driver.node().active_site().is_on())
+    return fail("Slots of an active site move by CLUSTER MIGRATESLOTS, not key by key");
   cluster::NodeId other;
   if (size == 5) {
     const auto id = cluster::NodeId::parse(call.arg(4));

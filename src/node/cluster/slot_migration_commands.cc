@@ -139,6 +139,12 @@ Result<> cluster_sync_slots(Call& call, ClusterDriver& driver) {
   MigrationTarget& target = driver.slot_migrations().target();
   const std::uint64_t client = call.session.id;
   if (call.is(2, "import")) return begin_migration(call, driver);
+  if (call.is(2, "site") && call.size() == 4) {
+    TRY_DO(target.take_site_state(client, call.arg(3)));
+    call.session.last_write_offset = driver.node().log().next().bytes();  // for WAIT
+    call.reply.ok();
+    return {};
+  }
   if (call.size() != 3) return fail(Errc::syntax);
   if (call.is(2, "ready")) {
     TRY_DO(target.expect(client));

@@ -18,9 +18,10 @@ LogHistory::LogHistory(Node& node) : node_(node), log_(node.log()), clock_(clock
 replication::PrimaryClock::Settings LogHistory::clock_settings() const {
   const config::Replication& s = node_.settings().replication;
   const Duration mark_period = std::max<Duration>(s.replica_max_lag, kLagMaxMin) / 3;
+  const bool stays = stays_active_ || s.needs_quorum() || !s.active.name.empty();
   return {.ping_period = s.replica_max_lag > 0ms ? std::min<Duration>(mark_period, s.ping_period)
                                                  : Duration(s.ping_period),
-          .backlog_ttl = stays_active_ || s.needs_quorum() ? 0s : s.backlog_ttl};
+          .backlog_ttl = stays ? 0s : s.backlog_ttl};
 }
 
 log::ReplicationId LogHistory::fresh_id() {
@@ -60,6 +61,7 @@ void LogHistory::restore(const Restored& restored) {
                 at += static_cast<std::int64_t>(piece.bytes.size()));
   }
   CHECK(at == end && log_.next() == end);
+  if (observer_ != nullptr) observer_->on_log();
   const config::Replication& settings = node_.settings().replication;
   if (!settings.primary_host.empty() || settings.needs_quorum()) return;
   history_.promote(fresh_id(), end);
@@ -89,6 +91,7 @@ void LogHistory::activate() {
   history_.adopt(fresh_id());
   on_change();
   log_.activate(log_.next());
+  if (observer_ != nullptr) observer_->on_log();
   on(primary_clock::BacklogCreated{});
 }
 
@@ -113,6 +116,7 @@ void LogHistory::begin(const std::optional<replication::Position>& position) {
   } else {
     log_.activate(offset);
   }
+  if (observer_ != nullptr) observer_->on_log();
   on_change();
 }
 

@@ -20,6 +20,18 @@
 
 namespace banyan::node {
 
+// Keeps a state that follows from a snapshot and the log behind it. Alone on the node, or loading.
+class HistoryObserver {
+ public:
+  virtual void on_snapshot(Bytes state) = 0;   // empty: the snapshot has none
+  virtual void on_record(Bytes commands) = 0;  // of the append-only file
+  virtual void on_log() = 0;                   // it goes on behind the data, from its present end
+  virtual std::size_t memory_bytes() const = 0;  // any thread
+
+ protected:
+  ~HistoryObserver() = default;
+};
+
 class LogHistory {
  public:
   static constexpr Duration kLagMaxMin = 500ms;  // of replica-max-lag
@@ -52,9 +64,9 @@ class LogHistory {
   void set_epoch(std::uint64_t epoch) { epoch_ = epoch; }
   // This node becomes a primary, and continues the log by itself. Alone on the node.
   void promote(const std::optional<replication::Position>& position);
-  // What one of several active sites knew when the snapshot that the data came from was taken.
-  const std::string& site_note() const { return site_note_; }
-  void set_site_note(std::string note) { site_note_ = std::move(note); }
+  // Null unless this node belongs to one of several active sites.
+  HistoryObserver* observer() const { return observer_; }
+  void set_observer(HistoryObserver& observer) { observer_ = &observer; }
   // A replica has learned the present id.
   void note_told() { told_id_ = history_.id; }
   // Called before this node becomes a replica. If it has written nothing since it became a primary,
@@ -77,7 +89,7 @@ class LogHistory {
   log::History history_;
   std::uint64_t epoch_ = 0;
   log::ReplicationId told_id_{};  // the last that a replica has heard
-  std::string site_note_;
+  HistoryObserver* observer_ = nullptr;
   bool stays_active_ = false;
   replication::PrimaryClock clock_;
 };

@@ -8,6 +8,11 @@
 
 namespace banyan::node {
 
+// Commands cannot say what an active site knows of the others.
+static bool has_rdb_base(const config::Settings& settings) {
+  return settings.persistence.aof_rdb_preamble || !settings.replication.active.name.empty();
+}
+
 namespace {
 
 // Runs on the files' thread, which does one thing at a time, so nothing is promised meanwhile. The
@@ -91,7 +96,7 @@ void AofFiles::remove_leftovers() {
 }
 
 Result<> AofFiles::write_first_base() {
-  const bool is_rdb = node_.settings().persistence.aof_rdb_preamble;
+  const bool is_rdb = has_rdb_base(node_.settings());
   const persist::AofFile base = manifest_.next_base(folder_->stem(), is_rdb);
   node_.logger().notice("Creating AOF base file {} on server start", base.name);
   TRY_DO(node_.env().files().make_directories(folder_->path()));
@@ -132,7 +137,7 @@ void AofFiles::remove_history() {
 
 void AofFiles::prepare_rewrite(Done created) {
   CHECK(!rewrite_ && folder_);
-  const bool is_rdb = node_.settings().persistence.aof_rdb_preamble;
+  const bool is_rdb = has_rdb_base(node_.settings());
   rewrite_ = Rewrite{.base = manifest_.next_base(folder_->stem(), is_rdb),
                      .increment = manifest_.next_increment(folder_->stem())};
   if (!created) {

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "node/clients/worker.h"
+#include "node/log/log_history.h"
 #include "node/node.h"
 #include "node/storage/stream_databases.h"
 
@@ -218,6 +219,9 @@ Result<> AofLoader::judge(std::span<const Bytes> words, const Result<>& applied)
 
 void AofLoader::on_record(Bytes commands, const persist::AofPosition& end) {
   has_commands_ = true;
+  if (snapshot_) adopt_snapshot();
+  if (HistoryObserver* const observer = node_.log_history().observer())
+    observer->on_record(commands);
   std::deque<Restored::Piece>& tail = restored_.tail;
   const auto wanted = static_cast<std::size_t>(node_.settings().replication.backlog_bytes);
   const bool is_kept = commands.size() <= std::max(wanted, kTailRecordBytesMax);

@@ -28,7 +28,8 @@ void DataLoader::report(Logger& logger) const {
 
 void DataLoader::adopt_rest(Node& node) {
   node.shared().functions.replace_by(functions_);
-  node.log_history().set_site_note(origin_.site_note);
+  if (HistoryObserver* const observer = node.log_history().observer())
+    observer->on_snapshot(origin_.site_note);
 }
 
 Result<> DataLoader::on_aux(Bytes key, Bytes value) {

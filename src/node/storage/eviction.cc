@@ -6,6 +6,7 @@
 #include "commands/lfu.h"
 #include "dispatch/scripts.h"
 #include "node/clients/metrics.h"
+#include "node/log/log_history.h"
 #include "resp/by_server.h"
 
 namespace banyan::node {
@@ -88,8 +89,9 @@ std::int64_t Eviction::excess() const {
   node_.metrics().note_used_bytes(used);
   const std::int64_t excess = static_cast<std::int64_t>(used) - settings().max_bytes;
   if (excess <= 0) return excess;
-  const std::uint64_t not_counted =
-      node_.log().figures().bytes_beyond_backlog() + interpreter_bytes();
+  const HistoryObserver* const site = node_.log_history().observer();
+  const std::uint64_t not_counted = node_.log().figures().bytes_beyond_backlog() +
+                                    interpreter_bytes() + (site ? site->memory_bytes() : 0);
   return excess - node_.metrics().bytes_to_free - static_cast<std::int64_t>(not_counted);
 }
 

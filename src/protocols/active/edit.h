@@ -1,38 +1,71 @@
-// Edit: what a write does to one key or to one *cell* of it, in words that sites can merge.
+// Edit: what a write does to one key, in words that sites can merge.
 //
-// Vocabulary   A cell is what merges alone: a string, a field of a hash, a member of a set or
-//              sorted set. An *unclear* edit is that of any other command: it can only run on equal
-//              data.
-// Threads      None; values.
+// Vocabulary   A *cell* is what merges alone: a string, a field of a hash, a member of a set or a
+//              sorted set, an entry of a stream. A *put* gives it a value. A *change* makes its
+//              value from the one that it had.
+// Threads      None; values, and views of the write.
 #pragma once
 
-#include <cstdint>
-#include <optional>
-#include <string>
+#include "base/time.h"
+#include "protocols/active/section.h"
+
+namespace banyan::store {
+class Entry;
+}
 
 namespace banyan::active {
 
-// In their order: of two unseen values of different types, the later one in this list stays.
-enum class Type : std::uint8_t { set, hash, sorted_set, other, string };
+// Of two values of different types that had not seen each other, the later one in this list stays.
+enum class Type : std::uint8_t { set, hash, sorted_set, list, stream, filter, string };
+inline constexpr std::size_t kTypes = 7;
+Type type_of(const store::Entry& entry);
+
+// Sums, and bits, come out the same in any order.
+enum class Change : std::uint8_t { sum, bit, real_sum, other };
 
 struct Edit {
   enum class Action : std::uint8_t {
-    put,         // the value of a cell; of a string, nothing is said of its lifetime
-    add,         // a number to it
-    remove,      // the cell
+    none,  // not understood, and not run
+    put,
+    change,
+    remove,      // the cells
     remove_key,  // and all its cells
-    whole,       // the key gets this value, as DUMP shows it
-    deadline,    // and is deleted then; none: never
-    unclear,
+    deadline,    // only
+    repair,
+    list,   // list_history.h reads the write
+    trim,   // a stream, below the ID that is the name of its cell
+    group,  // of a stream
   };
-  Action action = Action::unclear;
-  Type type = Type::other;
-  std::string key{};
-  std::string cell{};      // empty for a string
-  std::string value{};     // of a sorted set, the score
-  long double amount = 0;  // exact for every 64-bit integer
-  std::optional<std::int64_t> deadline{};
-  bool is_expiry = false;  // a removal by the server, since the key's time was over
+  struct Cell {
+    Bytes name{};  // empty for a string or a filter
+    Bytes value{};
+  };
+
+  Action action = Action::none;
+  Type type = Type::string;
+  Bytes key{};
+  std::vector<Cell> cells{};
+  bool replaces = false;             // a put that removes the key first
+  std::optional<UnixMs> deadline{};  // kNoExpiry: it persists
+  Change change = Change::other;
+  long double amount = 0;    // of a sum; exact for every 64-bit integer
+  std::size_t whole = 0;     // Note::whole
+  bool is_expiry = false;    // the server removed the key, not a client
+  bool is_addition = false;  // it makes the key if that is missing
+
+  bool removes_key() const { return replaces || action == Action::remove_key; }
 };
+
+// `word`: one of Write::keys().
+Edit read_edit(const Write& write, std::size_t word);
+bool is_list_write(const Write& write);
+// Whether a site runs such a write of another one.
+bool is_obeyed(const Write& write);
+
+using Command = std::vector<Bytes>;
+// A string keeps its deadline.
+Command put_command(Type type, Bytes key, const Edit::Cell& cell);
+Command remove_command(Type type, Bytes key, Bytes cell);
+Command add_command(Type type, Bytes key, const Edit::Cell& cell, bool is_real);
 
 }  // namespace banyan::active

@@ -1,374 +1,354 @@
 #include "protocols/active/merge.h"
 
-#include <algorithm>
-#include <limits>
-
-#include "base/check.h"
-#include "protocols/active/edit_commands.h"
+#include "base/number.h"
+#include "commands/keys/dump_codec.h"
+#include "data/persist/value_commands.h"
+#include "data/values/hash_value.h"
+#include "data/values/sorted_set.h"
+#include "resp/request_writer.h"
 
 namespace banyan::active {
 
-using Action = Edit::Action;
-
 namespace {
 
-Merge::Command put_value(Type type, const std::string& key, const std::string& cell,
-                         const std::string& value) {
-  return as_command(
-      {.action = Action::put, .type = type, .key = key, .cell = cell, .value = value});
+// A shorter history is read again when it is needed.
+constexpr std::size_t kKeptWritesMin = 8;
+
+Author author_of(const Section& section, const Write& write, Bytes key) {
+  const Seen* const had = section.had->is_one_span_of_all() ? &section.had->spans()[0].seen
+                                                            : section.had->at(store::slot_of(key));
+  return {&section, had, {section.time, section.writer, write.position}};
 }
 
-template <class Values>
-const auto& latest(const Values& values) {
-  return *std::ranges::max_element(values, {}, [](const auto& value) { return value.stamp; });
+// What a write does to a key; there may be several, as in MSET a 1 a 2.
+std::vector<Edit> edits_of(const Write& write, Bytes key) {
+  if (write.is_flush()) return {{.action = Edit::Action::remove_key, .key = key}};
+  std::vector<Edit> edits;
+  const Write::Keys keys = write.keys();
+  for (std::size_t i = keys.first; i != 0 && i < write.words.size(); i += keys.step)
+    if (write.words[i] == key) edits.push_back(read_edit(write, i));
+  std::erase_if(edits, [](const Edit& edit) { return edit.action == Edit::Action::none; });
+  return edits;
 }
 
-// `values`, then what was added.
-template <class Cell>
-std::optional<std::string> value_of(Type type, const Cell& cell) {
-  long double sum = 0;
-  for (const auto& added : cell.added) sum += added.amount;
-  if (cell.values.empty()) return number_text(type, sum);
-  const std::string& text = latest(cell.values).text;
-  if (cell.added.empty()) return text;
-  const auto base = number_in(type, text);
-  return base ? std::optional(number_text(type, *base + sum)) : std::nullopt;
+std::vector<Writer> writers_lacked(const Section& section, const Progress& progress) {
+  std::vector<Writer> writers;
+  (void)section.had->map(progress, [&](Seen& had, const Seen& ours) {
+    for (const Dot& dot : ours.dots())
+      if (dot.writer != section.writer && !had.has(dot) && std::ranges::count(writers, dot.writer) == 0)
+        writers.push_back(dot.writer);
+    return false;
+  });
+  return writers;
 }
 
-void lose(Conflict::Kind kind, const std::pair<unsigned, std::string>& name,
-          const std::string& cell, const std::string& value, std::size_t site,
-          Merge::Outcome& out) {
-  constexpr std::size_t kShown = 128;
-  out.conflicts.push_back({.kind = kind,
-                           .database = name.first,
-                           .key = name.second,
-                           .cell = cell,
-                           .lost = value.substr(0, kShown),
-                           .site = site});
+// The command that says what a cell holds; empty if there is no such cell.
+std::string repair_command(const store::Entry& entry, Bytes cell) {
+  const Bytes key = entry.key();
+  const std::string deadline = std::to_string(std::max<UnixMs>(entry.expiry(), 0));
+  IntegerText room;
+  values::HashRoom field_room;
+  switch (type_of(entry)) {
+    case Type::string:
+      return resp::encode_command({"SET", key, entry.text(room), "KEEPTTL"});
+    case Type::filter:
+      return resp::encode_command(
+          {"RESTORE", key, deadline, keys::dump_value(entry), "REPLACE", "ABSTTL"});
+    case Type::sorted_set: {
+      const auto score = values::SortedSetView(entry.body()).score(cell);
+      return score ? resp::encode_command({"ZADD", key, format_double(*score), cell}) : "";
+    }
+    case Type::hash: {
+      const auto field = values::HashView(entry.body()).find(cell, field_room);
+      if (!field) return "";
+      if (field->expiry == kNoExpiry) return resp::encode_command({"HSET", key, cell, field->value});
+      return resp::encode_command({"HSETEX", key, "PXAT", std::to_string(field->expiry), "FIELDS",
+                                   "1", cell, field->value});
+    }
+    case Type::set:
+    case Type::list:
+    case Type::stream:
+      break;
+  }
+  return "";
 }
 
 }  // namespace
 
-Merge::Merge(std::size_t self, std::size_t sites) : self_(self), sites_(sites) {
-  CHECK(self < sites && sites <= kSitesMax);
-  for (std::size_t site = 0; site < sites; ++site)
-    if (site != self) hear(site, {});
-}
+// ---- Sections.
 
-// ---- What is kept, and how long.
-
-void Merge::hear(std::size_t site, const Seen& seen, bool anew) {
-  if (anew) known_[site] = {};
-  constexpr Clock kAll = std::numeric_limits<Clock>::max();
-  for (std::size_t author = 0; author < kSitesMax; ++author)
-    known_[site][author] = author == site ? kAll : std::max(known_[site][author], seen[author]);
-  for (std::size_t author = 0; author < sites_; ++author) {
-    everywhere_[author] = kAll;
-    for (std::size_t other = 0; other < sites_; ++other)
-      if (other != self_)
-        everywhere_[author] = std::min(everywhere_[author], known_[other][author]);
+Merge::Taken Merge::take_last(const Progress& had, Block* out) {
+  const Section& section = journal_.sections().back();
+  Run run{section, out, writers_lacked(section, had)};
+  run.taken.last_database = section.database;
+  const bool has_all_slots = had.without(*section.had).empty();
+  const bool is_indexed =
+      !run.writers.empty() || !waiting_.empty() || !section.had->is_one_span_of_all();
+  if (!is_indexed && out == nullptr) return run.taken;
+  if (is_indexed) {
+    (void)journal_.index(journal_.end() - 1);
+    journal_.take_over_last();
   }
-  std::erase_if(emptied_, [&](const auto& each) { return !lacks(everywhere_, each.second); });
-  for (std::size_t author = 0; author < sites_; ++author) {
-    auto& order = order_[author];
-    for (; !order.empty() && order.front().first <= everywhere_[author]; order.pop_front()) {
-      const auto found = keys_.find(order.front().second);
-      if (found != keys_.end() && !lacks(everywhere_, found->second.last)) keys_.erase(found);
+  // As long as all runs as it is, the section itself will stand in the log.
+  const char* const begin = section.bytes.data();
+  Writes writes(section);
+  while (const Write* const write = writes.next()) {
+    std::optional<Block> outcome;
+    if (out != nullptr) run.out = &outcome.emplace(out->data());
+    bool is_plain = true;
+    if (is_indexed && write->is_flush()) {
+      take_flush(*write, journal_.add_flush(*write), has_all_slots, run);
+      is_plain = false;
+    } else if (is_indexed) {
+      is_plain = take(*write, run);
     }
+    if (out == nullptr) continue;
+    const bool has_run =
+        is_plain && is_obeyed(*write) && out->data().run(write->database, write->words);
+    if (!has_run && std::exchange(run.taken.is_verbatim, false))
+      out->add(section.database, Bytes(begin, write->raw.data()), write->database);
+    if (has_run && !run.taken.is_verbatim) out->add(write->database, write->raw, write->database);
+    out->add(*outcome);
+    run.taken.last_database = write->database;
+    if (run.taken.answers.empty()) continue;
+    journal_.cut_last(*write);
+    break;
   }
+  return run.taken;
 }
 
-Merge::Key& Merge::track(const Name& name, const Stamp& stamp) {
-  Key& key = keys_[name];
-  if (key.last[stamp.site] < stamp.clock) {
-    key.last[stamp.site] = stamp.clock;
-    order_[stamp.site].emplace_back(stamp.clock, name);
+// True: nothing was done, since it can run as it is.
+bool Merge::take(const Write& write, Run& run) {
+  const Write::Keys keys = write.is_message() ? Write::Keys() : write.keys();
+  if (keys.first == 0) return true;
+  // The keys of one command may lie in slots of several nodes.
+  bool is_plain = keys.first + keys.step >= write.words.size() || run.section.had->is_one_span_of_all();
+  refs_.clear();
+  for (std::size_t i = keys.first; i < write.words.size(); i += keys.step) {
+    const Bytes key = write.words[i];
+    refs_.push_back(journal_.add(write, key));
+    if (!is_plain || (run.writers.empty() && waiting_.empty())) continue;
+    const Author by = author_of(run.section, write, key);
+    is_plain = by.had != nullptr &&
+               !journal_.meets_unseen(refs_.back(), write.database, by, run.writers) &&
+               (waiting_.empty() || !waiting_.contains({write.database, std::string(key)}));
   }
-  return key;
+  if (is_plain) return true;
+  for (std::size_t i = keys.first, number = 0; i < write.words.size(); i += keys.step, ++number)
+    if (const Edit edit = read_edit(write, i); edit.action != Edit::Action::none)
+      merge(write, edit, refs_[number], run);
+  return false;
 }
 
-bool Merge::has_unseen(unsigned database, const std::string& key, const Seen& seen) const {
-  const auto emptied = emptied_.find(database);
-  if (emptied != emptied_.end() && lacks(seen, emptied->second)) return true;
-  const auto found = keys_.find({database, key});
-  return found != keys_.end() && lacks(seen, found->second.last);
-}
-
-bool Merge::meets_unseen(const Key& key, const Author& by) {
-  const auto is_unseen = [&](const auto& write) { return !by.has_seen(write.stamp); };
-  return std::ranges::any_of(key.wholes, is_unseen) ||
-         std::ranges::any_of(key.deadlines, is_unseen) ||
-         std::ranges::any_of(key.unclears, is_unseen) ||
-         std::ranges::any_of(key.cells, [&](const auto& cell) {
-           return std::ranges::any_of(cell.second.values, is_unseen) ||
-                  std::ranges::any_of(cell.second.added, is_unseen);
-         });
-}
-
-void Merge::remove_seen(Key& key, const Author& by) {
-  const auto is_seen = [&](const auto& write) { return by.has_seen(write.stamp); };
-  std::erase_if(key.wholes, is_seen);
-  std::erase_if(key.unclears, is_seen);
-  for (auto each = key.cells.begin(); each != key.cells.end();) {
-    std::erase_if(each->second.values, is_seen);
-    std::erase_if(each->second.added, is_seen);
-    each = each->second.is_empty() ? key.cells.erase(each) : std::next(each);
+void Merge::merge(const Write& write, const Edit& edit, Journal::Ref ref, Run& run) {
+  const Author by = author_of(run.section, write, edit.key);
+  if (by.had == nullptr) return;
+  const KeyName name{write.database, edit.key};
+  const bool needs_list = edit.type == Type::list;
+  if (waiting_.contains(name) && (edit.is_expiry || (needs_list && !histories_.at(name).history.has_list())))
+    show(name, histories_.at(name).history, *run.out, run.taken.answers);
+  Kept& kept = history_of(name, ref, needs_list);
+  Findings found;
+  if (edit.is_expiry && run.out != nullptr)
+    found.answer = kept.history.answer_to_expiry(by, run.out->data());
+  kept.history.take(write, edit, by, run.out == nullptr, found);
+  if (kept.first == 0) kept.first = ref;
+  kept.last = ref;
+  kept.last_dot = by.dot;
+  ++kept.writes;
+  note(name, found, run.out, run.taken.answers);
+  if (run.out != nullptr && kept.history.may_wait(edit)) {
+    waiting_.insert(name);
+    return;
   }
+  if (run.out != nullptr) show(name, kept.history, *run.out, run.taken.answers);
+  if (kept.writes < kKeptWritesMin) histories_.erase(name);
 }
 
-void Merge::insert(Key& key, const Edit& edit, const Author& by) {
-  const auto is_seen = [&](const auto& write) { return by.has_seen(write.stamp); };
-  const CellName name{edit.type, edit.cell};
-  switch (edit.action) {
-    case Action::put: {
-      if (edit.type == Type::string) remove_seen(key, by);
-      Cell& cell = key.cells[name];
-      std::erase_if(cell.values, is_seen);
-      std::erase_if(cell.added, is_seen);
-      return cell.values.push_back({by.stamp, edit.value});
-    }
-    case Action::add: {
-      std::vector<Added>& added = key.cells[name].added;
-      const bool is_next = !added.empty() && added.back().stamp == by.stamp;
-      if (!is_next) return added.push_back({by.stamp, edit.amount});
-      added.back().amount += edit.amount;
-      return;
-    }
-    case Action::remove: {
-      const auto cell = key.cells.find(name);
-      if (cell == key.cells.end()) return;
-      std::erase_if(cell->second.values, is_seen);
-      std::erase_if(cell->second.added, is_seen);
-      if (cell->second.is_empty()) key.cells.erase(cell);
-      return;
-    }
-    case Action::remove_key:
-      remove_seen(key, by);
-      std::erase_if(key.deadlines, is_seen);
-      return;
-    case Action::whole:
-      // Cells that it contains are kept: another site may write the key whole without them.
-      std::erase_if(key.wholes, is_seen);
-      std::erase_if(key.unclears, is_seen);
-      return key.wholes.push_back({by.stamp, edit.type, edit.value, by.seen});
-    case Action::deadline:
-      std::erase_if(key.deadlines, is_seen);
-      return key.deadlines.push_back({by.stamp, edit.deadline});
-    case Action::unclear:
-      return;
+// Up to date with the writes before `before`.
+Merge::Kept& Merge::history_of(const KeyName& name, Journal::Ref before, bool needs_list) {
+  const auto& [database, key] = name;
+  auto found = histories_.find(name);
+  const Journal::Ref after = found != histories_.end() ? found->second.last : 0;
+  std::vector<Journal::Ref> refs = journal_.chain(journal_.last_of(database, key), after, database);
+  std::erase_if(refs, [&](Journal::Ref ref) { return ref >= before; });
+  const bool has_list = found != histories_.end() && found->second.history.has_list();
+  for (auto ref = refs.begin(); ref != refs.end() && !needs_list && !has_list; ++ref)
+    needs_list = is_list_write(*journal_.writes_from(*ref, database).next());
+  if (found != histories_.end() && needs_list && !has_list) {
+    histories_.erase(found);
+    return history_of(name, before, true);
   }
-}
-
-void Merge::insert_unclear(Key& key, std::vector<std::string> keys, const Author& by) {
-  // What followed from an earlier one may have to be written anew, too.
-  for (const Unclear& earlier : key.unclears)
-    if (by.has_seen(earlier.stamp))
-      keys.insert(keys.end(), earlier.keys.begin(), earlier.keys.end());
-  std::erase_if(key.unclears, [&](const Unclear& each) { return by.has_seen(each.stamp); });
-  std::ranges::sort(keys);
-  const auto doubled = std::ranges::unique(keys);
-  keys.erase(doubled.begin(), doubled.end());
-  key.unclears.push_back({by.stamp, std::move(keys)});
-}
-
-// ---- What they show.
-
-std::optional<Type> Merge::shown_type(const Key& key) {
-  std::optional<Type> shown;
-  for (const Whole& whole : key.wholes) shown = std::max(shown, std::optional(whole.type));
-  if (!key.cells.empty()) shown = std::max(shown, std::optional(key.cells.rbegin()->first.first));
-  return shown;
-}
-
-const Merge::Whole* Merge::shown_whole(const Key& key) {
-  const Whole* shown = nullptr;
-  const std::optional<Type> type = shown_type(key);
-  for (const Whole& whole : key.wholes)
-    if (whole.type == type && (shown == nullptr || whole.stamp > shown->stamp)) shown = &whole;
-  return shown;
-}
-
-// Without what the value of the whole key contains.
-Merge::Cell Merge::shown_cell(const Key& key, const CellName& name) {
-  const auto found = key.cells.find(name);
-  if (found == key.cells.end()) return {};
-  Cell cell = found->second;
-  if (const Whole* const whole = shown_whole(key)) {
-    const Author by{whole->stamp, whole->seen};
-    std::erase_if(cell.values, [&](const Value& value) { return by.has_seen(value.stamp); });
-    std::erase_if(cell.added, [&](const Added& added) { return by.has_seen(added.stamp); });
+  if (found == histories_.end()) {
+    ListHistory* const list = needs_list || state_.lists.contains(name) ? &state_.lists[name] : nullptr;
+    found = histories_.emplace(name, Kept{KeyHistory(database, key, site_, list)}).first;
   }
-  return cell;
-}
-
-void Merge::show_cell(const Name& name, const Key& key, const Edit& edit, Outcome& out) {
-  const Cell cell = shown_cell(key, {edit.type, edit.cell});
-  if (edit.action == Action::add || cell.is_empty())
-    return out.commands.push_back(as_command(edit));
-  if (const auto value = value_of(edit.type, cell))
-    return out.commands.push_back(put_value(edit.type, name.second, edit.cell, *value));
-  lose(Conflict::Kind::increment, name, edit.cell, "", cell.added.front().stamp.site, out);
-  out.commands.push_back(put_value(edit.type, name.second, edit.cell, latest(cell.values).text));
-}
-
-// The longest counts.
-void Merge::show_deadline(const Name& name, const Key& key, Outcome& out) {
-  if (key.deadlines.empty()) return;
-  std::optional<std::int64_t> longest = 0;
-  for (const Deadline& deadline : key.deadlines)
-    longest = longest && deadline.at ? std::max(longest, deadline.at) : std::nullopt;
-  out.commands.push_back(
-      as_command({.action = Action::deadline, .key = name.second, .deadline = longest}));
-}
-
-void Merge::show_all(const Name& name, const Key& key, Outcome& out) {
-  out.commands.push_back({"DEL", name.second});
-  const std::optional<Type> type = shown_type(key);
-  if (!type) return;
-  const Whole* const whole = shown_whole(key);
-  if (whole != nullptr)
-    out.commands.push_back(
-        as_command({.action = Action::whole, .key = name.second, .value = whole->text}));
-  for (const auto& [cell_name, kept] : key.cells) {
-    if (cell_name.first != *type) continue;
-    const Cell cell = shown_cell(key, cell_name);
-    if (cell.is_empty()) continue;
-    Edit edit{.action = Action::put, .type = *type, .key = name.second, .cell = cell_name.second};
-    if (whole != nullptr && cell.values.empty()) {
-      edit.action = Action::add;
-      for (const Added& added : cell.added) edit.amount += added.amount;
-    }
-    show_cell(name, key, edit, out);
+  Kept& kept = found->second;
+  Findings earlier;
+  for (const Journal::Ref ref : refs) {
+    Writes writes = journal_.writes_from(ref, database);
+    const Write& write = *writes.next();
+    const Author by = author_of(journal_.at(journal_.number_of(ref)), write, key);
+    if (kept.first == 0) kept.first = ref;
+    kept.last = ref;
+    ++kept.writes;
+    if (by.had == nullptr || by.dot == kept.last_dot) continue;
+    kept.last_dot = by.dot;
+    for (const Edit& edit : edits_of(write, key)) kept.history.take(write, edit, by, true, earlier);
   }
-  show_deadline(name, key, out);
+  return kept;
 }
 
-// ---- Writes.
-
-void Merge::note(unsigned database, std::span<const Edit> edits, Clock clock) {
-  Author self{{clock, self_}, {}};
-  self.seen.fill(std::numeric_limits<Clock>::max());
-  std::vector<std::string> unclear;
-  for (const Edit& edit : edits)
-    if (edit.action == Action::unclear) unclear.push_back(edit.key);
-  for (const Edit& edit : edits) {
-    Key& key = track({database, edit.key}, self.stamp);
-    insert(key, edit, self);
-    if (edit.action == Action::unclear) insert_unclear(key, unclear, self);
-  }
+void Merge::show(const KeyName& name, KeyHistory& history, Block& out, Answers& answers) {
+  Findings found;
+  history.show(out, found);
+  note(name, found, &out, answers);
+  waiting_.erase(name);
 }
 
-void Merge::note_flush(unsigned database, Clock clock) {
-  std::erase_if(keys_, [&](const auto& entry) { return entry.first.first == database; });
-  emptied_[database][self_] = clock;
+void Merge::note(const KeyName& name, Findings& found, Block* out, Answers& answers) {
+  for (std::string& cell : found.repairs) state_.repairs.insert({name, std::move(cell)});
+  if (found.repairs_deadline) state_.repairs.insert({name, std::nullopt});
+  if (!found.answer.empty()) answers.emplace_back(name.first, std::move(found.answer));
+  for (Conflict& conflict : found.conflicts) out->data().on_conflict(std::move(conflict));
 }
 
-void Merge::apply(unsigned database, std::span<const Edit> edits, const Command& words,
-                  const Author& by, Outcome& out) {
-  std::vector<std::string> unclear;
-  for (const Edit& edit : edits)
-    if (edit.action == Action::unclear) unclear.push_back(edit.key);
-  const bool is_merged = std::ranges::any_of(edits, [&](const Edit& edit) {
-    // What was removed makes a difference, too, to a command that uses all of the key.
-    if (!unclear.empty()) return has_unseen(database, edit.key, by.seen);
-    const auto key = keys_.find({database, edit.key});
-    return key != keys_.end() && meets_unseen(key->second, by);
-  });
-  if (!is_merged) out.commands.push_back(words);
-  for (const Edit& edit : edits) {
-    const Name name{database, edit.key};
-    const auto found = keys_.find(name);
-    if (found == keys_.end() && is_everywhere(by.stamp)) {  // nothing needs to be kept
-      if (is_merged && unclear.empty()) out.commands.push_back(as_command(edit));
-      if (is_merged && !unclear.empty()) out.doubts.push_back(edit.key);
+void Merge::finish(Block& out, Answers& answers) {
+  for (const KeyName& name : std::exchange(waiting_, {}))
+    show(name, histories_.at(name).history, out, answers);
+}
+
+std::size_t Merge::waiting_size() const {
+  std::size_t size = 0;
+  for (const KeyName& name : waiting_) size += histories_.at(name).writes;
+  return size;
+}
+
+// ---- FLUSHDB and FLUSHALL: a removal of each key.
+
+std::set<KeyName> Merge::unseen_keys(const Write& flush, const Section& section) const {
+  std::set<KeyName> names;
+  for (const Section& other : journal_.sections()) {
+    if (other.writer == section.writer || other.lacking_in(*section.had).only(*section.had).empty())
       continue;
+    Writes writes(other);
+    while (const Write* const write = writes.next()) {
+      if (flush.name == short_name("flushdb") && write->database != flush.database) continue;
+      const Write::Keys keys = write->is_message() ? Write::Keys() : write->keys();
+      for (std::size_t i = keys.first; i != 0 && i < write->words.size(); i += keys.step)
+        if (section.had->at(store::slot_of(write->words[i])) != nullptr)
+          names.emplace(write->database, write->words[i]);
     }
-    Key& key = track(name, by.stamp);
-    if (is_merged) {
-      ask_for_outcome(database, key, by, out);
-      if (!unclear.empty() || !key.unclears.empty() || !key.wholes.empty())
-        out.doubts.push_back(edit.key);
-    }
-    if (edit.action == Action::unclear) {
-      insert_unclear(key, unclear, by);
-    } else if (is_merged && unclear.empty()) {
-      merge(name, key, edit, by, out);
+  }
+  return names;
+}
+
+void Merge::take_flush(const Write& write, Journal::Ref ref, bool has_all_slots, Run& run) {
+  if (run.out != nullptr) finish(*run.out, run.taken.answers);
+  const std::set<KeyName> unseen = unseen_keys(write, run.section);
+  Write in_database = write;
+  for (const auto& [database, key] : unseen) {
+    in_database.database = database;
+    merge(in_database, {.action = Edit::Action::remove_key, .key = key}, ref, run);
+  }
+  if (run.out == nullptr) return;
+  finish(*run.out, run.taken.answers);
+  Data& data = run.out->data();
+  for (unsigned database = 0; database < data.keyspace().database_count(); ++database) {
+    if (write.name == short_name("flushdb") && database != write.database) continue;
+    if (data.keyspace().database(database).size() == 0) continue;
+    std::string commands;
+    if (has_all_slots) {
+      resp::append_command(commands, {"FLUSHDB", "ASYNC"});
+      for (const auto& [number, key] : unseen)
+        if (const store::Entry* const entry = number == database ? data.find(number, key) : nullptr)
+          persist::append_as_commands(commands, *entry);
     } else {
-      insert(key, edit, by);
+      data.for_each(database, *run.section.had, [&](const store::Entry& entry) {
+        if (!unseen.contains({database, std::string(entry.key())}))
+          resp::append_command(commands, {"DEL", entry.key()});
+      });
     }
+    run.out->run_all(database, commands);
   }
 }
 
-// Of all keys that unclear writes of this site used, and of those that others made from them.
-void Merge::ask_for_outcome(unsigned database, const Key& key, const Author& by,
-                            Outcome& out) const {
-  for (const Unclear& unclear : key.unclears) {
-    if (unclear.stamp.site != self_ || by.has_seen(unclear.stamp)) continue;
-    for (const std::string& name : unclear.keys) {
-      if (std::ranges::find(out.rewrites, name) != out.rewrites.end()) continue;
-      out.rewrites.push_back(name);
-      const auto found = keys_.find({database, name});
-      if (found != keys_.end()) ask_for_outcome(database, found->second, by, out);
-    }
+// ---- Later.
+
+void Merge::write_repairs(Data& data, std::size_t bytes) {
+  Block out(data);
+  for (std::size_t written = 0; !state_.repairs.empty() && written < bytes;) {
+    const auto [name, cell] = std::move(state_.repairs.extract(state_.repairs.begin()).value());
+    const auto& [database, key] = name;
+    const store::Entry* const entry = data.find(database, key);
+    if (entry == nullptr) continue;
+    std::string command = cell ? repair_command(*entry, *cell)
+                          : entry->has_expiry()
+                              ? resp::encode_command({"PEXPIREAT", key, std::to_string(entry->expiry())})
+                              : resp::encode_command({"PERSIST", key});
+    if (cell && !command.empty()) out.note(database, Note::repair, {});
+    out.add(database, command, database);
+    written += command.size();
+  }
+  out.commit();
+}
+
+void Merge::before_trim() {
+  if (state_.lists.empty()) return;
+  (void)journal_.index(journal_.end());
+  for (const auto& [name, list] : state_.lists) (void)history_of(name, UINT64_MAX, true);
+}
+
+void Merge::after_trim(const Progress& trimmed) {
+  std::erase_if(histories_, [&](const auto& each) { return !journal_.is_kept(each.second.first); });
+  for (auto list = state_.lists.begin(); list != state_.lists.end();) {
+    const Seen* const seen = trimmed.at(store::slot_of(list->first.second));
+    const bool stays = seen == nullptr || list->second.rest(*seen);
+    if (!stays) histories_.erase(list->first);
+    list = stays ? std::next(list) : state_.lists.erase(list);
   }
 }
 
-void Merge::merge(const Name& name, Key& key, const Edit& edit, const Author& by, Outcome& out) {
-  // The outcome of an unclear write will be written anew; until then the later value shows.
-  const bool is_one_value = edit.type == Type::string || edit.type == Type::other;
-  const bool waits = edit.action != Action::deadline && is_one_value &&
-                     std::ranges::any_of(key.unclears, [&](const Unclear& unclear) {
-                       return !by.has_seen(unclear.stamp) &&
-                              (edit.action == Action::remove_key || unclear.stamp > by.stamp);
-                     });
-  if (edit.action == Action::put) {
-    const auto cell = key.cells.find({edit.type, edit.cell});
-    if (cell != key.cells.end())
-      for (const Value& value : cell->second.values)
-        if (!by.has_seen(value.stamp) && value.text != edit.value)
-          lose(Conflict::Kind::value, name, edit.cell,
-               value.stamp < by.stamp ? value.text : edit.value,
-               std::min(value.stamp, by.stamp).site, out);
-  }
-  const std::optional<Type> before = shown_type(key);
-  insert(key, edit, by);
-  const std::optional<Type> shown = shown_type(key);
-  if (waits) return;
-  if (edit.action == Action::deadline) return show_deadline(name, key, out);
-  if (edit.action == Action::remove_key && edit.is_expiry && outlives(name, key, out)) return;
-  const bool is_cell = edit.action != Action::remove_key && edit.action != Action::whole;
-  if (before && shown && before != shown)
-    lose(Conflict::Kind::type, name, edit.cell, "", self_, out);
-  if (!is_cell || (before && shown && before != shown)) return show_all(name, key, out);
-  if (!shown || *shown == edit.type) return show_cell(name, key, edit, out);
-  lose(Conflict::Kind::type, name, edit.cell, edit.value, by.stamp.site, out);
+void Merge::replace(const Slots& slots, MergeState state) {
+  const auto is_in = [&](const KeyName& name) {
+    return slots.at(store::slot_of(name.second)) != nullptr;
+  };
+  histories_.clear();
+  std::erase_if(state_.lists, [&](const auto& list) { return is_in(list.first); });
+  std::erase_if(state_.repairs, [&](const MergeState::Repair& each) { return is_in(each.key); });
+  state_.lists.merge(state.lists);
+  state_.repairs.merge(state.repairs);
 }
 
-// A key whose time is over on another site.
-bool Merge::outlives(const Name& name, const Key& key, Outcome& out) const {
-  const auto is_ours = [&](const Deadline& deadline) { return deadline.stamp.site == self_; };
-  if (std::ranges::any_of(key.deadlines, is_ours)) {  // we had prolonged its life
-    out.rewrites.push_back(name.second);
+void MergeState::pack(Packer& out, const Slots& slots) const {
+  const auto pack_name = [&](const KeyName& name) {
+    if (slots.at(store::slot_of(name.second)) == nullptr) return false;
+    out.number(name.first + 1);
+    out.text(name.second);
     return true;
+  };
+  for (const auto& [name, list] : lists)
+    if (pack_name(name)) list.pack(out);
+  out.number(0);
+  for (const Repair& repair : repairs) {
+    if (!pack_name(repair.key)) continue;
+    out.number(repair.cell ? 1 : 0);
+    out.text(repair.cell.value_or(""));
   }
-  // What was counted on in a period that is over keeps the deadline of the period.
-  const auto count = key.cells.find({Type::string, ""});
-  if (shown_type(key) != Type::string || count == key.cells.end() || !count->second.values.empty())
-    return false;
-  out.commands.push_back(
-      put_value(Type::string, name.second, "", *value_of(Type::string, count->second)));
-  return true;
+  out.number(0);
 }
 
-void Merge::apply_flush(unsigned database, const Author& by, Outcome& out) {
-  out.commands.push_back({"FLUSHDB"});
-  if (!is_everywhere(by.stamp)) emptied_[database][by.stamp.site] = by.stamp.clock;
-  for (auto& [name, key] : keys_) {
-    if (name.first != database) continue;
-    ask_for_outcome(database, key, by, out);
-    insert(key, {.action = Action::remove_key, .key = name.second}, by);
-    if (shown_type(key)) show_all(name, key, out);
+MergeState MergeState::unpack(Unpacker& in) {
+  MergeState state;
+  while (const auto database = static_cast<unsigned>(in.number(UINT16_MAX)))
+    state.lists[{database - 1, std::string(in.text())}].unpack(in);
+  while (const auto database = static_cast<unsigned>(in.number(UINT16_MAX))) {
+    Repair repair{{database - 1, std::string(in.text())}, std::nullopt};
+    const bool has_cell = in.number(1) != 0;
+    if (const Bytes cell = in.text(); has_cell) repair.cell = cell;
+    state.repairs.insert(std::move(repair));
   }
+  return state;
 }
 
 }  // namespace banyan::active

@@ -1,241 +1,321 @@
-// Sites with one small store each: random writes, which reach the other sites later, directly or
-// through one another. Afterwards all must hold the same, whatever the order was.
-#include "protocols/active/merge.h"
-
+// What concurrent commands give, and that sites agree whatever they write and however it arrives.
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
+#include <cstdlib>
+
 #include "base/number.h"
-#include "base/rng.h"
 #include "base/seeds_for_test.h"
+#include "protocols/active/site_for_test.h"
+#include "protocols/active/writes_for_test.h"
 
 namespace banyan::active {
 namespace {
 
-using Action = Edit::Action;
-
-// An entry of a site's log: a write of its own, or one that it has merged.
-struct Write {
-  std::vector<Edit> edits;
-  Merge::Command words;
-  Author by;
-  Seen seen;  // by the site whose log it is
-};
-
-// Knows what merging needs of strings, hashes and sets.
-struct Store {
-  std::map<std::string, std::map<std::string, std::string>> keys;  // a string has one cell, ""
-  std::map<std::string, std::int64_t> deadlines;
-
-  void run(const Merge::Command& words) {
-    const std::string &name = words[0], &key = words[1];
-    if (name == "SET") {
-      keys[key] = {{"", words[2]}};
-      if (words.size() != 4) deadlines.erase(key);
-      if (words.size() == 5) deadlines[key] = *parse_int(words[4]);
-    }
-    if (name == "PEXPIREAT" && keys.contains(key)) deadlines[key] = *parse_int(words[2]);
-    if (name == "PERSIST") deadlines.erase(key);
-    if (name == "HSET") keys[key][words[2]] = words[3];
-    if (name == "SADD") keys[key][words[2]] = "";
-    if (name == "INCRBY" || name == "HINCRBY") {
-      std::string& value = keys[key][name == "INCRBY" ? "" : words[2]];
-      const auto old = value.empty() ? std::optional<std::int64_t>(0) : parse_int(value);
-      if (old) value = std::to_string(*old + *parse_int(words.back()));
-    }
-    if (name == "HDEL" || name == "SREM") keys[key].erase(words[2]);
-    if (name == "DEL" || name == "dEL" || (keys.contains(key) && keys[key].empty())) {
-      keys.erase(key);
-      deadlines.erase(key);
-    }
+// "SET k a; INCR k"
+std::vector<TestWords> commands_in(Bytes text) {
+  std::vector<TestWords> commands(1);
+  for (std::size_t at = 0; at < text.size();) {
+    const std::size_t end = std::min(text.find_first_of(" ;", at), text.size());
+    if (end > at) commands.back().emplace_back(text.substr(at, end - at));
+    if (end < text.size() && text[end] == ';') commands.emplace_back();
+    at = end + 1;
   }
-};
+  std::erase(commands, TestWords());
+  return commands;
+}
 
-struct Site {
-  Site(std::size_t number, std::size_t sites) : self(number), merge(number, sites) {}
+std::string shown(TestSite& site) {
+  std::string text;
+  for (const auto& [key, value] : site.content())
+    text += fmt::format("{}{}: {}", text.empty() ? "" : "; ", key, value);
+  return text;
+}
 
-  void write(const std::vector<Edit>& edits, const Merge::Command& words, std::uint64_t now) {
-    clock = std::max(clock + 1, now);
-    const Seen before = seen;
-    seen[self] = clock;
-    log.push_back({edits, words, {{clock, self}, before}, seen});
-    store.run(words);
-    merge.note(0, edits, clock);
-  }
-  void expire(std::int64_t now) {
-    const auto deadlines = store.deadlines;
-    for (const auto& [key, at] : deadlines)
-      if (at <= now)
-        write({{.action = Action::remove_key, .key = key, .is_expiry = true}}, {"dEL", key},
-              static_cast<std::uint64_t>(now));
-  }
-  bool take(const Site& other) {
-    std::size_t& taken = positions[other.self];
-    if (taken == other.log.size()) return false;
-    const Write next = other.log[taken++];
-    const Stamp& stamp = next.by.stamp;
-    if (stamp.clock > seen[stamp.site]) {
-      Merge::Outcome out;
-      merge.apply(0, next.edits, next.words, next.by, out);
-      for (const Merge::Command& command : out.commands) store.run(command);
-      seen[stamp.site] = stamp.clock;
-      clock = std::max(clock, stamp.clock);
-      log.push_back({next.edits, next.words, next.by, seen});
-      for (const std::string& key : out.rewrites) write_whole(key);
-    }
-    merge.hear(other.self, next.seen);
-    return true;
-  }
-
-  // Only strings have deadlines here.
-  void write_whole(const std::string& key) {
-    if (!store.keys.contains(key))
-      return write({{.action = Action::remove_key, .key = key}}, {"DEL", key}, clock);
-    const std::string value = store.keys[key][""];
-    std::optional<std::int64_t> at;
-    if (store.deadlines.contains(key)) at = store.deadlines[key];
-    Merge::Command words{"SET", key, value};
-    if (at) words.insert(words.end(), {"PXAT", std::to_string(*at)});
-    write({{.action = Action::put, .type = Type::string, .key = key, .value = value},
-           {.action = Action::deadline, .key = key, .deadline = at}},
-          words, clock);
-  }
-
-  std::size_t self;
-  Merge merge;
-  Store store;
-  std::vector<Write> log;
-  std::array<std::size_t, kSitesMax> positions{};  // in the logs of the others
-  Seen seen{};
-  std::uint64_t clock = 0;
-};
-
-using Drawn = std::pair<std::vector<Edit>, Merge::Command>;
-
-Drawn draw(Rng& rng, std::int64_t now, bool has_deadlines) {
-  const std::string number = std::to_string(rng.between(1, 9)), cell(1, char('a' + rng.below(2)));
-  const long double amount = static_cast<long double>(*parse_int(number));
-  const std::int64_t at = now + rng.between(1, 20);
-  const Edit put{.action = Action::put, .type = Type::string, .key = "n", .value = number};
-  switch (rng.below(has_deadlines ? 12 : 9)) {
-    case 0:
-      return {{put, {.action = Action::deadline, .key = "n"}}, {"SET", "n", number}};
-    case 1:
-    case 2:
-      return {{{.action = Action::add, .type = Type::string, .key = "n", .amount = amount}},
-              {"INCRBY", "n", number}};
-    case 3:
-      return {{{.action = Action::remove_key, .key = "n"}}, {"DEL", "n"}};
-    case 4:
-      return {
-          {{.action = Action::put, .type = Type::hash, .key = "h", .cell = cell, .value = number}},
-          {"HSET", "h", cell, number}};
-    case 5:
-    case 6:
-      return {
-          {{.action = Action::add, .type = Type::hash, .key = "h", .cell = cell, .amount = amount}},
-          {"HINCRBY", "h", cell, number}};
-    case 7:
-      return {{{.action = Action::remove, .type = Type::hash, .key = "h", .cell = cell}},
-              {"HDEL", "h", cell}};
-    case 8:
-      return {{{.action = Action::remove_key, .key = "h"}}, {"DEL", "h"}};
-    case 9:
-      return {{put, {.action = Action::deadline, .key = "n", .deadline = at}},
-              {"SET", "n", number, "PXAT", std::to_string(at)}};
-    case 10:
-      return {{{.action = Action::deadline, .key = "n"}}, {"PERSIST", "n"}};
-    default:
-      return {{{.action = Action::deadline, .key = "n", .deadline = at}},
-              {"PEXPIREAT", "n", std::to_string(at)}};
+void call_all(TestSites& sites, std::size_t site, Bytes text) {
+  for (const TestWords& words : commands_in(text)) {
+    sites.advance(1);
+    EXPECT_FALSE(sites[site].call(words).starts_with('-')) << text;
   }
 }
 
-bool take_all(std::vector<Site>& sites) {
-  bool any = false;
-  for (Site& site : sites)
-    for (const Site& other : sites)
-      while (&site != &other && site.take(other)) any = true;
-  return any;
+struct Story {
+  Bytes before, first, second, outcome;
+};
+
+constexpr Story kStories[] = {
+    {"", "SET k a", "SET k b", "k: b"},
+    {"SET k 1", "INCRBY k 2", "INCRBY k 4", "k: 7"},
+    {"SET k 1", "INCR k", "SET k 100", "k: 101"},
+    {"SET k 7", "GETSET k 0", "INCR k", "k: 1"},
+    {"SET k 7", "DEL k", "INCR k", "k: 1"},
+    {"SET k 7", "SET k text", "INCR k", "k: text"},
+    {"SET k 1", "INCRBYFLOAT k 0.5", "INCRBYFLOAT k 0.25", "k: 1.75"},
+    {"SET k a", "DEL k", "SET k b", "k: b"},
+    {"SET k a", "SET k b", "SET k c; DEL k", "k: b"},
+    {"SET k a", "APPEND k b", "APPEND k c", "k: acb"},
+    {"SET k @", "SETBIT k 7 1", "SETBIT k 6 1", "k: C"},
+    {"SET k @", "SETBIT k 7 1", "SETBIT k 7 0", "k: @"},
+    {"HSET k f 1 g 2", "DEL k", "HSET k f 3", "k: f=3"},
+    {"HSET k f 1", "HINCRBY k f 2", "HDEL k f; HINCRBY k g 1", "k: f=2 g=1"},
+    {"SADD k x y", "SADD k x", "SREM k x y", "k: x"},
+    {"SADD k x", "SPOP k", "SPOP k", ""},
+    {"", "ZADD k 2 x", "ZADD k 1 x", "k: x=1"},
+    {"ZADD k 1 x 2 y", "ZPOPMIN k; ZADD k 0 z", "ZPOPMIN k", "k: y=2 z=0"},
+    {"ZADD k 1 x", "ZINCRBY k 2 x", "ZINCRBY k 4 x", "k: x=7"},
+    {"RPUSH k x", "RPUSH k a; LPUSH k b", "RPUSH k c; LPUSH k d", "k: d b x a c"},
+    {"RPUSH k x x x", "LPOP k", "LPOP k", "k: x x"},
+    {"RPUSH k x y", "LTRIM k 1 1", "LPUSH k a", "k: a y"},
+    {"RPUSH k x y x", "LREM k 0 x", "RPUSH k x; LINSERT k AFTER x a", "k: a y x"},
+    {"RPUSH k x y", "DEL k", "RPUSH k a; LSET k 0 b", "k: a"},
+    {"RPUSH k x y", "LSET k 1 a", "LSET k -1 b; LPOP k", "k: b"},
+    {"XADD k 1-1 f x", "XADD k 3-1 f a", "XADD k 2-1 f b", "k: 1-1=x 2-1=b 3-1=a"},
+    {"", "XADD k 5-1 f a", "XADD k 5-1 f b", "k: 5-1=b"},
+    {"", "XADD k 5-* f a", "XADD k 5-* f b", "k: 5-0=a 5-1=b"},
+    {"XADD k 1-1 f x", "XADD k 2-1 f a", "XADD k MAXLEN 1 3-1 f b", "k: 2-1=a 3-1=b"},
+    {"SET k a", "PEXPIREAT k 1800000000000", "PEXPIREAT k 1750000000000", "k: a until:1800000000000"},
+    {"SET k a PXAT 1750000000000", "PERSIST k", "PEXPIREAT k 1800000000000", "k: a"},
+    {"", "SET k a", "SET k b PXAT 1800000000000", "k: b until:1800000000000"},
+    {"SET k a PX 3", "PERSIST k", "PING; PING; PING; EXISTS k", "k: a"},
+    {"SET k 1 PX 3", "INCR k", "PING; PING; PING; EXISTS k", ""},
+    {"", "SET k a", "HSET k f 1", "k: a"},
+    {"RPUSH a 2 1", "SORT a STORE k", "SORT a DESC STORE k", "a: 2 1; k: 2 1"},
+    {"SADD a x", "RENAME a k", "SADD a y", "a: y; k: x"},
+};
+
+TEST(Merge, concurrent_commands_give_what_the_manual_says) {
+  TestSites sites(2);
+  for (const Story& story : kStories) {
+    SCOPED_TRACE(fmt::format("{} | {} | {}", story.before, story.first, story.second));
+    for (TestSite& site : sites) site.start();
+    call_all(sites, 0, story.before);
+    ASSERT_TRUE(sites.settle());
+    call_all(sites, 0, story.first);
+    for (const TestWords& words : commands_in(story.second)) {
+      sites.advance(1);
+      if (words[0] != "PING") (void)sites[1].call(words);
+    }
+    ASSERT_TRUE(sites.settle());
+    for (TestSite& site : sites) EXPECT_EQ(shown(site), story.outcome);
+  }
 }
+
+TEST(Merge, pushes_stand_in_the_order_of_their_times) {
+  TestSites sites(2);
+  for (std::size_t i = 0; i < 6; ++i) call_all(sites, i % 2, fmt::format("RPUSH k {}", i));
+  ASSERT_TRUE(sites.settle());
+  for (TestSite& site : sites) EXPECT_EQ(shown(site), "k: 0 1 2 3 4 5");
+}
+
+TEST(Merge, hyperloglogs_count_the_union) {
+  TestSites sites(2);
+  call_all(sites, 0, "PFADD k a b c");
+  call_all(sites, 1, "PFADD k c d e");
+  ASSERT_TRUE(sites.settle() && sites.agree());
+  EXPECT_EQ(sites[0].call({"PFCOUNT", "k"}), ":5\r\n");
+}
+
+TEST(Merge, a_repair_does_not_bring_back_what_was_deleted) {
+  TestSites sites(2);
+  call_all(sites, 0, "APPEND k a");
+  call_all(sites, 1, "APPEND k b");
+  sites.exchange();
+  sites[0].maintain();
+  call_all(sites, 1, "DEL k");
+  ASSERT_TRUE(sites.settle());
+  for (TestSite& site : sites) EXPECT_EQ(shown(site), "");
+}
+
+TEST(Merge, a_group_gets_entries_that_arrive_behind_its_position_once) {
+  const TestWords read = commands_in("XREADGROUP GROUP g c STREAMS k >")[0];
+  for (const std::size_t reader : {0U, 1U}) {
+    TestSites sites(2);
+    call_all(sites, 0, "XGROUP CREATE k g 0 MKSTREAM");
+    ASSERT_TRUE(sites.settle());
+    call_all(sites, 1, "XADD k 1-1 f late");
+    call_all(sites, 0, "XADD k 2-1 f first; XREADGROUP GROUP g c STREAMS k >; XACK k g 2-1");
+    ASSERT_TRUE(sites.settle());
+    const std::string reply = sites[reader].call(read);
+    EXPECT_TRUE(reply.contains("late") && !reply.contains("first")) << reply;
+    call_all(sites, reader, "XACK k g 1-1");
+    ASSERT_TRUE(sites.settle());
+    for (TestSite& site : sites) {
+      EXPECT_EQ(site.call(read), "*-1\r\n");
+      EXPECT_TRUE(site.call({"XPENDING", "k", "g"}).starts_with("*4\r\n:0\r\n"));
+    }
+  }
+}
+
+TEST(Merge, what_is_lost_is_told) {
+  TestSites sites(2);
+  call_all(sites, 0, "RPUSH jobs x y");
+  ASSERT_TRUE(sites.settle());
+  call_all(sites, 0, "SET k first; LPOP jobs");
+  call_all(sites, 1, "SET k second; LPOP jobs");
+  sites.exchange();
+  ASSERT_EQ(sites[1].conflicts.size(), 2U);
+  EXPECT_EQ(sites[1].conflicts[0].lost + " of " + sites[1].conflicts[0].site, "first of a");
+  EXPECT_EQ(sites[1].conflicts[1].kind, Conflict::Kind::pop);
+}
+
+// ---- Random histories.
 
 // What happened, if the sites do not agree.
-std::string disagreement(std::uint64_t seed, std::size_t count, int steps, bool has_deadlines) {
+std::string disagreement(TestSites& sites, std::uint64_t seed, unsigned family, int steps) {
   Rng rng(seed);
-  std::vector<Site> sites;
-  for (std::size_t i = 0; i < count; ++i) sites.emplace_back(i, count);
+  for (TestSite& site : sites) {
+    site.start();
+    site.clock() = 1'700'000'000'000 + rng.between(0, 1500);
+  }
   std::string story;
   for (int step = 0; step < steps; ++step) {
-    Site& site = sites[rng.below(count)];
-    const Site& other = sites[(site.self + 1 + rng.below(count - 1)) % count];
-    story += fmt::format("{}: ", site.self);
-    if (has_deadlines && rng.chance(0.5))
-      site.expire(step + 8 * static_cast<int>(site.self));  // its clock
-    if (rng.chance(0.5)) {
-      story += fmt::format("takes of {}{}\n", other.self, site.take(other) ? "" : " nothing");
-      continue;
+    const std::size_t number = rng.below(sites.size());
+    const std::size_t other = (number + 1 + rng.below(sites.size() - 1)) % sites.size();
+    TestSite& site = sites[number];
+    sites.advance(rng.between(0, 200));
+    const std::uint64_t what = rng.below(20);
+    if (what < 11) {
+      const TestWords words = draw_write(rng, family, "k");
+      (void)site.call(words);
+      story += fmt::format("{}: {}", number, fmt::join(words, " "));
+    } else if (what < 17) {
+      story += fmt::format("{} takes of {}", number, other);
+      (void)site.take(sites[other], rng.chance(0.5) ? SIZE_MAX : rng.below(3) + 1);
+      if (site.verdict != Site::Verdict::taken) return story + " and cannot";
+    } else {
+      story += fmt::format("{} {}", number, what == 19 ? "fails over" : "expires and trims");
+      what == 19 ? site.fail_over() : (site.expire(), site.maintain());
     }
-    const auto [edits, words] = draw(rng, step, has_deadlines);
-    story += fmt::format("{}\n", fmt::join(words, " "));
-    // A command without an effect is not in the log.
-    const bool needs_key = words[0] == "PERSIST" || words[0] == "PEXPIREAT" || words[0] == "DEL";
-    if (needs_key && !site.store.keys.contains(words[1])) continue;
-    if (words[0] == "PERSIST" && !site.store.deadlines.contains(words[1])) continue;
-    site.write(edits, words, static_cast<std::uint64_t>(step) + 1);
+    story += fmt::format("   -> {}\n", shown(site));
   }
-  for (int round = 0; round < 10; ++round) {
-    while (take_all(sites)) {
-    }
-    for (Site& site : sites) site.expire(1000 + round);
-  }
-  bool agree = true;
-  for (const Site& site : sites) {
-    agree = agree && site.store.keys == sites[0].store.keys && site.merge.size() == 0;
-    story += fmt::format("{} keeps {}: ", site.self, site.merge.size());
-    for (const auto& [key, cells] : site.store.keys)
-      for (const auto& [cell, value] : cells) story += fmt::format("{}.{}={} ", key, cell, value);
-    story += "\n";
-  }
-  return agree ? "" : story;
+  sites.exchange();
+  sites.advance(10'000);
+  const bool is_settled = sites.settle();
+  if (is_settled && sites.agree()) return "";
+  for (TestSite& site : sites) story += fmt::format("{} has {}\n", site.site().name(), shown(site));
+  return story + (is_settled ? "" : "and they do not come to rest");
 }
 
 TEST(Merge, sites_agree_whatever_they_wrote) {
-  for (const std::size_t count : {2U, 3U, 4U})
-    for (const bool has_deadlines : {false, true})
-      for (int steps = 2; steps <= 30; ++steps)
-        for (std::uint64_t seed = 1; seed <= seeds_for_test(50); ++seed)
-          ASSERT_EQ(disagreement(seed, count, steps, has_deadlines), "")
-              << "seed " << seed << ", " << count << " sites, " << steps << " steps";
+  const std::uint64_t seeds = seeds_for_test(std::getenv("BANYAN_SOAK") ? 300 : 4);
+  for (const unsigned count : {2U, 3U}) {
+    TestSites sites(count);
+    for (unsigned family = 0; family < kTestFamilies; ++family) {
+      std::string story;
+      for (int steps = 4; steps <= 60 && story.empty(); steps += 2)
+        for (std::uint64_t seed = 1; seed <= seeds && story.empty(); ++seed)
+          story = disagreement(sites, seed * 100 + static_cast<std::uint64_t>(steps), family, steps);
+      EXPECT_EQ(story, "") << count << " sites";
+    }
+  }
 }
 
-TEST(Merge, a_removal_is_known_until_the_others_have_seen_it) {
-  Merge merge(0, 3);
-  const Edit remove{.action = Action::remove_key, .key = "k"};
-  merge.note(0, std::span(&remove, 1), 10);
-  merge.note_flush(1, 20);
-  merge.hear(1, {20});
-  merge.hear(2, {9});
-  EXPECT_TRUE(merge.has_unseen(0, "k", {9}));
-  EXPECT_FALSE(merge.has_unseen(0, "k", {10}));
-  EXPECT_TRUE(merge.has_unseen(1, "any", {19}));
-  merge.hear(2, {10});
-  EXPECT_FALSE(merge.has_unseen(0, "k", {9}));
-  merge.hear(2, {20});
-  EXPECT_EQ(merge.size(), 0U);
-}
+// ---- All short histories.
 
-TEST(Merge, an_unclear_write_does_not_run_where_something_was_removed_unseen) {
-  const Edit removal{.action = Action::remove, .type = Type::set, .key = "s", .cell = "x"};
-  const Edit unclear[] = {{.action = Action::unclear, .key = "u"},
-                          {.action = Action::unclear, .key = "s"}};
-  Merge remover(0, 2), author(1, 2);
-  remover.note(0, std::span(&removal, 1), 10);
-  author.note(0, unclear, 11);
-  Merge::Outcome out;
-  remover.apply(0, unclear, {"SUNIONSTORE", "u", "s"}, {{11, 1}, {9, 11}}, out);
-  EXPECT_TRUE(out.commands.empty());
-  author.apply(0, std::span(&removal, 1), {"SREM", "s", "x"}, {{10, 0}, {10, 9}}, out);
-  EXPECT_EQ(out.rewrites, (std::vector<std::string>{"s", "u"}));
+// Each step: a site takes all that some others have, and writes.
+class AllHistories {
+ public:
+  AllHistories(Bytes before, Bytes commands, std::size_t length)
+      : before_(before), commands_(commands_in(commands)), length_(length) {}
+
+  std::uint64_t count = 0;
+  void explore() {
+    if (steps_.size() == length_) return run();
+    unsigned has[3] = {}, named = 0;  // by site, a bit for each step
+    for (std::size_t i = 0; i < steps_.size(); ++i) {
+      has[steps_[i].site] = steps_[i].seen | 1U << i;
+      named = std::max(named, steps_[i].site + 1);
+    }
+    for (unsigned site = 0; site < std::min(3U, named + 1); ++site) {
+      std::set<unsigned> tried;
+      for (unsigned from = 0; from < 8; ++from) {
+        unsigned seen = has[site];
+        for (unsigned other = 0; other < 3; ++other) seen |= (from >> other & 1) * has[other];
+        if (!tried.insert(seen).second) continue;
+        for (std::size_t command = 0; command < commands_.size(); ++command) {
+          steps_.push_back({site, from & ~(1U << site), seen, command});
+          if (!testing::Test::HasFailure()) explore();
+          steps_.pop_back();
+        }
+      }
+    }
+  }
+
+ private:
+  struct Step {
+    unsigned site, from, seen;
+    std::size_t command;
+  };
+
+  // The sites take the writes of the others in different orders, and all of them twice: merging is
+  // commutative, associative and idempotent if they agree, without any repair.
+  void run() {
+    ++count;
+    for (TestSite& site : sites_) site.start();
+    call_all(sites_, 0, before_);
+    sites_.exchange();
+    for (std::size_t i = 0; i < steps_.size(); ++i) {
+      for (unsigned other = 0; other < 3; ++other)
+        if ((steps_[i].from >> other & 1) != 0) (void)sites_[steps_[i].site].take(sites_[other]);
+      sites_.advance(1);
+      TestWords words = commands_[steps_[i].command];
+      std::ranges::replace(words, std::string("#"), std::to_string(1U << i));
+      (void)sites_[steps_[i].site].call(words);
+    }
+    sites_.exchange();
+    for (const Section& section : sites_[1].site().journal().sections()) {
+      Block out(sites_[0]);
+      (void)sites_[0].site().take(section, Slots::all(), out);
+      sites_[0].site().finish(out);
+    }
+    EXPECT_TRUE(sites_.agree()) << story();
+    if (commands_[0][0] == "INCRBY") {
+      EXPECT_EQ(shown(sites_[0]), counter()) << story();
+    }
+  }
+
+  // The latest SET that no reset had seen, and all increments that none had seen.
+  std::string counter() const {
+    unsigned removed = 0;
+    std::optional<unsigned> base, sum;
+    for (const Step& step : steps_) removed |= step.command != 0 ? step.seen : 0;
+    for (std::size_t i = 0; i < steps_.size(); ++i) {
+      if ((removed >> i & 1) != 0) continue;
+      if (steps_[i].command == 0) sum = sum.value_or(0) + (1U << i);
+      if (steps_[i].command == 1) base = 1U << i;
+    }
+    return base || sum ? fmt::format("k: {}", base.value_or(0) + sum.value_or(0)) : "";
+  }
+
+  std::string story() const {
+    std::string text;
+    for (const Step& step : steps_)
+      text += fmt::format("{} takes of {:03b}: {}\n", step.site, step.from,
+                          fmt::join(commands_[step.command], " "));
+    return text;
+  }
+
+  const Bytes before_;
+  const std::vector<TestWords> commands_;
+  const std::size_t length_;
+  TestSites sites_{3};
+  std::vector<Step> steps_;
+};
+
+TEST(Merge, three_sites_agree_in_every_short_history) {
+  constexpr std::pair<Bytes, Bytes> kAlphabets[] = {
+      {"", "INCRBY k #; SET k #; DEL k"},
+      {"HSET k f 0", "HSET k f #; HINCRBY k f #; HDEL k f"},
+      {"RPUSH k x", "RPUSH k #; LPOP k; LINSERT k AFTER x #"},
+      {"XADD k 1-1 f x", "XADD k 2-* f #; XTRIM k MAXLEN 1; DEL k"},
+      {"", "SADD k #; RPUSH k #; DEL k"}};
+  const std::size_t length = std::getenv("BANYAN_SOAK") ? 5 : 3;
+  for (const auto& [before, commands] : kAlphabets) {
+    AllHistories all(before, commands, length);
+    all.explore();
+    EXPECT_GT(all.count, 100U);
+    RecordProperty("histories", std::to_string(all.count));
+  }
 }
 
 }  // namespace

@@ -10,9 +10,16 @@
 #include <type_traits>
 
 #include "node/node.h"
+#include "protocols/active/progress.h"
 #include "protocols/cluster/cluster.h"
 
 namespace banyan::node {
+
+inline active::Slots site_slots(const cluster::SlotSet& slots) {
+  active::Slots spans;
+  for (const cluster::SlotSet::Range& range : slots.ranges()) spans.append({range.first, range.last});
+  return spans;
+}
 
 class Membership {
  public:

@@ -39,7 +39,7 @@ class MigrationSource {
     client::Connection connection;
     std::optional<SlotStream> stream{};
     std::optional<DigestWalk> digest{};
-    bool is_copy_told = false;
+    bool is_copy_told = false, has_sent_site = false;
   };
 
   void tell(const cluster::slot_migration::Event& event);

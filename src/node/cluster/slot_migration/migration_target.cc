@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "node/active/active_site.h"
+
 namespace banyan::node {
 
 using cluster::Slot;
@@ -72,6 +74,11 @@ Result<> MigrationTarget::send_digest(std::uint64_t client, DeferredReply held) 
       });
   member_.node().wake_main();
   return {};
+}
+
+Result<> MigrationTarget::take_site_state(std::uint64_t client, Bytes state) {
+  TRY(const Incoming* incoming, find(client));
+  return member_.node().active_site().import_slots(state, site_slots(incoming->migration.slots));
 }
 
 Result<> MigrationTarget::expect(std::uint64_t client) {

@@ -3,6 +3,7 @@
 //
 //   IMPORT name source first last ...   what this connection sends from now on is of these slots
 //   DIGEST   of what we have of them    READY   we have all    SERVE   answered when we serve them
+//   SITE state   what an active site knows of them
 //
 // Invariants   Only the source reads or writes these keys, and none of them expires. They stay only
 //              if this node becomes their owner.
@@ -29,6 +30,7 @@ class MigrationTarget {
   // `client`: the connection of the source.
   Result<> begin(std::uint64_t client, cluster::SlotMigration migration);
   Result<> send_digest(std::uint64_t client, DeferredReply held);
+  Result<> take_site_state(std::uint64_t client, Bytes state);
   Result<> expect(std::uint64_t client);
   Result<> tell_when_served(std::uint64_t client, DeferredReply held);
   void end(std::uint64_t client);  // its connection has ended

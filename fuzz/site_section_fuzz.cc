@@ -1,0 +1,59 @@
+// Property: nothing that another site sends, and no state in a log or a snapshot, ends a site; and
+// what a site has saved can be loaded.
+//
+// The first byte says what the rest is: a section, standings and a report, a saved state, a log; or lines of
+// commands, for which a section is made that is concurrent with some writes of this site.
+#include <cstdint>
+#include <ranges>
+
+#include "protocols/active/site_for_test.h"
+
+using namespace banyan;
+using namespace banyan::active;
+
+static Section section_of_lines(Bytes lines, const Progress& had) {
+  Section section{.site = "b", .writer = 2, .time = 1, .had = std::make_shared<Progress>(had)};
+  for (const auto line : std::views::split(lines, '\n')) {
+    Command words;
+    for (const auto word : std::views::split(line, ' ')) words.emplace_back(word);
+    if (!words.empty()) resp::append_command(section.bytes, words);
+  }
+  section.to = section.bytes.size();
+  return section;
+}
+
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  if (size == 0) return 0;
+  const Bytes input(reinterpret_cast<const char*>(data) + 1, size - 1);
+  static TestSites sites(2);
+  TestSite& site = sites[0];
+  site.start();
+  for (const std::vector<std::string>& words : std::vector<std::vector<std::string>>{
+           {"INCR", "n"}, {"RPUSH", "l", "a", "b"}, {"HSET", "h", "f", "1"},
+           {"XADD", "x", "5-1", "f", "v"}, {"XGROUP", "CREATE", "x", "g", "$"}})
+    (void)site.call(words);
+  Unpacker in(input);
+  Block out(site);
+  switch (data[0] % 5) {
+    case 0:
+      if (const Section section = Section::unpack(in); in.is_good())
+        (void)site.site().take(section, Slots::all(), out);
+      break;
+    case 1:
+      (void)make_plan(Standing::unpack(in), Standing::unpack(in), true);
+      (void)site.peers().hear("b", Report::unpack(in));
+      break;
+    case 2:
+      (void)Site("a", {}).load(input);
+      break;
+    case 3:
+      site.log(0, input, 0);
+      break;
+    default:
+      (void)site.site().take(section_of_lines(input, Slots::all()), Slots::all(), out);
+  }
+  site.site().finish(out);
+  site.maintain(0);
+  CHECK(Site("a", {}).load(site.site().save()));
+  return 0;
+}

@@ -1,0 +1,125 @@
+// ACTIVE PEER: what the primaries of other sites ask this node.
+//
+//   NODES site                                  the nodes of this site, with their slots
+//   FOLLOW from standing site names databases   a Plan; then this client may PULL (site_feeds.h)
+//   COPY from standing                          some slots, then the functions; or nothing
+//   COMPARE keys                                those that differ (site_check.h)
+#include <fmt/format.h>
+
+#include "node/active/active_site.h"
+#include "node/replication/replication.h"
+#include "protocols/active/copy.h"
+
+namespace banyan::node {
+
+namespace {
+
+std::vector<SiteNode> nodes_of_group(Node& node) {
+  std::vector<SiteNode> nodes{{"", 0, active::Slots::all()}};
+  if (node.replication().is_replica()) {
+    const replication::Address& primary = *node.replication().upstream().link().primary();
+    nodes = {{primary.host, static_cast<std::uint16_t>(primary.port), active::Slots::all()}, {"", 0}};
+  }
+  for (const auto& [id, feed] : node.replication().replicas().all())
+    if (const int port = feed->core().profile().listening_port; port != 0)
+      nodes.push_back({feed->core().ip(), static_cast<std::uint16_t>(port)});
+  return nodes;
+}
+
+template <class Reply>
+void answer_peer(const DeferredReply& client, Result<Reply> result) {
+  if (!result) return answer_error(client, result.error().reply_line());
+  answer(client, [value = *std::move(result)](resp::ReplyWriter& reply) {
+    if constexpr (std::is_same_v<Reply, std::string>) {
+      reply.bulk(value);
+    } else {
+      reply.array(value.size());
+      for (const std::string& each : value) reply.bulk(each);
+    }
+  });
+}
+
+}  // namespace
+
+void ActiveSite::serve(const DeferredReply& client, std::span<const std::string> words) {
+  const auto is = [&](Bytes verb, std::size_t count) {
+    return equals_ignoring_case(words[0], verb) && words.size() == count + 1;
+  };
+  if (!is_on()) return answer_error(client, "ERR This server has no active-site.");
+  if (!has_started_) return answer_error(client, "LOADING This server is loading its data.");
+  if (is("NODES", 1)) return answer_peer(client, tell_nodes(words));
+  on_role();
+  if (!leads_) return answer_error(client, "TRYAGAIN This server is not a primary.", true);
+  if (is("PULL", 0)) return feeds_->pull(client);
+  if (is("FOLLOW", 5)) return answer_peer(client, begin_feed(client.id, words));
+  if (is("COPY", 2)) return answer_peer(client, make_copy(words));
+  if (is("COMPARE", 1)) return answer_peer<std::string>(client, SiteCheck::compare(*context_, words[1]));
+  answer_error(client, "ERR syntax error");
+}
+
+Result<std::string> ActiveSite::tell_nodes(std::span<const std::string> words) {
+  if (words[1] != data().site().name()) return fail("This site is called " + data().site().name());
+  active::Packer out;
+  for (const SiteNode& node : nodes_ ? nodes_() : nodes_of_group(node_)) {
+    out.text(node.host);
+    out.number(node.port);
+    node.slots.pack(out);
+  }
+  return std::move(out.bytes);
+}
+
+Result<active::Standing> ActiveSite::admit(std::span<const std::string> words) {
+  if (std::ranges::count(peers_, words[1], &SitePeer::name) == 0)
+    return fail(fmt::format("active-peer of {} does not name this site", data().site().name()));
+  active::Unpacker in(words[2]);
+  active::Standing standing = active::Standing::unpack(in);
+  if (!in.is_good()) return fail("The sites have different versions");
+  welcome(words[1]);
+  return standing;
+}
+
+// A site that was given up counts again when it is back.
+void ActiveSite::welcome(const std::string& site) {
+  std::set<std::string> given_up = data().site().given_up();
+  if (given_up.erase(site) > 0 && context_->may_write())
+    data().alone([&] { active::Site::write_given_up(given_up, data()); });
+}
+
+Result<std::string> ActiveSite::begin_feed(std::uint64_t client, std::span<const std::string> words) {
+  const std::string& name = data().site().name();
+  const std::string names = fmt::format("{}", fmt::join(context_->names, ","));
+  const std::string databases = std::to_string(node_.keyspace().database_count());
+  if (words[3] != name) return fail("This site is called " + name);
+  if (words[4] != names) return fail(fmt::format("{} knows other sites: {}", name, names));
+  if (words[5] != databases) return fail(fmt::format("{} has {} databases", name, databases));
+  TRY(const active::Standing asking, admit(words));
+  const active::Plan plan = active::make_plan(asking, context_->standing(asking.has), words[1] > name);
+  feeds_->follow(client, words[1], asking.has.only(plan.follow));
+  active::Packer out;
+  for (const active::Slots* const slots : {&plan.follow, &plan.copy, &plan.refused}) slots->pack(out);
+  return std::move(out.bytes);
+}
+
+Result<std::vector<std::string>> ActiveSite::make_copy(std::span<const std::string> words) {
+  constexpr std::size_t kCopyBytes = 1024 * 1024;
+  TRY(const active::Standing asking, admit(words));
+  const bool has_later_name = words[1] > data().site().name();
+  // Two sites never copy a slot from each other.
+  if (has_later_name && !context_->copying.only(asking.has).empty()) context_->copier->end_copy();
+  std::vector<std::string> reply;
+  if (!context_->prepare_copy()) return reply;
+  data().alone([&] {
+    const active::Plan plan = active::make_plan(asking, context_->standing(asking.has), has_later_name);
+    if (plan.copy.empty()) return;
+    // The sections of the slots are looked for in all of the journal.
+    const std::size_t bytes = std::max(kCopyBytes, data().site().journal().section_bytes() / 8);
+    reply.push_back(active::make_copy(data().site(), plan.copy, bytes, data()));
+    for (const auto& [name, library] : node_.shared().functions.all()) reply.push_back(library->text);
+    for (SitePeer& peer : peers_)
+      for (SiteLink& link : peer.links())
+        if (peer.name() == words[1]) link.stop_following(plan.copy);
+  });
+  return reply;
+}
+
+}  // namespace banyan::node

@@ -1,0 +1,37 @@
+// SiteConnection: a connection to a node of another site, for ACTIVE PEER.
+//
+// Threads   The main worker's. Replies are handed over inside the gate.
+// Failure   has_failed(): it was refused, closed, or silent for some seconds with a question open.
+#pragma once
+
+#include "client/connection.h"
+#include "node/node.h"
+
+namespace banyan::node {
+
+class SiteConnection final : private client::ConnectionHandler {
+ public:
+  SiteConnection(Node& node, const Address& to);
+
+  // `on_reply` must not destroy this connection. An error makes it fail instead.
+  using OnReply = std::function<void(resp::Value)>;
+  void ask(std::initializer_list<Bytes> words, const OnReply& on_reply, std::size_t times = 1);
+  std::size_t awaited() const { return connection_.awaited(); }
+
+  bool has_failed();
+  const std::string& failure() const { return failure_; }
+  bool is_refused() const { return is_refused_; }  // for a reason that will not pass by itself
+
+ private:
+  void on_failed(const Error& cause) override { on_closed(cause); }
+  void on_closed(const Error& cause) override;
+  void send(std::span<const Bytes> words, const OnReply& on_reply, std::size_t times);
+
+  Node& node_;
+  client::Connection connection_;
+  Instant asked_at_{};
+  std::string failure_;
+  bool is_refused_ = false;
+};
+
+}  // namespace banyan::node

@@ -1,0 +1,59 @@
+// SiteContext: what the links, the feeds and the commands of an active site share.
+//
+// Vocabulary   A primary *serves* its slots but for those that are being handed over; without a
+//              cluster, all. It exchanges writes for these only.
+// Threads      The main worker's, inside the gate.
+#pragma once
+
+#include "node/active/site_data.h"
+#include "node/clients/pause.h"
+#include "node/clients/worker.h"
+
+namespace banyan::node {
+
+class SiteLink;
+
+// A node of a site, as the other sites are told of it.
+struct SiteNode {
+  std::string host;  // empty: the one that answers
+  std::uint16_t port = 0;
+  active::Slots slots{};  // of which it is the primary
+};
+
+struct SiteContext {
+  explicit SiteContext(Node& of) : node(of), data(of) {}
+
+  Instant now() { return node.main_worker().loop().now(); }
+  // Offsets must not move during some pauses.
+  bool may_write() { return !node.pause().stills_log(); }
+  active::Standing standing(const active::Slots& slots) {
+    data.read();
+    active::Standing result = active::Standing::of(data.site(), slots.only(served), data);
+    result.copying = copying;
+    return result;
+  }
+  // Each piece of a copy takes a look at all of the journal: that is to be short for a while.
+  // False until it is.
+  bool prepare_copy() {
+    const bool was_wanted = now() < copies_until;
+    copies_until = now() + 10s;
+    node.wake_main();
+    return data.site().journal().section_bytes() <= kCopyJournalBytes || (was_wanted && !is_trimming);
+  }
+  static constexpr std::size_t kCopyJournalBytes = 8 * 1024 * 1024;
+
+  Node& node;
+  SiteData data;
+  std::vector<std::string> names;  // of all sites, in order
+  active::Slots served;
+  active::Progress kept;     // what this site's replicas have, too
+  std::uint64_t version = 0;  // of what a report says
+
+  // One link at a time replaces slots by copies. Their writes are not sent meanwhile.
+  SiteLink* copier = nullptr;
+  active::Slots copying;
+  Instant copies_until{};
+  bool is_trimming = false;
+};
+
+}  // namespace banyan::node

@@ -1,0 +1,143 @@
+#include "node/active/site_data.h"
+
+#include <fmt/core.h>
+
+#include "base/glob.h"
+#include "node/clients/worker.h"
+#include "resp/value.h"
+
+namespace banyan::node {
+
+const char* name_of(active::Conflict::Kind kind) {
+  constexpr const char* kNames[active::Conflict::kKinds] = {"value", "type", "increment", "pop"};
+  return kNames[static_cast<std::size_t>(kind)];
+}
+
+SiteData::SiteData(Node& node)
+    : node_(node), rules_(node.registry(), [this](Bytes key) { on_lock(key); }) {
+  session_.kind = commands::SessionKind::internal;
+  session_.authenticated = true;
+  session_.imports_slots = true;  // what has expired is deleted by a write of its own
+  rules_.set_unlogged(session_);
+  for (const auto& worker : node.workers()) worker->dispatcher().context().site = &rules_;
+  node.log_history().set_observer(*this);
+  on_snapshot("");
+}
+
+// ---- The log.
+
+void SiteData::on_snapshot(Bytes state) {
+  known_ = std::make_unique<Known>(node_.settings().replication.active.name, keyspace().secret());
+  if (!state.empty() && !site().load(state))
+    node_.logger().warning("What the snapshot says of active sites cannot be read, and is left out.");
+  ++generation_;
+  begin_writer();
+  on_log();
+}
+
+void SiteData::on_log() {
+  reader_ = log::Reader::open(node_.log(), node_.log().next());
+  own_ends_.clear();
+}
+
+void SiteData::begin_writer() {
+  node_.log().stamp_with(active::Site::stamp_text(random_seed(node_.env()) | 1));
+}
+
+void SiteData::read() {
+  constexpr std::size_t kEndsKept = 65536, kRoomKept = 1024 * 1024;
+  const auto size = static_cast<std::size_t>(unread_bytes());
+  if (size == 0) return;
+  std::array<Bytes, 64> pieces;
+  for (entries_.clear(); entries_.size() < size;) {
+    const std::size_t before = entries_.size();
+    for (const Bytes piece : std::span(pieces).first(reader_->read(pieces, size - before)))
+      entries_ += piece;
+    if (entries_.size() == before) return;  // cut off
+    reader_->advance(entries_.size() - before);
+  }
+  const active::Dot before = site().last_own();
+  site().read(entries_);
+  if (entries_.capacity() > kRoomKept) entries_ = std::string();
+  if (site().last_own().writer != before.writer) own_ends_.clear();
+  if (site().last_own() != before) own_ends_.emplace_back(site().last_own().position, reader_->position());
+  if (own_ends_.size() > kEndsKept) own_ends_.pop_front();
+}
+
+log::Offset SiteData::offset_reached(const active::Progress& progress) {
+  const active::Writer writer = site().last_own().writer;
+  std::optional<active::Position> least;
+  (void)site().has().only(site().own_slots()).map(progress, [&](auto& ours, const auto& theirs) {
+    if (theirs.of(writer) < ours.of(writer))
+      least = std::min(least.value_or(UINT64_MAX), theirs.of(writer));
+    return false;
+  });
+  if (!least) return reader_->position();
+  const auto later =
+      std::ranges::upper_bound(own_ends_, *least, {}, &decltype(own_ends_)::value_type::first);
+  return later == own_ends_.begin() ? log::Offset(0) : std::prev(later)->second;
+}
+
+void SiteData::measure_memory() {
+  bytes_.store(site().journal().section_bytes() + site().journal().index_bytes(),
+               std::memory_order_relaxed);
+}
+
+// ---- What the core does.
+
+void SiteData::alone(const std::function<void()>& change) {
+  node_.main_worker().dispatcher().apply_together([&] {
+    read();
+    change();
+  });
+}
+
+bool SiteData::run(unsigned database, std::span<const Bytes> words) {
+  if (database >= keyspace().database_count()) return false;
+  session_.database = database;
+  const resp::Output::Mark mark = replies_.mark();
+  const bool has_run = node_.main_worker().dispatcher().apply(session_, words, replies_).has_value();
+  replies_.rollback(mark);
+  ++merged_;
+  return has_run;
+}
+
+void SiteData::log(unsigned first_database, Bytes commands, unsigned last_database) {
+  node_.log().append_block({.database = static_cast<std::uint16_t>(first_database), .time = now()},
+                           commands, static_cast<std::uint16_t>(last_database));
+  read();
+}
+
+// ---- Events.
+
+void SiteData::publish(Bytes name, Bytes text) {
+  (void)node_.main_worker().dispatcher().message_delivery().publish(
+      dispatch::Topic::channel, fmt::format("__active__:{}", name), text);
+}
+
+void SiteData::tell(Bytes name, Bytes text) {
+  node_.logger().notice("{} {}", name, text);
+  node_.main_worker().dispatcher().change_alone([&] { publish(name, text); });
+}
+
+void SiteData::on_conflict(active::Conflict conflict) {
+  ++conflict_counts_[static_cast<std::size_t>(conflict.kind)];
+  if (!node_.pubsub().is_silent(dispatch::Topic::channel))
+    publish("+conflict", fmt::format("{} {} {} {} {} {}", name_of(conflict.kind), conflict.database,
+                                     resp::quoted(conflict.key), resp::quoted(conflict.cell),
+                                     resp::quoted(conflict.lost), conflict.site));
+  conflicts_.push_front(std::move(conflict));
+  while (std::cmp_greater(conflicts_.size(), node_.settings().replication.active_conflicts_max))
+    conflicts_.pop_back();
+}
+
+void SiteData::on_lock(Bytes key) {
+  for (const config::ActiveSite::Home& home : node_.settings().replication.active.homes)
+    if (glob_match(home.pattern, key)) return;
+  if (locks_.fetch_add(1, std::memory_order_relaxed) == 0)
+    node_.logger().warning(
+        "A client has used SET NX with a lifetime on a key without a home. If that is a lock, "
+        "each site may grant it: name a site for such keys with active-home.");
+}
+
+}  // namespace banyan::node

@@ -1,0 +1,91 @@
+// SiteData: this node's keys and log as the core of active sites sees them, and the state that the
+// core derives from them.
+//
+// Invariants   The log has a new writer after each start, promotion and load. So positions are
+//              never used twice, whatever a crash or a failover has lost.
+// Threads      The main worker's, inside the gate, or any worker's that is alone on the node. The
+//              calls of Data: alone on the node.
+#pragma once
+
+#include <atomic>
+#include <deque>
+
+#include "data/log/reader.h"
+#include "node/log/log_history.h"
+#include "protocols/active/peers.h"
+#include "protocols/active/site_rules.h"
+
+namespace banyan::node {
+
+class SiteData final : public active::Data, private HistoryObserver {
+ public:
+  explicit SiteData(Node& node);
+
+  active::Site& site() { return known_->site; }
+  active::Peers& peers() { return known_->peers; }
+  active::Rules& rules() { return rules_; }
+  // Changes when another state takes the place of site().
+  std::uint64_t generation() const { return generation_; }
+
+  // Brings site() up to the end of the log.
+  void read();
+  std::int64_t unread_bytes() const { return reader_ != nullptr ? reader_->lag_bytes() : 0; }
+  void begin_writer();
+  // Runs `change` alone on the node, with all of the log read.
+  void alone(const std::function<void()>& change);
+  // How far into the log a site has this one's writes, if it has `progress`.
+  log::Offset offset_reached(const active::Progress& progress);
+  // To the log file, and to the channel __active__:<name>.
+  void tell(Bytes name, Bytes text);
+
+  const std::deque<active::Conflict>& conflicts() const { return conflicts_; }  // the latest first
+  std::uint64_t count(active::Conflict::Kind kind) const {
+    return conflict_counts_[static_cast<std::size_t>(kind)];
+  }
+  std::uint64_t merged() const { return merged_; }
+  std::uint64_t locks() const { return locks_.load(std::memory_order_relaxed); }
+  void measure_memory();
+
+  // active::Data
+  bool run(unsigned database, std::span<const Bytes> words) override;
+  void log(unsigned first_database, Bytes commands, unsigned last_database) override;
+  store::Keyspace& keyspace() override { return node_.keyspace(); }
+  UnixMs now() const override { return node_.env().unix_ms(); }
+  void on_conflict(active::Conflict conflict) override;
+
+  std::size_t memory_bytes() const override { return bytes_.load(std::memory_order_relaxed); }
+
+ private:
+  struct Known {
+    Known(const std::string& name, const HashSecret& secret) : site(name, secret), peers(site) {}
+    active::Site site;
+    active::Peers peers;
+  };
+
+  void on_snapshot(Bytes state) override;
+  void on_record(Bytes commands) override { site().read(commands); }
+  void on_log() override;
+  void on_lock(Bytes key);
+  void publish(Bytes name, Bytes text);
+
+  Node& node_;
+  active::Rules rules_;
+  commands::Session session_;
+  std::unique_ptr<Known> known_;
+  std::uint64_t generation_ = 0;
+  std::unique_ptr<log::Reader> reader_;
+  std::string entries_;
+  // Where own writes end in the log: their position, and the offset.
+  std::deque<std::pair<active::Position, log::Offset>> own_ends_;
+  resp::Output replies_;
+
+  std::deque<active::Conflict> conflicts_;
+  std::array<std::uint64_t, active::Conflict::kKinds> conflict_counts_{};
+  std::uint64_t merged_ = 0;
+  std::atomic<std::uint64_t> locks_ = 0;
+  std::atomic<std::size_t> bytes_ = 0;
+};
+
+const char* name_of(active::Conflict::Kind kind);
+
+}  // namespace banyan::node

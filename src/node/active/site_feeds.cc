@@ -1,0 +1,98 @@
+#include "node/active/site_feeds.h"
+
+namespace banyan::node {
+
+namespace {
+
+constexpr Duration kSendPeriod = 2ms, kHeartbeatPeriod = 1s, kFeedPatience = 60s;
+constexpr std::size_t kAnswerBytes = 64 * 1024, kSectionsLookedAt = 512;
+constexpr const char* kFollowAnew = "TRYAGAIN This node has other slots, or another role, now";
+
+}  // namespace
+
+SiteFeeds::~SiteFeeds() { context_.node.env().main_loop().cancel(timer_); }
+
+void SiteFeeds::end_all() {
+  for (const auto& [client, feed] : std::exchange(feeds_, {}))
+    if (feed.pull) answer_error(*feed.pull, kFollowAnew, true);
+}
+
+void SiteFeeds::follow(std::uint64_t client, std::string site, active::Progress has) {
+  feeds_[client] = {.site = std::move(site), .has = std::move(has), .pulled_at = context_.now()};
+}
+
+void SiteFeeds::pull(const DeferredReply& client) {
+  const auto feed = feeds_.find(client.id);
+  if (feed == feeds_.end()) return answer_error(client, kFollowAnew, true);
+  feed->second.pull = client;
+  feed->second.pulled_at = context_.now();
+}
+
+void SiteFeeds::on_section(const std::string& site, const active::Section& section) {
+  for (auto& [client, feed] : feeds_)
+    if (feed.site == site) feed.has.add(section.reached().only(feed.has));
+}
+
+void SiteFeeds::wake_at(Instant at) {
+  if (timer_ != TimerId::none) return;
+  timer_ = context_.node.main_worker().loop().call_at(at, [this] { timer_ = TimerId::none; });
+}
+
+bool SiteFeeds::on_turn() {
+  const Instant now = context_.now();
+  bool more = false;
+  for (auto each = feeds_.begin(); each != feeds_.end();) {
+    Feed& feed = each->second;
+    if (!feed.pull && now - feed.pulled_at > kFeedPatience) {
+      each = feeds_.erase(each);
+      continue;
+    }
+    if (feed.pull && now < feed.sent_at + kSendPeriod) {
+      wake_at(feed.sent_at + kSendPeriod);
+    } else if (feed.pull) {
+      (void)context_.node.log().arm();  // for writes of other workers
+      const bool has_news = feed.version != context_.version || context_.data.unread_bytes() > 0 ||
+                            feed.next < context_.data.site().journal().end();
+      if (has_news || now >= feed.sent_at + kHeartbeatPeriod) more = send(feed) || more;
+    }
+    ++each;
+  }
+  return more;
+}
+
+// True if it has not looked at all sections.
+bool SiteFeeds::send(Feed& feed) {
+  if (!feed.has.without(context_.served.without(context_.copying)).empty()) {
+    answer_error(*std::exchange(feed.pull, std::nullopt), kFollowAnew, true);
+    return false;
+  }
+  context_.data.read();
+  const active::Journal& journal = context_.data.site().journal();
+  active::Packer out;
+  feed.next = std::max(feed.next, journal.first());
+  const auto end = std::min(journal.end(), feed.next + kSectionsLookedAt);
+  for (; feed.next < end && out.bytes.size() < kAnswerBytes; ++feed.next) {
+    const active::Section& section = journal.at(feed.next);
+    const active::Slots lacking = section.lacking_in(feed.has).only(feed.has);
+    if (lacking.empty()) continue;
+    out.number(1);
+    section.had->without(lacking).empty() ? section.pack(out) : section.narrowed(lacking).pack(out);
+  }
+  active::Report report = context_.data.peers().report(feed.has, context_.kept);
+  const bool is_complete = report.is_complete = feed.next == journal.end();
+  feed.version = context_.version;
+  const Instant now = context_.now();
+  if (out.bytes.empty() && (report == feed.told || !is_complete) &&
+      now < feed.sent_at + kHeartbeatPeriod)
+    return !is_complete;
+  out.number(0);
+  report.pack(out);
+  out.number(static_cast<std::uint64_t>(context_.data.now()));
+  feed.told = std::move(report);
+  feed.sent_at = is_complete ? now : now - kSendPeriod;
+  answer(*std::exchange(feed.pull, std::nullopt),
+         [bytes = std::move(out.bytes)](resp::ReplyWriter& reply) { reply.bulk(bytes); });
+  return false;
+}
+
+}  // namespace banyan::node

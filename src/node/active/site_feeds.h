@@ -1,0 +1,45 @@
+// SiteFeeds: sends sections of the journal to the primaries of other sites that ask for them.
+//
+// How it works A primary says what it has (ACTIVE PEER FOLLOW), then asks for more many times in a
+//              row (PULL). Each answer has the next sections that it lacks, of any site, and a
+//              report. So one that is slow gets no more than it has asked for.
+// Threads      The main worker's, inside the gate.
+// Failure      An error as the answer: the other site asks anew.
+#pragma once
+
+#include "node/active/site_context.h"
+#include "node/clients/deferred.h"
+
+namespace banyan::node {
+
+class SiteFeeds {
+ public:
+  explicit SiteFeeds(SiteContext& context) : context_(context) {}
+  ~SiteFeeds();
+
+  void follow(std::uint64_t client, std::string site, active::Progress has);
+  void pull(const DeferredReply& client);
+  // That site has sent the section, so it has it.
+  void on_section(const std::string& site, const active::Section& section);
+  bool on_turn();  // true if there is more to do at once
+  void end_all();
+
+ private:
+  struct Feed {
+    std::string site;
+    active::Progress has;  // in the slots that it follows
+    active::Journal::Number next = 0;
+    std::optional<DeferredReply> pull{};
+    active::Report told{};
+    std::uint64_t version = 0;
+    Instant sent_at{}, pulled_at{};
+  };
+  bool send(Feed& feed);
+  void wake_at(Instant at);
+
+  SiteContext& context_;
+  std::map<std::uint64_t, Feed> feeds_;  // by client
+  TimerId timer_ = TimerId::none;
+};
+
+}  // namespace banyan::node

@@ -1,0 +1,125 @@
+#include "node/active/site_peer.h"
+
+#include <fmt/core.h>
+
+namespace banyan::node {
+
+SiteLink::State SitePeer::state() const {
+  if (addresses_.empty()) return SiteLink::State::online;
+  active::Slots unlinked = context_.served;
+  auto worst = SiteLink::State::online;
+  for (const SiteLink& link : links_) {
+    worst = std::min(worst, link.state());
+    unlinked = unlinked.without(link.slots());
+  }
+  if (unlinked.empty()) return worst;
+  return is_refused_ ? SiteLink::State::refused : std::min(worst, SiteLink::State::down);
+}
+
+const char* SitePeer::state_name() const {
+  constexpr const char* kNames[] = {"refused", "down", "exchanging", "catching_up", "online"};
+  if (context_.data.site().given_up().contains(name_)) return "forgotten";
+  return addresses_.empty() ? "indirect" : kNames[static_cast<std::size_t>(state())];
+}
+
+std::int64_t SitePeer::lag_ms() {
+  const active::Site& site = context_.data.site();
+  const active::Progress has = context_.data.peers().has(name_);
+  const auto& sections = site.journal().sections();
+  const auto first = std::ranges::partition_point(sections, [&](const active::Section& section) {
+    return section.lacking_in(has).only(context_.served).empty();
+  });
+  active::Time time = first == sections.end() ? UINT64_MAX : first->time;
+  const active::Progress behind = has.only(has.lacking(site.trimmed())).only(context_.served);
+  for (const active::Progress::Span& span : behind.spans())
+    if (span.seen.latest() != 0) time = std::min(time, span.seen.latest());
+  if (time == UINT64_MAX) return 0;
+  return std::max<std::int64_t>(0, context_.data.now() - static_cast<UnixMs>(time / active::kTimePerMs));
+}
+
+std::uint64_t SitePeer::unsent_bytes() {
+  std::uint64_t most = 0;
+  const active::Progress has = context_.data.site().has().only(context_.served);
+  (void)has.map(context_.data.peers().has(name_), [&](const auto& ours, const auto& theirs) {
+    most = std::max(most, ours.bytes_beyond(theirs));
+    return false;
+  });
+  return most;
+}
+
+void SitePeer::tick() {
+  if (addresses_.empty()) return;
+  ask_for_nodes();
+  for (SiteLink& link : links_) link.tick();
+  tell_state();
+}
+
+void SitePeer::ask_for_nodes() {
+  const bool is_linked = state() > SiteLink::State::down;
+  if (connection_ && connection_->has_failed()) {
+    failure_ = connection_->failure();
+    is_refused_ = connection_->is_refused();
+    connection_.reset();
+  }
+  if (context_.now() < asks_at_ || (connection_ && connection_->awaited() > 0)) return;
+  asks_at_ = context_.now() + (is_linked || is_refused_ ? 1s : 200ms);
+  std::vector<Address> all = addresses_;
+  for (const SiteNode& node : nodes_)
+    if (const Address address{node.host, node.port, {}}; std::ranges::count(all, address) == 0)
+      all.push_back(address);
+  if (!connection_ || (!is_linked && all.size() > 1))
+    connection_.emplace(context_.node, asked_ = all[turn_++ % all.size()]);
+  connection_->ask({"NODES", name_}, [this](const resp::Value& reply) { take_nodes(reply); });
+}
+
+void SitePeer::take_nodes(const resp::Value& reply) {
+  active::Unpacker in(reply.text);
+  std::vector<SiteNode> nodes;
+  while (!in.is_at_end()) {
+    SiteNode node{std::string(in.text()), static_cast<std::uint16_t>(in.number(UINT16_MAX)),
+                  active::Progress::unpack(in).slots()};
+    if (node.host.empty()) node = {asked_.host, asked_.port, std::move(node.slots)};
+    nodes.push_back(std::move(node));
+  }
+  if (!in.is_good()) return;
+  is_refused_ = false;
+  failure_.clear();
+  nodes_ = std::move(nodes);
+  make_links();
+}
+
+void SitePeer::make_links() {
+  std::list<SiteLink> kept;
+  active::Slots left = context_.served;
+  for (const SiteNode& node : nodes_) {
+    const active::Slots slots = left.only(node.slots);
+    if (slots.empty()) continue;
+    left = left.without(slots);
+    const Address address{node.host, node.port, {}};
+    const auto link = std::ranges::find_if(links_, [&](const SiteLink& each) {
+      return each.address() == address && each.slots() == slots;
+    });
+    if (link != links_.end())
+      kept.splice(kept.end(), links_, link);
+    else
+      kept.emplace_back(context_, feeds_, name_, address, slots);
+  }
+  links_ = std::move(kept);
+}
+
+void SitePeer::tell_state() {
+  constexpr std::int64_t kSkewMaxMs = 10'000;
+  if (std::exchange(is_skew_told_, skew_ms() > kSkewMaxMs) < is_skew_told_)
+    context_.data.tell("+clock-skew", fmt::format("{} is {} ms ahead", name_, skew_ms()));
+  const SiteLink::State now = state();
+  if (now == SiteLink::State::catching_up || std::exchange(told_, now) == now) return;
+  std::string why = failure_;
+  for (const SiteLink& link : links_)
+    if (link.state() == now && !link.failure().empty()) why = link.failure();
+  constexpr const char* kEvents[] = {"-peer-refused", "-peer-down", "+peer-exchange", "",
+                                     "+peer-online"};
+  const bool has_reason = now <= SiteLink::State::down && !why.empty();
+  context_.data.tell(kEvents[static_cast<std::size_t>(now)], has_reason ? name_ + ": " + why : name_);
+}
+
+}  // namespace banyan::node

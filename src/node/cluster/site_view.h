@@ -1,0 +1,27 @@
+// SiteView: tells an active site (node/active) which slots this cluster node has, and where the
+// others are.
+//
+// Threads   The main worker's, inside the gate.
+#pragma once
+
+#include "node/active/active_site.h"
+#include "node/cluster/slot_migration/migration_target.h"
+
+namespace banyan::node {
+
+class SiteView {
+ public:
+  SiteView(Membership& member, const MigrationTarget& target) : member_(member), target_(target) {}
+
+  // After each step of the core, before clients are routed by it.
+  void refresh();
+
+ private:
+  std::vector<SiteNode> nodes() const;
+
+  Membership& member_;
+  const MigrationTarget& target_;
+  std::optional<std::tuple<bool, cluster::SlotSet, cluster::SlotSet, cluster::SlotSet, cluster::SlotSet>> told_;
+};
+
+}  // namespace banyan::node

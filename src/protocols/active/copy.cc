@@ -1,0 +1,234 @@
+#include "protocols/active/copy.h"
+
+#include "base/number.h"
+#include "data/persist/value_commands.h"
+#include "data/values/stream_id.h"
+#include "resp/request_writer.h"
+
+namespace banyan::active {
+
+namespace {
+
+// What the commands that make a key say of it.
+struct Content {
+  explicit Content(Bytes commands) {
+    Writes writes(commands, 0, 0);
+    while (const Write* const write = writes.next()) {
+      const Edit edit = read_edit(*write, write->keys().first);
+      if (!type && edit.is_addition) type = edit.type;
+      if (edit.deadline) deadline = *edit.deadline;
+      if (edit.action == Edit::Action::list)
+        elements.insert(elements.end(), write->words.begin() + 2, write->words.end());
+      if (edit.action == Edit::Action::put)
+        for (const Edit::Cell& cell : edit.cells) cells[cell.name] = cell.value;
+      else if (edit.action == Edit::Action::group && write->name != short_name("xsetid") &&
+               write->name != short_name("xadd"))
+        groups += write->raw;
+    }
+  }
+  const Bytes* find(Bytes name) const {
+    const auto cell = cells.find(name);
+    return cell != cells.end() ? &cell->second : nullptr;
+  }
+
+  std::optional<Type> type;
+  UnixMs deadline = kNoExpiry;
+  std::map<Bytes, Bytes> cells;
+  std::vector<Bytes> elements;
+  std::string groups;
+};
+
+// One side of a copy, and what it has changed unseen by the other.
+struct Side {
+  Marks marks;
+  std::span<const std::string> sites;
+  const Progress& other_has;
+  Slots unmarked{};  // the other side lacks what is at rest here: anything may be new
+
+  Marks::Question question(const KeyName& name) const {
+    return {sites, *other_has.at(store::slot_of(name.second)), name.first, name.second};
+  }
+  bool is_unmarked(const KeyName& name) const { return unmarked.at(store::slot_of(name.second)); }
+  bool has_changed(const KeyName& name) const {
+    return is_unmarked(name) || marks.has_key(question(name));
+  }
+  Marks::Changes changes(const KeyName& name, Bytes cell) const {
+    Marks::Changes found = marks.of_cell(question(name), cell);
+    if (is_unmarked(name) && found.put == 0) found.put = 1;
+    return found;
+  }
+};
+
+// The commands that turn the other site's value of a key into the merged one.
+class Rewrite {
+ public:
+  Rewrite(const KeyName& name, const Side& ours, const Side& theirs, Data& data)
+      : name_(name), key_(name.second), ours_(ours), theirs_(theirs), data_(data) {}
+
+  std::string of(const store::Entry* entry, Bytes their_commands) {
+    if (entry != nullptr && !ours_.has_changed(name_)) return "";
+    if (!their_commands.empty() && !theirs_.has_changed(name_)) return whole_commands(key_, entry);
+    std::string our_commands;
+    if (entry != nullptr) persist::append_as_commands(our_commands, *entry);
+    const Content ours(our_commands), theirs(their_commands);
+    if (!ours.type && !theirs.type) return "";
+    const Type type = theirs.type ? *theirs.type : *ours.type;
+    const bool has_cells = type != Type::list && type != Type::stream;
+    if (ours.type.value_or(type) != type) {
+      lose(Conflict::Kind::type, {});
+      return *ours.type > type ? whole_commands(key_, entry) : "";
+    }
+    if (!has_cells && !theirs.type) return whole_commands(key_, entry);
+    if (type == Type::list) add_elements(ours, theirs);
+    if (type == Type::stream) add_entries(ours, theirs);
+    if (has_cells) merge_cells(type, ours, theirs);
+    const bool persists = (ours.type && ours.deadline == kNoExpiry) ||
+                          (theirs.type && theirs.deadline == kNoExpiry);
+    const UnixMs deadline = persists ? kNoExpiry : std::max(ours.deadline, theirs.deadline);
+    if (deadline == kNoExpiry && theirs.deadline != kNoExpiry) add({"PERSIST", key_});
+    if (deadline != kNoExpiry && (deadline != theirs.deadline || !commands_.empty()))
+      add({"PEXPIREAT", key_, std::to_string(deadline)});
+    return commands_;
+  }
+
+ private:
+  void add(const Command& words) { resp::append_command(commands_, words); }
+  void lose(Conflict::Kind kind, const Edit::Cell& cell) {
+    data_.on_conflict({.kind = kind,
+                       .database = name_.first,
+                       .key = name_.second,
+                       .cell = std::string(cell.name),
+                       .lost = std::string(cell.value.substr(0, Conflict::kLostBytesMax))});
+  }
+
+  void merge_cells(Type type, const Content& ours, const Content& theirs) {
+    for (const auto& [name, value] : ours.cells) merge_cell(type, name, &value, theirs.find(name));
+    for (const auto& [name, value] : theirs.cells)
+      if (ours.find(name) == nullptr) merge_cell(type, name, nullptr, &value);
+  }
+
+  // One side's value, with the sum of the other on top.
+  void merge_cell(Type type, Bytes name, const Bytes* our_value, const Bytes* their_value) {
+    const Marks::Changes ours = our_value ? ours_.changes(name_, name) : Marks::Changes();
+    const Marks::Changes theirs = their_value ? theirs_.changes(name_, name) : Marks::Changes();
+    const bool was_removed =
+        our_value == nullptr || (ours.sum && parse_long_double(*our_value) == ours.sum);
+    const bool takes_ours = ours.put != 0 || theirs.put != 0 ? ours.put > theirs.put : was_removed;
+    if (ours.put > 1 && theirs.put > 1 && *our_value != *their_value)
+      lose(Conflict::Kind::value, {name, takes_ours ? *their_value : *our_value});
+    if (takes_ours && our_value == nullptr) {
+      add(remove_command(type, key_, name));
+    } else if (takes_ours) {
+      add(type == Type::string ? Command{"SET", key_, *our_value}
+                               : put_command(type, key_, {name, *our_value}));
+    }
+    add_sum(type, name, takes_ours ? theirs : ours);
+  }
+
+  void add_sum(Type type, Bytes name, const Marks::Changes& changes) {
+    if (changes.sum)
+      add(add_command(type, key_, {name, format_long_double(*changes.sum)}, changes.is_real));
+  }
+
+  void add_elements(const Content& ours, const Content& theirs) {
+    std::multiset<Bytes> present(theirs.elements.begin(), theirs.elements.end());
+    for (const Bytes element : ours.elements)
+      if (present.extract(element).empty()) add({"RPUSH", key_, element});
+  }
+
+  void add_entries(const Content& ours, const Content& theirs) {
+    std::map<values::StreamId, Bytes> entries;
+    for (const Content* const side : {&theirs, &ours})
+      for (const auto& [id, command] : side->cells)
+        entries.emplace(values::parse_stream_id(id, 0).value_or(values::StreamId()), command);
+    if (entries.size() == theirs.cells.size()) return;
+    add({"DEL", key_});
+    for (const auto& [id, command] : entries) commands_ += command;
+    commands_ += theirs.groups;
+    commands_ += ours.groups;
+  }
+
+  const KeyName& name_;
+  const Bytes key_;
+  const Side &ours_, &theirs_;
+  Data& data_;
+  std::string commands_;
+};
+
+}  // namespace
+
+std::string make_copy(const Site& site, const Slots& slots, std::size_t bytes, Data& data) {
+  Packer keys;
+  Slots taken;
+  std::string commands;
+  for (const Slots::Span& span : slots.spans())
+    for (Slot slot = span.first; slot <= span.last && keys.bytes.size() < bytes; ++slot) {
+      taken.append({slot, slot});
+      for (unsigned database = 0; database < data.keyspace().database_count(); ++database) {
+        if (data.keyspace().database(database).size() == 0) continue;
+        data.for_each(database, Slots::of(slot, slot), [&](const store::Entry& entry) {
+          commands.clear();
+          persist::append_as_commands(commands, entry);
+          keys.number(database);
+          keys.text(entry.key());
+          keys.text(commands);
+        });
+      }
+    }
+  Packer out;
+  out.text(site.pack(taken));
+  return out.bytes += keys.bytes;
+}
+
+Slots take_copy(Site& site, Bytes copy, const Slots& wanted, std::span<const std::string> sites,
+                Data& data) {
+  Unpacker in(copy);
+  const Bytes packed = in.text();
+  Unpacker state_in(packed);
+  std::optional<SlotState> state = SlotState::unpack(state_in);
+  std::map<KeyName, Bytes> keys;
+  while (!in.is_at_end()) {
+    const auto database = static_cast<unsigned>(in.number(data.keyspace().database_count() - 1));
+    const Bytes key = in.text();
+    keys[{database, std::string(key)}] = in.text();
+    if (state && state->slots.at(store::slot_of(key)) == nullptr) in.spoil();
+  }
+  if (!state || !in.is_good() || !state->slots.without(wanted).empty() ||
+      state->has.slots() != state->slots || !state->slots.without(site.has()).empty())
+    return {};
+  const Slots& slots = state->slots;
+  const Progress has = site.has().only(slots);
+  Side ours{site.marks().only(slots), {&site.name(), 1}, state->has};
+  Side theirs{std::move(state->marks), sites, has, has.lacking(state->rested)};
+  for (const Section& section : site.journal().sections())
+    if (section.site == site.name() && !section.lacking_in(state->has).only(slots).empty())
+      ours.marks.add(section.narrowed(slots), state->has);
+  for (const Section& section : state->sections) theirs.marks.add(section, has);
+  for (unsigned database = 0; database < data.keyspace().database_count(); ++database)
+    data.for_each(database, slots, [&](const store::Entry& entry) {
+      keys.emplace(KeyName(database, entry.key()), Bytes());
+    });
+
+  Block out(data);
+  out.note(0, Note::replaced, packed);
+  Merge::Answers rewrites;
+  std::string present;
+  for (const auto& [name, commands] : keys) {
+    const auto& [database, key] = name;
+    const store::Entry* const entry = data.find(database, key);
+    if (entry != nullptr || !theirs.is_unmarked(name))
+      if (std::string rewrite = Rewrite(name, ours, theirs, data).of(entry, commands); !rewrite.empty())
+        rewrites.emplace_back(database, std::move(rewrite));
+    present.clear();
+    if (entry != nullptr) persist::append_as_commands(present, *entry);
+    if (present == commands) continue;
+    if (entry != nullptr) out.run(database, {"DEL", key});
+    out.run_all(database, commands);
+  }
+  out.commit();
+  for (const auto& [database, commands] : rewrites) out.run_all(database, commands);
+  out.commit();
+  return slots;
+}
+
+}  // namespace banyan::active

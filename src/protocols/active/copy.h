@@ -1,0 +1,25 @@
+// Copies: how a site that is new, or lacks writes that the others have trimmed, gets slots whole.
+//
+// How it works It takes the other site's keys and state of the slots in place of its own. Then it
+//              writes again, as new writes, what it had changed unseen by the other site. So the
+//              sites agree by the usual merge, whatever is written again.
+//              Marks tell what each side changed: a key or cell that one side lacks, and that the
+//              other has not changed, was removed; sums are added; of two values the later stays.
+// Threads      The caller is alone on the node.
+// Failure      Of a list or stream that both changed, elements that one side removed may return. Of
+//              a string that both edited (APPEND, SETBIT, PFADD), or a filter, the later one stays.
+#pragma once
+
+#include "protocols/active/site.h"
+
+namespace banyan::active {
+
+// The first of these slots: about so many bytes of their keys.
+std::string make_copy(const Site& site, const Slots& slots, std::size_t bytes, Data& data);
+
+// `sites`: all names. Returns the slots that it had; none if it cannot be read, or has other slots
+// than `wanted`.
+Slots take_copy(Site& site, Bytes copy, const Slots& wanted, std::span<const std::string> sites,
+                Data& data);
+
+}  // namespace banyan::active

@@ -1,0 +1,104 @@
+#include "protocols/active/data.h"
+
+#include "data/persist/value_commands.h"
+#include "resp/request_writer.h"
+
+namespace banyan::active {
+
+const store::Entry* Data::find(unsigned database, Bytes key) {
+  if (database >= keyspace().database_count()) return nullptr;
+  const store::Key hashed = keyspace().key(key);
+  const store::Table::Slot found = keyspace().table(database, hashed).find(key, hashed.hash);
+  return found ? found.entry() : nullptr;
+}
+
+bool Data::has_keys(const Slots& slots) {
+  for (unsigned database = 0; database < keyspace().database_count(); ++database) {
+    const store::TableSet& tables = keyspace().database(database);
+    if (tables.size() == 0) continue;
+    for (const Slots::Span& span : slots.spans())
+      for (Slot slot = span.first; slot <= span.last; ++slot)
+        if (tables.table(slot).size() > 0) return true;
+  }
+  return false;
+}
+
+void Data::for_each(unsigned database, const Slots& slots, const store::Table::Visit& visit) {
+  const store::TableSet& tables = keyspace().database(database);
+  if (tables.size() == 0) return;
+  for (const Slots::Span& span : slots.spans())
+    for (Slot slot = span.first; slot <= span.last; ++slot) {
+      const store::Table& table = tables.table(slot);
+      for (std::uint32_t bucket = 0; bucket < table.bucket_count(); ++bucket)
+        table.visit_bucket(bucket, false, visit);
+    }
+}
+
+void Block::select(unsigned database) {
+  if (commands_.empty())
+    first_database_ = database;
+  else if (database != last_database_)
+    resp::append_command(commands_, {"SELECT", std::to_string(database)});
+  last_database_ = database;
+}
+
+bool Block::run(unsigned database, std::span<const Bytes> words) {
+  if (!data_.run(database, words)) return false;
+  select(database);
+  resp::append_command(commands_, words);
+  return true;
+}
+
+void Block::run_all(unsigned database, Bytes commands) {
+  Writes writes(commands, database, 0);
+  while (const Write* const write = writes.next())
+    if (is_obeyed(*write) && data_.run(database, write->words)) add(database, write->raw, database);
+}
+
+void Block::set_deadline(unsigned database, Bytes key, UnixMs deadline) {
+  const store::Entry* const entry = data_.find(database, key);
+  if (entry == nullptr || entry->expiry() == deadline) return;
+  deadline == kNoExpiry ? run(database, {"PERSIST", key})
+                        : run(database, {"PEXPIREAT", key, std::to_string(deadline)});
+}
+
+void Block::note(unsigned database, Note kind, Bytes content) {
+  select(database);
+  resp::append_command(commands_, {"PING", note_text(kind, content)});
+}
+
+void Block::add(unsigned database, Bytes commands, unsigned last_database) {
+  if (commands.empty()) return;
+  select(database);
+  commands_ += commands;
+  last_database_ = last_database;
+}
+
+void Block::add(Block& other) {
+  add(other.first_database_, other.commands_, other.last_database_);
+  other.commands_.clear();
+}
+
+void Block::commit() {
+  if (!commands_.empty()) data_.log(first_database_, std::exchange(commands_, {}), last_database_);
+}
+
+std::string whole_commands(Bytes key, const store::Entry* entry) {
+  std::string value, commands;
+  if (entry != nullptr && entry->is_string()) {
+    IntegerText room;
+    const std::string at = std::to_string(entry->expiry());
+    Command words{"SET", key, entry->text(room)};
+    if (entry->has_expiry()) words.insert(words.end(), {"PXAT", at});
+    resp::append_command(commands, words);
+    return commands;
+  }
+  if (entry != nullptr) {
+    persist::append_as_commands(value, *entry);
+    resp::append_command(commands, {"PING", note_text(Note::whole, std::to_string(value.size()))});
+  }
+  resp::append_command(commands, {"DEL", key});
+  return commands += value;
+}
+
+}  // namespace banyan::active

@@ -1,0 +1,72 @@
+// Data: the keys of a site, as the merge reads and changes them; and Block, which gathers the
+// commands that it runs for one entry of the log.
+//
+// Threads   The caller is alone on the node.
+#pragma once
+
+#include "data/store/keyspace.h"
+#include "protocols/active/edit.h"
+
+namespace banyan::active {
+
+struct Conflict {
+  enum class Kind : std::uint8_t { value, type, increment, pop };
+  static constexpr std::size_t kKinds = 4, kLostBytesMax = 128;
+
+  Kind kind = Kind::value;
+  unsigned database = 0;
+  std::string key{}, cell{}, lost{};
+  std::string site{};  // that wrote what was lost
+};
+
+class Data {
+ public:
+  // Without logging it, and without expiring anything. False: it answers with an error.
+  virtual bool run(unsigned database, std::span<const Bytes> words) = 0;
+  // One transaction of the log. Site::read() must get it before this returns.
+  virtual void log(unsigned first_database, Bytes commands, unsigned last_database) = 0;
+  virtual store::Keyspace& keyspace() = 0;
+  virtual UnixMs now() const = 0;
+  virtual void on_conflict(Conflict conflict) = 0;
+
+  // Also one whose time is over.
+  const store::Entry* find(unsigned database, Bytes key);
+  bool has_keys(const Slots& slots);
+  void for_each(unsigned database, const Slots& slots, const store::Table::Visit& visit);
+
+ protected:
+  ~Data() = default;
+};
+
+class Block {
+ public:
+  explicit Block(Data& data) : data_(data) {}
+
+  Data& data() { return data_; }
+  // It is logged if it succeeds.
+  bool run(unsigned database, std::span<const Bytes> words);
+  bool run(unsigned database, std::initializer_list<Bytes> words) {
+    return run(database, std::span(words.begin(), words.size()));
+  }
+  // All of these, with their notes.
+  void run_all(unsigned database, Bytes commands);
+  void set_deadline(unsigned database, Bytes key, UnixMs deadline);  // if it has another one
+  void note(unsigned database, Note kind, Bytes content);
+  // What has run already, or need not run. `last_database`: selected at their end.
+  void add(unsigned database, Bytes commands, unsigned last_database);
+  void add(Block& other);
+
+  void commit();
+
+ private:
+  void select(unsigned database);
+
+  Data& data_;
+  std::string commands_;
+  unsigned first_database_ = 0, last_database_ = 0;
+};
+
+// The commands that make a key hold what `entry` does, whatever it held. Null: it is deleted.
+std::string whole_commands(Bytes key, const store::Entry* entry);
+
+}  // namespace banyan::active

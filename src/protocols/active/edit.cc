@@ -1,0 +1,240 @@
+#include "protocols/active/edit.h"
+
+#include <algorithm>
+
+#include "base/number.h"
+#include "data/store/entry.h"
+#include "resp/by_server.h"
+
+namespace banyan::active {
+
+namespace {
+
+using Action = Edit::Action;
+
+// How the words behind the key are read.
+enum class Shape : std::uint8_t {
+  nothing,   // or words that the merge does not look at
+  names,     // of cells
+  pairs,     // name, value
+  scores,    // value, name
+  fields,    // ... FIELDS count names
+  value,     // of the one cell
+  expiring,  // value [PXAT milliseconds]
+  one,       // adds 1
+  amount,
+  name_amount,
+  amount_name,
+};
+
+struct Reading {
+  Bytes name;
+  Action action;
+  Type type = Type::string;
+  Shape shape = Shape::nothing;
+  std::size_t words_min = 3;
+  Change change = Change::other;
+};
+
+// All that site_rules.cc lets into the log, by name.
+constexpr Reading kReadings[] = {
+    {"append", Action::change},
+    {"bitfield", Action::change},
+    {"decr", Action::change, Type::string, Shape::one, 2, Change::sum},
+    {"decrby", Action::change, Type::string, Shape::amount, 3, Change::sum},
+    {"del", Action::remove_key, Type::string, Shape::nothing, 2},
+    {"hdel", Action::remove, Type::hash, Shape::names},
+    {"hincrby", Action::change, Type::hash, Shape::name_amount, 4, Change::sum},
+    {"hincrbyfloat", Action::change, Type::hash, Shape::name_amount, 4, Change::real_sum},
+    {"hmset", Action::put, Type::hash, Shape::pairs, 4},
+    {"hpersist", Action::change, Type::hash, Shape::fields, 5},
+    {"hpexpireat", Action::change, Type::hash, Shape::fields, 6},
+    {"hset", Action::put, Type::hash, Shape::pairs, 4},
+    {"hsetex", Action::repair, Type::hash, Shape::nothing, 8},
+    {"hsetnx", Action::put, Type::hash, Shape::pairs, 4},
+    {"incr", Action::change, Type::string, Shape::one, 2, Change::sum},
+    {"incrby", Action::change, Type::string, Shape::amount, 3, Change::sum},
+    {"incrbyfloat", Action::change, Type::string, Shape::amount, 3, Change::real_sum},
+    {"linsert", Action::list, Type::list, Shape::nothing, 5},
+    {"lpop", Action::list, Type::list, Shape::nothing, 2},
+    {"lpush", Action::list, Type::list},
+    {"lrem", Action::list, Type::list, Shape::nothing, 4},
+    {"lset", Action::list, Type::list, Shape::nothing, 4},
+    {"ltrim", Action::list, Type::list, Shape::nothing, 4},
+    {"mset", Action::put, Type::string, Shape::value},
+    {"msetnx", Action::put, Type::string, Shape::value},
+    {"persist", Action::deadline, Type::string, Shape::nothing, 2},
+    {"pexpireat", Action::deadline},
+    {"pfadd", Action::change, Type::string, Shape::nothing, 2},
+    {"pfcount", Action::change, Type::string, Shape::nothing, 2},
+    {"restore", Action::put, Type::filter, Shape::nothing, 4},
+    {"rpop", Action::list, Type::list, Shape::nothing, 2},
+    {"rpush", Action::list, Type::list},
+    {"sadd", Action::put, Type::set, Shape::names},
+    {"set", Action::put, Type::string, Shape::expiring},
+    {"setbit", Action::change, Type::string, Shape::nothing, 4, Change::bit},
+    {"setnx", Action::put, Type::string, Shape::value},
+    {"setrange", Action::change},
+    {"srem", Action::remove, Type::set, Shape::names},
+    {"unlink", Action::remove_key, Type::string, Shape::nothing, 2},
+    {"xack", Action::group, Type::stream, Shape::nothing, 4},
+    {"xadd", Action::put, Type::stream, Shape::nothing, 5},
+    {"xclaim", Action::group, Type::stream, Shape::nothing, 6},
+    {"xdel", Action::remove, Type::stream, Shape::names},
+    {"xgroup", Action::group, Type::stream, Shape::nothing, 4},
+    {"xsetid", Action::group, Type::stream},
+    {"xtrim", Action::trim, Type::stream, Shape::nothing, 4},
+    {"zadd", Action::put, Type::sorted_set, Shape::scores, 4},
+    {"zincrby", Action::change, Type::sorted_set, Shape::amount_name, 4, Change::real_sum},
+    {"zrem", Action::remove, Type::sorted_set, Shape::names},
+};
+static_assert(std::ranges::is_sorted(kReadings, {}, &Reading::name));
+constexpr Reading kFilterReading{"", Action::change, Type::filter, Shape::nothing, 2};
+
+const Reading* reading_of(const Write& write) {
+  const std::string name = lower(write.words[0]);
+  const auto found = std::ranges::lower_bound(kReadings, Bytes(name), {}, &Reading::name);
+  const Reading* reading = found != std::end(kReadings) && found->name == name ? found : nullptr;
+  if (reading == nullptr && name.contains('.')) reading = &kFilterReading;
+  return reading != nullptr && write.words.size() >= reading->words_min ? reading : nullptr;
+}
+
+void read_cells(Shape shape, std::span<const Bytes> rest, Edit& edit) {
+  const auto add = [&](Bytes name, Bytes amount) {
+    edit.cells.push_back({name});
+    edit.amount = parse_long_double(amount).value_or(0);
+  };
+  switch (shape) {
+    case Shape::nothing:
+      return edit.cells.push_back({});
+    case Shape::fields:
+      rest = rest.subspan(equals_ignoring_case(rest[0], "FIELDS") ? 2 : 3);
+      [[fallthrough]];
+    case Shape::names:
+      for (const Bytes name : rest) edit.cells.push_back({name});
+      return;
+    case Shape::pairs:
+    case Shape::scores:
+      for (std::size_t i = 0; i + 1 < rest.size(); i += 2)
+        edit.cells.push_back(shape == Shape::pairs ? Edit::Cell{rest[i], rest[i + 1]}
+                                                   : Edit::Cell{rest[i + 1], rest[i]});
+      return;
+    case Shape::value:
+    case Shape::expiring:
+      edit.cells.push_back({{}, rest.empty() ? Bytes() : rest[0]});
+      edit.replaces = true;
+      edit.deadline = shape == Shape::expiring && rest.size() == 3
+                          ? parse_int(rest[2]).value_or(kNoExpiry)
+                          : kNoExpiry;
+      return;
+    case Shape::one:
+      return add({}, "1");
+    case Shape::amount:
+      return add({}, rest[0]);
+    case Shape::name_amount:
+      return add(rest[0], rest[1]);
+    case Shape::amount_name:
+      return add(rest[1], rest[0]);
+  }
+}
+
+// What the shapes do not say.
+void read_particulars(const Write& write, Edit& edit) {
+  const std::vector<Bytes>& words = write.words;
+  switch (write.name) {
+    case short_name("decr"):
+    case short_name("decrby"):
+      edit.amount = -edit.amount;
+      return;
+    case short_name("hsetex"):  // key PXAT milliseconds FIELDS 1 name value
+      edit.cells = {{words[6], words[7]}};
+      return;
+    case short_name("restore"):
+      edit.cells[0].value = words[3];
+      return;
+    case short_name("xadd"):  // key [MAXLEN 0] id ...: that makes an empty stream
+      edit.cells = {{words[2], write.raw}};
+      edit.is_addition = true;
+      if (!equals_ignoring_case(words[2], "MAXLEN")) return;
+      edit.action = Action::group;
+      return;
+    case short_name("xtrim"):
+      edit.cells = {{words.back()}};
+      return;
+    case short_name("xgroup"):
+      edit.is_addition = equals_ignoring_case(words[1], "CREATE");
+      return;
+    case short_name("lpush"):
+    case short_name("rpush"):
+    case short_name("linsert"):
+      edit.is_addition = true;
+      return;
+    default:
+      if (edit.action != Action::deadline) return;
+      edit.deadline = words.size() > 2 ? parse_int(words[2]).value_or(kNoExpiry) : kNoExpiry;
+  }
+}
+
+}  // namespace
+
+Type type_of(const store::Entry& entry) {
+  constexpr Type kByValue[] = {Type::string,     Type::list, Type::set,
+                               Type::sorted_set, Type::hash, Type::stream};
+  return values::is_filter(entry.type()) ? Type::filter
+                                         : kByValue[static_cast<std::size_t>(entry.type())];
+}
+
+Edit read_edit(const Write& write, std::size_t word) {
+  const Reading* const reading = reading_of(write);
+  if (reading == nullptr) return {};
+  Edit edit{.action = reading->action,
+            .type = reading->type,
+            .key = write.words[word],
+            .change = reading->change};
+  read_cells(reading->shape, std::span(write.words).subspan(word + 1), edit);
+  edit.is_expiry = edit.action == Action::remove_key && resp::is_by_server(write.words[0]);
+  edit.is_addition = edit.action == Action::put ||
+                     (edit.action == Action::change && reading->shape != Shape::fields);
+  read_particulars(write, edit);
+  if (write.note && write.note->kind == Note::whole && edit.action == Action::remove_key)
+    edit.whole = parse_unsigned(write.note->content).value_or(0);
+  if (write.note && write.note->kind == Note::repair && edit.action == Action::put) {
+    edit.action = Action::repair;
+    edit.replaces = edit.is_addition = false;
+    edit.deadline.reset();
+  }
+  return edit;
+}
+
+bool is_list_write(const Write& write) {
+  const Reading* const reading = reading_of(write);
+  return reading != nullptr && reading->type == Type::list;
+}
+
+bool is_obeyed(const Write& write) {
+  return write.is_flush() || write.is_message() || write.name == short_name("function") ||
+         reading_of(write) != nullptr;
+}
+
+Command put_command(Type type, Bytes key, const Edit::Cell& cell) {
+  if (type == Type::set) return {"SADD", key, cell.name};
+  if (type == Type::hash) return {"HSET", key, cell.name, cell.value};
+  if (type == Type::sorted_set) return {"ZADD", key, cell.value, cell.name};
+  if (type == Type::filter) return {"RESTORE", key, "0", cell.value, "REPLACE"};
+  return {"SET", key, cell.value, "KEEPTTL"};
+}
+
+Command remove_command(Type type, Bytes key, Bytes cell) {
+  if (type == Type::set) return {"SREM", key, cell};
+  if (type == Type::hash) return {"HDEL", key, cell};
+  if (type == Type::sorted_set) return {"ZREM", key, cell};
+  return {"DEL", key};
+}
+
+Command add_command(Type type, Bytes key, const Edit::Cell& cell, bool is_real) {
+  if (type == Type::sorted_set) return {"ZINCRBY", key, cell.value, cell.name};
+  if (type == Type::hash) return {is_real ? "HINCRBYFLOAT" : "HINCRBY", key, cell.name, cell.value};
+  return {is_real ? "INCRBYFLOAT" : "INCRBY", key, cell.value};
+}
+
+}  // namespace banyan::active

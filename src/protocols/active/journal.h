@@ -1,0 +1,118 @@
+// Journal: the sections that are not at rest, own ones and others, in the order in which this site
+// got them; and an index that finds the writes to a key in them.
+//
+// Vocabulary   Sections have *numbers*, which go on when the front is trimmed. A *ref* numbers a
+//              write in the index, once for each of its keys.
+// Cost         The index is made when it is first asked, so writes that no other site is concurrent
+//              with never enter it. It takes 20 bytes a write, and 8 to 21 a key.
+// Threads      None.
+#pragma once
+
+#include <algorithm>
+#include <deque>
+
+#include "base/hash.h"
+#include "protocols/active/section.h"
+
+namespace banyan::active {
+
+// A write as the merge meets it.
+struct Author {
+  const Section* section;
+  const Seen* had;  // in the slot of the key
+  Dot dot;
+
+  // Of writes before this one in the journal.
+  bool has_seen(const Dot& other) const { return other.writer == dot.writer || had->has(other); }
+  bool has_seen(const Seen& all) const {
+    return std::ranges::all_of(all.dots(), [&](const Dot& each) { return has_seen(each); });
+  }
+};
+
+class Journal {
+ public:
+  using Number = std::uint64_t;
+  using Ref = std::uint64_t;  // 0: none
+
+  explicit Journal(const HashSecret& secret) : secret_(secret) {}
+
+  Number first() const { return first_; }
+  Number end() const { return first_ + sections_.size(); }
+  bool empty() const { return sections_.empty(); }
+  const Section& at(Number number) const { return sections_[number - first_]; }
+  const std::deque<Section>& sections() const { return sections_; }
+  std::size_t section_bytes() const { return bytes_; }
+  std::size_t index_bytes() const;
+
+  const Section& append(Section section);
+  // The last section ends with this write.
+  void cut_last(const Write& write);
+  void trim_front();
+  // Sections say nothing more of these slots.
+  void forget(const Slots& slots);
+
+  // Indexes sections up to `end`, until about `bytes` of them are done; true if all are.
+  bool index(Number end, std::size_t bytes = SIZE_MAX);
+  std::size_t unindexed() const { return end() - std::max(indexed_, first_); }
+  // The caller indexes the last section itself, in order: all before it must be done.
+  void take_over_last() { indexed_ = end(); }
+  Ref add(const Write& write, Bytes key) { return add(end() - 1, write, key); }
+  Ref add_flush(const Write& write) { return add_flush(end() - 1, write); }
+
+  Ref last_of(unsigned database, Bytes key) const;
+  bool has_writes(unsigned database, Bytes key) const {
+    return last_of(database, key) != 0 || !flushes_.empty();
+  }
+  bool is_kept(Ref ref) const { return ref >= first_ref_; }
+  // Whether the key of `ref` has a write before it, or a flush, that its author had not seen.
+  // `writers`: all of which the author lacks anything.
+  bool meets_unseen(Ref ref, unsigned database, const Author& by,
+ std::vector<Writer> writers) const;
+  // The writes to the key of `last` behind `after`, and the flushes between them, oldest first.
+  // Rarely, some are to another key.
+  std::vector<Ref> chain(Ref last, Ref after, unsigned database) const;
+  Number number_of(Ref ref) const;
+  Writes writes_from(Ref ref, unsigned database) const;
+
+ private:
+  struct Place {
+    std::uint32_t section, offset;
+    std::uint32_t begin;  // its position, less `from` of the section
+    // How far back the write before it to its key is, and the last one of another writer; 0: none.
+    std::uint32_t previous, other;
+  };
+  struct Bucket {
+    std::uint32_t tag = 0, ref = 0;
+  };
+  struct Shard {
+    std::vector<Bucket> buckets;
+    std::size_t used = 0;
+  };
+  struct Flush {
+    Ref ref;
+    std::optional<unsigned> database;  // none: all
+    bool empties(unsigned number) const { return database.value_or(number) == number; }
+  };
+  static constexpr std::size_t kShards = 1024;  // one of them grows at a time
+
+  Ref add(Number number, const Write& write, Bytes key);
+  Ref add_flush(Number number, const Write& write);
+  Ref add_place(Number number, const Write& write, Ref previous);
+  const Place& place(Ref ref) const { return places_[ref - first_ref_]; }
+  Dot dot_of(Ref ref) const;
+  Ref end_ref() const { return first_ref_ + places_.size(); }
+  Ref ref_in(const Bucket& bucket) const;
+  std::pair<std::size_t, std::uint32_t> hash_of(unsigned database, Bytes key) const;
+  void grow(Shard& shard) const;
+
+  HashSecret secret_;
+  std::deque<Section> sections_;
+  Number first_ = 0, indexed_ = 0;
+  std::size_t bytes_ = 0;
+  std::deque<Place> places_;
+  Ref first_ref_ = 1;
+  std::vector<Shard> shards_;
+  std::deque<Flush> flushes_;
+};
+
+}  // namespace banyan::active

@@ -1,0 +1,214 @@
+// How a KeyHistory takes writes. key_outcome.cc makes the keyspace follow.
+#include "protocols/active/key_history.h"
+
+namespace banyan::active {
+
+using Action = Edit::Action;
+
+void KeyHistory::take(const Write& write, const Edit& edit, const Author& by, bool is_shown,
+                      Findings& found) {
+  is_shown_ = is_shown;
+  is_new_to_list_ = list_ != nullptr && list_->begin(by, is_shown);
+  if (edit.removes_key()) remove_key(edit, by);
+  const std::vector<Dot> beaten = beaten_by(edit, by);
+  const bool is_void = !beaten.empty();
+  if (edit.deadline) {
+    std::erase_if(deadlines_, [&](const Deadline& each) { return by.has_seen(each.dot); });
+    if (!is_void) deadlines_.push_back({by.dot, *edit.deadline, by.section->site == site_});
+    has_new_deadline_ = has_new_deadline_ || !is_shown;
+  }
+  if (edit.action == Action::remove_key || edit.action == Action::deadline) return;
+  if (edit.is_addition) {
+    added_[static_cast<std::size_t>(edit.type)].add(by.dot);
+    if (list_ != nullptr) typed_.emplace_back(edit.type, by.dot);
+    if (by.section->site == site_) own_additions_.add(by.dot);
+  }
+  const bool applies = !is_void && take_type(edit, by, found);
+  if (is_void && type_ != edit.type) lose(Conflict::Kind::type, edit.cells[0], by.section->site, found);
+  // The list must know all that its authors saw, also what is void.
+  if (edit.action == Action::list) {
+    if (is_new_to_list_ && list_->take(write, by, beaten) > 0)
+      lose(Conflict::Kind::pop, {}, by.section->site, found);
+  } else if (applies && edit.type == Type::stream) {
+    if (stream_ == nullptr) stream_ = std::make_unique<StreamHistory>();
+    stream_->take(write, edit, by, is_shown);
+  } else if (applies) {
+    for (const Edit::Cell& cell : edit.cells) take_cell(write, edit, cell, by, found);
+  }
+}
+
+// ---- The whole key.
+
+void KeyHistory::remove_key(const Edit& edit, const Author& by) {
+  const auto is_seen = [&](const Dot& dot) { return by.has_seen(dot); };
+  // After the first removal the keyspace has nothing that the history does not know.
+  const bool is_first = removals_.dots().empty();
+  removals_.add(by.dot);
+  is_removed_ = is_removed_ || (!is_shown_ && is_first);
+  has_new_deadline_ = has_new_deadline_ || !is_shown_;
+  std::erase_if(deadlines_, [&](const Deadline& each) { return is_seen(each.dot); });
+  for (auto addition = additions_.begin(); addition != additions_.end();) {
+    const auto [dot, name] = addition->second;
+    if (!is_seen(dot)) {
+      addition = additions_.upper_bound({dot.writer, UINT64_MAX});
+      continue;
+    }
+    remove_from(cells_[name], is_seen);
+    touch(name);
+    addition = additions_.erase(addition);
+  }
+  // Repairs that are concurrent with it are void.
+  for (const Bytes name : std::exchange(repaired_, {})) {
+    cells_[name].repaired = {};
+    touch(name);
+  }
+  if (is_new_to_list_) list_->remove_seen(by);
+  if (stream_ != nullptr) stream_->remove_if(is_seen, is_shown_);
+  if (edit.whole == 0) return;
+  if (list_ == nullptr) std::erase_if(wholes_, [&](const Whole& each) { return is_seen(each.dot); });
+  for (const Whole& whole : wholes_)
+    if (!is_seen(whole.dot) && whole.dot < by.dot)
+      remove_if([&](const Dot& dot) { return whole.has(dot); }, by);
+  wholes_.push_back({by.dot, by.dot.position + edit.whole});
+}
+
+// Requires: what is at rest is gone.
+void KeyHistory::remove_if(const IsRemoved& is_removed, const Author& by) {
+  for (auto& [name, cell] : cells_) {
+    std::erase_if(cell.values, [&](const Value& value) { return is_removed(value.dot); });
+    std::erase_if(cell.changes, [&](const auto& each) { return is_removed(each.second.dot); });
+    cell.sum = 0;
+    cell.others = 0;
+    for (const auto& [order, change] : cell.changes)
+      change.kind == Change::sum ? void(cell.sum += change.amount) : void(++cell.others);
+  }
+  if (is_new_to_list_) list_->remove_if(by, is_removed);
+  if (stream_ != nullptr) stream_->remove_if(is_removed, is_shown_);
+  is_removed_ = is_removed_ || !is_shown_;
+}
+
+// The concurrent writes that make this one void: of each writer at least the first.
+std::vector<Dot> KeyHistory::beaten_by(const Edit& edit, const Author& by) const {
+  std::vector<Dot> dots;
+  const auto own = std::ranges::find_if(wholes_.rbegin(), wholes_.rend(), [&](const Whole& whole) {
+    return whole.dot.writer == by.dot.writer;
+  });
+  if (own != wholes_.rend() && own->has(by.dot) && edit.action != Action::deadline)
+    for (const Whole& whole : wholes_)
+      if (whole.dot > own->dot && !by.has_seen(whole.dot)) dots.push_back(whole.dot);
+  if (!edit.is_addition) return dots;
+  for (std::size_t type = static_cast<std::size_t>(edit.type) + 1; type < kTypes; ++type)
+    for (const Dot& dot : added_[type].dots())
+      if (!by.has_seen(dot)) dots.push_back(dot);
+  if (dots.empty() || edit.type != Type::list) return dots;
+  for (const auto& [type, dot] : typed_)
+    if (type > edit.type && !by.has_seen(dot)) dots.push_back(dot);
+  return dots;
+}
+
+bool KeyHistory::has_content() const {
+  return std::ranges::any_of(cells_, [](const auto& cell) { return !cell.second.is_empty(); }) ||
+         (list_ != nullptr && list_->has_new_elements()) || (stream_ != nullptr && stream_->exists());
+}
+
+// False: the write concerns a type that the key does not have any more.
+bool KeyHistory::take_type(const Edit& edit, const Author& by, Findings& found) {
+  if (!type_) type_ = edit.type;
+  if (!edit.is_addition) return type_ == edit.type;
+  if (edit.type > Type::list && is_new_to_list_ && !by.has_seen(added_[static_cast<std::size_t>(Type::list)]))
+    list_->remove_if(by, [&](const Dot& dot) { return !by.has_seen(dot); });
+  if (type_ != edit.type) {
+    const bool is_lost = has_content() || !by.has_seen(added_[static_cast<std::size_t>(*type_)]);
+    if (is_lost) lose(Conflict::Kind::type, {}, type_site_, found);
+    cells_.clear();
+    additions_.clear();
+    repaired_.clear();
+    touched_.clear();
+    stream_.reset();
+    is_removed_ = is_removed_ || !is_shown_;
+  }
+  type_ = edit.type;
+  type_site_ = by.section->site;
+  return true;
+}
+
+// ---- Cells.
+
+void KeyHistory::touch(Bytes cell) {
+  if (!is_shown_) touched_.insert(cell);
+}
+
+// Requires: with a write, the earlier ones of its writer are removed, too.
+void KeyHistory::remove_from(Cell& cell, const IsRemoved& is_removed) {
+  std::erase_if(cell.values, [&](const Value& value) { return is_removed(value.dot); });
+  for (auto each = cell.changes.begin(); each != cell.changes.end();) {
+    const Changed& change = each->second;
+    if (!is_removed(change.dot)) {
+      each = cell.changes.upper_bound({change.dot.writer, UINT64_MAX});
+      continue;
+    }
+    change.kind == Change::sum ? void(cell.sum -= change.amount) : void(--cell.others);
+    each = cell.changes.erase(each);
+  }
+}
+
+void KeyHistory::take_cell(const Write& write, const Edit& edit, const Edit::Cell& given,
+                           const Author& by, Findings& found) {
+  if (edit.action == Action::change) return take_change(write, edit, given.name, by, found);
+  Cell& cell = cells_[given.name];
+  if (edit.action == Action::repair) {
+    if (!by.has_seen(cell.resets) || !by.has_seen(removals_) || by.dot < cell.repaired) return;
+    cell.repaired = by.dot;
+    repaired_.insert(given.name);
+    if (!is_shown_) steps_.push_back({write.raw, given.name, by});
+    return;
+  }
+  remove_from(cell, [&](const Dot& dot) { return by.has_seen(dot); });
+  cell.resets.add(by.dot);
+  cell.repaired = {};
+  touch(given.name);
+  if (edit.action != Action::put) return;
+  const Value value{by.dot, given.value, by.section->site};
+  for (const Value& other : cell.values) {
+    const Value& lost = other.dot < value.dot ? other : value;
+    if (other.text != value.text) lose(Conflict::Kind::value, {given.name, lost.text}, lost.site, found);
+  }
+  cell.values.push_back(value);
+  additions_.insert({{by.dot.writer, by.dot.position}, {by.dot, given.name}});
+}
+
+void KeyHistory::take_change(const Write& write, const Edit& edit, Bytes name, const Author& by,
+                             Findings& found) {
+  Cell& cell = cells_[name];
+  const bool commutes = edit.change == Change::sum || edit.change == Change::bit;
+  if (std::ranges::any_of(cell.changed, [&](const auto& kind) {
+        return !(commutes && kind.first == edit.change) && !by.has_seen(kind.second);
+      }))
+    found.repairs.emplace_back(name);
+  cell.changed[edit.change].add(by.dot);
+  // A write may name a field twice.
+  const Order order{by.dot.writer, by.dot.position};
+  if (!cell.changes.insert({order, {by.dot, write.raw, edit.change, edit.amount}}).second) return;
+  edit.change == Change::sum ? void(cell.sum += edit.amount) : void(++cell.others);
+  additions_.insert({order, {by.dot, name}});
+  if (edit.change == Change::bit) {
+    Dot& latest = cell.bits[write.words[2]];
+    const auto kept = cell.changes.find({latest.writer, latest.position});
+    if (latest > by.dot && kept != cell.changes.end()) return;
+    latest = by.dot;
+  }
+  if (!is_shown_) steps_.push_back({write.raw, name, std::nullopt});
+}
+
+void KeyHistory::lose(Conflict::Kind kind, const Edit::Cell& cell, Bytes site,
+                      Findings& found) const {
+  if (is_shown_) return;
+  found.conflicts.push_back({.kind = kind,
+                             .database = database_,
+                             .key = key_,
+                             .cell = std::string(cell.name),
+                             .lost = std::string(cell.value.substr(0, Conflict::kLostBytesMax)),
+                             .site = std::string(site)});
+}
+
+}  // namespace banyan::active

@@ -1,0 +1,137 @@
+// KeyHistory: the writes to one key that are not at rest, and what the key holds because of them.
+//
+// The rule     A write replaces, and a removal removes, what its author had seen. What it had not
+//              seen stays. So a cell holds the latest put that no other write has removed, and on
+//              top of it all changes that none has removed. That does not depend on the order in
+//              which the writes come, as long as each comes behind all that its author had seen.
+// Changes      run as they come. Where their order matters (APPEND, sums of reals), a site that has
+//              met concurrent ones writes a *repair*: the value that it has. The latest repair
+//              counts, with the changes on top that it had not seen. It is void if a put or a
+//              removal is concurrent with it, so it never brings back what was deleted.
+// Types        An addition is void if one of a higher type is concurrent with it. Of concurrent
+//              whole values (RENAME, SORT STORE) the latest stays.
+// Deadlines    merge as a cell of their own, of which the longest counts.
+// Threads      None. It holds views of the journal.
+#pragma once
+
+#include <array>
+#include <map>
+#include <set>
+
+#include "protocols/active/list_history.h"
+#include "protocols/active/stream_history.h"
+
+namespace banyan::active {
+
+// What is left to do about a key, beside its outcome.
+struct Findings {
+  std::vector<Conflict> conflicts;
+  std::vector<std::string> repairs;  // cells
+  bool repairs_deadline = false;
+  std::string answer;  // commands that this site must write at once
+};
+
+class KeyHistory {
+ public:
+  // `list` may be null until a write is one to a list. `site`: this one.
+  KeyHistory(unsigned database, Bytes key, Bytes site, ListHistory* list)
+      : database_(database), key_(key), site_(site), list_(list) {}
+
+  // `is_shown`: the keyspace has had the write already.
+  void take(const Write& write, const Edit& edit, const Author& by, bool is_shown, Findings& found);
+  // Before take() of a removal by expiry: what this site must write behind it.
+  std::string answer_to_expiry(const Author& by, Data& data) const;
+  // Lists and streams may be shown once for many writes; all else after each.
+  bool may_wait(const Edit& edit) const;
+  void show(Block& out, Findings& found);
+
+  bool has_list() const { return list_ != nullptr; }
+
+ private:
+  using Order = std::pair<Writer, Position>;
+  struct Value {
+    Dot dot;
+    Bytes text;
+    Bytes site;
+  };
+  struct Changed {
+    Dot dot;
+    Bytes command;
+    Change kind;
+    long double amount;
+  };
+  struct Cell {
+    std::vector<Value> values;
+    std::map<Order, Changed> changes;
+    long double sum = 0;     // of those that are sums
+    std::size_t others = 0;  // that are not
+    std::map<Change, Seen> changed;
+    std::map<Bytes, Dot> bits;
+    Seen resets;
+    Dot repaired;
+    bool is_empty() const { return values.empty() && changes.empty(); }
+  };
+  struct Deadline {
+    Dot dot;
+    UnixMs at;
+    bool is_ours;
+  };
+  struct Whole {
+    Dot dot;
+    Position end;
+    bool has(const Dot& other) const {
+      return other.writer == dot.writer && other.position > dot.position && other.position <= end;
+    }
+  };
+  // What the keyspace lacks, beside whole cells.
+  struct Step {
+    Bytes command, cell;
+    std::optional<Author> repairer;
+  };
+  using IsRemoved = std::function<bool(const Dot&)>;
+
+  void remove_key(const Edit& edit, const Author& by);
+  void remove_if(const IsRemoved& is_removed, const Author& by);
+  std::vector<Dot> beaten_by(const Edit& edit, const Author& by) const;
+  bool take_type(const Edit& edit, const Author& by, Findings& found);
+  void take_cell(const Write& write, const Edit& edit, const Edit::Cell& cell, const Author& by,
+                 Findings& found);
+  void take_change(const Write& write, const Edit& edit, Bytes name, const Author& by,
+                   Findings& found);
+  static void remove_from(Cell& cell, const IsRemoved& is_removed);
+  void touch(Bytes cell);
+  bool has_content() const;
+  void lose(Conflict::Kind kind, const Edit::Cell& cell, Bytes site, Findings& found) const;
+
+  void show_cells(Block& out, Findings& found);
+  void show_cell(Bytes name, Block& out, Findings& found);
+  void replay(Bytes name, const Author* unseen_by, Block& out, Findings& found);
+  bool run_change(Bytes command, Bytes name, Block& out) const;
+  UnixMs deadline() const;
+
+  const unsigned database_;
+  const std::string key_;
+  const Bytes site_;
+
+  std::optional<Type> type_;  // of all that is kept below
+  Bytes type_site_;           // that added to it last
+  std::map<Bytes, Cell> cells_;
+  std::multimap<Order, std::pair<Dot, Bytes>> additions_;  // to cells
+  std::set<Bytes> repaired_;
+  ListHistory* list_;
+  std::unique_ptr<StreamHistory> stream_;
+  std::vector<Deadline> deadlines_;
+  std::vector<Whole> wholes_;
+  std::vector<std::pair<Type, Dot>> typed_;  // all additions, if there is a list
+  std::array<Seen, kTypes> added_;
+  Seen removals_, own_additions_;
+
+  // The present write.
+  bool is_shown_ = true, is_new_to_list_ = false;
+  // What the keyspace lacks.
+  bool is_removed_ = false, has_new_deadline_ = false;
+  std::set<Bytes> touched_;
+  std::vector<Step> steps_;
+};
+
+}  // namespace banyan::active

@@ -1,0 +1,132 @@
+// How the keyspace follows a KeyHistory.
+#include <limits>
+
+#include "protocols/active/key_history.h"
+#include "resp/by_server.h"
+#include "resp/request_writer.h"
+
+namespace banyan::active {
+
+bool KeyHistory::may_wait(const Edit& edit) const {
+  if (edit.is_expiry || !type_ || (*type_ != Type::list && *type_ != Type::stream)) return false;
+  return steps_.empty() && touched_.empty();
+}
+
+// A key whose time is over on another site.
+std::string KeyHistory::answer_to_expiry(const Author& by, Data& data) const {
+  const store::Entry* const entry = data.find(database_, key_);
+  if (entry == nullptr || !by.has_seen(removals_)) return "";
+  const auto is_unseen = [&](const Deadline& each) { return !by.has_seen(each.dot); };
+  const auto is_ours = [&](const Deadline& each) { return each.is_ours && is_unseen(each); };
+  if (std::ranges::any_of(deadlines_, is_unseen) && !entry->is_expired(data.now()))
+    return std::ranges::any_of(deadlines_, is_ours) ? whole_commands(key_, entry) : "";
+  // What was added in a life that is over would stay without a deadline.
+  if (by.has_seen(own_additions_) || !entry->has_expiry()) return "";
+  return resp::encode_command({resp::by_server("DEL"), key_});
+}
+
+// The longest. That of a SET counts only with its value.
+UnixMs KeyHistory::deadline() const {
+  const auto cell = type_ == Type::string ? cells_.find({}) : cells_.end();
+  const auto has_lost = [&](const Dot& dot) {
+    return cell != cells_.end() && std::ranges::count(cell->second.values, dot, &Value::dot) > 0 &&
+           std::ranges::max(cell->second.values, {}, &Value::dot).dot != dot;
+  };
+  UnixMs longest = kNoExpiry;
+  for (const Deadline& each : deadlines_) {
+    if (has_lost(each.dot)) continue;
+    if (each.at == kNoExpiry) return kNoExpiry;
+    longest = std::max(longest, each.at);
+  }
+  return longest;
+}
+
+void KeyHistory::show(Block& out, Findings& found) {
+  const store::Entry* entry = out.data().find(database_, key_);
+  const bool existed = entry != nullptr, is_removal = is_removed_ || has_new_deadline_;
+  const UnixMs before = existed ? entry->expiry() : kNoExpiry;
+  if (std::exchange(is_removed_, false)) {
+    const auto string = type_ == Type::string ? cells_.find({}) : cells_.end();
+    const bool is_replaced = string != cells_.end() && !string->second.values.empty();
+    const bool is_list = existed && type_of(*entry) == Type::list && type_ == Type::list;
+    if (existed && !is_replaced && !is_list) out.run(database_, {"DEL", key_});
+    if (stream_ != nullptr) stream_->remove_if([](const Dot&) { return false; }, false);
+    touched_.clear();
+    for (const auto& [name, cell] : cells_)
+      if (!cell.is_empty()) touched_.insert(name);
+  }
+  if (list_ != nullptr && type_.value_or(Type::list) == Type::list) list_->show(database_, key_, out);
+  else if (list_ != nullptr) list_->hide();
+  if (stream_ != nullptr) stream_->show(database_, key_, out);
+  show_cells(out, found);
+
+  entry = out.data().find(database_, key_);
+  const bool is_new = !existed && entry != nullptr;
+  // A deadline that came while the key was missing has had an effect on other sites only.
+  if (!deadlines_.empty() && (is_new || entry == nullptr) && !(type_ == Type::string && is_removal))
+    found.repairs_deadline = true;
+  out.set_deadline(database_, key_, std::exchange(has_new_deadline_, false) || is_new ? deadline() : before);
+  // Sites that have more of it learn that its deadline is gone.
+  if (existed && entry == nullptr && !is_removal && before != kNoExpiry)
+    found.answer = resp::encode_command({"DEL", key_});
+}
+
+void KeyHistory::show_cells(Block& out, Findings& found) {
+  for (const Step& step : std::exchange(steps_, {})) {
+    if (touched_.contains(step.cell)) continue;
+    if (step.repairer) {
+      out.run(database_, Writes(step.command, database_, 0).next()->words);
+      replay(step.cell, &*step.repairer, out, found);
+    } else if (!run_change(step.command, step.cell, out)) {
+      found.conflicts.push_back({.kind = Conflict::Kind::increment,
+                                 .database = database_,
+                                 .key = key_,
+                                 .cell = std::string(step.cell)});
+      found.repairs.emplace_back(step.cell);
+    }
+  }
+  for (const Bytes name : std::exchange(touched_, {})) show_cell(name, out, found);
+}
+
+void KeyHistory::show_cell(Bytes name, Block& out, Findings& found) {
+  const Cell& cell = cells_[name];
+  if (!cell.values.empty())
+    out.run(database_,
+            put_command(*type_, key_, {name, std::ranges::max(cell.values, {}, &Value::dot).text}));
+  else if (out.data().find(database_, key_) != nullptr)
+    out.run(database_, remove_command(*type_, key_, name));
+  replay(name, nullptr, out, found);
+}
+
+// The changes of a cell: all, or those that an author had not seen.
+void KeyHistory::replay(Bytes name, const Author* unseen_by, Block& out, Findings& found) {
+  const Cell& cell = cells_[name];
+  if (cell.changes.empty()) return;
+  constexpr auto kSumMax = static_cast<long double>(std::numeric_limits<std::int64_t>::max());
+  if (unseen_by == nullptr && cell.others == 0 && cell.sum < kSumMax && cell.sum > -kSumMax) {
+    const std::string sum = std::to_string(static_cast<std::int64_t>(cell.sum));
+    if (out.run(database_, add_command(*type_, key_, {name, sum}, false))) return;
+  }
+  std::map<Dot, Bytes> commands;
+  for (const auto& [order, change] : cell.changes)
+    if (unseen_by == nullptr || !unseen_by->has_seen(change.dot))
+      commands[change.dot] = change.command;
+  bool has_failed = false;
+  for (const auto& [dot, command] : commands) has_failed |= !run_change(command, name, out);
+  if (has_failed)
+    found.conflicts.push_back({.kind = Conflict::Kind::increment,
+                               .database = database_,
+                               .key = key_,
+                               .cell = std::string(name)});
+}
+
+bool KeyHistory::run_change(Bytes command, Bytes name, Block& out) const {
+  Writes writes(command, database_, 0);
+  const Write& write = *writes.next();
+  if (equals_ignoring_case(write.words[0], "HPEXPIREAT")) return out.run(database_, {write.words[0], key_, write.words[2], "FIELDS", "1", name});
+  if (write.name == short_name("hpersist"))
+    return out.run(database_, {write.words[0], key_, "FIELDS", "1", name});
+  return out.run(database_, write.words);
+}
+
+}  // namespace banyan::active

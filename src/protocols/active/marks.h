@@ -1,0 +1,66 @@
+// Marks: what is remembered of writes that left the journal before all sites had them: which keys
+// and cells each site changed, and the sum of what it added. Copies (copy.h) need that.
+//
+// Invariants   A removal leaves no mark, so marks are bounded by the data that exist.
+//              The increments of the first seconds are kept one by one: a site may have got some of
+//              them without saying so.
+// Threads      None.
+#pragma once
+
+#include <map>
+#include <unordered_map>
+
+#include "protocols/active/edit.h"
+
+namespace banyan::active {
+
+class Marks {
+ public:
+  // `known`: writes that it has are left out.
+  void add(const Section& section, const Progress& known = {});
+  void erase(const Slots& slots);
+  Marks only(const Slots& slots) const;
+  void merge(Marks other) { slots_.merge(other.slots_); }
+  std::size_t keys() const;
+
+  struct Changes {
+    Time put = 0;  // when it was given a value; 0: it was only added to
+    std::optional<long double> sum{};
+    bool is_real = false;
+  };
+  struct Question {
+    std::span<const std::string> sites;
+    const Seen& known;  // only writes that it lacks count
+    unsigned database;
+    Bytes key;
+  };
+  bool has_key(const Question& question) const;
+  Changes of_cell(const Question& question, Bytes cell) const;
+
+  void pack(Packer& out, const Slots& slots) const;
+  static Marks unpack(Unpacker& in);
+
+ private:
+  struct Mark {
+    Dot last, put;
+    long double sum = 0;
+    bool has_sum = false, is_real = false;
+    std::vector<std::pair<Dot, long double>> early;
+  };
+  struct KeyMarks {
+    std::uint64_t owner = 0;  // the site and the database
+    Dot last;
+    std::map<std::uint64_t, Mark> cells;
+  };
+  struct SlotMarks {
+    Time since = 0;
+    std::unordered_map<std::uint64_t, KeyMarks> keys;
+  };
+
+  void add(const Edit& edit, const Dot& dot, Slot slot, std::uint64_t owner);
+  const KeyMarks* find(const Question& question, Bytes site) const;
+
+  std::map<Slot, SlotMarks> slots_;
+};
+
+}  // namespace banyan::active

@@ -1,0 +1,67 @@
+// Numbers and texts as bytes: the format of all that sites send to each other and store.
+//
+// Threads   None.
+// Failure   An Unpacker that meets the end of its input, or a number that is too large, gives zeros
+//           and empty texts from then on; is_good() tells.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "base/bytes.h"
+
+namespace banyan::active {
+
+struct Packer {
+  void number(std::uint64_t value) {
+    for (; value >= 0x80; value >>= 7) bytes += static_cast<char>(value | 0x80);
+    bytes += static_cast<char>(value);
+  }
+  void text(Bytes value) {
+    number(value.size());
+    bytes += value;
+  }
+
+  std::string bytes;
+};
+
+class Unpacker {
+ public:
+  explicit Unpacker(Bytes bytes) : rest_(bytes) {}
+
+  std::uint64_t number(std::uint64_t max = UINT64_MAX) {
+    std::uint64_t value = 0;
+    for (unsigned shift = 0; shift < 64 && !rest_.empty(); shift += 7) {
+      const auto byte = static_cast<unsigned char>(rest_.front());
+      rest_.remove_prefix(1);
+      value |= std::uint64_t{byte & 0x7FU} << shift;
+      if (byte >= 0x80) continue;
+      if (value <= max) return value;
+      break;
+    }
+    spoil();
+    return 0;
+  }
+  // Of items that follow, each of at least one byte.
+  std::size_t count() { return number(rest_.size()); }
+  Bytes text() {
+    const std::size_t size = count();
+    if (size > rest_.size()) spoil();
+    const Bytes value = rest_.substr(0, size);
+    rest_.remove_prefix(value.size());
+    return value;
+  }
+
+  void spoil() {
+    rest_ = {};
+    is_good_ = false;
+  }
+  bool is_good() const { return is_good_; }
+  bool is_at_end() const { return rest_.empty(); }
+
+ private:
+  Bytes rest_;
+  bool is_good_ = true;
+};
+
+}  // namespace banyan::active

@@ -1,0 +1,136 @@
+#include "protocols/active/peers.h"
+
+namespace banyan::active {
+
+void Report::pack(Packer& out) const {
+  has.pack(out);
+  out.number(is_complete ? 1 : 0);
+  out.number(kept.size());
+  for (const auto& [name, progress] : kept) {
+    out.text(name);
+    progress.pack(out);
+  }
+}
+
+Report Report::unpack(Unpacker& in) {
+  Report report{.has = Progress::unpack(in), .is_complete = in.number(1) != 0};
+  for (std::size_t left = in.count(); left > 0 && in.is_good(); --left) {
+    const std::string name(in.text());
+    report.kept[name] = Progress::unpack(in);
+  }
+  return report;
+}
+
+// ---- Follow or copy.
+
+Standing Standing::of(const Site& site, const Slots& slots, Data& data) {
+  Standing standing{.has = site.has().only(slots),
+                    .trimmed = site.trimmed().only(slots),
+                    .rested = site.rested().only(slots)};
+  for (const Progress::Span& span : standing.has.spans())
+    if (data.has_keys(Slots::of(span.first, span.last))) standing.filled.append({span.first, span.last});
+  return standing;
+}
+
+void Standing::pack(Packer& out) const {
+  for (const Progress* const each : {&has, &trimmed, &rested, &filled, &too_old, &copying})
+    each->pack(out);
+}
+
+Standing Standing::unpack(Unpacker& in) {
+  return {Progress::unpack(in), Progress::unpack(in), Progress::unpack(in),
+          Progress::unpack(in), Progress::unpack(in), Progress::unpack(in)};
+}
+
+Plan make_plan(const Standing& asking, const Standing& asked, bool has_later_name) {
+  const Slots slots = asking.has.only(asked.has).slots().without(asked.copying);
+  const Slots other_lacks = slots.only(asked.has.lacking(asking.trimmed));
+  Slots lacks = slots.only(asking.has.lacking(asked.trimmed));
+  lacks.add(slots.only(asking.too_old).without(other_lacks));
+  // What is at rest has left no marks: only a site that has it can tell what the other one changed.
+  const Slots both = lacks.only(other_lacks);
+  const Slots is_new = both.only(asking.has.lacking(asked.rested)).only(asked.filled);
+  const Slots other_is_new = both.only(asked.has.lacking(asking.rested)).only(asking.filled);
+  const Slots less = asking.has.map(asked.has, [&](const Seen& ours, const Seen& theirs) {
+    return std::pair(ours.bytes_beyond(theirs), !has_later_name) <
+ std::pair(theirs.bytes_beyond(ours), has_later_name);
+  });
+  Plan plan{.follow = slots.without(lacks).without(other_lacks),
+            .copy = lacks.without(other_lacks),
+            .refused = is_new.only(other_is_new)};
+  plan.copy.add(is_new.without(other_is_new));
+  plan.copy.add(both.without(is_new).without(other_is_new).only(less));
+  return plan;
+}
+
+// ---- Reports.
+
+bool Peers::hear(const std::string& from, const Report& report) {
+  has_[from].replace(report.has);
+  if (!site_.has().has(report.has)) return !report.is_complete;
+  for (const auto& [name, kept] : report.kept)
+    if (std::ranges::find(names_, name) != names_.end()) kept_[name].add(kept);
+  return true;
+}
+
+Progress Peers::has(const std::string& name) const {
+  Progress progress = site_.rested();
+  for (const auto* const told : {&has_, &kept_})
+    if (const auto found = told->find(name); found != told->end()) progress.add(found->second);
+  return progress;
+}
+
+Report Peers::report(const Slots& slots, const Progress& kept) const {
+  Report report{.has = site_.has().only(slots)};
+  for (const auto& [name, progress] : kept_) report.kept[name] = progress.only(slots);
+  report.kept[site_.name()] = kept.only(slots);
+  return report;
+}
+
+// ---- Trimming.
+
+Progress Peers::stable() const {
+  Progress stable = site_.has();
+  for (const std::string& name : names_) {
+    if (site_.given_up().contains(name)) continue;
+    const auto kept = kept_.find(name);
+    stable = stable.map(kept != kept_.end() ? kept->second : Progress(),
+                        [](Seen& seen, const Seen& other) { return seen = seen.common(other), true; });
+  }
+  stable.add(site_.rested());
+  return stable;
+}
+
+bool Peers::trim(const Limit& limit, Data& data) {
+  constexpr std::size_t kSectionsAtOnce = 256, kMarkedBytesAtOnce = 64 * 1024;
+  const Journal& journal = site_.journal();
+  const Progress stable = this->stable();
+  stable_end_ = std::max(stable_end_, journal.first());
+  const Journal::Number look_end = std::min(journal.end(), stable_end_ + kSectionsAtOnce);
+  while (stable_end_ < look_end && journal.at(stable_end_).lacking_in(stable).empty()) ++stable_end_;
+  if (stable_end_ >= checkpoint_.end) {
+    trimmable_end_ = stable_end_ == journal.end() ? stable_end_ : checkpoint_.stable;
+    checkpoint_ = {stable_end_, journal.end()};
+  }
+  Progress to = site_.trimmed();
+  Journal::Number end = journal.first();
+  std::size_t bytes = journal.section_bytes(), marked = 0;
+  for (; end < journal.end(); ++end) {
+    const Section& section = journal.at(end);
+    const bool is_forced = bytes > limit.bytes && section.time <= limit.spared;
+    if (end >= trimmable_end_ && !is_forced) break;
+    if (end - journal.first() == kSectionsAtOnce || marked > kMarkedBytesAtOnce) {
+      Site::write_trim(to, stable, data);
+      return true;
+    }
+    to.add(section.reached());
+    bytes -= section.memory_bytes();
+    if (end >= stable_end_) marked += section.bytes.size();
+  }
+  const Slots marked_slots = site_.rested().lacking(site_.trimmed());
+  if (end > journal.first() || !marked_slots.without(stable.lacking(site_.trimmed())).empty())
+    Site::write_trim(to, stable, data);
+  return stable_end_ == look_end && look_end < journal.end();
+}
+
+}  // namespace banyan::active

@@ -1,0 +1,125 @@
+// When writes come to rest, and what a site gets that was away for longer than the journal reaches.
+#include <gtest/gtest.h>
+
+#include "protocols/active/site_for_test.h"
+
+namespace banyan::active {
+namespace {
+
+using Keys = std::map<std::string, std::string>;
+
+void write_all(TestSites& sites, std::size_t site, const std::vector<std::vector<std::string>>& all) {
+  for (const std::vector<std::string>& words : all) {
+    sites.advance(1);
+    ASSERT_FALSE(sites[site].call(words).starts_with('-')) << words[0];
+  }
+}
+
+// Returns which one has copied the other.
+std::size_t copy_one(TestSites& sites) {
+  const Slots first = sites[0].plan(sites[1]).copy, second = sites[1].plan(sites[0]).copy;
+  EXPECT_NE(first.empty(), second.empty());
+  const std::size_t copier = first.empty() ? 1 : 0;
+  sites[copier].copy(sites[1 - copier], first.empty() ? second : first);
+  EXPECT_TRUE(sites.settle() && sites.agree());
+  return copier;
+}
+
+TEST(Rest, waits_for_all_sites_and_for_what_they_wrote_meanwhile) {
+  TestSites sites(3);
+  write_all(sites, 0, {{"SET", "k", "a"}});
+  write_all(sites, 2, {{"SET", "k", "c"}});
+  (void)sites[1].take(sites[0]);
+  (void)sites[0].take(sites[1]);
+  sites[0].maintain();
+  EXPECT_FALSE(sites[0].site().journal().empty()) << "the third site lacks it";
+  (void)sites[2].take(sites[0]);
+  (void)sites[0].take(sites[2], 0);
+  sites[0].maintain();
+  EXPECT_FALSE(sites[0].site().journal().empty()) << "its concurrent write is still to come";
+  ASSERT_TRUE(sites.settle() && sites.agree());
+  EXPECT_EQ(sites[0].site().journal().index_bytes(), 0U);
+}
+
+TEST(Rest, a_write_stays_while_one_that_it_makes_void_does) {
+  TestSites sites(3);
+  write_all(sites, 0, {{"SET", "k", "a"}});
+  write_all(sites, 1, {{"SADD", "k", "b"}});
+  for (const std::size_t site : {1U, 2U}) (void)sites[site].take(sites[0]);
+  for (const std::size_t site : {1U, 2U}) (void)sites[0].take(sites[site]);
+  sites[0].maintain();
+  write_all(sites, 2, {{"DEL", "k"}});
+  ASSERT_TRUE(sites.settle());
+  for (TestSite& site : sites) EXPECT_EQ(site.content(), Keys());
+}
+
+TEST(Rest, writers_of_the_past_are_forgotten) {
+  TestSites sites(2);
+  for (int i = 0; i < 20; ++i) {
+    sites[0].fail_over();
+    write_all(sites, 0, {{"INCR", "k"}});
+    write_all(sites, 1, {{"INCR", "k"}});
+    ASSERT_TRUE(sites.settle());
+    sites.advance(3'600'000);
+  }
+  EXPECT_LE(sites[1].site().has().spans()[0].seen.dots().size(), 3U);
+  EXPECT_EQ(sites[1].content(), (Keys{{"k", "40"}}));
+}
+
+TEST(Copy, keeps_what_both_sides_changed) {
+  for (const std::size_t busier : {0U, 1U}) {
+    TestSites sites(2, true);
+    write_all(sites, 0, {{"MSET", "n", "10", "gone0", "x", "gone1", "x", "reset", "5", "s", "x"},
+                         {"HSET", "h", "f", "1", "g", "1", "old0", "x", "old1", "x"},
+                         {"RPUSH", "l", "x"}});
+    ASSERT_TRUE(sites.settle());
+    write_all(sites, 0, {{"INCR", "n"}});
+    (void)sites[1].take(sites[0]);  // without the first site hearing of it
+    sites.advance(1000);
+    for (const std::size_t site : {0U, 1U}) {
+      const std::string own = std::to_string(site);
+      write_all(sites, site, {{"INCRBY", "n", "100"}, {"DEL", "gone" + own}, {"SET", "new" + own, own},
+                              {"HINCRBY", "h", "f", "2"}, {"HDEL", "h", "old" + own}, {"SET", "s", own},
+                              {"RPUSH", "l", "x"}, {"XADD", "x", "1-*", "f", own}});
+      sites.advance(20'000);
+      write_all(sites, site, {{"INCRBY", "n", "1000"}});
+    }
+    write_all(sites, 0, {{"DEL", "reset"}, {"INCR", "reset"}, {"RPUSH", "l", "y"}});
+    write_all(sites, 1, {{"INCRBY", "reset", "20"}});
+    write_all(sites, busier, {{"SET", "s2", std::string(2000, 'x')}, {"DEL", "s2"}});
+    for (TestSite& site : sites) site.maintain(0);
+    EXPECT_EQ(copy_one(sites), 1 - busier);
+    EXPECT_EQ(sites[0].content(), (Keys{{"h", "f=5 g=1"}, {"l", "x x y"}, {"n", "2211"}, {"new0", "0"},
+                                        {"new1", "1"}, {"reset", "21"}, {"s", "1"},
+                                        {"x", "1-0=0 1-1=1"}}));
+    EXPECT_EQ(sites[0].site().marks().keys() + sites[1].site().marks().keys(), 0U);
+  }
+}
+
+TEST(Copy, a_site_that_lost_everything_keeps_its_new_writes) {
+  TestSites sites(2, true);
+  write_all(sites, 0, {{"SET", "n", "10"}, {"SADD", "s", "x"}});
+  ASSERT_TRUE(sites.settle());
+  sites[0].start();
+  write_all(sites, 0, {{"INCR", "n"}, {"SADD", "s", "y"}, {"SET", "k", std::string(2000, 'x')}});
+  sites[0].maintain(0);
+  EXPECT_EQ(copy_one(sites), 0U);
+  EXPECT_EQ(sites[1].content()["n"], "11");
+  EXPECT_EQ(sites[1].content()["s"], "x y");
+}
+
+TEST(Copy, sites_with_data_that_the_other_never_had_refuse_each_other) {
+  TestSites sites(2, true);
+  for (const std::size_t site : {0U, 1U}) {
+    sites[site].peers().set_names({});
+    write_all(sites, site, {{"SET", "k", "v"}});
+    sites[site].maintain();
+  }
+  EXPECT_EQ(sites[0].plan(sites[1]).refused, Slots::all());
+  write_all(sites, 0, {{"DEL", "k"}});
+  EXPECT_EQ(sites[0].plan(sites[1]).copy, Slots::all());
+  EXPECT_TRUE(sites[1].plan(sites[0]).copy.empty());
+}
+
+}  // namespace
+}  // namespace banyan::active

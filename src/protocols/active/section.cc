@@ -1,0 +1,150 @@
+#include "protocols/active/section.h"
+
+#include "base/number.h"
+#include "data/store/keyspace.h"
+#include "resp/request_writer.h"
+
+namespace banyan::active {
+
+Progress Section::reached() const {
+  return had->map({}, [&](Seen& seen, const Seen&) {
+    seen.add(last());
+    seen.raise_floor(floor);
+    return true;
+  });
+}
+
+Progress Section::needed() const {
+  return had->map({}, [&](Seen& seen, const Seen&) {
+    seen.add({previous, writer, from});
+    return true;
+  });
+}
+
+Slots Section::lacking_in(const Progress& progress) const {
+  return had->map(progress, [&](Seen& seen, const Seen& theirs) {
+    seen = {};
+    return !theirs.has(last());
+  });
+}
+
+Section Section::narrowed(const Slots& slots, Position position) const {
+  Progress fewer = had->only(slots);
+  const bool has_all = fewer == *had;
+  if (has_all && position <= from) return *this;
+  Section part{.site = site,
+               .writer = writer,
+               .time = time,
+               .from = std::max(from, position),
+               .to = to,
+               .had = has_all ? had : std::make_shared<Progress>(std::move(fewer)),
+               .previous = position > from ? time : previous,
+               .floor = floor,
+               .database = database};
+  Position end = part.from;
+  unsigned selected = database;
+  Writes writes(*this);
+  while (const Write* const write = writes.next()) {
+    const Position begin = write->position - write->raw.size();
+    if (begin < part.from || !write->concerns(*part.had)) continue;
+    if (part.bytes.empty()) part.database = selected = write->database;
+    if (write->database != selected)
+      resp::append_command(part.bytes, {"SELECT", std::to_string(write->database)});
+    if (begin != end || write->database != selected)
+      resp::append_command(part.bytes, {"PING", note_text(Note::gap, std::to_string(begin))});
+    part.bytes += write->raw;
+    selected = write->database;
+    end = write->position;
+  }
+  return part;
+}
+
+void Section::pack(Packer& out, bool with_bytes) const {
+  out.text(site);
+  last().pack(out);
+  out.number(to - from);
+  had->pack(out);
+  out.number(previous);
+  out.number(floor);
+  out.number(database);
+  out.text(with_bytes ? Bytes(bytes) : Bytes());
+}
+
+Section Section::unpack(Unpacker& in, const Section* before) {
+  Section section{.site = std::string(in.text())};
+  const Dot last = Dot::unpack(in);
+  section.writer = last.writer;
+  section.time = last.time;
+  section.to = last.position;
+  section.from = last.position - in.number(last.position);
+  Progress had = Progress::unpack(in);
+  const bool is_shared = before != nullptr && *before->had == had;
+  section.had = is_shared ? before->had : std::make_shared<Progress>(std::move(had));
+  section.previous = in.number(last.time);
+  section.floor = in.number(last.time);
+  section.database = static_cast<unsigned>(in.number(UINT16_MAX));
+  section.bytes = in.text();
+  return section;
+}
+
+Write::Keys Write::keys() const {
+  switch (name) {
+    case short_name("del"):
+    case short_name("unlink"):
+      return {1, 1};
+    case short_name("mset"):
+    case short_name("msetnx"):
+      return {1, 2};
+    case short_name("xgroup"):
+      return {words.size() > 2 ? 2U : 0U};
+    case short_name("flushdb"):
+    case short_name("flushall"):
+    case short_name("function"):
+    case short_name("script"):
+    case short_name("ping"):
+      return {};
+    default:
+      return {words.size() > 1 ? 1U : 0U};
+  }
+}
+
+bool Write::concerns(const Slots& slots) const {
+  const Keys found = keys();
+  if (found.first == 0) return true;
+  for (std::size_t i = found.first; i < words.size(); i += found.step)
+    if (slots.at(store::slot_of(words[i])) != nullptr) return true;
+  return false;
+}
+
+const Write* Writes::next() {
+  write_.note.reset();
+  const char* begin = rest_.data();
+  while (rest_.starts_with('*')) {
+    write_.words.clear();
+    if (parser_.parse(rest_, kAnyCommand, write_.words) != resp::RequestParser::Outcome::command ||
+        write_.words.empty())
+      break;
+    rest_.remove_prefix(parser_.consumed());
+    position_ += parser_.consumed();
+    write_.name = short_name(write_.words[0]);
+    if (write_.name == short_name("ping")) {
+      write_.note = read_note(write_.words);
+      if (write_.note && write_.note->kind != Note::gap && write_.note->kind != Note::floor)
+        continue;
+      if (write_.note && write_.note->kind == Note::gap)
+        position_ = parse_unsigned(write_.note->content).value_or(position_);
+    } else if (write_.name == short_name("select")) {
+      write_.database = static_cast<unsigned>(parse_unsigned(write_.words.back()).value_or(0));
+    } else {
+      write_.raw = Bytes(begin, rest_.data());
+      write_.position = position_;
+      return &write_;
+    }
+    write_.note.reset();
+    begin = rest_.data();
+  }
+  rest_ = {};
+  return nullptr;
+}
+
+}  // namespace banyan::active

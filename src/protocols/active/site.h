@@ -1,0 +1,115 @@
+// Site: what a node of an active site knows of all sites' writes. It follows from a snapshot and
+// the replication log behind it, so a primary, its replicas and its append-only file have the same.
+//
+// Vocabulary   The site *has* writes (progress.h). Those that have left the journal are *trimmed*.
+//              Of these, those that all sites have are *at rest*; the others have left marks.
+//              Own writes belong to the *own slots*; in a cluster, a node may know of more.
+// Invariants   rested <= trimmed <= has. Each section of the journal comes behind all that its
+//              writer had seen. A section is merged only if its writer had seen all that is trimmed.
+// Threads      None.
+// Failure      Notes that cannot be read are passed over.
+#pragma once
+
+#include "protocols/active/marks.h"
+#include "protocols/active/merge.h"
+
+namespace banyan::active {
+
+// All that is known of some slots.
+struct SlotState {
+  Slots slots{};  // those that `has` lacks are forgotten
+  Progress has{}, trimmed{}, rested{};
+  std::vector<Section> sections{};
+  MergeState merge{};
+  Marks marks{};
+
+  static std::optional<SlotState> unpack(Unpacker& in);
+};
+
+class Site {
+ public:
+  Site(std::string name, const HashSecret& secret);
+  Site(const Site&) = delete;
+
+  const std::string& name() const { return name_; }
+  const Progress& has() const { return has_; }
+  const Progress& trimmed() const { return trimmed_; }
+  const Progress& rested() const { return rested_; }
+  const Slots& own_slots() const { return own_slots_; }
+  const std::set<std::string>& given_up() const { return given_up_; }
+  const Journal& journal() const { return journal_; }
+  const Marks& marks() const { return marks_; }
+  bool is_at_rest() const {
+ return journal_.empty() && merge_.state().repairs.empty() && rested_ == trimmed_;
+ }
+  Dot last_own() const { return {own_time_, writer_, position_}; }
+
+  // ---- From the log. `entries`: whole ones.
+  void read(Bytes entries);
+  std::string save() const;
+  bool load(Bytes saved);  // into a new Site
+  std::string pack(const Slots& slots) const;  // a SlotState
+  // Some of what will be needed when a site returns. True if there is more to do.
+  bool index_some(std::size_t bytes) { return !journal_.index(journal_.end(), bytes); }
+
+  // ---- On a primary, which has read all of its log. What these write, it reads.
+  static std::string stamp_text(Writer writer);  // for Log::stamp_with()
+  // `has_keys`: if nothing is known of the slots, these are of a past that no other site has.
+  static void write_own_slots(const Slots& slots, bool has_keys, Data& data);
+  static void write_forget(const Slots& slots, Data& data);
+  static void write_given_up(const std::set<std::string>& sites, Data& data);
+  // The journal loses the sections that `to` has. `stable`: what all sites have.
+  static void write_trim(const Progress& to, const Progress& stable, Data& data);
+  void write_floor(Data& data) const;  // if that lets it forget a writer
+  // True if some are left.
+  bool write_repairs(Data& data, std::size_t bytes);
+
+  enum class Verdict : std::uint8_t {
+    taken,    // or it was here already
+    early,    // this site lacks something that comes before it
+    too_old,  // its writer had not seen all that is trimmed here
+  };
+  // What it says of these slots. Call finish() before `out` goes, or anything else is written.
+  Verdict take(const Section& section, const Slots& slots, Block& out);
+  void finish(Block& out);
+  std::size_t waiting_size() const { return merge_.waiting_size(); }
+
+ private:
+  void read_note(const NoteView& note, Bytes raw, Bytes behind);
+  void read_stamp(Bytes text);
+  void read_own_slots(Unpacker in);
+  void read_merged(Unpacker in, Bytes behind);
+  void read_trim(Unpacker in);
+  void replace(SlotState state);
+  void add_own(Bytes raw);
+  void end_own();
+  void add_last();
+  Position take_part(Section part, Block& out);
+  void finish(Block& out, Merge::Answers answers);
+
+  const std::string name_;
+  Journal journal_;
+  Merge merge_;
+  Marks marks_;
+  Progress has_, trimmed_, rested_;
+  Slots own_slots_;
+  std::set<std::string> given_up_;
+  Time clock_ = 0;  // the latest that it has
+
+  // The own writer.
+  Writer writer_ = 0;
+  Position position_ = 0;
+  Time stamp_ = 0, own_time_ = 0;
+  unsigned own_database_ = 0;
+  bool has_seen_more_ = true;  // since its last write
+  std::shared_ptr<const Progress> had_;
+  std::optional<Section> open_;
+
+  // The log.
+  unsigned database_ = 0;
+  bool is_in_outcome_ = false;
+  bool has_merged_ = false;  // what it reads now is what take() wrote
+  resp::RequestParser parser_;
+};
+
+}  // namespace banyan::active

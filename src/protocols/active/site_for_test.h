@@ -1,0 +1,228 @@
+// TestSite: one site without a server: real commands on a keyspace, the core, and a replica of the
+// core that reads the same log. Sites take each other's sections by a call.
+#pragma once
+
+#include "commands/keys.h"
+#include "commands/keys/families.h"
+#include "data/persist/value_commands.h"
+#include "protocols/active/copy.h"
+#include "protocols/active/peers.h"
+#include "protocols/active/site_rules.h"
+#include "resp/request_writer.h"
+
+namespace banyan::active {
+
+class TestSite final : public Data {
+ public:
+  static const commands::Registry& registry() {
+    static const commands::Registry kRegistry(keys::data_families());
+    return kRegistry;
+  }
+
+  // Only one whose keys lie `by_slot` can copy, or be copied.
+  TestSite(unsigned number, const std::vector<std::string>& names, bool by_slot = false)
+      : names_(names),
+        number_(number),
+        keyspace_({.databases = 2, .secret = {1, 2}, .by_slot = by_slot}),
+        rules_(registry(), [](Bytes) {}) {
+    rules_.set_site_number(number);
+    rules_.set_unlogged(merging_);
+    context_.site = &rules_;
+    start();
+  }
+  // Empty, as new.
+  void start() {
+    for (unsigned database = 0; database < 2; ++database) (void)keyspace_.detach(database);
+    set_site(std::make_unique<Site>(names_[number_], keyspace_.secret()));
+    replica_ = std::make_unique<Site>(names_[number_], keyspace_.secret());
+    conflicts.clear();
+    Site::write_own_slots(Slots::all(), false, *this);
+  }
+  // The replica goes on from a snapshot of itself, as a new writer.
+  void fail_over() {
+    const std::string saved = replica_->save();
+    for (auto* const each : {&site_, &replica_}) {
+      *each = std::make_unique<Site>(names_[number_], keyspace_.secret());
+      CHECK((*each)->load(saved));
+    }
+    set_site(std::move(site_));
+  }
+
+  Site& site() { return *site_; }
+  Peers& peers() { return *peers_; }
+  UnixMs& clock() { return context_.now; }
+
+  // As a client. The reply as RESP.
+  std::string call(const std::vector<std::string>& given) {
+    const Command words(given.begin(), given.end());
+    const std::string reply = invoke(client_, words).second;
+    const commands::Effects& effects = context_.effects;
+    std::string logged(effects.encoded());
+    if (effects.verbatim() && effects.dirty() > 0) resp::append_command(logged, words);
+    if (!logged.empty()) log(0, logged, 0);
+    return reply;
+  }
+  void expire() {
+    for (const auto& [key, value] : content()) (void)call({"EXISTS", key});
+  }
+
+  // Up to `count` sections that it lacks, and then the report. False if nothing has changed.
+  bool take(TestSite& other, std::size_t count = SIZE_MAX) {
+    const Progress before = site_->has();
+    Block out(*this);
+    for (const Section& section : other.site().journal().sections()) {
+      if (section.lacking_in(site_->has()).empty()) continue;
+      if (count-- == 0) break;
+      Packer packed;
+      section.pack(packed);
+      Unpacker in(packed.bytes);
+      verdict = site_->take(Section::unpack(in), Slots::all(), out);
+      if (verdict != Site::Verdict::taken) break;
+    }
+    site_->finish(out);
+    (void)peers_->hear(other.site().name(), other.peers().report(Slots::all(), other.site().has()));
+    return site_->has() != before;
+  }
+  void maintain(std::size_t journal_bytes = SIZE_MAX) {
+    while (site_->write_repairs(*this, SIZE_MAX) || peers_->trim({journal_bytes}, *this)) {
+    }
+    site_->write_floor(*this);
+  }
+  Plan plan(TestSite& other) {
+    return make_plan(Standing::of(*site_, Slots::all(), *this),
+                     Standing::of(other.site(), Slots::all(), other), number_ > other.number_);
+  }
+  void copy(TestSite& other, const Slots& slots) {
+    ++writer_;
+    CHECK(take_copy(*site_, make_copy(other.site(), slots, SIZE_MAX, other), slots, names_, *this) ==
+          slots.slots());
+  }
+
+  // Of database 0; without the groups of streams, and whatever the order in a table.
+  std::map<std::string, std::string> content() {
+    std::map<std::string, std::string> all;
+    keyspace_.for_each(0, [&](const store::Entry& entry) {
+      std::string commands;
+      persist::append_as_commands(commands, entry);
+      std::vector<std::string> parts;
+      Writes writes(commands, 0, 0);
+      while (const Write* const write = writes.next()) describe(*write, parts);
+      if (type_of(entry) != Type::list) std::ranges::sort(parts);
+      std::string& text = all[std::string(entry.key())];
+      for (const std::string& part : parts) text += (text.empty() ? "" : " ") + part;
+    });
+    return all;
+  }
+
+  bool run(unsigned database, std::span<const Bytes> words) override {
+    merging_.database = database;
+    if (short_name(words[0]) == short_name("flushdb")) return keyspace_.detach(database), true;
+    return invoke(merging_, words).first;
+  }
+  void log(unsigned database, Bytes commands, unsigned) override {
+    std::string entry =
+        resp::encode_command({"PING", Site::stamp_text(writer_) + std::to_string(context_.now)});
+    resp::append_command(entry, {"MULTI"});
+    resp::append_command(entry, {"SELECT", std::to_string(database)});
+    resp::append_command(entry += commands, {"EXEC"});
+    site_->read(entry);
+    replica_->read(entry);
+  }
+  store::Keyspace& keyspace() override { return keyspace_; }
+  UnixMs now() const override { return context_.now; }
+  void on_conflict(Conflict conflict) override { conflicts.push_back(std::move(conflict)); }
+
+  std::vector<Conflict> conflicts;
+  Site::Verdict verdict = Site::Verdict::taken;  // of the last section
+
+ private:
+  void set_site(std::unique_ptr<Site> site) {
+    site_ = std::move(site);
+    peers_.emplace(*site_);
+    std::vector<std::string> others = names_;
+    std::erase(others, names_[number_]);
+    peers_->set_names(others);
+    ++writer_;
+  }
+
+  static void describe(const Write& write, std::vector<std::string>& parts) {
+    const Edit edit = read_edit(write, write.keys().first);
+    if (edit.action == Edit::Action::list)
+      parts.insert(parts.end(), write.words.begin() + 2, write.words.end());
+    if (edit.action == Edit::Action::deadline) parts.push_back("until:" + std::to_string(*edit.deadline));
+    if (edit.action == Edit::Action::change) parts.emplace_back(write.raw);
+    for (const Edit::Cell& cell : edit.action == Edit::Action::put ? edit.cells : decltype(edit.cells)()) {
+      const Bytes value = edit.type == Type::stream ? write.words.back() : cell.value;
+      if (edit.type == Type::stream && value == "y") continue;  // stands in for a deleted entry
+      parts.push_back(std::string(cell.name) + (cell.name.empty() || value.empty() ? "" : "=") + std::string(value));
+    }
+  }
+
+  std::pair<bool, std::string> invoke(commands::Session& session, std::span<const Bytes> words) {
+    const commands::Found found = registry().resolve(words);
+    context_.effects.begin(true);
+    if (found.spec == nullptr || found.spec->run == nullptr || !found.spec->arity.accepts(words.size()))
+      return {false, "-ERR"};
+    std::vector<commands::KeyPosition> positions;
+    (void)commands::find_keys(*found.spec, words, positions);
+    std::vector<store::Key> keys;
+    for (const commands::KeyPosition& each : positions) keys.push_back(keyspace_.key(words[each.word]));
+    context_.expiry = &session == &client_ ? commands::ExpiryMode::remove : commands::ExpiryMode::ignore;
+    resp::Output output;
+    resp::ReplyWriter reply(output, session.protocol);
+    commands::Call call{.words = words,
+                        .keys = keys,
+                        .spec = *found.spec,
+                        .session = session,
+                        .db = commands::Database(context_, session.database),
+                        .reply = reply,
+                        .registry = registry(),
+                        .string_bytes_max = 1 << 20};
+    const Result<> result = rules_.run(call, found.id);
+    return {result.has_value(), result ? output.text() : "-" + result.error().reply_line()};
+  }
+
+  const std::vector<std::string> names_;
+  const unsigned number_;
+  Writer writer_ = (number_ + 1) * Writer{1'000'000'000};
+  store::Keyspace keyspace_;
+  commands::Context context_{.keyspace = keyspace_, .rng = Rng(1), .now = 1'700'000'000'000};
+  commands::Session client_{.authenticated = true}, merging_{.authenticated = true};
+  Rules rules_;
+  std::unique_ptr<Site> site_, replica_;
+  std::optional<Peers> peers_;
+};
+
+class TestSites : public std::deque<TestSite> {
+ public:
+  explicit TestSites(unsigned count, bool by_slot = false) {
+    std::vector<std::string> names;
+    for (unsigned i = 0; i < count; ++i) names.emplace_back(1, static_cast<char>('a' + i));
+    for (unsigned i = 0; i < count; ++i) emplace_back(i, names, by_slot);
+  }
+  void advance(UnixMs ms) {
+    for (TestSite& site : *this) site.clock() += ms;
+  }
+  // Until each has all that the others have.
+  void exchange() {
+    for (bool any = true; std::exchange(any, false);)
+      for (TestSite& site : *this)
+        for (TestSite& other : *this) any = (&site != &other && site.take(other)) || any;
+  }
+  // Also repairs and expiry. False if they do not come to rest.
+  bool settle() {
+    for (int round = 0; round < 20; ++round) {
+      exchange();
+      for (TestSite& site : *this) site.expire();
+      for (TestSite& site : *this) site.maintain();
+      if (std::ranges::all_of(*this, [](TestSite& site) { return site.site().is_at_rest(); }))
+        return true;
+    }
+    return false;
+  }
+  bool agree() {
+    return std::ranges::all_of(*this, [&](TestSite& site) { return site.content() == front().content(); });
+  }
+};
+
+}  // namespace banyan::active

@@ -1,0 +1,309 @@
+#include "protocols/active/site_rules.h"
+
+#include "commands/keys.h"
+#include "commands/streams/stream_args.h"
+#include "data/values/list.h"
+#include "protocols/active/data.h"
+
+namespace banyan::active {
+
+namespace {
+
+using commands::Call;
+using Words = std::vector<std::string>;
+
+Result<> run_handler(Call& call) { return call.spec.run(call); }
+void log(Call& call, const Words& words) {
+  call.effects().instead(Command(words.begin(), words.end()));
+}
+
+// Runs the handler; true if it has changed something.
+Result<bool> changes(Call& call) {
+  TRY_DO(run_handler(call));
+  return call.effects().dirty() > 0;
+}
+
+// The last command that the handler wants to be logged.
+Words logged(const Call& call) {
+  if (call.effects().verbatim()) return {call.words.begin(), call.words.end()};
+  Words words;
+  Writes writes(call.effects().encoded(), 0, 0);
+  while (const Write* const write = writes.next()) words.assign(write->words.begin(), write->words.end());
+  return words;
+}
+
+// Other sites may have more of it; but what this one had is gone, with its deadline.
+void log_if_gone(Call& call, Bytes key) {
+  if (call.db.peek(call.db.key(key)) != nullptr) return;
+  if (call.effects().verbatim()) call.effects().instead(call.words);
+  call.effects().instead({"DEL", key});
+}
+
+Result<> shrink(Call& call, const Rules&) {
+  TRY(const bool has_changed, changes(call));
+  if (const Words words = has_changed ? logged(call) : Words(); words.size() > 1)
+    log_if_gone(call, words[1]);
+  return {};
+}
+
+// Also if nothing has changed: a concurrent removal must not take the member.
+Result<> add_members(Call& call, const Rules&) {
+  TRY(const bool has_changed, changes(call));
+  const bool has_options = call.spec.name == "zadd" && !parse_double(call.arg(2));
+  if (!has_changed && !has_options) call.effects().instead(call.words);
+  return {};
+}
+
+Result<> add_real(Call& call, const Rules&) {
+  TRY_DO(run_handler(call));
+  call.effects().take_back();
+  call.effects().instead(call.words);
+  return {};
+}
+
+Result<> move_member(Call& call, const Rules&) {
+  TRY(const bool has_changed, changes(call));
+  if (!has_changed) return {};
+  call.effects().instead({"SADD", call.arg(2), call.arg(3)});
+  call.effects().instead({"SREM", call.arg(1), call.arg(3)});
+  log_if_gone(call, call.arg(1));
+  return {};
+}
+
+// Conditions are judged here.
+Result<> set_deadline(Call& call, const Rules&) {
+  TRY(const bool has_changed, changes(call));
+  const store::Entry* const entry = has_changed ? call.db.peek(call.key()) : nullptr;
+  if (entry == nullptr) return {};
+  call.effects().take_back();
+  call.effects().instead({"PEXPIREAT", call.arg(1), std::to_string(entry->expiry())});
+  return {};
+}
+
+Result<> refuse(Call& call, const Rules&) {
+  return fail(upper(call.spec.name) + " is not allowed on an active site");
+}
+
+// ---- Whole values.
+
+void log_whole(Call& call, unsigned database, const store::Key& key) {
+  const bool is_other = database != call.db.number();
+  const std::string commands = whole_commands(key.text, call.db.other(database).peek(key));
+  if (is_other) call.effects().instead({"SELECT", std::to_string(database)});
+  Writes writes(commands, 0, 0);
+  while (const Write* const write = writes.next()) {
+    if (write->note) call.effects().instead({"PING", note_text(Note::whole, write->note->content)});
+    call.effects().instead(write->words);
+  }
+  if (is_other) call.effects().instead({"SELECT", std::to_string(call.db.number())});
+}
+
+Result<> write_whole(Call& call, const Rules&) {
+  TRY(const bool has_changed, changes(call));
+  if (!has_changed) return {};
+  call.effects().take_back();
+  unsigned database = call.db.number();
+  if (call.spec.name == "move") log_whole(call, static_cast<unsigned>(*parse_int(call.arg(2))), call.key());
+  for (std::size_t i = 3; call.spec.name == "copy" && i + 1 < call.size(); ++i)
+    if (call.is(i, "DB")) database = static_cast<unsigned>(*parse_int(call.arg(++i)));
+  std::vector<commands::KeyPosition> keys;
+  (void)commands::find_keys(call.spec, call.words, keys);
+  for (const commands::KeyPosition& key : keys)
+    if (!has(key.flags, commands::KeyFlag::ro)) log_whole(call, database, call.db.key(call.arg(key.word)));
+  return {};
+}
+
+// ---- Lists.
+
+const store::Entry* find_list(Call& call, Bytes key) {
+  const store::Entry* const entry = call.db.peek(call.db.key(key));
+  return entry != nullptr && entry->type() == values::Type::list ? entry : nullptr;
+}
+
+// For Note::list, before the command runs.
+std::string places_of(Call& call, const values::ListView& list) {
+  const auto size = static_cast<std::int64_t>(list.size());
+  const std::int64_t number = parse_int(call.arg(call.size() > 2 ? 2 : 1)).value_or(0);
+  if (call.spec.name == "lset") return "," + std::to_string(number < 0 ? number + size : number);
+  const bool inserts = call.spec.name == "linsert", is_backward = !inserts && number < 0;
+  if (!inserts && call.spec.name != "lrem") return "";
+  const std::uint64_t wanted = inserts       ? 1
+                               : number == 0 ? UINT64_MAX
+                                             : static_cast<std::uint64_t>(std::abs(std::max(number, -size)));
+  const auto value = encodings::ListpackValue::of(call.arg(3));
+  std::vector<std::int64_t> found;
+  std::int64_t at = is_backward ? size - 1 : 0;
+  list.visit(static_cast<std::size_t>(at), list.size(), is_backward, [&](const auto& element) {
+    if (element.equals(value)) found.push_back(at + (inserts && call.is(2, "after") ? 1 : 0));
+    at += is_backward ? -1 : 1;
+    return found.size() < wanted;
+  });
+  std::ranges::sort(found);
+  std::string text;
+  for (const std::int64_t place : found) text += "," + std::to_string(place);
+  return text;
+}
+
+Result<> change_list(Call& call, const Rules&) {
+  std::map<Bytes, std::size_t> lengths;
+  std::string places;
+  for (const store::Key& key : call.keys)
+    if (const store::Entry* const entry = find_list(call, key.text)) {
+      lengths[key.text] = values::ListView(entry->body()).size();
+      places = places_of(call, values::ListView(entry->body()));
+    }
+  TRY(const bool has_changed, changes(call));
+  if (!has_changed) return {};
+  Words words = logged(call);
+  call.effects().take_back();
+  const std::uint64_t name = short_name(words[0]);
+  if (name == short_name("lpushx") || name == short_name("rpushx")) {
+    words[0].pop_back();
+    return log(call, words), Result<>();
+  }
+  std::size_t length = lengths[words[1]];
+  // A move pushes first: a list that turns on itself is never empty.
+  if (name == short_name("lmove") || equals_ignoring_case(words[0], "rpoplpush")) {
+    const bool from_head = words.size() > 3 && equals_ignoring_case(words[3], "left");
+    const bool to_head = words.size() < 5 || equals_ignoring_case(words[4], "left");
+    IntegerText room;
+    const values::ListView target(find_list(call, words[2])->body());
+    const auto moved = target.peek(to_head ? encodings::ListEnd::head : encodings::ListEnd::tail);
+    call.effects().instead({to_head ? "LPUSH" : "RPUSH", words[2], moved.as_text(room)});
+    if (words[1] == words[2]) ++length;
+    words = {from_head ? "LPOP" : "RPOP", words[1]};
+  }
+  call.effects().instead({"PING", note_text(Note::list, std::to_string(length) + places)});
+  log(call, words);
+  log_if_gone(call, words[1]);
+  return {};
+}
+
+// ---- Streams.
+
+const values::StreamValue* find_stream_value(Call& call) {
+  const store::Entry* const entry = call.db.peek(call.key());
+  return entry != nullptr && entry->type() == values::Type::stream
+             ? &values::Stream::of(entry->body())
+             : nullptr;
+}
+
+std::string id_text(values::StreamId id) { return std::string(values::StreamIdText(id).text()); }
+
+void log_trim(Call& call, const values::StreamValue& stream) {
+  values::StreamReader reader(stream, values::kStreamIdMin, values::kStreamIdMax);
+  const values::StreamId first =
+      reader.next() ? reader.entry().id : stream.last_id().next().value_or(values::kStreamIdMax);
+  call.effects().instead({"XTRIM", call.arg(1), "MINID", id_text(first)});
+  if (stream.size() == 0 && first == stream.last_id()) call.effects().instead({"XDEL", call.arg(1), id_text(first)});
+}
+
+Result<> trim_stream(Call& call, const Rules&) {
+  TRY(const bool has_changed, changes(call));
+  if (!has_changed) return {};
+  call.effects().take_back();
+  log_trim(call, *find_stream_value(call));
+  return {};
+}
+
+// "$" is another ID on other sites.
+Result<> place_group(Call& call, const Rules&) {
+  TRY_DO(run_handler(call));
+  Words words(call.words.begin(), call.words.end());
+  words[4] = id_text(find_stream_value(call)->find_group(words[3])->last_id);
+  call.effects().take_back();
+  log(call, words);
+  return {};
+}
+
+}  // namespace
+
+Result<> Rules::add_entry(Call& call, const Rules& rules) {
+  TRY(const streams::StreamAddOptions options, streams::parse_xadd(call));
+  const values::StreamValue* stream = find_stream_value(call);
+  const values::StreamId last = stream != nullptr ? stream->last_id() : values::StreamId();
+  const std::uint64_t size = stream != nullptr ? stream->size() : 0;
+  values::StreamId id = options.id;
+  if (!options.has_id) id.ms = std::max(last.ms, static_cast<std::uint64_t>(call.now()));
+  Command words(call.words.begin(), call.words.end());
+  std::string chosen;
+  if (!(options.has_id && options.has_seq) && last.seq < UINT64_MAX - kSitesMax) {
+    const std::uint64_t least = id.ms == last.ms ? last.seq + 1 : 0;
+    id.seq = least + (rules.site_number_ + kSitesMax - least % kSitesMax) % kSitesMax;
+    words[options.id_word] = chosen = id_text(id);
+  }
+  const std::span<const Bytes> received = std::exchange(call.words, words);
+  const Result<bool> has_changed = changes(call);
+  call.words = received;
+  if (!has_changed) return std::unexpected(has_changed.error());
+  if (!*has_changed) return {};
+  stream = find_stream_value(call);
+  words.erase(words.begin() + 2, words.begin() + static_cast<std::ptrdiff_t>(options.id_word));
+  words[2] = chosen = id_text(stream->last_id());
+  call.effects().take_back();
+  call.effects().instead(words);
+  if (stream->size() <= size) log_trim(call, *stream);
+  return {};
+}
+
+// With its deadline: other sites may have another one to keep.
+Result<> Rules::set(Call& call, const Rules& rules) {
+  if (call.size() == 3) return run_handler(call);
+  TRY(const bool has_changed, changes(call));
+  const store::Entry* const entry = has_changed ? call.db.peek(call.key()) : nullptr;
+  if (entry == nullptr) return {};
+  const auto has_word = [&](Bytes word) {
+    return std::ranges::any_of(call.words.subspan(3),
+                               [&](Bytes each) { return equals_ignoring_case(each, word); });
+  };
+  if (entry->has_expiry() && has_word("NX")) rules.on_lock_(call.arg(1));
+  if (!has_word("KEEPTTL")) return {};
+  call.effects().take_back();
+  log_whole(call, call.db.number(), call.key());
+  return {};
+}
+
+Rules::Form Rules::form_of(const commands::CommandSpec& spec) {
+  const std::pair<Form, Bytes> forms[] = {
+      {set, " set "},
+      {add_members, " sadd zadd "},
+      {add_real, " incrbyfloat hincrbyfloat "},
+      {move_member, " smove "},
+      {set_deadline, " expire expireat pexpire pexpireat "},
+      {refuse, " swapdb "},
+      {add_entry, " xadd "},
+      {trim_stream, " xtrim "},
+      {place_group, " xgroup|create xgroup|setid "},
+      {change_list,
+       " blmove blmpop blpop brpop brpoplpush linsert lmove lmpop lpop lpushx lrem lset ltrim rpop"
+       " rpoplpush rpushx "},
+      {shrink,
+       " bzmpop bzpopmax bzpopmin hdel hexpire hexpireat hgetdel hgetex hpexpire hpexpireat hsetex"
+       " spop srem zmpop zpopmax zpopmin zrem zremrangebylex zremrangebyrank zremrangebyscore "},
+      {nullptr,
+       " append bitfield decr decrby del delifeq flushall flushdb geoadd getdel getex getset hincrby"
+       " hmset hpersist hset hsetnx incr incrby lpush migrate mset msetnx persist pfadd psetex rpush"
+       " setbit setex setnx setrange unlink xack xautoclaim xclaim xdel xreadgroup xsetid zincrby "}};
+  const std::string name = " " + std::string(spec.name) + " ";
+  for (const auto& [form, names] : forms)
+    if (names.contains(name)) return form;
+  // Filters, functions and groups of streams are logged as they are.
+  const bool is_plain = name.contains('|') || (name.contains('.') && spec.name != "cms.merge");
+  return has(spec.flags, commands::Flag::write) && !is_plain ? write_whole : nullptr;
+}
+
+Rules::Rules(const commands::Registry& registry, std::function<void(Bytes)> on_lock)
+    : on_lock_(std::move(on_lock)) {
+  for (std::uint32_t id = 0; id < registry.id_count(); ++id)
+    forms_.push_back(form_of(registry.by_id(id)));
+}
+
+Result<> Rules::run(Call& call, std::size_t id) const {
+  if (&call.session == unlogged_) call.effects().begin(false);
+  const Form form = forms_[id];
+  if (form == nullptr || !call.effects().wanted() || call.session.imports_slots)
+    return call.spec.run(call);
+  return form(call, *this);
+}
+
+}  // namespace banyan::active

@@ -1,0 +1,42 @@
+// Rules: how commands run on an active site, so that their effects can be merged.
+//
+// What they do A command that makes a value from other keys is logged as that value. One that
+//              removes the last member also logs DEL. Changes of lists say how long the list was.
+//              Increments of reals stay increments. IDs of stream entries name the site: their
+//              sequence number, divided by eight, leaves the site's number. SWAPDB is refused.
+// Threads      Any worker runs commands; the rest alone on the node.
+#pragma once
+
+#include <functional>
+
+#include "commands/call.h"
+#include "commands/registry.h"
+
+namespace banyan::active {
+
+inline constexpr unsigned kSitesMax = 8;
+
+class Rules final : public commands::SiteRules {
+ public:
+  // `on_lock`: called by any worker for a SET NX with a lifetime, which may be a lock.
+  Rules(const commands::Registry& registry, std::function<void(Bytes key)> on_lock);
+
+  void set_site_number(unsigned number) { site_number_ = number; }
+  // Commands of this session run as they are, and are not logged.
+  void set_unlogged(const commands::Session& session) { unlogged_ = &session; }
+
+  Result<> run(commands::Call& call, std::size_t id) const override;
+
+ private:
+  using Form = Result<> (*)(commands::Call&, const Rules&);
+  static Form form_of(const commands::CommandSpec& spec);
+  static Result<> set(commands::Call& call, const Rules& rules);
+  static Result<> add_entry(commands::Call& call, const Rules& rules);
+
+  std::vector<Form> forms_;  // by command; null: logged as on any primary
+  std::function<void(Bytes)> on_lock_;
+  unsigned site_number_ = 0;
+  const commands::Session* unlogged_ = nullptr;
+};
+
+}  // namespace banyan::active

@@ -1,0 +1,48 @@
+"""Active sites, each one server, whose links can be cut."""
+from .cutter import Cutter
+from .nodes import Node, Nodes, Skip, server_path
+from .ports import free_port
+from .wait import wait_until
+
+
+def is_at_rest(node: Node) -> bool:
+    state = node.info("active")
+    return state["active_state"] in ("online", "replica") and state["active_fresh_bytes"] == "0"
+
+
+class Sites:
+    """What one gets of another passes a cutter: doors["ams", "fra"] is where ams follows fra."""
+
+    def __init__(self, nodes: Nodes, names: tuple[str, ...] = ("ams", "fra"), **settings):
+        if not server_path().exists():
+            raise Skip(f"{server_path().name} is not built")
+        ports = {name: free_port() for name in names}
+        self.doors = {(name, other): Cutter(ports[other])
+                      for name in names for other in names if name != other}
+        nodes.cutters.extend(self.doors.values())
+        self.nodes: list[Node] = []
+        for name in names:
+            peers = [word for other in names if other != name
+                     for word in (other, "127.0.0.1", str(self.doors[name, other].port))]
+            mine = {"save": "", "active-site": name, "enable-debug-command": "yes",
+                    "active-peer": peers,
+                    **{key.replace("_", "-"): value for key, value in settings.items()}}
+            node = Node(server_path(), nodes.folder / name, mine, ports[name])
+            nodes.nodes.append(node)
+            self.nodes.append(node)
+            node.start()
+        self.wait_equal()
+
+    def wait_equal(self) -> None:
+        wait_until(lambda: all(is_at_rest(node) for node in self.nodes)
+                   and len({node.call("DEBUG", "DIGEST") for node in self.nodes}) == 1,
+                   "all sites have the same data", 60)
+
+    def cut(self) -> None:
+        for door in self.doors.values():
+            door.refuse()
+            door.cut()
+
+    def mend(self) -> None:
+        for door in self.doors.values():
+            door.resume()
