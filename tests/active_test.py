@@ -41,7 +41,7 @@ def test_both_sites_take_writes_and_agree_after_a_cut(nodes: Nodes):
     assert ams.call("LRANGE", "jobs", 0, -1) == [b"b", b"c"]
     assert ams.call("GET", "title") == b"second"
     assert ams.call("ACTIVE", "CONFLICTS") == [[b"value", 0, b"title", b"", b"first", b"ams"]]
-    assert listener.read()[2] == b'value 0 "title" "" "first" ams'
+    assert listener.answer()[2] == b'value 0 "title" "" "first" ams'
 
 
 def test_waiting_clients_and_subscribers_hear_of_the_other_site(nodes: Nodes):
@@ -51,8 +51,8 @@ def test_waiting_clients_and_subscribers_hear_of_the_other_site(nodes: Nodes):
     waiter.send("BLPOP", "jobs", 0)
     ams.call("RPUSH", "jobs", "a")
     ams.call("PUBLISH", "news", "hello")
-    assert waiter.read() == [b"jobs", b"a"]
-    assert listener.read() == [b"message", b"news", b"hello"]
+    assert waiter.answer() == [b"jobs", b"a"]
+    assert listener.answer() == [b"message", b"news", b"hello"]
     wait_until(lambda: ams.call("EXISTS", "jobs") == 0, "the job is gone on both sites")
 
 

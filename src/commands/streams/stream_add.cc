@@ -174,7 +174,7 @@ Result<> xsetid(Call& call) {
   counters.last_id = id;
   if (options.entries_added) counters.entries_added = *options.entries_added;
   if (!options.max_deleted_id.is_zero()) counters.max_deleted_id = options.max_deleted_id;
-  stream.set_counters(counters, call.db.context().limits);
+  stream.set_counters(counters);
   call.db.changed(call.key(), EventKind::stream, "xsetid");
   call.reply.ok();
   return {};

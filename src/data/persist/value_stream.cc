@@ -184,6 +184,10 @@ Result<StreamValue::Blocks> read_blocks(RdbReader& reader) {
     TRY(const Bytes raw, reader.string(scratch));
     if (raw.size() != kRawStreamIdBytes) return reader.corrupt("stream: a block without its ID");
     const StreamId id = values::read_raw_stream_id(raw.data());
+    if (StreamEntry last; !blocks.empty() && id <= before && blocks.back().live() > 0) {
+      blocks.back() = blocks.back().without_tombstones();  // see StreamBlock::decode()
+      if (blocks.back().last(last)) before = last.id;
+    }
     if (!blocks.empty() && id <= before) return reader.corrupt("stream: its blocks do not ascend");
     TRY(const Bytes bytes, reader.string(scratch));
     auto block = StreamBlock::decode(id, bytes);

@@ -65,6 +65,7 @@ class StreamBlock {
   StreamBlock& operator=(StreamBlock&& other) noexcept;
   ~StreamBlock();
   StreamBlock copy() const;
+  StreamBlock without_tombstones() const;  // requires: live() > 0
   // Reads what is in the block now, whatever becomes of it. `loan` is on, and outlives the block.
   StreamBlock reader(encodings::Loan& loan);
   // From outside: everything is checked. `corrupt` says what is wrong. Only the head's two counts

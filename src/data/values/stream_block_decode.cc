@@ -53,7 +53,8 @@ class Walk {
 
 struct Counts {
   std::uint64_t live = 0, deleted = 0;
-  StreamId last;
+  StreamId last, last_live;
+  bool ascends = true;  // with its tombstones
 };
 
 // What is wrong with the entry, or null. No count of fields can be so large that it overflows: the
@@ -65,9 +66,12 @@ const char* check_entry(Walk& walk, StreamId block, std::uint64_t head_pairs, Co
   if (!flags || !ms || !seq) return "an entry begins with no flags and ID";
   const StreamId id{block.ms + static_cast<std::uint64_t>(*ms),
                     block.seq + static_cast<std::uint64_t>(*seq)};
-  if (id < block || (counts.live + counts.deleted > 0 && id <= counts.last))
+  const bool is_live = (*flags & 1) == 0;
+  if (id < block || (is_live && counts.live > 0 && id <= counts.last_live))
     return "its IDs do not ascend";
+  if (counts.live + counts.deleted > 0 && id <= counts.last) counts.ascends = false;
   counts.last = id;
+  if (is_live) counts.last_live = id;
   std::uint64_t elements = 0;
   if ((*flags & 2) != 0) {
     if (!walk.skip(head_pairs)) return "it ends inside an entry";
@@ -78,7 +82,7 @@ const char* check_entry(Walk& walk, StreamId block, std::uint64_t head_pairs, Co
     elements = *pairs * 2 + 4;
   }
   if (walk.count() != elements) return "an entry has another length than it says";
-  ++((*flags & 1) != 0 ? counts.deleted : counts.live);
+  ++(is_live ? counts.live : counts.deleted);
   return nullptr;
 }
 
@@ -101,7 +105,25 @@ Result<StreamBlock> StreamBlock::decode(StreamId id, Bytes bytes) {
   std::memcpy(block.bytes_, bytes.data(), bytes.size());
   if (counts.live != *live || counts.deleted != *deleted)
     block.set_counts(counts.live, counts.deleted);
-  return block;
+  // After XSETID, Redis appends behind tombstones with higher IDs.
+  return counts.ascends || counts.live == 0 ? std::move(block) : block.without_tombstones();
+}
+
+StreamBlock StreamBlock::without_tombstones() const {
+  std::optional<StreamBlock> block;
+  StreamEntry entry;
+  for (bool more = first(entry); more; more = next(entry)) {
+    if (entry.is_deleted) continue;
+    std::vector<std::string> texts;
+    for (std::uint64_t i = 0; i < entry.pairs; ++i) {
+      StreamEntry::Room room;
+      const StreamEntry::Pair pair = entry.next_pair(room);
+      texts.insert(texts.end(), {std::string(pair.field), std::string(pair.value)});
+    }
+    const std::vector<Bytes> words(texts.begin(), texts.end());
+    block ? block->append(entry.id, words) : void(block.emplace(entry.id, words, 0));
+  }
+  return *std::move(block);
 }
 
 }  // namespace banyan::values

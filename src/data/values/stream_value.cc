@@ -95,23 +95,10 @@ bool StreamValue::erase_one(StreamId id) {
 }
 
 // Entries must ascend, tombstones too: those above the new last ID go.
-void StreamValue::set_counters(const Counters& counters, const EncodingLimits& limits) {
-  StreamEntry entry;
-  if (!blocks_.empty() && blocks_.back().last(entry) && entry.id > counters.last_id) {
-    const StreamBlock block = blocks_.back().copy();
-    blocks_.erase(blocks_.floor(block.id));
-    size_ -= block.live();
-    for (bool more = block.first(entry); more; more = block.next(entry)) {
-      if (entry.is_deleted) continue;
-      std::vector<std::string> words;
-      for (std::uint64_t i = 0; i < entry.pairs; ++i) {
-        StreamEntry::Room room;
-        const StreamEntry::Pair pair = entry.next_pair(room);
-        words.insert(words.end(), {std::string(pair.field), std::string(pair.value)});
-      }
-      append(entry.id, std::vector<Bytes>(words.begin(), words.end()), limits);
-    }
-  }
+void StreamValue::set_counters(const Counters& counters) {
+  StreamEntry last;
+  if (!blocks_.empty() && blocks_.back().last(last) && last.id > counters.last_id)
+    blocks_.back() = blocks_.back().without_tombstones();
   counters_ = counters;
 }
 

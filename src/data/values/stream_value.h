@@ -59,7 +59,7 @@ class StreamValue {
   const Blocks& blocks() const { return blocks_; }
   const Counters& counters() const { return counters_; }
   // XSETID; the caller has checked that they suit the entries.
-  void set_counters(const Counters& counters, const EncodingLimits& limits);
+  void set_counters(const Counters& counters);
 
   // --- Entries.
   // The ID for an entry that comes at `now`, behind `last`; nullopt when there are no more.

@@ -96,7 +96,7 @@ Result<std::string> ActiveSite::begin_feed(std::uint64_t client, std::span<const
   const active::Plan plan = active::make_plan(asking, context_->standing(asking.has), words[1] > name);
   feeds_->follow(client, words[1], asking.has.only(plan.follow));
   active::Packer out;
-  for (const active::Slots* const slots : {&plan.follow, &plan.copy, &plan.refused}) slots->pack(out);
+  for (const active::Slots* const slots : {&plan.shared, &plan.follow, &plan.copy, &plan.refused}) slots->pack(out);
   return std::move(out.bytes);
 }
 

@@ -30,7 +30,7 @@ SiteLink::SiteLink(SiteContext& context, SiteFeeds& feeds, std::string site, Add
 SiteLink::State SiteLink::state() const {
   if (is_refused_) return State::refused;
   if (is_exchanging_) return State::exchanging;
-  if (!plan_) return State::down;
+  if (!plan_ || plan_->shared != slots_) return State::down;
   return is_complete_ ? State::online : State::catching_up;
 }
 
@@ -64,15 +64,15 @@ void SiteLink::connect_later(Duration pause) {
 void SiteLink::take_plan(const resp::Value& reply) {
   active::Unpacker in(reply.text);
   const auto next = [&] { return slots_.only(active::Progress::unpack(in)); };
-  plan_ = active::Plan{.follow = next().without(left_out_), .copy = next(), .refused = next()};
+  plan_ = active::Plan{.shared = next(), .follow = next().without(left_out_), .copy = next(), .refused = next()};
   too_old_ = too_old_.only(plan_->copy);
   if (context_.copier != this) to_copy_ = plan_->copy;
-  is_exchanging_ = plan_->follow != slots_;
+  is_exchanging_ = plan_->follow != plan_->shared;
   is_refused_ = !plan_->refused.empty();
   failure_ = is_refused_ ? "both sites have data that the other never had: empty one of them "
                            "(FLUSHALL), and it will copy the other"
                          : "";
-  if (is_exchanging_) connects_at_ = context_.now() + kPlanPeriod;
+  if (plan_->follow != slots_) connects_at_ = context_.now() + kPlanPeriod;
   pull();
 }
 

@@ -43,7 +43,7 @@ Standing Standing::unpack(Unpacker& in) {
 }
 
 Plan make_plan(const Standing& asking, const Standing& asked, bool has_later_name) {
-  const Slots slots = asking.has.only(asked.has).slots().without(asked.copying);
+  const Slots shared = asking.has.only(asked.has).slots(), slots = shared.without(asked.copying);
   const Slots other_lacks = slots.only(asked.has.lacking(asking.trimmed));
   Slots lacks = slots.only(asking.has.lacking(asked.trimmed));
   lacks.add(slots.only(asking.too_old).without(other_lacks));
@@ -55,7 +55,7 @@ Plan make_plan(const Standing& asking, const Standing& asked, bool has_later_nam
     return std::pair(ours.bytes_beyond(theirs), !has_later_name) <
  std::pair(theirs.bytes_beyond(ours), has_later_name);
   });
-  Plan plan{.follow = slots.without(lacks).without(other_lacks),
+  Plan plan{.shared = shared, .follow = slots.without(lacks).without(other_lacks),
             .copy = lacks.without(other_lacks),
             .refused = is_new.only(other_is_new)};
   plan.copy.add(is_new.without(other_is_new));

@@ -38,6 +38,7 @@ struct Standing {
 
 // What the asking site does with each slot. In the others it waits until it is copied.
 struct Plan {
+  Slots shared{};  // that both serve
   Slots follow{}, copy{};
   Slots refused{};  // each has data at rest that the other never had
 };

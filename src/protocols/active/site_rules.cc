@@ -46,7 +46,7 @@ Result<> shrink(Call& call, const Rules&) {
   return {};
 }
 
-// Also if nothing has changed: a concurrent removal must not take the member.
+// Also if nothing has changed: a concurrent write had not seen it.
 Result<> add_members(Call& call, const Rules&) {
   TRY(const bool has_changed, changes(call));
   const bool has_options = call.spec.name == "zadd" && !parse_double(call.arg(2));
@@ -266,7 +266,7 @@ Result<> Rules::set(Call& call, const Rules& rules) {
 Rules::Form Rules::form_of(const commands::CommandSpec& spec) {
   const std::pair<Form, Bytes> forms[] = {
       {set, " set "},
-      {add_members, " sadd zadd "},
+      {add_members, " sadd setbit zadd "},
       {add_real, " incrbyfloat hincrbyfloat "},
       {move_member, " smove "},
       {set_deadline, " expire expireat pexpire pexpireat "},
@@ -283,7 +283,7 @@ Rules::Form Rules::form_of(const commands::CommandSpec& spec) {
       {nullptr,
        " append bitfield decr decrby del delifeq flushall flushdb geoadd getdel getex getset hincrby"
        " hmset hpersist hset hsetnx incr incrby lpush migrate mset msetnx persist pfadd psetex rpush"
-       " setbit setex setnx setrange unlink xack xautoclaim xclaim xdel xreadgroup xsetid zincrby "}};
+       " setex setnx setrange unlink xack xautoclaim xclaim xdel xreadgroup xsetid zincrby "}};
   const std::string name = " " + std::string(spec.name) + " ";
   for (const auto& [form, names] : forms)
     if (names.contains(name)) return form;

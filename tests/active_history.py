@@ -1,0 +1,94 @@
+#!/usr/bin/env python3
+"""Three active sites, each on a machine of its own, that die, freeze, lose each other and have
+clocks that run wrong, with redis-py and ioredis on each and a redis-server behind one: whether all
+agree afterwards, and every acknowledged increment is counted once."""
+import argparse
+import random
+import signal
+import subprocess
+import sys
+import time
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parent))
+
+from interop_clients_test import node_scripts
+from lib.mishaps import Mishaps
+from lib.net import PORT, Resident
+from lib.nodes import Node, Nodes, end_of, redis_path, server_path
+from lib.sites import is_at_rest
+from lib.wait import wait_until
+
+NAMES = ("ams", "fra", "rom")
+
+
+def start_sites(nodes: Nodes, mishaps: Mishaps) -> Node:
+    """Returns the redis-server."""
+    common = {"save": "", "bind": "0.0.0.0", "protected-mode": "no", "enable-debug-command": "yes"}
+    machines = mishaps.network.machines
+    peers = [word for name, machine in zip(NAMES, machines)
+             for word in (name, machine.address, str(PORT))]
+    for name, machine in zip(NAMES, machines):
+        site = Resident(machine, str(server_path()), nodes.folder / name, {
+            **common, "active-site": name, "active-peer": peers, "threads": 2, "appendonly": "yes",
+            "auto-aof-rewrite-min-size": "4mb", "repl-diskless-sync-delay": 0})
+        site.environment = machine.environment
+        mishaps.servers.append(site)
+    redis = Resident(mishaps.network.switch, str(redis_path()), nodes.folder / "redis",
+                     {**common, "replicaof": [machines[0].address, str(PORT)]})
+    for node in [*mishaps.servers, redis]:
+        nodes.nodes.append(node)
+        node.start()
+    return redis
+
+
+def judge(nodes: Nodes, mishaps: Mishaps, scripts: Path, seconds: float) -> None:
+    redis = start_sites(nodes, mishaps)
+    programs = {"redis-py": ["/usr/bin/python3", str(scripts / "redis_py_site.py")],
+                "ioredis": ["node", str(scripts / "ioredis_site.mjs")]}
+    clients = [(name, subprocess.Popen([*program, site.host, str(PORT)], text=True,
+                                       stdin=subprocess.PIPE, stdout=subprocess.PIPE))
+               for name, program in programs.items() for site in mishaps.servers]
+    end = time.monotonic() + seconds
+    try:
+        while time.monotonic() < end:
+            time.sleep(mishaps.chance.random() * 2)
+            for site in mishaps.servers:
+                assert site.is_running(), f"{site.folder.name} has ended:\n{end_of(site.log())}"
+            mishaps.strike()
+    finally:
+        counts = [(name, *map(int, client.communicate()[0].split())) for name, client in clients]
+
+    def agree() -> bool:
+        return (all(is_at_rest(site) for site in mishaps.servers)
+                and len({node.call("DEBUG", "DIGEST") for node in [*mishaps.servers, redis]}) == 1)
+    wait_until(agree, "all have the same data", 120)
+    for name in programs:
+        sent, acknowledged = (sum(each[at] for each in counts if each[0] == name) for at in (1, 2))
+        counted = int(redis.call("GET", f"sum:{name}"))
+        print(f"{name}: {sent} increments sent, {acknowledged} acknowledged, {counted} counted")
+        assert 0 < acknowledged <= counted <= sent
+    print(dict(sorted(mishaps.counts.items())))
+
+
+def main() -> None:
+    arguments = argparse.ArgumentParser(prog="./dev history sites", description=__doc__)
+    arguments.add_argument("--minutes", type=float, default=5)
+    arguments.add_argument("--seed", type=int, default=int(time.time()))
+    options = arguments.parse_args()
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit("it was told to end"))
+    nodes = Nodes()
+    try:
+        scripts = node_scripts(nodes)
+        mishaps = Mishaps(nodes, random.Random(options.seed))
+        with mishaps.network.switch.inside():
+            judge(nodes, mishaps, scripts, options.minutes * 60)
+    except AssertionError:
+        print(nodes.logs())
+        raise
+    finally:
+        nodes.close()
+
+
+if __name__ == "__main__":
+    main()
