@@ -103,8 +103,8 @@ def test_values_take_no_more_room_than_they_need(nodes: Nodes):
         "a far bit": (1400, lambda k: [("SETBIT", k, 10_000, 1)]),
         "an appended string": (3700, lambda k: [("APPEND", k, "x" * 1000)] * 3),
         "a part set": (5600, lambda k: [("SETRANGE", k, 4900, "x" * 100)]),
-        "a list of short items": (15_500, lambda k: [("RPUSH", k, *["v" * 20] * 600)]),
-        "a list from its head": (15_500, lambda k: [("LPUSH", k, *["v" * 20] * 600)]),
+        "a list of short items": (13_700, lambda k: [("RPUSH", k, *["v" * 20] * 600)]),
+        "a list from its head": (13_700, lambda k: [("LPUSH", k, *["v" * 20] * 600)]),
         "a counter with a long name": (1060, lambda k: [("INCR", k.ljust(1006, "y"))]),
     }
     node = nodes.banyan()

@@ -2,9 +2,9 @@
 //
 // Layout       A listpack lies in its block with a gap in front of it and slack behind, so that
 //              elements are pushed and popped at both ends without moving the others.
-// Invariants   A node is never empty, but for one that is about to be thrown away. A compressed
-//              node (LZF) is read through raw(); everything that changes a node wants it
-//              uncompressed.
+// Invariants   A node of a list is never empty, but for one that is about to be thrown away. A
+//              compressed node (LZF) is read through raw(); everything that changes a node wants
+//              it uncompressed.
 // Threads      None; the owner's.
 // Failure      Allocation failure terminates.
 #pragma once
@@ -30,6 +30,7 @@ class ListNode {
     std::size_t size_ = 0;
   };
 
+  ListNode() = default;                            // empty
   static ListNode of(const ListpackValue& value);  // a listpack of one element
   static ListNode plain(Bytes element);
   static ListNode adopt(Listpack pack);  // not empty; becomes the node's own
@@ -81,7 +82,6 @@ class ListNode {
   Listpack release_pack();
 
  private:
-  ListNode() = default;
   // Before the block changes, or is freed.
   void own() {
     if (loan_ != nullptr) [[unlikely]]

@@ -11,12 +11,13 @@ constexpr std::size_t kEntryOverheadBytes = 8;
 }  // namespace
 
 Quicklist::Quicklist(const Quicklist& other) : size_(other.size_), limits_(other.limits_) {
-  for (const ListNode& node : other.nodes_) nodes_.push_back(node.copy());
+  for (const ListNode& node : other.nodes()) nodes_.insert(nodes_.size(), node.copy());
 }
 
 std::shared_ptr<Loan> Quicklist::share_with(Quicklist& reader) {
   Loan::begin(loan_);
-  for (ListNode& node : nodes_) reader.nodes_.push_back(node.reader(*loan_));
+  for (ListNode& node : nodes_.all())
+    reader.nodes_.insert(reader.nodes_.size(), node.reader(*loan_));
   reader.size_ = size_;
   return loan_;
 }
@@ -26,7 +27,7 @@ std::size_t Quicklist::memory_bytes(std::size_t samples) const {
   std::size_t bytes = 0;
   for (std::size_t i = 0; i < seen; ++i) bytes += nodes_[i].memory_bytes();
   if (seen < nodes_.size()) bytes = estimated_bytes(bytes, seen, nodes_.size());
-  return sizeof *this + nodes_.size() * sizeof(ListNode) + bytes;
+  return sizeof *this + nodes_.memory_bytes() + bytes;
 }
 
 Quicklist::Place Quicklist::find(std::size_t index) const {
@@ -85,22 +86,16 @@ void Quicklist::settle_ends() {
 }
 
 void Quicklist::put_node(std::size_t node, ListNode fresh) {
-  if (node == 0) {
-    if (!nodes_.empty()) nodes_.front().trim();
-    nodes_.push_front(std::move(fresh));
-  } else if (node == nodes_.size()) {
-    nodes_.back().trim();
-    nodes_.push_back(std::move(fresh));
-  } else {
-    nodes_.insert(at(node), std::move(fresh));
-  }
+  if (!nodes_.empty() && (node == 0 || node == nodes_.size()))
+    (node == 0 ? nodes_.front() : nodes_.back()).trim();
+  nodes_.insert(node, std::move(fresh));
   settle(node);
   settle_ends();
 }
 
 void Quicklist::drop_nodes(std::size_t first, std::size_t count) {
   for (std::size_t i = first; i < first + count; ++i) size_ -= nodes_[i].count();
-  nodes_.erase(at(first), at(first + count));
+  nodes_.erase(first, count);
   settle_ends();
 }
 
@@ -178,7 +173,7 @@ bool Quicklist::merge_with_next(std::size_t node) {
   nodes_[node].decompress();
   nodes_[node + 1].decompress();
   nodes_[node].append_all(nodes_[node + 1]);
-  nodes_.erase(at(node + 1));
+  nodes_.erase(node + 1, 1);
   settle(node);
   settle_ends();
   return true;
@@ -259,7 +254,7 @@ std::size_t Quicklist::remove(ListEnd from, std::size_t count_max, const Listpac
   }
   size_ -= removed;
   if (is_any_empty) {
-    std::erase_if(nodes_, [](const ListNode& node) { return node.count() == 0; });
+    nodes_.erase_empty();
     settle_ends();
   }
   return removed;
@@ -272,7 +267,7 @@ void Quicklist::append(ListNode node) {
 
 Listpack Quicklist::release_only_pack() {
   Listpack pack = nodes_.front().release_pack();
-  nodes_.clear();
+  nodes_.erase(0, 1);
   size_ = 0;
   return pack;
 }

@@ -10,11 +10,9 @@
 // Failure      Allocation failure terminates.
 #pragma once
 
-#include <deque>
-
 #include "data/encodings/block_estimate.h"
 #include "data/encodings/list_limits.h"
-#include "data/encodings/list_node.h"
+#include "data/encodings/list_nodes.h"
 
 namespace banyan::encodings {
 
@@ -29,7 +27,7 @@ class Quicklist {
   Loan* loan() const { return Loan::is_on(loan_) ? loan_.get() : nullptr; }
 
   std::size_t size() const { return size_; }
-  const std::deque<ListNode>& nodes() const { return nodes_; }
+  std::span<const ListNode> nodes() const { return nodes_.all(); }
   const ListLimits& limits() const { return limits_; }
   // The one limit that also concerns lists that are there already.
   void set_plain_bytes_min(std::size_t bytes) { limits_.plain_bytes_min = bytes; }
@@ -38,7 +36,7 @@ class Quicklist {
 
   // Not of an empty list. The view is valid until a change.
   ListpackValue peek(ListEnd end) const {
-    return (end == ListEnd::head ? nodes_.front() : nodes_.back()).value_at(end);
+    return (end == ListEnd::head ? nodes().front() : nodes().back()).value_at(end);
   }
   // Calls visit(const ListpackValue&) for `count` elements from number `index` on, towards the
   // tail, or towards the head when `backward`, until it returns false. They must be there.
@@ -76,7 +74,6 @@ class Quicklist {
   ListNode make_node(const ListpackValue& value) const {
     return is_plain(value) ? ListNode::plain(value.text) : ListNode::of(value);
   }
-  auto at(std::size_t node) { return nodes_.begin() + static_cast<std::ptrdiff_t>(node); }
 
   void insert_at(Place place, bool behind, const ListpackValue& value);
   void insert_plain(Place place, bool behind, const ListpackValue& value);
@@ -92,7 +89,7 @@ class Quicklist {
   void settle_ends();
 
   std::shared_ptr<Loan> loan_;  // before the nodes, which point to it
-  std::deque<ListNode> nodes_;
+  ListNodes nodes_;
   std::size_t size_ = 0;
   ListLimits limits_;
 };

@@ -117,6 +117,20 @@ TEST(Quicklist, takes_at_most_nineteen_bytes_for_an_item_of_sixteen) {
   EXPECT_LT(list.memory_bytes(), 19U * 100000);
 }
 
+TEST(Quicklist, keeps_no_room_for_nodes_that_have_passed_through) {
+  for (const ListEnd end : {ListEnd::head, ListEnd::tail}) {
+    Quicklist queue({.node_limit = 1});
+    for (int i = 0; i < 1000; ++i) queue.push(end, ListpackValue::of(std::to_string(i)));
+    queue.erase(end == ListEnd::head ? 2 : 0, 998);
+    for (int i = 1000; i < 3000; ++i) {
+      queue.push(end, ListpackValue::of(std::to_string(i)));
+      queue.erase(end == ListEnd::head ? 2 : 0, 1);
+      ASSERT_LT(queue.memory_bytes(), 1200U);
+      ASSERT_TRUE(queue.peek(end).equals(ListpackValue::of(std::to_string(i))));
+    }
+  }
+}
+
 TEST(Quicklist, is_measured_by_the_first_nodes) {
   Quicklist list({});
   for (int i = 0; i < 10000; ++i) list.push(ListEnd::tail, ListpackValue::of("0123456789abcdef"));

@@ -90,7 +90,7 @@ bool append_list(std::string& out, const Entry& entry, Compression compression,
     progress.spend(list.pack().bytes().size());
     return true;
   }
-  const auto& nodes = list.quicklist().nodes();
+  const auto nodes = list.quicklist().nodes();
   if (progress.next == 0) append_length(out, nodes.size());
   for (; progress.next < nodes.size() && !progress.is_piece_over(); ++progress.next) {
     const ListNode& node = nodes[progress.next];
