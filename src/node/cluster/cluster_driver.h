@@ -13,6 +13,7 @@
 #include "node/clients/listeners.h"
 #include "node/cluster/bus_links.h"
 #include "node/cluster/data_status.h"
+#include "node/cluster/function_copies.h"
 #include "node/cluster/leftover_keys.h"
 #include "node/cluster/nodes_conf.h"
 #include "node/cluster/shutdown_failover.h"
@@ -50,6 +51,7 @@ class ClusterDriver final : public Membership, private dispatch::OtherNodes {
   NodesConf& nodes_conf() { return nodes_conf_; }
   const SlotKeys& slot_keys() const { return slot_keys_; }
   const SlotSizes& slot_sizes() const { return slot_sizes_; }
+  FunctionCopies& function_copies() { return function_copies_; }
   LeftoverKeys& leftover_keys() { return leftover_keys_; }
   SlotMigrations& slot_migrations() { return slot_migrations_; }
 
@@ -101,6 +103,7 @@ class ClusterDriver final : public Membership, private dispatch::OtherNodes {
   LeftoverKeys leftover_keys_;
   SlotSizes slot_sizes_;
   SlotRoutes routes_;
+  FunctionCopies function_copies_{node_};
   bool uses_tls_ = false;  // the bus
 };
 

@@ -100,6 +100,16 @@ Result<NodesConf::OnSaved> reply_when_saved(Call& call) {
   });
 }
 
+// The tool moves keys once it has the reply, and clients follow them with FCALL.
+Result<> reply_behind_functions(Call& call, ClusterDriver& driver, const cluster::Node& target,
+                                Duration patience) {
+  TRY(auto reply, reply_when_saved(call));
+  driver.function_copies().start(target, [&driver, patience, reply = std::move(reply)]() mutable {
+    driver.nodes_conf().when_known(patience, std::move(reply));
+  });
+  return {};
+}
+
 }  // namespace
 
 Result<> cluster_add_slots(Call& call, ClusterDriver& driver) {
@@ -275,6 +285,8 @@ Result<> cluster_set_slot(Call& call, ClusterDriver& driver) {
   TRY_DO(driver.run([&](Cluster& core, Time now, Actions& out) {
     return core.set_slot(slot, *action, other, has_keys, now, out);
   }));
+  if (action == Action::migrating && driver.function_copies().is_due(*driver.state().find(other)))
+    return reply_behind_functions(call, driver, *driver.state().find(other), patience);
   // Reply only when this is on disk. Other nodes learn that a slot is ours when it is on our disk,
   // and should know it before the client asks them. After a crash, arriving keys must not be
   // mistaken for leftovers. A replica that takes over during the move must know of it, too.
