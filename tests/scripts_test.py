@@ -2,6 +2,7 @@
 import hashlib
 import threading
 
+from lib.cluster import make_cluster
 from lib.digest import digest
 from lib.nodes import Node, Nodes
 from lib.resp import Client, ReplyError
@@ -212,3 +213,14 @@ def test_old_scripts_of_eval_are_forgotten(nodes: Nodes):
     wait_until(lambda: int(node.info("memory")["number_of_cached_scripts"]) <= 501, "they are few")
     assert node.call("EVALSHA", kept, 0) == b"kept"
     assert node.call("EVAL", "return 7", 0) == 7
+
+
+def test_a_replica_in_a_cluster_redirects_scripts_that_may_write(nodes: Nodes):
+    (primary,), (replica,) = make_cluster(nodes, 1, 1)
+    primary.call("FUNCTION", "LOAD", LIBRARY)
+    nodes.wait_in_step(primary, replica)
+    with replica.client() as client:
+        client.call("READONLY")
+        assert client.call("EVAL", "#!lua flags=no-writes\nreturn 1", 1, "key") == 1
+        assert error_of(client, "EVAL", "#!lua\nreturn 1", 1, "key").startswith("MOVED")
+        assert error_of(client, "FCALL", "bump", 1, "key", 1).startswith("MOVED")

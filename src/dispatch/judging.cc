@@ -21,7 +21,7 @@ Result<> Dispatcher::redirect(Result<> judged) {
 // In a cluster: what a command asks for. EXEC does for all that it runs.
 Routes::Question Dispatcher::question_of(const Session& session, const Request& request) {
   Routes::Question question{.keys = batch_.keys(request),
-                            .flags = request.found.spec->flags,
+                            .flags = spec_of(request).flags,
                             .asks = session.is_asking,
                             .reads_replica = session.reads_replica,
                             .imports = session.imports_slots,
