@@ -2,6 +2,7 @@
 
 #include <sched.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <utility>
@@ -17,7 +18,19 @@ namespace {
 // How long a single caller may leave everything unseen but its own reply.
 constexpr Duration kUnseenMax = 5ms;
 constexpr unsigned kCrowdedCalls = 200;
-constexpr int kYieldsBeforeSleep = 4;
+constexpr int kYieldsBeforeSleep = 3, kSleepingCalls = 10'000;
+
+// Its holder mostly runs on another core, and needs less time than a sleep would cost.
+void take(Engine::Lock& lock) {
+  constexpr int kAttempts = 300;
+  for (int i = 0; i < kAttempts; ++i) {
+    if (lock.try_lock()) return;
+#ifdef __x86_64__
+    __builtin_ia32_pause();
+#endif
+  }
+  lock.lock();
+}
 
 // The files were read once before; if they have gone, no connection succeeds, and says why.
 CallerLoop& with_tls(CallerLoop& loop, const v1::detail::Settings& settings) {
@@ -55,8 +68,8 @@ Engine::~Engine() {
 Engine::Lock Engine::enter() {
   Lock lock(mutex_, std::try_to_lock);
   const bool is_contended = !lock.owns_lock();
-  if (is_contended) lock.lock();
-  if (is_contended || has_leader_)
+  if (is_contended) take(lock);
+  if (is_contended || has_leader_ || yielding_ > 0)
     crowded_ = kCrowdedCalls;
   else if (crowded_ > 0)
     --crowded_;
@@ -75,16 +88,7 @@ void Engine::flush() {
 
 void Engine::await(Waiter& waiter, Lock& lock) {
   if (waiter.is_done) return;
-  if (has_leader_) {
-    flush();
-    lock.unlock();
-    for (int i = 0; i < kYieldsBeforeSleep; ++i) {
-      ::sched_yield();  // served meanwhile, nothing has to wake us
-      if (waiter.is_done.load(std::memory_order_acquire)) return;
-    }
-    lock.lock();
-    if (waiter.is_done) return;
-  }
+  if (crowded_ > 0 && is_served_awake(waiter, lock)) return;
   if (has_leader_) {
     flush();
     ::sem_init(&waiter.wake_, 0, 0);
@@ -99,6 +103,40 @@ void Engine::await(Waiter& waiter, Lock& lock) {
   has_leader_ = true;
   lead(waiter, lock);
   hand_over();
+}
+
+// To sleep and be woken costs about three times as much as to let the other callers run once, and a
+// near server has answered by then. For a far one the yields are wasted: if a third of the calls
+// sleep in spite of them, the next ones sleep at once.
+bool Engine::is_served_awake(Waiter& waiter, Lock& lock) {
+  if (sleeping_calls_ > 0) {
+    --sleeping_calls_;
+    return false;
+  }
+  credit_ = std::min(credit_ + 1, kCreditMax);
+  for (int i = 0; i < kYieldsBeforeSleep; ++i) {
+    ++yielding_;
+    lock.unlock();
+    ::sched_yield();
+    if (--yielding_ > 0 && waiter.is_done) return true;
+    take(lock);
+    if (has_leader_ || waiter.is_done) {
+      flush();
+    } else {
+      has_leader_ = true;
+      loop_.turn(lock, false);
+      // Else more commands gather, until one that yields misses its reply, or is the last.
+      if (!waiter.is_done || yielding_ == 0) router_.flush();
+      resign();
+    }
+    if (waiter.is_done) return true;
+  }
+  credit_ -= 3;
+  if (credit_ <= 0) {
+    credit_ = kCreditMax;
+    sleeping_calls_ = kSleepingCalls;
+  }
+  return false;
 }
 
 void Engine::lead(Waiter& waiter, Lock& lock) {
@@ -151,6 +189,10 @@ void Engine::wake_served(Lock& lock) {
 
 void Engine::hand_over() {
   router_.flush();  // of what others have started since the last turn
+  resign();
+}
+
+void Engine::resign() {
   has_leader_ = false;
   for (Waiter* waiter : std::exchange(served_, {})) ::sem_post(&waiter->wake_);
   if (!sleepers_.empty()) {

@@ -3,8 +3,8 @@
 // Vocabulary   A *waiter* is a thread that needs something to happen. The one that *leads* runs the
 //              loop for all; the others sleep until they are served, or until the lead is theirs.
 // How it works A single caller sends and receives by itself: two calls of the kernel. Many callers
-//              share one send and one receive of the leader, which lets them come first.
-// Invariants   While threads wait, one of them leads, and hands over when it leaves. If something
+//              share one send and one receive: each lets the others run before it leads or sleeps.
+// Invariants   While threads sleep, another leads, and hands over when it leaves. If something
 //              has to go on though none waits, a thread of the library leads.
 // Threads      All; what is reached through the lock of enter(), only under it.
 #pragma once
@@ -75,9 +75,14 @@ class Engine {
   }
 
  private:
+  static constexpr int kCreditMax = 300;
+
+  // True: the lock may be open.
+  bool is_served_awake(Waiter& waiter, Lock& lock);
   void lead(Waiter& waiter, Lock& lock);
   void turn(Lock& lock, bool waits);
   void hand_over();
+  void resign();  // the same without sending
   void wake_served(Lock& lock);
   void wake_background();
   void work_in_background();
@@ -87,6 +92,9 @@ class Engine {
   client::Router router_;
   bool has_leader_ = false;
   unsigned crowded_ = 0;  // for so many calls more, others are expected
+  std::atomic<int> yielding_ = 0;
+  int credit_ = kCreditMax;  // of yielding: falls when waiters have to sleep after it
+  int sleeping_calls_ = 0;   // so many more do not try it
   std::vector<Waiter*> sleepers_, served_;
   std::size_t background_ = 0;
   std::vector<std::function<void()>> callbacks_;
