@@ -4,16 +4,6 @@
 
 namespace banyan::dispatch {
 
-namespace {
-
-void write_keys(resp::ReplyWriter& reply, const std::vector<std::string>& keys, bool is_all) {
-  if (is_all) return reply.null();
-  reply.array(keys.size());
-  for (const std::string& key : keys) reply.bulk(key);
-}
-
-}  // namespace
-
 // Nothing may come into the middle of the reply of the running command.
 resp::Output& MessageDelivery::output_of(std::uint64_t id, const Host::Client& client) {
   home_->host_.send_later(id);
@@ -35,7 +25,7 @@ void MessageDelivery::tell_cache(std::uint64_t id, const Message& message) {
   // What it read before it changed to prefixes does not count any more.
   const bool is_about_reads = message.topic == Topic::cached_keys && !message.keys.empty();
   if (is_about_reads && tracking.mode == Tracking::Mode::prefixes) return;
-  Redirected told{.receiver = tracking.receiver,
+  Redirected told{.receiver = tracking.receiver != 0 ? tracking.receiver : id,
                   .reader = id,
                   .reader_worker = home_->worker_,
                   .is_all = message.keys.empty(),
@@ -52,11 +42,7 @@ void MessageDelivery::tell_cache(std::uint64_t id, const Message& message) {
       owner.send_out();
     });
   }
-  if (client.session->protocol == resp::Protocol::resp2) return;  // it has no pushes
-  resp::ReplyWriter reply(output_of(id, client), client.session->protocol);
-  reply.push(2);
-  reply.bulk("invalidate");
-  write_keys(reply, told.keys, told.is_all);
+  if (client.session->protocol != resp::Protocol::resp2) tell_receiver(told);  // RESP2: no pushes
 }
 
 void MessageDelivery::tell_receiver(const Redirected& message) {
@@ -73,7 +59,8 @@ void MessageDelivery::tell_receiver(const Redirected& message) {
   reply.push(has_pushes ? 2 : 3);
   reply.bulk(has_pushes ? "invalidate" : "message");
   if (!has_pushes) reply.bulk("__redis__:invalidate");
-  write_keys(reply, message.keys, message.is_all);
+  message.is_all ? reply.null() : reply.array(message.keys.size());
+  for (const std::string& key : message.keys) reply.bulk(key);
 }
 
 void MessageDelivery::note_lost_receiver(std::uint64_t reader) {
