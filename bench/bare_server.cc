@@ -3,6 +3,8 @@
 // shows it beside the others.
 //
 // All requests of a connection have the length of its first one, as redis-benchmark sends them.
+// For invalidations.py, a connection that begins with HELLO is sent an invalidation for each
+// request of the others.
 #include <arpa/inet.h>
 #include <netinet/tcp.h>
 #include <sys/epoll.h>
@@ -12,6 +14,7 @@
 #include <cstdlib>
 #include <cstring>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -80,11 +83,16 @@ int listen_at(int port) {
 }
 
 // False when the connection has ended.
-bool answer(int socket, Client& client, std::string& output) {
+bool answer(int socket, Client& client, std::string& output, std::set<int>& caches) {
   static char input[1 << 16];
   const ssize_t got = ::recv(socket, input, sizeof input - 1, 0);
   if (got <= 0) return false;
   input[got] = 0;
+  if (client.length == 0 && std::strstr(input, "HELLO") != nullptr) caches.insert(socket);
+  if (caches.contains(socket)) return ::send(socket, "+OK\r\n", 5, MSG_NOSIGNAL) > 0;
+  constexpr std::string_view kInvalidation = ">2\r\n$10\r\ninvalidate\r\n*1\r\n$3\r\nkey\r\n";
+  for (const int cache : caches)
+    ::send(cache, kInvalidation.data(), kInvalidation.size(), MSG_NOSIGNAL);
   if (client.length == 0) learn(client, input);
   client.begun += static_cast<std::size_t>(got);
   output.clear();
@@ -100,6 +108,7 @@ int main(int argc, char** argv) {
   epoll_event event{.events = EPOLLIN, .data = {.fd = listener}};
   ::epoll_ctl(poller, EPOLL_CTL_ADD, listener, &event);
   std::vector<Client> clients;
+  std::set<int> caches;
   std::string output;
   while (true) {
     epoll_event ready[128];
@@ -107,7 +116,9 @@ int main(int argc, char** argv) {
     for (int i = 0; i < count; ++i) {
       const int socket = ready[i].data.fd;
       if (socket != listener) {
-        if (!answer(socket, clients[static_cast<std::size_t>(socket)], output)) ::close(socket);
+        if (answer(socket, clients[static_cast<std::size_t>(socket)], output, caches)) continue;
+        caches.erase(socket);
+        ::close(socket);
         continue;
       }
       const int added = ::accept(listener, nullptr, nullptr);

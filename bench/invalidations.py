@@ -6,6 +6,7 @@ usage: invalidations.py [--clients 1000] [--rounds N] NAME=CMD [NAME=CMD ...]
 All clients read a key with CLIENT TRACKING; another one changes it. The time runs from its request
 until the last message has arrived. The servers take turns. Prints the median and the longest, and
 the median of the server's processor time, which other programs on the machine change less.
+With banyan-bare-server as one of them, it shows the kernel's share.
 """
 import argparse
 import os
