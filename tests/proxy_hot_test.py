@@ -98,6 +98,9 @@ def test_a_client_finds_its_own_write_before_the_server_tells_of_it(nodes: Nodes
         assert other.call("GET", "k") == b"0"  # or else this shows nothing
         wait_until(lambda: writer.call("GET", "k") == b"1" == other.call("GET", "k"),
                    "its reads have renewed it")
+        wait_until(is_hot, "it is answered from memory again")
+        assert writer.pipeline([("CLIENT", "DURABILITY", "FSYNC"), ("SET", "k", "2"),
+                                ("CLIENT", "DURABILITY", "ASYNC"), ("GET", "k")])[3] == b"2"
 
 
 def test_a_client_that_writes_and_reads_in_turn_leaves_hot_keys_to_others(nodes: Nodes):

@@ -32,6 +32,7 @@ struct Deployment {
   bool finds_own_writes = false;    // reads from replicas show what this Router has written before
   // CLIENT TRACKING, as each connection says it; see Tracker.
   std::vector<Words> tracking = {};
+  Words durability = {};       // CLIENT DURABILITY, as each connection says it; empty: not at all
   EjectionRule ejection = {};  // of origins that are one server, which nothing can replace
 
   bool has_slots() const { return is_cluster || slots != 0; }

@@ -85,6 +85,7 @@ Server& Router::server_at(const Address& address) {
   std::unique_ptr<Server>& server = servers_[address.to_string()];
   if (server == nullptr) {
     std::vector<Words> more = deployment_.tracking;
+    if (!deployment_.durability.empty()) more.push_back(deployment_.durability);
     // So a node that dies with its first connection has nothing under way. See Link::set_mode().
     if (deployment_.is_cluster) more.push_back({"READWRITE"});
     server = std::make_unique<Server>(Server::World{loop_, rng_, *this}, address, deployment_.login,

@@ -11,6 +11,7 @@
 #include "base/check.h"
 #include "base/number.h"
 #include "client/command_facts.h"
+#include "client/position.h"
 #include "client/scan.h"
 #include "resp/reply_cutter.h"
 
@@ -302,6 +303,8 @@ Router::Ticket run_command(Router& router, const CommandFacts* facts, std::span<
                        false});
     return {};
   }
+  if (facts != nullptr && concerns_position(*facts)) [[unlikely]]
+    return run_for_position(router, *facts, words, options, answer);
   if (router.is_plain()) return router.start(make_command(router, facts, words, options), answer);
   if (facts != nullptr && facts->name == "scan" && words.size() > 1) {
     run_scan(router, words, options, answer);

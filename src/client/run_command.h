@@ -1,7 +1,7 @@
 // Sends any command to where it belongs. If its keys are on several servers, or if it concerns all
 // of them, it goes in parts, and the replies to these become one.
 //
-// How it works  SCAN goes from server to server: scan.h.
+// How it works  SCAN goes from server to server: scan.h. CLIENT POSITION: position.h.
 // Threads       The loop's.
 // Failure       A part that fails fails the whole; the error says how many did.
 #pragma once

@@ -72,6 +72,14 @@ void set_replica_reads(Settings& settings, std::string_view zone, Duration lag_m
   settings.deployment.lag_max = lag_max;
 }
 void set_own_writes(Settings& settings, bool on) { settings.deployment.finds_own_writes = on; }
+void set_durability(Settings& settings, Durability level, Duration timeout, int nodes) {
+  client::Words& words = settings.deployment.durability;
+  words.clear();
+  if (level == Durability::async) return;
+  words = {"CLIENT", "DURABILITY", level == Durability::quorum ? "QUORUM" : "FSYNC", "TIMEOUT",
+           std::to_string(timeout.count())};
+  if (nodes != 0) words.insert(words.end(), {"NODES", std::to_string(nodes)});
+}
 void set_repeat_writes(Settings& settings, bool on) { settings.deployment.repeats_writes = on; }
 void set_cache(Settings& settings, std::size_t bytes) { settings.cache_bytes = bytes; }
 

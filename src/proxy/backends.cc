@@ -29,13 +29,14 @@ Backend& Backends::find(const Access& access) {
     deployment.login.database = access.database;
     deployment.login.reply_bound = reply_bound_;
     deployment.tracking = access.tracking;
+    deployment.durability = access.durability;
     if (!access.password.empty()) {
       deployment.login.user = access.user;
       deployment.login.password = access.password;
     }
     backend = std::make_unique<Backend>(loop_, deployment, rng_.next());
     backend->unused_since = loop_.now();
-    if (pool_->hot.keys > 0 && !access.is_tracking())
+    if (pool_->hot.keys > 0 && access.is_shared())
       backend->hot = std::make_unique<HotValues>(loop_, deployment, rng_.next(), pool_->hot);
   }
   return *backend;
@@ -82,7 +83,7 @@ void Backends::forget_unused() {
   std::erase_if(backends_, [&](const auto& each) {
     Backend& backend = *each.second;
     if (!is_free(backend)) backend.unused_since = now;
-    const Duration kept = each.first.tracker == 0 ? kKept : 0us;  // no other client will need it
+    const Duration kept = each.first.is_shared() ? kKept : 0us;  // no other client will need it
     if (backend.unused_since + kept >= now || each.first == first_access()) return false;
     std::vector<client::Traffic> traffic(counters.servers.size());
     backend.router.add_traffic(traffic);

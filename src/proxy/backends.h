@@ -4,6 +4,7 @@
 //              database, user. Each access has a Router of its own, since replies of one protocol
 //              cannot be turned into those of another. A client that tracks keys has an access for
 //              itself: what the servers say on its connections concerns what it has read.
+//              So has one that wants certain writes: each of them holds up its connection.
 //              A backend is *replaced* when the pool gets other servers. Sessions go on with it
 //              until their requests are answered and their transactions have ended.
 // Threads      The loop's.
@@ -31,7 +32,10 @@ struct Access {
   std::string user = {}, password = {};      // of the client itself; empty: what the pool says
   std::uint64_t tracker = 0;                 // the client that tracks; 0: none
   std::vector<client::Words> tracking = {};  // its CLIENT TRACKING, in their order
+  std::uint64_t writer = 0;                  // the client that wants certain writes; 0: none
+  client::Words durability = {};             // its CLIENT DURABILITY
   bool is_tracking() const { return tracker != 0; }
+  bool is_shared() const { return tracker == 0 && writer == 0; }
   void stop_tracking() {
     tracker = 0;
     tracking.clear();

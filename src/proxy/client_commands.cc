@@ -15,8 +15,8 @@ namespace {
 
 constexpr const char* kClientHelp[] = {
     "CLIENT <subcommand> [<arg> [value] [opt] ...]. Subcommands are:",
-    "CACHING, GETNAME, GETREDIR, ID, INFO, NO-EVICT, NO-TOUCH, REPLY, SETINFO, SETNAME,",
-    "TRACKING, TRACKINGINFO",
+    "CACHING, DURABILITY, GETNAME, GETREDIR, ID, INFO, NO-EVICT, NO-TOUCH, POSITION, READ-AFTER,",
+    "REPLY, SETINFO, SETNAME, TRACKING, TRACKINGINFO",
     "    As on a server; they concern the connection to the proxy.",
     "KILL, LIST, UNBLOCK",
     "    As on a server; they concern all clients of the proxy.",
@@ -120,8 +120,13 @@ void Session::client(const Request& request) {
     kill_clients(words);
   } else if (verb == "unblock") {
     unblock_client(words);
-  } else if (verb == "pause" || verb == "unpause" || verb == "position" || verb == "read-after" ||
-             verb == "durability") {
+  } else if (verb == "durability") {
+    set_durability(words);
+  } else if (verb == "position") {
+    forward(request);
+  } else if (verb == "read-after") {
+    read_after(request);
+  } else if (verb == "pause" || verb == "unpause") {
     reply_error(
         fmt::format("ERR CLIENT {} needs a connection to a server, not to a proxy", upper(verb)));
   } else {
@@ -143,6 +148,22 @@ void Session::set_client_fact(Words words) {
     (is_library ? facts_.library : facts_.library_version) = value;
   }
   reply_ok();
+}
+
+// The servers check the words.
+void Session::set_durability(Words words) {
+  const bool is_async = words.size() == 3 && equals_ignoring_case(words[2], "async");
+  Access access = access_;
+  access.writer = is_async ? 0 : facts_.id;
+  access.durability = is_async ? client::Words() : client::Words(words.begin(), words.end());
+  change_access(access, "+OK\r\n", false);
+}
+
+// It counts as a write of the client: see client/position.h.
+void Session::read_after(const Request& request) {
+  if (options(request).from != client::ReadFrom::primary && !pool_.pool().reads_own_writes)
+    return reply_error("ERR CLIENT READ-AFTER needs --read-own-writes where replicas are read");
+  forward(request);
 }
 
 void Session::set_reply_mode(Bytes mode) {

@@ -201,6 +201,8 @@ class Session final : private StreamHandler, public ChannelClient, private clien
   void reply_bad_name(Bytes what);
   void set_client_fact(Words words);
   void set_reply_mode(Bytes mode);
+  void set_durability(Words words);
+  void read_after(const Request& request);
   void list_clients(Words words);
   void kill_clients(Words words);
   void unblock_client(Words words);

@@ -8,10 +8,23 @@ namespace {
 
 // As much as a session holds that waits; and names of channels.
 constexpr std::size_t kMovableBytes = 128 * 1024, kMovableNames = 32 * 1024;
-constexpr std::size_t kFactWords = 13;  // words before the channels, and what it tracks
-constexpr char kTracking = 't';         // a channel begins with its way, a digit
+constexpr std::size_t kFactWords = 13;  // words before the channels, and its CLIENT commands
+constexpr char kTracking = 't', kDurability = 'd';  // a channel begins with its way, a digit
 
 std::int64_t read_number(Bytes word) { return parse_int(word).value_or(0); }
+
+std::string write_marked(char mark, const client::Words& command) {
+  std::string word(1, mark);
+  resp::append_command(word, std::vector<Bytes>(command.begin(), command.end()));
+  return word;
+}
+
+client::Words read_marked(Bytes word) {
+  std::vector<Bytes> command;
+  resp::RequestParser parser;
+  (void)parser.parse(word.substr(1), {.authenticated = true}, command);
+  return {command.begin(), command.end()};
+}
 
 }  // namespace
 
@@ -45,10 +58,9 @@ std::string Session::describe_for_successor() const {
       held_.all()};
   for (const auto& [way, name] : channels_)
     words.push_back(std::to_string(static_cast<int>(way)) + name);
-  for (const client::Words& command : access_.tracking) {
-    words.emplace_back(1, kTracking);
-    resp::append_command(words.back(), std::vector<Bytes>(command.begin(), command.end()));
-  }
+  for (const client::Words& command : access_.tracking)
+    words.push_back(write_marked(kTracking, command));
+  if (access_.writer != 0) words.push_back(write_marked(kDurability, access_.durability));
   std::string out;
   resp::append_command(out, std::vector<Bytes>(words.begin(), words.end()));
   return out;
@@ -78,10 +90,11 @@ void Session::resume(Words words) {
                    .password = std::string(words[9])};
   for (const Bytes word : words.subspan(kFactWords))
     if (word[0] == kTracking) {
-      std::vector<Bytes> command;
-      (void)resp::RequestParser().parse(word.substr(1), {.authenticated = true}, command);
-      access.tracking.emplace_back(command.begin(), command.end());
+      access.tracking.push_back(read_marked(word));
       access.tracker = facts_.id;
+    } else if (word[0] == kDurability) {
+      access.durability = read_marked(word);
+      access.writer = facts_.id;
     }
   enter(access);
   if (access_.is_tracking()) on_forgotten();
@@ -92,7 +105,7 @@ void Session::resume(Words words) {
   }
   if (guard_ != nullptr) guard_->set_user_name(user(), worker_.loop().now());
   for (const Bytes word : words.subspan(kFactWords)) {
-    if (word[0] == kTracking) continue;
+    if (word[0] == kTracking || word[0] == kDurability) continue;
     const auto way = static_cast<Channels::Way>(read_number(word.substr(0, 1)));
     const auto& [channel, is_new] = channels_.emplace(way, word.substr(1));
     if (is_new) pool_.channels(access_).add(*this, *channel);

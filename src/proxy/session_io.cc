@@ -27,9 +27,10 @@ inline bool is_simple(const client::CommandFacts* facts) {
          facts->first_key != client::CommandFacts::kContainer;
 }
 
-bool changes_tracking(std::span<const Bytes> words) {
+bool changes_access(std::span<const Bytes> words) {
   return words.size() > 1 && equals_ignoring_case(words[0], "client") &&
-         equals_ignoring_case(words[1], "tracking");
+         (equals_ignoring_case(words[1], "tracking") ||
+          equals_ignoring_case(words[1], "durability"));
 }
 
 }  // namespace
@@ -352,8 +353,8 @@ bool Session::run_other(const Request& request) {
     return true;
   }
   if (own != nullptr) {
-    const bool is_alone = own->is_alone || (is_watching() && own->ends_transaction) ||
-                          changes_tracking(request.words);
+    const bool is_alone =
+        own->is_alone || (is_watching() && own->ends_transaction) || changes_access(request.words);
     if (is_alone && pending_ > 0) return false;
     const std::size_t count = request.words.size();
     if (count < own->least || count > own->most)
@@ -393,7 +394,8 @@ client::CallOptions Session::options(const Request& request) const {
 }
 
 void Session::follow_write(PendingReply& reply, const client::CommandFacts* facts) {
-  const bool follows = pool_.pool().reads_own_writes || backend_->hot != nullptr;
+  // Also while its own backend keeps no hot values: it may come back to one that does.
+  const bool follows = pool_.pool().reads_own_writes || pool_.pool().hot.keys > 0;
   if (follows && (facts == nullptr || !facts->is_readonly)) [[unlikely]] {
     reply.is_write = true;
     ++writes_;

@@ -1,4 +1,5 @@
-// banyan-client-driver SERVERS [--authority FILE] [--zone NAME:LAG_MS] [--own-writes] ask
+// banyan-client-driver SERVERS [--authority FILE] [--zone NAME:LAG_MS] [--own-writes]
+//                      [--quorum-of NODES] ask
 // banyan-client-driver SERVERS ... load SECONDS THREADS
 //
 // The client library, for tests/client_test.py. SERVERS is an address, or
@@ -208,6 +209,11 @@ int main(int argc, char** argv) {
     if (words[at] == "--own-writes") {
       options.own_writes(true);
       ++at;
+    }
+    if (words[at] == "--quorum-of" && words.size() > at + 2) {
+      options.durability(banyan::Durability::quorum, std::chrono::milliseconds(700),
+                         std::stoi(words[at + 1]));
+      at += 2;
     }
     banyan::Client client(options);
     if (words[at] == "ask") ask(client);

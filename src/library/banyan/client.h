@@ -201,6 +201,7 @@ namespace banyan {
 using v1::Channels;
 using v1::Client;
 using v1::Code;
+using v1::Durability;
 using v1::Entry;
 using v1::Error;
 using v1::Future;

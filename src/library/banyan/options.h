@@ -13,6 +13,13 @@
 
 namespace banyan::v1 {
 
+// When a write is answered.
+enum class Durability : int {
+  async,   // the primary has run it
+  quorum,  // a majority of the group has it
+  fsync,   // it is on the disk of the primary
+};
+
 namespace detail {
 struct Settings;
 BANYAN_API std::shared_ptr<Settings> make_settings(std::string_view url);
@@ -25,6 +32,7 @@ BANYAN_API void set_timeouts(Settings& settings, Duration call, Duration connect
 BANYAN_API void set_protocol(Settings& settings, int version);
 BANYAN_API void set_replica_reads(Settings& settings, std::string_view zone, Duration lag_max);
 BANYAN_API void set_own_writes(Settings& settings, bool on);
+BANYAN_API void set_durability(Settings& settings, Durability level, Duration timeout, int nodes);
 BANYAN_API void set_repeat_writes(Settings& settings, bool on);
 BANYAN_API void set_cache(Settings& settings, std::size_t bytes);
 struct TlsFiles {
@@ -78,6 +86,13 @@ class Options {
   // its primary answers. Needs the `lag_max` of zone().
   Options& own_writes(bool on) {
     detail::set_own_writes(*settings_, on);
+    return *this;
+  }
+  // As CLIENT DURABILITY; the servers must be Banyan. A write that is not confirmed within
+  // `timeout` fails, and may have run. `nodes`: of the group, for quorum; 0: as many as the primary
+  // has seen.
+  Options& durability(Durability level, Duration timeout = Duration(1000), int nodes = 0) {
+    detail::set_durability(*settings_, level, timeout, nodes);
     return *this;
   }
   // Also repeat writes that may have run. Only for programs whose writes do no harm twice.

@@ -1,0 +1,58 @@
+#include "client/position.h"
+
+#include <fmt/core.h>
+
+#include <memory>
+
+#include "resp/request_writer.h"
+
+namespace banyan::client {
+namespace {
+
+// Makes a position of INFO replication. Destroys itself.
+class EndOfLog final : public Answer {
+ public:
+  explicit EndOfLog(Answer& answer) : answer_(answer) {}
+
+  void on_reply(Bytes info) override {
+    const std::unique_ptr<EndOfLog> self(this);
+    if (info.starts_with('-')) return answer_.on_reply(info);
+    const Bytes id = field(info, "\nmaster_replid:"), end = field(info, "\nmaster_repl_offset:");
+    if (id.empty() || end.empty()) return answer_.on_reply("-ERR the server tells no position\r\n");
+    answer_.on_reply(fmt::format("${}\r\n{}:{}\r\n", id.size() + 1 + end.size(), id, end));
+  }
+  void on_failure(const Failure& failure) override {
+    const std::unique_ptr<EndOfLog> self(this);
+    answer_.on_failure(failure);
+  }
+
+ private:
+  static Bytes field(Bytes info, Bytes name) {
+    const std::size_t at = info.find(name);
+    if (at == Bytes::npos) return {};
+    info.remove_prefix(at + name.size());
+    return info.substr(0, info.find('\r'));
+  }
+
+  Answer& answer_;
+};
+
+}  // namespace
+
+Router::Ticket run_for_position(Router& router, const CommandFacts& facts,
+                                std::span<const Bytes> words, const CallOptions& options,
+                                Answer& answer) {
+  if (!router.has_one_group()) {
+    answer.on_reply("-ERR a position belongs to one group of servers, and here are several\r\n");
+    return {};
+  }
+  if (facts.name != "client|position" || words.size() != 2)
+    return router.start(make_command(router, &facts, words, options), answer);
+  Command info{
+      .place = 0, .is_readonly = true, .sender = options.sender, .timeout = options.timeout};
+  resp::append_command(info.bytes, {"INFO", "replication"});
+  router.start(std::move(info), *std::make_unique<EndOfLog>(answer).release());
+  return {};
+}
+
+}  // namespace banyan::client
