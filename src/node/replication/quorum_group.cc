@@ -316,7 +316,7 @@ bool QuorumGroup::has_majority() const {
 }
 
 std::uint64_t QuorumGroup::epoch_min() const {
-  if (!is_on() || fetches()) return 0;
+  if (!is_on()) return 0;
   return number(core_->epoch_min(data()));
 }
 

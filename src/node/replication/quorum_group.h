@@ -72,13 +72,13 @@ class QuorumGroup {
   // The name in repl-voters of this replica of ours; null: it is no voter.
   const std::string* voter_of(const replication::ReplicaFeed& replica) const;
   bool leads() const { return core_->state() == voting::Voter::State::leading; }
-  bool fetches() const { return is_on() && core_->state() == voting::Voter::State::fetching; }
   // It has everything that it ever confirmed.
   bool is_complete() const { return core_->is_sure(); }
   // While it leads: a majority follows.
   bool has_majority() const;
   // For the link to our primary.
   std::uint64_t epoch_min() const;
+  std::int64_t fetches_to() const { return is_on() ? core_->offset_min() : 0; }
   bool acks_disk() const;
   // The epoch of the last byte of our data.
   std::uint64_t data_epoch() const { return quorum::number(data_epoch_); }

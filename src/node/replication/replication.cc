@@ -45,7 +45,7 @@ replication::ReplicaLink::Settings Replication::link_settings() const {
           .epoch_min = quorum_.epoch_min(),
           .acks_at_once = quorum_.is_on(),
           .acks_disk = quorum_.is_on() && quorum_.acks_disk(),
-          .fetches = quorum_.fetches(),
+          .fetches_to = quorum_.fetches_to(),
           .timeout = s.replication.timeout};
 }
 
@@ -126,6 +126,7 @@ void Replication::leave_primary() {
 
 void Replication::on_marker(std::uint64_t epoch) {
   quorum_.on_marker(epoch);
+  if (const auto id = coming_ids_.extract(epoch)) adopt_id(id.mapped());
   upstream_.set_settings(link_settings());
 }
 
@@ -325,6 +326,7 @@ void Replication::adopt_snapshot(DataLoader& loader,
     forget_own_keys();
     history_.begin(position);
   });
+  coming_ids_.clear();
   if (position) quorum_.on_snapshot(replication::epoch_of(position->replid));
   node_.env().main_loop().offload([old] { old->clear(); }, [] {});
 }
@@ -335,7 +337,14 @@ void Replication::forget_own_keys() {
   for (const auto& worker : node_.workers()) worker->dispatcher().context().own_expiring.clear();
 }
 
+// Files and snapshots tell the epoch of their data by the id. So a voter keeps its id until the
+// marker of the new epoch is here: or it would outrank voters that have more than it.
 void Replication::adopt_id(const std::string& id) {
+  const std::uint64_t epoch = replication::epoch_of(id);
+  if (quorum_.is_on() && epoch > quorum_.data_epoch()) {
+    coming_ids_[epoch] = id;
+    return;
+  }
   if (history_.follow(id)) replicas_.close_all("the history has a new name");
 }
 
@@ -377,12 +386,9 @@ void Replication::pass_ack_request() { upstream_.on(link::AckRequested{}); }
 
 persist::RdbInfo Replication::rdb_info() const {
   const ProcessStats process = node_.env().process_stats();
-  // The history is that of a leader from which nothing has come yet: the data say nothing about it.
-  const bool is_id_ahead =
-      quorum_.is_on() && replication::epoch_of(history_.now().id.text()) != quorum_.data_epoch();
   return {.created_unix_seconds = node_.env().unix_ms() / 1000,
           .used_memory_bytes = process.allocated_bytes,
-          .replication = node_.log().active() && !is_id_ahead
+          .replication = node_.log().active()
                              ? std::optional(persist::RdbInfo::Replication{
                                    .stream_db = is_replica() ? upstream_.database() : 0,
                                    .id = std::string(history_.now().id.text()),

@@ -5,6 +5,7 @@
 //           and ROLE read alone on the node.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -132,6 +133,7 @@ class Replication final : private UpstreamOwner,
   DroppedWrites dropped_;
   PrimaryLease lease_;
   bool has_restored_ = false;
+  std::map<std::uint64_t, std::string> coming_ids_;  // by epoch: see adopt_id()
   SyncCounters counters_;
 };
 

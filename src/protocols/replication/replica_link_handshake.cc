@@ -145,7 +145,7 @@ void ReplicaLink::send_step(State step, Actions& out) const {
     SendCommand capa{
         {"REPLCONF", "capa", "eof", "capa", "psync2", "capa", "history", "capa", "filters"}};
     if (session_.acks_at_once) capa.words.insert(capa.words.end(), {"capa", "quorum"});
-    if (session_.fetches) capa.words.insert(capa.words.end(), {"capa", "fetches"});
+    if (session_.fetches_to > 0) capa.words.insert(capa.words.end(), {"capa", "fetches"});
     out.emplace_back(std::move(capa));
   } else if (step == State::version_sent) {
     out.emplace_back(SendCommand{{"REPLCONF", "version", session_.version}});
@@ -217,7 +217,8 @@ void ReplicaLink::on_psync_reply(const std::string& line, Instant now, Actions& 
   } else {
     say(Level::warning, "Unexpected reply to PSYNC from master: " + printable(line), out);
   }
-  if (settings_.epoch_min > 0) return retry(now, out);  // SYNC would not tell the epoch
+  // SYNC would tell neither the epoch nor the offset.
+  if (settings_.epoch_min > 0 || settings_.fetches_to > 0) return retry(now, out);
   say(Level::notice, "Retrying with SYNC...", out);
   incoming_.reset();
   state_ = State::awaiting_snapshot;
@@ -261,6 +262,11 @@ void ReplicaLink::on_full_resync(const std::string& line, Instant now, Actions& 
     return retry(now, out);
   }
   if (is_outdated(theirs.front().replid, out)) return retry(now, out);
+  if (epoch_of(theirs.front().replid) == settings_.epoch_min &&
+      theirs.front().offset < settings_.fetches_to) {
+    say(Level::notice, "This voter no longer has the data that it told of.", out);
+    return retry(now, out);
+  }
   incoming_ = theirs.front();
   state_ = State::awaiting_snapshot;
   say(Level::notice,

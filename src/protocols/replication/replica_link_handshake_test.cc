@@ -189,6 +189,20 @@ TEST_F(ReplicaLinkTest, nonsense_about_full_resync_is_refused) {
   }
 }
 
+TEST_F(ReplicaLinkTest, a_voter_that_fetches_takes_no_snapshot_with_less_than_it_was_told_of) {
+  const auto takes = [&](const std::string& line) {
+    link = ReplicaLink{{.epoch_min = 2, .fetches_to = 500}};
+    until_psync(Position{kIdB, 70});
+    after(ReplyLine{line});
+    return link.state() == State::awaiting_snapshot;
+  };
+  EXPECT_FALSE(takes("+FULLRESYNC " + kIdA + " 0"));
+  EXPECT_FALSE(takes("+FULLRESYNC " + with_epoch(kIdA, 1) + " 900"));
+  EXPECT_FALSE(takes("+FULLRESYNC " + with_epoch(kIdA, 2) + " 499"));
+  EXPECT_TRUE(takes("+FULLRESYNC " + with_epoch(kIdA, 2) + " 500"));
+  EXPECT_TRUE(takes("+FULLRESYNC " + with_epoch(kIdA, 3) + " 400"));
+}
+
 TEST_F(ReplicaLinkTest, comes_back_later_to_a_primary_that_is_busy) {
   for (const char* line : {"-NOMASTERLINK Can't SYNC while not connected with my master",
                            "-LOADING Redis is loading the dataset in memory"}) {

@@ -99,7 +99,10 @@ void Voter::tick(const Data& data, Instant now, Actions& out) {
       return;
     case State::fetching:
       if (data.is_receiving) linked_at_ = now;
-      if (now - linked_at_ > kFetchPatience) ask(data, now, out);  // the other one is gone
+      if (now - linked_at_ > kFetchPatience) return ask(data, now, out);  // the other one is gone
+      if (now - asked_at_ < kRepeat) return;
+      asked_at_ = now;
+      out.emplace_back(AskState{{source_}});
       return;
     case State::leading:
       find_certain(data, now);
@@ -201,6 +204,10 @@ void Voter::handle(const Answered& event, const Data& data, Instant now, Actions
   if (state_ == State::asking && event.answer.promised == promise_) {
     votes_[event.voter] = event.answer;
     decide(data, now, out);
+  } else if (state_ == State::fetching && event.voter == source_ && event.answer.rank < wanted_) {
+    ask(data, now, out);  // it has restarted with less
+  } else if (state_ == State::leading) {
+    find_certain(data, now);  // it may have confirmed before it promised
   } else if (state_ == State::following && wants_to_lead_ && may_start(now)) {
     ask(data, now, out);
   }
@@ -257,6 +264,7 @@ void Voter::decide(const Data& data, Instant now, Actions& out) {
   if (best->second.rank <= data.rank) return lead(now, out);
   state_ = State::fetching;
   wanted_ = best->second.rank;
+  source_ = best->first;
   linked_at_ = now;
   out.emplace_back(LogLine{LogLevel::notice, "Fetching the latest writes from " + best->first});
   out.emplace_back(Fetch{best->first});
@@ -295,6 +303,10 @@ void Voter::handle(const LeaderHeard& event, const Data& data, Instant, Actions&
       complete_from_ = Rank{event.leader.epoch, event.end};
     if (data.leader != event.leader.epoch) out.emplace_back(Follow{event.leader.candidate});
     be_sure_if_complete(data);
+    if (event.leader.epoch > promise_.epoch) {  // it was elected without this voter
+      promise_ = event.leader;
+      out.emplace_back(Persist{promise_});
+    }
   }
   out.emplace_back(Reply{event.token, answer(data)});
 }
@@ -324,13 +336,19 @@ void Voter::handle(const Confirmed& event, const Data& data, Instant now, Action
   Peer& peer = peers_[event.voter];
   peer.confirmed = std::max(peer.confirmed, event.offset);
   peer.confirmed_at = now;
+  if (!has_promised(peer)) announced_at_ = std::min(announced_at_, now - kAnnounce + kRepeat);
   find_certain(data, now);
+}
+
+bool Voter::has_promised(const Peer& peer) const {
+  return peer.answer && peer.answer->promised.epoch >= promise_.epoch;
 }
 
 void Voter::find_certain(const Data& data, Instant now) {
   if (!marker_end_) return;
   std::vector<std::int64_t> confirmed{data.rank.offset};
-  for (const auto& [voter, peer] : peers_) confirmed.push_back(peer.confirmed);
+  for (const auto& [voter, peer] : peers_)
+    confirmed.push_back(has_promised(peer) ? peer.confirmed : 0);
   if (confirmed.size() < majority()) return;
   std::ranges::sort(confirmed, std::greater());
   const std::int64_t common = confirmed[majority() - 1];

@@ -14,6 +14,8 @@
 // Invariants   What was certain once is in the data of every later leader: any two majorities share
 //              a voter, and the leader of an epoch begins with the highest rank of a majority.
 //              Nothing becomes certain before the marker of its leader's epoch is.
+//              Confirmations count from voters that have promised the epoch: one that loses its
+//              data must not become sure again with those of an earlier leader.
 //              The lists of two voters differ by one voter at most: then their majorities share a
 //              voter, too.
 //              Without a majority of sure voters, a leader needs the promises of all that can vote,
@@ -23,7 +25,8 @@
 //              give it: Persist is a barrier.
 //
 // The driver   carries out the actions in order, and what follows Persist when the disk has it. It
-//              follows only primaries whose epoch is at least epoch_min(), but for Fetch.
+//              follows only primaries whose epoch is at least epoch_min(). After Fetch it takes no
+//              snapshot with less than that voter told of: it may have restarted since.
 #pragma once
 
 #include <cstdint>
@@ -130,7 +133,7 @@ struct Announce {  // that we lead
   std::vector<std::string> voters;
   Promise leader;
 };
-struct Fetch {  // follow this voter, of any epoch, until its data are ours
+struct Fetch {  // follow this voter until its data are ours
   std::string voter;
 };
 struct Lead {  // begin a new history with this epoch, write its marker, serve clients
@@ -170,7 +173,11 @@ class Voter {
   const std::string& self() const { return self_; }
   const std::vector<std::string>& voters() const { return voters_; }
   // What this node may follow.
-  Epoch epoch_min(const Data& data) const { return std::max(promise_.epoch, data.rank.epoch); }
+  Epoch epoch_min(const Data& data) const {
+    return state_ == State::fetching ? wanted_.epoch : std::max(promise_.epoch, data.rank.epoch);
+  }
+  // Of a snapshot of that epoch; 0 unless it fetches.
+  std::int64_t offset_min() const { return state_ == State::fetching ? wanted_.offset : 0; }
   // Up to this offset, the writes of the present leader, this node, are certain.
   std::int64_t certain() const { return certain_; }
   // While leading: a majority confirms, and has confirmed all that is older than `patience`. A new
@@ -210,6 +217,7 @@ class Voter {
   void decide(const Data& data, Instant now, Actions& out);
   void lead(Instant now, Actions& out);
   void be_sure_if_complete(const Data& data);
+  bool has_promised(const Peer& peer) const;
   void find_certain(const Data& data, Instant now);
   Answer answer(const Data& data) const;
 
@@ -222,7 +230,8 @@ class Voter {
   Epoch seen_{};                         // the highest that any voter has promised
   std::map<std::string, Answer> votes_;  // while asking
   std::set<std::string> cannot_vote_;    // while asking
-  Rank wanted_{};                        // while fetching
+  Rank wanted_{};                        // while fetching,
+  std::string source_;                   // from this voter
   Instant asked_at_{}, linked_at_{}, led_at_{};
   // While not sure: what the leader had after our restart.
   std::optional<Rank> complete_from_{};

@@ -32,6 +32,7 @@ struct VoterMemory {
     if (voter.state_ == Voter::State::fetching) {
       add(number(voter.wanted_.epoch));
       add(voter.wanted_.offset);
+      out += voter.source_;
     }
     if (voter.complete_from_) {
       add(number(voter.complete_from_->epoch));
@@ -204,9 +205,11 @@ struct World {
     const Machine& source = machines[m.upstream];
     if (!m.fetches && (source.serves == Epoch{} || source.serves < m.voter.epoch_min(data(i))))
       return false;
-    m.is_linked = true;
     const bool continues = m.log.size() <= source.log.size() &&
                            (m.log.empty() || m.log.back() == source.log[m.log.size() - 1]);
+    const Rank least{m.voter.epoch_min(data(i)), m.voter.offset_min()};
+    if (m.fetches && !continues && data(m.upstream).rank < least) return false;
+    m.is_linked = true;
     if (!continues) m.log = source.log;
     confirm(i);
     return true;
@@ -259,6 +262,9 @@ struct World {
     const Message message = messages[n];
     messages.erase(messages.begin() + std::ptrdiff_t(n));
     if (message.feed != Epoch{} && machines[message.to].serves != message.feed) return false;
+    if (message.feed != Epoch{})  // as if the voter had answered the leader's announcement
+      tell(message.to,
+           Answered{kNames[message.from], {.promised = machines[message.to].voter.promise()}});
     tell(message.to, message.event);
     return true;
   }

@@ -135,6 +135,46 @@ TEST_F(VoterTest, fetches_what_another_voter_of_its_majority_has_more) {
   EXPECT_NE(find<Lead>(after(DataChanged{})), nullptr);
 }
 
+TEST_F(VoterTest, asks_again_if_the_voter_that_had_more_has_lost_it) {
+  after(LeadOrdered{});
+  const Promise first = voter.promise();
+  after(Answered{"b", {.promised = first, .rank = {Epoch{}, 50}, .is_sure = true}});
+  EXPECT_EQ(voter.offset_min(), 50);
+  data.is_linked = data.is_receiving = true;
+  Actions actions;
+  voter.tick(data, now + Voter::kRepeat, actions);
+  ASSERT_NE(find<AskState>(actions), nullptr);
+  EXPECT_EQ(find<AskPromise>(after(Answered{"c", {.promised = first}})), nullptr);
+  EXPECT_NE(find<AskPromise>(after(Answered{"b", {.promised = first, .rank = {Epoch{}, 20}}})),
+            nullptr);
+}
+
+// Of five voters, one may confirm for a leader that was elected without it, lose its data, and hear
+// of an earlier leader that is cut off from the others.
+TEST_F(VoterTest, does_not_go_back_to_an_earlier_leader_after_a_restart) {
+  const Actions heard = after(LeaderHeard{1, {Epoch{5}, "b"}, 0});
+  ASSERT_NE(find<Persist>(heard), nullptr);
+  EXPECT_TRUE(std::holds_alternative<Reply>(heard.back()));
+  voter = Voter(find<Persist>(heard)->promise, false);
+  voter.set_voters("a", {"a", "b", "c"});
+  data = {.rank = {Epoch{4}, 10}, .leader = Epoch{4}, .is_linked = true};
+  after(LeaderHeard{2, {Epoch{4}, "c"}, 10});
+  EXPECT_FALSE(voter.is_sure());
+}
+
+TEST_F(VoterTest, confirmations_count_once_the_voter_has_promised_the_epoch) {
+  data.rank.offset = 100;
+  lead();
+  after(MarkerWritten{100});
+  after(Confirmed{"c", 100});
+  EXPECT_EQ(voter.certain(), 0);
+  Actions actions;
+  voter.tick(data, now + Voter::kRepeat, actions);
+  EXPECT_NE(find<Announce>(actions), nullptr) << "it is told soon";
+  after(Answered{"c", {.promised = voter.promise()}});
+  EXPECT_EQ(voter.certain(), 100);
+}
+
 TEST_F(VoterTest, candidates_of_the_same_epoch_ask_for_a_later_one) {
   after(LeadOrdered{});
   Answer rival{.promised = {voter.promise().epoch, "b"}, .is_sure = true, .has_leader = true};
