@@ -3,6 +3,7 @@
 # banyan_worlds   the worlds that run in it (*_world.cc), named in registry.cc, and what they are
 #                 made of (server_node.cc, resp_client.cc, promises.cc, client_servers.cc, client_groups.cc, cluster_*.cc ...).
 # banyan-sim      runs one of them for one seed or many; sim_test the tests of both.
+# banyan-voting-model  visits all states of a small model of quorum mode.
 file(GLOB sim_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cc)
 set(sim_worlds ${sim_sources})
 set(sim_history ${sim_sources})
@@ -39,6 +40,9 @@ add_executable(banyan-sim main.cc)
 target_link_libraries(banyan-sim banyan_worlds)
 add_executable(banyan-history history_main.cc)
 target_link_libraries(banyan-history banyan_history banyan_net)
+add_executable(banyan-voting-model voting_model/main.cc voting_model/model.cc)
+target_include_directories(banyan-voting-model PRIVATE ${CMAKE_SOURCE_DIR})
+target_link_libraries(banyan-voting-model banyan_base)
 
 if(BANYAN_TESTS)
   add_executable(history_test history_test.cc)

@@ -58,6 +58,7 @@ def test_a_dead_primary_is_replaced_at_once(nodes: Nodes):
                                    for words in table(node).values()), "all are well", 20)
         primaries[number % 3], replicas[number % 3] = new, old
     assert statistics.median(outages) <= OUTAGE_MAX_S, outages
+    print(f"median {statistics.median(outages):.3f} s, longest {max(outages):.3f} s")
 
 
 test_a_dead_primary_is_replaced_at_once.limit_s = 180

@@ -51,6 +51,11 @@ def mutants_command(words: list[str]) -> int:
     return run([sys.executable, ROOT / "sim/mutants/run.py", "--jobs", CPUS, *words])
 
 
+def model_command(words: list[str]) -> int:
+    builds.build("release", ["banyan-voting-model"])
+    return run([BUILD / "release/bin/banyan-voting-model", *words])
+
+
 def differential_command(words: list[str]) -> int:
     builds.build("checked", ["banyan-server"])
     return run([sys.executable, ROOT / "tests/differential.py", "--server",

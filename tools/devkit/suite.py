@@ -139,7 +139,7 @@ def process_part(name: str, files: list[Path], options: argparse.Namespace) -> P
     words = [sys.executable, "tests/run.py", *files]
     words += ["--filter", options.filter] if options.filter else []
     needed = ["banyan-server", "banyan-proxy", "banyan-history", "banyan-places",
-              "banyan-client-driver", "banyan-installed"]
+              "banyan-client-driver", "banyan-voting-model", "banyan-installed"]
     return Part(name, counted(name, words), {"release": needed})
 
 
