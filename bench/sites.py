@@ -1,20 +1,26 @@
 #!/usr/bin/env python3
 """What a second site that takes writes costs, and how soon it has them (active-site).
 
-usage: sites.py [--rounds N] [--rate WRITES] [--seconds S] BANYAN-SERVER
+usage: sites.py [--rounds N] [--rate WRITES] [--seconds S] [--keys N] [--writes N]
+                {cost,lag,cut} BANYAN-SERVER
 
-First the processor time of a GET and a SET, as requests.py measures it, of a server that has a
-peer and of one that has none, in turn. Then one site gets writes at a steady rate, while another
-client writes and waits with WAITSITES until the other site has confirmed that: the way there and
-back.
+cost  The processor time of a GET and a SET, as requests.py measures it, of a server that has a
+      peer, of one that has a replica instead, and of one that has neither.
+lag   One site gets writes at a steady rate, while another client writes and waits with WAITSITES
+      until the other site has confirmed that: the way there and back.
+cut   Both sites get random SETs while they are apart. Then how long they take to agree, and how
+      long a client waits meanwhile.
 """
 import argparse
 import os
+import re
 import socket
 import statistics
+import subprocess
 import sys
 import threading
 import time
+from collections.abc import Callable
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from load import Client, Server, request
@@ -57,20 +63,23 @@ def wait_for_peer(site: Site) -> None:
 
 def compare(program: str, rounds: int) -> None:
     server_cores, client_cores = split_cores()
-    print(f"{'µs per request':<22}{'with a peer':>12}{'without':>12}   ratio")
-    for name in ("GET, one at a time", "SET, one at a time", "GET", "SET"):
-        pairs: list[tuple[float, float]] = []
-        for _ in range(rounds):
-            ports = two_ports()
-            with (Site(program, 0, ports, server_cores) as ams,
-                  Site(program, 1, ports, client_cores)):
-                wait_for_peer(ams)
-                with_peer = measure(ams, name, client_cores)
-            with Server(program, server_cores) as alone:
-                pairs.append((with_peer, measure(alone, name, client_cores)))
-        ratio = statistics.median(one / other for one, other in pairs)
-        medians = [statistics.median(each) for each in zip(*pairs)]
-        print(f"{name:<22}{medians[0]:>12.2f}{medians[1]:>12.2f}{ratio:>8.2f}", flush=True)
+    print(f"{'µs per request':<22}{'peer':>8}{'replica':>8}{'neither':>8}   peer to the others")
+    ports = two_ports()
+    with (Site(program, 0, ports, server_cores) as ams, Site(program, 1, ports, client_cores),
+          Server(program, server_cores) as primary, Server(program, client_cores) as replica,
+          Server(program, server_cores) as alone):
+        wait_for_peer(ams)
+        Client(primary.port).call(b"CONFIG", b"SET", b"repl-diskless-sync-delay", b"0")
+        Client(replica.port).call(b"REPLICAOF", b"127.0.0.1", b"%d" % primary.port)
+        Client(primary.port).call(b"WAIT", b"1", b"10000")
+        for server in (ams, primary, alone):
+            measure(server, "SET", client_cores)
+        for name in ("GET, one at a time", "SET, one at a time", "GET", "SET"):
+            times = [[measure(server, name, client_cores, 0.2) for server in (ams, primary, alone)]
+                     for _ in range(rounds)]
+            ratios = [statistics.median(each[0] / each[at] for each in times) for at in (1, 2)]
+            figures = [*(statistics.median(each) for each in zip(*times)), *ratios]
+            print(f"{name:<22}" + "".join(f"{each:>8.2f}" for each in figures), flush=True)
 
 
 def write_steadily(port: int, rate: int, until: float) -> None:
@@ -102,8 +111,60 @@ def measure_lag(program: str, rate: int, seconds: int) -> None:
         load.join()
     waits.sort()
     median, last = waits[len(waits) // 2], waits[len(waits) * 99 // 100]
-    print(f"\n{rate} writes/s, confirmed by the other site after: median {median:.1f} ms, "
+    print(f"{rate} writes/s, confirmed by the other site after: median {median:.1f} ms, "
           f"p99 {last:.1f} ms ({len(waits)} writes)")
+
+
+def field(site: Site, name: bytes) -> int:
+    status = Client(site.port).call(b"ACTIVE", b"STATUS")
+    return int(re.findall(name + rb"[:=](\d+)", status)[0])
+
+
+def link(sites: list[Site], on: bool) -> None:
+    for site in sites:
+        other = 1 - site.at
+        peer = f"{NAMES[other]} 127.0.0.1 {site.ports[other] if on else 0}"
+        Client(site.port).call(b"CONFIG", b"SET", b"active-peer", peer.encode())
+
+
+def probe(site: Site, is_over: Callable[[], bool]) -> float:
+    """The 99.9th percentile of a GET, in milliseconds."""
+    client, waits = Client(site.port), []
+    while not waits or len(waits) % 100 != 0 or not is_over():
+        began = time.monotonic()
+        client.call(b"GET", b"probe")
+        waits.append(time.monotonic() - began)
+        time.sleep(0.001)
+    return sorted(waits)[len(waits) * 999 // 1000] * 1000
+
+
+def measure_cut(program: str, keys: int, writes: int) -> None:
+    ports = two_ports()
+    cores = os.sched_getaffinity(0)
+    with Site(program, 0, ports, cores) as ams, Site(program, 1, ports, cores) as fra:
+        sites = [ams, fra]
+        wait_for_peer(ams)
+        client = Client(ams.port)
+        for first in range(0, keys, 1000):
+            client.call(b"MSET", *[word for key in range(first, first + 1000)
+                                   for word in (b"key:%012d" % key, b"0")])
+        client.call(b"WAITSITES", b"1", b"0")
+        until = time.monotonic() + 3
+        quiet = probe(ams, lambda: time.monotonic() > until)
+        link(sites, False)
+        for site in sites:
+            subprocess.run(["redis-benchmark", "-p", str(site.port), "-P", "32", "-n", str(writes),
+                            "-r", str(keys), "SET", "key:__rand_int__", NAMES[site.at] * 5],
+                           check=True, stdout=subprocess.DEVNULL)
+            time.sleep(1)  # redis-benchmark takes its random numbers from the second
+        print(f"kept for each write: {field(ams, b'fresh_bytes') / writes:.0f} bytes, and "
+              f"{field(ams, b'index_bytes') / writes:.0f} in the index")
+        link(sites, True)
+        began = time.monotonic()
+        busy = probe(ams, lambda: all(field(site, b"unsent_bytes") == 0 for site in sites))
+        print(f"{keys} keys, {writes} writes on each side: merged after "
+              f"{time.monotonic() - began:.1f} s; p99.9 of a GET {busy:.2f} ms, "
+              f"quiet {quiet:.2f} ms; {field(ams, b'conflicts_value')} conflicts")
 
 
 def main() -> None:
@@ -112,10 +173,17 @@ def main() -> None:
     parser.add_argument("--rounds", type=int, default=5)
     parser.add_argument("--rate", type=int, default=50_000)
     parser.add_argument("--seconds", type=int, default=10)
+    parser.add_argument("--keys", type=int, default=10_000_000)
+    parser.add_argument("--writes", type=int, default=12_000_000)
+    parser.add_argument("what", choices=["cost", "lag", "cut"])
     parser.add_argument("program", metavar="BANYAN-SERVER")
     options = parser.parse_args()
-    compare(options.program, options.rounds)
-    measure_lag(options.program, options.rate, options.seconds)
+    if options.what == "cost":
+        compare(options.program, options.rounds)
+    elif options.what == "lag":
+        measure_lag(options.program, options.rate, options.seconds)
+    else:
+        measure_cut(options.program, options.keys, options.writes)
 
 
 if __name__ == "__main__":

@@ -1,8 +1,8 @@
 // Property: nothing that another site sends, and no state in a log or a snapshot, ends a site; and
 // what a site has saved can be loaded.
 //
-// The first byte says what the rest is: a section, standings and a report, a saved state, a log; or lines of
-// commands, for which a section is made that is concurrent with some writes of this site.
+// The first byte says what the rest is: a section, standings and a report, a saved state, a log; or
+// lines of commands, for which a section is made that is concurrent with some writes of this site.
 #include <cstdint>
 #include <ranges>
 
@@ -28,9 +28,12 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   static TestSites sites(2);
   TestSite& site = sites[0];
   site.start();
-  for (const std::vector<std::string>& words : std::vector<std::vector<std::string>>{
-           {"INCR", "n"}, {"RPUSH", "l", "a", "b"}, {"HSET", "h", "f", "1"},
-           {"XADD", "x", "5-1", "f", "v"}, {"XGROUP", "CREATE", "x", "g", "$"}})
+  for (const std::vector<std::string>& words :
+       std::vector<std::vector<std::string>>{{"INCR", "n"},
+                                             {"RPUSH", "l", "a", "b"},
+                                             {"HSET", "h", "f", "1"},
+                                             {"XADD", "x", "5-1", "f", "v"},
+                                             {"XGROUP", "CREATE", "x", "g", "$"}})
     (void)site.call(words);
   Unpacker in(input);
   Block out(site);

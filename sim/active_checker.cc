@@ -18,7 +18,9 @@ std::set<std::string> ActiveChecker::members(server::Server& server) const {
   std::set<std::string> all;
   IntegerText room;
   if (const store::Entry* const entry = server.active_site().data().find(0, tag_ + "members"))
-    values::Set::of(entry->body()).for_each([&](const auto& each) { all.emplace(each.as_text(room)); });
+    values::Set::of(entry->body()).for_each([&](const auto& each) {
+      all.emplace(each.as_text(room));
+    });
   return all;
 }
 
@@ -47,7 +49,8 @@ void ActiveChecker::note_sum(server::Server& server) {
 Result<> ActiveChecker::check_now(server::Server& server) const {
   const std::int64_t sum = number(server, "sum"), seen = number(server, "seen");
   if (seen > sum)
-    return fail(fmt::format("{}: a write that saw the sum {} is at a site with {}", tag_, seen, sum));
+    return fail(
+        fmt::format("{}: a write that saw the sum {} is at a site with {}", tag_, seen, sum));
   return {};
 }
 

@@ -27,7 +27,7 @@ class ActiveChecker {
   };
   // For a client of `server`, which has the keys.
   Write draw(Rng& rng, server::Server& server);
-  void note_sum(server::Server& server);  // of a site that loses nothing
+  void note_sum(server::Server& server);             // of a site that loses nothing
   Result<> check_now(server::Server& server) const;  // unless sites copy each other
   Result<> check_end(server::Server& server) const;
 

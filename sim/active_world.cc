@@ -64,15 +64,17 @@ class SitesScenario {
 
   void add_member(std::size_t site, std::size_t number) {
     const std::string name = fmt::format("{}{}", kSiteNames[site], number);
-    const NodeId node = world_.add_node(
-        name, [this, at = members_.size()](Env& env) { return ServerNode::start(env, {}, settings_of(at)); });
+    const NodeId node = world_.add_node(name, [this, at = members_.size()](Env& env) {
+      return ServerNode::start(env, {}, settings_of(at));
+    });
     members_.push_back({site, node, std::make_unique<Client>(world_, "client-" + name)});
   }
 
   std::string settings_of(std::size_t at) const {
     const std::size_t site = members_[at].site;
     std::string text = fmt::format(
-        "repl-diskless-sync-delay 0\nsave ''\nrepl-timeout 3\ndatabases 1\nactive-site {}\nactive-peer",
+        "repl-diskless-sync-delay 0\nsave ''\nrepl-timeout 3\ndatabases 1\nactive-site "
+        "{}\nactive-peer",
         kSiteNames[site]);
     for (const Member& other : members_) {
       const bool is_linked = !is_chain_ || site == 1 || other.site == 1;
@@ -80,11 +82,14 @@ class SitesScenario {
                           is_linked ? ServerNode::kPort : 0);
     }
     text += has_copies_ ? "\nactive-backlog-size 64kb\n" : "\n";
-    if (!loses(site)) text += "appendonly yes\nappendfsync always\nauto-aof-rewrite-min-size 200kb\n";
+    if (!loses(site))
+      text += "appendonly yes\nappendfsync always\nauto-aof-rewrite-min-size 200kb\n";
     if (shape_ == Shape::clusters)
-      text += "cluster-enabled yes\ncluster-node-timeout 3000\ncluster-allow-replica-migration no\n";
+      text +=
+          "cluster-enabled yes\ncluster-node-timeout 3000\ncluster-allow-replica-migration no\n";
     if (shape_ == Shape::groups && primaries_[site] != at)
-      text += fmt::format("replicaof {} {}\n", ip_of(members_[primaries_[site]].node), ServerNode::kPort);
+      text += fmt::format("replicaof {} {}\n", ip_of(members_[primaries_[site]].node),
+                          ServerNode::kPort);
     return text;
   }
 
@@ -141,7 +146,8 @@ class SitesScenario {
         member.awaited.pop_front();
         ++report_.written;
       }
-      if (member.client->is_connected() || member.client->state() == Client::State::connecting) continue;
+      if (member.client->is_connected() || member.client->state() == Client::State::connecting)
+        continue;
       member.awaited.clear();
       member.client->connect(member.node, ServerNode::kPort);
     }
@@ -193,7 +199,8 @@ class SitesScenario {
       const node::Worker::Inside inside(next->main_worker());
       next->replication().follow(std::nullopt, "");
     });
-    world_.after(Duration(rng_.between(100'000, 900'000)), [this, node = primary.node] { world_.restart(node); });
+    world_.after(Duration(rng_.between(100'000, 900'000)),
+                 [this, node = primary.node] { world_.restart(node); });
   }
 
   void move_slots() {
@@ -203,8 +210,9 @@ class SitesScenario {
     server::Server* const target = server_of(members_[primaries_[site] + rng_.below(2 + site % 2)]);
     if (source == nullptr || target == nullptr) return;
     const std::uint32_t slot = store::slot_of(checker.tag());
-    say(*source, {"CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", std::to_string(slot),
-                  std::to_string(slot + rng_.below(2)), "NODE", target->cluster_driver()->state().id.str()});
+    say(*source,
+        {"CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", std::to_string(slot),
+         std::to_string(slot + rng_.below(2)), "NODE", target->cluster_driver()->state().id.str()});
   }
 
   // ---- What must hold.
@@ -237,12 +245,14 @@ class SitesScenario {
       server::Server* const server = server_of(member);
       if (server == nullptr || !member.awaited.empty() || member.client->unsent() > 0) return false;
       const bool is_replica = server->policy().is_replica;
-      if (is_replica ? !server->active_site().data().site().is_at_rest() : !server->active_site().is_in_step())
+      if (is_replica ? !server->active_site().data().site().is_at_rest()
+                     : !server->active_site().is_in_step())
         return false;
     }
     for (const Member& member : members_) {
       server::Server& server = *server_of(member);
-      add_content(server, server.policy().is_replica ? contents.emplace_back() : contents[member.site]);
+      add_content(server,
+                  server.policy().is_replica ? contents.emplace_back() : contents[member.site]);
     }
     return std::ranges::count(contents, contents[0]) == std::ssize(contents);
   }

@@ -1,6 +1,6 @@
-// The world "active": two or three sites that all take writes, made of whole servers, with a network
-// that breaks, nodes that crash or freeze, and clocks that jump. A site is one node, a primary with
-// a replica that takes over, or a cluster whose slots move.
+// The world "active": two or three sites that all take writes, made of whole servers, with a
+// network that breaks, nodes that crash or freeze, and clocks that jump. A site is one node, a
+// primary with a replica that takes over, or a cluster whose slots move.
 //
 // Goal      When all is well again, all nodes have the same data and nothing is kept. Meanwhile and
 //           then, the invariants of active_checker.h hold.

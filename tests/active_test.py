@@ -110,11 +110,11 @@ def test_a_cut_may_outlast_the_backlog_of_both(nodes: Nodes):
         for key in range(100):
             node.call("INCR", "count")
             node.call("SET", f"{name}:{key}", "x" * 1000)
-        wait_until(lambda: node.info("active")["active_marked_keys"] != "0", "the journal is full")
+        wait_until(lambda: node.info("active")["active_traced_keys"] != "0", "the journal is full")
     sites.mend()
     sites.wait_equal()
     assert fra.call("GET", "count") == b"300" and fra.call("DBSIZE") == 201
-    wait_until(lambda: ams.info("active")["active_marked_keys"] == "0", "nothing is kept")
+    wait_until(lambda: ams.info("active")["active_traced_keys"] == "0", "nothing is kept")
 
 
 def test_keys_with_a_home_are_written_there(nodes: Nodes):

@@ -168,8 +168,9 @@ constexpr Setting kTable[] = {
     {.name = "active-peer",
      .kind = kActivePeer,
      .flags = Flag::several_words,
-     .summary = "Of each other site: its name, and the host and port of one of its nodes. A name "
-                "may come again with another node; with port 0 its writes come through other sites."},
+     .summary =
+         "Of each other site: its name, and the host and port of one of its nodes. A name "
+         "may come again with another node; with port 0 its writes come through other sites."},
     {.name = "active-home",
      .kind = kActiveHome,
      .flags = Flag::several_words,

@@ -114,7 +114,8 @@ Result<> admit_at_home(const Policy& policy, const Session& session, const Comma
     for (const Home& home : policy.other_homes)
       if (glob_match(home.pattern, key.text))
         return fail(Errc::custom, home.site.empty() ? "SITELAG Another site exceeds active-max-lag"
-                    : fmt::format("HOMESITE {} is written at {}", excerpt(key.text), home.site));
+                                                    : fmt::format("HOMESITE {} is written at {}",
+                                                                  excerpt(key.text), home.site));
   return {};
 }
 

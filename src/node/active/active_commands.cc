@@ -59,8 +59,9 @@ Result<> waitsites(Call& call) {
                  .copies = static_cast<std::size_t>(std::max<std::int64_t>(sites, 0))};
   if (patience > 0ms) need.deadline = client.worker->loop().precise_now() + patience;
   if (client.part != 0) {  // a transaction does not wait
-    node.env().main_loop().post(
-        [&node, client, need] { answer_sites(client, node.active_site().acknowledgements().reached(need)); });
+    node.env().main_loop().post([&node, client, need] {
+      answer_sites(client, node.active_site().acknowledgements().reached(need));
+    });
     return {};
   }
   auto& session = static_cast<ClientSession&>(call.session);
@@ -74,10 +75,11 @@ Result<> waitsites(Call& call) {
     });
   };
   node.env().main_loop().post([&node, client, need] {
-    node.active_site().acknowledgements().wait(need, client.id, [client](const log::Release& release) {
-      if (release.why != log::Release::Why::role_changed) return answer_sites(client, release);
-      answer_error(client, "UNBLOCKED this node is a replica now", true);
-    });
+    node.active_site().acknowledgements().wait(
+        need, client.id, [client](const log::Release& release) {
+          if (release.why != log::Release::Why::role_changed) return answer_sites(client, release);
+          answer_error(client, "UNBLOCKED this node is a replica now", true);
+        });
   });
   return {};
 }
@@ -98,7 +100,8 @@ Result<> home(Call& call) {
   const config::ActiveSite& settings = node.settings().replication.active;
   const Bytes site = call.arg(3);
   if (settings.name.empty() ||
-      (site != settings.name && std::ranges::count(settings.peers, site, &config::ActiveSite::Peer::name) == 0))
+      (site != settings.name &&
+       std::ranges::count(settings.peers, site, &config::ActiveSite::Peer::name) == 0))
     return fail(fmt::format("No site is called '{}'.", site.substr(0, 128)));
   auto& homes = node.config().edit().replication.active.homes;
   std::erase_if(homes, [&](const auto& each) { return each.pattern == call.arg(2); });

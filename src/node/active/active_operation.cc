@@ -34,9 +34,8 @@ Result<> ActiveSite::give_up(Bytes site) {
 
 bool ActiveSite::is_in_step() {
   return leads_ && data().unread_bytes() == 0 && data().site().is_at_rest() &&
-         std::ranges::all_of(peers_, [](const SitePeer& peer) {
-           return peer.state() == SiteLink::State::online;
-         });
+         std::ranges::all_of(
+             peers_, [](const SitePeer& peer) { return peer.state() == SiteLink::State::online; });
 }
 
 std::string ActiveSite::info() {
@@ -54,9 +53,12 @@ std::string ActiveSite::info() {
   }
   std::string out = fmt::format(
       "active_site:{}\r\nactive_state:{}\r\n{}active_fresh_bytes:{}\r\nactive_index_bytes:{}\r\n"
-      "active_marked_keys:{}\r\nactive_merged:{}\r\nactive_locks_without_home:{}\r\n",
-      site.name(), !leads_ ? "replica" : worst != nullptr ? worst->state_name() : "online", peers,
-      site.journal().section_bytes(), site.journal().index_bytes(), site.marks().keys(),
+      "active_traced_keys:{}\r\nactive_merged:{}\r\nactive_locks_without_home:{}\r\n",
+      site.name(),
+      !leads_            ? "replica"
+      : worst != nullptr ? worst->state_name()
+                         : "online",
+      peers, site.journal().section_bytes(), site.journal().index_bytes(), site.traces().keys(),
       data().merged(), data().locks());
   for (std::size_t i = 0; i < active::Conflict::kKinds; ++i) {
     const auto kind = static_cast<active::Conflict::Kind>(i);

@@ -18,7 +18,8 @@ std::vector<SiteNode> nodes_of_group(Node& node) {
   std::vector<SiteNode> nodes{{"", 0, active::Slots::all()}};
   if (node.replication().is_replica()) {
     const replication::Address& primary = *node.replication().upstream().link().primary();
-    nodes = {{primary.host, static_cast<std::uint16_t>(primary.port), active::Slots::all()}, {"", 0}};
+    nodes = {{primary.host, static_cast<std::uint16_t>(primary.port), active::Slots::all()},
+             {"", 0}};
   }
   for (const auto& [id, feed] : node.replication().replicas().all())
     if (const int port = feed->core().profile().listening_port; port != 0)
@@ -53,7 +54,8 @@ void ActiveSite::serve(const DeferredReply& client, std::span<const std::string>
   if (is("PULL", 0)) return feeds_->pull(client);
   if (is("FOLLOW", 5)) return answer_peer(client, begin_feed(client.id, words));
   if (is("COPY", 2)) return answer_peer(client, make_copy(words));
-  if (is("COMPARE", 1)) return answer_peer<std::string>(client, SiteCheck::compare(*context_, words[1]));
+  if (is("COMPARE", 1))
+    return answer_peer<std::string>(client, SiteCheck::compare(*context_, words[1]));
   answer_error(client, "ERR syntax error");
 }
 
@@ -85,7 +87,8 @@ void ActiveSite::welcome(const std::string& site) {
     data().alone([&] { active::Site::write_given_up(given_up, data()); });
 }
 
-Result<std::string> ActiveSite::begin_feed(std::uint64_t client, std::span<const std::string> words) {
+Result<std::string> ActiveSite::begin_feed(std::uint64_t client,
+                                           std::span<const std::string> words) {
   const std::string& name = data().site().name();
   const std::string names = fmt::format("{}", fmt::join(context_->names, ","));
   const std::string databases = std::to_string(node_.keyspace().database_count());
@@ -93,10 +96,12 @@ Result<std::string> ActiveSite::begin_feed(std::uint64_t client, std::span<const
   if (words[4] != names) return fail(fmt::format("{} knows other sites: {}", name, names));
   if (words[5] != databases) return fail(fmt::format("{} has {} databases", name, databases));
   TRY(const active::Standing asking, admit(words));
-  const active::Plan plan = active::make_plan(asking, context_->standing(asking.has), words[1] > name);
+  const active::Plan plan =
+      active::make_plan(asking, context_->standing(asking.has), words[1] > name);
   feeds_->follow(client, words[1], asking.has.only(plan.follow));
   active::Packer out;
-  for (const active::Slots* const slots : {&plan.shared, &plan.follow, &plan.copy, &plan.refused}) slots->pack(out);
+  for (const active::Slots* const slots : {&plan.shared, &plan.follow, &plan.copy, &plan.refused})
+    slots->pack(out);
   return std::move(out.bytes);
 }
 
@@ -109,12 +114,14 @@ Result<std::vector<std::string>> ActiveSite::make_copy(std::span<const std::stri
   std::vector<std::string> reply;
   if (!context_->prepare_copy()) return reply;
   data().alone([&] {
-    const active::Plan plan = active::make_plan(asking, context_->standing(asking.has), has_later_name);
+    const active::Plan plan =
+        active::make_plan(asking, context_->standing(asking.has), has_later_name);
     if (plan.copy.empty()) return;
     // The sections of the slots are looked for in all of the journal.
     const std::size_t bytes = std::max(kCopyBytes, data().site().journal().section_bytes() / 8);
     reply.push_back(active::make_copy(data().site(), plan.copy, bytes, data()));
-    for (const auto& [name, library] : node_.shared().functions.all()) reply.push_back(library->text);
+    for (const auto& [name, library] : node_.shared().functions.all())
+      reply.push_back(library->text);
     for (SitePeer& peer : peers_)
       for (SiteLink& link : peer.links())
         if (peer.name() == words[1]) link.stop_following(plan.copy);

@@ -7,9 +7,9 @@ namespace banyan::node {
 namespace {
 
 constexpr std::int64_t kUnreadBytesMax = 256 * 1024;
-constexpr std::size_t kRepairBytesAtOnce = 64 * 1024, kIndexedBytesAtOnce = 32 * 1024;
-// A journal that is longer belongs to a cut. Its index will be needed, and is made meanwhile.
-constexpr std::size_t kUnindexedSectionsMax = 2048;
+constexpr std::size_t kRepairBytesAtOnce = 64 * 1024;
+// Sections that stay so long belong to a cut. Their index will be needed, and is made meanwhile.
+constexpr active::Time kUnindexedTimeMax = 1000 * active::kTimePerMs;
 
 }  // namespace
 
@@ -76,7 +76,8 @@ void ActiveSite::make_peers() {
   const bool has_same_names = std::exchange(context_->names, names) == names;
   if (!has_same_names) node_.main_worker().alone([&] { data().rules().set_site_number(number); });
   if (!has_same_names || !leads_)
-    for (std::size_t site = 1; site <= active::kSitesMax; ++site) acknowledgements_.remove_replica(site);
+    for (std::size_t site = 1; site <= active::kSitesMax; ++site)
+      acknowledgements_.remove_replica(site);
   peers_.remove_if([&](const SitePeer& peer) {
     return !leads_ || !has_same_names || wanted.at(peer.name()) != peer.addresses();
   });
@@ -132,7 +133,8 @@ Result<> ActiveSite::import_slots(Bytes state, const active::Slots& slots) {
   if (!leads_) return fail("The target has no active-site");
   active::Unpacker in(state);
   const std::optional<active::SlotState> read = active::SlotState::unpack(in);
-  if (!read || read->slots != slots) return fail("What the source knows of other sites cannot be read");
+  if (!read || read->slots != slots)
+    return fail("What the source knows of other sites cannot be read");
   data().read();
   active::Block out(data());
   out.note(0, active::Note::replaced, state);
@@ -156,8 +158,8 @@ bool ActiveSite::on_turn() {
   if (!has_started_) return false;
   if (generation_ != data().generation()) on_role();
   if (data().unread_bytes() > kUnreadBytesMax) data().read();
-  bool more = data().site().journal().unindexed() > kUnindexedSectionsMax &&
-              data().site().index_some(kIndexedBytesAtOnce);
+  bool more =
+      data().site().journal().unindexed_time() > kUnindexedTimeMax && data().site().index_some();
   if (!leads_) return more;
   for (SitePeer& peer : peers_)
     for (SiteLink& link : peer.links()) more = link.on_turn() || more;

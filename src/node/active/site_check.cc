@@ -41,8 +41,7 @@ void add_key(active::Packer& out, unsigned database, Bytes key, Bytes digest) {
 
 SiteCheck::SiteCheck(SiteContext& context, SitePeer& peer, const DeferredReply& client)
     : context_(context), client_(client) {
-  for (const SiteLink& link : peer.links())
-    targets_.emplace_back(context.node, link);
+  for (const SiteLink& link : peer.links()) targets_.emplace_back(context.node, link);
 }
 
 bool SiteCheck::step() {
@@ -71,7 +70,8 @@ void SiteCheck::ask() {
   cursor_ = context_.node.keyspace().scan(
       database_, cursor_, kKeysPerStep, [&](const store::Entry& entry) {
         for (Target& target : targets_)
-          if (target.slots.at(store::slot_of(entry.key())) && !entry.is_expired(context_.data.now()))
+          if (target.slots.at(store::slot_of(entry.key())) &&
+              !entry.is_expired(context_.data.now()))
             add_key(questions[&target], database_, entry.key(), digest_of(&entry));
       });
   if (cursor_ == 0) ++database_;
@@ -83,9 +83,10 @@ void SiteCheck::ask() {
 
 std::string SiteCheck::compare(SiteContext& context, Bytes question) {
   active::Packer out;
-  for_each_at_rest(context, question, [&](unsigned database, Bytes key, Bytes digest, bool is_same) {
-    if (!is_same) add_key(out, database, key, digest);
-  });
+  for_each_at_rest(context, question,
+                   [&](unsigned database, Bytes key, Bytes digest, bool is_same) {
+                     if (!is_same) add_key(out, database, key, digest);
+                   });
   return std::move(out.bytes);
 }
 

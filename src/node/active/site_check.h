@@ -22,7 +22,8 @@ class SiteCheck {
 
  private:
   struct Target {
-    Target(Node& node, const SiteLink& link) : slots(link.slots()), connection(node, link.address()) {}
+    Target(Node& node, const SiteLink& link)
+        : slots(link.slots()), connection(node, link.address()) {}
     active::Slots slots;
     SiteConnection connection;
   };

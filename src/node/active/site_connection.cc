@@ -13,14 +13,17 @@ static client::ConnectionSettings site_connection_settings(Node& node) {
 }
 
 SiteConnection::SiteConnection(Node& node, const Address& to)
-    : node_(node), connection_(node.main_worker().loop(), to, *this, site_connection_settings(node)) {
+    : node_(node),
+      connection_(node.main_worker().loop(), to, *this, site_connection_settings(node)) {
   const config::Replication& s = node.settings().replication;
   const bool is_own = !s.active_password.empty();
   const std::string& user = is_own ? s.active_user : s.primary_user;
   const std::string& password = is_own ? s.active_password : s.primary_password;
   std::vector<Bytes> words{"AUTH", password};
   if (!user.empty()) words.insert(words.begin() + 1, user);
-  if (!password.empty()) send(words, [](const resp::Value&) {}, 1);
+  if (!password.empty())
+    send(
+        words, [](const resp::Value&) {}, 1);
 }
 
 void SiteConnection::ask(std::initializer_list<Bytes> words, const OnReply& on_reply,
@@ -30,7 +33,8 @@ void SiteConnection::ask(std::initializer_list<Bytes> words, const OnReply& on_r
   send(all, on_reply, times);
 }
 
-void SiteConnection::send(std::span<const Bytes> words, const OnReply& on_reply, std::size_t times) {
+void SiteConnection::send(std::span<const Bytes> words, const OnReply& on_reply,
+                          std::size_t times) {
   if (!failure_.empty()) return;
   if (awaited() == 0) asked_at_ = node_.main_worker().loop().now();
   std::string commands;

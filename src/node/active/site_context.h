@@ -38,7 +38,8 @@ struct SiteContext {
     const bool was_wanted = now() < copies_until;
     copies_until = now() + 10s;
     node.wake_main();
-    return data.site().journal().section_bytes() <= kCopyJournalBytes || (was_wanted && !is_trimming);
+    return data.site().journal().section_bytes() <= kCopyJournalBytes ||
+           (was_wanted && !is_trimming);
   }
   static constexpr std::size_t kCopyJournalBytes = 8 * 1024 * 1024;
 
@@ -46,7 +47,7 @@ struct SiteContext {
   SiteData data;
   std::vector<std::string> names;  // of all sites, in order
   active::Slots served;
-  active::Progress kept;     // what this site's replicas have, too
+  active::Progress kept;      // what this site's replicas have, too
   std::uint64_t version = 0;  // of what a report says
 
   // One link at a time replaces slots by copies. Their writes are not sent meanwhile.

@@ -29,7 +29,8 @@ SiteData::SiteData(Node& node)
 void SiteData::on_snapshot(Bytes state) {
   known_ = std::make_unique<Known>(node_.settings().replication.active.name, keyspace().secret());
   if (!state.empty() && !site().load(state))
-    node_.logger().warning("What the snapshot says of active sites cannot be read, and is left out.");
+    node_.logger().warning(
+        "What the snapshot says of active sites cannot be read, and is left out.");
   ++generation_;
   begin_writer();
   on_log();
@@ -60,7 +61,8 @@ void SiteData::read() {
   site().read(entries_);
   if (entries_.capacity() > kRoomKept) entries_ = std::string();
   if (site().last_own().writer != before.writer) own_ends_.clear();
-  if (site().last_own() != before) own_ends_.emplace_back(site().last_own().position, reader_->position());
+  if (site().last_own() != before)
+    own_ends_.emplace_back(site().last_own().position, reader_->position());
   if (own_ends_.size() > kEndsKept) own_ends_.pop_front();
 }
 
@@ -96,7 +98,8 @@ bool SiteData::run(unsigned database, std::span<const Bytes> words) {
   if (database >= keyspace().database_count()) return false;
   session_.database = database;
   const resp::Output::Mark mark = replies_.mark();
-  const bool has_run = node_.main_worker().dispatcher().apply(session_, words, replies_).has_value();
+  const bool has_run =
+      node_.main_worker().dispatcher().apply(session_, words, replies_).has_value();
   replies_.rollback(mark);
   ++merged_;
   return has_run;

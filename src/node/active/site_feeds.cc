@@ -18,7 +18,10 @@ void SiteFeeds::end_all() {
 }
 
 void SiteFeeds::follow(std::uint64_t client, std::string site, active::Progress has) {
-  feeds_[client] = {.site = std::move(site), .has = std::move(has), .pulled_at = context_.now()};
+  feeds_[client] = {.site = std::move(site),
+                    .has = std::move(has),
+                    .end = context_.data.site().journal().end(),
+                    .pulled_at = context_.now()};
 }
 
 void SiteFeeds::pull(const DeferredReply& client) {
@@ -30,7 +33,7 @@ void SiteFeeds::pull(const DeferredReply& client) {
 
 void SiteFeeds::on_section(const std::string& site, const active::Section& section) {
   for (auto& [client, feed] : feeds_)
-    if (feed.site == site) feed.has.add(section.reached().only(feed.has));
+    if (feed.site == site) feed.has.add(section.had->only(feed.has), section.last(), section.floor);
 }
 
 void SiteFeeds::wake_at(Instant at) {
@@ -70,9 +73,12 @@ bool SiteFeeds::send(Feed& feed) {
   const active::Journal& journal = context_.data.site().journal();
   active::Packer out;
   feed.next = std::max(feed.next, journal.first());
+  // Faster than the journal grows, however much clients write in a turn.
+  const auto least = feed.next + 2 * (journal.end() - std::exchange(feed.end, journal.end()));
   const auto end = std::min(journal.end(), feed.next + kSectionsLookedAt);
-  for (; feed.next < end && out.bytes.size() < kAnswerBytes; ++feed.next) {
+  for (; feed.next < end && (out.bytes.size() < kAnswerBytes || feed.next < least); ++feed.next) {
     const active::Section& section = journal.at(feed.next);
+    if (section.is_in(feed.has)) continue;
     const active::Slots lacking = section.lacking_in(feed.has).only(feed.has);
     if (lacking.empty()) continue;
     out.number(1);

@@ -27,8 +27,8 @@ class SiteFeeds {
  private:
   struct Feed {
     std::string site;
-    active::Progress has;  // in the slots that it follows
-    active::Journal::Number next = 0;
+    active::Progress has;                       // in the slots that it follows
+    active::Journal::Number next = 0, end = 0;  // `end`: of the journal, at the last answer
     std::optional<DeferredReply> pull{};
     active::Report told{};
     std::uint64_t version = 0;

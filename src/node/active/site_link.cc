@@ -11,7 +11,7 @@ using active::Slots;
 namespace {
 
 constexpr Duration kLinkRetryPause = 200ms, kPlanPeriod = 1s, kLinkRefusalPause = 2s;
-constexpr Duration kMergeSlice = 150us;
+constexpr Duration kMergeSlice = 150us, kMergeSliceMax = 10ms;
 // Enough for a round trip of half a second.
 constexpr std::size_t kPullsOpen = 256, kPullsAtOnce = 32;
 
@@ -64,7 +64,8 @@ void SiteLink::connect_later(Duration pause) {
 void SiteLink::take_plan(const resp::Value& reply) {
   active::Unpacker in(reply.text);
   const auto next = [&] { return slots_.only(active::Progress::unpack(in)); };
-  plan_ = active::Plan{.shared = next(), .follow = next().without(left_out_), .copy = next(), .refused = next()};
+  plan_ = active::Plan{
+      .shared = next(), .follow = next().without(left_out_), .copy = next(), .refused = next()};
   too_old_ = too_old_.only(plan_->copy);
   if (context_.copier != this) to_copy_ = plan_->copy;
   is_exchanging_ = plan_->follow != plan_->shared;
@@ -110,18 +111,24 @@ bool SiteLink::on_turn() {
   if ((answers_.empty() && !copy_) || !context_.may_write()) return false;
   Loop& loop = context_.node.main_worker().loop();
   active::Site& site = context_.data.site();
-  bool goes_on = true;
-  context_.data.alone([&] {
+  // With more to do than one slice takes, merging gets as much time as the clients have had.
+  const Instant start = loop.precise_now();
+  const Instant end =
+      start + std::clamp(start - paused_at_.value_or(start), kMergeSlice, kMergeSliceMax);
+  bool is_indexed = is_complete_ || copy_, goes_on = true;
+  while (!is_indexed && loop.precise_now() < end) is_indexed = !site.index_some();
+  const auto merge = [&] {
     if (copy_) return take_copy();
     active::Block out(context_.data);
     // To show a list costs as much as its history is long, however little has changed.
-    const Instant start = loop.precise_now();
     for (std::size_t steps = 1; goes_on && !answers_.empty(); ++steps) {
       goes_on = take_some(out);
-      if (loop.precise_now() - start > kMergeSlice && steps * 8 > site.waiting_size()) break;
+      if (loop.precise_now() > end && steps * 8 > site.waiting_size()) break;
     }
     site.finish(out);
-  });
+  };
+  if (is_indexed) context_.data.alone(merge);
+  paused_at_ = answers_.empty() ? std::nullopt : std::optional(loop.precise_now());
   ++context_.version;
   if (!goes_on) connect_later(kLinkRetryPause);
   if (plan_) pull();
@@ -138,7 +145,8 @@ bool SiteLink::take_some(active::Block& out) {
     if (!in.is_good()) return false;
     feeds_.on_section(site_, *last_section_);
     const auto verdict = context_.data.site().take(*last_section_, plan_->follow, out);
-    if (verdict == active::Site::Verdict::too_old) too_old_ = plan_->follow.only(*last_section_->had);
+    if (verdict == active::Site::Verdict::too_old)
+      too_old_ = plan_->follow.only(*last_section_->had);
     return verdict == active::Site::Verdict::taken;
   }
   active::Report report = active::Report::unpack(in);
@@ -170,9 +178,10 @@ void SiteLink::ask_for_copy() {
 // The keys, then the libraries of functions.
 void SiteLink::take_copy() {
   const resp::Value reply = *std::exchange(copy_, std::nullopt);
-  const Slots taken = reply.items.empty() ? Slots()
-                                          : active::take_copy(context_.data.site(), reply.items[0].text,
-                                                              to_copy_, context_.names, context_.data);
+  const Slots taken = reply.items.empty()
+                          ? Slots()
+                          : active::take_copy(context_.data.site(), reply.items[0].text, to_copy_,
+                                              context_.names, context_.data);
   active::Block out(context_.data);
   for (std::size_t i = 1; i < reply.items.size(); ++i)
     out.run(0, {"FUNCTION", "LOAD", reply.items[i].text});

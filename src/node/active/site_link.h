@@ -54,6 +54,7 @@ class SiteLink {
   std::optional<active::Plan> plan_;
   active::Slots left_out_, too_old_;
   std::deque<std::string> answers_;
+  std::optional<Instant> paused_at_;  // with answers left
   std::optional<active::Unpacker> first_answer_;
   std::optional<active::Section> last_section_;
   bool is_complete_ = false, is_exchanging_ = false, is_refused_ = false;

@@ -34,7 +34,8 @@ std::int64_t SitePeer::lag_ms() {
   for (const active::Progress::Span& span : behind.spans())
     if (span.seen.latest() != 0) time = std::min(time, span.seen.latest());
   if (time == UINT64_MAX) return 0;
-  return std::max<std::int64_t>(0, context_.data.now() - static_cast<UnixMs>(time / active::kTimePerMs));
+  return std::max<std::int64_t>(
+      0, context_.data.now() - static_cast<UnixMs>(time / active::kTimePerMs));
 }
 
 std::uint64_t SitePeer::unsent_bytes() {
@@ -119,7 +120,8 @@ void SitePeer::tell_state() {
   constexpr const char* kEvents[] = {"-peer-refused", "-peer-down", "+peer-exchange", "",
                                      "+peer-online"};
   const bool has_reason = now <= SiteLink::State::down && !why.empty();
-  context_.data.tell(kEvents[static_cast<std::size_t>(now)], has_reason ? name_ + ": " + why : name_);
+  context_.data.tell(kEvents[static_cast<std::size_t>(now)],
+                     has_reason ? name_ + ": " + why : name_);
 }
 
 }  // namespace banyan::node

@@ -16,7 +16,10 @@ class SitePeer {
  public:
   // Without addresses, its writes come through other sites.
   SitePeer(SiteContext& context, SiteFeeds& feeds, std::string name, std::vector<Address> addresses)
-      : context_(context), feeds_(feeds), name_(std::move(name)), addresses_(std::move(addresses)) {}
+      : context_(context),
+        feeds_(feeds),
+        name_(std::move(name)),
+        addresses_(std::move(addresses)) {}
 
   const std::string& name() const { return name_; }
   const std::vector<Address>& addresses() const { return addresses_; }

@@ -1,5 +1,5 @@
-#include "node/active/active_site.h"
 #include "node/admin/metrics_page.h"
+#include "node/active/active_site.h"
 
 #include <cmath>
 #include <map>

@@ -21,7 +21,9 @@ class SiteView {
 
   Membership& member_;
   const MigrationTarget& target_;
-  std::optional<std::tuple<bool, cluster::SlotSet, cluster::SlotSet, cluster::SlotSet, cluster::SlotSet>> told_;
+  std::optional<
+      std::tuple<bool, cluster::SlotSet, cluster::SlotSet, cluster::SlotSet, cluster::SlotSet>>
+      told_;
 };
 
 }  // namespace banyan::node

@@ -23,9 +23,9 @@ namespace banyan::node {
 // Keeps a state that follows from a snapshot and the log behind it. Alone on the node, or loading.
 class HistoryObserver {
  public:
-  virtual void on_snapshot(Bytes state) = 0;   // empty: the snapshot has none
-  virtual void on_record(Bytes commands) = 0;  // of the append-only file
-  virtual void on_log() = 0;                   // it goes on behind the data, from its present end
+  virtual void on_snapshot(Bytes state) = 0;     // empty: the snapshot has none
+  virtual void on_record(Bytes commands) = 0;    // of the append-only file
+  virtual void on_log() = 0;                     // it goes on behind the data, from its present end
   virtual std::size_t memory_bytes() const = 0;  // any thread
 
  protected:

@@ -40,21 +40,21 @@ struct Content {
 
 // One side of a copy, and what it has changed unseen by the other.
 struct Side {
-  Marks marks;
+  Traces traces;
   std::span<const std::string> sites;
   const Progress& other_has;
-  Slots unmarked{};  // the other side lacks what is at rest here: anything may be new
+  Slots untraced{};  // the other side lacks what is at rest here: anything may be new
 
-  Marks::Question question(const KeyName& name) const {
+  Traces::Question question(const KeyName& name) const {
     return {sites, *other_has.at(store::slot_of(name.second)), name.first, name.second};
   }
-  bool is_unmarked(const KeyName& name) const { return unmarked.at(store::slot_of(name.second)); }
+  bool is_untraced(const KeyName& name) const { return untraced.at(store::slot_of(name.second)); }
   bool has_changed(const KeyName& name) const {
-    return is_unmarked(name) || marks.has_key(question(name));
+    return is_untraced(name) || traces.has_key(question(name));
   }
-  Marks::Changes changes(const KeyName& name, Bytes cell) const {
-    Marks::Changes found = marks.of_cell(question(name), cell);
-    if (is_unmarked(name) && found.put == 0) found.put = 1;
+  Traces::Changes changes(const KeyName& name, Bytes cell) const {
+    Traces::Changes found = traces.of_cell(question(name), cell);
+    if (is_untraced(name) && found.put == 0) found.put = 1;
     return found;
   }
 };
@@ -82,8 +82,8 @@ class Rewrite {
     if (type == Type::list) add_elements(ours, theirs);
     if (type == Type::stream) add_entries(ours, theirs);
     if (has_cells) merge_cells(type, ours, theirs);
-    const bool persists = (ours.type && ours.deadline == kNoExpiry) ||
-                          (theirs.type && theirs.deadline == kNoExpiry);
+    const bool persists =
+        (ours.type && ours.deadline == kNoExpiry) || (theirs.type && theirs.deadline == kNoExpiry);
     const UnixMs deadline = persists ? kNoExpiry : std::max(ours.deadline, theirs.deadline);
     if (deadline == kNoExpiry && theirs.deadline != kNoExpiry) add({"PERSIST", key_});
     if (deadline != kNoExpiry && (deadline != theirs.deadline || !commands_.empty()))
@@ -109,8 +109,8 @@ class Rewrite {
 
   // One side's value, with the sum of the other on top.
   void merge_cell(Type type, Bytes name, const Bytes* our_value, const Bytes* their_value) {
-    const Marks::Changes ours = our_value ? ours_.changes(name_, name) : Marks::Changes();
-    const Marks::Changes theirs = their_value ? theirs_.changes(name_, name) : Marks::Changes();
+    const Traces::Changes ours = our_value ? ours_.changes(name_, name) : Traces::Changes();
+    const Traces::Changes theirs = their_value ? theirs_.changes(name_, name) : Traces::Changes();
     const bool was_removed =
         our_value == nullptr || (ours.sum && parse_long_double(*our_value) == ours.sum);
     const bool takes_ours = ours.put != 0 || theirs.put != 0 ? ours.put > theirs.put : was_removed;
@@ -125,7 +125,7 @@ class Rewrite {
     add_sum(type, name, takes_ours ? theirs : ours);
   }
 
-  void add_sum(Type type, Bytes name, const Marks::Changes& changes) {
+  void add_sum(Type type, Bytes name, const Traces::Changes& changes) {
     if (changes.sum)
       add(add_command(type, key_, {name, format_long_double(*changes.sum)}, changes.is_real));
   }
@@ -198,12 +198,12 @@ Slots take_copy(Site& site, Bytes copy, const Slots& wanted, std::span<const std
     return {};
   const Slots& slots = state->slots;
   const Progress has = site.has().only(slots);
-  Side ours{site.marks().only(slots), {&site.name(), 1}, state->has};
-  Side theirs{std::move(state->marks), sites, has, has.lacking(state->rested)};
+  Side ours{site.traces().only(slots), {&site.name(), 1}, state->has};
+  Side theirs{std::move(state->traces), sites, has, has.lacking(state->rested)};
   for (const Section& section : site.journal().sections())
     if (section.site == site.name() && !section.lacking_in(state->has).only(slots).empty())
-      ours.marks.add(section.narrowed(slots), state->has);
-  for (const Section& section : state->sections) theirs.marks.add(section, has);
+      ours.traces.add(section.narrowed(slots), state->has);
+  for (const Section& section : state->sections) theirs.traces.add(section, has);
   for (unsigned database = 0; database < data.keyspace().database_count(); ++database)
     data.for_each(database, slots, [&](const store::Entry& entry) {
       keys.emplace(KeyName(database, entry.key()), Bytes());
@@ -216,8 +216,9 @@ Slots take_copy(Site& site, Bytes copy, const Slots& wanted, std::span<const std
   for (const auto& [name, commands] : keys) {
     const auto& [database, key] = name;
     const store::Entry* const entry = data.find(database, key);
-    if (entry != nullptr || !theirs.is_unmarked(name))
-      if (std::string rewrite = Rewrite(name, ours, theirs, data).of(entry, commands); !rewrite.empty())
+    if (entry != nullptr || !theirs.is_untraced(name))
+      if (std::string rewrite = Rewrite(name, ours, theirs, data).of(entry, commands);
+          !rewrite.empty())
         rewrites.emplace_back(database, std::move(rewrite));
     present.clear();
     if (entry != nullptr) persist::append_as_commands(present, *entry);

@@ -3,7 +3,7 @@
 // How it works It takes the other site's keys and state of the slots in place of its own. Then it
 //              writes again, as new writes, what it had changed unseen by the other site. So the
 //              sites agree by the usual merge, whatever is written again.
-//              Marks tell what each side changed: a key or cell that one side lacks, and that the
+//              Traces tell what each side changed: a key or cell that one side lacks, and that the
 //              other has not changed, was removed; sums are added; of two values the later stays.
 // Threads      The caller is alone on the node.
 // Failure      Of a list or stream that both changed, elements that one side removed may return. Of

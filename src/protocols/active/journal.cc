@@ -119,8 +119,8 @@ Journal::Ref Journal::add(Number number, const Write& write, Bytes key) {
 
 Journal::Ref Journal::add_flush(Number number, const Write& write) {
   const bool is_of_all = write.name == short_name("flushall");
-  flushes_.push_back({add_place(number, write, 0),
-                      is_of_all ? std::nullopt : std::optional(write.database)});
+  flushes_.push_back(
+      {add_place(number, write, 0), is_of_all ? std::nullopt : std::optional(write.database)});
   return flushes_.back().ref;
 }
 

@@ -53,7 +53,12 @@ class Journal {
 
   // Indexes sections up to `end`, until about `bytes` of them are done; true if all are.
   bool index(Number end, std::size_t bytes = SIZE_MAX);
-  std::size_t unindexed() const { return end() - std::max(indexed_, first_); }
+  // How much older than the last section the first one is that the index lacks.
+  Time unindexed_time() const {
+    const Number next = std::max(indexed_, first_);
+    return next < end() ? sections_.back().time - std::min(at(next).time, sections_.back().time)
+                        : 0;
+  }
   // The caller indexes the last section itself, in order: all before it must be done.
   void take_over_last() { indexed_ = end(); }
   Ref add(const Write& write, Bytes key) { return add(end() - 1, write, key); }
@@ -67,7 +72,7 @@ class Journal {
   // Whether the key of `ref` has a write before it, or a flush, that its author had not seen.
   // `writers`: all of which the author lacks anything.
   bool meets_unseen(Ref ref, unsigned database, const Author& by,
- std::vector<Writer> writers) const;
+                    std::vector<Writer> writers) const;
   // The writes to the key of `last` behind `after`, and the flushes between them, oldest first.
   // Rarely, some are to another key.
   std::vector<Ref> chain(Ref last, Ref after, unsigned database) const;

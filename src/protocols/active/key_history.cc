@@ -24,7 +24,8 @@ void KeyHistory::take(const Write& write, const Edit& edit, const Author& by, bo
     if (by.section->site == site_) own_additions_.add(by.dot);
   }
   const bool applies = !is_void && take_type(edit, by, found);
-  if (is_void && type_ != edit.type) lose(Conflict::Kind::type, edit.cells[0], by.section->site, found);
+  if (is_void && type_ != edit.type)
+    lose(Conflict::Kind::type, edit.cells[0], by.section->site, found);
   // The list must know all that its authors saw, also what is void.
   if (edit.action == Action::list) {
     if (is_new_to_list_ && list_->take(write, by, beaten) > 0)
@@ -65,7 +66,8 @@ void KeyHistory::remove_key(const Edit& edit, const Author& by) {
   if (is_new_to_list_) list_->remove_seen(by);
   if (stream_ != nullptr) stream_->remove_if(is_seen, is_shown_);
   if (edit.whole == 0) return;
-  if (list_ == nullptr) std::erase_if(wholes_, [&](const Whole& each) { return is_seen(each.dot); });
+  if (list_ == nullptr)
+    std::erase_if(wholes_, [&](const Whole& each) { return is_seen(each.dot); });
   for (const Whole& whole : wholes_)
     if (!is_seen(whole.dot) && whole.dot < by.dot)
       remove_if([&](const Dot& dot) { return whole.has(dot); }, by);
@@ -108,14 +110,16 @@ std::vector<Dot> KeyHistory::beaten_by(const Edit& edit, const Author& by) const
 
 bool KeyHistory::has_content() const {
   return std::ranges::any_of(cells_, [](const auto& cell) { return !cell.second.is_empty(); }) ||
-         (list_ != nullptr && list_->has_new_elements()) || (stream_ != nullptr && stream_->exists());
+         (list_ != nullptr && list_->has_new_elements()) ||
+         (stream_ != nullptr && stream_->exists());
 }
 
 // False: the write concerns a type that the key does not have any more.
 bool KeyHistory::take_type(const Edit& edit, const Author& by, Findings& found) {
   if (!type_) type_ = edit.type;
   if (!edit.is_addition) return type_ == edit.type;
-  if (edit.type > Type::list && is_new_to_list_ && !by.has_seen(added_[static_cast<std::size_t>(Type::list)]))
+  if (edit.type > Type::list && is_new_to_list_ &&
+      !by.has_seen(added_[static_cast<std::size_t>(Type::list)]))
     list_->remove_if(by, [&](const Dot& dot) { return !by.has_seen(dot); });
   if (type_ != edit.type) {
     const bool is_lost = has_content() || !by.has_seen(added_[static_cast<std::size_t>(*type_)]);
@@ -171,7 +175,8 @@ void KeyHistory::take_cell(const Write& write, const Edit& edit, const Edit::Cel
   const Value value{by.dot, given.value, by.section->site};
   for (const Value& other : cell.values) {
     const Value& lost = other.dot < value.dot ? other : value;
-    if (other.text != value.text) lose(Conflict::Kind::value, {given.name, lost.text}, lost.site, found);
+    if (other.text != value.text)
+      lose(Conflict::Kind::value, {given.name, lost.text}, lost.site, found);
   }
   cell.values.push_back(value);
   additions_.insert({{by.dot.writer, by.dot.position}, {by.dot, given.name}});

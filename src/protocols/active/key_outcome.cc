@@ -55,8 +55,10 @@ void KeyHistory::show(Block& out, Findings& found) {
     for (const auto& [name, cell] : cells_)
       if (!cell.is_empty()) touched_.insert(name);
   }
-  if (list_ != nullptr && type_.value_or(Type::list) == Type::list) list_->show(database_, key_, out);
-  else if (list_ != nullptr) list_->hide();
+  if (list_ != nullptr && type_.value_or(Type::list) == Type::list)
+    list_->show(database_, key_, out);
+  else if (list_ != nullptr)
+    list_->hide();
   if (stream_ != nullptr) stream_->show(database_, key_, out);
   show_cells(out, found);
 
@@ -65,7 +67,8 @@ void KeyHistory::show(Block& out, Findings& found) {
   // A deadline that came while the key was missing has had an effect on other sites only.
   if (!deadlines_.empty() && (is_new || entry == nullptr) && !(type_ == Type::string && is_removal))
     found.repairs_deadline = true;
-  out.set_deadline(database_, key_, std::exchange(has_new_deadline_, false) || is_new ? deadline() : before);
+  out.set_deadline(database_, key_,
+                   std::exchange(has_new_deadline_, false) || is_new ? deadline() : before);
   // Sites that have more of it learn that its deadline is gone.
   if (existed && entry == nullptr && !is_removal && before != kNoExpiry)
     found.answer = resp::encode_command({"DEL", key_});
@@ -123,7 +126,8 @@ void KeyHistory::replay(Bytes name, const Author* unseen_by, Block& out, Finding
 bool KeyHistory::run_change(Bytes command, Bytes name, Block& out) const {
   Writes writes(command, database_, 0);
   const Write& write = *writes.next();
-  if (equals_ignoring_case(write.words[0], "HPEXPIREAT")) return out.run(database_, {write.words[0], key_, write.words[2], "FIELDS", "1", name});
+  if (equals_ignoring_case(write.words[0], "HPEXPIREAT"))
+    return out.run(database_, {write.words[0], key_, write.words[2], "FIELDS", "1", name});
   if (write.name == short_name("hpersist"))
     return out.run(database_, {write.words[0], key_, "FIELDS", "1", name});
   return out.run(database_, write.words);

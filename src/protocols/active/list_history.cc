@@ -182,8 +182,9 @@ void ListHistory::add(Piece piece, std::size_t index, std::span<const Dot> beate
 // last one.
 ListHistory::Place ListHistory::place_at_head(const Dot& dot) {
   if (!last_head_ || (*last_head_)->added > dot)
-    return std::ranges::find_if(
-        pieces_, [&](const Piece& piece) { return piece.pushed == End::tail || piece.added < dot; });
+    return std::ranges::find_if(pieces_, [&](const Piece& piece) {
+      return piece.pushed == End::tail || piece.added < dot;
+    });
   Place before = *last_head_;
   for (Place piece = before; piece != pieces_.begin();) {
     if ((--piece)->pushed != End::head) continue;

@@ -35,7 +35,8 @@ std::vector<Writer> writers_lacked(const Section& section, const Progress& progr
   std::vector<Writer> writers;
   (void)section.had->map(progress, [&](Seen& had, const Seen& ours) {
     for (const Dot& dot : ours.dots())
-      if (dot.writer != section.writer && !had.has(dot) && std::ranges::count(writers, dot.writer) == 0)
+      if (dot.writer != section.writer && !had.has(dot) &&
+          std::ranges::count(writers, dot.writer) == 0)
         writers.push_back(dot.writer);
     return false;
   });
@@ -61,7 +62,8 @@ std::string repair_command(const store::Entry& entry, Bytes cell) {
     case Type::hash: {
       const auto field = values::HashView(entry.body()).find(cell, field_room);
       if (!field) return "";
-      if (field->expiry == kNoExpiry) return resp::encode_command({"HSET", key, cell, field->value});
+      if (field->expiry == kNoExpiry)
+        return resp::encode_command({"HSET", key, cell, field->value});
       return resp::encode_command({"HSETEX", key, "PXAT", std::to_string(field->expiry), "FIELDS",
                                    "1", cell, field->value});
     }
@@ -122,7 +124,8 @@ bool Merge::take(const Write& write, Run& run) {
   const Write::Keys keys = write.is_message() ? Write::Keys() : write.keys();
   if (keys.first == 0) return true;
   // The keys of one command may lie in slots of several nodes.
-  bool is_plain = keys.first + keys.step >= write.words.size() || run.section.had->is_one_span_of_all();
+  bool is_plain =
+      keys.first + keys.step >= write.words.size() || run.section.had->is_one_span_of_all();
   refs_.clear();
   for (std::size_t i = keys.first; i < write.words.size(); i += keys.step) {
     const Bytes key = write.words[i];
@@ -145,7 +148,8 @@ void Merge::merge(const Write& write, const Edit& edit, Journal::Ref ref, Run& r
   if (by.had == nullptr) return;
   const KeyName name{write.database, edit.key};
   const bool needs_list = edit.type == Type::list;
-  if (waiting_.contains(name) && (edit.is_expiry || (needs_list && !histories_.at(name).history.has_list())))
+  if (waiting_.contains(name) &&
+      (edit.is_expiry || (needs_list && !histories_.at(name).history.has_list())))
     show(name, histories_.at(name).history, *run.out, run.taken.answers);
   Kept& kept = history_of(name, ref, needs_list);
   Findings found;
@@ -180,7 +184,8 @@ Merge::Kept& Merge::history_of(const KeyName& name, Journal::Ref before, bool ne
     return history_of(name, before, true);
   }
   if (found == histories_.end()) {
-    ListHistory* const list = needs_list || state_.lists.contains(name) ? &state_.lists[name] : nullptr;
+    ListHistory* const list =
+        needs_list || state_.lists.contains(name) ? &state_.lists[name] : nullptr;
     found = histories_.emplace(name, Kept{KeyHistory(database, key, site_, list)}).first;
   }
   Kept& kept = found->second;
@@ -282,10 +287,11 @@ void Merge::write_repairs(Data& data, std::size_t bytes) {
     const auto& [database, key] = name;
     const store::Entry* const entry = data.find(database, key);
     if (entry == nullptr) continue;
-    std::string command = cell ? repair_command(*entry, *cell)
-                          : entry->has_expiry()
-                              ? resp::encode_command({"PEXPIREAT", key, std::to_string(entry->expiry())})
-                              : resp::encode_command({"PERSIST", key});
+    std::string command =
+        cell ? repair_command(*entry, *cell)
+        : entry->has_expiry()
+            ? resp::encode_command({"PEXPIREAT", key, std::to_string(entry->expiry())})
+            : resp::encode_command({"PERSIST", key});
     if (cell && !command.empty()) out.note(database, Note::repair, {});
     out.add(database, command, database);
     written += command.size();

@@ -73,7 +73,8 @@ constexpr Story kStories[] = {
     {"", "XADD k 5-1 f a", "XADD k 5-1 f b", "k: 5-1=b"},
     {"", "XADD k 5-* f a", "XADD k 5-* f b", "k: 5-0=a 5-1=b"},
     {"XADD k 1-1 f x", "XADD k 2-1 f a", "XADD k MAXLEN 1 3-1 f b", "k: 2-1=a 3-1=b"},
-    {"SET k a", "PEXPIREAT k 1800000000000", "PEXPIREAT k 1750000000000", "k: a until:1800000000000"},
+    {"SET k a", "PEXPIREAT k 1800000000000", "PEXPIREAT k 1750000000000",
+     "k: a until:1800000000000"},
     {"SET k a PXAT 1750000000000", "PERSIST k", "PEXPIREAT k 1800000000000", "k: a"},
     {"", "SET k a", "SET k b PXAT 1800000000000", "k: b until:1800000000000"},
     {"SET k a PX 3", "PERSIST k", "PING; PING; PING; EXISTS k", "k: a"},
@@ -204,7 +205,8 @@ TEST(Merge, sites_agree_whatever_they_wrote) {
       std::string story;
       for (int steps = 4; steps <= 60 && story.empty(); steps += 2)
         for (std::uint64_t seed = 1; seed <= seeds && story.empty(); ++seed)
-          story = disagreement(sites, seed * 100 + static_cast<std::uint64_t>(steps), family, steps);
+          story =
+              disagreement(sites, seed * 100 + static_cast<std::uint64_t>(steps), family, steps);
       EXPECT_EQ(story, "") << count << " sites";
     }
   }

@@ -28,7 +28,8 @@ Standing Standing::of(const Site& site, const Slots& slots, Data& data) {
                     .trimmed = site.trimmed().only(slots),
                     .rested = site.rested().only(slots)};
   for (const Progress::Span& span : standing.has.spans())
-    if (data.has_keys(Slots::of(span.first, span.last))) standing.filled.append({span.first, span.last});
+    if (data.has_keys(Slots::of(span.first, span.last)))
+      standing.filled.append({span.first, span.last});
   return standing;
 }
 
@@ -47,15 +48,17 @@ Plan make_plan(const Standing& asking, const Standing& asked, bool has_later_nam
   const Slots other_lacks = slots.only(asked.has.lacking(asking.trimmed));
   Slots lacks = slots.only(asking.has.lacking(asked.trimmed));
   lacks.add(slots.only(asking.too_old).without(other_lacks));
-  // What is at rest has left no marks: only a site that has it can tell what the other one changed.
+  // What is at rest has left no traces: only a site that has it can tell what the other one
+  // changed.
   const Slots both = lacks.only(other_lacks);
   const Slots is_new = both.only(asking.has.lacking(asked.rested)).only(asked.filled);
   const Slots other_is_new = both.only(asked.has.lacking(asking.rested)).only(asking.filled);
   const Slots less = asking.has.map(asked.has, [&](const Seen& ours, const Seen& theirs) {
     return std::pair(ours.bytes_beyond(theirs), !has_later_name) <
- std::pair(theirs.bytes_beyond(ours), has_later_name);
+           std::pair(theirs.bytes_beyond(ours), has_later_name);
   });
-  Plan plan{.shared = shared, .follow = slots.without(lacks).without(other_lacks),
+  Plan plan{.shared = shared,
+            .follow = slots.without(lacks).without(other_lacks),
             .copy = lacks.without(other_lacks),
             .refused = is_new.only(other_is_new)};
   plan.copy.add(is_new.without(other_is_new));
@@ -94,41 +97,42 @@ Progress Peers::stable() const {
   for (const std::string& name : names_) {
     if (site_.given_up().contains(name)) continue;
     const auto kept = kept_.find(name);
-    stable = stable.map(kept != kept_.end() ? kept->second : Progress(),
-                        [](Seen& seen, const Seen& other) { return seen = seen.common(other), true; });
+    stable =
+        stable.map(kept != kept_.end() ? kept->second : Progress(),
+                   [](Seen& seen, const Seen& other) { return seen = seen.common(other), true; });
   }
   stable.add(site_.rested());
   return stable;
 }
 
 bool Peers::trim(const Limit& limit, Data& data) {
-  constexpr std::size_t kSectionsAtOnce = 256, kMarkedBytesAtOnce = 64 * 1024;
+  constexpr std::size_t kSectionsAtOnce = 256, kTracedBytesAtOnce = 64 * 1024;
   const Journal& journal = site_.journal();
   const Progress stable = this->stable();
   stable_end_ = std::max(stable_end_, journal.first());
   const Journal::Number look_end = std::min(journal.end(), stable_end_ + kSectionsAtOnce);
-  while (stable_end_ < look_end && journal.at(stable_end_).lacking_in(stable).empty()) ++stable_end_;
+  while (stable_end_ < look_end && journal.at(stable_end_).is_in(stable)) ++stable_end_;
   if (stable_end_ >= checkpoint_.end) {
     trimmable_end_ = stable_end_ == journal.end() ? stable_end_ : checkpoint_.stable;
     checkpoint_ = {stable_end_, journal.end()};
   }
   Progress to = site_.trimmed();
   Journal::Number end = journal.first();
-  std::size_t bytes = journal.section_bytes(), marked = 0;
+  std::size_t bytes = journal.section_bytes(), traced = 0;
   for (; end < journal.end(); ++end) {
     const Section& section = journal.at(end);
     const bool is_forced = bytes > limit.bytes && section.time <= limit.spared;
     if (end >= trimmable_end_ && !is_forced) break;
-    if (end - journal.first() == kSectionsAtOnce || marked > kMarkedBytesAtOnce) {
+    if (end - journal.first() == kSectionsAtOnce || traced > kTracedBytesAtOnce) {
       Site::write_trim(to, stable, data);
       return true;
     }
-    to.add(section.reached());
+    section.add_to(to);
     bytes -= section.memory_bytes();
-    if (end >= stable_end_) marked += section.bytes.size();
+    if (end >= stable_end_) traced += section.bytes.size();
   }
-  const Slots marked_slots = site_.rested().lacking(site_.trimmed());
-  if (end > journal.first() || !marked_slots.without(stable.lacking(site_.trimmed())).empty())
+  const Slots traced_slots = site_.rested().lacking(site_.trimmed());
+  if (end > journal.first() || !traced_slots.without(stable.lacking(site_.trimmed())).empty())
     Site::write_trim(to, stable, data);
   return stable_end_ == look_end && look_end < journal.end();
 }

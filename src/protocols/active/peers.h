@@ -27,9 +27,9 @@ struct Report {
 // How far a primary is in the slots that it shares with one of another site.
 struct Standing {
   Progress has{}, trimmed{}, rested{};
-  Slots filled{};     // may have keys
-  Slots too_old{};    // it cannot merge what the other one sends
-  Slots copying{};    // it is about to replace them
+  Slots filled{};   // may have keys
+  Slots too_old{};  // it cannot merge what the other one sends
+  Slots copying{};  // it is about to replace them
 
   static Standing of(const Site& site, const Slots& slots, Data& data);
   void pack(Packer& out) const;
@@ -54,13 +54,15 @@ class Peers {
 
   // False: this site lacks what it should have by now.
   bool hear(const std::string& from, const Report& report);
-  bool was_heard(const std::string& name) const { return has_.contains(name) || kept_.contains(name); }
+  bool was_heard(const std::string& name) const {
+    return has_.contains(name) || kept_.contains(name);
+  }
   // Told by that site, or through others.
   Progress has(const std::string& name) const;
   Report report(const Slots& slots, const Progress& kept) const;
 
   struct Limit {
-    std::size_t bytes;  // beyond them the journal is trimmed though sites lack it
+    std::size_t bytes;         // beyond them the journal is trimmed though sites lack it
     Time spared = UINT64_MAX;  // but for what is later than this
   };
   // One step; true if there is more to do at once.

@@ -8,7 +8,8 @@ namespace {
 
 using Keys = std::map<std::string, std::string>;
 
-void write_all(TestSites& sites, std::size_t site, const std::vector<std::vector<std::string>>& all) {
+void write_all(TestSites& sites, std::size_t site,
+               const std::vector<std::vector<std::string>>& all) {
   for (const std::vector<std::string>& words : all) {
     sites.advance(1);
     ASSERT_FALSE(sites[site].call(words).starts_with('-')) << words[0];
@@ -69,18 +70,25 @@ TEST(Rest, writers_of_the_past_are_forgotten) {
 TEST(Copy, keeps_what_both_sides_changed) {
   for (const std::size_t busier : {0U, 1U}) {
     TestSites sites(2, true);
-    write_all(sites, 0, {{"MSET", "n", "10", "gone0", "x", "gone1", "x", "reset", "5", "s", "x"},
-                         {"HSET", "h", "f", "1", "g", "1", "old0", "x", "old1", "x"},
-                         {"RPUSH", "l", "x"}});
+    write_all(sites, 0,
+              {{"MSET", "n", "10", "gone0", "x", "gone1", "x", "reset", "5", "s", "x"},
+               {"HSET", "h", "f", "1", "g", "1", "old0", "x", "old1", "x"},
+               {"RPUSH", "l", "x"}});
     ASSERT_TRUE(sites.settle());
     write_all(sites, 0, {{"INCR", "n"}});
     (void)sites[1].take(sites[0]);  // without the first site hearing of it
     sites.advance(1000);
     for (const std::size_t site : {0U, 1U}) {
       const std::string own = std::to_string(site);
-      write_all(sites, site, {{"INCRBY", "n", "100"}, {"DEL", "gone" + own}, {"SET", "new" + own, own},
-                              {"HINCRBY", "h", "f", "2"}, {"HDEL", "h", "old" + own}, {"SET", "s", own},
-                              {"RPUSH", "l", "x"}, {"XADD", "x", "1-*", "f", own}});
+      write_all(sites, site,
+                {{"INCRBY", "n", "100"},
+                 {"DEL", "gone" + own},
+                 {"SET", "new" + own, own},
+                 {"HINCRBY", "h", "f", "2"},
+                 {"HDEL", "h", "old" + own},
+                 {"SET", "s", own},
+                 {"RPUSH", "l", "x"},
+                 {"XADD", "x", "1-*", "f", own}});
       sites.advance(20'000);
       write_all(sites, site, {{"INCRBY", "n", "1000"}});
     }
@@ -89,10 +97,15 @@ TEST(Copy, keeps_what_both_sides_changed) {
     write_all(sites, busier, {{"SET", "s2", std::string(2000, 'x')}, {"DEL", "s2"}});
     for (TestSite& site : sites) site.maintain(0);
     EXPECT_EQ(copy_one(sites), 1 - busier);
-    EXPECT_EQ(sites[0].content(), (Keys{{"h", "f=5 g=1"}, {"l", "x x y"}, {"n", "2211"}, {"new0", "0"},
-                                        {"new1", "1"}, {"reset", "21"}, {"s", "1"},
+    EXPECT_EQ(sites[0].content(), (Keys{{"h", "f=5 g=1"},
+                                        {"l", "x x y"},
+                                        {"n", "2211"},
+                                        {"new0", "0"},
+                                        {"new1", "1"},
+                                        {"reset", "21"},
+                                        {"s", "1"},
                                         {"x", "1-0=0 1-1=1"}}));
-    EXPECT_EQ(sites[0].site().marks().keys() + sites[1].site().marks().keys(), 0U);
+    EXPECT_EQ(sites[0].site().traces().keys() + sites[1].site().traces().keys(), 0U);
   }
 }
 

@@ -177,6 +177,15 @@ void Progress::add(const Progress& other) {
   *this = std::move(result);
 }
 
+void Progress::add(const Slots& slots, const Dot& dot, Time floor) {
+  const auto raise = [&](Seen& seen, const Seen&) {
+    seen.add(dot);
+    seen.raise_floor(floor);
+    return true;
+  };
+  is_one_span_like(slots) ? void(raise(spans_[0].seen, {})) : add(slots.slots().map({}, raise));
+}
+
 void Progress::replace(const Progress& other) {
   *this = without(other);
   add(other);

@@ -66,6 +66,10 @@ class Seen {
   std::vector<Dot> dots_;  // by writer; all above the floor
 };
 
+class Progress;
+// A set of slots: a Progress whose Seen are empty, or of no account.
+using Slots = Progress;
+
 class Progress {
  public:
   struct Span {
@@ -89,6 +93,10 @@ class Progress {
   // has there, or an empty Seen; a span for which it returns false is left out.
   using Change = std::function<bool(Seen& ours, const Seen& theirs)>;
   Progress map(const Progress& other, const Change& change) const;
+  bool is_one_span_like(const Progress& other) const {
+    return spans_.size() == 1 && other.spans_.size() == 1 &&
+           spans_[0].first == other.spans_[0].first && spans_[0].last == other.spans_[0].last;
+  }
   Progress slots() const;
   Progress only(const Progress& slots) const;
   Progress without(const Progress& slots) const;
@@ -98,6 +106,7 @@ class Progress {
 
   // These also take slots that only `other` has.
   void add(const Progress& other);
+  void add(const Slots& slots, const Dot& dot, Time floor);
   void replace(const Progress& other);
 
   friend bool operator==(const Progress&, const Progress&) = default;
@@ -111,8 +120,5 @@ class Progress {
 
   std::vector<Span> spans_;
 };
-
-// A set of slots: a Progress whose Seen are empty, or of no account.
-using Slots = Progress;
 
 }  // namespace banyan::active

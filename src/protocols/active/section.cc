@@ -6,14 +6,6 @@
 
 namespace banyan::active {
 
-Progress Section::reached() const {
-  return had->map({}, [&](Seen& seen, const Seen&) {
-    seen.add(last());
-    seen.raise_floor(floor);
-    return true;
-  });
-}
-
 Progress Section::needed() const {
   return had->map({}, [&](Seen& seen, const Seen&) {
     seen.add({previous, writer, from});

@@ -29,9 +29,12 @@ struct Section {
   std::string bytes{};
 
   Dot last() const { return {time, writer, to}; }
-  // What a site has that has this section, and all that must come before it.
-  Progress reached() const;
-  Progress needed() const;
+  Progress needed() const;  // all that must come before it
+  void add_to(Progress& progress) const { progress.add(*had, last(), floor); }
+  bool is_in(const Progress& progress) const {
+    return had->is_one_span_like(progress) ? progress.spans()[0].seen.has(last())
+                                           : lacking_in(progress).empty();
+  }
   // Its slots in which `progress` lacks its end.
   Slots lacking_in(const Progress& progress) const;
   // With the writes to `slots` only that end behind `position`.

@@ -9,6 +9,8 @@ namespace banyan::active {
 namespace {
 
 constexpr std::uint64_t kFormat = 1;
+// Another site merges a section in one piece.
+constexpr std::size_t kSectionBytes = 4096;
 
 std::set<std::string> unpack_names(Unpacker& in) {
   std::set<std::string> names;
@@ -24,7 +26,9 @@ Site::Site(std::string name, const HashSecret& secret)
 void Site::read(Bytes entries) {
   Write write;
   Bytes remark;  // a note that belongs to the next write
+  bool is_in_transaction = false;
   while (!entries.empty()) {
+    if (open_ && open_->bytes.size() >= kSectionBytes && !is_in_transaction) end_own();
     write.words.clear();
     if (parser_.parse(entries, kAnyCommand, write.words) != resp::RequestParser::Outcome::command) {
       parser_.reset();
@@ -32,14 +36,17 @@ void Site::read(Bytes entries) {
     }
     const Bytes raw = entries.substr(0, parser_.consumed());
     entries.remove_prefix(raw.size());
-    switch (write.name = write.words.empty() ? short_name("multi") : short_name(write.words[0])) {
+    switch (write.name =
+                write.words.empty() ? short_name("replconf") : short_name(write.words[0])) {
       case short_name("select"):
         database_ = static_cast<unsigned>(parse_unsigned(write.words.back()).value_or(0));
         continue;
       case short_name("exec"):
-        is_in_outcome_ = false;
+        is_in_outcome_ = is_in_transaction = false;
         continue;
       case short_name("multi"):
+        is_in_transaction = true;
+        continue;
       case short_name("replconf"):
       case short_name("cluster"):
         continue;
@@ -53,7 +60,7 @@ void Site::read(Bytes entries) {
       default:
         // The keys of other slots arrive here by a migration, or are deleted after one.
         if (!is_in_outcome_ && (own_slots_.is_one_span_of_all() || write.concerns(own_slots_)))
-          add_own(remark.empty() ? raw : Bytes(remark.data(), raw.end()));
+          add_own(remark.empty() ? raw : Bytes(remark.data(), raw.end()), entries.size());
         remark = {};
     }
   }
@@ -74,7 +81,7 @@ void Site::read_note(const NoteView& note, Bytes raw, Bytes behind) {
     if (std::optional<SlotState> state = SlotState::unpack(in)) replace(*std::move(state));
   }
   if (note.kind == Note::floor) {
-    add_own(raw);
+    add_own(raw, 0);
     if (open_) open_->floor = std::min(parse_unsigned(note.content).value_or(0), open_->time);
     end_own();
     had_.reset();
@@ -95,7 +102,7 @@ void Site::read_stamp(Bytes text) {
 }
 
 // The time does not depend on where sections end: a replica ends them elsewhere.
-void Site::add_own(Bytes raw) {
+void Site::add_own(Bytes raw, std::size_t bytes_left) {
   if (!open_) {
     if (writer_ == 0 || own_slots_.empty()) return;
     const bool is_first = has_seen_more_ || had_ == nullptr;
@@ -109,6 +116,7 @@ void Site::add_own(Bytes raw) {
                     .previous = is_first ? 0 : own_time_,
                     .database = own_database_};
     own_time_ = clock_;
+    open_->bytes.reserve(std::min(bytes_left + raw.size(), kSectionBytes + raw.size() + 64));
   }
   if (std::exchange(own_database_, database_) != database_)
     resp::append_command(open_->bytes, {"SELECT", std::to_string(database_)});
@@ -118,8 +126,9 @@ void Site::add_own(Bytes raw) {
 void Site::end_own() {
   if (!open_) return;
   open_->to = position_ += open_->bytes.size();
-  open_->bytes.shrink_to_fit();
-  has_.add(journal_.append(*std::exchange(open_, std::nullopt)).reached());
+  if (open_->bytes.capacity() > open_->bytes.size() + 256) open_->bytes.shrink_to_fit();
+  open_->add_to(has_);
+  journal_.append(*std::exchange(open_, std::nullopt));
 }
 
 void Site::read_own_slots(Unpacker in) {
@@ -141,7 +150,7 @@ void Site::read_own_slots(Unpacker in) {
 
 void Site::add_last() {
   const Section& section = journal_.sections().back();
-  has_.add(section.reached().only(has_));
+  section.add_to(has_);
   clock_ = std::max(clock_, section.time);
   has_seen_more_ = true;
 }
@@ -162,15 +171,15 @@ void Site::read_trim(Unpacker in) {
   if (!in.is_good()) return;
   merge_.state().repairs.clear();  // the primary has written them
   merge_.before_trim();
-  while (!journal_.empty() && journal_.sections().front().lacking_in(to).empty()) {
+  while (!journal_.empty() && journal_.sections().front().is_in(to)) {
     const Section& section = journal_.sections().front();
-    if (!section.lacking_in(stable).empty()) marks_.add(section);
-    trimmed_.add(section.reached());
+    if (!section.is_in(stable)) traces_.add(section);
+    section.add_to(trimmed_);
     journal_.trim_front();
   }
   rested_.add(trimmed_.map(
       stable, [](Seen& seen, const Seen& all) { return seen = seen.common(all), true; }));
-  marks_.erase(trimmed_.without(rested_.lacking(trimmed_)));
+  traces_.erase(trimmed_.without(rested_.lacking(trimmed_)));
   merge_.after_trim(trimmed_);
 }
 
@@ -181,8 +190,8 @@ void Site::replace(SlotState state) {
   journal_.forget(slots);
   for (Section& section : state.sections) journal_.append(std::move(section));
   merge_.replace(slots, std::move(state.merge));
-  marks_.erase(slots);
-  marks_.merge(std::move(state.marks));
+  traces_.erase(slots);
+  traces_.merge(std::move(state.traces));
   const auto set = [&](Progress& ours, const Progress& theirs) {
     ours = ours.without(slots);
     ours.add(theirs.only(slots));
@@ -191,14 +200,16 @@ void Site::replace(SlotState state) {
   set(trimmed_, state.trimmed);
   set(rested_, state.rested);
   own_slots_ = own_slots_.only(has_);
-  for (const Progress::Span& span : state.has.spans()) clock_ = std::max(clock_, span.seen.latest());
+  for (const Progress::Span& span : state.has.spans())
+    clock_ = std::max(clock_, span.seen.latest());
   has_seen_more_ = true;
 }
 
 std::string Site::pack(const Slots& slots) const {
   Packer out;
   slots.slots().pack(out);
-  for (const Progress* const progress : {&has_, &trimmed_, &rested_}) progress->only(slots).pack(out);
+  for (const Progress* const progress : {&has_, &trimmed_, &rested_})
+    progress->only(slots).pack(out);
   for (const Section& section : journal_.sections()) {
     if (section.had->only(slots).empty()) continue;
     out.number(1);
@@ -206,7 +217,7 @@ std::string Site::pack(const Slots& slots) const {
   }
   out.number(0);
   merge_.state().pack(out, slots);
-  marks_.pack(out, slots);
+  traces_.pack(out, slots);
   return std::move(out.bytes);
 }
 
@@ -219,7 +230,7 @@ std::optional<SlotState> SlotState::unpack(Unpacker& in) {
     state.sections.push_back(
         Section::unpack(in, state.sections.empty() ? nullptr : &state.sections.back()));
   state.merge = MergeState::unpack(in);
-  state.marks = Marks::unpack(in);
+  state.traces = Traces::unpack(in);
   return in.is_good() ? std::optional(std::move(state)) : std::nullopt;
 }
 

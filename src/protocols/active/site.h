@@ -2,7 +2,7 @@
 // the replication log behind it, so a primary, its replicas and its append-only file have the same.
 //
 // Vocabulary   The site *has* writes (progress.h). Those that have left the journal are *trimmed*.
-//              Of these, those that all sites have are *at rest*; the others have left marks.
+//              Of these, those that all sites have are *at rest*; the others have left traces.
 //              Own writes belong to the *own slots*; in a cluster, a node may know of more.
 // Invariants   rested <= trimmed <= has. Each section of the journal comes behind all that its
 //              writer had seen. A section is merged only if its writer had seen all that is trimmed.
@@ -10,8 +10,8 @@
 // Failure      Notes that cannot be read are passed over.
 #pragma once
 
-#include "protocols/active/marks.h"
 #include "protocols/active/merge.h"
+#include "protocols/active/traces.h"
 
 namespace banyan::active {
 
@@ -21,7 +21,7 @@ struct SlotState {
   Progress has{}, trimmed{}, rested{};
   std::vector<Section> sections{};
   MergeState merge{};
-  Marks marks{};
+  Traces traces{};
 
   static std::optional<SlotState> unpack(Unpacker& in);
 };
@@ -38,19 +38,19 @@ class Site {
   const Slots& own_slots() const { return own_slots_; }
   const std::set<std::string>& given_up() const { return given_up_; }
   const Journal& journal() const { return journal_; }
-  const Marks& marks() const { return marks_; }
+  const Traces& traces() const { return traces_; }
   bool is_at_rest() const {
- return journal_.empty() && merge_.state().repairs.empty() && rested_ == trimmed_;
- }
+    return journal_.empty() && merge_.state().repairs.empty() && rested_ == trimmed_;
+  }
   Dot last_own() const { return {own_time_, writer_, position_}; }
 
   // ---- From the log. `entries`: whole ones.
   void read(Bytes entries);
   std::string save() const;
-  bool load(Bytes saved);  // into a new Site
+  bool load(Bytes saved);                      // into a new Site
   std::string pack(const Slots& slots) const;  // a SlotState
   // Some of what will be needed when a site returns. True if there is more to do.
-  bool index_some(std::size_t bytes) { return !journal_.index(journal_.end(), bytes); }
+  bool index_some(std::size_t bytes = 16 * 1024) { return !journal_.index(journal_.end(), bytes); }
 
   // ---- On a primary, which has read all of its log. What these write, it reads.
   static std::string stamp_text(Writer writer);  // for Log::stamp_with()
@@ -81,7 +81,7 @@ class Site {
   void read_merged(Unpacker in, Bytes behind);
   void read_trim(Unpacker in);
   void replace(SlotState state);
-  void add_own(Bytes raw);
+  void add_own(Bytes raw, std::size_t bytes_left);
   void end_own();
   void add_last();
   Position take_part(Section part, Block& out);
@@ -90,7 +90,7 @@ class Site {
   const std::string name_;
   Journal journal_;
   Merge merge_;
-  Marks marks_;
+  Traces traces_;
   Progress has_, trimmed_, rested_;
   Slots own_slots_;
   std::set<std::string> given_up_;

@@ -94,8 +94,8 @@ class TestSite final : public Data {
   }
   void copy(TestSite& other, const Slots& slots) {
     ++writer_;
-    CHECK(take_copy(*site_, make_copy(other.site(), slots, SIZE_MAX, other), slots, names_, *this) ==
-          slots.slots());
+    CHECK(take_copy(*site_, make_copy(other.site(), slots, SIZE_MAX, other), slots, names_,
+                    *this) == slots.slots());
   }
 
   // Of database 0; without the groups of streams, and whatever the order in a table.
@@ -149,25 +149,31 @@ class TestSite final : public Data {
     const Edit edit = read_edit(write, write.keys().first);
     if (edit.action == Edit::Action::list)
       parts.insert(parts.end(), write.words.begin() + 2, write.words.end());
-    if (edit.action == Edit::Action::deadline) parts.push_back("until:" + std::to_string(*edit.deadline));
+    if (edit.action == Edit::Action::deadline)
+      parts.push_back("until:" + std::to_string(*edit.deadline));
     if (edit.action == Edit::Action::change) parts.emplace_back(write.raw);
-    for (const Edit::Cell& cell : edit.action == Edit::Action::put ? edit.cells : decltype(edit.cells)()) {
+    for (const Edit::Cell& cell :
+         edit.action == Edit::Action::put ? edit.cells : decltype(edit.cells)()) {
       const Bytes value = edit.type == Type::stream ? write.words.back() : cell.value;
       if (edit.type == Type::stream && value == "y") continue;  // stands in for a deleted entry
-      parts.push_back(std::string(cell.name) + (cell.name.empty() || value.empty() ? "" : "=") + std::string(value));
+      parts.push_back(std::string(cell.name) + (cell.name.empty() || value.empty() ? "" : "=") +
+                      std::string(value));
     }
   }
 
   std::pair<bool, std::string> invoke(commands::Session& session, std::span<const Bytes> words) {
     const commands::Found found = registry().resolve(words);
     context_.effects.begin(true);
-    if (found.spec == nullptr || found.spec->run == nullptr || !found.spec->arity.accepts(words.size()))
+    if (found.spec == nullptr || found.spec->run == nullptr ||
+        !found.spec->arity.accepts(words.size()))
       return {false, "-ERR"};
     std::vector<commands::KeyPosition> positions;
     (void)commands::find_keys(*found.spec, words, positions);
     std::vector<store::Key> keys;
-    for (const commands::KeyPosition& each : positions) keys.push_back(keyspace_.key(words[each.word]));
-    context_.expiry = &session == &client_ ? commands::ExpiryMode::remove : commands::ExpiryMode::ignore;
+    for (const commands::KeyPosition& each : positions)
+      keys.push_back(keyspace_.key(words[each.word]));
+    context_.expiry =
+        &session == &client_ ? commands::ExpiryMode::remove : commands::ExpiryMode::ignore;
     resp::Output output;
     resp::ReplyWriter reply(output, session.protocol);
     commands::Call call{.words = words,
@@ -221,7 +227,8 @@ class TestSites : public std::deque<TestSite> {
     return false;
   }
   bool agree() {
-    return std::ranges::all_of(*this, [&](TestSite& site) { return site.content() == front().content(); });
+    return std::ranges::all_of(*this,
+                               [&](TestSite& site) { return site.content() == front().content(); });
   }
 };
 

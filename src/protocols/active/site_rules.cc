@@ -28,7 +28,8 @@ Words logged(const Call& call) {
   if (call.effects().verbatim()) return {call.words.begin(), call.words.end()};
   Words words;
   Writes writes(call.effects().encoded(), 0, 0);
-  while (const Write* const write = writes.next()) words.assign(write->words.begin(), write->words.end());
+  while (const Write* const write = writes.next())
+    words.assign(write->words.begin(), write->words.end());
   return words;
 }
 
@@ -103,13 +104,15 @@ Result<> write_whole(Call& call, const Rules&) {
   if (!has_changed) return {};
   call.effects().take_back();
   unsigned database = call.db.number();
-  if (call.spec.name == "move") log_whole(call, static_cast<unsigned>(*parse_int(call.arg(2))), call.key());
+  if (call.spec.name == "move")
+    log_whole(call, static_cast<unsigned>(*parse_int(call.arg(2))), call.key());
   for (std::size_t i = 3; call.spec.name == "copy" && i + 1 < call.size(); ++i)
     if (call.is(i, "DB")) database = static_cast<unsigned>(*parse_int(call.arg(++i)));
   std::vector<commands::KeyPosition> keys;
   (void)commands::find_keys(call.spec, call.words, keys);
   for (const commands::KeyPosition& key : keys)
-    if (!has(key.flags, commands::KeyFlag::ro)) log_whole(call, database, call.db.key(call.arg(key.word)));
+    if (!has(key.flags, commands::KeyFlag::ro))
+      log_whole(call, database, call.db.key(call.arg(key.word)));
   return {};
 }
 
@@ -127,9 +130,10 @@ std::string places_of(Call& call, const values::ListView& list) {
   if (call.spec.name == "lset") return "," + std::to_string(number < 0 ? number + size : number);
   const bool inserts = call.spec.name == "linsert", is_backward = !inserts && number < 0;
   if (!inserts && call.spec.name != "lrem") return "";
-  const std::uint64_t wanted = inserts       ? 1
-                               : number == 0 ? UINT64_MAX
-                                             : static_cast<std::uint64_t>(std::abs(std::max(number, -size)));
+  const std::uint64_t wanted = inserts ? 1
+                               : number == 0
+                                   ? UINT64_MAX
+                                   : static_cast<std::uint64_t>(std::abs(std::max(number, -size)));
   const auto value = encodings::ListpackValue::of(call.arg(3));
   std::vector<std::int64_t> found;
   std::int64_t at = is_backward ? size - 1 : 0;
@@ -195,7 +199,8 @@ void log_trim(Call& call, const values::StreamValue& stream) {
   const values::StreamId first =
       reader.next() ? reader.entry().id : stream.last_id().next().value_or(values::kStreamIdMax);
   call.effects().instead({"XTRIM", call.arg(1), "MINID", id_text(first)});
-  if (stream.size() == 0 && first == stream.last_id()) call.effects().instead({"XDEL", call.arg(1), id_text(first)});
+  if (stream.size() == 0 && first == stream.last_id())
+    call.effects().instead({"XDEL", call.arg(1), id_text(first)});
 }
 
 Result<> trim_stream(Call& call, const Rules&) {
@@ -281,8 +286,10 @@ Rules::Form Rules::form_of(const commands::CommandSpec& spec) {
        " bzmpop bzpopmax bzpopmin hdel hexpire hexpireat hgetdel hgetex hpexpire hpexpireat hsetex"
        " spop srem zmpop zpopmax zpopmin zrem zremrangebylex zremrangebyrank zremrangebyscore "},
       {nullptr,
-       " append bitfield decr decrby del delifeq flushall flushdb geoadd getdel getex getset hincrby"
-       " hmset hpersist hset hsetnx incr incrby lpush migrate mset msetnx persist pfadd psetex rpush"
+       " append bitfield decr decrby del delifeq flushall flushdb geoadd getdel getex getset "
+       "hincrby"
+       " hmset hpersist hset hsetnx incr incrby lpush migrate mset msetnx persist pfadd psetex "
+       "rpush"
        " setex setnx setrange unlink xack xautoclaim xclaim xdel xreadgroup xsetid zincrby "}};
   const std::string name = " " + std::string(spec.name) + " ";
   for (const auto& [form, names] : forms)

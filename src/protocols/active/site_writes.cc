@@ -54,7 +54,8 @@ void Site::write_floor(Data& data) const {
   if (rested.empty() || latest < 2 * kFloorStep) return;
   const Time floor = (latest / kFloorStep - 1) * kFloorStep;
   const auto gains = [&](const Progress::Span& span) {
-    const bool is_apart = has.spans().size() > 1 && span.seen.floor() != has.spans()[0].seen.floor();
+    const bool is_apart =
+        has.spans().size() > 1 && span.seen.floor() != has.spans()[0].seen.floor();
     return (is_apart && span.seen.floor() < floor) ||
            std::ranges::any_of(span.seen.dots(), [&](const Dot& dot) { return dot.time <= floor; });
   };

@@ -75,7 +75,8 @@ void StreamHistory::take(const Write& write, const Edit& edit, const Author& by,
   };
   if (edit.action == Edit::Action::group) {
     if (edit.is_addition)
-      additions_.emplace_back(by.dot, write.name == short_name("xadd") ? id_in(write.words[4]) : Id());
+      additions_.emplace_back(by.dot,
+                              write.name == short_name("xadd") ? id_in(write.words[4]) : Id());
     return take_group_write(write, by, is_shown);
   }
   if (edit.action == Edit::Action::trim) {
@@ -184,7 +185,8 @@ void StreamHistory::show_entries(const Place& place) {
   const StreamValue* stream = find_stream(out.data(), database, key);
   const std::map<Id, std::string> added = commands;
   StreamValue::Counters counters = stream != nullptr ? stream->counters() : StreamValue::Counters();
-  const bool is_behind = stream != nullptr && !added.empty() && added.begin()->first <= stream->last_id();
+  const bool is_behind =
+      stream != nullptr && !added.empty() && added.begin()->first <= stream->last_id();
   if (is_behind) {
     std::vector<Id> later;
     for (auto& [id, command] : entries_as_commands(*stream, key, added.begin()->first)) {
@@ -229,7 +231,8 @@ void StreamHistory::show_group_write(const Place& place, const GroupWrite& waiti
   if (group != nullptr && write.name == short_name("xclaim"))
     out.run(database, write.words);
   else if (group != nullptr && (from < to || !waiting.only_forward))
-    out.run(database, write.words) || out.run(database, {"XGROUP", "SETID", key, name, text_of(to)});
+    out.run(database, write.words) ||
+        out.run(database, {"XGROUP", "SETID", key, name, text_of(to)});
   for (auto entry = entries_.upper_bound(from); entry != entries_.end() && entry->first <= to;
        ++entry)
     if (!waiting.by.has_seen(entry->second.front().dot))

@@ -17,7 +17,8 @@ namespace banyan::node {
 
 inline active::Slots site_slots(const cluster::SlotSet& slots) {
   active::Slots spans;
-  for (const cluster::SlotSet::Range& range : slots.ranges()) spans.append({range.first, range.last});
+  for (const cluster::SlotSet::Range& range : slots.ranges())
+    spans.append({range.first, range.last});
   return spans;
 }
 

@@ -128,11 +128,11 @@ void MigrationSource::carry_out(const Actions& actions) {
 void MigrationSource::ask(const Ask& action) {
   if (attempt_->stream) attempt_->stream->flush_writes();
   if (paused_at_ && node_.active_site().is_on() && !std::exchange(attempt_->has_sent_site, true))
-    attempt_->connection.send(
-        {"CLUSTER", "SYNCSLOTS", "SITE", node_.active_site().export_slots(site_slots(migration_.slots))},
-        [attempt = attempt_.get()](const resp::Value& reply) {
-          if (reply.is_error()) attempt->tell(Refused{reply.text});
-        });
+    attempt_->connection.send({"CLUSTER", "SYNCSLOTS", "SITE",
+                               node_.active_site().export_slots(site_slots(migration_.slots))},
+                              [attempt = attempt_.get()](const resp::Value& reply) {
+                                if (reply.is_error()) attempt->tell(Refused{reply.text});
+                              });
   attempt_->connection.send(
       std::vector<Bytes>(action.words.begin(), action.words.end()),
       [attempt = attempt_.get()](resp::Value reply) { attempt->tell(Replied{std::move(reply)}); });

@@ -1,4 +1,4 @@
-#include "protocols/active/marks.h"
+#include "protocols/active/traces.h"
 
 #include "base/hash.h"
 #include "base/number.h"
@@ -12,17 +12,17 @@ constexpr Time kEarlyTime = 10'000 * kTimePerMs;
 constexpr unsigned kDatabaseBits = 16;
 
 // The same on all sites.
-std::uint64_t mark_hash(Bytes text, std::uint64_t seed = 0) {
+std::uint64_t trace_hash(Bytes text, std::uint64_t seed = 0) {
   return hash_bytes(text, {0x9E3779B97F4A7C15 ^ seed, 0xD1B54A32D192ED03});
 }
 
 std::uint64_t owner_of(Bytes site, unsigned database) {
-  return mark_hash(site) << kDatabaseBits | database;
+  return trace_hash(site) << kDatabaseBits | database;
 }
 
 }  // namespace
 
-void Marks::add(const Section& section, const Progress& known) {
+void Traces::add(const Section& section, const Progress& known) {
   Writes writes(section);
   while (const Write* const write = writes.next()) {
     const Dot dot{section.time, section.writer, write->position};
@@ -43,103 +43,104 @@ void Marks::add(const Section& section, const Progress& known) {
   }
 }
 
-void Marks::add(const Edit& edit, const Dot& dot, Slot slot, std::uint64_t owner) {
+void Traces::add(const Edit& edit, const Dot& dot, Slot slot, std::uint64_t owner) {
   if (edit.action == Edit::Action::none || edit.action == Edit::Action::repair) return;
-  SlotMarks& marks = slots_[slot];
-  if (marks.since == 0) marks.since = dot.time;
-  const std::uint64_t hash = mark_hash(edit.key, owner);
-  if (edit.removes_key()) marks.keys.erase(hash);
+  SlotTraces& traces = slots_[slot];
+  if (traces.since == 0) traces.since = dot.time;
+  const std::uint64_t hash = trace_hash(edit.key, owner);
+  if (edit.removes_key()) traces.keys.erase(hash);
   if (edit.action == Edit::Action::remove_key) return;
-  KeyMarks& key = marks.keys[hash];
+  KeyTraces& key = traces.keys[hash];
   key.owner = owner;
   key.last = dot;
   if (edit.action == Edit::Action::deadline || edit.type == Type::stream) return;
   for (const Edit::Cell& cell : edit.cells) {
     if (edit.action == Edit::Action::remove) {
-      key.cells.erase(mark_hash(cell.name));
+      key.cells.erase(trace_hash(cell.name));
       continue;
     }
-    Mark& mark = key.cells[mark_hash(cell.name)];
+    Trace& trace = key.cells[trace_hash(cell.name)];
     const bool adds = edit.action == Edit::Action::change &&
                       (edit.change == Change::sum || edit.change == Change::real_sum);
-    if (!adds) mark = {.last = dot, .put = dot, .early = {}};
-    mark.last = dot;
-    mark.is_real = mark.is_real || (adds && edit.change == Change::real_sum);
-    if (adds && dot.time <= marks.since + kEarlyTime) {
-      mark.early.emplace_back(dot, edit.amount);
+    if (!adds) trace = {.last = dot, .put = dot, .early = {}};
+    trace.last = dot;
+    trace.is_real = trace.is_real || (adds && edit.change == Change::real_sum);
+    if (adds && dot.time <= traces.since + kEarlyTime) {
+      trace.early.emplace_back(dot, edit.amount);
     } else if (adds) {
-      mark.sum += edit.amount;
-      mark.has_sum = true;
+      trace.sum += edit.amount;
+      trace.has_sum = true;
     }
   }
 }
 
-void Marks::erase(const Slots& slots) {
+void Traces::erase(const Slots& slots) {
   for (const Slots::Span& span : slots.spans())
     slots_.erase(slots_.lower_bound(span.first), slots_.upper_bound(span.last));
 }
 
-Marks Marks::only(const Slots& slots) const {
-  Marks some;
+Traces Traces::only(const Slots& slots) const {
+  Traces some;
   for (const Slots::Span& span : slots.spans())
     some.slots_.insert(slots_.lower_bound(span.first), slots_.upper_bound(span.last));
   return some;
 }
 
-std::size_t Marks::keys() const {
+std::size_t Traces::keys() const {
   std::size_t count = 0;
-  for (const auto& [slot, marks] : slots_) count += marks.keys.size();
+  for (const auto& [slot, traces] : slots_) count += traces.keys.size();
   return count;
 }
 
-const Marks::KeyMarks* Marks::find(const Question& question, Bytes site) const {
+const Traces::KeyTraces* Traces::find(const Question& question, Bytes site) const {
   const auto slot = slots_.find(store::slot_of(question.key));
   if (slot == slots_.end()) return nullptr;
-  const auto key = slot->second.keys.find(mark_hash(question.key, owner_of(site, question.database)));
+  const auto key =
+      slot->second.keys.find(trace_hash(question.key, owner_of(site, question.database)));
   return key != slot->second.keys.end() && !question.known.has(key->second.last) ? &key->second
                                                                                  : nullptr;
 }
 
-bool Marks::has_key(const Question& question) const {
+bool Traces::has_key(const Question& question) const {
   return std::ranges::any_of(question.sites, [&](Bytes site) { return find(question, site); });
 }
 
-Marks::Changes Marks::of_cell(const Question& question, Bytes cell) const {
+Traces::Changes Traces::of_cell(const Question& question, Bytes cell) const {
   Changes changes;
   for (const std::string& site : question.sites) {
-    const KeyMarks* const key = find(question, site);
+    const KeyTraces* const key = find(question, site);
     if (key == nullptr) continue;
-    const auto found = key->cells.find(mark_hash(cell));
+    const auto found = key->cells.find(trace_hash(cell));
     if (found == key->cells.end() || question.known.has(found->second.last)) continue;
-    const Mark& mark = found->second;
-    changes.is_real = changes.is_real || mark.is_real;
-    if (!question.known.has(mark.put)) changes.put = std::max(changes.put, mark.put.time);
-    if (mark.has_sum) changes.sum = changes.sum.value_or(0) + mark.sum;
-    for (const auto& [dot, amount] : mark.early)
+    const Trace& trace = found->second;
+    changes.is_real = changes.is_real || trace.is_real;
+    if (!question.known.has(trace.put)) changes.put = std::max(changes.put, trace.put.time);
+    if (trace.has_sum) changes.sum = changes.sum.value_or(0) + trace.sum;
+    for (const auto& [dot, amount] : trace.early)
       if (!question.known.has(dot)) changes.sum = changes.sum.value_or(0) + amount;
   }
   return changes;
 }
 
-void Marks::pack(Packer& out, const Slots& slots) const {
-  for (const auto& [slot, marks] : slots_) {
+void Traces::pack(Packer& out, const Slots& slots) const {
+  for (const auto& [slot, traces] : slots_) {
     if (slots.at(slot) == nullptr) continue;
     out.number(slot + 1);
-    out.number(marks.since);
-    out.number(marks.keys.size());
-    for (const auto& [hash, key] : marks.keys) {
+    out.number(traces.since);
+    out.number(traces.keys.size());
+    for (const auto& [hash, key] : traces.keys) {
       out.number(hash);
       out.number(key.owner);
       key.last.pack(out);
       out.number(key.cells.size());
-      for (const auto& [name, mark] : key.cells) {
+      for (const auto& [name, trace] : key.cells) {
         out.number(name);
-        mark.last.pack(out);
-        mark.put.pack(out);
-        out.text(mark.has_sum ? format_long_double(mark.sum) : "");
-        out.number(mark.is_real ? 1 : 0);
-        out.number(mark.early.size());
-        for (const auto& [dot, amount] : mark.early) {
+        trace.last.pack(out);
+        trace.put.pack(out);
+        out.text(trace.has_sum ? format_long_double(trace.sum) : "");
+        out.number(trace.is_real ? 1 : 0);
+        out.number(trace.early.size());
+        for (const auto& [dot, amount] : trace.early) {
           dot.pack(out);
           out.text(format_long_double(amount));
         }
@@ -149,26 +150,26 @@ void Marks::pack(Packer& out, const Slots& slots) const {
   out.number(0);
 }
 
-Marks Marks::unpack(Unpacker& in) {
-  Marks all;
+Traces Traces::unpack(Unpacker& in) {
+  Traces all;
   while (const auto slot = static_cast<Slot>(in.number(kSlots))) {
-    SlotMarks& marks = all.slots_[slot - 1];
-    marks.since = in.number(UINT64_MAX / 2);
+    SlotTraces& traces = all.slots_[slot - 1];
+    traces.since = in.number(UINT64_MAX / 2);
     for (std::size_t keys = in.count(); keys > 0 && in.is_good(); --keys) {
-      KeyMarks& key = marks.keys[in.number()];
+      KeyTraces& key = traces.keys[in.number()];
       key.owner = in.number();
       key.last = Dot::unpack(in);
       for (std::size_t cells = in.count(); cells > 0 && in.is_good(); --cells) {
-        Mark& mark = key.cells[in.number()];
-        mark.last = Dot::unpack(in);
-        mark.put = Dot::unpack(in);
+        Trace& trace = key.cells[in.number()];
+        trace.last = Dot::unpack(in);
+        trace.put = Dot::unpack(in);
         const auto sum = parse_long_double(in.text());
-        mark.has_sum = sum.has_value();
-        mark.sum = sum.value_or(0);
-        mark.is_real = in.number(1) != 0;
+        trace.has_sum = sum.has_value();
+        trace.sum = sum.value_or(0);
+        trace.is_real = in.number(1) != 0;
         for (std::size_t early = in.count(); early > 0 && in.is_good(); --early) {
           const Dot dot = Dot::unpack(in);
-          mark.early.emplace_back(dot, parse_long_double(in.text()).value_or(0));
+          trace.early.emplace_back(dot, parse_long_double(in.text()).value_or(0));
         }
       }
     }

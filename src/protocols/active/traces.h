@@ -1,7 +1,7 @@
-// Marks: what is remembered of writes that left the journal before all sites had them: which keys
+// Traces: what is remembered of writes that left the journal before all sites had them: which keys
 // and cells each site changed, and the sum of what it added. Copies (copy.h) need that.
 //
-// Invariants   A removal leaves no mark, so marks are bounded by the data that exist.
+// Invariants   A removal leaves no trace, so traces are bounded by the data that exist.
 //              The increments of the first seconds are kept one by one: a site may have got some of
 //              them without saying so.
 // Threads      None.
@@ -14,13 +14,13 @@
 
 namespace banyan::active {
 
-class Marks {
+class Traces {
  public:
   // `known`: writes that it has are left out.
   void add(const Section& section, const Progress& known = {});
   void erase(const Slots& slots);
-  Marks only(const Slots& slots) const;
-  void merge(Marks other) { slots_.merge(other.slots_); }
+  Traces only(const Slots& slots) const;
+  void merge(Traces other) { slots_.merge(other.slots_); }
   std::size_t keys() const;
 
   struct Changes {
@@ -38,29 +38,29 @@ class Marks {
   Changes of_cell(const Question& question, Bytes cell) const;
 
   void pack(Packer& out, const Slots& slots) const;
-  static Marks unpack(Unpacker& in);
+  static Traces unpack(Unpacker& in);
 
  private:
-  struct Mark {
+  struct Trace {
     Dot last, put;
     long double sum = 0;
     bool has_sum = false, is_real = false;
     std::vector<std::pair<Dot, long double>> early;
   };
-  struct KeyMarks {
+  struct KeyTraces {
     std::uint64_t owner = 0;  // the site and the database
     Dot last;
-    std::map<std::uint64_t, Mark> cells;
+    std::map<std::uint64_t, Trace> cells;
   };
-  struct SlotMarks {
+  struct SlotTraces {
     Time since = 0;
-    std::unordered_map<std::uint64_t, KeyMarks> keys;
+    std::unordered_map<std::uint64_t, KeyTraces> keys;
   };
 
   void add(const Edit& edit, const Dot& dot, Slot slot, std::uint64_t owner);
-  const KeyMarks* find(const Question& question, Bytes site) const;
+  const KeyTraces* find(const Question& question, Bytes site) const;
 
-  std::map<Slot, SlotMarks> slots_;
+  std::map<Slot, SlotTraces> slots_;
 };
 
 }  // namespace banyan::active
