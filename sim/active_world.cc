@@ -43,6 +43,8 @@ class SitesScenario {
       if (const Result<> checked = check(false); !checked) return failure(checked.error().text());
     }
     world_.heal();
+    step(2s);
+    for (Member& member : members_) member.client->close();  // some lead to machines without power
     if (!settle(kSiteHealing)) return failure("the sites do not agree");
     if (const Result<> checked = check(true); !checked) return failure(checked.error().text());
     report_.event_hash = world_.event_hash();

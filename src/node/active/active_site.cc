@@ -1,6 +1,7 @@
 #include "node/active/active_site.h"
 
 #include "node/replication/replication.h"
+#include "node/storage/aof.h"
 
 namespace banyan::node {
 
@@ -114,11 +115,14 @@ void ActiveSite::set_slots(SiteSlots slots, bool is_primary) {
 
 void ActiveSite::write_slots() {
   context_->served = leads_ ? slots_.served : active::Slots();
-  if (leads_ && slots_.owned != data().site().own_slots())
+  // A flush deletes the keys of slots that are being handed to this node, too.
+  active::Slots own = data().site().has().only(slots_.importing).slots();
+  own.add(slots_.owned);
+  if (leads_ && own != data().site().own_slots())
     node_.main_worker().alone([&] {
       data().read();
       const active::Slots added = slots_.owned.without(data().site().has());
-      active::Site::write_own_slots(slots_.owned, data().has_keys(added), data());
+      active::Site::write_own_slots(own, data().has_keys(added), data());
     });
   for (SitePeer& peer : peers_) peer.make_links();
   ++context_->version;
@@ -139,6 +143,7 @@ Result<> ActiveSite::import_slots(Bytes state, const active::Slots& slots) {
   active::Block out(data());
   out.note(0, active::Note::replaced, state);
   out.commit();
+  write_slots();
   return {};
 }
 
@@ -200,11 +205,18 @@ void ActiveSite::advance_kept() {
     if (feed->core().state() == replication::ReplicaFeed::State::online &&
         feed->core().profile().listening_port != 0)
       acknowledged = std::min(acknowledged, feed->core().acked());
-  for (; !unkept_.empty() && unkept_.front().first.bytes() <= acknowledged; unkept_.pop_front()) {
+  const bool syncs =
+      node_.aof().is_enabled() && node_.settings().persistence.fsync != config::FsyncPolicy::never;
+  const auto is_kept = [&](log::Offset end) {
+    return end.bytes() <= acknowledged &&
+           (!syncs || node_.acknowledgements().reached({.offset = end}).on_local_disk);
+  };
+  for (; !unkept_.empty() && is_kept(unkept_.front().first); unkept_.pop_front()) {
     context_->kept = std::move(unkept_.front().second);
     ++context_->version;
   }
-  if (!unkept_.empty()) node_.acknowledgements().request();
+  if (!unkept_.empty() && unkept_.back().first.bytes() > acknowledged)
+    node_.acknowledgements().request();
 }
 
 // Repairs come first: replicas take a trim for the word that all of them are written.

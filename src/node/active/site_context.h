@@ -47,7 +47,7 @@ struct SiteContext {
   SiteData data;
   std::vector<std::string> names;  // of all sites, in order
   active::Slots served;
-  active::Progress kept;      // what this site's replicas have, too
+  active::Progress kept;      // what this site's replicas and its disk have, too
   std::uint64_t version = 0;  // of what a report says
 
   // One link at a time replaces slots by copies. Their writes are not sent meanwhile.

@@ -32,15 +32,20 @@ void Journal::trim_front() {
 }
 
 void Journal::forget(const Slots& slots) {
-  std::shared_ptr<const Progress> before, after;
+  bool has_changed = false;
   for (Section& section : sections_) {
-    if (section.had != before) {
-      before = section.had;
-      after = std::make_shared<Progress>(before->without(slots));
-      if (*after == *before) after = before;
-    }
-    section.had = after;
+    if (section.had->only(slots).empty()) continue;
+    bytes_ -= section.memory_bytes();
+    section = section.narrowed(section.had->without(slots));
+    bytes_ += section.memory_bytes();
+    has_changed = true;
   }
+  if (!has_changed) return;
+  first_ref_ = end_ref();
+  places_ = {};
+  shards_ = {};
+  flushes_ = {};
+  indexed_ = first_;
 }
 
 // ---- The index.

@@ -48,7 +48,7 @@ class Journal {
   // The last section ends with this write.
   void cut_last(const Write& write);
   void trim_front();
-  // Sections say nothing more of these slots.
+  // Sections say nothing more of these slots. All refs and views end.
   void forget(const Slots& slots);
 
   // Indexes sections up to `end`, until about `bytes` of them are done; true if all are.
