@@ -99,6 +99,19 @@ def test_the_console_asks_for_the_role_that_a_command_needs(nodes: Nodes):
     assert '"command":"set","key":"k"' in log and "flushall" in log and "secret" not in log
 
 
+def test_the_console_does_no_more_than_it_is_allowed(nodes: Nodes):
+    server = nodes.redis()
+    page = start(nodes, server, 1)
+
+    def needs(allow: str, *words: str) -> str:
+        body = {"node": server.address, "words": words, "allow": allow}
+        return json.loads(page.fetch("/api/command", body=body)[1]).get("needs", "")
+    assert [needs("read", *words.split()) for words in (
+        "GET k", "INFO", "SET k v", "KEYS *", "FLUSHALL")] == ["", "", "write", "all", "all"]
+    assert (needs("write", "SET", "k", "v"), needs("write", "FLUSHALL")) == ("", "all")
+    assert server.call("DBSIZE") == 1
+
+
 def test_servers_that_allow_only_reading_in_a_browser(nodes: Nodes):
     server, users = nodes.redis(), nodes.folder / "users"
     server.call("SET", "greeting", "hello")

@@ -69,6 +69,26 @@ def test_a_sentinel_group_fails_over(nodes: Nodes):
 test_a_sentinel_group_fails_over.limit_s = 120
 
 
+def test_one_address_of_any_kind_is_enough(nodes: Nodes):
+    primary, replica = nodes.banyan(), nodes.banyan(availability_zone="b")
+    replica.follow(primary)
+    sentinel = start_sentinel(nodes, primary)
+    member = nodes.banyan(cluster_enabled="yes")
+    member.call("CLUSTER", "ADDSLOTSRANGE", 0, 16383)
+    pages = [start_dashboard(nodes, url_of(given)) for given in (sentinel, replica, member)]
+
+    def seen(page: Dashboard) -> tuple:
+        told = page.deployment()
+        return told["kind"], [(group["name"], group["slots"]) for group in told["groups"]], {
+            node["address"]: (node["role"], node["zone"]) for node in told["nodes"]}
+    group = ("sentinels", [("g", [])], {sentinel.address: ("sentinel", ""),
+                                        primary.address: ("primary", ""),
+                                        replica.address: ("replica", "b")})
+    cluster = ("cluster", [("Group 1", [[0, 16383]])], {member.address: ("primary", "")})
+    for page, wanted in zip(pages, (group, group, cluster)):
+        wait_until(lambda: seen(page) == wanted, lambda: f"all is found: {seen(page)}", 30)
+
+
 def test_a_cluster_fails_over(nodes: Nodes):
     primaries, replicas = cluster_on_machines(nodes)
     page = start_dashboard(nodes, f"redis+cluster://{primaries[0].address}")

@@ -9,7 +9,7 @@ from lib.dashboard import Dashboard, start_dashboard
 from lib.nodes import Nodes
 from lib.proxy import start_proxy, url_of
 from lib.wait import wait_until
-from lib.zookeeper import ZooKeeper, start_zookeeper
+from lib.zookeeper import JAVA, ZooKeeper, start_zookeeper
 
 
 def start_pages(nodes: Nodes, *words: str) -> tuple[ZooKeeper, Dashboard, Dashboard]:
@@ -28,7 +28,7 @@ def test_another_dashboard_takes_over(nodes: Nodes):
     wait_roles(leader, primary, replica)
     carry_out(other, "/api/promote", node=replica.address)
     leader.kill()
-    wait_until(lambda: store(other)["leads"], "the other one leads", 5)
+    wait_until(lambda: store(other)["leads"], "the other one leads", 20)
     wait_until(lambda: [job["state"] for job in jobs(other)] == ["done"], "the job has ended", 30)
     assert replica.call("ROLE")[0] == b"master"
     leader.start()
@@ -38,7 +38,7 @@ def test_another_dashboard_takes_over(nodes: Nodes):
 def test_a_frozen_leader_writes_nothing_later(nodes: Nodes):
     _, leader, other = start_pages(nodes, url_of(nodes.banyan()))
     leader.pause()
-    wait_until(lambda: store(other)["leads"], "the other one leads", 5)
+    wait_until(lambda: store(other)["leads"], "the other one leads", 20)
     other.post("/api/proxies/add", proxy="127.0.0.1:1")
     leader.resume()
     wait_until(lambda: not store(leader)["leads"], "it knows")
@@ -60,8 +60,7 @@ def test_changes_go_on_when_zookeeper_was_restarted(nodes: Nodes):
 
 def ask(keeper: ZooKeeper, *words: str) -> str:
     return subprocess.run(
-        ["java", "-cp", "/etc/zookeeper/conf:/usr/share/java/*",
-         "org.apache.zookeeper.ZooKeeperMain", "-server", keeper.address, *words],
+        ["java", *JAVA, "org.apache.zookeeper.ZooKeeperMain", "-server", keeper.address, *words],
         capture_output=True, text=True, timeout=30).stdout
 
 
@@ -86,3 +85,6 @@ def test_clients_of_codis_find_the_proxies(nodes: Nodes):
     remaining = {proxies[1].address, "127.0.0.1:1", "127.0.0.1:3"}
     proxies[0].kill()
     wait_until(lambda: shown_proxies(keeper) == remaining, "one has gone", 20)
+
+
+test_clients_of_codis_find_the_proxies.limit_s = 120

@@ -17,8 +17,7 @@ from lib.resp import Client, ReplyError
 from lib.wait import wait_until
 
 SLOTS = 1024
-
-
+MAP = "banyan:slots"
 NO_DELAY = {"repl-diskless-sync-delay": 0}  # before a snapshot
 
 
@@ -31,26 +30,36 @@ def slot_map(page: Dashboard) -> str:
     return json.loads(page.fetch("/api/slots/map")[1])["map"] or ""
 
 
+def skip_first_wait(*groups: Node) -> None:
+    """The first move would wait 4 s for proxies of an earlier map, which tests do not have."""
+    for group in groups:
+        wait_until(lambda group=group: group.call("HEXISTS", MAP, "map"), "it has the map")
+        group.call("HDEL", MAP, "client unknown")
+
+
 def start_groups(nodes: Nodes, *groups: Node, store: str = "") -> tuple[Dashboard, Proxy]:
     """One dashboard, and one proxy that knows the first group alone."""
     page = start_dashboard(nodes, "--slots", str(SLOTS), *(url_of(group) for group in groups),
                            *(("--store", store) if store else ()))
     wait_until(lambda: slot_map(page), "the slots are assigned", 20)
     wait_until(lambda: all(group["slots"] for group in page.deployment()["groups"]), "seen")
+    skip_first_wait(*groups)
     return page, start_proxy(nodes, url_of(groups[0]), "--slots", str(SLOTS))
 
 
 class Counting:
     """Clients that count in some keys, each number once."""
 
-    def __init__(self, *proxies: Proxy, keys: int = 200):
-        self.keys = [f"count{number}" for number in range(keys)]
+    def __init__(self, *proxies: Proxy, keys: int = 200, tag: str = "", pause_s: float = 0):
+        self.keys = [f"{{{tag}}}" * bool(tag) + f"count{number}" for number in range(keys)]
+        self.pause_s, self.lost = pause_s, 0
         self.known = dict.fromkeys(self.keys, 0)
         self.wrong: list[str] = []
         self.errors: list[str] = []
         self.longest_s = 0.0
         self.is_over = False
-        self.threads = [threading.Thread(target=self.run, args=(proxy, number, len(proxies)))
+        self.threads = [threading.Thread(target=self.run, args=(proxy, number, len(proxies)),
+                                         daemon=True)
                         for number, proxy in enumerate(proxies)]
         for thread in self.threads:
             thread.start()
@@ -64,15 +73,20 @@ class Counting:
                     number = client.call("INCR", key)
                     if number != self.known[key] + 1:
                         self.wrong.append(f"{key}: {number} after {self.known[key]}")
+                    self.lost += max(self.known[key] + 1 - number, 0)
                     self.known[key] = number
                 except ReplyError as error:
                     self.errors.append(str(error))
                 self.longest_s = max(self.longest_s, time.monotonic() - begun)
+                time.sleep(self.pause_s)
 
-    def end(self) -> None:
+    def stop(self) -> None:
         self.is_over = True
         for thread in self.threads:
             thread.join()
+
+    def end(self) -> None:
+        self.stop()
         assert not self.wrong and not self.errors, (self.wrong[:5], self.errors[:5])
 
 
@@ -229,6 +243,7 @@ def start_sentinels(nodes: Nodes, pairs: list[tuple[Node, Node]]) -> list[Node]:
         node.config.write_text(f"port {port}\n" + "".join(
             f"sentinel monitor g{number} 127.0.0.1 {primary.port} 2\n"
             f"sentinel down-after-milliseconds g{number} 1000\n"
+            f"sentinel failover-timeout g{number} 4000\n"
             for number, (primary, _) in enumerate(pairs)))
         nodes.nodes.append(node)
         sentinels.append(node.start("--sentinel"))
@@ -243,26 +258,30 @@ def start_sentinels(nodes: Nodes, pairs: list[tuple[Node, Node]]) -> list[Node]:
 def check_fault(nodes: Nodes, fault: Callable[[Dashboard, Proxy, list[tuple[Node, Node]]], None],
                 is_failover: bool = False) -> None:
     """It comes in the midst of a move. Afterwards the move ends, and no count is lost; but a
-    failover may lose the last writes. All that had two copies before is there in any case."""
+    failover may lose the last write of a client. All that had two copies before is there in any case."""
     pairs = start_pairs(nodes)
     sentinel = start_sentinels(nodes, pairs)[0]
     urls = [f"redis+sentinel://{sentinel.address}/g{number}" for number in range(2)]
     page = start_dashboard(nodes, "--slots", str(SLOTS), *urls)
     wait_until(lambda: slot_map(page), "the slots are assigned", 30)
+    skip_first_wait(*(primary for primary, _ in pairs))
     proxies = [start_proxy(nodes, urls[0], "--slots", str(SLOTS)) for _ in range(3)]
     with proxies[0].client() as client:
         for number in range(1000):
             client.call("SET", f"key{number}", number)
     for primary, replica in pairs:
         nodes.wait_in_step(primary, replica)
-    counting = Counting(*proxies[:2])
+    counting = Counting(*proxies[:2], pause_s=0.001)
     number = carry_out(page, "/api/slots/move", slots="0-511",
                        to=pairs[1][0].address)
     wait_until(lambda: "0-127" in slot_map(page).partition("group g1")[2], "a step has ended", 30)
     fault(page, proxies[2], pairs)
     wait_until(lambda: jobs(page)[number - 1]["state"] != "running", "the move has ended", 60)
     print(jobs(page)[number - 1]["text"], f"longest request: {counting.longest_s:.2f} s")
+    assert jobs(page)[number - 1]["state"] == "done"
     if is_failover:
+        counting.stop()
+        assert counting.lost <= len(counting.threads), counting.wrong
         counting.errors, counting.wrong = [], []
     counting.end()
     with proxies[0].client() as client:
@@ -300,12 +319,12 @@ def test_a_move_goes_on_when_the_primary_of_the_target_is_killed(nodes: Nodes):
     check_fault(nodes, lambda _, __, pairs: pairs[1][0].kill(), is_failover=True)
 
 
-def test_a_move_ends_when_the_primary_of_the_source_is_killed(nodes: Nodes):
+def test_a_move_goes_on_when_the_primary_of_the_source_is_killed(nodes: Nodes):
     check_fault(nodes, lambda _, __, pairs: pairs[0][0].kill(), is_failover=True)
 
 
 for test in (test_a_move_goes_on_when_the_primary_of_the_target_is_killed,
-             test_a_move_ends_when_the_primary_of_the_source_is_killed,
+             test_a_move_goes_on_when_the_primary_of_the_source_is_killed,
              test_a_frozen_proxy_delays_no_move_and_serves_no_old_data,
              test_a_move_goes_on_when_the_dashboard_is_killed):
     test.limit_s = 150

@@ -36,6 +36,7 @@ void take_field(Facts& facts, Primary& primary, Bytes name, Bytes value) {
                  {"maxmemory", facts.memory_max},
                  {"instantaneous_ops_per_sec", facts.requests},
                  {"connected_clients", facts.clients},
+                 {"pubsub_channels", facts.channels},
                  {"uptime_in_seconds", facts.uptime_s},
                  {"total_commands_processed", facts.commands},
                  {facts.is_replica ? "slave_repl_offset" : "master_repl_offset", facts.offset}};
@@ -46,6 +47,9 @@ void take_field(Facts& facts, Primary& primary, Bytes name, Bytes value) {
   if (name == "run_id") facts.run_id = value;
   if (name == "redis_version" && facts.version.empty()) facts.version = fmt::format("{}", value);
   if (name == "banyan_version") facts.version = fmt::format("Banyan {}", value);
+  if (name == "availability_zone") facts.zone = value;
+  if (name == "redis_mode" || name == "server_mode") facts.mode = value;
+  if (is_numbered(name, "master")) facts.watched.emplace_back(field_of(value, "name"));
   if (name == "role") facts.is_replica = value == "slave";
   if (name == "loading") facts.is_loading = value == "1";
   if (name == "master_host") primary.host = value;

@@ -20,14 +20,16 @@ struct Facts {
     std::string address;
     std::int64_t offset = 0;
   };
-  std::string run_id = {}, version = {};
+  std::string run_id = {}, version = {}, zone = {};
+  std::string mode = {};                  // "standalone", "sentinel", "cluster"
+  std::vector<std::string> watched = {};  // of a Sentinel: names of groups
   bool is_replica = false, is_linked = false, is_loading = false;
   std::string primary = {};  // address, of a replica
   std::vector<Replica> replicas = {};
   std::int64_t offset = 0;
   std::int64_t memory = 0, memory_max = 0;  // bytes; 0: no limit
   std::int64_t requests = 0;                // per second
-  std::int64_t clients = 0, keys = 0, uptime_s = 0;
+  std::int64_t clients = 0, keys = 0, uptime_s = 0, channels = 0;
   std::int64_t commands = 0, cpu_ms = 0;  // since its start
 };
 Facts read_info(Bytes text);

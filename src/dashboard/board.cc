@@ -42,12 +42,12 @@ std::string write_node(const std::string& address, const Node& node) {
   return fmt::format(
       R"({{"address":{},"role":"{}","state":"{}","since":{},"error":{},"primary":{},)"
       R"("linked":{},"loading":{},"behind_bytes":{},"memory_bytes":{},"memory_max_bytes":{},)"
-      R"("requests_per_s":{},"clients":{},"keys":{},"version":{},"started":{}}})",
+      R"("requests_per_s":{},"clients":{},"keys":{},"version":{},"zone":{},"started":{}}})",
       json_text(address), role_of(node), name_of(node.state), node.since, json_text(node.error),
       json_text(facts.primary), facts.is_linked, facts.is_loading,
       facts.is_replica && node.behind ? std::to_string(*node.behind) : "null", figure(facts.memory),
       figure(facts.memory_max), figure(facts.requests), figure(facts.clients), figure(facts.keys),
-      json_text(facts.version),
+      json_text(facts.version), json_text(facts.zone),
       // To the minute, since two clocks never agree on the second.
       figure((node.heard / 1000 - facts.uptime_s) / 60 * 60'000));
 }

@@ -66,13 +66,14 @@ class Caller::Line final : private client::Link::Owner, private client::RawReque
   TimerId timer_ = TimerId::none;
 };
 
-Caller::Caller(Loop& loop, const client::Deployment& deployment, IsSentinel is_sentinel)
+Caller::Caller(Loop& loop, const client::Deployment& deployment, IsSentinel is_sentinel,
+               std::size_t reply_bytes_max)
     : loop_(loop),
       login_(deployment.login),
       sentinel_login_(deployment.sentinel_login),
       is_sentinel_(std::move(is_sentinel)) {
   for (client::Login* login : {&login_, &sentinel_login_})
-    login->reply_bound = {.bytes = kReplyBytesMax,
+    login->reply_bound = {.bytes = reply_bytes_max,
                           .error = "-ERR the reply is too long to be shown\r\n"};
   login_.client_name = "banyan-dashboard";
 }
@@ -91,6 +92,16 @@ void Caller::call(const std::string& address, const std::vector<client::Words>& 
   const auto idle = std::ranges::find_if(
       lines_, [&](const auto& each) { return each->is_idle() && each->address == address; });
   if (idle != lines_.end()) return (*idle)->ask(commands, std::move(on_replies));
+  open(address, is_sentinel_(address) ? sentinel_login_ : login_, commands, std::move(on_replies));
+}
+
+void Caller::call_sentinel(const std::string& address, const std::vector<client::Words>& commands,
+                           OnReplies on_replies) {
+  open(address, sentinel_login_, commands, std::move(on_replies));
+}
+
+void Caller::open(const std::string& address, const client::Login& login,
+                  const std::vector<client::Words>& commands, OnReplies on_replies) {
   const std::optional<Address> to = parse_address(address);
   if (!to) {
     loop_.call_after(0us, [address, on_replies = std::move(on_replies)]() mutable {
@@ -98,8 +109,7 @@ void Caller::call(const std::string& address, const std::vector<client::Words>& 
     });
     return;
   }
-  lines_.push_back(std::make_unique<Line>(*this, address, *to,
-                                          is_sentinel_(address) ? sentinel_login_ : login_));
+  lines_.push_back(std::make_unique<Line>(*this, address, *to, login));
   lines_.back()->ask(commands, std::move(on_replies));
 }
 

@@ -2,7 +2,7 @@
 //
 // How it works  A connection stays open for a moment, for the next call to its node.
 // Invariants    Commands that change what a connection is (SELECT, MULTI) must not be sent. A reply
-//               of more than kReplyBytesMax becomes an error.
+//               of more than `reply_bytes_max` becomes an error.
 // Threads       The loop's.
 // Failure       No reply within kPatience, or none at all: the error says so; the command may have
 //               run. Errors of the server are replies.
@@ -30,12 +30,16 @@ class Caller {
   using OnReplies = std::move_only_function<void(Result<std::vector<resp::Value>> replies)>;
   using IsSentinel = std::function<bool(const std::string& address)>;
 
-  Caller(Loop& loop, const client::Deployment& deployment, IsSentinel is_sentinel);
+  Caller(Loop& loop, const client::Deployment& deployment, IsSentinel is_sentinel,
+         std::size_t reply_bytes_max = kReplyBytesMax);
   ~Caller();
 
   // All at once, to one node.
   void call(const std::string& address, const std::vector<client::Words>& commands,
             OnReplies on_replies);
+  // The same, to a Sentinel that may not be known as one.
+  void call_sentinel(const std::string& address, const std::vector<client::Words>& commands,
+                     OnReplies on_replies);
   // Set: answers commands that begin with MAP, in the place of the node.
   std::function<resp::Value(const std::string& address, const client::Words& words)> map_answerer =
       nullptr;
@@ -46,6 +50,9 @@ class Caller {
 
  private:
   class Line;
+
+  void open(const std::string& address, const client::Login& login,
+            const std::vector<client::Words>& commands, OnReplies on_replies);
 
   Loop& loop_;
   client::Login login_, sentinel_login_;

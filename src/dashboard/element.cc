@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "topology/placement.h"
+#include "dashboard/slot_ranges.h"
 
 namespace banyan::dashboard {
 namespace {
@@ -111,11 +111,8 @@ Result<std::string> find_home(const Survey& survey, Bytes key, Bytes group) {
   auto home = groups.end();
   if (survey.slots() != 0) {
     const auto slot = static_cast<int>(topology::slot_of(key, survey.slots()));
-    home = std::ranges::find_if(groups, [&](const auto& entry) {
-      return std::ranges::any_of(entry.second.slots, [&](const auto& range) {
-        return range.first <= slot && slot <= range.second;
-      });
-    });
+    home = std::ranges::find_if(
+        groups, [&](const auto& entry) { return has_slot(entry.second.slots, slot); });
     if (home == groups.end()) return fail(fmt::format("slot {} has no owner", slot));
   } else if (groups.size() == 1) {
     home = groups.begin();
@@ -126,6 +123,16 @@ Result<std::string> find_home(const Survey& survey, Bytes key, Bytes group) {
   }
   if (home->second.primary.empty()) return fail(home->second.name + " has no primary");
   return home->second.primary;
+}
+
+client::Words guard_by_map(client::Words script, std::uint64_t version) {
+  script[1].insert(0, R"(if redis.call('HGET', KEYS[2], 'version') ~= ARGV[#ARGV] then
+  return redis.error_reply('MOVED by another map')
+end)");
+  script[2] = "2";
+  script.insert(script.begin() + 4, std::string(topology::SlotMap::kKey));
+  script.push_back(std::to_string(version));
+  return script;
 }
 
 client::Words read_elements(const std::string& key, const std::string& from) {

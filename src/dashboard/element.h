@@ -23,6 +23,10 @@ Result<std::string> find_home(const Survey& survey, Bytes key, Bytes group);
 // Long values are cut.
 client::Words read_elements(const std::string& key, const std::string& from);
 
+// Makes one of these scripts fail with MOVED unless its server has this version of the SlotMap: a
+// change must not come behind the last one that a move takes along.
+client::Words guard_by_map(client::Words script, std::uint64_t version);
+
 struct Edit {
   std::string key, type, name, version;
   std::string value = {};

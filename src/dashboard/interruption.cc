@@ -39,6 +39,7 @@ std::vector<Order> questions_after_interruption(const Plan& plan) {
 std::vector<Order> missing_orders(const Plan& plan, std::size_t step, const Survey& survey,
                                   const std::vector<resp::Value>& replies) {
   const std::vector<Order>& orders = plan.steps[step].orders;
+  if (!plan.newcomer.empty()) return orders;
   if (plan.promotion) {
     const bool is_harmless = orders.at(0).words[0] == "REPLICAOF";  // when it is given twice
     return is_harmless || !is_promoted(*plan.promotion, replies.at(0)) ? orders

@@ -23,7 +23,7 @@ const char* name_of(State state) {
 }
 
 std::vector<const char*> Jobs::Job::actions() const {
-  const bool has_moved = progress.state == State::done || (!plan.promotion && ended != 0);
+  const bool has_moved = plan.moves_slots() || (plan.promotion && progress.state == State::done);
   if (ended != 0) return has_moved ? std::vector{"undo"} : std::vector<const char*>();
   std::vector<const char*> all;
   if (is_withdrawn) return all;

@@ -67,7 +67,7 @@ void Jobs::go_on_after(const std::vector<resp::Value>& given, std::uint64_t run,
   Job* job = find_running(run);
   if (job == nullptr) return;
   const auto refusal = std::ranges::find_if(given, &resp::Value::is_error);
-  if (refusal == given.end() || job->plan.promotion) return look(run, kIntervalMin);
+  if (refusal == given.end() || !job->plan.moves_slots()) return look(run, kIntervalMin);
   if (loop_.now() < deadline) {
     loop_.call_after(kInterval, [this, run, deadline] { resume(run, deadline); });
     return;

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "dashboard/slot_ranges.h"
+
 namespace banyan::dashboard {
 namespace {
 
@@ -11,6 +13,19 @@ std::string choose_node(const Survey& survey, const Group& group) {
     return node.is_up() && node.facts.is_replica && node.facts.is_linked && !node.facts.is_loading;
   });
   return replica == group.nodes.end() ? group.primary : *replica;
+}
+
+// Without the copies that a move of slots has made or left, and the keys of the map.
+std::vector<resp::Value> owned_of(const Survey& survey, const std::string& address,
+                                  std::vector<resp::Value> names) {
+  const Group* const group = survey.find_group(address);
+  if (survey.kind() == Survey::Kind::cluster || survey.slots() == 0 || group == nullptr)
+    return names;
+  std::erase_if(names, [&](const resp::Value& name) {
+    const auto slot = static_cast<int>(topology::slot_of(name.text, survey.slots()));
+    return is_own_key(name.text) || !has_slot(group->slots, slot);
+  });
+  return names;
 }
 
 }  // namespace
@@ -45,20 +60,20 @@ void KeyWalks::scan(const std::shared_ptr<Walk>& walk, const std::string& addres
   const Instant begun = loop_.precise_now();
   client::Words words = {"SCAN", cursor, "COUNT", std::to_string(kKeysPerCall)};
   if (!walk->pattern.empty()) words.insert(words.end(), {"MATCH", walk->pattern});
-  caller_.call(address, {words},
-               [this, walk, address, begun](const Result<std::vector<resp::Value>>& replies) {
-                 const bool is_whole = replies && (*replies)[0].items.size() == 2;
-                 if (!is_whole)
-                   return end(*walk, replies ? address + ": " + (*replies)[0].text
-                                             : replies.error().describe());
-                 const std::vector<resp::Value>& parts = (*replies)[0].items;
-                 walk->seen += kKeysPerCall;
-                 if (!walk->is_stopped) walk->on_keys(parts[1].items);
-                 if (parts[0].text == "0") return end(*walk, "");
-                 loop_.call_after(
-                     (loop_.precise_now() - begun) * kRest * running_,
-                     [this, walk, address, next = parts[0].text] { scan(walk, address, next); });
-               });
+  caller_.call(
+      address, {words}, [this, walk, address, begun](Result<std::vector<resp::Value>> replies) {
+        const bool is_whole = replies && (*replies)[0].items.size() == 2;
+        if (!is_whole)
+          return end(*walk,
+                     replies ? address + ": " + (*replies)[0].text : replies.error().describe());
+        std::vector<resp::Value>& parts = (*replies)[0].items;
+        walk->seen += kKeysPerCall;
+        if (!walk->is_stopped) walk->on_keys(owned_of(survey_, address, std::move(parts[1].items)));
+        if (parts[0].text == "0") return end(*walk, "");
+        loop_.call_after(
+            (loop_.precise_now() - begun) * kRest * running_,
+            [this, walk, address, next = parts[0].text] { scan(walk, address, next); });
+      });
 }
 
 }  // namespace banyan::dashboard

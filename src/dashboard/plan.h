@@ -44,11 +44,13 @@ struct Plan {
   std::string title = {};
   std::vector<std::string> effects = {};  // sentences
   std::vector<Step> steps = {};
-  std::optional<Promotion> promotion = {};  // none: it moves slots
-  std::vector<Order> questions = {};        // asked again and again, for look()
-  std::vector<Order> withdrawal = {};       // what cancels a step; empty: nothing does
-  Duration patience = 0s;                   // for a plan that is to be done by then; 0: without end
+  std::optional<Promotion> promotion = {};
+  std::string newcomer = {};           // the server that becomes a replica
+  std::vector<Order> questions = {};   // asked again and again, for look()
+  std::vector<Order> withdrawal = {};  // what cancels a step; empty: nothing does
+  Duration patience = 0s;              // for a plan that is to be done by then; 0: without end
 
+  bool moves_slots() const { return !promotion && newcomer.empty(); }
   std::vector<std::string> commands() const;  // "10.0.0.1:6379> FAILOVER"
   std::string id() const;
   // Of the step that has begun; `done` if it has reached its end.
@@ -60,8 +62,15 @@ struct Plan {
 Result<Plan> plan_promotion(const Survey& survey, const std::string& address);
 Progress look_at_promotion(const Survey& survey, const Promotion& promotion);
 
+// Makes an empty server, of which these are the facts, a replica of a primary.
+Result<Plan> plan_replica(const Survey& survey, const std::string& address, const Facts& facts,
+                          const std::string& primary);
+Result<> check_unused(const Survey& survey, const std::string& address, const Facts& facts);
+
 // Moves slots with their keys to the group of a primary, from wherever they are.
 Result<Plan> plan_slot_move(const Survey& survey, const SlotRanges& slots, const std::string& to);
+// Moves as few as it takes for all groups to have the same number.
+Result<Plan> plan_balance(const Survey& survey);
 Progress look_at_slots(const Plan& plan, std::size_t step, const Survey& survey,
                        const std::vector<resp::Value>& replies);
 

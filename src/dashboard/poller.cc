@@ -99,6 +99,48 @@ class Poller::Probe final : private client::Link::Owner, private client::RawRequ
   TimerId timer_ = TimerId::none;
 };
 
+// Listens to a server for a moment: Sentinels that watch it tell their addresses there.
+class Poller::Ear final : private client::Link::Owner, private client::RawRequest {
+ public:
+  Ear(Poller& poller, const Address& to)
+      : poller_(poller),
+        link_(std::make_unique<client::Link>(poller.loop_, to, poller.deployment_.login,
+                                             static_cast<client::Link::Owner&>(*this))) {}
+
+ private:
+  void on_open(client::Link& link) override {
+    link.send_raw(resp::encode_command({"SUBSCRIBE", "__sentinel__:hello"}), 2, *this);
+    link.flush();
+  }
+  void on_ended(client::Link&, const Error&) override {}
+  void on_replies(Bytes bytes) override {
+    std::vector<resp::Value> replies;
+    if (resp::ReplyParser().feed(bytes, replies) && replies.size() == 2 &&
+        replies[1].items.size() == 3)
+      poller_.board_.survey().on_hello(replies[1].items[2].text, poller_.loop_.unix_ms());
+    link_.reset();
+  }
+
+  Poller& poller_;
+  std::unique_ptr<client::Link> link_;
+};
+
+void Poller::look_for_sentinels() {
+  constexpr Duration kListening = 3s, kPause = 60s;  // they speak every two seconds
+  if (loop_.now() >= listened_ + kListening) ear_.reset();
+  const Survey& survey = board_.survey();
+  if (survey.kind() != Survey::Kind::servers || survey.slots() != 0 ||
+      (listened_ != Instant() && loop_.now() < listened_ + kPause))
+    return;
+  for (const auto& [address, node] : survey.nodes()) {
+    const std::optional<Address> to = parse_address(address);
+    if (!to || !node.is_up() || node.facts.channels == 0) continue;
+    listened_ = loop_.now();
+    ear_ = std::make_unique<Ear>(*this, *to);
+    return;
+  }
+}
+
 Poller::Poller(Loop& loop, client::Deployment deployment, Board& board, OnEvents on_events)
     : loop_(loop),
       deployment_(std::move(deployment)),
@@ -120,6 +162,7 @@ void Poller::tick() {
     if (auto to = parse_address(address))
       probes_[address] = std::make_unique<Probe>(*this, address, *std::move(to));
   }
+  look_for_sentinels();
   timer_ = loop_.call_after(kInterval, [this] { tick(); });
   if (!events.empty()) on_events_(events);
 }

@@ -28,14 +28,18 @@ class Poller {
 
  private:
   class Probe;
+  class Ear;
 
   void tick();
+  void look_for_sentinels();
   std::vector<client::Words> questions_for(const std::string& address) const;
 
   Loop& loop_;
   client::Deployment deployment_;
   Board& board_;
   OnEvents on_events_;
+  std::unique_ptr<Ear> ear_;
+  Instant listened_{};
   TimerId timer_ = TimerId::none;
   std::map<std::string, std::unique_ptr<Probe>> probes_;  // by address
 };

@@ -109,6 +109,36 @@ Result<Plan> plan_slot_move(const Survey& survey, const SlotRanges& slots, const
   return plan_moves(survey, {{.slots = slots, .to = to}});
 }
 
+Result<Plan> plan_balance(const Survey& survey) {
+  if (survey.slots() == 0) return fail("these servers have no slots");
+  std::vector<const Group*> groups;
+  int all = 0;
+  for (const auto& [number, group] : survey.groups()) {
+    groups.push_back(&group);
+    all += count_slots(group.slots);
+  }
+  // Those with the most keep what does not come out even. Each dashboard has this order.
+  std::ranges::sort(groups, std::ranges::greater(), [](const Group* group) {
+    return std::pair(count_slots(group->slots), group->primary);
+  });
+  SlotRanges spare;
+  std::vector<Wish> wishes;
+  const int count = static_cast<int>(groups.size());
+  for (int i = 0; i < count; ++i) {
+    const Group& group = *groups[static_cast<std::size_t>(i)];
+    const int share = all / count + (i < all % count ? 1 : 0), has = count_slots(group.slots);
+    if (has > share) {
+      SlotRanges rest = group.slots;
+      take_slots(rest, share);
+      spare.insert(spare.end(), rest.begin(), rest.end());
+    } else if (has < share) {
+      wishes.push_back({.slots = join_slots(take_slots(spare, share - has)), .to = group.primary});
+    }
+  }
+  if (wishes.empty()) return fail("all groups have their share of the slots");
+  return plan_moves(survey, wishes);
+}
+
 Result<Plan> plan_undo(const Survey& survey, const Plan& ended) {
   if (ended.promotion) return plan_promotion(survey, ended.promotion->from);
   std::vector<Wish> wishes;

@@ -48,6 +48,11 @@ SlotRanges common_slots(const SlotRanges& a, const SlotRanges& b) {
   return join_slots(std::move(both));
 }
 
+bool has_slot(const SlotRanges& slots, int slot) {
+  return std::ranges::any_of(
+      slots, [slot](const auto& range) { return range.first <= slot && slot <= range.second; });
+}
+
 int count_slots(const SlotRanges& slots) {
   int sum = 0;
   for (const auto& [first, last] : slots) sum += last - first + 1;

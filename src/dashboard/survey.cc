@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <tuple>
 
+#include "client/url.h"
+
 namespace banyan::dashboard {
 namespace {
 
@@ -41,18 +43,63 @@ std::string name_of(const client::Origin& group) {
 Survey::Survey(const client::Deployment& deployment)
     : slot_count_(deployment.is_cluster ? kSlots : deployment.slots) {
   if (deployment.is_cluster) kind_ = Kind::cluster;
-  for (const client::Origin& origin : deployment.origins) {
-    if (!origin.sentinel_group.empty()) kind_ = Kind::sentinels;
-    for (const Address& server : origin.servers) {
-      Node& node = nodes_[address_text(server.host, std::to_string(server.port))];
-      node.is_given = true;
-      node.is_sentinel = !origin.sentinel_group.empty();
-      if (node.is_sentinel)
-        node.watches.insert(origin.sentinel_group);
-      else if (deployment.slots != 0)
-        node.label = dashboard::name_of(origin);
-    }
+  for (const client::Origin& origin : deployment.origins) add_given(origin);
+}
+
+void Survey::add_given(const client::Origin& origin) {
+  if (!origin.sentinel_group.empty()) kind_ = Kind::sentinels;
+  given_.insert(dashboard::name_of(origin));
+  for (const Address& server : origin.servers) {
+    Node& node = nodes_[address_text(server.host, std::to_string(server.port))];
+    node.is_given = true;
+    node.is_sentinel = !origin.sentinel_group.empty();
+    if (node.is_sentinel)
+      node.watches.insert(origin.sentinel_group);
+    else if (kind_ != Kind::cluster && slot_count_ != 0)
+      node.label = dashboard::name_of(origin);
   }
+}
+
+void Survey::forget_group(const std::string& name) {
+  given_.erase(name);
+  named_primaries_.erase(name);
+  for (const auto& [number, group] : groups_)
+    if (group.name == name)
+      for (const std::string& address : group.nodes) nodes_.erase(address);
+  for (auto& [address, node] : nodes_) node.watches.erase(name);
+  std::erase_if(nodes_, [&](const auto& entry) {
+    return entry.second.is_sentinel ? entry.second.watches.empty() : entry.second.label == name;
+  });
+}
+
+// What was given as a server may turn out to be a Sentinel, or a node of a cluster.
+void Survey::learn_kind(Node& node) {
+  if (slot_count_ != 0) return;
+  if (node.facts.mode == "cluster" && kind_ == Kind::servers) {
+    kind_ = Kind::cluster;
+    slot_count_ = kSlots;
+  }
+  if (node.facts.mode != "sentinel") return;
+  kind_ = Kind::sentinels;
+  node.shows_all = node.shows_all || !std::exchange(node.is_sentinel, true);
+  if (node.shows_all) node.watches = {node.facts.watched.begin(), node.facts.watched.end()};
+}
+
+std::string Survey::primary_of(const std::string& group) const {
+  const auto named = named_primaries_.find(group);
+  for (const auto& [number, each] : groups_)
+    if (each.name == group && !each.primary.empty() && nodes_.at(each.primary).is_up() &&
+        (named == named_primaries_.end() || named->second == each.primary))
+      return each.primary;
+  return "";
+}
+
+bool Survey::has_replica_in_step(const std::string& primary) const {
+  const Group* const group = find_group(primary);
+  return group != nullptr && std::ranges::any_of(group->nodes, [this](const std::string& address) {
+           const Node& node = nodes_.at(address);
+           return node.is_up() && node.facts.is_replica && node.facts.is_linked;
+         });
 }
 
 const Group* Survey::find_group(const std::string& address) const {
@@ -81,6 +128,7 @@ void Survey::on_info(const std::string& address, Bytes info, UnixMs now) {
   node.error.clear();
   node.refusal.clear();
   set_state(node, Node::State::up, now);
+  learn_kind(node);
   if (node.is_sentinel) return merge_twins(address, now);
   if (node.facts.is_replica) {
     node.primary_since = 0;
@@ -151,6 +199,8 @@ void Survey::on_cluster_nodes(const std::string& from, Bytes text, UnixMs now) {
 
 void Survey::on_watched(const std::string& group, const resp::Value& reply, bool are_sentinels,
                         UnixMs now) {
+  const auto watches = [&](const auto& entry) { return entry.second.watches.contains(group); };
+  if (std::ranges::none_of(nodes_, watches)) return;  // it was forgotten meanwhile
   map_time_ = now;
   for (const Watched& each : read_watched(reply)) {
     if (!parse_address(each.address)) continue;
@@ -167,11 +217,29 @@ void Survey::on_watched(const std::string& group, const resp::Value& reply, bool
   }
 }
 
+// "10.0.0.1,26379,id,epoch,group,..."
+void Survey::on_hello(Bytes message, UnixMs now) {
+  const Bytes host = take_until(message, ','), port = take_until(message, ',');
+  for (int skipped = 0; skipped < 2; ++skipped) take_until(message, ',');
+  const std::string address = address_text(host, port), group(take_until(message, ','));
+  if (group.empty() || !parse_address(address) || nodes_.contains(address)) return;
+  Node& node = name(address, now);
+  node.is_sentinel = true;
+  node.watches.insert(group);
+}
+
+// The map knows all groups, also those that another dashboard was told.
 void Survey::on_slot_map(const topology::SlotMap& map) {
-  mapped_slots_.clear();
-  for (std::uint32_t i = 0; i < map.groups.size(); ++i)
-    for (const auto& [first, last] : map.slots_of(i))
-      mapped_slots_[map.groups[i].name].emplace_back(first, last);
+  const auto before = std::exchange(mapped_slots_, {});
+  for (std::uint32_t i = 0; i < map.groups.size(); ++i) {
+    const topology::SlotMap::Group& group = map.groups[i];
+    const auto servers = client::parse_url(group.url);
+    if (servers && !given_.contains(group.name)) add_given(servers->origins[0]);
+    auto& slots = mapped_slots_[group.name];
+    for (const auto& [first, last] : map.slots_of(i)) slots.emplace_back(first, last);
+  }
+  for (const auto& [group, slots] : before)
+    if (!mapped_slots_.contains(group)) forget_group(group);
   unowned_ = gaps_between({{0, static_cast<int>(map.slots()) - 1}});
   build_groups();
 }

@@ -30,6 +30,7 @@ struct Node {
   UnixMs heard = 0, named = 0;
   bool is_sentinel = false, is_given = false;  // by the user
   bool is_called_down = false;
+  bool shows_all = false;  // of a Sentinel that was given without the name of a group
   Facts facts = {};
   std::string id = {};  // in a cluster; where a SlotMap gives slots to groups, the group's name
   std::set<std::string> watches = {};       // of a Sentinel: names of groups
@@ -57,6 +58,9 @@ class Survey {
   const std::map<std::string, Node>& nodes() const { return nodes_; }  // by address
   const std::map<std::size_t, Group>& groups() const { return groups_; }
   const Group* find_group(const std::string& address) const;  // of a node; null: none
+  // Of a group by its name: the one that answers, and that its Sentinels name. Empty: none.
+  std::string primary_of(const std::string& group) const;
+  bool has_replica_in_step(const std::string& primary) const;
   const std::vector<std::pair<int, int>>& slots_without_owner() const { return unowned_; }
   // Of a cluster, or of a SlotMap; 0: keys are not spread by slots.
   std::uint32_t slots() const { return slot_count_; }
@@ -69,6 +73,7 @@ class Survey {
   // `group`: that the Sentinel was asked for.
   void on_watched(const std::string& group, const resp::Value& reply, bool are_sentinels,
                   UnixMs now);
+  void on_hello(Bytes message, UnixMs now);  // that a Sentinel has published
   void on_slot_map(const topology::SlotMap& map);
   void on_refusal(const std::string& address, const std::string& error);
   void on_failure(const std::string& address, const std::string& why, UnixMs now);
@@ -76,6 +81,9 @@ class Survey {
   void conclude(UnixMs now);
 
  private:
+  void add_given(const client::Origin& origin);
+  void forget_group(const std::string& name);
+  void learn_kind(Node& node);
   Node& name(const std::string& address, UnixMs now);
   void set_state(Node& node, Node::State state, UnixMs now);
   void merge_twins(const std::string& address, UnixMs now);
@@ -95,7 +103,8 @@ class Survey {
   std::map<std::string, std::vector<std::pair<int, int>>> slots_;  // by the owner's address
   std::vector<std::pair<int, int>> unowned_;
   std::int64_t map_epoch_ = 0, quorum_ = 0;
-  UnixMs map_time_ = 0;  // when nodes were last named by those that know all
+  UnixMs map_time_ = 0;          // when nodes were last named by those that know all
+  std::set<std::string> given_;  // names of groups
   std::map<std::string, std::string> named_primaries_;  // by Sentinels, of their groups
   std::map<std::string, std::vector<std::pair<int, int>>> mapped_slots_;  // by a group's name
 };

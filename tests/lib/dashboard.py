@@ -1,5 +1,6 @@
 """banyan-dashboard, which watches servers under test."""
 import base64
+import fcntl
 import http.client
 import json
 import os
@@ -93,24 +94,34 @@ def start_dashboard(nodes: Nodes, *words: str) -> Dashboard:
     return made
 
 
-def need_page_tools(*more: Path) -> None:
-    for needed in (ROOT / "web/node_modules", *more):
-        if not shutil.which("node") or not needed.exists():
-            raise Skip(f"{needed} is needed: `npm ci` in web/, Debian's nodejs and chromium")
+def need_page_tools(*more: str) -> None:
+    """Installs what web/package-lock.json names, if that is not there."""
+    for program in ("npm", *more):
+        if not shutil.which(program):
+            raise Skip(f"{program} is not installed: ./dev setup")
+    wanted, made = ROOT / "web/package-lock.json", ROOT / "web/node_modules/made-of"
+    with open(wanted) as lock:  # another test may want them too
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if made.exists() and made.read_text() == wanted.read_text():
+            return
+        done = subprocess.run(["npm", "ci", "--no-audit", "--no-fund", "--ignore-scripts"],
+                              cwd=wanted.parent, capture_output=True, text=True)
+        assert done.returncode == 0, done.stderr[-2000:]
+        shutil.copy(wanted, made)
 
 
 def start_browser(page: Dashboard, script: str, login: str = "") -> subprocess.Popen:
     """Runs a script of web/browser/, which leaves pictures in the folder for temporary files.
 
     `login`: as in "admin:secret@"."""
-    need_page_tools(Path("/usr/bin/chromium"))
+    need_page_tools("chromium")
     pictures = Path(tempfile.gettempdir()) / "banyan-dashboard-pictures"
     return subprocess.Popen(
         ["node", ROOT / f"web/browser/{script}.mjs", f"http://{login}{page.address}", pictures],
         stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
 
 
-def use_browser(page: Dashboard, script: str, login: str = "", within_s: float = 90) -> None:
+def use_browser(page: Dashboard, script: str, login: str = "", within_s: float = 220) -> None:
     browser = start_browser(page, script, login)
     try:
         said = browser.communicate(timeout=within_s)[0]

@@ -7,6 +7,7 @@ from pathlib import Path
 from .nodes import Node, Nodes, Skip
 
 JARS = Path("/usr/share/java")
+JAVA = ["-Xmx128m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", f"{JARS}/zookeeper.jar"]
 
 
 class ZooKeeper(Node):
@@ -18,13 +19,13 @@ class ZooKeeper(Node):
         self.closed.bind((self.host, 0))
 
     def launch(self, *more: str) -> None:
-        # With a tick of 500 ms, a session may be as short as a second.
+        # With Debian's tick, a session lasts 4 s at least.
         with open(self.log_path, "a") as log:
             self.process = subprocess.Popen(
-                [self.program, "-Xmx128m", "-cp", f"/etc/zookeeper/conf:{JARS}/*",
+                [self.program, *JAVA,
                  "-Dzookeeper.admin.enableServer=false", "-Dzookeeper.forceSync=no",
                  "org.apache.zookeeper.server.ZooKeeperServerMain", str(self.port),
-                 str(self.folder / "data"), "500", *more],
+                 str(self.folder / "data"), "2000", *more],
                 cwd=self.folder, stdout=log, stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL)
 
     def _answers(self) -> bool:

@@ -56,7 +56,8 @@ Result<Value> read_body(Bytes text, std::span<const Field> fields) {
 
 std::span<const std::span<const Route>> route_tables() {
   static const std::array tables = {state_routes(), operation_routes(), slot_routes(),
-                                    data_routes(),  node_routes(),      proxy_routes()};
+                                    data_routes(),  node_routes(),      proxy_routes(),
+                                    group_routes()};
   return tables;
 }
 
@@ -116,7 +117,7 @@ bool run_api(Desk& desk, const User& user, const http::Request& request, const A
   } else {
     call.body = *std::move(body);
     if (route->answerer == Answerer::leader && !desk.store.leads()) {
-      pass_on(call, request);
+      pass_on(call, *route, request);
     } else {
       route->run(call);
     }

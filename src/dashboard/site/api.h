@@ -62,6 +62,7 @@ std::span<const Route> slot_routes();
 std::span<const Route> data_routes();
 std::span<const Route> node_routes();
 std::span<const Route> proxy_routes();
+std::span<const Route> group_routes();
 
 std::span<const std::span<const Route>> route_tables();
 std::string describe_api();  // in OpenAPI 3
@@ -72,8 +73,8 @@ inline constexpr Field kPlanField = {"plan", Field::Type::text, false,
                                      "Of the preview; without it, this is one."};
 void show_or_start(const Call& call, Bytes action, Result<Plan> plan);
 
-// Lets the leader answer.
-void pass_on(const Call& call, const http::Request& request);
+// Lets the leader answer; waits for the next one if it has died.
+void pass_on(const Call& call, const Route& route, const http::Request& request);
 
 // Answers the request if its path begins with "/api/". Requires: Access has admitted it.
 bool run_api(Desk& desk, const User& user, const http::Request& request, const Address& from,

@@ -18,22 +18,32 @@ using http::Status;
 using resp::Value;
 
 constexpr std::size_t kChildrenShown = 200;
+constexpr Bytes kMoves = "The slot of this key moves. Try again.";
 
 // Sends the command to the home of the key in the call's body; `show` makes the answer.
-void ask_home(const Call& call, const client::Words& words,
+void ask_home(const Call& call, client::Words words,
               std::function<void(const Call& call, const Value& reply)> show) {
   const Result<std::string> home =
       find_home(call.desk.board.survey(), call.text("key"), call.text("group"));
   if (!home) return call.refuse(Status::conflict, home.error().describe());
-  call.desk.caller.call(
-      *home, {words}, [call, show = std::move(show)](const Result<std::vector<Value>>& replies) {
-        if (!replies) return call.refuse(Status::bad_gateway, replies.error().describe());
-        const Value& reply = (*replies)[0];
-        if (reply.text.starts_with("MOVED ") || reply.text.starts_with("ASK "))
-          return call.refuse(Status::conflict, "The slot of this key moves. Try again.");
-        if (reply.is_error()) return call.refuse(Status::bad_gateway, reply.text);
-        show(call, reply);
-      });
+  if (call.desk.maps != nullptr) {
+    const topology::SlotMap& map = call.desk.maps->map();
+    if (is_own_key(call.text("key")))
+      return call.refuse(Status::conflict, "This key belongs to the dashboard.");
+    if (map.closed[topology::slot_of(call.text("key"), map.slots())])
+      return call.refuse(Status::conflict, kMoves);
+    words = guard_by_map(std::move(words), map.version);
+  }
+  call.desk.caller.call(*home, {words},
+                        [call, show = std::move(show)](const Result<std::vector<Value>>& replies) {
+                          if (!replies)
+                            return call.refuse(Status::bad_gateway, replies.error().describe());
+                          const Value& reply = (*replies)[0];
+                          if (reply.text.starts_with("MOVED ") || reply.text.starts_with("ASK "))
+                            return call.refuse(Status::conflict, kMoves);
+                          if (reply.is_error()) return call.refuse(Status::bad_gateway, reply.text);
+                          show(call, reply);
+                        });
 }
 
 // Value, length, version. Where a value is cut, the end of a character may be missing.

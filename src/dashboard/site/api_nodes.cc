@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <functional>
 #include <map>
 
@@ -144,6 +145,64 @@ Role role_for(const client::CommandFacts& facts, std::span<const Bytes> words) {
   return is_powerful || find_first_key(facts, words) == 0 ? Role::operate : Role::edit;
 }
 
+// How much a command may do, as the field `allow` has it.
+constexpr std::array<Bytes, 3> kWeights = {"read", "write", "all"};
+
+std::size_t weight_of(const client::CommandFacts& facts, Role role) {
+  constexpr Bytes kLooking =
+      " info ping echo role time lastsave config|get client|list slowlog|get slowlog|len"
+      " latency|latest latency|history latency|doctor memory|stats memory|doctor cluster|info"
+      " cluster|nodes cluster|shards cluster|slots cluster|keyslot command|docs command|info ";
+  if (facts.name == "keys") return 2;
+  if (facts.is_readonly || kLooking.find(fmt::format(" {} ", facts.name)) != Bytes::npos) return 0;
+  return role == Role::edit ? 1 : 2;
+}
+
+// False: the call is answered.
+bool is_allowed(const Call& call, const client::CommandFacts& facts, Role role) {
+  if (call.find("allow") == nullptr) return true;
+  const auto* const allowed = std::ranges::find(kWeights, call.text("allow"));
+  const std::size_t weight = weight_of(facts, role);
+  if (allowed == kWeights.end()) {
+    call.refuse(Status::bad_request, "'allow' is read, write or all");
+    return false;
+  }
+  if (allowed >= &kWeights.at(weight)) return true;
+  const char* const why = weight == 1            ? "changes data"
+                          : facts.name == "keys" ? "keeps the server from its clients"
+                                                 : "may change the server or all of its data";
+  call.answer({.status = Status::conflict,
+               .body = fmt::format(R"({{"error":"This command {}.","needs":"{}"}})", why,
+                                   kWeights.at(weight)),
+               .type = "application/json"});
+  return false;
+}
+
+// The console goes around the proxies, and so around the map of the slots.
+Result<> check_slots(const Call& call, const client::CommandFacts& facts,
+                     std::span<const Bytes> words) {
+  if (call.desk.maps == nullptr || facts.is_readonly || !has_right_arity(facts, words.size()))
+    return {};
+  const topology::SlotMap& map = call.desk.maps->map();
+  const Group* const group = call.desk.board.survey().find_group(call.text("node"));
+  std::vector<std::size_t> keys;
+  find_keys(facts, words, keys);
+  for (const std::size_t at : keys) {
+    if (call.user.role == Role::operate && is_own_key(words[at])) continue;
+    if (is_own_key(words[at])) return fail("this key belongs to the dashboard");
+    if (map.version == 0 || group == nullptr) return fail("no slots are assigned yet");
+    const std::uint32_t slot = topology::slot_of(words[at], map.slots());
+    if (std::ranges::any_of(
+            map.groups, [slot](const auto& each) { return !each.left.empty() && each.left[slot]; }))
+      return fail(fmt::format("slot {} moves: try again later", slot));
+    // Keys at a wrong place must be removable, as a move asks for it.
+    const std::string& owner = map.groups[map.owners[slot]].name;
+    if (owner != group->name && facts.name != "del")
+      return fail(fmt::format("slot {} is with {}: clients would not see this", slot, owner));
+  }
+  return {};
+}
+
 void run_command(const Call& call) {
   client::Words words;
   for (const Value& word : call.find("words")->items) words.push_back(word.text);
@@ -156,6 +215,9 @@ void run_command(const Call& call) {
   const Role role = role_for(*facts, views);
   if (call.user.role < role)
     return call.refuse(Status::forbidden, fmt::format("this needs the role {}", name_of(role)));
+  if (!is_allowed(call, *facts, role)) return;
+  if (const Result<> placed = check_slots(call, *facts, views); !placed)
+    return call.refuse(Status::conflict, placed.error().describe());
   const std::size_t key = find_first_key(*facts, views);
   const std::string what =
       fmt::format(R"("node":{},"command":{}{}{})", json_text(call.text("node")),
@@ -168,8 +230,10 @@ void run_command(const Call& call) {
 }
 
 constexpr Field kNode[] = {{"node", Type::text, true, "Its address."}};
-constexpr Field kCommand[] = {{"node", Type::text, true, "The address of the node that runs it."},
-                              {"words", Type::texts, true, "The command, word by word."}};
+constexpr Field kCommand[] = {
+    {"node", Type::text, true, "The address of the node that runs it."},
+    {"words", Type::texts, true, "The command, word by word."},
+    {"allow", Type::text, false, "read, write (keys) or all, the default: what it may do."}};
 
 constexpr Route kNodeRoutes[] = {
     {"POST", "/api/node/load", Role::look, "Its load of the last hour.", kNode,

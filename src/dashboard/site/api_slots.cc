@@ -32,6 +32,20 @@ std::vector<Order> questions_for(const Survey& survey) {
   return orders;
 }
 
+// Where the servers do not tell: the keys of the last count.
+void write_counted(const Call& call, const std::string& why) {
+  const Census& census = call.desk.census;
+  const bool is_counted = census.walk() != nullptr && !census.walk()->is_running();
+  std::vector<std::string> slots, errors;
+  for (std::size_t slot = 0; is_counted && slot < census.keys_by_slot().size(); ++slot)
+    if (const std::int64_t keys = census.keys_by_slot()[slot])
+      slots.push_back(fmt::format("[{},{}]", slot, keys));
+  if (!is_counted) errors.push_back(why + "; count the keys, under Data");
+  call.reply(fmt::format(R"({{"metrics":{},"slots":{},"errors":{}}})",
+                         is_counted ? R"(["key-count"])" : "[]", json_list(slots, std::identity()),
+                         json_list(errors, json_text)));
+}
+
 // Each server tells the slots that it owns; those without keys are left out.
 void write_load(const std::vector<Value>& replies, const Call& call) {
   std::vector<std::string> metrics, slots, errors;
@@ -49,6 +63,7 @@ void write_load(const std::vector<Value>& replies, const Call& call) {
       if (figures.size() > 1 && figures[1].integer != 0) slots.push_back(fmt::format("[{}]", line));
     }
   }
+  if (metrics.empty() && !errors.empty()) return write_counted(call, errors[0]);
   call.reply(fmt::format(R"({{"metrics":{},"slots":{},"errors":{}}})",
                          json_list(metrics, json_text), json_list(slots, std::identity()),
                          json_list(errors, json_text)));
@@ -56,7 +71,7 @@ void write_load(const std::vector<Value>& replies, const Call& call) {
 
 void show_load(const Call& call) {
   if (call.desk.board.survey().kind() != Survey::Kind::cluster)
-    return call.reply(R"({"metrics":[],"slots":[],"errors":["only nodes of a cluster tell"]})");
+    return write_counted(call, "only nodes of a cluster tell");
   call.desk.caller.call_each(
       questions_for(call.desk.board.survey()), true,
       [call](const std::vector<Value>& replies) { write_load(replies, call); });
@@ -82,6 +97,12 @@ void move_slots(const Call& call) {
                 plan_slot_move(call.desk.board.survey(), *slots, call.text("to")));
 }
 
+constexpr Field kBalance[] = {kPlanField};
+
+void balance_slots(const Call& call) {
+  show_or_start(call, "balance slots", plan_balance(call.desk.board.survey()));
+}
+
 constexpr Route kSlotRoutes[] = {
     {"GET",
      "/api/slots",
@@ -97,6 +118,8 @@ constexpr Route kSlotRoutes[] = {
      show_map},
     {"POST", "/api/slots/move", Role::operate, "Moves slots with their keys to another group.",
      kMove, move_slots, Answerer::leader},
+    {"POST", "/api/slots/balance", Role::operate, "Gives all groups the same number of slots.",
+     kBalance, balance_slots, Answerer::leader},
 };
 
 }  // namespace

@@ -18,7 +18,7 @@ const char* const kUsage =
     "       banyan-dashboard -h | --help\n"
     "\n"
     "Serves a web page about running servers. The URL names some of them; the others are found:\n"
-    "  redis://host[:port]                    a server with its replicas\n"
+    "  redis://host[:port]                    a server, a Sentinel or a node of a cluster\n"
     "  redis+sentinel://s1[:port],s2/group    the group that these Sentinels watch\n"
     "  redis+cluster://node1[:port],node2     a cluster\n"
     "Several URLs of one kind are shown together.\n"

@@ -37,13 +37,12 @@ Desk::Desk(Env& of, const client::Deployment& servers, Audit& log, Store& kept_i
       keeper(store, jobs, board.activity_log(), [this] { send(board.whole()); }),
       proxies(env.main_loop(), store, std::move(given_proxies)),
       walks(env.main_loop(), board.survey(), caller),
-      census(walks),
+      census(walks, board.survey()),
       searches(env.main_loop(), walks) {
   if (servers.slots == 0) return;
   maps =
       std::make_unique<slots::MapKeeper>(env.main_loop(), store, board.survey(), caller, servers);
-  moves =
-      std::make_unique<slots::SlotMoves>(env, servers.login, store, board.survey(), caller, *maps);
+  moves = std::make_unique<slots::SlotMoves>(env, servers, store, board.survey(), caller, *maps);
   caller.map_answerer = [this](const std::string& address, const client::Words& words) {
     return moves->run(address, words);
   };

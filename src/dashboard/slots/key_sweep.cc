@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "topology/slot_map.h"
+#include "dashboard/slot_ranges.h"
 
 namespace banyan::dashboard::slots {
 namespace {
@@ -49,7 +49,7 @@ class Walk final : public std::enable_shared_from_this<Walk> {
     for (const resp::Value& key : keys) {
       const std::uint32_t slot =
           topology::slot_of(key.text, static_cast<std::uint32_t>(sweep_.deleted.size()));
-      if (key.text.starts_with("banyan")) continue;
+      if (is_own_key(key.text)) continue;
       if (sweep_.deleted[slot]) {
         order.push_back(key.text);
       } else if (!sweep_.forbidden.empty() && sweep_.forbidden[slot]) {

@@ -26,6 +26,18 @@ if not known or not map or tonumber(known) < tonumber(ARGV[1]) then
 end
 return map == ARGV[2] and '' or map)";
 
+// Returns the number of the group that gets the closed slots. It is written each time, for WAIT.
+constexpr const char* kVerdict = R"(
+local version, group = string.match(redis.call('HGET', KEYS[1], 'verdict') or '', '(%d+) (%d+)')
+if version ~= ARGV[1] then
+  if redis.call('HGET', KEYS[1], 'version') ~= ARGV[1] then
+    return redis.error_reply('ERR it has another map of the slots')
+  end
+  group = ARGV[2]
+end
+redis.call('HSET', KEYS[1], 'verdict', ARGV[1] .. ' ' .. group)
+return tonumber(group))";
+
 // Of a client that has no lease any more: but it may have come back just now.
 constexpr const char* kForget = R"(
 if redis.call('HGET', KEYS[1], ARGV[1]) == ARGV[2] then redis.call('HDEL', KEYS[1], ARGV[1]) end)";
@@ -36,6 +48,20 @@ std::string url_of(const client::Origin& group) {
   for (const Address& server : group.servers)
     url += (url.ends_with('/') ? "" : ",") + server.to_string();
   return group.sentinel_group.empty() ? url : url + "/" + group.sentinel_group;
+}
+
+// What follows a map with closed slots when they go to a group, or stay there.
+SlotMap settled(SlotMap map, std::uint32_t group) {
+  ++map.version;
+  map.is_hurried = false;
+  for (SlotMap::Group& each : map.groups) each.left.resize(map.slots());
+  for (std::uint32_t slot = 0; slot < map.slots(); ++slot) {
+    if (!map.closed[slot]) continue;
+    map.closed[slot] = false;
+    map.groups[std::exchange(map.owners[slot], group)].left[slot] = true;
+    map.groups[group].left[slot] = false;
+  }
+  return map;
 }
 
 }  // namespace
@@ -56,7 +82,6 @@ void MapKeeper::tick() {
     if (map_.version == 0) make_first();
     if (map_.version != 0) add_groups();
     if (map_.version != 0) tell(primaries(), [](const Result<std::uint64_t>&) {});
-    if (!is_moving) open_all();
     if (++ticks_ % kForgets == 0)
       for (const std::string& server : primaries()) forget_silent(server);
   }
@@ -72,8 +97,17 @@ void MapKeeper::read() {
   Result<SlotMap> map = text ? topology::parse_slot_map(text->text) : std::unexpected(text.error());
   if (map && map->slots() != slots_) map = fail("it has another number of slots than --slots says");
   trouble_ = map ? "" : "the map in the store: " + map.error().describe();
-  if (!map || map->version <= map_.version) return;
-  map_ = *std::move(map);
+  if (!map) return;
+  stored_ = map->version;
+  adopt(*std::move(map));
+}
+
+void MapKeeper::adopt(SlotMap map) {
+  if (map.version <= map_.version) return;
+  map_ = std::move(map);
+  is_closed_ = !map_.closed_slots().empty();
+  adopted_ = loop_.now();
+  next_verdict_ = {};
   survey_.on_slot_map(map_);
 }
 
@@ -133,7 +167,7 @@ void MapKeeper::add_groups() {
   const auto is_new = [](const SlotMap& map, const SlotMap::Group& group) {
     return std::ranges::find(map.groups, group.name, &SlotMap::Group::name) == map.groups.end();
   };
-  if (!changes_.empty() ||
+  if (is_changing() ||
       std::ranges::none_of(given_, [&](const auto& each) { return is_new(map_, each); }))
     return;
   change(
@@ -144,16 +178,93 @@ void MapKeeper::add_groups() {
       {}, [](const Result<std::uint64_t>&) {});
 }
 
-void MapKeeper::open_all() {
-  const bool is_open = !map_.is_hurried && map_.closed_slots().empty();
-  if (is_open || map_.version == 0 || !changes_.empty()) return;
-  change(
-      [](SlotMap& map) {
-        map.is_hurried = false;
-        map.closed.assign(map.slots(), false);
-      },
-      {}, [](const Result<std::uint64_t>&) {});
+void MapKeeper::add_group(const client::Origin& group, OnTold on_told) {
+  const SlotMap::Group added{.name = name_of(group), .url = url_of(group)};
+  if (map_.version == 0) return on_told(fail("no slots are assigned yet"));
+  if (added.name.find_first_of(" \t\r\n") != std::string::npos ||
+      added.url.find_first_of(" \t\r\n") != std::string::npos)
+    return on_told(fail("names of groups and hosts have no spaces"));
+  if (is_changing()) return on_told(fail("the map is changing: try again"));
+  if (std::ranges::find(map_.groups, added.name, &SlotMap::Group::name) != map_.groups.end())
+    return on_told(fail("there is a group " + added.name + " already"));
+  change([added](SlotMap& map) { map.groups.push_back(added); }, {}, std::move(on_told));
 }
+
+void MapKeeper::remove_group(const std::string& name, OnTold on_told) {
+  read();
+  const auto group = std::ranges::find(map_.groups, name, &SlotMap::Group::name);
+  const auto number = static_cast<std::uint32_t>(group - map_.groups.begin());
+  if (group == map_.groups.end()) return on_told(fail("there is no group " + name));
+  if (!map_.slots_of(number).empty()) return on_told(fail(name + " has slots: move them first"));
+  if (std::ranges::find(given_, name, &SlotMap::Group::name) != given_.end())
+    return on_told(fail(name + " is among the URLs of this dashboard: start it without that one"));
+  if (is_moving || is_changing()) return on_told(fail("the map is changing: try again"));
+  change(
+      [number](SlotMap& map) {
+        map.groups.erase(map.groups.begin() + number);
+        for (std::uint32_t& owner : map.owners) owner -= owner > number ? 1 : 0;
+      },
+      {}, std::move(on_told));
+}
+
+// ---- Slots that are closed.
+
+void MapKeeper::open_all() {
+  if (loop_.now() < next_verdict_ || !changes_.empty()) return;
+  const bool is_ours = made_here_ == map_.version;
+  if (!is_closed_) {
+    if (is_moving || !store_.leads() || (!map_.is_hurried && stored_ >= map_.version)) return;
+    next_verdict_ = loop_.now() + kInterval;
+    change([](SlotMap& map) { map.is_hurried = false; }, {}, [](const Result<std::uint64_t>&) {});
+  } else if (is_ours && !is_moving) {
+    keep_closed_slots();
+  } else if (!is_ours && loop_.now() - adopted_ >= kInterval) {
+    // The target may have the next map, though the source has lost its verdict in a restart.
+    next_verdict_ = Instant::max();
+    tell(primaries(), [this, version = map_.version](const Result<std::uint64_t>&) {
+      if (map_.version == version) keep_closed_slots();
+    });
+  }
+}
+
+void MapKeeper::keep_closed_slots() {
+  next_verdict_ = Instant::max();
+  settle(map_.version, map_.owners[map_.closed_slots().at(0).first],
+         [this, version = map_.version](const Result<std::uint64_t>&) {
+           if (map_.version != version) return;
+           next_verdict_ = loop_.now() + kVerdictRetry;
+           made_here_ = 0;  // the source may have a later map: the next try asks for it
+         });
+}
+
+// A replica must have the verdict before it counts: it may be asked next.
+void MapKeeper::settle(std::uint64_t version, std::uint32_t group, OnTold on_told) {
+  if (version != map_.version || !is_closed_) return on_told(fail("the slots were opened again"));
+  const std::string& owner = map_.groups[map_.owners[map_.closed_slots().at(0).first]].name;
+  const std::string source = survey_.primary_of(owner);
+  if (source.empty()) return on_told(fail(owner + " has no primary"));
+  const int replicas = survey_.has_replica_in_step(source) ? 1 : 0;
+  caller_.call(
+      source,
+      {{"EVAL", kVerdict, "1", std::string(SlotMap::kKey), std::to_string(version),
+        std::to_string(group)},
+       {"WAIT", std::to_string(replicas), "1000"}},
+      [this, closed = map_, group, source, replicas,
+       on_told = std::move(on_told)](const Result<std::vector<resp::Value>>& replies) mutable {
+        if (!replies) return on_told(std::unexpected(replies.error()));
+        const resp::Value& verdict = replies->front();
+        if (verdict.is_error() || std::cmp_greater_equal(verdict.integer, closed.groups.size()))
+          return on_told(fail(source + ": " + verdict.text));
+        if (replies->back().integer < replicas)
+          return on_told(fail("no replica of " + source + " has all data in time"));
+        adopt(settled(closed, static_cast<std::uint32_t>(verdict.integer)));
+        tell(primaries(), [](const Result<std::uint64_t>&) {});
+        if (verdict.integer != group) return on_told(fail("another verdict came first"));
+        on_told(closed.version + 1);
+      });
+}
+
+// ---- Changes.
 
 void MapKeeper::change(Edit edit, std::vector<std::string> servers, OnTold on_told) {
   changes_.push_back({std::move(edit), std::move(servers), std::move(on_told)});
@@ -167,20 +278,22 @@ bool MapKeeper::has_later(const std::string& server, const std::string& text) {
   Result<SlotMap> found = topology::parse_slot_map(text);
   if (found && found->version < map_.version) return false;
   trouble_ = server + " has a later map of the slots than the store";
-  if (!found || found->slots() != slots_ || !changes_.empty() || !store_.leads()) return true;
-  change(
-      [found = *std::move(found)](SlotMap& map) {
-        if (found.version + 1 < map.version) return;
-        const std::uint64_t version = std::max(found.version, map.version);
-        map = found;
-        map.version = version;
-      },
-      {}, [](const Result<std::uint64_t>&) {});
+  if (!found || found->slots() != slots_ || !changes_.empty()) return true;
+  if (found->version == map_.version) {
+    if (!store_.leads()) return true;
+    ++found->version;
+  }
+  adopt(*std::move(found));
   return true;
 }
 
 void MapKeeper::store_next() {
   read();
+  if (is_closed_) {
+    for (Change& change : std::exchange(changes_, {}))
+      change.on_told(fail("some slots are changing their owner: try again"));
+    return;
+  }
   is_storing_ = true;
   SlotMap next = map_;
   ++next.version;
@@ -192,17 +305,17 @@ void MapKeeper::store_next() {
                  Change change = std::move(changes_.front());
                  changes_.pop_front();
                  if (done) {
-                   map_ = std::move(next);
+                   stored_ = made_here_ = next.version;
+                   adopt(std::move(next));
                    record_ = std::move(record);
                    trouble_.clear();
-                   survey_.on_slot_map(map_);
                    tell(primaries(), [](const Result<std::uint64_t>&) {});
                    tell(change.servers, std::move(change.on_told));
                  } else {
                    trouble_ = done.error().describe();
                    change.on_told(std::unexpected(done.error()));
                  }
-                 if (!changes_.empty()) store_next();
+                 if (!changes_.empty() && !is_storing_) store_next();
                });
 }
 

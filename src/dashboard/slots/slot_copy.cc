@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "dashboard/slot_ranges.h"
 #include "relay/changed_keys.h"
 #include "topology/slot_map.h"
 
@@ -12,21 +13,35 @@ namespace {
 constexpr std::size_t kHeldMax = 128UL * 1024, kNearBytes = 64UL * 1024;
 constexpr Duration kTick = 100ms;
 
+// Whether the key is the same afterwards, whatever it was before.
+bool replaces_key(std::span<const Bytes> words) {
+  const auto is = [&](std::size_t at, Bytes word) { return equals_ignoring_case(words[at], word); };
+  if (is(0, "set")) return words.size() == 3 || (words.size() == 5 && is(3, "pxat"));
+  return is(0, "del") || is(0, "unlink") || is(0, "mset");
+}
+
 }  // namespace
 
-SlotCopy::SlotCopy(Env& env, Route route, Listener listener)
+SlotCopy::SlotCopy(Env& env, Caller& caller, Route route, Listener listener)
     : loop_(env.main_loop()),
       route_(std::move(route)),
       listener_(std::move(listener)),
       output_(env, *this,
               {.target = {.origins = {{.servers = {route_.target}}}, .login = route_.login},
-               .name = kRelay,
+               .name = std::string(kCopyKey.substr(kCopyKey.find(':') + 1)),
                .yields = true}),
       follower_(loop_, *this, {.user = route_.login.user, .password = route_.login.password},
-                std::nullopt) {
-  output_.start([this](const std::optional<follower::StreamPosition>&) {
-    follower_.follow(route_.source);
-    tick();
+                std::nullopt),
+      comparison_(caller, output_, {route_.source.to_string(), route_.target.to_string()},
+                  std::to_string(random_seed(env)),
+                  {.has = [this](Bytes key) { return has(key); },
+                   .on_failed = listener_.on_failed,
+                   .on_step = [this] { send(); }}) {
+  comparison_.prepare([this] {
+    output_.start([this](const std::optional<follower::StreamPosition>&) {
+      follower_.follow(route_.source);
+      tick();
+    });
   });
 }
 
@@ -34,21 +49,27 @@ SlotCopy::~SlotCopy() { loop_.cancel(timer_); }
 
 void SlotCopy::tick() {
   follower_.tick();
+  comparison_.check_target([] {});
   timer_ = loop_.call_after(kTick, [this] { tick(); });
 }
 
 bool SlotCopy::is_near() const {
-  return is_whole_ && follower_.is_streaming() && output_.size() < kNearBytes;
+  return comparison_.is_near() && follower_.is_streaming() && output_.size() < kNearBytes;
 }
 
 bool SlotCopy::has(Bytes key) const {
-  return !key.starts_with("banyan") &&
+  return !is_own_key(key) &&
          route_.slots[topology::slot_of(key, static_cast<std::uint32_t>(route_.slots.size()))];
 }
 
 void SlotCopy::on_snapshot_begin() {
   if (std::exchange(has_begun_, true)) return on_trouble(Error(Errc::err, "the source has failed"));
   output_.begin_snapshot();
+}
+
+void SlotCopy::on_snapshot_end(const follower::StreamPosition&) {
+  is_whole_ = true;
+  comparison_.begin();
 }
 
 void SlotCopy::on_key(std::int64_t database, const persist::RdbKey& key, int version) {
@@ -68,8 +89,14 @@ bool SlotCopy::wants(const follower::Command& command) {
   const bool is_marked = !keys.empty() && keys[0].key == topology::SlotMap::kKey &&
                          !mark_.empty() && command.words.back() == mark_;
   is_marked_ = is_marked_ || is_marked;
-  return std::ranges::any_of(
-      keys, [this](const auto& each) { return each.database == 0 && has(each.key); });
+  bool is_wanted = false;
+  for (const auto& each : keys) {
+    if (each.database != 0 || !has(each.key)) continue;
+    is_wanted = true;
+    // Behind the mark, no client writes: the source only drops what expires.
+    if (!is_marked_ && !replaces_key(command.words)) comparison_.on_changed(each.key);
+  }
+  return is_wanted;
 }
 
 void SlotCopy::on_change(const follower::Change& change) {
@@ -81,21 +108,25 @@ void SlotCopy::on_change(const follower::Change& change) {
     passed.commands = wanted;
     output_.add(passed);
   }
+  for (const follower::Command& command : change.commands)
+    if (command.words.size() == 4 && command.words[1] == topology::SlotMap::kKey)
+      comparison_.on_mark(command.words[3]);
+  comparison_.go_on();
   send();
 }
 
 void SlotCopy::send() {
-  follower_.pause(output_.size() > kHeldMax);
+  follower_.pause(output_.size() > kHeldMax || comparison_.is_asking());
   if (is_sending_) return;
   if (output_.size() > 0) {
     is_sending_ = true;
-    output_.send(follower_.position(), false, [this] {
+    output_.send(follower_.position(), false, [this, has_question = comparison_.take_question()] {
       is_sending_ = false;
+      if (has_question) comparison_.on_delivered();
       send();
     });
-  } else if (is_marked_) {
-    is_marked_ = false;
-    listener_.on_drained();
+  } else if (is_marked_ && comparison_.is_level() && !std::exchange(is_drained_, true)) {
+    comparison_.check_target(listener_.on_drained);
   }
 }
 

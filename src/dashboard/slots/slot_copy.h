@@ -2,6 +2,7 @@
 // them.
 //
 // How it works  It follows the source as a replica does, and passes on what is of these slots.
+//               Then a SlotComparison looks at each of these keys.
 // Invariants    One SlotCopy writes to a target: a later one makes the writes of an earlier one
 //               fail, also when that was frozen meanwhile.
 // Threads       The loop's.
@@ -13,6 +14,7 @@
 #include <string>
 #include <vector>
 
+#include "dashboard/slots/slot_comparison.h"
 #include "follower/follower.h"
 #include "relay/redis_output.h"
 
@@ -29,22 +31,22 @@ class SlotCopy final : private follower::ChangeSink, private relay::OutputOwner 
     std::function<void(const std::string& why)> on_failed;
     std::function<void()> on_drained;
   };
-  static constexpr const char* kRelay = "slots";  // its key at the target: "banyan-relay:slots"
 
-  SlotCopy(Env& env, Route route, Listener listener);
+  SlotCopy(Env& env, Caller& caller, Route route, Listener listener);
   ~SlotCopy();
 
-  // All keys are there, and little is on its way.
+  bool is_whole() const { return is_whole_; }  // the snapshot
+  // All keys are there and were compared, and little is on its way.
   bool is_near() const;
   std::int64_t keys() const { return keys_; }
-  // on_drained() comes when all before this write to the source has arrived.
+  // on_drained() comes when all before this write to the source has arrived, and is equal.
   void expect_mark(std::string mark) { mark_ = std::move(mark); }
 
  private:
   void on_snapshot_begin() override;
   void on_key(std::int64_t database, const persist::RdbKey& key, int version) override;
   void on_function(Bytes) override {}
-  void on_snapshot_end(const follower::StreamPosition&) override { is_whole_ = true; }
+  void on_snapshot_end(const follower::StreamPosition&) override;
   void on_change(const follower::Change& change) override;
   void on_log_line(const LogLine&) override {}
   void on_trouble(const Error& error) override { listener_.on_failed(error.describe()); }
@@ -62,7 +64,9 @@ class SlotCopy final : private follower::ChangeSink, private relay::OutputOwner 
   const Listener listener_;
   relay::RedisOutput output_;
   follower::Follower follower_;
-  bool has_begun_ = false, is_whole_ = false, is_sending_ = false, is_marked_ = false;
+  SlotComparison comparison_;
+  bool has_begun_ = false, is_whole_ = false, is_sending_ = false, is_marked_ = false,
+       is_drained_ = false;
   std::string mark_;
   std::int64_t keys_ = 0;
   TimerId timer_ = TimerId::none;

@@ -13,14 +13,16 @@ namespace banyan::dashboard::slots {
 using resp::Value;
 using topology::SlotMap;
 
-SlotMoves::SlotMoves(Env& env, const client::Login& login, const Store& store, const Survey& survey,
-                     Caller& caller, MapKeeper& maps)
+SlotMoves::SlotMoves(Env& env, const client::Deployment& servers, const Store& store,
+                     const Survey& survey, Caller& caller, MapKeeper& maps)
     : env_(env),
       loop_(env.main_loop()),
-      login_(login),
+      login_(servers.login),
       store_(store),
       survey_(survey),
       caller_(caller),
+      values_(
+          loop_, servers, [](const std::string&) { return false; }, SIZE_MAX),
       maps_(maps) {
   tick();
 }
@@ -45,7 +47,7 @@ Value SlotMoves::run(const std::string& source, const client::Words& words) {
 // MAP MIGRATESLOTS SLOTSRANGE first last ... NODE group
 Result<> SlotMoves::add(const std::string& source, const client::Words& words) {
   const Group* const home = survey_.find_group(source);
-  if (home == nullptr || home->primary != source) return fail(source + " is no primary");
+  if (home == nullptr) return fail(source + " is in no group");  // it may be a replica by now
   Move move{.source = source, .from = home->name, .to = words.back(), .created = loop_.unix_ms()};
   for (std::size_t i = 3; i + 3 < words.size(); i += 2)
     move.slots.emplace_back(parse_int(words[i]).value_or(-1), parse_int(words[i + 1]).value_or(-1));
@@ -80,11 +82,13 @@ Value SlotMoves::list(const std::string& source) const {
       std::string ranges;
       for (const auto& [first, last] : move.slots)
         ranges += fmt::format("{}{}-{}", ranges.empty() ? "" : " ", first, last);
+      std::string state = move.transfer.state();
+      if (state == "copying" && copy_ != nullptr && copy_->is_whole()) state = "comparing";
       std::vector<Value> fields;
       for (const auto& [name, text] : {std::pair("operation", std::string("EXPORT")),
                                        {"slot_ranges", ranges},
                                        {"target_node", move.to},
-                                       {"state", move.transfer.state()},
+                                       {"state", state},
                                        {"message", move.transfer.message()}}) {
         fields.push_back(Value::of_text(Value::Kind::bulk, name));
         fields.push_back(Value::of_text(Value::Kind::bulk, text));
@@ -109,6 +113,7 @@ void SlotMoves::tick() {
     if (!moves_.empty()) stop();
     moves_.clear();
   }
+  maps_.open_all();
   if (moves_.empty()) {
     sweep_source();
   } else {
@@ -118,7 +123,7 @@ void SlotMoves::tick() {
     if (copy_ != nullptr) {
       moves_.front().keys_sent = copy_->keys();
       const Move& move = moves_.front();
-      if (primary_of(move.from) != source_ || primary_of(move.to) != target_)
+      if (survey_.primary_of(move.from) != source_ || survey_.primary_of(move.to) != target_)
         tell(Failed{.why = "a primary has failed", .is_waiting = true});
       else if (copy_->is_near())
         tell(Copied{});
@@ -168,15 +173,15 @@ void SlotMoves::clear() {
   const Move& move = moves_.front();
   *ended_sweep_ = true;
   ended_attempt_ = std::make_shared<bool>(false);
-  source_ = primary_of(move.from);
-  target_ = primary_of(move.to);
+  source_ = survey_.primary_of(move.from);
+  target_ = survey_.primary_of(move.to);
   const auto tell = teller();
   if (source_.empty() || target_.empty())
     return tell(Failed{.why = (source_.empty() ? move.from : move.to) + " has no primary",
                        .is_waiting = true});
   // The owner may be changing after all: then the target's keys are no copies.
   if (maps_.is_changing())
-    return tell(Failed{.why = "the store is slow to take the map", .is_waiting = true});
+    return tell(Failed{.why = "the map is still changing", .is_waiting = true});
   const std::vector<bool> moving = marks(move.slots);
   const SlotMap& map = maps_.map();
   const std::uint32_t from = number_of(move.from), to = number_of(move.to);
@@ -195,9 +200,7 @@ void SlotMoves::clear() {
   sweep.deleted.resize(map.slots());
   for (std::uint32_t slot = 0; slot < moving.size(); ++slot)
     sweep.deleted[slot] = sweep.deleted[slot] && moving[slot];
-  caller_.call(target_,
-               {{"SET", fmt::format("banyan-relay:{}", SlotCopy::kRelay),
-                 std::to_string(random_seed(env_))}},
+  caller_.call(target_, {{"SET", std::string(kCopyKey), std::to_string(random_seed(env_))}},
                [this, tell, sweep = std::move(sweep)](const auto& replies) mutable {
                  if (*sweep.ended) return;
                  if (!replies || replies->front().is_error())
@@ -212,36 +215,31 @@ void SlotMoves::clear() {
 void SlotMoves::publish(MapChange change) {
   const Move& move = moves_.front();
   maps_.is_moving = true;
-  const std::vector<bool> moving = marks(move.slots);
-  const auto edit = [change, moving, from = number_of(move.from),
-                     to = number_of(move.to)](SlotMap& map) {
-    SlotMap::Group &source = map.groups[from], &target = map.groups[to];
-    source.left.resize(map.slots());
-    target.left.resize(map.slots());
-    map.is_hurried = change == MapChange::hurry || change == MapChange::close;
+  const std::uint32_t to = number_of(move.to);
+  auto on_told = [this, ended = ended_attempt_,
+                  tell = teller()](const Result<std::uint64_t>& version) {
+    if (*ended) return;
+    if (!version) return tell(Failed{version.error().describe()});
+    published_ = *version;
+    tell(Published{*version});
+  };
+  if (change == MapChange::move) return maps_.settle(published_, to, std::move(on_told));
+  const auto edit = [change, to, moving = marks(move.slots)](SlotMap& map) {
+    map.groups[to].left.resize(map.slots());
+    map.is_hurried = change != MapChange::begin;
     for (std::uint32_t slot = 0; slot < moving.size(); ++slot) {
       if (!moving[slot]) continue;
-      if (change == MapChange::begin) target.left[slot] = true;
+      map.groups[to].left[slot] = true;
       map.closed[slot] = change == MapChange::close;
-      if (change != MapChange::move) continue;
-      map.owners[slot] = to;
-      target.left[slot] = false;
-      source.left[slot] = true;
     }
   };
-  // Once it is stored, the new owner counts, even for proxies that have not heard of it.
-  std::vector<std::string> servers;
-  if (change != MapChange::move) servers = {source_, target_};
-  maps_.change(edit, std::move(servers), [tell = teller()](const Result<std::uint64_t>& version) {
-    if (version) return tell(Published{*version});
-    tell(Failed{version.error().describe()});
-  });
+  maps_.change(edit, {source_, target_}, std::move(on_told));
 }
 
 void SlotMoves::copy() {
   const auto tell = teller();
   copy_ = std::make_unique<SlotCopy>(
-      env_,
+      env_, values_,
       SlotCopy::Route{.source = *parse_address(source_),
                       .target = *parse_address(target_),
                       .slots = marks(moves_.front().slots),
@@ -311,12 +309,7 @@ void SlotMoves::confirm() {
 
 // If the server has replicas, one of them must have all that was written until now.
 void SlotMoves::wait_for_replica(const std::string& server, const std::function<void()>& next) {
-  const Group* const group = survey_.find_group(server);
-  const bool has_replicas =
-      group != nullptr && std::ranges::any_of(group->nodes, [this](const std::string& address) {
-        const Node& node = survey_.nodes().at(address);
-        return node.is_up() && node.facts.is_replica && node.facts.is_linked;
-      });
+  const bool has_replicas = survey_.has_replica_in_step(server);
   caller_.call(
       server,
       {{"HSET", std::string(SlotMap::kKey), "mark", std::to_string(++last_mark_)},
@@ -335,7 +328,7 @@ void SlotMoves::stop() {
   if (copy_ != nullptr) moves_.front().keys_sent = copy_->keys();
   copy_.reset();
   maps_.is_moving = false;
-  if (store_.leads()) maps_.open_all();
+  maps_.open_all();
 }
 
 // ---- What is left behind.
@@ -347,7 +340,7 @@ void SlotMoves::sweep_source() {
   const SlotMap& map = maps_.map();
   for (std::uint32_t i = 0; i < map.groups.size(); ++i) {
     const SlotMap::Group& group = map.groups[i];
-    const std::string server = primary_of(group.name);
+    const std::string server = survey_.primary_of(group.name);
     if (server.empty() || std::ranges::find(group.left, true) == group.left.end()) continue;
     ended_sweep_ = std::make_shared<bool>(false);
     run_sweep(loop_, caller_,
@@ -366,13 +359,6 @@ void SlotMoves::sweep_source() {
               });
     return;
   }
-}
-
-std::string SlotMoves::primary_of(const std::string& group) const {
-  for (const auto& [number, each] : survey_.groups())
-    if (each.name == group && !each.primary.empty() && survey_.nodes().at(each.primary).is_up())
-      return each.primary;
-  return "";
 }
 
 std::uint32_t SlotMoves::number_of(const std::string& group) const {

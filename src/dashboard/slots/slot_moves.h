@@ -21,7 +21,7 @@ namespace banyan::dashboard::slots {
 
 class SlotMoves {
  public:
-  SlotMoves(Env& env, const client::Login& login, const Store& store, const Survey& survey,
+  SlotMoves(Env& env, const client::Deployment& servers, const Store& store, const Survey& survey,
             Caller& caller, MapKeeper& maps);
   ~SlotMoves();
   SlotMoves(const SlotMoves&) = delete;
@@ -61,7 +61,6 @@ class SlotMoves {
   void stop();
   void sweep_source();
 
-  std::string primary_of(const std::string& group) const;  // empty: none is known
   std::uint32_t number_of(const std::string& group) const;
   std::vector<bool> marks(const SlotRanges& slots) const;
 
@@ -71,6 +70,7 @@ class SlotMoves {
   const Store& store_;
   const Survey& survey_;
   Caller& caller_;
+  Caller values_;  // for the copy: its replies have no bound
   MapKeeper& maps_;
   std::deque<Move> moves_, ended_;  // the first of `moves_` is under way
   std::string source_, target_;     // primaries, in this attempt
@@ -78,7 +78,7 @@ class SlotMoves {
   std::shared_ptr<bool> ended_attempt_ = std::make_shared<bool>(false);
   std::shared_ptr<bool> ended_sweep_ = std::make_shared<bool>(true);
   Instant next_sweep_{};
-  std::uint64_t last_mark_ = 0;
+  std::uint64_t last_mark_ = 0, published_ = 0;  // the second: a version of the map
   TimerId timer_ = TimerId::none;
 };
 

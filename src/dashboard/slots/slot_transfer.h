@@ -3,18 +3,18 @@
 //
 //   clearing    --no key of these slots is at the target--> marking
 //   marking     --the map says that what comes there is a copy--> copying
-//   copying     --the target has all but the last writes--> hurrying
+//   copying     --the target has all but the last writes, compared--> hurrying
 //   hurrying    --all clients look for new maps at once--> closing
 //   closing     --none of them uses the slots any more--> draining
 //   draining    --the last write has arrived--> confirming
 //   confirming  --a replica of the target has it, too--> switching
-//   switching   --the map with the new owner is stored--> over
+//   switching   --the source has noted the new owner--> over
 //   any --failure--> resting --kRetryPause--> clearing, up to kTriesMax times
 //
 // Vocabulary   A client is *silent* when it has not told its version for SlotLeases::kPatience:
 //              then it has no lease any more.
-// Invariants   Until the last map is stored, the source has the slots, and the copy has no effect.
-//              Requests wait for at most kPauseMax, and what the store takes.
+// Invariants   Until it has, the source has the slots, and the copy has no effect.
+//              Requests wait for at most kPauseMax, and what that note takes.
 // Threads      None.
 // Failure      message() says why the last attempt has failed.
 //
@@ -77,7 +77,7 @@ class SlotTransfer {
 
   void on(const Event& event, Instant now, Actions& out);
   void tick(Instant now, Actions& out);
-  void cancel(Actions& out);  // nothing once the new owner is being stored
+  void cancel(Actions& out);  // nothing once the new owner is being noted
 
   End end() const { return end_; }
   const char* state() const;  // for users

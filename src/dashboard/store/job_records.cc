@@ -68,6 +68,7 @@ std::vector<SlotMove> read_moves(const Value& value) {
 
 Plan read_plan(const Value& record) {
   Plan plan{.title = member(record, "title").text,
+            .newcomer = member(record, "newcomer").text,
             .questions = read_orders(member(record, "questions")),
             .withdrawal = read_orders(member(record, "withdrawal")),
             .patience = std::chrono::milliseconds(member(record, "patience_ms").integer)};
@@ -86,7 +87,7 @@ bool is_whole(const Plan& plan) {
   };
   return std::ranges::all_of(plan.steps, [&](const Step& step) {
     if (step.orders.empty()) return false;
-    return plan.promotion ||
+    return !plan.moves_slots() ||
            (step.moves.size() == step.orders.size() && std::ranges::all_of(step.moves, is_asked));
   });
 }
@@ -110,10 +111,12 @@ std::string write_plan(const Plan& plan) {
                        write_moves(step.moves));
   };
   return fmt::format(
-      R"({{"title":{},"steps":{},"promotion":{},"questions":{},"withdrawal":{},"patience_ms":{}}})",
+      R"({{"title":{},"steps":{},"promotion":{},"newcomer":{},"questions":{},"withdrawal":{},)"
+      R"("patience_ms":{}}})",
       json_text(plan.title), json_list(plan.steps, write_step),
       plan.promotion ? write_words({plan.promotion->from, plan.promotion->to}) : "null",
-      write_orders(plan.questions), write_orders(plan.withdrawal), plan.patience / 1ms);
+      json_text(plan.newcomer), write_orders(plan.questions), write_orders(plan.withdrawal),
+      plan.patience / 1ms);
 }
 
 std::string write_job(const Jobs::Job& job) {

@@ -9,7 +9,6 @@ namespace {
 constexpr Duration kTick = 200ms, kPatience = 1s;
 constexpr std::int32_t kTimeoutMs = 2000;  // the servers may make it longer
 constexpr std::int32_t kPingNumber = -2;
-constexpr std::int32_t kAnyVersion = -1;
 
 template <class Int>
 void put(std::string& out, Int value) {
@@ -200,10 +199,10 @@ void ZooKeeper::set(const std::string& path, Bytes data, std::int32_t version, O
   ask(Type::set, body, std::move(on_reply));
 }
 
-void ZooKeeper::remove(const std::string& path, OnReply on_reply) {
+void ZooKeeper::remove(const std::string& path, std::int32_t version, OnReply on_reply) {
   std::string body;
   put_text(body, path);
-  put(body, kAnyVersion);
+  put(body, version);
   ask(Type::remove, body, std::move(on_reply));
 }
 

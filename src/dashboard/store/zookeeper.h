@@ -39,7 +39,7 @@ class ZooKeeper final : private StreamHandler {
   void get(const std::string& path, OnReply on_reply);
   void exists(const std::string& path, OnReply on_reply);  // without the data
   void set(const std::string& path, Bytes data, std::int32_t version, OnReply on_reply);
-  void remove(const std::string& path, OnReply on_reply);
+  void remove(const std::string& path, std::int32_t version, OnReply on_reply);
   void list(const std::string& path, OnReply on_reply);
 
   std::int64_t session() const { return session_; }  // 0: there is none

@@ -56,9 +56,12 @@ void ZooKeeperStore::make_paths() {
 void ZooKeeperStore::look() {
   client_.get(path_ + "/leader", [this](const Result<Reply>& reply) {
     trouble_ = reply ? "" : reply.error().describe();
+    const std::int64_t owner = reply && reply->code == Code::ok ? reply->owner : 0;
+    if (owner != leading_ || !reply || reply->version != beat_) beaten_ = loop_.now();
     if (!reply) return end_look();
     leader_ = reply->data;
-    leading_ = reply->code == Code::ok ? reply->owner : 0;
+    leading_ = owner;
+    beat_ = reply->version;
     look_at_records();
   });
 }
@@ -94,14 +97,28 @@ void ZooKeeperStore::take_records(const Reply& reply) {
 void ZooKeeperStore::judge_leader() {
   const bool is_mine = leading_ != 0 && leading_ == client_.session();
   if (!is_mine || loop_.now() >= lease_end_) is_fenced_ = false;
-  lease_end_ = client_.ends_at();
-  if (leading_ == 0) client_.create(path_ + "/leader", page_, true, kIgnored);
+  if (is_mine) renew();
+  const bool is_silent = leading_ != 0 && !is_mine && loop_.now() - beaten_ >= kLease;
+  if (is_silent) client_.remove(path_ + "/leader", beat_, kIgnored);
+  if (leading_ == 0 || is_silent) client_.create(path_ + "/leader", page_, true, kIgnored);
   if (!is_mine || is_fenced_ || !writes_.empty()) return;
   client_.set(path_, text_, version_, [this](const Result<Reply>& reply) {
     is_fenced_ = reply && reply->code == Code::ok;
     version_ = is_fenced_ ? reply->version : -1;
     tell_news();
   });
+}
+
+void ZooKeeperStore::renew() {
+  if (loop_.now() - renewed_ < kRenewal) return;
+  renewed_ = loop_.now();
+  client_.set(path_ + "/leader", page_, beat_,
+              [this, asked = renewed_](const Result<Reply>& reply) {
+                if (!reply || reply->code != Code::ok || reply->owner != client_.session()) return;
+                if (loop_.now() >= lease_end_) is_fenced_ = false;
+                tell_news();
+                lease_end_ = std::min(client_.ends_at(), asked + kLease);
+              });
 }
 
 void ZooKeeperStore::end_look() {
@@ -169,7 +186,7 @@ void ZooKeeperStore::tell_proxies(const std::vector<std::string>& running) {
       client_.get(path, [this, path, record = proxy_record(child.substr(kPrefix.size()))](
                             const Result<Reply>& found) {
         if (found && found->code == Code::ok && found->owner == 0 && found->data == record)
-          client_.remove(path, kIgnored);
+          client_.remove(path, found->version, kIgnored);
       });
     }
   });

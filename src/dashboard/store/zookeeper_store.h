@@ -2,7 +2,9 @@
 //
 // How it works  /banyan/NAME has all records as one text; /banyan/NAME/leader is an ephemeral node
 //               of the leader, with the address of its page. All look five times a second whether
-//               either has changed, and make the second when it is gone.
+//               either has changed, and make the second when it is gone. A session lasts 4 s at
+//               least as ZooKeeper is set up, so the leader writes its node again and again, and
+//               the others remove it when it has stayed the same for kLease.
 // Invariants    Each write names the version that it replaces. A new leader writes the records once
 //               as they are, so that no write of its predecessor can follow.
 //               /jodis/NAME has a node for each proxy that runs, as Codis's clients for Java look
@@ -21,7 +23,7 @@ namespace banyan::dashboard {
 
 class ZooKeeperStore final : public Store {
  public:
-  static constexpr Duration kInterval = 200ms;
+  static constexpr Duration kInterval = 200ms, kRenewal = 300ms, kLease = 1800ms;
 
   // `page`: where the other dashboards reach this one.
   ZooKeeperStore(Loop& loop, std::vector<Address> servers, const std::string& name,
@@ -46,6 +48,7 @@ class ZooKeeperStore final : public Store {
   void look_at_records();
   void take_records(const ZooKeeper::Reply& reply);
   void judge_leader();
+  void renew();
   void end_look();
   void tell_news();
   void send_next();
@@ -60,7 +63,8 @@ class ZooKeeperStore final : public Store {
   std::int32_t version_ = -1;  // of the records; -1: they must be read
   std::int64_t leading_ = 0;   // the session of the leader; 0: none leads
   bool is_fenced_ = false;     // no earlier leader can write
-  Instant lease_end_{};
+  std::int32_t beat_ = 0;      // the version of the leader's node
+  Instant lease_end_{}, renewed_{}, beaten_{};
   bool was_leading_ = false, has_news_ = false;
   std::deque<Waiting> writes_;  // the first one is under way
 };
