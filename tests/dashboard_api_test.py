@@ -2,7 +2,7 @@
 import json
 import re
 
-from lib.dashboard import Dashboard, start_dashboard, use_browser
+from lib.dashboard import BROWSER_LIMIT_S, Dashboard, start_dashboard, use_browser
 from lib.nodes import ROOT, Node, Nodes
 from lib.proxy import url_of
 from lib.wait import wait_until
@@ -121,6 +121,9 @@ def test_servers_that_allow_only_reading_in_a_browser(nodes: Nodes):
     use_browser(page, "limited", "ann:secret@")
 
 
+test_servers_that_allow_only_reading_in_a_browser.limit_s = BROWSER_LIMIT_S
+
+
 def test_the_page_without_a_mouse(nodes: Nodes):
     primary, replica = nodes.banyan(), nodes.banyan()
     replica.follow(primary)
@@ -128,7 +131,7 @@ def test_the_page_without_a_mouse(nodes: Nodes):
     use_browser(start(nodes, primary, 2), "keyboard")
 
 
-test_the_page_without_a_mouse.limit_s = 120
+test_the_page_without_a_mouse.limit_s = BROWSER_LIMIT_S
 
 
 def test_what_a_node_tells_in_a_browser(nodes: Nodes):
@@ -137,4 +140,4 @@ def test_what_a_node_tells_in_a_browser(nodes: Nodes):
     use_browser(start(nodes, primary, 2), "insight")
 
 
-test_what_a_node_tells_in_a_browser.limit_s = 120
+test_what_a_node_tells_in_a_browser.limit_s = BROWSER_LIMIT_S

@@ -2,7 +2,7 @@
 import json
 
 from lib.cluster import make_cluster
-from lib.dashboard import Dashboard, start_dashboard, use_browser
+from lib.dashboard import BROWSER_LIMIT_S, Dashboard, start_dashboard, use_browser
 from lib.nodes import Node, Nodes
 from lib.proxy import url_of
 from lib.wait import wait_until
@@ -165,9 +165,10 @@ def test_keys_and_values_in_a_browser(nodes: Nodes):
     server = nodes.banyan()
     server.call("HSET", "user:1:profile", "name", "Ann", "avatar", b"\xff\xd8")
     server.call("SET", "<img src=x onerror=alert(1)>", "<b>text</b>")
+    server.call("MSET", "100%", "a\r\nb\r\n", "mixed", "a\rb\n")
     for number in range(20):
         server.call("SET", f"session:{number}", number)
     use_browser(start(nodes, server), "data")
 
 
-test_keys_and_values_in_a_browser.limit_s = 120
+test_keys_and_values_in_a_browser.limit_s = BROWSER_LIMIT_S

@@ -3,7 +3,7 @@ import json
 from functools import partial
 
 from lib.cluster import SLOTS, join, make_cluster, slot_of
-from lib.dashboard import Dashboard, start_dashboard, use_browser
+from lib.dashboard import BROWSER_LIMIT_S, Dashboard, start_dashboard, use_browser
 from lib.nodes import Node, Nodes
 from lib.proxy import url_of
 from lib.switches import start_sentinel
@@ -218,7 +218,7 @@ def test_a_promotion_in_a_browser(nodes: Nodes):
     use_browser(start_cluster_page(nodes, primaries[0]), "operate")
 
 
-test_a_promotion_in_a_browser.limit_s = 150
+test_a_promotion_in_a_browser.limit_s = BROWSER_LIMIT_S
 
 
 def test_a_move_of_slots_in_a_browser(nodes: Nodes):
@@ -227,4 +227,4 @@ def test_a_move_of_slots_in_a_browser(nodes: Nodes):
     use_browser(start_cluster_page(nodes, primaries[0]), "slots")
 
 
-test_a_move_of_slots_in_a_browser.limit_s = 150
+test_a_move_of_slots_in_a_browser.limit_s = BROWSER_LIMIT_S

@@ -5,8 +5,8 @@ import socket
 import subprocess
 
 from lib.cluster import make_cluster
-from lib.dashboard import (Dashboard, dashboard_path, need_page_tools, start_browser,
-                           start_dashboard, use_browser)
+from lib.dashboard import (BROWSER_LIMIT_S, Dashboard, dashboard_path, need_page_tools,
+                           start_browser, start_dashboard, use_browser)
 from lib.nodes import ROOT, Node, Nodes, Skip
 from lib.proxy import url_of
 from lib.switches import start_sentinel
@@ -211,11 +211,14 @@ def test_the_page_is_what_its_source_makes(nodes: Nodes):
             f"{file} is old: `npm run build` in web/"
 
 
+test_the_page_is_what_its_source_makes.limit_s = BROWSER_LIMIT_S  # npm may have to install
+
+
 def test_states_that_are_rare_in_a_browser(nodes: Nodes):
     use_browser(start_dashboard(nodes, url_of(nodes.banyan())), "states")
 
 
-test_states_that_are_rare_in_a_browser.limit_s = 150
+test_states_that_are_rare_in_a_browser.limit_s = BROWSER_LIMIT_S
 
 
 def test_the_page_in_a_browser(nodes: Nodes):
@@ -227,10 +230,10 @@ def test_the_page_in_a_browser(nodes: Nodes):
         assert (said := browser.stdout.readline()) == "kill\n", said + browser.stdout.read()
         replicas[0].kill()
         primaries[1].kill()
-        rest = browser.communicate(timeout=90)[0]
+        rest = browser.communicate(timeout=BROWSER_LIMIT_S)[0]
         assert browser.returncode == 0, rest
     finally:
         browser.kill()
 
 
-test_the_page_in_a_browser.limit_s = 150
+test_the_page_in_a_browser.limit_s = BROWSER_LIMIT_S

@@ -1,10 +1,12 @@
 """./dev up, status, down and demo: a group with its Sentinels. Tried with the reference server, and
 with ours where it is built."""
 import os
+import re
 import signal
 import subprocess
 from pathlib import Path
 
+from lib.dashboard import Dashboard
 from lib.nodes import ROOT, Node, Nodes, Skip, redis_path, server_path
 from lib.ports import free_ports
 from lib.proxy import proxy_path
@@ -32,7 +34,7 @@ def check_life(nodes: Nodes, server: str) -> None:
         assert dev(nodes, "status")[0] == 0
     finally:
         code, output = dev(nodes, "down")
-    assert code == 0 and output.count("stopped") == 6, output
+    assert code == 0 and len(re.findall(r"\d: stopped", output)) == 6, output
     assert dev(nodes, "status")[0] == 1
 
 
@@ -177,12 +179,15 @@ def test_a_cluster_lives_and_ends(nodes: Nodes):
         code, output = dev(nodes, *up)
         assert code == 0 and output.count(" ok ") == 6, output
         assert dev(nodes, "status")[0] == 0
+        page = Dashboard(nodes.folder, [])
+        page.port = int(re.findall(r"The dashboard: http://127.0.0.1:(\d+)/", output)[0])
+        wait_until(lambda: len(page.deployment()["nodes"]) == 6, "the dashboard shows them", 30)
         os.kill(int((nodes.folder / "cluster1/pid").read_text()), signal.SIGKILL)
         code, output = dev(nodes, *up)
         assert code == 0 and output.count(" ok ") == 6, output
     finally:
         code, output = dev(nodes, "down")
-    assert code == 0 and output.count("stopped") == 6, output
+    assert code == 0 and output.count("stopped") == 7, output
 
 
 def test_two_sites_live_and_end(nodes: Nodes):

@@ -4,7 +4,7 @@ import os
 
 from dashboard_operations_test import carry_out, jobs, wait_job, wait_roles
 from dashboard_steps import Deployment, Laggard, told
-from lib.dashboard import start_dashboard
+from lib.dashboard import BROWSER_LIMIT_S, start_dashboard, use_browser
 from lib.nodes import Nodes
 from lib.proxy import url_of
 from lib.resp import Client
@@ -167,3 +167,13 @@ def test_only_an_empty_server_becomes_a_replica(nodes: Nodes):
     wait_until(lambda: new.call("GET", "k") == b"v", "it has the data")
     page.restart()
     assert jobs(page)[0]["state"] == "done"
+
+
+def test_servers_join_in_a_browser(nodes: Nodes):
+    first, second, replica = (nodes.banyan(**NO_DELAY, availability_zone=zone)
+                              for zone in ("north", "south", "south"))
+    page, proxy = start_groups(nodes, first)
+    use_browser(page, "groups", given=f"{second.address} {replica.address} {proxy.address}")
+
+
+test_servers_join_in_a_browser.limit_s = BROWSER_LIMIT_S

@@ -42,7 +42,8 @@ def start_groups(nodes: Nodes, *groups: Node, store: str = "") -> tuple[Dashboar
     page = start_dashboard(nodes, "--slots", str(SLOTS), *(url_of(group) for group in groups),
                            *(("--store", store) if store else ()))
     wait_until(lambda: slot_map(page), "the slots are assigned", 20)
-    wait_until(lambda: all(group["slots"] for group in page.deployment()["groups"]), "seen")
+    wait_until(lambda: [bool(group["slots"]) for group in page.deployment()["groups"]].count(True)
+               and len(page.deployment()["groups"]) == len(groups), "seen")
     skip_first_wait(*groups)
     return page, start_proxy(nodes, url_of(groups[0]), "--slots", str(SLOTS))
 

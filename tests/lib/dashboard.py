@@ -12,6 +12,8 @@ from pathlib import Path
 from .nodes import ROOT, Node, Nodes, Skip, server_path
 from .wait import wait_until
 
+BROWSER_LIMIT_S = 300  # of a test: some seconds, but many times that on a busy machine
+
 
 def dashboard_path() -> Path:
     """BANYAN_DASHBOARD, or the program beside our server."""
@@ -114,17 +116,17 @@ def start_browser(page: Dashboard, script: str, login: str = "") -> subprocess.P
     """Runs a script of web/browser/, which leaves pictures in the folder for temporary files.
 
     `login`: as in "admin:secret@"."""
-    need_page_tools("chromium")
+    need_page_tools("chromium-headless-shell")
     pictures = Path(tempfile.gettempdir()) / "banyan-dashboard-pictures"
     return subprocess.Popen(
         ["node", ROOT / f"web/browser/{script}.mjs", f"http://{login}{page.address}", pictures],
         stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
 
 
-def use_browser(page: Dashboard, script: str, login: str = "", within_s: float = 220) -> None:
+def use_browser(page: Dashboard, script: str, login: str = "", given: str = "") -> None:
     browser = start_browser(page, script, login)
     try:
-        said = browser.communicate(timeout=within_s)[0]
+        said = browser.communicate(given, timeout=BROWSER_LIMIT_S - 20)[0]
         assert browser.returncode == 0, said
     finally:
         browser.kill()

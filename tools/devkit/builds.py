@@ -6,6 +6,8 @@ from pathlib import Path
 
 from .common import BUILD, CPUS, ROOT, DevError, run, say
 
+LOCK = "ninja.lock"  # in the folder of a preset: ./dev up builds in the background
+
 
 def presets() -> list[str]:
     listed = json.loads((ROOT / "CMakePresets.json").read_text())["configurePresets"]
@@ -24,8 +26,8 @@ def configure(preset: str) -> None:
 def build(preset: str, targets: list[str] | None = None) -> None:
     """Builds the targets, or everything, of one preset."""
     configure(preset)
-    if run(["nice", "ninja", f"-j{CPUS}", "-C", f"build/{preset}", *(targets or [])],
-           quiet=not sys.stdout.isatty()) != 0:
+    if run(["flock", f"build/{preset}/{LOCK}", "nice", "ninja", f"-j{CPUS}", "-C",
+            f"build/{preset}", *(targets or [])], quiet=not sys.stdout.isatty()) != 0:
         raise DevError(f"the {preset} build failed")
 
 

@@ -6,6 +6,7 @@ from pathlib import Path
 from . import builds, packages, proxies
 from .cluster import Cluster
 from .common import ROOT, DevError, say
+from .dashboard import Dashboard
 from .group import NAME, SENTINELS_ABOVE, Group, Member
 from .sites import Sites
 
@@ -77,6 +78,7 @@ def up_command(words: list[str]) -> int:
         say("The nodes run already.\n")
         if chosen.proxy:
             up_proxies(group, base, chosen.server)
+        up_dashboard("", chosen.server, base, proxies.url_of(group))
         return status_command([])
     if not chosen.server:
         packages.install("run")
@@ -87,8 +89,9 @@ def up_command(words: list[str]) -> int:
     group.start((chosen.server or SERVER).absolute())
     if chosen.proxy:
         up_proxies(group, base, chosen.server)
+    up_dashboard("", chosen.server, base, proxies.url_of(group))
     group.report()
-    proxies.report_proxies(all_proxies())
+    report_others()
     say(f"\nTry: redis-cli -p {base} SET greeting hello\n"
         f"     redis-cli -p {base + 1} GET greeting\n"
         f"     redis-cli -p {base + SENTINELS_ABOVE} SENTINEL GET-MASTER-ADDR-BY-NAME {NAME}\n"
@@ -101,6 +104,11 @@ def up_proxies(group: Group, base: int, server: Path | None) -> None:
                           proxies.url_of(group), base + len(group.nodes))
 
 
+def up_dashboard(kind: str, server: Path | None, base: int, url: str) -> None:
+    running = [each.address for each in proxies.in_front(VAR, kind) if each.pid()]
+    Dashboard(VAR, kind).launch(server, base, url, running)
+
+
 def up_cluster(base: int | None, server: Path | None, has_proxy: bool) -> int:
     cluster = Cluster(VAR)
     if not server:
@@ -108,12 +116,13 @@ def up_cluster(base: int | None, server: Path | None, has_proxy: bool) -> int:
         builds.build("release", ["banyan-server"])
     cluster.start((server or SERVER).absolute(), base or 6500)
     port = cluster.members[0].port
+    url = f"redis+cluster://{','.join(each.address for each in cluster.members)}"
     if has_proxy:
-        url = f"redis+cluster://{','.join(each.address for each in cluster.members)}"
         proxies.start_proxies(proxies.in_front(VAR, "cluster-"), proxies.find_program(server), url,
                               port + len(cluster.members))
+    up_dashboard("cluster-", server, port, url)
     cluster.report()
-    proxies.report_proxies(all_proxies())
+    report_others()
     say(f"\nTry: redis-cli -c -p {port} SET greeting hello\n"
         f"     redis-cli --cluster check 127.0.0.1:{port}\n"
         f"     redis-cli -p {port} CLUSTER NODES\n"
@@ -140,10 +149,20 @@ def all_proxies() -> list[proxies.Proxy]:
     return proxies.in_front(VAR) + proxies.in_front(VAR, "cluster-")
 
 
+def all_dashboards() -> list[Dashboard]:
+    return [Dashboard(VAR), Dashboard(VAR, "cluster-")]
+
+
+def report_others() -> None:
+    proxies.report_proxies(all_proxies())
+    for dashboard in all_dashboards():
+        dashboard.report()
+
+
 def down_command(_: list[str]) -> int:
     """Proxies first, then Sentinels and replicas: they would replace a primary."""
-    members: list[Member] = [*all_proxies(), *Sites(VAR).members, *reversed(Cluster(VAR).members),
-                             *reversed(Group(VAR).members)]
+    members: list[Member] = [*all_dashboards(), *all_proxies(), *Sites(VAR).members,
+                             *reversed(Cluster(VAR).members), *reversed(Group(VAR).members)]
     for member in [each for each in members if each.folder.exists()] or members[-3:]:
         pid = member.stop()
         say(f"{member.name}: stopped (pid {pid})" if pid else f"{member.name}: not running")
@@ -158,5 +177,5 @@ def status_command(_: list[str]) -> int:
     is_well = all([each.report() for each in others])
     if not others or any(member.pid() for member in group.members):
         is_well = group.report() and is_well
-    proxies.report_proxies(all_proxies())
+    report_others()
     return 0 if is_well else 1

@@ -1,5 +1,12 @@
 """What ./dev needs of Debian: the sections of tools/packages.txt, installed by tools/install."""
+import shutil
+
 from .common import ROOT, DevError, run
+
+
+def install_for_tests() -> None:
+    """A Node of another origin brings its own npm, and Debian's cannot stand beside it."""
+    install("run", "test", *(() if shutil.which("npm") else ("node",)))
 
 
 def install(*sections: str) -> None:

@@ -139,7 +139,7 @@ def process_part(name: str, files: list[Path], options: argparse.Namespace) -> P
     words = [sys.executable, "tests/run.py", *files]
     words += ["--filter", options.filter] if options.filter else []
     needed = ["banyan-server", "banyan-proxy", "banyan-history", "banyan-places",
-              "banyan-client-driver", "banyan-installed"]
+              "banyan-dashboard", "banyan-client-driver", "banyan-installed"]
     return Part(name, counted(name, words), {"release": needed})
 
 
@@ -241,7 +241,7 @@ def test_command(words: list[str]) -> int:
     watch = Stopwatch()
     total = Tally()
     try:
-        packages.install("run", "test")
+        packages.install_for_tests()
         parts = [part for part in all_parts(options)
                  if not options.names or any(name in part.name for name in options.names)]
         if options.list:

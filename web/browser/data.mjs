@@ -47,6 +47,18 @@ await browse(async (open, shot) => {
   await value.getByRole("button", { name: "Delete the key" }).click();
   await value.getByText("There is no such key.").waitFor();
 
+  for (const [name, wanted] of [["100%", "a\r\nb\r\n0"], ["mixed", "a\rb\n\0"]]) {
+    await page.evaluate((hash) => (location.hash = hash), `=${name}`);
+    await value.getByRole("heading", { name }).waitFor();
+    await value.getByRole("button", { name: "Edit" }).click();
+    await editor.getByRole("textbox").press("Control+End");
+    await page.keyboard.type(name === "mixed" ? "00" : "0");
+    await editor.getByRole("button", { name: "Save" }).click();
+    await editor.waitFor({ state: "detached" });
+    const saved = await page.request.post("/api/data/read", { data: { key: name } });
+    assert.equal((await saved.json()).elements[0].value, wanted, "the ends of lines stay");
+  }
+
   await page.getByRole("textbox", { name: "Key" }).fill("session:1?");
   await page.getByRole("button", { name: "Search" }).click();
   const found = page.getByRole("region", { name: "Found" });

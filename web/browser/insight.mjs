@@ -15,12 +15,21 @@ await browse(async (open, shot) => {
   await panel.getByText(/same settings|Setting/).last().waitFor();
   await show("Slow log");
   await panel.getByText(/No command was slow|Took/).waitFor();
+  page.removeAllListeners("console"); // Chromium reports each refusal there
   await show("Console");
-  await page.keyboard.type('SET greeting "two words"\n');
+  const command = panel.getByRole("combobox", { name: "Command" });
+  await command.pressSequentially("SET greeting early\n");
+  await panel.getByText("Allow changes first").waitFor();
+  await panel.getByRole("checkbox", { name: "Allow changes" }).check();
+  await command.pressSequentially('SET greeting "two words"\n');
   await panel.getByText("+OK").waitFor();
-  await page.keyboard.type("GET greeting\n");
-  await panel.getByText('"two words"', { exact: false }).last().waitFor();
+  await page.keyboard.type("FLUSHALL\n");
+  await panel.getByRole("button", { name: "Run it", disabled: true }).waitFor();
+  for (let i = 0; i < 10; ++i) await page.keyboard.press("Enter");
   await shot(page, "console");
+  await show("Leave it");
+  await page.keyboard.type("GET greeting\n");
+  await panel.getByText(/> GET greeting\s+"two words"/).waitFor();
   const path = new URL(page.url()).pathname;
   await shot(await open("dark", 1280, 720, path), "node-dark");
   await checkSmall(open, shot, path, "node-small");

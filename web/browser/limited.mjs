@@ -19,7 +19,8 @@ await browse(async (open, shot) => {
   await show("Latency");
   await panel.getByRole("cell", { name: "info", exact: true }).waitFor();
   await show("Console");
-  await page.keyboard.type("GET greeting\n");
+  await panel.getByRole("checkbox", { name: "Allow changes" }).check();
+  await panel.getByRole("combobox", { name: "Command" }).pressSequentially("GET greeting\n");
   await panel.getByText('"hello"').waitFor();
   await page.keyboard.type("SET greeting bye\n");
   await panel.getByText("no permissions to run the 'set' command").waitFor();

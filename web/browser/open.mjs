@@ -20,9 +20,9 @@ function replaceEvents(told) {
 
 export async function browse(use) {
   const browser = await chromium.launch({
-    executablePath: "/usr/bin/chromium",
+    executablePath: "/usr/bin/chromium-headless-shell",
     // It speaks to the dashboard alone.
-    args: ["--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"],
+    args: ["--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1", "--disable-gpu"],
   });
   // `told`: in the place of what the dashboard tells of its servers.
   const open = async (colorScheme, width, height, path = "/", told = null) => {
@@ -34,7 +34,7 @@ export async function browse(use) {
     });
     if (told) await context.addInitScript(replaceEvents, told);
     const page = await context.newPage();
-    page.setDefaultTimeout(15_000);
+    page.setDefaultTimeout(60_000);
     page.on("pageerror", (error) => assert.fail(`${error}`));
     page.on("console", (message) => message.type() === "error" && assert.fail(message.text()));
     await page.goto(url + path);
@@ -43,8 +43,10 @@ export async function browse(use) {
   };
   const shot = async (page, name) => {
     await page.screenshot({ path: `${folder}/${name}.png`, fullPage: true });
-    await page.evaluate(axe.source);
-    const { violations } = await page.evaluate(() => globalThis.axe.run());
+    if (!(await page.evaluate(() => "axe" in globalThis))) await page.evaluate(axe.source);
+    const violations = await page.evaluate(
+      async () => (await globalThis.axe.run({ resultTypes: ["violations"] })).violations,
+    );
     const serious = violations.filter((each) => ["serious", "critical"].includes(each.impact));
     const text = serious.map((each) => `${each.help}: ${each.nodes.map((node) => node.html)}`);
     assert.deepEqual(text, [], name);

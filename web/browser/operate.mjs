@@ -21,7 +21,7 @@ await browse(async (open, shot) => {
   await start.click();
   await dialog.waitFor({ state: "hidden" });
   await page.keyboard.type("ga");
-  await page.getByText(/: done\. .* is the primary/).waitFor({ timeout: 30_000 });
+  await page.getByText(/: done\. .* is the primary/).waitFor();
   await shot(page, "promoted");
   await checkSmall(open, shot, "/activity", "small-activity");
 });

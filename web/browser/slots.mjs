@@ -14,14 +14,23 @@ await browse(async (open, shot) => {
   const dialog = page.getByRole("dialog", { name: "Operation" });
   await dialog.getByText("CLUSTER MIGRATESLOTS").waitFor();
   await shot(page, "slots-plan");
+  // Else the move might end before a slow browser has found the button.
+  const command = (...words) => page.request.post("/api/command", { data: { node: other.primary, words } });
+  await command("CLIENT", "PAUSE", "200000", "WRITE");
   await dialog.getByRole("button", { name: "Start" }).click();
+  await dialog.waitFor({ state: "detached" });
   await page.keyboard.type("ga");
   const job = page.getByRole("listitem").filter({ hasText: "Move 5000 slots" });
   await job.getByRole("button", { name: "Pause" }).click();
+  await job.getByRole("button", { name: "Continue" }).waitFor();
+  await command("CLIENT", "UNPAUSE");
   await job.getByText(/: paused\. \d+ of 5000 slots have moved/).waitFor();
+  await job.getByRole("button", { name: "Cancel" }).click();
+  await job.getByText("Nothing is lost").waitFor();
   await shot(page, "slots-paused");
+  await job.getByRole("button", { name: "Keep it" }).click();
   await job.getByRole("button", { name: "Continue" }).click();
-  await job.getByText(/: done\. 5000 of 5000 slots/).waitFor({ timeout: 40_000 });
+  await job.getByText(/: done\. 5000 of 5000 slots/).waitFor();
   await page.keyboard.type("gs");
   const rows = page.getByRole("row").filter({ hasText: "Group" });
   await rows.getByRole("cell", { name: /^104\d\d$/ }).waitFor();
@@ -29,7 +38,7 @@ await browse(async (open, shot) => {
   await job.getByRole("button", { name: "Undo" }).click();
   await dialog.getByText("Move 5000 slots to").waitFor();
   await dialog.getByRole("button", { name: "Start" }).click();
-  await page.getByText(/: done\. 5000 of 5000 slots/).nth(1).waitFor({ timeout: 40_000 });
+  await page.getByText(/: done\. 5000 of 5000 slots/).nth(1).waitFor();
   await shot(await open("dark", 1280, 720, "/slots"), "slots-dark");
   await checkSmall(open, shot, "/slots", "slots-small");
 });

@@ -9,7 +9,8 @@ function makeNode(address, role, more = {}) {
   return {
     address, role, state: "up", since: now, error: "", primary: "", linked: true, loading: false,
     behind_bytes: role === "replica" ? 0 : null, memory_bytes: 5e8, memory_max_bytes: 1e9,
-    requests_per_s: 1000, clients: 9, keys: 1e6, version: "Banyan 1", started: now - 1e7, ...more,
+    requests_per_s: 1000, clients: 9, keys: 1e6, version: "Banyan 1", started: now - 1e7,
+    zone: "", ...more,
   };
 }
 

@@ -21,8 +21,8 @@ await browse(async (open, shot) => {
   await checkKeys(page);
   await shot(page, "light");
   console.log("kill");
-  await page.getByRole("link", { name: /is the new primary/ }).waitFor({ timeout: 60_000 });
-  await page.getByRole("img", { name: /, down/ }).first().waitFor({ timeout: 20_000 });
+  await page.getByRole("link", { name: /is the new primary/ }).waitFor();
+  await page.getByRole("img", { name: /, down/ }).first().waitFor();
   await shot(page, "light-failure");
   await page.keyboard.type("ga");
   await shot(page, "light-activity");

@@ -23,7 +23,12 @@ const INTERVAL_MS = 2000;
 
 function keyInUrl(): Bytes | null {
   if (location.hash.length < 2) return null;
-  const name = decodeURIComponent(location.hash.slice(2));
+  let name = location.hash.slice(2);
+  try {
+    name = decodeURIComponent(name);
+  } catch {
+    // A person has typed it: "100%".
+  }
   return location.hash[1] === "x" ? { hex: name } : name;
 }
 

@@ -2,8 +2,9 @@
 // differ in its group; and a console.
 import { useContext, useEffect, useRef, useState } from "preact/hooks";
 import type { ComponentChildren } from "preact";
-import { may, post } from "./api";
+import { Refusal, may, post } from "./api";
 import { Session } from "./operation";
+import type { Node } from "./store";
 import * as text from "./text";
 import { shownBytes } from "./text";
 import type { Bytes } from "./text";
@@ -123,7 +124,40 @@ const wordsOf = (line: string) =>
     (found) => found[1]?.replace(/\\(.)/g, "$1") ?? found[2] ?? found[3]!,
   );
 
-function Console({ node }: { node: string }) {
+interface Doubt {
+  line: string;
+  why: string;
+}
+
+// To lose all keys, one types their number: a fixed word would become a reflex.
+function Confirm(props: { doubt: Doubt; keys: number | null; answer: (is: boolean) => void }) {
+  const [keys] = useState(props.keys ?? 0);
+  const [typed, setTyped] = useState("");
+  const isFlush = /^flush(all|db)$/i.test(wordsOf(props.doubt.line)[0] ?? "");
+  return (
+    <div class="theirs line" role="alert">
+      <span><code>{props.doubt.line}</code>: {props.doubt.why}</span>
+      {isFlush && (
+        <label>
+          {`Type ${keys}, the number of its keys `}
+          <input value={typed} onInput={(event) => setTyped(event.currentTarget.value)} />
+        </label>
+      )}
+      <button type="button" onClick={() => props.answer(false)}>Leave it</button>
+      <button
+        type="button"
+        disabled={isFlush && typed !== `${keys}`}
+        onClick={() => props.answer(true)}
+      >
+        Run it
+      </button>
+    </div>
+  );
+}
+
+function Console({ node, keys }: { node: string; keys: number | null }) {
+  const [writes, setWrites] = useState(false);
+  const [doubt, setDoubt] = useState<Doubt | null>(null);
   const [lines, setLines] = useState<string[]>([]);
   const [names, setNames] = useState<string[]>([]);
   const input = useRef<HTMLInputElement>(null);
@@ -134,15 +168,27 @@ function Console({ node }: { node: string }) {
     );
     input.current?.focus();
   }, []);
+  const send = (line: string, allow: string) => {
+    const show = (reply: string) => setLines((last) => [...last.slice(-200), `> ${line}`, reply]);
+    setDoubt(null);
+    post<{ reply: string }>("/api/command", { node, words: wordsOf(line), allow }).then(
+      (told) => show(told.reply),
+      (why: Refusal) => {
+        const needs = (why.reply as { needs?: string } | null)?.needs;
+        if (needs === "all") return setDoubt({ line, why: why.message });
+        show(why.message + (needs ? " Allow changes first." : ""));
+      },
+    );
+  };
   const run = (event: Event) => {
     event.preventDefault();
-    const line = input.current!.value;
-    const show = (reply: string) => setLines((last) => [...last.slice(-200), `> ${line}`, reply]);
-    post<{ reply: string }>("/api/command", { node, words: wordsOf(line) }).then(
-      (told) => show(told.reply),
-      (why: Error) => show(why.message),
-    );
+    if (input.current!.value.trim()) send(input.current!.value, writes ? "write" : "read");
     input.current!.value = "";
+  };
+  const answer = (isWanted: boolean) => {
+    if (isWanted) send(doubt!.line, "all");
+    setDoubt(null);
+    input.current!.focus();
   };
   return (
     <>
@@ -151,6 +197,10 @@ function Console({ node }: { node: string }) {
         <input ref={input} class="command" aria-label="Command" list="commands" />
         <datalist id="commands">{names.map((name) => <option key={name} value={name} />)}</datalist>
       </form>
+      {doubt && <Confirm key={doubt.line} doubt={doubt} keys={keys} answer={answer} />}
+      <label class="line">
+        <input type="checkbox" checked={writes} onChange={() => setWrites(!writes)} /> Allow changes
+      </label>
     </>
   );
 }
@@ -163,7 +213,7 @@ const PARTS = {
   Console,
 };
 
-export function Insight({ node }: { node: string }) {
+export function Insight({ node }: { node: Node }) {
   const { user } = useContext(Session);
   const [chosen, choose] = useState<keyof typeof PARTS | null>(null);
   const needs = { "Slow log": "read", Console: "edit" } as const;
@@ -187,7 +237,7 @@ export function Insight({ node }: { node: string }) {
           );
         })}
       </div>
-      {Part && <Part key={`${node} ${chosen}`} node={node} />}
+      {Part && <Part key={`${node.address} ${chosen}`} node={node.address} keys={node.keys} />}
     </>
   );
 }

@@ -83,12 +83,16 @@ const LABELS = { pause: "Pause", continue: "Continue", cancel: "Cancel", undo: "
 export function Jobs({ jobs }: { jobs: Job[] }) {
   const { plan } = useContext(Session);
   const [error, setError] = useState("");
+  const [asked, ask] = useState(0); // the job that may be cancelled
   const act = (job: Job, action: Job["actions"][number]) => {
     const path = `/api/jobs/${action}`;
     if (action === "undo") return plan({ path, fields: { job: job.number } });
+    if (action === "cancel" && asked !== job.number) return ask(job.number);
+    ask(0);
     setError("");
     post(path, { job: job.number }).catch((why: Error) => setError(why.message));
   };
+  const isAsked = (job: Job, action: string) => action === "cancel" && asked === job.number;
   if (jobs.length === 0) return null;
   return (
     <ul class="jobs" aria-label="Operations" aria-live="polite">
@@ -106,10 +110,16 @@ export function Jobs({ jobs }: { jobs: Job[] }) {
             <Action
               key={action}
               role="operate"
-              label={LABELS[action]}
-              run={() => act(job, action)}
+              label={isAsked(job, action) ? "Keep it" : LABELS[action]}
+              run={() => (isAsked(job, action) ? ask(0) : act(job, action))}
             />
           ))}
+          {asked === job.number && job.actions.includes("cancel") && (
+            <p role="alert">
+              Slots that have moved stay there, all others where they are. Nothing is lost.{" "}
+              <Action role="operate" label="Cancel the move" run={() => act(job, "cancel")} />
+            </p>
+          )}
         </li>
       ))}
     </ul>

@@ -6,6 +6,7 @@ import type { User } from "./api";
 import { Data } from "./data";
 import { Jobs, PlanDialog, Session } from "./operation";
 import type { Request } from "./operation";
+import { Troubles } from "./servers";
 import { Slots } from "./slots";
 import { empty, listen } from "./store";
 import type { Store } from "./store";
@@ -64,7 +65,9 @@ function useKeys(go: (path: string) => void, search: () => void, help: () => voi
     let isAfterG = false;
     const onKey = (event: KeyboardEvent) => {
       if (event.ctrlKey || event.metaKey || event.altKey || localStorage[KEYS_OFF]) return;
-      if ((event.target as Element).matches("input, textarea, select")) return;
+      // A dialog that has just closed keeps the focus until the next frame.
+      const target = event.target as Element;
+      if (target.matches("input, textarea, select") && !target.closest("dialog:not([open])")) return;
       const view = VIEWS.find((each) => isAfterG && each.key === event.key);
       isAfterG = event.key === "g";
       if (view) return go(view.path);
@@ -126,7 +129,8 @@ function Page() {
 
   const jump = (event: Event) => {
     event.preventDefault();
-    const found = [...store.nodes.keys()].sort().find((address) => address.includes(filter));
+    const wanted = input.current!.value;
+    const found = [...store.nodes.keys()].sort().find((address) => address.includes(wanted));
     if (found) go(nodeLink(found));
     setFilter("");
     input.current?.blur();
@@ -179,6 +183,7 @@ function Page() {
             values.
           </p>
         )}
+        {store.summary && <Troubles store={store} />}
         {path !== "/activity" && <Jobs jobs={store.jobs.filter((job) => job.ended === 0)} />}
         <View store={store} path={path} filter={filter} />
       </main>

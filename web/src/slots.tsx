@@ -1,8 +1,9 @@
 // The slots of a cluster, or of groups behind proxies: their owners, their cost, and moving them.
 // A tidy cluster looks like a staircase; a piece of a bar is a slot, the heaviest first.
 import { useContext, useEffect, useState } from "preact/hooks";
-import { get } from "./api";
+import { get, post } from "./api";
 import { Action, Session } from "./operation";
+import { Field, hasMap } from "./servers";
 import type { Group, Store } from "./store";
 import * as text from "./text";
 
@@ -98,6 +99,11 @@ function Move({ store, slots, choose }: MoveProps) {
         disabled={slots.trim() === ""}
         run={() => plan({ path: "/api/slots/move", fields: { slots, to: target } })}
       />
+      <Action
+        role="operate"
+        label="Balance"
+        run={() => plan({ path: "/api/slots/balance", fields: {} })}
+      />
     </form>
   );
 }
@@ -107,7 +113,12 @@ export function Slots({ store }: { store: Store }) {
   const [metric, setMetric] = useState(0);
   const [chosen, choose] = useState("");
   const all = store.summary!.slots;
-  const groups = store.summary!.groups.filter((group) => group.slots.length > 0);
+  const groups = store.summary!.groups;
+  const [refusal, setRefusal] = useState("");
+  const remove = (group: string) => {
+    setRefusal("");
+    post("/api/groups/remove", { group }).catch((why: Error) => setRefusal(why.message));
+  };
   const name = load?.metrics[metric] ?? "key-count";
   const costOf = new Map(load?.slots.map((slot) => [slot[0]!, slot[metric + 1] ?? 0]));
   const rows = groups.map((group) => {
@@ -132,7 +143,7 @@ export function Slots({ store }: { store: Store }) {
           </select>
         </label>
       )}
-      <div class="scroll">
+      <div class="scroll" tabIndex={0}>
         <table class="slots">
           <thead>
             <tr>
@@ -150,7 +161,7 @@ export function Slots({ store }: { store: Store }) {
                 <th scope="row" title={group.primary}>{group.name}</th>
                 <td class="number">{count}</td>
                 <td title={text.slots(group.slots)}><Owned group={group} slots={all} /></td>
-                <td class="number">{load ? shown(name, total) : "–"}</td>
+                <td class="number">{load?.metrics.length ? shown(name, total) : "–"}</td>
                 <td><Bar costs={costs.map((cost) => cost[1])} most={most} /></td>
                 <td>
                   {costs.slice(0, 3).map(([slot, cost]) => (
@@ -158,12 +169,25 @@ export function Slots({ store }: { store: Store }) {
                       {`${slot}: ${shown(name, cost)}`}
                     </button>
                   ))}
+                  {count === 0 && hasMap(store) && (
+                    <Action role="operate" label="Remove the group" run={() => remove(group.name)} />
+                  )}
                 </td>
               </tr>
             ))}
           </tbody>
         </table>
       </div>
+      {refusal && <p role="alert">{refusal}</p>}
+      {hasMap(store) && (
+        <Field
+          role="operate"
+          name="Empty group"
+          example="redis://10.0.0.3"
+          label="Add the group"
+          run={(url) => post("/api/groups/add", { url })}
+        />
+      )}
     </>
   );
 }

@@ -16,6 +16,7 @@ export interface Node {
   clients: number | null;
   keys: number | null;
   version: string;
+  zone: string;
   started: number | null;
 }
 

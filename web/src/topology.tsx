@@ -49,18 +49,22 @@ function Marks({ store }: { store: Store }) {
   );
 }
 
-// A row for each group, a column for each machine: one sees what the loss of one would take.
+// A row for each group, a column for each zone or machine: one sees what the loss of one would take.
 export function Topology({ store }: { store: Store }) {
   const groups = store.summary!.groups;
   if (groups.length > GROUPS_MAX) return <Marks store={store} />;
   const all = groups.flatMap((group) => group.nodes);
-  const machines = [...new Set(all.map(machineOf))].sort();
+  const zoneOf = (address: string) => store.nodes.get(address)?.zone ?? "";
+  const hasZones = new Set(all.map(zoneOf).filter(Boolean)).size > 1;
+  const columnOf = (address: string) =>
+    hasZones ? `zone ${zoneOf(address) || "unknown"}` : machineOf(address);
+  const machines = [...new Set(all.map(columnOf))].sort();
   const isByMachine = machines.length > 1 && machines.length <= MACHINES_MAX;
   const width = Math.max(1, ...groups.map((group) => group.nodes.length));
   const columns = isByMachine ? machines : Array.from({ length: width }, (_, i) => `${i + 1}`);
   const placesOf = (group: Group, column: number) =>
     isByMachine
-      ? group.nodes.filter((address) => machineOf(address) === columns[column])
+      ? group.nodes.filter((address) => columnOf(address) === columns[column])
       : group.nodes.slice(column, column + 1);
   const hasSlots = groups.some((group) => group.slots.length > 0);
   const hasTrace = groups.some(isFresh);
@@ -85,7 +89,8 @@ export function Topology({ store }: { store: Store }) {
                 <td key={name}>
                   {placesOf(group, column).map((address) => {
                     const node = store.nodes.get(address);
-                    const label = isByMachine ? address.slice(address.lastIndexOf(":")) : address;
+                    const port = address.slice(address.lastIndexOf(":"));
+                    const label = isByMachine && !hasZones ? port : address;
                     return node && <Place key={address} node={node} label={label} />;
                   })}
                 </td>

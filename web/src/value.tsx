@@ -32,7 +32,19 @@ const isHex = (value: unknown) => typeof value === "object" && value !== null &&
 
 // What a text in an editor stands for: the bytes of a value that was shown as hex stay hex.
 const written = (content: string, like: unknown): Bytes =>
-  isHex(like) ? { hex: content.replace(/\s/g, "") } : content;
+  isHex(like) ? { hex: content.replace(/\s/g, "") }
+  : hasCrLf(like) ? content.replace(/\r?\n/g, "\r\n")
+  : content;
+
+// Editors of browsers know one end of a line. A text whose lines all end in CR LF gets that back;
+// any other with a CR is edited in hex.
+const hasCrLf = (value: unknown) =>
+  typeof value === "string" && value.includes("\r") && !/\r(?!\n)|(?<!\r)\n/.test(value);
+function editable(value: Bytes): Bytes {
+  if (typeof value !== "string" || !value.includes("\r") || hasCrLf(value)) return value;
+  const bytes = [...new TextEncoder().encode(value)];
+  return { hex: bytes.map((byte) => byte.toString(16).padStart(2, "0")).join("") };
+}
 
 interface EditorProps {
   type: string;
@@ -44,11 +56,12 @@ interface EditorProps {
 function Editor({ type, element, save, close }: EditorProps) {
   const isNew = element.version === "";
   const [name, setName] = useState(shownBytes(element.name));
-  const [value, setValue] = useState(shownBytes((element.value ?? "") as Bytes));
+  const before = editable((element.value ?? "") as Bytes);
+  const [value, setValue] = useState(shownBytes(before));
   const [theirs, setTheirs] = useState<Theirs | null>(null);
   const [error, setError] = useState("");
   const store = (version: string) =>
-    void save(isNew ? name : element.name, written(value, element.value), version).then(
+    void save(isNew ? name : element.name, written(value, before), version).then(
       close,
       (refusal: Refusal) => {
         setError(refusal.message);
@@ -73,7 +86,7 @@ function Editor({ type, element, save, close }: EditorProps) {
       )}
       {type !== "set" && (
         <label>
-          {`${VALUE_OF[type] ?? "Value"}${isHex(element.value) ? ", in hex" : ""} `}
+          {`${VALUE_OF[type] ?? "Value"}${isHex(before) ? ", in hex" : ""} `}
           <textarea
             rows={Math.min(12, value.split("\n").length + 1)}
             value={value}

@@ -4,6 +4,7 @@ import { Charts } from "./charts";
 import { Insight } from "./insight";
 import { Mark, stateOf } from "./marks";
 import { Action, Session } from "./operation";
+import { NewReplica, Proxies } from "./servers";
 import type { Entry, Node, Problem, Store } from "./store";
 import * as text from "./text";
 import { Sentinels, Topology, nodeLink } from "./topology";
@@ -74,11 +75,12 @@ export function Overview({ store }: { store: Store }) {
       <Charts activity={store.activity} />
       <Topology store={store} />
       <Sentinels store={store} />
+      <Proxies />
     </>
   );
 }
 
-function Panel({ node, activity }: { node: Node; activity: Entry[] }) {
+function Panel({ node, store }: { node: Node; store: Store }) {
   const { plan } = useContext(Session);
   const promote = () => plan({ path: "/api/promote", fields: { node: node.address } });
   const facts = [
@@ -90,6 +92,7 @@ function Panel({ node, activity }: { node: Node; activity: Entry[] }) {
     ["Requests", `${text.count(node.requests_per_s)}/s`],
     ["Clients", text.count(node.clients)],
     ["Keys", text.count(node.keys)],
+    ["Zone", node.zone],
     ["Version", node.version],
     ["Started", node.started === null ? "" : text.clock(node.started)],
   ].filter(([, value]) => value !== "");
@@ -104,11 +107,14 @@ function Panel({ node, activity }: { node: Node; activity: Entry[] }) {
           </div>
         ))}
       </dl>
-      {node.role !== "sentinel" && <Charts node={node.address} activity={activity} />}
+      {node.role !== "sentinel" && <Charts node={node.address} activity={store.activity} />}
       {node.role === "replica" && (
         <Action role="operate" label="Promote" run={promote} disabled={node.state !== "up"} />
       )}
-      {node.role !== "sentinel" && node.state === "up" && <Insight node={node.address} />}
+      {node.role === "primary" && node.state === "up" && store.summary!.kind !== "cluster" && (
+        <NewReplica primary={node.address} />
+      )}
+      {node.role !== "sentinel" && node.state === "up" && <Insight node={node} />}
     </section>
   );
 }
@@ -125,7 +131,7 @@ export function Nodes({ store, chosen, filter }: { store: Store; chosen: string;
   const panel = store.nodes.get(chosen);
   return (
     <>
-      {panel && <Panel node={panel} activity={store.activity} />}
+      {panel && <Panel node={panel} store={store} />}
       {chosen && !panel && <p>There is no node {chosen}.</p>}
       <div class="scroll">
         <table class="nodes">
@@ -170,8 +176,7 @@ export function Activity({ entries }: { entries: Entry[] }) {
   if (entries.length === 0)
     return (
       <p>
-        Nothing has happened since the dashboard started. New primaries and silent nodes will stand
-        here.
+        Nothing has happened to the nodes. New primaries and silent nodes will stand here.
       </p>
     );
   return (
