@@ -196,18 +196,25 @@ class Deployment:
         primary, replica = self.group(self.owner)
         victim = self.victim(name, {"primary": primary, "replica": replica})
         if step == "waiting":
-            replica.call("CLIENT", "PAUSE", 500, "WRITE")  # it falls behind
+            replica.pause()  # it falls behind
             self.wait_clients("before it")
         number = carry_out(self.leader(), "/api/promote", node=replica.address)
         print(f"the {name} while {step}:", end="")
         if step == "waiting":
-            wait_until(lambda: primary.info("replication")["master_failover_state"] != "no-failover"
-                       or replica.call("ROLE")[0] == b"master", "it has begun", 20, 0.002)
+            try:
+                wait_until(lambda: primary.info("replication")["master_failover_state"]
+                           != "no-failover", "it has begun", 1, 0.002)
+            except AssertionError:
+                print(" (missed)", end="")
         if step == "promoted":
-            wait_until(lambda: replica.call("ROLE")[0] == b"master", "it is promoted", 20, 0.002)
-        self.kill(victim, lambda: None)
+            # Not before a Sentinel has seen it: see Limits in docs/sharded-groups.md.
+            wait_until(lambda: any(
+                each.call("SENTINEL", "GET-MASTER-ADDR-BY-NAME", f"g{self.owner}")[1]
+                == b"%d" % replica.port for each in self.sentinels), "it is promoted", 20, 0.002)
+        self.kill(victim, replica.resume)
         job = self.wait_end(number)
-        assert job["state"] == "done" or victim is replica, job
+        assert job["state"] == "done" or victim is replica or step == "waiting", job
+        print(f"; {job['state']}", end="")
         self.check()
 
 

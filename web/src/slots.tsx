@@ -88,7 +88,7 @@ function Move({ store, slots, choose }: MoveProps) {
         <select value={target} onChange={(event) => setTo(event.currentTarget.value)}>
           {groups.map((group) => (
             <option key={group.primary} value={group.primary}>
-              {`${group.name}, ${group.primary}`}
+              {[...new Set([group.name, group.primary])].join(", ")}
             </option>
           ))}
         </select>

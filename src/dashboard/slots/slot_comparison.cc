@@ -16,7 +16,7 @@ namespace {
 // scores alike. `work` is about bytes.
 constexpr Bytes kPrints = R"(
 if redis.replicate_commands then redis.replicate_commands() end
-local sizes = {string='STRLEN', hash='HLEN', set='SCARD', zset='ZCARD', list='LLEN', stream='XLEN'}
+local sizes = {hash='HLEN', set='SCARD', zset='ZCARD', list='LLEN', stream='XLEN'}
 local work = 0
 local function short(text)
   work = work + #text + 100
@@ -43,9 +43,13 @@ local function sum_of(kind, key)
 end
 local function print_of(key)
   local kind, size, sum = redis.call('TYPE', key).ok, 0, 0
-  if sizes[kind] then size = redis.call(sizes[kind], key) end
-  if kind == 'string' then sum = short(redis.call('GETRANGE', key, 0, 65535))
-  elseif size > 0 and size <= 128 then sum = sum_of(kind, key) end
+  if kind == 'string' then
+    local start = redis.call('GETRANGE', key, '0', '65535')
+    size, sum = #start < 65536 and #start or redis.call('STRLEN', key), short(start)
+  elseif sizes[kind] then
+    size = redis.call(sizes[kind], key)
+    if size <= 128 then sum = sum_of(kind, key) end
+  end
   return string.format('%s %d %d %d', kind, size % 2147483647, sum % 2147483647,
                        math.min(redis.call('PTTL', key), 0))
 end
