@@ -85,14 +85,18 @@ def many_keys(nodes: Nodes) -> None:
     gc.disable()
     page.post("/api/data/count")
     times: dict[bool, list[float]] = {True: [], False: []}
-    for counts in (True, False) * 15:
+    for number, counts in enumerate((True, False) * 17):
+        if number == 4:  # by now the dashboard has seen that the server is busy
+            times = {True: [], False: []}
+            before, started = page.post("/api/data/tree")["keys"], time.monotonic()
         (page.resume if counts else page.pause)()
-        time.sleep(0.2 if not counts else 0)
         end = time.monotonic() + 0.5
         while (begun := time.monotonic()) < end:
             client.call("GET", f"shop:3:{random.randrange(1_000_000)}")
             times[counts].append(time.monotonic() - begun)
         page.resume()
+    rate = (page.post("/api/data/tree")["keys"] - before) * 2 / (time.monotonic() - started)
+    print(f"{rate:.0f} keys/s beside the client")
     for counts, each in times.items():
         cuts = statistics.quantiles(each, n=1000)
         print(f"{'with' if counts else 'without'} the count: {len(each)} requests, p50 "
@@ -101,7 +105,7 @@ def many_keys(nodes: Nodes) -> None:
     before, begun = page.post("/api/data/tree")["keys"], time.monotonic()
     wait_until(lambda: not page.post("/api/data/tree")["is_running"], "all are counted", 900, 1)
     tree = page.post("/api/data/tree", prefix="shop:")
-    print(f"{(tree['keys'] - before) / (time.monotonic() - begun):.0f} keys/s; counted: "
+    print(f"{(tree['keys'] - before) / (time.monotonic() - begun):.0f} keys/s alone; counted: "
           f"{[each['keys'] for each in tree['prefixes']]}")
 
 

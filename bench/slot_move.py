@@ -3,7 +3,8 @@
 
 Requests are sent at a fixed rate, whether replies come or not, over four connections to two
 proxies: half of them read keys, half count, and each reply is checked. A request's time runs from
-when it was due. "Late" is how long this program itself had to wait for a processor.
+when it was due. "Late" is the part of this program: it waits for a processor, and twice a second
+for the dashboard.
 
 Programs are those of BANYAN_SERVER, BANYAN_PROXY and BANYAN_DASHBOARD, or of the release build."""
 import argparse

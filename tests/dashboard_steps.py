@@ -1,5 +1,5 @@
 """Each part of a deployment is killed at each step of a move of slots and of a promotion, with each
-kind of store. It takes a quarter of an hour: tests/run.py tests/dashboard_steps.py
+kind of store. It takes some minutes: tests/run.py tests/dashboard_steps.py
 
 Afterwards all servers have one map, each key is at its owner alone, and no count is lost, but for
 the last one of each client at a primary that was killed: its replica is told behind the client."""
@@ -207,7 +207,7 @@ class Deployment:
             except AssertionError:
                 print(" (missed)", end="")
         if step == "promoted":
-            # Not before a Sentinel has seen it: see Limits in docs/sharded-groups.md.
+            # Not before a Sentinel has seen it: see Limits in docs/dashboard.md.
             wait_until(lambda: any(
                 each.call("SENTINEL", "GET-MASTER-ADDR-BY-NAME", f"g{self.owner}")[1]
                 == b"%d" % replica.port for each in self.sentinels), "it is promoted", 20, 0.002)

@@ -58,22 +58,26 @@ void KeyWalks::scan(const std::shared_ptr<Walk>& walk, const std::string& addres
                     const std::string& cursor) {
   if (walk->is_stopped) return end(*walk, "");
   const Instant begun = loop_.precise_now();
-  client::Words words = {"SCAN", cursor, "COUNT", std::to_string(kKeysPerCall)};
+  const auto node = survey_.nodes().find(address);
+  const bool is_busy = node != survey_.nodes().end() && node->second.facts.requests > kBusyRequests;
+  const int count = is_busy ? kKeysPerCallIfBusy : kKeysPerCall;
+  client::Words words = {"SCAN", cursor, "COUNT", std::to_string(count)};
   if (!walk->pattern.empty()) words.insert(words.end(), {"MATCH", walk->pattern});
-  caller_.call(
-      address, {words}, [this, walk, address, begun](Result<std::vector<resp::Value>> replies) {
-        const bool is_whole = replies && (*replies)[0].items.size() == 2;
-        if (!is_whole)
-          return end(*walk,
-                     replies ? address + ": " + (*replies)[0].text : replies.error().describe());
-        std::vector<resp::Value>& parts = (*replies)[0].items;
-        walk->seen += kKeysPerCall;
-        if (!walk->is_stopped) walk->on_keys(owned_of(survey_, address, std::move(parts[1].items)));
-        if (parts[0].text == "0") return end(*walk, "");
-        loop_.call_after(
-            (loop_.precise_now() - begun) * kRest * running_,
-            [this, walk, address, next = parts[0].text] { scan(walk, address, next); });
-      });
+  caller_.call(address, {words},
+               [this, walk, address, begun, count](Result<std::vector<resp::Value>> replies) {
+                 const bool is_whole = replies && (*replies)[0].items.size() == 2;
+                 if (!is_whole)
+                   return end(*walk, replies ? address + ": " + (*replies)[0].text
+                                             : replies.error().describe());
+                 std::vector<resp::Value>& parts = (*replies)[0].items;
+                 walk->seen += count;
+                 if (!walk->is_stopped)
+                   walk->on_keys(owned_of(survey_, address, std::move(parts[1].items)));
+                 if (parts[0].text == "0") return end(*walk, "");
+                 loop_.call_after(
+                     (loop_.precise_now() - begun) * kRest * running_,
+                     [this, walk, address, next = parts[0].text] { scan(walk, address, next); });
+               });
 }
 
 }  // namespace banyan::dashboard

@@ -18,7 +18,9 @@ namespace banyan::dashboard {
 
 class KeyWalks {
  public:
-  static constexpr int kRest = 9, kKeysPerCall = 500;
+  // A request that meets a SCAN waits for it: 500 keys at once doubled a server's p99.
+  static constexpr int kRest = 9, kKeysPerCall = 100, kKeysPerCallIfBusy = 20;
+  static constexpr std::int64_t kBusyRequests = 2000;  // a second; more than a walk makes
 
   struct Walk {
     using OnKeys = std::function<void(const std::vector<resp::Value>& names)>;

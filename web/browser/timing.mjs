@@ -4,11 +4,13 @@ import { browse } from "./open.mjs";
 
 // Runs in the page, before its script.
 function note() {
-  new MutationObserver((_, observer) => {
-    if (document.querySelectorAll(".mark").length < 100) return;
-    observer.disconnect();
-    requestAnimationFrame(() => setTimeout(() => (globalThis.drawn = performance.now())));
-  }).observe(document, { childList: true, subtree: true });
+  globalThis.drawn = new Promise((resolve) =>
+    new MutationObserver((_, observer) => {
+      if (document.querySelectorAll(".mark").length < 100) return;
+      observer.disconnect();
+      requestAnimationFrame(() => setTimeout(() => resolve(performance.now())));
+    }).observe(document, { childList: true, subtree: true }),
+  );
 }
 
 await browse(async (open, shot) => {
@@ -19,7 +21,7 @@ await browse(async (open, shot) => {
     const page = await first.context().browser().newPage();
     await page.addInitScript(note);
     await page.goto(first.url());
-    times.push(Math.round(await (await page.waitForFunction(() => globalThis.drawn)).jsonValue()));
+    times.push(Math.round(await page.evaluate(() => globalThis.drawn)));
     await page.close();
   }
   console.log(`100 nodes are drawn after ${times.join(", ")} ms`);
