@@ -44,7 +44,8 @@ class Load:
         for _ in range(self.rate // 2000):
             counter = b"count:%d:%d" % (turn % len(self.lines), random.randrange(1000))
             self.counts[counter] += 1
-            requests.append(b"INCR %s\r\nSTRLEN key:%d\r\n" % (counter, random.randrange(self.keys)))
+            key = random.randrange(self.keys)
+            requests.append(b"INCR %s\r\nSTRLEN key:%d\r\n" % (counter, key))
             self.owed[line] += (due, b":%d" % self.counts[counter]), (due, b":100")
         line.sendall(b"".join(requests))
 
@@ -72,7 +73,8 @@ class Load:
         times = sorted(self.times)
         print(f"{name}: {turn / 1000:.1f} s, {len(times) / (time.monotonic() - begun):.0f} "
               f"requests/s, {self.wrong} wrong, p99 {times[len(times) * 99 // 100] * 1000:.2f} ms, "
-              f"longest {times[-1] * 1000:.1f} ms; late by at most {late * 1000:.1f} ms", flush=True)
+              f"longest {times[-1] * 1000:.1f} ms; late by at most {late * 1000:.1f} ms",
+              flush=True)
         return times[len(times) * 99 // 100]
 
 

@@ -259,7 +259,7 @@ def start_sentinels(nodes: Nodes, pairs: list[tuple[Node, Node]]) -> list[Node]:
 def check_fault(nodes: Nodes, fault: Callable[[Dashboard, Proxy, list[tuple[Node, Node]]], None],
                 is_failover: bool = False) -> None:
     """It comes in the midst of a move. Afterwards the move ends, and no count is lost; but a
-    failover may lose the last write of a client. All that had two copies before is there in any case."""
+    failover may lose the last write of a client. All that had two copies is there in any case."""
     pairs = start_pairs(nodes)
     sentinel = start_sentinels(nodes, pairs)[0]
     urls = [f"redis+sentinel://{sentinel.address}/g{number}" for number in range(2)]

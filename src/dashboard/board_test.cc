@@ -133,6 +133,15 @@ TEST_F(SentinelGroup, needs_a_replica_in_step) {
   EXPECT_TRUE(all.has_problem("g has no replica that could take over"));
 }
 
+TEST_F(SentinelGroup, slots_are_not_moved_from_a_primary_that_the_sentinels_have_replaced) {
+  all.later();
+  EXPECT_EQ(all.survey().primary_of("g"), "10.0.0.1:6379");
+  all.silent("10.0.0.2:6379");
+  all.watched({{"ip", "10.0.0.2", "port", "6379", "flags", "master", "quorum", "2"}}, false);
+  all.later();
+  EXPECT_EQ(all.survey().primary_of("g"), "");
+}
+
 TEST_F(SentinelGroup, a_failover_is_told) {
   all.later();
   all.silent("10.0.0.1:6379");

@@ -67,7 +67,8 @@ function useKeys(go: (path: string) => void, search: () => void, help: () => voi
       if (event.ctrlKey || event.metaKey || event.altKey || localStorage[KEYS_OFF]) return;
       // A dialog that has just closed keeps the focus until the next frame.
       const target = event.target as Element;
-      if (target.matches("input, textarea, select") && !target.closest("dialog:not([open])")) return;
+      const isField = target.matches("input, textarea, select");
+      if (isField && !target.closest("dialog:not([open])")) return;
       const view = VIEWS.find((each) => isAfterG && each.key === event.key);
       isAfterG = event.key === "g";
       if (view) return go(view.path);

@@ -19,7 +19,8 @@ function usePoll<T>(path: string): T | null {
   return reply;
 }
 
-export const hasMap = (store: Store) => store.summary!.kind !== "cluster" && store.summary!.slots > 0;
+export const hasMap = (store: Store) =>
+  store.summary!.kind !== "cluster" && store.summary!.slots > 0;
 
 interface FieldProps {
   role: Role;

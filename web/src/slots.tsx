@@ -170,7 +170,11 @@ export function Slots({ store }: { store: Store }) {
                     </button>
                   ))}
                   {count === 0 && hasMap(store) && (
-                    <Action role="operate" label="Remove the group" run={() => remove(group.name)} />
+                    <Action
+                      role="operate"
+                      label="Remove the group"
+                      run={() => remove(group.name)}
+                    />
                   )}
                 </td>
               </tr>

@@ -49,7 +49,7 @@ function Marks({ store }: { store: Store }) {
   );
 }
 
-// A row for each group, a column for each zone or machine: one sees what the loss of one would take.
+// A row for each group, a column for each zone or machine: one sees what its loss would take.
 export function Topology({ store }: { store: Store }) {
   const groups = store.summary!.groups;
   if (groups.length > GROUPS_MAX) return <Marks store={store} />;

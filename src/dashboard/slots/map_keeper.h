@@ -46,7 +46,7 @@ class MapKeeper {
   void settle(std::uint64_t version, std::uint32_t group, OnTold on_told);
   // Call it often. Ends what a move has left unfinished, that of another dashboard after kInterval.
   void open_all();
-  // Only one that has nothing can be removed, and none that users have given.
+  // Only one that has no slots can be removed, and none that users have given.
   void add_group(const client::Origin& group, OnTold on_told);
   void remove_group(const std::string& name, OnTold on_told);
   void read();  // what the store has, if that is later
