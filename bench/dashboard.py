@@ -2,7 +2,8 @@
 """What the dashboard costs, and how soon another one leads.
 
 leader   the leading one of two is killed, and frozen, five times each, with etcd and ZooKeeper
-nodes    a cluster of 100 nodes: how soon the page is drawn, and the CPU that the polls cost them
+page     50 primaries with a replica each: how soon they are drawn
+nodes    a cluster of 100 nodes: the CPU that the polls cost them; it needs an idle machine
 keys     ten million keys are counted while a client asks the same server"""
 import argparse
 import gc
@@ -51,6 +52,16 @@ def cpu_percent(servers: list[Node], seconds: float) -> list[float]:
     return [(now - then) / seconds / 1e7 for now, then in zip(used(), before)]
 
 
+def drawing(nodes: Nodes) -> None:
+    servers = [nodes.banyan(threads=1, repl_diskless_sync_delay=0) for _ in range(100)]
+    for primary, replica in zip(servers[:50], servers[50:]):
+        replica.follow(primary)
+    page = start_dashboard(nodes, *map(url_of, servers[:50]))
+    wait_until(lambda: [node["state"] for node in page.deployment()["nodes"]] == ["up"] * 100,
+               "all are found", 60, 0.2)
+    print(start_browser(page, "timing").communicate(timeout=120)[0], end="")
+
+
 def many_nodes(nodes: Nodes) -> None:
     servers = [nodes.banyan(cluster_enabled="yes", cluster_node_timeout=120_000, threads=1,
                             repl_diskless_sync_delay=0) for _ in range(100)]
@@ -58,7 +69,6 @@ def many_nodes(nodes: Nodes) -> None:
     page = start_dashboard(nodes, url_of(servers[0]))
     wait_until(lambda: [node["state"] for node in page.deployment()["nodes"]] == ["up"] * 100,
                "all are found", 60, 0.2)
-    print(start_browser(page, "timing").communicate(timeout=120)[0], end="", flush=True)
     rounds = []
     for _ in range(2):
         *watched, own = cpu_percent([*servers, page], 6)
@@ -110,7 +120,7 @@ def many_keys(nodes: Nodes) -> None:
 
 
 def main() -> None:
-    parts = {"leader": leader, "nodes": many_nodes, "keys": many_keys}
+    parts = {"leader": leader, "page": drawing, "nodes": many_nodes, "keys": many_keys}
     arguments = argparse.ArgumentParser(description=__doc__,
                                         formatter_class=argparse.RawDescriptionHelpFormatter)
     arguments.add_argument("part", choices=parts)
