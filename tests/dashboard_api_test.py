@@ -2,7 +2,7 @@
 import json
 import re
 
-from lib.dashboard import Dashboard, start_dashboard, use_browser
+from lib.dashboard import BROWSER_LIMIT_S, Dashboard, start_dashboard, use_browser
 from lib.nodes import ROOT, Node, Nodes
 from lib.proxy import url_of
 from lib.wait import wait_until
@@ -99,6 +99,19 @@ def test_the_console_asks_for_the_role_that_a_command_needs(nodes: Nodes):
     assert '"command":"set","key":"k"' in log and "flushall" in log and "secret" not in log
 
 
+def test_the_console_does_no_more_than_it_is_allowed(nodes: Nodes):
+    server = nodes.redis()
+    page = start(nodes, server, 1)
+
+    def needs(allow: str, *words: str) -> str:
+        body = {"node": server.address, "words": words, "allow": allow}
+        return json.loads(page.fetch("/api/command", body=body)[1]).get("needs", "")
+    assert [needs("read", *words.split()) for words in (
+        "GET k", "INFO", "SET k v", "KEYS *", "FLUSHALL")] == ["", "", "write", "all", "all"]
+    assert (needs("write", "SET", "k", "v"), needs("write", "FLUSHALL")) == ("", "all")
+    assert server.call("DBSIZE") == 1
+
+
 def test_servers_that_allow_only_reading_in_a_browser(nodes: Nodes):
     server, users = nodes.redis(), nodes.folder / "users"
     server.call("SET", "greeting", "hello")
@@ -108,6 +121,9 @@ def test_servers_that_allow_only_reading_in_a_browser(nodes: Nodes):
     use_browser(page, "limited", "ann:secret@")
 
 
+test_servers_that_allow_only_reading_in_a_browser.limit_s = BROWSER_LIMIT_S
+
+
 def test_the_page_without_a_mouse(nodes: Nodes):
     primary, replica = nodes.banyan(), nodes.banyan()
     replica.follow(primary)
@@ -115,7 +131,7 @@ def test_the_page_without_a_mouse(nodes: Nodes):
     use_browser(start(nodes, primary, 2), "keyboard")
 
 
-test_the_page_without_a_mouse.limit_s = 120
+test_the_page_without_a_mouse.limit_s = BROWSER_LIMIT_S
 
 
 def test_what_a_node_tells_in_a_browser(nodes: Nodes):
@@ -124,4 +140,4 @@ def test_what_a_node_tells_in_a_browser(nodes: Nodes):
     use_browser(start(nodes, primary, 2), "insight")
 
 
-test_what_a_node_tells_in_a_browser.limit_s = 120
+test_what_a_node_tells_in_a_browser.limit_s = BROWSER_LIMIT_S

@@ -5,8 +5,8 @@ import socket
 import subprocess
 
 from lib.cluster import make_cluster
-from lib.dashboard import (Dashboard, dashboard_path, need_page_tools, start_browser,
-                           start_dashboard, use_browser)
+from lib.dashboard import (BROWSER_LIMIT_S, Dashboard, dashboard_path, need_page_tools,
+                           start_browser, start_dashboard, use_browser)
 from lib.nodes import ROOT, Node, Nodes, Skip
 from lib.proxy import url_of
 from lib.switches import start_sentinel
@@ -67,6 +67,26 @@ def test_a_sentinel_group_fails_over(nodes: Nodes):
 
 
 test_a_sentinel_group_fails_over.limit_s = 120
+
+
+def test_one_address_of_any_kind_is_enough(nodes: Nodes):
+    primary, replica = nodes.banyan(), nodes.banyan(availability_zone="b")
+    replica.follow(primary)
+    sentinel = start_sentinel(nodes, primary)
+    member = nodes.banyan(cluster_enabled="yes")
+    member.call("CLUSTER", "ADDSLOTSRANGE", 0, 16383)
+    pages = [start_dashboard(nodes, url_of(given)) for given in (sentinel, replica, member)]
+
+    def seen(page: Dashboard) -> tuple:
+        told = page.deployment()
+        return told["kind"], [(group["name"], group["slots"]) for group in told["groups"]], {
+            node["address"]: (node["role"], node["zone"]) for node in told["nodes"]}
+    group = ("sentinels", [("g", [])], {sentinel.address: ("sentinel", ""),
+                                        primary.address: ("primary", ""),
+                                        replica.address: ("replica", "b")})
+    cluster = ("cluster", [("Group 1", [[0, 16383]])], {member.address: ("primary", "")})
+    for page, wanted in zip(pages, (group, group, cluster)):
+        wait_until(lambda: seen(page) == wanted, lambda: f"all is found: {seen(page)}", 30)
 
 
 def test_a_cluster_fails_over(nodes: Nodes):
@@ -191,11 +211,14 @@ def test_the_page_is_what_its_source_makes(nodes: Nodes):
             f"{file} is old: `npm run build` in web/"
 
 
+test_the_page_is_what_its_source_makes.limit_s = BROWSER_LIMIT_S  # npm may have to install
+
+
 def test_states_that_are_rare_in_a_browser(nodes: Nodes):
     use_browser(start_dashboard(nodes, url_of(nodes.banyan())), "states")
 
 
-test_states_that_are_rare_in_a_browser.limit_s = 150
+test_states_that_are_rare_in_a_browser.limit_s = BROWSER_LIMIT_S
 
 
 def test_the_page_in_a_browser(nodes: Nodes):
@@ -207,10 +230,10 @@ def test_the_page_in_a_browser(nodes: Nodes):
         assert (said := browser.stdout.readline()) == "kill\n", said + browser.stdout.read()
         replicas[0].kill()
         primaries[1].kill()
-        rest = browser.communicate(timeout=90)[0]
+        rest = browser.communicate(timeout=BROWSER_LIMIT_S)[0]
         assert browser.returncode == 0, rest
     finally:
         browser.kill()
 
 
-test_the_page_in_a_browser.limit_s = 150
+test_the_page_in_a_browser.limit_s = BROWSER_LIMIT_S
