@@ -16,8 +16,8 @@ from pathlib import Path
 
 FOLDER = Path(__file__).resolve().parent
 ROOT = FOLDER.parents[1]
-SCRATCH = ROOT / "build/mutants"
-TREE, BUILT = SCRATCH / "tree", SCRATCH / "built"
+TREE = ROOT / "build/mutants/tree"
+BUILT = TREE / "build/checked"  # as in any clone, so that ccache knows all that is unchanged
 CHUNK = 20
 SEED_SECONDS = 30
 
@@ -34,14 +34,15 @@ def copy_tree() -> None:
         target.parent.mkdir(parents=True, exist_ok=True)
         shutil.copyfile(source, target)
     for path in TREE.rglob("*"):
-        if path.is_file() and str(path.relative_to(TREE)) not in names:
+        is_source = path.is_file() and BUILT not in path.parents
+        if is_source and str(path.relative_to(TREE)) not in names:
             path.unlink()
 
 
 def build(program: str, jobs: int) -> Path:
     if not (BUILT / "build.ninja").exists():
-        subprocess.run(["cmake", "-S", TREE, "--preset", "checked", "-B", BUILT], check=True,
-                       stdout=subprocess.DEVNULL, cwd=TREE)
+        subprocess.run(["cmake", "--preset", "checked"], check=True, stdout=subprocess.DEVNULL,
+                       cwd=TREE)
     built = subprocess.run(["nice", "ninja", f"-j{jobs}", "-C", BUILT, program],
                            capture_output=True, text=True)
     if built.returncode != 0:
