@@ -337,3 +337,19 @@ def test_the_demo_of_a_split_loses_nothing(nodes: Nodes):
 
 
 test_the_demo_of_a_split_loses_nothing.limit_s = 120
+
+
+def test_a_linearizable_read_needs_a_majority_though_all_writes_are_certain(nodes: Nodes):
+    group = Group(nodes, **{"linearizable-reads": "yes", "repl-ack-timeout": 300,
+                            "repl-ping-replica-period": 3600, "repl-diskless-sync-delay": 0})
+    leader = group.wait_leader()
+    group.wait_complete()
+    with leader.client() as client:
+        assert client.call("SET", "k", "v") == "OK"
+        for node in group.nodes[1:]:
+            node.pause()
+        try:
+            answer = client.call("GET", "k")
+        except (ReplyError, OSError):
+            return
+    raise AssertionError(f"it answers {answer!r}, though another voter may lead")
