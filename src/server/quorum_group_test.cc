@@ -27,5 +27,17 @@ TEST(Voter, has_a_promise_on_its_disk_before_it_gives_it) {
   EXPECT_GT(given, 10);
 }
 
+// The voters confirm what the read has added to the log, and so that this node still leads.
+TEST(Voter, asks_the_others_for_a_linearizable_read_though_all_writes_are_certain) {
+  std::vector<std::string> arguments = kAlone;
+  arguments.insert(arguments.end(), {"--linearizable-reads", "yes"});
+  TestWorld w(arguments, 1);
+  w.world.run_for(3s);
+  sim::Client& client = w.client();
+  const std::string before = w.send(client, "ROLE");  // with the offset
+  (void)w.send(client, "GET k");
+  EXPECT_NE(w.send(client, "ROLE"), before);
+}
+
 }  // namespace
 }  // namespace banyan::server
