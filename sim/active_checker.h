@@ -1,9 +1,9 @@
 // ActiveChecker: writes to active sites whose outcome is known, and what must hold of it.
 //
 // Invariants   A sum has each increment at most once, and all that were acknowledged. A member that
-//              was removed never returns; one that was added and never removed is there. A site that
-//              has a write has all that its author had seen.
-//              Where sites lose writes, what a lossless site had counts as acknowledged.
+//              was removed never returns; one that was added and never removed is there. A site
+//              that has a write has all that its author had seen. Of a site that loses writes, the
+//              increments count as acknowledged that another site had.
 #pragma once
 
 #include <functional>

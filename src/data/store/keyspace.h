@@ -1,7 +1,7 @@
 // Keyspace: databases × tables, the locks of their partitions, and snapshots of them.
 //
-// Vocabulary   A key's *table* is its slot in a cluster or an active site, else a share of its hash.
-//              Table t belongs to *partition* t % 64; a LockSet has one bit per partition.
+// Vocabulary   A key's *table* is its slot in a cluster or an active site, else a share of its
+//              hash. Table t belongs to *partition* t % 64; a LockSet has one bit per partition.
 // Threads      A table's contents: under the lock of its partition, or, to read them only, shared
 //              (SharedReads); inside the gate. The set of databases (flush, swap), snapshots: under
 //              the exclusive gate.

@@ -12,19 +12,6 @@
 namespace banyan::active {
 namespace {
 
-// "SET k a; INCR k"
-std::vector<TestWords> commands_in(Bytes text) {
-  std::vector<TestWords> commands(1);
-  for (std::size_t at = 0; at < text.size();) {
-    const std::size_t end = std::min(text.find_first_of(" ;", at), text.size());
-    if (end > at) commands.back().emplace_back(text.substr(at, end - at));
-    if (end < text.size() && text[end] == ';') commands.emplace_back();
-    at = end + 1;
-  }
-  std::erase(commands, TestWords());
-  return commands;
-}
-
 std::string shown(TestSite& site) {
   std::string text;
   for (const auto& [key, value] : site.content())

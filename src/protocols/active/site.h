@@ -5,7 +5,7 @@
 //              Of these, those that all sites have are *at rest*; the others have left traces.
 //              Own writes belong to the *own slots*; in a cluster, a node may know of more.
 // Invariants   rested <= trimmed <= has. Each section of the journal comes behind all that its
-//              writer had seen. A section is merged only if its writer had seen all that is trimmed.
+//              writer had seen. One is merged only if its writer had seen all that is trimmed.
 // Threads      None.
 // Failure      Notes that cannot be read are passed over.
 #pragma once

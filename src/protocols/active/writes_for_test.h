@@ -1,104 +1,69 @@
 // Random writes of every kind to a few keys, for the tests and the simulation of active sites.
 #pragma once
 
+#include <map>
 #include <string>
 #include <vector>
 
+#include "base/bytes.h"
 #include "base/rng.h"
 
 namespace banyan::active {
 
 using TestWords = std::vector<std::string>;
 
-// The families of draw_write(). The last one mixes types on one key.
-inline constexpr unsigned kTestFamilies = 9;
+// "SET k a; INCR k"
+inline std::vector<TestWords> commands_in(Bytes text) {
+  std::vector<TestWords> commands(1);
+  for (std::size_t at = 0; at < text.size();) {
+    const std::size_t end = std::min(text.find_first_of(" ;", at), text.size());
+    if (end > at) commands.back().emplace_back(text.substr(at, end - at));
+    if (end < text.size() && text[end] == ';') commands.emplace_back();
+    at = end + 1;
+  }
+  std::erase(commands, TestWords());
+  return commands;
+}
+
+// k, o, f: keys. n, m: numbers below 100 and 3. r: a real. t, l: a short and a long time. i: an ID.
+inline constexpr Bytes kTestWritesOfAnyType =
+    "DEL k; DEL k o; PEXPIRE k t; PERSIST k; PEXPIRE k l GT; RENAME k o; COPY o k REPLACE";
+inline constexpr Bytes kTestWrites[] = {
+    "SET k n; SET k n PX t; SET k n KEEPTTL; INCR k; DECRBY k n; GETDEL k; MSET k n o m",
+    "APPEND k m; SETRANGE k m n; SETBIT k n 1; SETBIT k m 0; INCRBYFLOAT k r; INCR k; SET k n;"
+    "BITFIELD k INCRBY u8 0 n",
+    "HSET k m n; HINCRBY k m n; HINCRBYFLOAT k m r; HDEL k m; HSETNX k m n;"
+    "HPEXPIRE k l FIELDS 2 m 0",
+    "SADD k m; SADD k m n; SREM k m; SPOP k; SMOVE k o m; SUNIONSTORE o k",
+    "ZADD k n m; ZINCRBY k r m; ZREM k m; ZADD k GT n m n x; ZPOPMIN k; ZREMRANGEBYSCORE k 0 n;"
+    "GEOADD k n m m",
+    "RPUSH k n; LPUSH k n m; RPUSH k m n m; LPOP k; RPOP k m; LTRIM k m 8; LREM k -2 m; LSET k m n;"
+    "LINSERT k BEFORE m n; LINSERT k AFTER m n; LMOVE k o LEFT RIGHT; RPOPLPUSH k k",
+    "XADD k * a n; XADD k MAXLEN 4 * a n; XADD k i a n; XDEL k i; XTRIM k MAXLEN m; XACK k g i;"
+    "XGROUP CREATE k g 0 MKSTREAM; XREADGROUP GROUP g m COUNT 2 STREAMS k >",
+    "PFADD k n; PFCOUNT k; PFMERGE k o; BF.ADD f n; DEL f"};
+// One more mixes the types on one key.
+inline constexpr unsigned kTestFamilies = std::size(kTestWrites) + 1;
 
 // All keys begin with `tag`.
 inline TestWords draw_write(Rng& rng, unsigned family, const std::string& tag) {
-  const std::string n = std::to_string(rng.below(100)), m = std::to_string(rng.below(3));
-  const std::string ms = std::to_string(rng.below(3000) + 1), real = n + ".1";
-  const std::string key = tag + std::to_string(family), other = key + "b";
-  const std::string id = "1-" + std::to_string(rng.below(40) + 1);
-  const auto one_of = [&](std::initializer_list<TestWords> all) {
-    return all.begin()[rng.below(all.size())];
-  };
-  if (rng.chance(0.12))
-    return one_of({{"DEL", key},
-                   {"DEL", key, other},
-                   {"PEXPIRE", key, ms},
-                   {"PERSIST", key},
-                   {"PEXPIRE", key, "1000000", "GT"},
-                   {"RENAME", key, other},
-                   {"COPY", other, key, "REPLACE"}});
-  switch (family == kTestFamilies - 1 ? rng.below(family) : family) {
-    case 0:
-      return one_of({{"SET", key, n},
-                     {"SET", key, n, "PX", ms},
-                     {"SET", key, n, "KEEPTTL"},
-                     {"INCR", key},
-                     {"DECRBY", key, n},
-                     {"GETDEL", key},
-                     {"MSET", key, n, other, m}});
-    case 1:
-      return one_of({{"APPEND", key, m},
-                     {"SETRANGE", key, m, n},
-                     {"SETBIT", key, n, "1"},
-                     {"SETBIT", key, m, "0"},
-                     {"INCRBYFLOAT", key, real},
-                     {"INCR", key},
-                     {"BITFIELD", key, "INCRBY", "u8", "0", n},
-                     {"SET", key, n}});
-    case 2:
-      return one_of({{"HSET", key, m, n},
-                     {"HINCRBY", key, m, n},
-                     {"HINCRBYFLOAT", key, m, real},
-                     {"HDEL", key, m},
-                     {"HSETNX", key, m, n},
-                     {"HPEXPIRE", key, "1000000" + n, "FIELDS", "2", m, "0"}});
-    case 3:
-      return one_of({{"SADD", key, m},
-                     {"SADD", key, m, n},
-                     {"SREM", key, m},
-                     {"SPOP", key},
-                     {"SMOVE", key, other, m},
-                     {"SUNIONSTORE", other, key}});
-    case 4:
-      return one_of({{"ZADD", key, n, m},
-                     {"ZINCRBY", key, real, m},
-                     {"ZREM", key, m},
-                     {"ZADD", key, "GT", n, m, n, "x"},
-                     {"ZPOPMIN", key},
-                     {"ZREMRANGEBYSCORE", key, "0", n},
-                     {"GEOADD", key, n, m, m}});
-    case 5:
-      return one_of({{"RPUSH", key, n},
-                     {"LPUSH", key, n, m},
-                     {"RPUSH", key, m, n, m},
-                     {"LPOP", key},
-                     {"RPOP", key, m},
-                     {"LTRIM", key, m, "8"},
-                     {"LREM", key, "-2", m},
-                     {"LINSERT", key, "BEFORE", m, n},
-                     {"LINSERT", key, "AFTER", m, n},
-                     {"LSET", key, m, n},
-                     {"LMOVE", key, other, "LEFT", "RIGHT"},
-                     {"RPOPLPUSH", key, key}});
-    case 6:
-      return one_of({{"XADD", key, "*", "f", n},
-                     {"XADD", key, "MAXLEN", "4", "*", "f", n},
-                     {"XADD", key, id, "f", n},
-                     {"XDEL", key, id},
-                     {"XTRIM", key, "MAXLEN", m},
-                     {"XGROUP", "CREATE", key, "g", "0", "MKSTREAM"},
-                     {"XACK", key, "g", id},
-                     {"XREADGROUP", "GROUP", "g", m, "COUNT", "2", "STREAMS", key, ">"}});
-    default:
-      return one_of({{"PFADD", key, n},
-                     {"PFCOUNT", key},
-                     {"PFMERGE", key, other},
-                     {"BF.ADD", key + "f", n},
-                     {"DEL", key + "f"}});
-  }
+  const auto number = [&](std::uint64_t below) { return std::to_string(rng.below(below)); };
+  const std::string key = tag + std::to_string(family);
+  const std::map<std::string, std::string> values{{"k", key},
+                                                  {"o", key + "o"},
+                                                  {"f", key + "f"},
+                                                  {"n", number(100)},
+                                                  {"m", number(3)},
+                                                  {"r", number(100) + ".1"},
+                                                  {"t", number(3000)},
+                                                  {"l", "100000" + number(10)},
+                                                  {"i", "1-" + number(40)}};
+  if (family == kTestFamilies - 1) family = static_cast<unsigned>(rng.below(family));
+  const auto all = commands_in(rng.chance(0.12) ? kTestWritesOfAnyType : kTestWrites[family]);
+  TestWords words = all[rng.below(all.size())];
+  for (std::string& word : words)
+    if (values.contains(word)) word = values.at(word);
+  return words;
 }
 
 }  // namespace banyan::active
