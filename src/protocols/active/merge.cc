@@ -43,6 +43,39 @@ std::vector<Writer> writers_lacked(const Section& section, const Progress& progr
   return writers;
 }
 
+bool is_plain_set(const Write& write) { return write.name == short_name("set") && !write.note; }
+
+// The usual conflict needs no history: among SETs alone the latest counts. Whether that is the one
+// at `ref`; none if the key has other writes.
+std::optional<bool> is_latest_set(const Journal& journal, const Write& write, Journal::Ref ref,
+                                  const Author& by, Block* out) {
+  const std::vector<Journal::Ref> refs = journal.chain(ref, 0, write.database);
+  if (refs.size() >= kKeptWritesMin || by.had == nullptr) return std::nullopt;
+  Dot latest;
+  Bytes value, site;
+  for (const Journal::Ref each : refs) {
+    if (each == ref) continue;
+    Writes writes = journal.writes_from(each, write.database);
+    const Write& other = *writes.next();
+    if (!is_plain_set(other) || other.words.size() < 3 || other.words[1] != write.words[1])
+      return std::nullopt;
+    const Section& section = journal.at(journal.number_of(each));
+    const Dot dot{section.time, section.writer, other.position};
+    if (dot < latest) continue;
+    latest = dot;
+    value = other.words[2];
+    site = section.site;
+  }
+  const bool wins = latest < by.dot;
+  if (out != nullptr && !by.has_seen(latest) && value != write.words[2])
+    out->data().on_conflict(
+        {.database = write.database,
+         .key = std::string(write.words[1]),
+         .lost = std::string((wins ? value : write.words[2]).substr(0, Conflict::kLostBytesMax)),
+         .site = std::string(wins ? site : Bytes(by.section->site))});
+  return wins;
+}
+
 // The command that says what a cell holds; empty if there is no such cell.
 std::string repair_command(const store::Entry& entry, Bytes cell) {
   const Bytes key = entry.key();
@@ -137,6 +170,11 @@ bool Merge::take(const Write& write, Run& run) {
                (waiting_.empty() || !waiting_.contains({write.database, std::string(key)}));
   }
   if (is_plain) return true;
+  if (is_plain_set(write) && write.words.size() >= 3 &&
+      (histories_.empty() || !histories_.contains({write.database, std::string(write.words[1])})))
+    if (const auto wins = is_latest_set(journal_, write, refs_[0],
+                                        author_of(run.section, write, write.words[1]), run.out))
+      return *wins;
   for (std::size_t i = keys.first, number = 0; i < write.words.size(); i += keys.step, ++number)
     if (const Edit edit = read_edit(write, i); edit.action != Edit::Action::none)
       merge(write, edit, refs_[number], run);
