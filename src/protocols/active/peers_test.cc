@@ -67,6 +67,31 @@ TEST(Rest, writers_of_the_past_are_forgotten) {
   EXPECT_EQ(sites[1].content(), (Keys{{"k", "40"}}));
 }
 
+TEST(Sections, one_is_not_taken_before_what_its_writer_had_seen) {
+  TestSites sites(3);
+  write_all(sites, 0, {{"SET", "k", "a"}});
+  (void)sites[1].take(sites[0]);
+  write_all(sites, 1, {{"APPEND", "k", "b"}});
+  Block out(sites[2]);
+  EXPECT_EQ(sites[2].site().take(sites[1].site().journal().sections().back(), Slots::all(), out),
+            Site::Verdict::early);
+}
+
+// As a promoted replica has: it may have ended the section elsewhere than its primary did.
+TEST(Sections, of_one_whose_beginning_is_here_only_the_rest_is_taken) {
+  TestSites sites(2);
+  const std::string increment = resp::encode_command({"INCR", "k"});
+  Section section{.site = "b", .writer = 2, .time = 1, .had = std::make_shared<Progress>(Slots::all())};
+  Block out(sites[0]);
+  for (int count = 1; count <= 2; ++count) {
+    section.bytes += increment;
+    section.to = section.bytes.size();
+    EXPECT_EQ(sites[0].site().take(section, Slots::all(), out), Site::Verdict::taken);
+  }
+  sites[0].site().finish(out);
+  EXPECT_EQ(sites[0].content(), (Keys{{"k", "2"}}));
+}
+
 TEST(Copy, keeps_what_both_sides_changed) {
   for (const std::size_t busier : {0U, 1U}) {
     TestSites sites(2, true);
