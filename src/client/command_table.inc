@@ -16,6 +16,8 @@
 {.name = "active", .first_key = CommandFacts::kContainer, .arity = -2},
 {.name = "active|conflicts", .arity = -2},
 {.name = "active|forget", .arity = 3},
+{.name = "active|home", .arity = 4},
+{.name = "active|peer", .arity = -3},
 {.name = "active|status", .arity = 2},
 {.name = "active|verify", .arity = -2},
 {.name = "append", .first_key = 1, .arity = 3},

@@ -3,8 +3,6 @@
 
 namespace banyan::active {
 
-using Action = Edit::Action;
-
 void KeyHistory::take(const Write& write, const Edit& edit, const Author& by, bool is_shown,
                       Findings& found) {
   is_shown_ = is_shown;
@@ -17,7 +15,7 @@ void KeyHistory::take(const Write& write, const Edit& edit, const Author& by, bo
     if (!is_void) deadlines_.push_back({by.dot, *edit.deadline, by.section->site == site_});
     has_new_deadline_ = has_new_deadline_ || !is_shown;
   }
-  if (edit.action == Action::remove_key || edit.action == Action::deadline) return;
+  if (edit.action == Edit::Action::remove_key || edit.action == Edit::Action::deadline) return;
   if (edit.is_addition) {
     added_[static_cast<std::size_t>(edit.type)].add(by.dot);
     if (list_ != nullptr) typed_.emplace_back(edit.type, by.dot);
@@ -27,7 +25,7 @@ void KeyHistory::take(const Write& write, const Edit& edit, const Author& by, bo
   if (is_void && type_ != edit.type)
     lose(Conflict::Kind::type, edit.cells[0], by.section->site, found);
   // The list must know all that its authors saw, also what is void.
-  if (edit.action == Action::list) {
+  if (edit.action == Edit::Action::list) {
     if (is_new_to_list_ && list_->take(write, by, beaten) > 0)
       lose(Conflict::Kind::pop, {}, by.section->site, found);
   } else if (applies && edit.type == Type::stream) {
@@ -95,7 +93,7 @@ std::vector<Dot> KeyHistory::beaten_by(const Edit& edit, const Author& by) const
   const auto own = std::ranges::find_if(wholes_.rbegin(), wholes_.rend(), [&](const Whole& whole) {
     return whole.dot.writer == by.dot.writer;
   });
-  if (own != wholes_.rend() && own->has(by.dot) && edit.action != Action::deadline)
+  if (own != wholes_.rend() && own->has(by.dot) && edit.action != Edit::Action::deadline)
     for (const Whole& whole : wholes_)
       if (whole.dot > own->dot && !by.has_seen(whole.dot)) dots.push_back(whole.dot);
   if (!edit.is_addition) return dots;
@@ -158,9 +156,9 @@ void KeyHistory::remove_from(Cell& cell, const IsRemoved& is_removed) {
 
 void KeyHistory::take_cell(const Write& write, const Edit& edit, const Edit::Cell& given,
                            const Author& by, Findings& found) {
-  if (edit.action == Action::change) return take_change(write, edit, given.name, by, found);
+  if (edit.action == Edit::Action::change) return take_change(write, edit, given.name, by, found);
   Cell& cell = cells_[given.name];
-  if (edit.action == Action::repair) {
+  if (edit.action == Edit::Action::repair) {
     if (!by.has_seen(cell.resets) || !by.has_seen(removals_) || by.dot < cell.repaired) return;
     cell.repaired = by.dot;
     repaired_.insert(given.name);
@@ -171,7 +169,7 @@ void KeyHistory::take_cell(const Write& write, const Edit& edit, const Edit::Cel
   cell.resets.add(by.dot);
   cell.repaired = {};
   touch(given.name);
-  if (edit.action != Action::put) return;
+  if (edit.action != Edit::Action::put) return;
   const Value value{by.dot, given.value, by.section->site};
   for (const Value& other : cell.values) {
     const Value& lost = other.dot < value.dot ? other : value;

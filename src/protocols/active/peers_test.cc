@@ -81,7 +81,8 @@ TEST(Sections, one_is_not_taken_before_what_its_writer_had_seen) {
 TEST(Sections, of_one_whose_beginning_is_here_only_the_rest_is_taken) {
   TestSites sites(2);
   const std::string increment = resp::encode_command({"INCR", "k"});
-  Section section{.site = "b", .writer = 2, .time = 1, .had = std::make_shared<Progress>(Slots::all())};
+  Section section{
+      .site = "b", .writer = 2, .time = 1, .had = std::make_shared<Progress>(Slots::all())};
   Block out(sites[0]);
   for (int count = 1; count <= 2; ++count) {
     section.bytes += increment;
