@@ -237,7 +237,8 @@ class SitesScenario {
     server.keyspace().for_each(0, [&](const store::Entry& entry) {
       node::Digest value;
       value.add_value(entry);
-      content[std::string(entry.key())] += fmt::format("{} until {}", value.text(), entry.expiry());
+      content[std::string(entry.key())] +=
+          fmt::format("{} until {}{}", value.text(), entry.expiry(), active::groups_text(entry));
     });
   }
 

@@ -117,6 +117,44 @@ def test_a_cut_may_outlast_the_backlog_of_both(nodes: Nodes):
     wait_until(lambda: ams.info("active")["active_traced_keys"] == "0", "nothing is kept")
 
 
+def cut_with_little_memory(nodes: Nodes, backlog: str) -> None:
+    sites = Sites(nodes, threads=2, active_backlog_size=backlog)
+    ams, fra = sites.nodes
+    ams.call("MSET", *[word for key in range(100) for word in (f"key:{key}", 1)])
+    sites.wait_equal()
+    for node in sites.nodes:
+        limit = int(node.info("memory")["used_memory"]) + 6_000_000
+        node.call("CONFIG", "SET", "maxmemory", limit, "maxmemory-policy", "allkeys-lru")
+    sites.cut()
+    for node in sites.nodes:
+        client = node.client()
+        for _ in range(20):
+            client.pipeline([("SET", "hot", "x" * 4100)] * 250 + [("INCR", "count")] * 1000)
+    sites.mend()
+    sites.wait_equal()
+    assert fra.call("DBSIZE") == 102 and fra.call("GET", "count") == b"40000"
+
+
+def test_the_journal_evicts_nothing(nodes: Nodes):
+    cut_with_little_memory(nodes, "1gb")
+
+
+def test_traces_and_copies_evict_nothing(nodes: Nodes):
+    cut_with_little_memory(nodes, "1mb")
+
+
+def test_of_concurrent_libraries_one_stays(nodes: Nodes):
+    sites = Sites(nodes)
+    sites.wait_equal()
+    sites.cut()
+    for number, node in enumerate(sites.nodes):
+        node.call("FUNCTION", "LOAD", "#!lua name=l\n"
+                  f"redis.register_function('f', function() return {number} end)")
+    sites.mend()
+    sites.wait_equal()
+    assert len({node.call("FCALL", "f", 0) for node in sites.nodes}) == 1
+
+
 def test_keys_with_a_home_are_written_there(nodes: Nodes):
     ams, fra = Sites(nodes, active_home=["lock:*", "fra"]).nodes
     assert ams.error_of("SET", "lock:a", 1) == "HOMESITE lock:a is written at fra"

@@ -2,7 +2,7 @@
 //
 //   NODES site                                  the nodes of this site, with their slots
 //   FOLLOW from standing site names databases   a Plan; then this client may PULL (site_feeds.h)
-//   COPY from standing                          some slots, then the functions; or nothing
+//   COPY from standing digests                  some slots, then the functions; or nothing
 //   COMPARE keys                                those that differ (site_check.h)
 #include <fmt/format.h>
 
@@ -53,7 +53,7 @@ void ActiveSite::serve(const DeferredReply& client, std::span<const std::string>
   if (!leads_) return answer_error(client, "TRYAGAIN This server is not a primary.", true);
   if (is("PULL", 0)) return feeds_->pull(client);
   if (is("FOLLOW", 5)) return answer_peer(client, begin_feed(client.id, words));
-  if (is("COPY", 2)) return answer_peer(client, make_copy(words));
+  if (is("COPY", 3)) return answer_peer(client, make_copy(words));
   if (is("COMPARE", 1))
     return answer_peer<std::string>(client, SiteCheck::compare(*context_, words[1]));
   answer_error(client, "ERR syntax error");
@@ -106,7 +106,6 @@ Result<std::string> ActiveSite::begin_feed(std::uint64_t client,
 }
 
 Result<std::vector<std::string>> ActiveSite::make_copy(std::span<const std::string> words) {
-  constexpr std::size_t kCopyBytes = 1024 * 1024;
   TRY(const active::Standing asking, admit(words));
   const bool has_later_name = words[1] > data().site().name();
   // Two sites never copy a slot from each other.
@@ -117,9 +116,8 @@ Result<std::vector<std::string>> ActiveSite::make_copy(std::span<const std::stri
     const active::Plan plan =
         active::make_plan(asking, context_->standing(asking.has), has_later_name);
     if (plan.copy.empty()) return;
-    // The sections of the slots are looked for in all of the journal.
-    const std::size_t bytes = std::max(kCopyBytes, data().site().journal().section_bytes() / 8);
-    reply.push_back(active::make_copy(data().site(), plan.copy, bytes, data()));
+    reply.push_back(
+        active::make_copy(data().site(), plan.copy, words[3], context_->copy_bytes(), data()));
     for (const auto& [name, library] : node_.shared().functions.all())
       reply.push_back(library->text);
     for (SitePeer& peer : peers_)

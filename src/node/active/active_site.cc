@@ -163,8 +163,7 @@ bool ActiveSite::on_turn() {
   if (!has_started_) return false;
   if (generation_ != data().generation()) on_role();
   if (data().unread_bytes() > kUnreadBytesMax) data().read();
-  bool more =
-      data().site().journal().unindexed_time() > kUnindexedTimeMax && data().site().index_some();
+  bool more = data().site().journal().unindexed_time() > kUnindexedTimeMax && data().index_some();
   if (!leads_) return more;
   for (SitePeer& peer : peers_)
     for (SiteLink& link : peer.links()) more = link.on_turn() || more;
@@ -178,7 +177,6 @@ void ActiveSite::tick() {
   if (!has_started_) return;
   on_role();
   data().read();
-  data().measure_memory();
   const auto max_lag = node_.settings().replication.active_max_lag;
   bool lags = false;
   for (SitePeer& peer : peers_) {

@@ -14,14 +14,15 @@ std::string digest_of(const store::Entry* entry) {
   if (entry == nullptr) return "";
   Digest digest;
   digest.add_value(*entry);
-  return fmt::format("{}:{}", digest.text(), entry->expiry());
+  return fmt::format("{}:{}:{}", digest.text(), entry->expiry(),
+                     hash_bytes(active::groups_text(*entry), {1, 2}));
 }
 
 // Calls visit(database, key, digest, whether this site has that digest) for keys at rest.
 template <class Visit>
 void for_each_at_rest(SiteContext& context, Bytes keys, const Visit& visit) {
   context.data.alone([&] {
-    (void)context.data.site().index_some(SIZE_MAX);
+    (void)context.data.index_some(SIZE_MAX);
     for (active::Unpacker in(keys); !in.is_at_end();) {
       const auto database = static_cast<unsigned>(in.number(UINT16_MAX));
       const Bytes key = in.text(), digest = in.text();

@@ -20,6 +20,27 @@ struct SiteNode {
   active::Slots slots{};  // of which it is the primary
 };
 
+// Pulls that a link keeps open: enough for a round trip of half a second.
+inline constexpr std::size_t kPullsOpen = 256;
+
+// Messages between sites, which maxmemory leaves out as it does the buffers of replicas.
+class HeldBytes {
+ public:
+  explicit HeldBytes(SiteData& data) : data_(data) {}
+  ~HeldBytes() { set(0); }
+  HeldBytes(const HeldBytes&) = delete;
+
+  void set(std::size_t bytes) {
+    data_.hold(static_cast<std::ptrdiff_t>(bytes - std::exchange(bytes_, bytes)));
+  }
+  void add(std::size_t bytes) { set(bytes_ + bytes); }
+  void remove(std::size_t bytes) { set(bytes_ - bytes); }
+
+ private:
+  SiteData& data_;
+  std::size_t bytes_ = 0;
+};
+
 struct SiteContext {
   explicit SiteContext(Node& of) : node(of), data(of) {}
 
@@ -42,6 +63,11 @@ struct SiteContext {
            (was_wanted && !is_trimming);
   }
   static constexpr std::size_t kCopyJournalBytes = 8 * 1024 * 1024;
+
+  // Of the keys in one piece. Its sections are looked for in all of the journal.
+  std::size_t copy_bytes() {
+    return std::max<std::size_t>(1024 * 1024, data.site().journal().section_bytes() / 8);
+  }
 
   Node& node;
   SiteData data;

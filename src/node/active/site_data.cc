@@ -49,17 +49,21 @@ void SiteData::read() {
   constexpr std::size_t kEndsKept = 65536, kRoomKept = 1024 * 1024;
   const auto size = static_cast<std::size_t>(unread_bytes());
   if (size == 0) return;
+  // Other workers go on meanwhile, and must not evict keys because of the two copies.
+  bytes_.fetch_add(3 * size, std::memory_order_relaxed);
+  entries_.reserve(size);
   std::array<Bytes, 64> pieces;
   for (entries_.clear(); entries_.size() < size;) {
     const std::size_t before = entries_.size();
     for (const Bytes piece : std::span(pieces).first(reader_->read(pieces, size - before)))
       entries_ += piece;
-    if (entries_.size() == before) return;  // cut off
+    if (entries_.size() == before) return measure_memory();  // cut off
     reader_->advance(entries_.size() - before);
   }
   const active::Dot before = site().last_own();
   site().read(entries_);
-  if (entries_.capacity() > kRoomKept) entries_ = std::string();
+  if (entries_.capacity() > kRoomKept) std::string().swap(entries_);
+  measure_memory();
   if (site().last_own().writer != before.writer) own_ends_.clear();
   if (site().last_own() != before)
     own_ends_.emplace_back(site().last_own().position, reader_->position());
@@ -81,8 +85,15 @@ log::Offset SiteData::offset_reached(const active::Progress& progress) {
 }
 
 void SiteData::measure_memory() {
-  bytes_.store(site().journal().section_bytes() + site().journal().index_bytes(),
+  bytes_.store(site().memory_bytes() + entries_.capacity() + held_bytes_ +
+                   own_ends_.size() * sizeof(own_ends_[0]),
                std::memory_order_relaxed);
+}
+
+bool SiteData::index_some(std::size_t bytes) {
+  const bool has_more = site().index_some(bytes);
+  measure_memory();
+  return has_more;
 }
 
 // ---- What the core does.
@@ -91,6 +102,7 @@ void SiteData::alone(const std::function<void()>& change) {
   node_.main_worker().dispatcher().apply_together([&] {
     read();
     change();
+    measure_memory();
   });
 }
 

@@ -44,7 +44,12 @@ class SiteData final : public active::Data, private HistoryObserver {
   }
   std::uint64_t merged() const { return merged_; }
   std::uint64_t locks() const { return locks_.load(std::memory_order_relaxed); }
-  void measure_memory();
+  bool index_some(std::size_t bytes = 16 * 1024);  // see Site
+  // Bytes on their way to or from other sites.
+  void hold(std::ptrdiff_t bytes) {
+    held_bytes_ += static_cast<std::size_t>(bytes);
+    measure_memory();
+  }
 
   // active::Data
   bool run(unsigned database, std::span<const Bytes> words) override;
@@ -65,6 +70,7 @@ class SiteData final : public active::Data, private HistoryObserver {
   void on_snapshot(Bytes state) override;
   void on_record(Bytes commands) override { site().read(commands); }
   void on_log() override;
+  void measure_memory();
   void on_lock(Bytes key);
   void publish(Bytes name, Bytes text);
 
@@ -83,7 +89,8 @@ class SiteData final : public active::Data, private HistoryObserver {
   std::array<std::uint64_t, active::Conflict::kKinds> conflict_counts_{};
   std::uint64_t merged_ = 0;
   std::atomic<std::uint64_t> locks_ = 0;
-  std::atomic<std::size_t> bytes_ = 0;
+  std::size_t held_bytes_ = 0;
+  std::atomic<std::size_t> bytes_ = 0;  // maxmemory leaves them out, so they are never stale
 };
 
 const char* name_of(active::Conflict::Kind kind);

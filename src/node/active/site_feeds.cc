@@ -18,10 +18,12 @@ void SiteFeeds::end_all() {
 }
 
 void SiteFeeds::follow(std::uint64_t client, std::string site, active::Progress has) {
-  feeds_[client] = {.site = std::move(site),
-                    .has = std::move(has),
-                    .end = context_.data.site().journal().end(),
-                    .pulled_at = context_.now()};
+  feeds_.erase(client);
+  Feed& feed = feeds_.emplace(client, context_.data).first->second;
+  feed.site = std::move(site);
+  feed.has = std::move(has);
+  feed.end = context_.data.site().journal().end();
+  feed.pulled_at = context_.now();
 }
 
 void SiteFeeds::pull(const DeferredReply& client) {
@@ -94,6 +96,9 @@ bool SiteFeeds::send(Feed& feed) {
   out.number(0);
   report.pack(out);
   out.number(static_cast<std::uint64_t>(context_.data.now()));
+  feed.held.add(feed.sent_sizes.emplace_back(out.bytes.size()));
+  for (; feed.sent_sizes.size() > kPullsOpen; feed.sent_sizes.pop_front())
+    feed.held.remove(feed.sent_sizes.front());
   feed.told = std::move(report);
   feed.sent_at = is_complete ? now : now - kSendPeriod;
   answer(*std::exchange(feed.pull, std::nullopt),

@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include "protocols/active/copy.h"
-
 namespace banyan::node {
 
 using active::Slots;
@@ -12,8 +10,7 @@ namespace {
 
 constexpr Duration kLinkRetryPause = 200ms, kPlanPeriod = 1s, kLinkRefusalPause = 2s;
 constexpr Duration kMergeSlice = 150us, kMergeSliceMax = 10ms;
-// Enough for a round trip of half a second.
-constexpr std::size_t kPullsOpen = 256, kPullsAtOnce = 32;
+constexpr std::size_t kPullsAtOnce = 32;
 
 }  // namespace
 
@@ -57,6 +54,7 @@ void SiteLink::connect_later(Duration pause) {
   left_out_ = {};
   first_answer_.reset();
   answers_.clear();
+  answer_bytes_.set(0);
   is_complete_ = false;
   connects_at_ = context_.now() + pause;
 }
@@ -103,7 +101,10 @@ void SiteLink::pull() {
   while (connection_->awaited() + answers_.size() + kPullsAtOnce <= kPullsOpen &&
          !connection_->has_failed())
     connection_->ask(
-        {"PULL"}, [this](resp::Value reply) { answers_.push_back(std::move(reply.text)); },
+        {"PULL"},
+        [this](resp::Value reply) {
+          answer_bytes_.add(answers_.emplace_back(std::move(reply.text)).capacity());
+        },
         kPullsAtOnce);
 }
 
@@ -116,7 +117,7 @@ bool SiteLink::on_turn() {
   const Instant end =
       start + std::clamp(start - paused_at_.value_or(start), kMergeSlice, kMergeSliceMax);
   bool is_indexed = is_complete_ || copy_, goes_on = true;
-  while (!is_indexed && loop.precise_now() < end) is_indexed = !site.index_some();
+  while (!is_indexed && loop.precise_now() < end) is_indexed = !context_.data.index_some();
   const auto merge = [&] {
     if (copy_) return take_copy();
     active::Block out(context_.data);
@@ -150,9 +151,11 @@ bool SiteLink::take_some(active::Block& out) {
     return verdict == active::Site::Verdict::taken;
   }
   active::Report report = active::Report::unpack(in);
-  skew_ms_ = static_cast<std::int64_t>(in.number(INT64_MAX)) - context_.data.now();
+  const auto sent_at = static_cast<UnixMs>(in.number(INT64_MAX));
   if (!in.is_good()) return false;
+  if (report.is_complete && answers_.size() == 1) skew_ms_ = sent_at - context_.data.now();
   first_answer_.reset();
+  answer_bytes_.remove(answers_.front().capacity());
   answers_.pop_front();
   report.has = report.has.only(plan_->follow);
   for (auto& [name, kept] : report.kept) kept = kept.only(report.has);
@@ -171,7 +174,11 @@ void SiteLink::ask_for_copy() {
     copy_connection_.emplace(context_.node, address_);
   }
   context_.copying = to_copy_;
-  copy_connection_->ask({"COPY", context_.data.site().name(), standing(to_copy_)},
+  // The offer, its request, and the copy while it arrives.
+  copy_bytes_.set(8 * context_.copy_bytes());
+  context_.data.alone(
+      [&] { offer_ = active::Offer::of(to_copy_, context_.copy_bytes(), context_.data); });
+  copy_connection_->ask({"COPY", context_.data.site().name(), standing(to_copy_), offer_.digests},
                         [this](resp::Value reply) { copy_ = std::move(reply); });
 }
 
@@ -180,8 +187,8 @@ void SiteLink::take_copy() {
   const resp::Value reply = *std::exchange(copy_, std::nullopt);
   const Slots taken = reply.items.empty()
                           ? Slots()
-                          : active::take_copy(context_.data.site(), reply.items[0].text, to_copy_,
-                                              context_.names, context_.data);
+                          : active::take_copy(context_.data.site(), reply.items[0].text, offer_,
+                                              to_copy_, context_.names, context_.data);
   active::Block out(context_.data);
   for (std::size_t i = 1; i < reply.items.size(); ++i)
     out.run(0, {"FUNCTION", "LOAD", reply.items[i].text});
@@ -197,6 +204,8 @@ void SiteLink::take_copy() {
 void SiteLink::end_copy() {
   to_copy_ = {};
   copy_.reset();
+  offer_ = {};
+  copy_bytes_.set(0);
   copy_connection_.reset();
   if (context_.copier != this) return;
   context_.copier = nullptr;

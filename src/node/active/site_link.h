@@ -8,6 +8,7 @@
 
 #include "node/active/site_connection.h"
 #include "node/active/site_feeds.h"
+#include "protocols/active/copy.h"
 
 namespace banyan::node {
 
@@ -54,6 +55,7 @@ class SiteLink {
   std::optional<active::Plan> plan_;
   active::Slots left_out_, too_old_;
   std::deque<std::string> answers_;
+  HeldBytes answer_bytes_{context_.data}, copy_bytes_{context_.data};
   std::optional<Instant> paused_at_;  // with answers left
   std::optional<active::Unpacker> first_answer_;
   std::optional<active::Section> last_section_;
@@ -63,6 +65,7 @@ class SiteLink {
 
   std::optional<SiteConnection> copy_connection_;
   active::Slots to_copy_;
+  active::Offer offer_;
   std::optional<resp::Value> copy_;
 };
 

@@ -55,7 +55,7 @@ MemoryFigures memory_figures(Node& node) {
   const log::Figures log = node.log().figures();
   const auto backlog_size = static_cast<std::uint64_t>(log.backlog_size_bytes);
   figures.replication_buffers = log.all_bytes();
-  figures.not_counted = log.bytes_beyond_backlog() + node.eviction().interpreter_bytes();
+  figures.not_counted = node.eviction().bytes_not_counted();
   figures.aof_buffer = static_cast<std::uint64_t>(node.aof().figures().waiting_bytes);
   if (ClusterDriver* const driver = node.cluster_driver())
     figures.cluster_links = driver->links().figures().bytes.load();

@@ -89,10 +89,13 @@ std::int64_t Eviction::excess() const {
   node_.metrics().note_used_bytes(used);
   const std::int64_t excess = static_cast<std::int64_t>(used) - settings().max_bytes;
   if (excess <= 0) return excess;
+  return excess - node_.metrics().bytes_to_free - static_cast<std::int64_t>(bytes_not_counted());
+}
+
+std::uint64_t Eviction::bytes_not_counted() const {
   const HistoryObserver* const site = node_.log_history().observer();
-  const std::uint64_t not_counted = node_.log().figures().bytes_beyond_backlog() +
-                                    interpreter_bytes() + (site ? site->memory_bytes() : 0);
-  return excess - node_.metrics().bytes_to_free - static_cast<std::int64_t>(not_counted);
+  return node_.log().figures().bytes_beyond_backlog() + interpreter_bytes() +
+         (site ? site->memory_bytes() : 0);
 }
 
 std::uint64_t Eviction::interpreter_bytes() const {

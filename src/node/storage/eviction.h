@@ -44,6 +44,8 @@ class Eviction final : public dispatch::MemoryLimit {
   Exceeded exceeded(Instant now) const;
   // What the interpreters of scripts hold. As in Redis, it does not count for the limit.
   std::uint64_t interpreter_bytes() const;
+  // Those, and what is kept for replicas, the append-only file and other sites.
+  std::uint64_t bytes_not_counted() const;
   void reset_statistics() { exceeded_total_us_ = 0; }
 
  private:

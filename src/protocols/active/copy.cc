@@ -1,8 +1,9 @@
 #include "protocols/active/copy.h"
 
+#include <unordered_map>
+
 #include "base/number.h"
 #include "data/persist/value_commands.h"
-#include "data/values/stream_id.h"
 #include "resp/request_writer.h"
 
 namespace banyan::active {
@@ -19,6 +20,7 @@ struct Content {
       if (edit.deadline) deadline = *edit.deadline;
       if (edit.action == Edit::Action::list)
         elements.insert(elements.end(), write->words.begin() + 2, write->words.end());
+      if (edit.change == Change::field_deadline) field_deadlines[edit.cells[0].name] = write->raw;
       if (edit.action == Edit::Action::put)
         for (const Edit::Cell& cell : edit.cells) cells[cell.name] = cell.value;
       else if (edit.action == Edit::Action::group && write->name != short_name("xsetid") &&
@@ -33,7 +35,7 @@ struct Content {
 
   std::optional<Type> type;
   UnixMs deadline = kNoExpiry;
-  std::map<Bytes, Bytes> cells;
+  std::map<Bytes, Bytes> cells, field_deadlines;
   std::vector<Bytes> elements;
   std::string groups;
 };
@@ -67,13 +69,15 @@ class Rewrite {
 
   std::string of(const store::Entry* entry, Bytes their_commands) {
     if (entry != nullptr && !ours_.has_changed(name_)) return "";
-    if (!their_commands.empty() && !theirs_.has_changed(name_)) return whole_commands(key_, entry);
+    const bool is_only_ours = !their_commands.empty() && !theirs_.has_changed(name_);
     std::string our_commands;
     if (entry != nullptr) persist::append_as_commands(our_commands, *entry);
     const Content ours(our_commands), theirs(their_commands);
     if (!ours.type && !theirs.type) return "";
     const Type type = theirs.type ? *theirs.type : *ours.type;
     const bool has_cells = type != Type::list && type != Type::stream;
+    // Cells are written one by one: the other site may remove some before it hears of this.
+    if (is_only_ours && (!has_cells || ours.type != type)) return whole_commands(key_, entry);
     if (ours.type.value_or(type) != type) {
       lose(Conflict::Kind::type, {});
       return *ours.type > type ? whole_commands(key_, entry) : "";
@@ -84,7 +88,9 @@ class Rewrite {
     if (has_cells) merge_cells(type, ours, theirs);
     const bool persists =
         (ours.type && ours.deadline == kNoExpiry) || (theirs.type && theirs.deadline == kNoExpiry);
-    const UnixMs deadline = persists ? kNoExpiry : std::max(ours.deadline, theirs.deadline);
+    const UnixMs deadline = is_only_ours ? ours.deadline
+                            : persists   ? kNoExpiry
+                                         : std::max(ours.deadline, theirs.deadline);
     if (deadline == kNoExpiry && theirs.deadline != kNoExpiry) add({"PERSIST", key_});
     if (deadline != kNoExpiry && (deadline != theirs.deadline || !commands_.empty()))
       add({"PEXPIREAT", key_, std::to_string(deadline)});
@@ -102,13 +108,15 @@ class Rewrite {
   }
 
   void merge_cells(Type type, const Content& ours, const Content& theirs) {
-    for (const auto& [name, value] : ours.cells) merge_cell(type, name, &value, theirs.find(name));
+    for (const auto& [name, value] : ours.cells)
+      if (merge_cell(type, name, &value, theirs.find(name)) && ours.field_deadlines.contains(name))
+        commands_ += ours.field_deadlines.at(name);
     for (const auto& [name, value] : theirs.cells)
       if (ours.find(name) == nullptr) merge_cell(type, name, nullptr, &value);
   }
 
-  // One side's value, with the sum of the other on top.
-  void merge_cell(Type type, Bytes name, const Bytes* our_value, const Bytes* their_value) {
+  // One side's value, with the sum of the other on top. True: it is ours.
+  bool merge_cell(Type type, Bytes name, const Bytes* our_value, const Bytes* their_value) {
     const Traces::Changes ours = our_value ? ours_.changes(name_, name) : Traces::Changes();
     const Traces::Changes theirs = their_value ? theirs_.changes(name_, name) : Traces::Changes();
     const bool was_removed =
@@ -123,6 +131,7 @@ class Rewrite {
                                : put_command(type, key_, {name, *our_value}));
     }
     add_sum(type, name, takes_ours ? theirs : ours);
+    return takes_ours;
   }
 
   void add_sum(Type type, Bytes name, const Traces::Changes& changes) {
@@ -139,8 +148,7 @@ class Rewrite {
   void add_entries(const Content& ours, const Content& theirs) {
     std::map<values::StreamId, Bytes> entries;
     for (const Content* const side : {&theirs, &ours})
-      for (const auto& [id, command] : side->cells)
-        entries.emplace(values::parse_stream_id(id, 0).value_or(values::StreamId()), command);
+      for (const auto& [id, command] : side->cells) entries.emplace(stream_id_in(id), command);
     if (entries.size() == theirs.cells.size()) return;
     add({"DEL", key_});
     for (const auto& [id, command] : entries) commands_ += command;
@@ -155,43 +163,103 @@ class Rewrite {
   std::string commands_;
 };
 
-}  // namespace
+// The same for equal values, whatever order the members have in a table.
+std::uint64_t key_digest(unsigned database, const store::Entry& entry, Bytes commands,
+                         const HashSecret& secret) {
+  const HashSecret keyed{hash_bytes(entry.key(), {secret.a + database, secret.b}), secret.b};
+  if (type_of(entry) > Type::sorted_set) return hash_bytes(commands, keyed);
+  std::uint64_t sum = 0;
+  Writes writes(commands, 0, 0);
+  while (const Write* const write = writes.next()) {
+    const Edit edit = read_edit(*write, 1);
+    if (edit.action != Edit::Action::put) sum += hash_bytes(write->raw, keyed);
+    for (std::size_t i = 0; edit.action == Edit::Action::put && i < edit.cells.size(); ++i)
+      sum += hash_bytes(edit.cells[i].value,
+                        {hash_bytes(edit.cells[i].name, keyed) + write->name, secret.b});
+  }
+  return sum;
+}
 
-std::string make_copy(const Site& site, const Slots& slots, std::size_t bytes, Data& data) {
-  Packer keys;
+// Calls visit(database, entry, its commands) for the keys of the first slots, until these are about
+// so many bytes. Returns those slots.
+template <class Visit>
+Slots visit_first_slots(const Slots& slots, std::size_t bytes, Data& data, const Visit& visit) {
   Slots taken;
   std::string commands;
+  std::size_t done = 0;
   for (const Slots::Span& span : slots.spans())
-    for (Slot slot = span.first; slot <= span.last && keys.bytes.size() < bytes; ++slot) {
+    for (Slot slot = span.first; slot <= span.last && done < bytes; ++slot) {
       taken.append({slot, slot});
       for (unsigned database = 0; database < data.keyspace().database_count(); ++database) {
         if (data.keyspace().database(database).size() == 0) continue;
         data.for_each(database, Slots::of(slot, slot), [&](const store::Entry& entry) {
           commands.clear();
           persist::append_as_commands(commands, entry);
-          keys.number(database);
-          keys.text(entry.key());
-          keys.text(commands);
+          done += commands.size();
+          visit(database, entry, commands);
         });
       }
     }
+  return taken;
+}
+
+}  // namespace
+
+Offer Offer::of(const Slots& slots, std::size_t bytes, Data& data) {
+  const HashSecret& own = data.keyspace().secret();
+  const HashSecret secret{hash_bytes("offer", own), hash_bytes("of keys", own)};
+  Offer offer;
+  Packer head, digests;
+  visit_first_slots(slots, bytes, data, [&](unsigned database, const auto& entry, Bytes commands) {
+    digests.number(key_digest(database, entry, commands, secret));
+    offer.keys.emplace_back(KeyName(database, entry.key()), commands);
+  }).pack(head);
+  head.number(secret.a);
+  head.number(secret.b);
+  offer.digests = head.bytes + digests.bytes;
+  return offer;
+}
+
+std::string make_copy(const Site& site, const Slots& slots, Bytes digests, std::size_t bytes,
+                      Data& data) {
+  Unpacker in(digests);
+  const Slots offered = slots.only(Progress::unpack(in));
+  const HashSecret secret{in.number(), in.number()};
+  std::unordered_map<std::uint64_t, std::size_t> numbers;  // from 1 on
+  for (std::size_t number = 1; !in.is_at_end(); ++number) numbers.emplace(in.number(), number);
+  Packer keys;
+  const auto add = [&](unsigned database, const store::Entry& entry, Bytes commands) {
+    const auto same = numbers.empty() ? numbers.end()
+                                      : numbers.find(key_digest(database, entry, commands, secret));
+    keys.number(same != numbers.end() ? same->second : 0);
+    if (same != numbers.end()) return;
+    keys.number(database);
+    keys.text(entry.key());
+    keys.text(commands);
+  };
   Packer out;
-  out.text(site.pack(taken));
+  out.text(site.pack(visit_first_slots(offered.empty() ? slots : offered, bytes, data, add)));
   return out.bytes += keys.bytes;
 }
 
-Slots take_copy(Site& site, Bytes copy, const Slots& wanted, std::span<const std::string> sites,
-                Data& data) {
+Slots take_copy(Site& site, Bytes copy, const Offer& offer, const Slots& wanted,
+                std::span<const std::string> sites, Data& data) {
   Unpacker in(copy);
   const Bytes packed = in.text();
   Unpacker state_in(packed);
   std::optional<SlotState> state = SlotState::unpack(state_in);
   std::map<KeyName, Bytes> keys;
   while (!in.is_at_end()) {
-    const auto database = static_cast<unsigned>(in.number(data.keyspace().database_count() - 1));
-    const Bytes key = in.text();
-    keys[{database, std::string(key)}] = in.text();
-    if (state && state->slots.at(store::slot_of(key)) == nullptr) in.spoil();
+    std::pair<KeyName, Bytes> key;
+    if (const std::size_t number = in.number(offer.keys.size())) {
+      key = offer.keys[number - 1];
+    } else {
+      key.first.first = static_cast<unsigned>(in.number(data.keyspace().database_count() - 1));
+      key.first.second = in.text();
+      key.second = in.text();
+    }
+    if (state && state->slots.at(store::slot_of(key.first.second)) == nullptr) in.spoil();
+    keys.insert(std::move(key));
   }
   if (!state || !in.is_good() || !state->slots.without(wanted).empty() ||
       state->has.slots() != state->slots || !state->slots.without(site.has()).empty())

@@ -14,12 +14,22 @@
 
 namespace banyan::active {
 
-// The first of these slots: about so many bytes of their keys.
-std::string make_copy(const Site& site, const Slots& slots, std::size_t bytes, Data& data);
+// What the copying site has in the first of the slots. It sends a digest of each key, and the copy
+// leaves out the values that are equal. It holds them, since its keys may change meanwhile.
+struct Offer {
+  static Offer of(const Slots& slots, std::size_t bytes, Data& data);
+
+  std::string digests;
+  std::vector<std::pair<KeyName, std::string>> keys;  // with the commands that make them
+};
+
+// The first of these slots: about so many bytes of their keys. `digests`: of an Offer.
+std::string make_copy(const Site& site, const Slots& slots, Bytes digests, std::size_t bytes,
+                      Data& data);
 
 // `sites`: all names. Returns the slots that it had; none if it cannot be read, or has other slots
 // than `wanted`.
-Slots take_copy(Site& site, Bytes copy, const Slots& wanted, std::span<const std::string> sites,
-                Data& data);
+Slots take_copy(Site& site, Bytes copy, const Offer& offer, const Slots& wanted,
+                std::span<const std::string> sites, Data& data);
 
 }  // namespace banyan::active

@@ -1,6 +1,9 @@
 #include "protocols/active/data.h"
 
+#include <fmt/core.h>
+
 #include "data/persist/value_commands.h"
+#include "data/values/stream.h"
 #include "resp/request_writer.h"
 
 namespace banyan::active {
@@ -10,6 +13,12 @@ const store::Entry* Data::find(unsigned database, Bytes key) {
   const store::Key hashed = keyspace().key(key);
   const store::Table::Slot found = keyspace().table(database, hashed).find(key, hashed.hash);
   return found ? found.entry() : nullptr;
+}
+
+const values::StreamValue* Data::find_stream(unsigned database, Bytes key) {
+  const store::Entry* const entry = find(database, key);
+  return entry != nullptr && type_of(*entry) == Type::stream ? &values::Stream::of(entry->body())
+                                                             : nullptr;
 }
 
 bool Data::has_keys(const Slots& slots) {
@@ -99,6 +108,21 @@ std::string whole_commands(Bytes key, const store::Entry* entry) {
   }
   resp::append_command(commands, {"DEL", key});
   return commands += value;
+}
+
+std::string groups_text(const store::Entry& entry) {
+  std::string text;
+  if (type_of(entry) != Type::stream) return text;
+  const values::StreamValue& stream = values::Stream::of(entry.body());
+  for (const auto& [name, group] : stream.groups()) {
+    text += fmt::format(" {}@{}", name, values::StreamIdText(group.last_id).text());
+    const auto& all = group.pending();
+    for (auto at = all.begin(); !all.is_end(at); at = all.next(at))
+      if (const values::StreamPending& pending = all.at(at); stream.contains(pending.id))
+        text +=
+            fmt::format(",{}:{}", values::StreamIdText(pending.id).text(), pending.consumer->name);
+  }
+  return text;
 }
 
 }  // namespace banyan::active

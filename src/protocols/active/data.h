@@ -5,7 +5,12 @@
 #pragma once
 
 #include "data/store/keyspace.h"
+#include "data/values/stream_id.h"
 #include "protocols/active/edit.h"
+
+namespace banyan::values {
+class StreamValue;
+}
 
 namespace banyan::active {
 
@@ -31,6 +36,7 @@ class Data {
 
   // Also one whose time is over.
   const store::Entry* find(unsigned database, Bytes key);
+  const values::StreamValue* find_stream(unsigned database, Bytes key);
   bool has_keys(const Slots& slots);
   void for_each(unsigned database, const Slots& slots, const store::Table::Visit& visit);
 
@@ -68,5 +74,12 @@ class Block {
 
 // The commands that make a key hold what `entry` does, whatever it held. Null: it is deleted.
 std::string whole_commands(Bytes key, const store::Entry* entry);
+// Of a stream, all that sites agree on beside its entries: its groups, their positions, and the
+// consumer of each pending entry that exists. Empty for other types.
+std::string groups_text(const store::Entry& entry);
+
+inline values::StreamId stream_id_in(Bytes text) {
+  return values::parse_stream_id(text, 0).value_or(values::StreamId());
+}
 
 }  // namespace banyan::active

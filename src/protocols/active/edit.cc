@@ -47,8 +47,8 @@ constexpr Reading kReadings[] = {
     {"hincrby", Action::change, Type::hash, Shape::name_amount, 4, Change::sum},
     {"hincrbyfloat", Action::change, Type::hash, Shape::name_amount, 4, Change::real_sum},
     {"hmset", Action::put, Type::hash, Shape::pairs, 4},
-    {"hpersist", Action::change, Type::hash, Shape::fields, 5},
-    {"hpexpireat", Action::change, Type::hash, Shape::fields, 6},
+    {"hpersist", Action::change, Type::hash, Shape::fields, 5, Change::field_deadline},
+    {"hpexpireat", Action::change, Type::hash, Shape::fields, 6, Change::field_deadline},
     {"hset", Action::put, Type::hash, Shape::pairs, 4},
     {"hsetex", Action::repair, Type::hash, Shape::nothing, 8},
     {"hsetnx", Action::put, Type::hash, Shape::pairs, 4},
@@ -108,6 +108,7 @@ void read_cells(Shape shape, std::span<const Bytes> rest, Edit& edit) {
     case Shape::nothing:
       return edit.cells.push_back({});
     case Shape::fields:
+      edit.amount = parse_long_double(rest[0]).value_or(INT64_MAX);
       rest = rest.subspan(equals_ignoring_case(rest[0], "FIELDS") ? 2 : 3);
       [[fallthrough]];
     case Shape::names:
@@ -192,7 +193,8 @@ Edit read_edit(const Write& write, std::size_t word) {
             .key = write.words[word],
             .change = reading->change};
   read_cells(reading->shape, std::span(write.words).subspan(word + 1), edit);
-  edit.is_expiry = edit.action == Action::remove_key && resp::is_by_server(write.words[0]);
+  edit.is_expiry = (edit.action == Action::remove_key || write.name == short_name("hdel")) &&
+                   resp::is_by_server(write.words[0]);
   edit.is_addition = edit.action == Action::put ||
                      (edit.action == Action::change && reading->shape != Shape::fields);
   read_particulars(write, edit);

@@ -21,7 +21,7 @@ inline constexpr std::size_t kTypes = 7;
 Type type_of(const store::Entry& entry);
 
 // Sums, and bits, come out the same in any order.
-enum class Change : std::uint8_t { sum, bit, real_sum, other };
+enum class Change : std::uint8_t { sum, bit, real_sum, field_deadline, other };
 
 struct Edit {
   enum class Action : std::uint8_t {
@@ -48,9 +48,9 @@ struct Edit {
   bool replaces = false;             // a put that removes the key first
   std::optional<UnixMs> deadline{};  // kNoExpiry: it persists
   Change change = Change::other;
-  long double amount = 0;    // of a sum; exact for every 64-bit integer
+  long double amount = 0;    // of a sum, exact for every 64-bit integer; or a field's deadline
   std::size_t whole = 0;     // Note::whole
-  bool is_expiry = false;    // the server removed the key, not a client
+  bool is_expiry = false;    // the server removed the key or field, not a client
   bool is_addition = false;  // it makes the key if that is missing
 
   bool removes_key() const { return replaces || action == Action::remove_key; }

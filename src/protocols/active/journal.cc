@@ -6,7 +6,20 @@
 
 namespace banyan::active {
 
+// `neighbour` may share what it had seen, which then counts once.
+static std::size_t heap_bytes_of(const Section& section, const Section* neighbour) {
+  constexpr std::size_t kSharedBytes = 64;
+  const std::size_t size = section.bytes.capacity() + 1;
+  const std::size_t step = std::max<std::size_t>(16, std::bit_floor(size) / 4);  // size classes
+  std::size_t bytes = sizeof(Section) * 9 / 8 + (size + step - 1) / step * step;
+  if (neighbour != nullptr && neighbour->had == section.had) return bytes;
+  for (const Progress::Span& span : section.had->spans())
+    bytes += sizeof(span) + span.seen.dots().capacity() * sizeof(Dot);
+  return bytes + kSharedBytes;
+}
+
 const Section& Journal::append(Section section) {
+  heap_bytes_ += heap_bytes_of(section, empty() ? nullptr : &sections_.back());
   bytes_ += section.memory_bytes();
   return sections_.emplace_back(std::move(section));
 }
@@ -21,6 +34,7 @@ void Journal::cut_last(const Write& write) {
 
 void Journal::trim_front() {
   bytes_ -= sections_.front().memory_bytes();
+  heap_bytes_ -= heap_bytes_of(sections_.front(), sections_.size() > 1 ? &sections_[1] : nullptr);
   while (!places_.empty() && places_.front().section == static_cast<std::uint32_t>(first_)) {
     places_.pop_front();
     ++first_ref_;
@@ -28,7 +42,7 @@ void Journal::trim_front() {
   sections_.pop_front();
   ++first_;
   while (!flushes_.empty() && !is_kept(flushes_.front().ref)) flushes_.pop_front();
-  if (places_.empty()) shards_ = {};
+  if (places_.empty()) drop_buckets();
 }
 
 void Journal::forget(const Slots& slots) {
@@ -41,19 +55,21 @@ void Journal::forget(const Slots& slots) {
     has_changed = true;
   }
   if (!has_changed) return;
+  heap_bytes_ = 0;
+  for (const Section* before = nullptr; const Section& section : sections_)
+    heap_bytes_ += heap_bytes_of(section, std::exchange(before, &section));
   first_ref_ = end_ref();
   places_ = {};
-  shards_ = {};
+  drop_buckets();
   flushes_ = {};
   indexed_ = first_;
 }
 
 // ---- The index.
 
-std::size_t Journal::index_bytes() const {
-  std::size_t bytes = places_.size() * sizeof(Place);
-  for (const Shard& shard : shards_) bytes += shard.buckets.size() * sizeof(Bucket);
-  return bytes;
+void Journal::drop_buckets() {
+  shards_.clear();
+  bucket_bytes_ = 0;
 }
 
 bool Journal::index(Number end, std::size_t bytes) {
@@ -84,7 +100,8 @@ Journal::Ref Journal::ref_in(const Bucket& bucket) const {
 }
 
 // Keys whose writes were all trimmed stay until then.
-void Journal::grow(Shard& shard) const {
+void Journal::grow(Shard& shard) {
+  bucket_bytes_ -= shard.buckets.size() * sizeof(Bucket);
   std::erase_if(shard.buckets, [&](const Bucket& each) { return each.ref == 0 || !ref_in(each); });
   shard.used = shard.buckets.size();
   std::vector<Bucket> buckets(std::bit_ceil(std::max<std::size_t>(8, shard.used * 2)));
@@ -93,6 +110,7 @@ void Journal::grow(Shard& shard) const {
     while (buckets[at].ref != 0) at = (at + 1) & (buckets.size() - 1);
     buckets[at] = bucket;
   }
+  bucket_bytes_ += buckets.size() * sizeof(Bucket);
   shard.buckets = std::move(buckets);
 }
 

@@ -42,7 +42,9 @@ class Journal {
   const Section& at(Number number) const { return sections_[number - first_]; }
   const std::deque<Section>& sections() const { return sections_; }
   std::size_t section_bytes() const { return bytes_; }
-  std::size_t index_bytes() const;
+  std::size_t index_bytes() const { return places_.size() * sizeof(Place) + bucket_bytes_; }
+  // Both, with what the allocator adds.
+  std::size_t memory_bytes() const { return heap_bytes_ + index_bytes() * 9 / 8; }
 
   const Section& append(Section section);
   // The last section ends with this write.
@@ -108,12 +110,13 @@ class Journal {
   Ref end_ref() const { return first_ref_ + places_.size(); }
   Ref ref_in(const Bucket& bucket) const;
   std::pair<std::size_t, std::uint32_t> hash_of(unsigned database, Bytes key) const;
-  void grow(Shard& shard) const;
+  void grow(Shard& shard);
+  void drop_buckets();
 
   HashSecret secret_;
   std::deque<Section> sections_;
   Number first_ = 0, indexed_ = 0;
-  std::size_t bytes_ = 0;
+  std::size_t bytes_ = 0, heap_bytes_ = 0, bucket_bytes_ = 0;
   std::deque<Place> places_;
   Ref first_ref_ = 1;
   std::vector<Shard> shards_;

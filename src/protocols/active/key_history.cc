@@ -32,7 +32,8 @@ void KeyHistory::take(const Write& write, const Edit& edit, const Author& by, bo
       lose(Conflict::Kind::pop, {}, by.section->site, found);
   } else if (applies && edit.type == Type::stream) {
     if (stream_ == nullptr) stream_ = std::make_unique<StreamHistory>();
-    stream_->take(write, edit, by, is_shown);
+    if (const auto lost = stream_->take(write, edit, by, by.has_seen(removals_), is_shown))
+      lose(Conflict::Kind::value, {lost->cell, lost->lost}, lost->site, found);
   } else if (applies) {
     for (const Edit::Cell& cell : edit.cells) take_cell(write, edit, cell, by, found);
   }
@@ -79,6 +80,7 @@ void KeyHistory::remove_if(const IsRemoved& is_removed, const Author& by) {
   for (auto& [name, cell] : cells_) {
     std::erase_if(cell.values, [&](const Value& value) { return is_removed(value.dot); });
     std::erase_if(cell.changes, [&](const auto& each) { return is_removed(each.second.dot); });
+    std::erase_if(cell.deadlines, [&](const Changed& each) { return is_removed(each.dot); });
     cell.sum = 0;
     cell.others = 0;
     for (const auto& [order, change] : cell.changes)
@@ -145,6 +147,7 @@ void KeyHistory::touch(Bytes cell) {
 // Requires: with a write, the earlier ones of its writer are removed, too.
 void KeyHistory::remove_from(Cell& cell, const IsRemoved& is_removed) {
   std::erase_if(cell.values, [&](const Value& value) { return is_removed(value.dot); });
+  std::erase_if(cell.deadlines, [&](const Changed& each) { return is_removed(each.dot); });
   for (auto each = cell.changes.begin(); each != cell.changes.end();) {
     const Changed& change = each->second;
     if (!is_removed(change.dot)) {
@@ -193,7 +196,8 @@ void KeyHistory::take_change(const Write& write, const Edit& edit, Bytes name, c
   cell.changed[edit.change].add(by.dot);
   // A write may name a field twice.
   const Order order{by.dot.writer, by.dot.position};
-  if (!cell.changes.insert({order, {by.dot, write.raw, edit.change, edit.amount}}).second) return;
+  const Changed change{by.dot, write.raw, edit.change, edit.amount, by.section->site == site_};
+  if (!cell.changes.insert({order, change}).second) return;
   edit.change == Change::sum ? void(cell.sum += edit.amount) : void(++cell.others);
   additions_.insert({order, {by.dot, name}});
   if (edit.change == Change::bit) {
@@ -202,7 +206,13 @@ void KeyHistory::take_change(const Write& write, const Edit& edit, Bytes name, c
     if (latest > by.dot && kept != cell.changes.end()) return;
     latest = by.dot;
   }
-  if (!is_shown_) steps_.push_back({write.raw, name, std::nullopt});
+  const bool is_deadline = edit.change == Change::field_deadline;
+  if (is_deadline) {
+    std::erase_if(cell.deadlines, [&](const Changed& each) { return by.has_seen(each.dot); });
+    cell.deadlines.push_back(change);
+  }
+  if (!is_shown_)
+    steps_.push_back({is_deadline ? cell.longest_deadline() : write.raw, name, std::nullopt});
 }
 
 void KeyHistory::lose(Conflict::Kind kind, const Edit::Cell& cell, Bytes site,

@@ -10,7 +10,7 @@
 //              removal is concurrent with it, so it never brings back what was deleted.
 // Types        An addition is void if one of a higher type is concurrent with it. Of concurrent
 //              whole values (RENAME, SORT STORE) the latest stays.
-// Deadlines    merge as a cell of their own, of which the longest counts.
+// Deadlines    merge as a cell of their own, of which the longest counts. So do those of fields.
 // Threads      None. It holds views of the journal.
 #pragma once
 
@@ -40,7 +40,7 @@ class KeyHistory {
   // `is_shown`: the keyspace has had the write already.
   void take(const Write& write, const Edit& edit, const Author& by, bool is_shown, Findings& found);
   // Before take() of a removal by expiry: what this site must write behind it.
-  std::string answer_to_expiry(const Author& by, Data& data) const;
+  std::string answer_to_expiry(const Edit& edit, const Author& by, Data& data) const;
   // Lists and streams may be shown once for many writes; all else after each.
   bool may_wait(const Edit& edit) const;
   void show(Block& out, Findings& found);
@@ -59,6 +59,7 @@ class KeyHistory {
     Bytes command;
     Change kind;
     long double amount;
+    bool is_ours;
   };
   struct Cell {
     std::vector<Value> values;
@@ -67,9 +68,13 @@ class KeyHistory {
     std::size_t others = 0;  // that are not
     std::map<Change, Seen> changed;
     std::map<Bytes, Dot> bits;
+    std::vector<Changed> deadlines;  // of a field: those that no other had seen
     Seen resets;
     Dot repaired;
     bool is_empty() const { return values.empty() && changes.empty(); }
+    Bytes longest_deadline() const {
+      return std::ranges::max(deadlines, {}, &Changed::amount).command;
+    }
   };
   struct Deadline {
     Dot dot;
@@ -106,7 +111,9 @@ class KeyHistory {
   void show_cells(Block& out, Findings& found);
   void show_cell(Bytes name, Block& out, Findings& found);
   void replay(Bytes name, const Author* unseen_by, Block& out, Findings& found);
-  bool run_change(Bytes command, Bytes name, Block& out) const;
+  bool run_change(Bytes command, Bytes name, Block& out, Findings& found) const;
+  std::string answer_to_field_expiry(Bytes name, const Author& by, const store::Entry& entry,
+                                     UnixMs now) const;
   UnixMs deadline() const;
 
   const unsigned database_;

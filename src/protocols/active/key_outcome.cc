@@ -1,6 +1,9 @@
 // How the keyspace follows a KeyHistory.
 #include <limits>
+#include <ranges>
 
+#include "base/number.h"
+#include "data/values/hash_value.h"
 #include "protocols/active/key_history.h"
 #include "resp/by_server.h"
 #include "resp/request_writer.h"
@@ -12,10 +15,12 @@ bool KeyHistory::may_wait(const Edit& edit) const {
   return steps_.empty() && touched_.empty();
 }
 
-// A key whose time is over on another site.
-std::string KeyHistory::answer_to_expiry(const Author& by, Data& data) const {
+// A key, or a field, whose time is over on another site.
+std::string KeyHistory::answer_to_expiry(const Edit& edit, const Author& by, Data& data) const {
   const store::Entry* const entry = data.find(database_, key_);
   if (entry == nullptr || !by.has_seen(removals_)) return "";
+  if (edit.action == Edit::Action::remove)
+    return answer_to_field_expiry(edit.cells[0].name, by, *entry, data.now());
   const auto is_unseen = [&](const Deadline& each) { return !by.has_seen(each.dot); };
   const auto is_ours = [&](const Deadline& each) { return each.is_ours && is_unseen(each); };
   if (std::ranges::any_of(deadlines_, is_unseen) && !entry->is_expired(data.now()))
@@ -23,6 +28,33 @@ std::string KeyHistory::answer_to_expiry(const Author& by, Data& data) const {
   // What was added in a life that is over would stay without a deadline.
   if (by.has_seen(own_additions_) || !entry->has_expiry()) return "";
   return resp::encode_command({resp::by_server("DEL"), key_});
+}
+
+std::string KeyHistory::answer_to_field_expiry(Bytes name, const Author& by,
+                                               const store::Entry& entry, UnixMs now) const {
+  const auto found = cells_.find(name);
+  if (type_of(entry) != Type::hash || found == cells_.end()) return "";
+  const Cell& cell = found->second;
+  const values::HashView hash(entry.body());
+  values::HashRoom room;
+  const auto field = hash.find(name, room);
+  if (!field || !by.has_seen(cell.resets)) return "";
+  const auto is_unseen = [&](const Changed& each) { return !by.has_seen(each.dot); };
+  const auto is_ours = [&](const Changed& each) { return each.is_ours && is_unseen(each); };
+  const bool expires = field->expiry != kNoExpiry;
+  std::string commands;
+  if (std::ranges::none_of(cell.deadlines, is_unseen) || (expires && field->expiry <= now)) {
+    if (expires && std::ranges::any_of(cell.changes | std::views::values, is_ours))
+      resp::append_command(commands, {resp::by_server("HDEL"), key_, name});
+  } else if (std::ranges::any_of(cell.deadlines, is_ours)) {
+    resp::append_command(commands, {"HSET", key_, name, field->value});
+    if (expires)
+      resp::append_command(
+          commands, {"HPEXPIREAT", key_, std::to_string(field->expiry), "FIELDS", "1", name});
+    if (hash.size() == 1 && entry.has_expiry())
+      resp::append_command(commands, {"PEXPIREAT", key_, std::to_string(entry.expiry())});
+  }
+  return commands;
 }
 
 // The longest. That of a SET counts only with its value.
@@ -59,7 +91,7 @@ void KeyHistory::show(Block& out, Findings& found) {
     list_->show(database_, key_, out);
   else if (list_ != nullptr)
     list_->hide();
-  if (stream_ != nullptr) stream_->show(database_, key_, out);
+  if (stream_ != nullptr) found.answer = stream_->show({database_, key_, out});
   show_cells(out, found);
 
   entry = out.data().find(database_, key_);
@@ -80,11 +112,7 @@ void KeyHistory::show_cells(Block& out, Findings& found) {
     if (step.repairer) {
       out.run(database_, Writes(step.command, database_, 0).next()->words);
       replay(step.cell, &*step.repairer, out, found);
-    } else if (!run_change(step.command, step.cell, out)) {
-      found.conflicts.push_back({.kind = Conflict::Kind::increment,
-                                 .database = database_,
-                                 .key = key_,
-                                 .cell = std::string(step.cell)});
+    } else if (!run_change(step.command, step.cell, out, found)) {
       found.repairs.emplace_back(step.cell);
     }
   }
@@ -114,23 +142,36 @@ void KeyHistory::replay(Bytes name, const Author* unseen_by, Block& out, Finding
   for (const auto& [order, change] : cell.changes)
     if (unseen_by == nullptr || !unseen_by->has_seen(change.dot))
       commands[change.dot] = change.command;
-  bool has_failed = false;
-  for (const auto& [dot, command] : commands) has_failed |= !run_change(command, name, out);
-  if (has_failed)
-    found.conflicts.push_back({.kind = Conflict::Kind::increment,
-                               .database = database_,
-                               .key = key_,
-                               .cell = std::string(name)});
+  for (const auto& [dot, command] : commands) (void)run_change(command, name, out, found);
+  const auto is_replayed = [&](const Changed& each) { return commands.contains(each.dot); };
+  if (cell.deadlines.size() > 1 && std::ranges::any_of(cell.deadlines, is_replayed))
+    (void)run_change(cell.longest_deadline(), name, out, found);
 }
 
-bool KeyHistory::run_change(Bytes command, Bytes name, Block& out) const {
+// False: it has had no effect.
+bool KeyHistory::run_change(Bytes command, Bytes name, Block& out, Findings& found) const {
   Writes writes(command, database_, 0);
   const Write& write = *writes.next();
   if (equals_ignoring_case(write.words[0], "HPEXPIREAT"))
     return out.run(database_, {write.words[0], key_, write.words[2], "FIELDS", "1", name});
   if (write.name == short_name("hpersist"))
     return out.run(database_, {write.words[0], key_, "FIELDS", "1", name});
-  return out.run(database_, write.words);
+  if (out.run(database_, write.words)) return true;
+  // Another site may have made a fraction of an integer. Sums of reals depend on their order.
+  const Edit edit = read_edit(write, write.keys().first);
+  if (edit.change == Change::sum &&
+      out.run(database_,
+              add_command(edit.type, key_, {name, format_long_double(edit.amount)}, true))) {
+    found.repairs.emplace_back(name);
+    return true;
+  }
+  // A filter that both sites have made is no loss.
+  if (edit.type != Type::filter)
+    found.conflicts.push_back({.kind = Conflict::Kind::increment,
+                               .database = database_,
+                               .key = key_,
+                               .cell = std::string(name)});
+  return false;
 }
 
 }  // namespace banyan::active

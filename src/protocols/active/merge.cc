@@ -134,6 +134,9 @@ Merge::Taken Merge::take_last(const Progress& had, Block* out) {
     if (is_indexed && write->is_flush()) {
       take_flush(*write, journal_.add_flush(*write), has_all_slots, run);
       is_plain = false;
+    } else if (write->name == short_name("function") && out != nullptr && !run.writers.empty()) {
+      take_function(*write, run);
+      is_plain = false;
     } else if (is_indexed) {
       is_plain = take(*write, run);
     }
@@ -191,20 +194,34 @@ void Merge::merge(const Write& write, const Edit& edit, Journal::Ref ref, Run& r
     show(name, histories_.at(name).history, *run.out, run.taken.answers);
   Kept& kept = history_of(name, ref, needs_list);
   Findings found;
+  std::string answer;
   if (edit.is_expiry && run.out != nullptr)
-    found.answer = kept.history.answer_to_expiry(by, run.out->data());
+    answer = kept.history.answer_to_expiry(edit, by, run.out->data());
   kept.history.take(write, edit, by, run.out == nullptr, found);
-  if (kept.first == 0) kept.first = ref;
-  kept.last = ref;
+  count(kept, ref, write);
   kept.last_dot = by.dot;
-  ++kept.writes;
   note(name, found, run.out, run.taken.answers);
   if (run.out != nullptr && kept.history.may_wait(edit)) {
     waiting_.insert(name);
     return;
   }
   if (run.out != nullptr) show(name, kept.history, *run.out, run.taken.answers);
-  if (kept.writes < kKeptWritesMin) histories_.erase(name);
+  if (!answer.empty()) run.taken.answers.emplace_back(name.first, std::move(answer));
+  if (kept.writes < kKeptWritesMin) drop(name);
+}
+
+void Merge::count(Kept& kept, Journal::Ref ref, const Write& write) {
+  constexpr std::size_t kCellBytes = 400;  // rather too many than too few
+  const std::size_t bytes = kCellBytes * (std::max<std::size_t>(write.words.size(), 3) - 2);
+  if (kept.first == 0) kept.first = ref;
+  kept.last = ref;
+  ++kept.writes;
+  kept.bytes += bytes;
+  history_bytes_ += bytes;
+}
+
+void Merge::drop(const KeyName& name) {
+  if (const auto dropped = histories_.extract(name)) history_bytes_ -= dropped.mapped().bytes;
 }
 
 // Up to date with the writes before `before`.
@@ -218,7 +235,7 @@ Merge::Kept& Merge::history_of(const KeyName& name, Journal::Ref before, bool ne
   for (auto ref = refs.begin(); ref != refs.end() && !needs_list && !has_list; ++ref)
     needs_list = is_list_write(*journal_.writes_from(*ref, database).next());
   if (found != histories_.end() && needs_list && !has_list) {
-    histories_.erase(found);
+    drop(name);
     return history_of(name, before, true);
   }
   if (found == histories_.end()) {
@@ -232,9 +249,7 @@ Merge::Kept& Merge::history_of(const KeyName& name, Journal::Ref before, bool ne
     Writes writes = journal_.writes_from(ref, database);
     const Write& write = *writes.next();
     const Author by = author_of(journal_.at(journal_.number_of(ref)), write, key);
-    if (kept.first == 0) kept.first = ref;
-    kept.last = ref;
-    ++kept.writes;
+    count(kept, ref, write);
     if (by.had == nullptr || by.dot == kept.last_dot) continue;
     kept.last_dot = by.dot;
     for (const Edit& edit : edits_of(write, key)) kept.history.take(write, edit, by, true, earlier);
@@ -316,6 +331,28 @@ void Merge::take_flush(const Write& write, Journal::Ref ref, bool has_all_slots,
   }
 }
 
+// ---- Libraries of functions have no keys: their writes count in the order of their times.
+
+void Merge::take_function(const Write& write, Run& run) {
+  const Dot dot{run.section.time, run.section.writer, write.position};
+  std::map<Dot, Command> commands{{dot, write.words}};
+  for (const Section& other : journal_.sections()) {
+    if (other.time < dot.time || other.writer == dot.writer) continue;
+    Writes writes(other);
+    while (const Write* const each = writes.next())
+      if (const Dot at{other.time, other.writer, each->position};
+          each->name == write.name && at > dot)
+        commands[at] = each->words;
+  }
+  for (auto& [at, words] : commands) {
+    const std::uint64_t verb = words.size() > 2 ? short_name(words[1]) : 0;
+    if (verb == short_name("load")) words = {words[0], words[1], "REPLACE", words.back()};
+    if (verb == short_name("restore") && short_name(words.back()) != short_name("flush"))
+      words = {words[0], words[1], words[2], "REPLACE"};
+    run.out->run(write.database, words);
+  }
+}
+
 // ---- Later.
 
 void Merge::write_repairs(Data& data, std::size_t bytes) {
@@ -344,11 +381,15 @@ void Merge::before_trim() {
 }
 
 void Merge::after_trim(const Progress& trimmed) {
-  std::erase_if(histories_, [&](const auto& each) { return !journal_.is_kept(each.second.first); });
+  std::erase_if(histories_, [&](const auto& each) {
+    const bool stays = journal_.is_kept(each.second.first);
+    if (!stays) history_bytes_ -= each.second.bytes;
+    return !stays;
+  });
   for (auto list = state_.lists.begin(); list != state_.lists.end();) {
     const Seen* const seen = trimmed.at(store::slot_of(list->first.second));
     const bool stays = seen == nullptr || list->second.rest(*seen);
-    if (!stays) histories_.erase(list->first);
+    if (!stays) drop(list->first);
     list = stays ? std::next(list) : state_.lists.erase(list);
   }
 }
@@ -358,6 +399,7 @@ void Merge::replace(const Slots& slots, MergeState state) {
     return slots.at(store::slot_of(name.second)) != nullptr;
   };
   histories_.clear();
+  history_bytes_ = 0;
   std::erase_if(state_.lists, [&](const auto& list) { return is_in(list.first); });
   std::erase_if(state_.repairs, [&](const MergeState::Repair& each) { return is_in(each.key); });
   state_.lists.merge(state.lists);

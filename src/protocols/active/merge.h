@@ -48,6 +48,7 @@ class Merge {
   void finish(Block& out, Answers& answers);
   // The length of the histories that wait.
   std::size_t waiting_size() const;
+  std::size_t memory_bytes() const { return history_bytes_ + state_.repairs.size() * 128; }
 
   // Writes some of the repairs, about so many bytes.
   void write_repairs(Data& data, std::size_t bytes);
@@ -62,7 +63,7 @@ class Merge {
   struct Kept {
     KeyHistory history;
     Journal::Ref first = 0, last = 0;
-    std::size_t writes = 0;
+    std::size_t writes = 0, bytes = 0;
     Dot last_dot{};  // a write has a ref for each time that it names the key
   };
   struct Run {
@@ -75,6 +76,9 @@ class Merge {
   bool take(const Write& write, Run& run);
   void merge(const Write& write, const Edit& edit, Journal::Ref ref, Run& run);
   void take_flush(const Write& write, Journal::Ref ref, bool has_all_slots, Run& run);
+  void take_function(const Write& write, Run& run);
+  void count(Kept& kept, Journal::Ref ref, const Write& write);
+  void drop(const KeyName& name);
   std::set<KeyName> unseen_keys(const Write& flush, const Section& section) const;
   Kept& history_of(const KeyName& name, Journal::Ref before, bool needs_list);
   void show(const KeyName& name, KeyHistory& history, Block& out, Answers& answers);
@@ -84,6 +88,7 @@ class Merge {
   Journal& journal_;
   MergeState state_;
   std::map<KeyName, Kept> histories_;
+  std::size_t history_bytes_ = 0;
   std::set<KeyName> waiting_;
   std::vector<Journal::Ref> refs_;  // of the present write
 };

@@ -38,6 +38,8 @@ constexpr Story kStories[] = {
     {"SET k 7", "DEL k", "INCR k", "k: 1"},
     {"SET k 7", "SET k text", "INCR k", "k: text"},
     {"SET k 1", "INCRBYFLOAT k 0.5", "INCRBYFLOAT k 0.25", "k: 1.75"},
+    {"SET k 1", "INCRBYFLOAT k 0.5", "INCR k", "k: 2.5"},
+    {"HSET k f 1", "HINCRBY k f 2", "HINCRBYFLOAT k f 0.5", "k: f=3.5"},
     {"SET k a", "DEL k", "SET k b", "k: b"},
     {"SET k a", "SET k b", "SET k c; DEL k", "k: b"},
     {"SET k a", "APPEND k b", "APPEND k c", "k: acb"},
@@ -60,6 +62,22 @@ constexpr Story kStories[] = {
     {"", "XADD k 5-1 f a", "XADD k 5-1 f b", "k: 5-1=b"},
     {"", "XADD k 5-* f a", "XADD k 5-* f b", "k: 5-0=a 5-1=b"},
     {"XADD k 1-1 f x", "XADD k 2-1 f a", "XADD k MAXLEN 1 3-1 f b", "k: 2-1=a 3-1=b"},
+    {"XADD k 1-1 f x; XGROUP CREATE k g 0", "XGROUP DESTROY k g; XGROUP CREATE k g 0",
+     "XREADGROUP GROUP g c STREAMS k >", "k: 1-1=x g@0-0"},
+    {"XADD k 1-1 f x", "XGROUP CREATE k g 0; XGROUP DESTROY k g",
+     "XGROUP CREATE k g 0; XREADGROUP GROUP g c STREAMS k >", "k: 1-1=x g@1-1,1-1:c"},
+    {"XADD k 1-1 f x; XGROUP CREATE k g 0", "XREADGROUP GROUP g c STREAMS k >",
+     "XREADGROUP GROUP g d STREAMS k >", "k: 1-1=x g@1-1,1-1:d"},
+    {"XADD k 1-1 f x; XGROUP CREATE k g 0", "XREADGROUP GROUP g c STREAMS k >; XACK k g 1-1",
+     "XREADGROUP GROUP g d STREAMS k >", "k: 1-1=x g@1-1"},
+    {"XADD k 1-1 f x; XGROUP CREATE k g 0; XGROUP CREATECONSUMER k g c", "XGROUP DELCONSUMER k g c",
+     "XREADGROUP GROUP g c STREAMS k >", "k: 1-1=x g@1-1,1-1:c"},
+    {"HSET k f 1", "HPEXPIREAT k 1800000000000 FIELDS 1 f", "HPEXPIREAT k 1750000000000 FIELDS 1 f",
+     "k: f:until:1800000000000 f=1"},
+    {"HSET k f 1; PEXPIREAT k 1800000000000; HPEXPIRE k 3 FIELDS 1 f", "HPERSIST k FIELDS 1 f",
+     "PING; PING; PING; HGET k f", "k: f=1 until:1800000000000"},
+    {"HSET k f 1 g 1; HPEXPIRE k 3 FIELDS 1 f", "HINCRBY k f 1", "PING; PING; PING; HGET k f",
+     "k: g=1"},
     {"SET k a", "PEXPIREAT k 1800000000000", "PEXPIREAT k 1750000000000",
      "k: a until:1800000000000"},
     {"SET k a PXAT 1750000000000", "PERSIST k", "PEXPIREAT k 1800000000000", "k: a"},
@@ -138,12 +156,13 @@ TEST(Merge, what_is_lost_is_told) {
   TestSites sites(2);
   call_all(sites, 0, "RPUSH jobs x y");
   ASSERT_TRUE(sites.settle());
-  call_all(sites, 0, "SET k first; LPOP jobs");
-  call_all(sites, 1, "SET k second; LPOP jobs");
+  call_all(sites, 0, "SET k first; LPOP jobs; XADD s 1-1 f a; BF.RESERVE b 0.1 9");
+  call_all(sites, 1, "SET k second; LPOP jobs; XADD s 1-1 f b; BF.RESERVE b 0.1 9");
   sites.exchange();
-  ASSERT_EQ(sites[1].conflicts.size(), 2U);
+  ASSERT_EQ(sites[1].conflicts.size(), 3U);
   EXPECT_EQ(sites[1].conflicts[0].lost + " of " + sites[1].conflicts[0].site, "first of a");
   EXPECT_EQ(sites[1].conflicts[1].kind, Conflict::Kind::pop);
+  EXPECT_EQ(sites[1].conflicts[2].cell + " " + sites[1].conflicts[2].lost, "1-1 f a");
 }
 
 // ---- Random histories.

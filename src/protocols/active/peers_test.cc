@@ -135,6 +135,26 @@ TEST(Copy, keeps_what_both_sides_changed) {
   }
 }
 
+TEST(Copy, leaves_out_equal_values_and_writes_only_changed_cells_again) {
+  TestSites sites(2, true);
+  const std::string large(100'000, 'x');
+  write_all(sites, 0, {{"SET", "k", large}, {"HSET", "h", "f", large}, {"SADD", "s", "x"}});
+  ASSERT_TRUE(sites.settle());
+  write_all(sites, 0,
+            {{"SADD", "s", "y"},
+             {"HSET", "t", "f", "1"},
+             {"HPEXPIREAT", "t", "1800000000000", "FIELDS", "1", "f"}});
+  write_all(sites, 1, {{"SET", "other", std::string(2000, 'x')}});
+  for (TestSite& site : sites) site.maintain(0);
+  EXPECT_LT(sites[0].copy(sites[1], Slots::all()), 3000U);
+  write_all(sites, 1, {{"SREM", "s", "x"}, {"DEL", "k", "h", "other"}});
+  ASSERT_TRUE(sites.settle());
+  for (TestSite& site : sites) {
+    EXPECT_EQ(site.content(), (Keys{{"s", "y"}, {"t", "f:until:1800000000000 f=1"}}));
+    EXPECT_EQ(site.site().memory_bytes(), 0U);
+  }
+}
+
 TEST(Copy, a_site_that_lost_everything_keeps_its_new_writes) {
   TestSites sites(2, true);
   write_all(sites, 0, {{"SET", "n", "10"}, {"SADD", "s", "x"}});

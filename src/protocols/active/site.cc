@@ -191,7 +191,7 @@ void Site::replace(SlotState state) {
   for (Section& section : state.sections) journal_.append(std::move(section));
   merge_.replace(slots, std::move(state.merge));
   traces_.erase(slots);
-  traces_.merge(std::move(state.traces));
+  traces_.merge(state.traces.only(slots));
   const auto set = [&](Progress& ours, const Progress& theirs) {
     ours = ours.without(slots);
     ours.add(theirs.only(slots));

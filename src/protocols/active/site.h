@@ -42,6 +42,9 @@ class Site {
   bool is_at_rest() const {
     return journal_.empty() && merge_.state().repairs.empty() && rested_ == trimmed_;
   }
+  std::size_t memory_bytes() const {
+    return journal_.memory_bytes() + merge_.memory_bytes() + traces_.memory_bytes();
+  }
   Dot last_own() const { return {own_time_, writer_, position_}; }
 
   // ---- From the log. `entries`: whole ones.

@@ -15,8 +15,8 @@ namespace banyan::active {
 class TestSite final : public Data {
  public:
   static const commands::Registry& registry() {
-    static const commands::Registry kRegistry(keys::data_families());
-    return kRegistry;
+    static const commands::Registry commands(keys::data_families());
+    return commands;
   }
 
   // Only one whose keys lie `by_slot` can copy, or be copied.
@@ -55,7 +55,7 @@ class TestSite final : public Data {
   // As a client. The reply as RESP.
   std::string call(const std::vector<std::string>& given) {
     const Command words(given.begin(), given.end());
-    const std::string reply = invoke(client_, words).second;
+    std::string reply = invoke(client_, words).second;
     const commands::Effects& effects = context_.effects;
     std::string logged(effects.encoded());
     if (effects.verbatim() && effects.dirty() > 0) resp::append_command(logged, words);
@@ -92,13 +92,16 @@ class TestSite final : public Data {
     return make_plan(Standing::of(*site_, Slots::all(), *this),
                      Standing::of(other.site(), Slots::all(), other), number_ > other.number_);
   }
-  void copy(TestSite& other, const Slots& slots) {
+  // Returns how many bytes have come.
+  std::size_t copy(TestSite& other, const Slots& slots) {
     ++writer_;
-    CHECK(take_copy(*site_, make_copy(other.site(), slots, SIZE_MAX, other), slots, names_,
-                    *this) == slots.slots());
+    const Offer offer = Offer::of(slots, SIZE_MAX, *this);
+    const std::string copy = make_copy(other.site(), slots, offer.digests, SIZE_MAX, other);
+    CHECK(take_copy(*site_, copy, offer, slots, names_, *this) == slots.slots());
+    return copy.size();
   }
 
-  // Of database 0; without the groups of streams, and whatever the order in a table.
+  // Of database 0; whatever the order in a table.
   std::map<std::string, std::string> content() {
     std::map<std::string, std::string> all;
     keyspace_.for_each(0, [&](const store::Entry& entry) {
@@ -110,6 +113,7 @@ class TestSite final : public Data {
       if (type_of(entry) != Type::list) std::ranges::sort(parts);
       std::string& text = all[std::string(entry.key())];
       for (const std::string& part : parts) text += (text.empty() ? "" : " ") + part;
+      text += groups_text(entry);
     });
     return all;
   }
@@ -151,7 +155,8 @@ class TestSite final : public Data {
       parts.insert(parts.end(), write.words.begin() + 2, write.words.end());
     if (edit.action == Edit::Action::deadline)
       parts.push_back("until:" + std::to_string(*edit.deadline));
-    if (edit.action == Edit::Action::change) parts.emplace_back(write.raw);
+    if (edit.change == Change::field_deadline)
+      parts.push_back(std::string(edit.cells[0].name) + ":until:" + std::string(write.words[2]));
     for (const Edit::Cell& cell :
          edit.action == Edit::Action::put ? edit.cells : decltype(edit.cells)()) {
       const Bytes value = edit.type == Type::stream ? write.words.back() : cell.value;

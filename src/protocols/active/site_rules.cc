@@ -221,6 +221,23 @@ Result<> place_group(Call& call, const Rules&) {
   return {};
 }
 
+// Its pending entries go with it: other sites may give it more meanwhile.
+Result<> remove_consumer(Call& call, const Rules&) {
+  const values::StreamValue* const stream = find_stream_value(call);
+  const auto* const group = stream != nullptr ? stream->find_group(call.arg(3)) : nullptr;
+  const auto* const consumer = group != nullptr ? group->find_consumer(call.arg(4)) : nullptr;
+  if (consumer == nullptr || consumer->pending.size() == 0) return run_handler(call);
+  Words words{"XACK", std::string(call.arg(2)), std::string(call.arg(3))};
+  const auto& ids = consumer->pending;
+  for (auto at = ids.begin(); !ids.is_end(at); at = ids.next(at))
+    words.push_back(id_text(ids.at(at)));
+  TRY_DO(run_handler(call));
+  call.effects().take_back();
+  log(call, words);
+  call.effects().instead(call.words);
+  return {};
+}
+
 }  // namespace
 
 Result<> Rules::add_entry(Call& call, const Rules& rules) {
@@ -279,6 +296,7 @@ Rules::Form Rules::form_of(const commands::CommandSpec& spec) {
       {add_entry, " xadd "},
       {trim_stream, " xtrim "},
       {place_group, " xgroup|create xgroup|setid "},
+      {remove_consumer, " xgroup|delconsumer "},
       {change_list,
        " blmove blmpop blpop brpop brpoplpush linsert lmove lmpop lpop lpushx lrem lset ltrim rpop"
        " rpoplpush rpushx "},

@@ -10,6 +10,8 @@ namespace {
 
 constexpr Time kEarlyTime = 10'000 * kTimePerMs;
 constexpr unsigned kDatabaseBits = 16;
+// As allocated, with the nodes of their containers.
+constexpr std::ptrdiff_t kKeyTraceBytes = 144, kCellTraceBytes = 160, kEarlyTraceBytes = 48;
 
 // The same on all sites.
 std::uint64_t trace_hash(Bytes text, std::uint64_t seed = 0) {
@@ -34,7 +36,9 @@ void Traces::add(const Section& section, const Progress& known) {
     for (auto slot = slots_.begin(); write->is_flush() && slot != slots_.end(); ++slot)
       if (counts(slot->first))
         std::erase_if(slot->second.keys, [&](const auto& key) {
-          return key.second.owner >> ignored == owner >> ignored;
+          const bool goes = key.second.owner >> ignored == owner >> ignored;
+          if (goes) bytes_ -= key.second.bytes;
+          return goes;
         });
     const Write::Keys keys = write->is_message() ? Write::Keys() : write->keys();
     for (std::size_t i = keys.first; i != 0 && i < write->words.size(); i += keys.step)
@@ -48,18 +52,22 @@ void Traces::add(const Edit& edit, const Dot& dot, Slot slot, std::uint64_t owne
   SlotTraces& traces = slots_[slot];
   if (traces.since == 0) traces.since = dot.time;
   const std::uint64_t hash = trace_hash(edit.key, owner);
-  if (edit.removes_key()) traces.keys.erase(hash);
+  if (edit.removes_key())
+    if (const auto removed = traces.keys.extract(hash)) bytes_ -= removed.mapped().bytes;
   if (edit.action == Edit::Action::remove_key) return;
   KeyTraces& key = traces.keys[hash];
+  if (key.bytes == 0) count(key, kKeyTraceBytes);
   key.owner = owner;
   key.last = dot;
   if (edit.action == Edit::Action::deadline || edit.type == Type::stream) return;
   for (const Edit::Cell& cell : edit.cells) {
+    const auto [at, is_new] = key.cells.try_emplace(trace_hash(cell.name));
+    Trace& trace = at->second;
+    if (!is_new) count(key, -bytes_of(trace));
     if (edit.action == Edit::Action::remove) {
-      key.cells.erase(trace_hash(cell.name));
+      key.cells.erase(at);
       continue;
     }
-    Trace& trace = key.cells[trace_hash(cell.name)];
     const bool adds = edit.action == Edit::Action::change &&
                       (edit.change == Change::sum || edit.change == Change::real_sum);
     if (!adds) trace = {.last = dot, .put = dot, .early = {}};
@@ -71,18 +79,37 @@ void Traces::add(const Edit& edit, const Dot& dot, Slot slot, std::uint64_t owne
       trace.sum += edit.amount;
       trace.has_sum = true;
     }
+    count(key, bytes_of(trace));
   }
+}
+
+std::ptrdiff_t Traces::bytes_of(const Trace& trace) {
+  return kCellTraceBytes + static_cast<std::ptrdiff_t>(trace.early.capacity()) * kEarlyTraceBytes;
+}
+
+void Traces::count(KeyTraces& key, std::ptrdiff_t bytes) {
+  key.bytes += static_cast<std::size_t>(bytes);
+  bytes_ += static_cast<std::size_t>(bytes);
+}
+
+void Traces::merge(Traces other) {
+  slots_.merge(other.slots_);
+  bytes_ += other.bytes_;
 }
 
 void Traces::erase(const Slots& slots) {
   for (const Slots::Span& span : slots.spans())
-    slots_.erase(slots_.lower_bound(span.first), slots_.upper_bound(span.last));
+    for (auto slot = slots_.lower_bound(span.first);
+         slot != slots_.end() && slot->first <= span.last; slot = slots_.erase(slot))
+      for (const auto& [hash, key] : slot->second.keys) bytes_ -= key.bytes;
 }
 
 Traces Traces::only(const Slots& slots) const {
   Traces some;
   for (const Slots::Span& span : slots.spans())
     some.slots_.insert(slots_.lower_bound(span.first), slots_.upper_bound(span.last));
+  for (const auto& [slot, traces] : some.slots_)
+    for (const auto& [hash, key] : traces.keys) some.bytes_ += key.bytes;
   return some;
 }
 
@@ -157,6 +184,7 @@ Traces Traces::unpack(Unpacker& in) {
     traces.since = in.number(UINT64_MAX / 2);
     for (std::size_t keys = in.count(); keys > 0 && in.is_good(); --keys) {
       KeyTraces& key = traces.keys[in.number()];
+      all.count(key, kKeyTraceBytes);
       key.owner = in.number();
       key.last = Dot::unpack(in);
       for (std::size_t cells = in.count(); cells > 0 && in.is_good(); --cells) {
@@ -171,6 +199,7 @@ Traces Traces::unpack(Unpacker& in) {
           const Dot dot = Dot::unpack(in);
           trace.early.emplace_back(dot, parse_long_double(in.text()).value_or(0));
         }
+        all.count(key, bytes_of(trace));
       }
     }
   }

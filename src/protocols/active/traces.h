@@ -20,8 +20,9 @@ class Traces {
   void add(const Section& section, const Progress& known = {});
   void erase(const Slots& slots);
   Traces only(const Slots& slots) const;
-  void merge(Traces other) { slots_.merge(other.slots_); }
+  void merge(Traces other);  // of other slots
   std::size_t keys() const;
+  std::size_t memory_bytes() const { return bytes_; }
 
   struct Changes {
     Time put = 0;  // when it was given a value; 0: it was only added to
@@ -51,6 +52,7 @@ class Traces {
     std::uint64_t owner = 0;  // the site and the database
     Dot last;
     std::map<std::uint64_t, Trace> cells;
+    std::size_t bytes = 0;
   };
   struct SlotTraces {
     Time since = 0;
@@ -58,9 +60,12 @@ class Traces {
   };
 
   void add(const Edit& edit, const Dot& dot, Slot slot, std::uint64_t owner);
+  void count(KeyTraces& key, std::ptrdiff_t bytes);
+  static std::ptrdiff_t bytes_of(const Trace& trace);
   const KeyTraces* find(const Question& question, Bytes site) const;
 
   std::map<Slot, SlotTraces> slots_;
+  std::size_t bytes_ = 0;
 };
 
 }  // namespace banyan::active

@@ -33,14 +33,17 @@ inline constexpr Bytes kTestWrites[] = {
     "APPEND k m; SETRANGE k m n; SETBIT k n 1; SETBIT k m 0; INCRBYFLOAT k r; INCR k; SET k n;"
     "BITFIELD k INCRBY u8 0 n",
     "HSET k m n; HINCRBY k m n; HINCRBYFLOAT k m r; HDEL k m; HSETNX k m n;"
-    "HPEXPIRE k l FIELDS 2 m 0",
+    "HPEXPIRE k l FIELDS 2 m 0; HPEXPIRE k t FIELDS 1 m; HPERSIST k FIELDS 1 m; HGET k m",
     "SADD k m; SADD k m n; SREM k m; SPOP k; SMOVE k o m; SUNIONSTORE o k",
     "ZADD k n m; ZINCRBY k r m; ZREM k m; ZADD k GT n m n x; ZPOPMIN k; ZREMRANGEBYSCORE k 0 n;"
     "GEOADD k n m m",
     "RPUSH k n; LPUSH k n m; RPUSH k m n m; LPOP k; RPOP k m; LTRIM k m 8; LREM k -2 m; LSET k m n;"
     "LINSERT k BEFORE m n; LINSERT k AFTER m n; LMOVE k o LEFT RIGHT; RPOPLPUSH k k",
     "XADD k * a n; XADD k MAXLEN 4 * a n; XADD k i a n; XDEL k i; XTRIM k MAXLEN m; XACK k g i;"
-    "XGROUP CREATE k g 0 MKSTREAM; XREADGROUP GROUP g m COUNT 2 STREAMS k >",
+    "XGROUP CREATE k g 0 MKSTREAM; XREADGROUP GROUP g m COUNT 2 STREAMS k >;"
+    "XGROUP DESTROY k g; XGROUP SETID k g i; XGROUP DELCONSUMER k g m; XAUTOCLAIM k g m 0 0 COUNT "
+    "1;"
+    "XREADGROUP GROUP g m NOACK STREAMS k >; XGROUP CREATE k g $",
     "PFADD k n; PFCOUNT k; PFMERGE k o; BF.ADD f n; DEL f"};
 // One more mixes the types on one key.
 inline constexpr unsigned kTestFamilies = std::size(kTestWrites) + 1;

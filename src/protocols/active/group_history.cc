@@ -1,0 +1,149 @@
+#include "protocols/active/group_history.h"
+
+#include "commands/streams/stream_args.h"
+
+namespace banyan::active {
+
+namespace {
+
+bool is_xgroup(const Write& write, Bytes verb) {
+  return write.name == short_name("xgroup") && equals_ignoring_case(write.words[1], verb);
+}
+
+std::optional<values::StreamId> position_in(const Write& write) {
+  const std::vector<Bytes>& words = write.words;
+  if (write.name == short_name("xclaim") && equals_ignoring_case(words[words.size() - 2], "LASTID"))
+    return stream_id_in(words.back());
+  if (words.size() > 4 && (is_xgroup(write, "SETID") || is_xgroup(write, "CREATE")))
+    return stream_id_in(words[4]);
+  return std::nullopt;
+}
+
+const values::StreamGroup* find_group(const KeyPlace& place, Bytes name) {
+  const values::StreamValue* const stream = place.out.data().find_stream(place.database, place.key);
+  return stream != nullptr ? stream->find_group(name) : nullptr;
+}
+
+}  // namespace
+
+std::optional<Bytes> GroupHistory::group_of(const Write& write) {
+  if (write.name == short_name("xgroup")) return write.words[3];
+  if (write.name == short_name("xack") || write.name == short_name("xclaim")) return write.words[2];
+  return std::nullopt;
+}
+
+// ---- Writes.
+
+bool GroupHistory::knows_creation(const Author& by) const {
+  return std::ranges::any_of(creations_, [&](const Dot& dot) { return by.has_seen(dot); });
+}
+
+void GroupHistory::take(const Write& write, const Author& by, bool knows_key, bool is_shown) {
+  if (is_xgroup(write, "DESTROY")) {
+    destructions_.add(by.dot);
+    remove_if([&](const Dot& dot) { return by.has_seen(dot); }, is_shown);
+  } else if (is_xgroup(write, "CREATE") || knows_creation(by) ||
+             (knows_key && by.has_seen(destructions_))) {
+    apply(write, by, is_shown);
+  }
+}
+
+void GroupHistory::remove_if(const std::function<bool(const Dot&)>& is_removed, bool is_shown) {
+  creations_.clear();
+  positions_.clear();
+  deliveries_.clear();
+  changed_.clear();
+  consumer_writes_.clear();
+  is_changed_ = is_removed_ = is_changed_ || !is_shown;
+  for (const Kept& kept : std::exchange(writes_, {})) {
+    Writes writes(kept.command, 0, 0);
+    const Write& write = *writes.next();
+    if (!is_removed(kept.by.dot) && (is_xgroup(write, "CREATE") || knows_creation(kept.by)))
+      apply(write, kept.by, !is_changed_);
+  }
+}
+
+void GroupHistory::apply(const Write& write, const Author& by, bool is_shown) {
+  const std::vector<Bytes>& words = write.words;
+  writes_.push_back({by, write.raw});
+  is_changed_ = is_changed_ || !is_shown;
+  const auto delivery_of = [&](Bytes id) -> Delivery& {
+    if (!is_shown) changed_.insert(stream_id_in(id));
+    return deliveries_[stream_id_in(id)];
+  };
+  if (is_xgroup(write, "CREATE")) creations_.push_back(by.dot);
+  if (const std::optional<Id> position = position_in(write)) {
+    std::erase_if(positions_, [&](const auto& each) { return by.has_seen(each.first.dot); });
+    positions_.emplace_back(by, *position);
+  }
+  if (write.name == short_name("xack")) {
+    for (const Bytes id : std::span(words).subspan(3)) {
+      Delivery& delivery = delivery_of(id);
+      delivery.acknowledgements.add(by.dot);
+      delivery.claims.clear();
+    }
+  } else if (write.name == short_name("xclaim")) {
+    Delivery& delivery = delivery_of(words[5]);
+    if (!by.has_seen(delivery.acknowledgements)) return;
+    std::erase_if(delivery.claims, [&](const Claim& claim) { return by.has_seen(claim.dot); });
+    delivery.claims.push_back({words[3] != streams::kLateConsumer, by.dot, write.raw});
+  } else if (!is_shown && (is_xgroup(write, "CREATECONSUMER") || is_xgroup(write, "DELCONSUMER"))) {
+    consumer_writes_.push_back(write.raw);
+  }
+}
+
+void GroupHistory::on_entry(Id id) {
+  if (!deliveries_.contains(id)) return;
+  changed_.insert(id);
+  is_changed_ = true;
+}
+
+bool GroupHistory::has_missed(Id id, const Dot& added) const {
+  bool has_passed = false;
+  for (const auto& [by, position] : positions_) {
+    if (position < id) continue;
+    if (by.has_seen(added)) return false;
+    has_passed = true;
+  }
+  return has_passed && !deliveries_.contains(id);
+}
+
+// ---- The group in the keyspace.
+
+std::pair<GroupHistory::Id, GroupHistory::Id> GroupHistory::show(const KeyPlace& place,
+                                                                 Bytes name) {
+  if (!std::exchange(is_changed_, false)) return {};
+  const auto& [database, key, out] = place;
+  if (std::exchange(is_removed_, false) && find_group(place, name) != nullptr)
+    out.run(database, {"XGROUP", "DESTROY", key, name});
+  if (!creations_.empty() && find_group(place, name) == nullptr)
+    out.run(database, {"XGROUP", "CREATE", key, name, "0", "MKSTREAM"});
+  const values::StreamGroup* const group = find_group(place, name);
+  const Id from = group != nullptr ? group->last_id : Id();
+  for (const Id id : std::exchange(changed_, {})) {
+    if (const std::vector<Claim>& claims = deliveries_.at(id).claims; !claims.empty())
+      out.run_all(database, std::ranges::max(claims).command);
+    else
+      out.run(database, {"XACK", key, name, values::StreamIdText(id).text()});
+  }
+  show_consumers(place, name);
+  if (group == nullptr || positions_.empty()) return {};
+  // Without ENTRIESREAD: each site has counted in a stream that lacked entries of the others.
+  const Id to = std::ranges::max(positions_, {}, &std::pair<Author, Id>::second).second;
+  if (from != to || find_group(place, name)->last_id != to)
+    out.run(database, {"XGROUP", "SETID", key, name, values::StreamIdText(to).text()});
+  return {from, to};
+}
+
+// An XACK before DELCONSUMER names the entries that it had seen. With others the consumer stays.
+void GroupHistory::show_consumers(const KeyPlace& place, Bytes name) {
+  for (const Bytes command : std::exchange(consumer_writes_, {})) {
+    Writes writes(command, 0, 0);
+    const std::vector<Bytes>& words = writes.next()->words;
+    const values::StreamGroup* const group = find_group(place, name);
+    const auto* const consumer = group != nullptr ? group->find_consumer(words.back()) : nullptr;
+    if (consumer == nullptr || consumer->pending.size() == 0) place.out.run(place.database, words);
+  }
+}
+
+}  // namespace banyan::active
