@@ -75,6 +75,7 @@ void GroupHistory::apply(const Write& write, const Author& by, bool is_shown) {
   if (const std::optional<Id> position = position_in(write)) {
     std::erase_if(positions_, [&](const auto& each) { return by.has_seen(each.first.dot); });
     positions_.emplace_back(by, *position);
+    has_moved_ = has_moved_ || !is_shown;
   }
   if (write.name == short_name("xack")) {
     for (const Bytes id : std::span(words).subspan(3)) {
@@ -127,9 +128,11 @@ std::pair<GroupHistory::Id, GroupHistory::Id> GroupHistory::show(const KeyPlace&
       out.run(database, {"XACK", key, name, values::StreamIdText(id).text()});
   }
   show_consumers(place, name);
-  if (group == nullptr || positions_.empty()) return {};
+  const bool has_moved = std::exchange(has_moved_, false) && !positions_.empty();
+  if (group == nullptr) return {};
   // Without ENTRIESREAD: each site has counted in a stream that lacked entries of the others.
-  const Id to = std::ranges::max(positions_, {}, &std::pair<Author, Id>::second).second;
+  const Id to =
+ has_moved ? std::ranges::max(positions_, {}, &std::pair<Author, Id>::second).second : from;
   if (from != to || find_group(place, name)->last_id != to)
     out.run(database, {"XGROUP", "SETID", key, name, values::StreamIdText(to).text()});
   return {from, to};

@@ -68,7 +68,7 @@ class GroupHistory {
   std::map<Id, Delivery> deliveries_;
 
   // What the keyspace lacks.
-  bool is_changed_ = false, is_removed_ = false;
+  bool is_changed_ = false, is_removed_ = false, has_moved_ = false;
   std::set<Id> changed_;
   std::vector<Bytes> consumer_writes_;
 };

@@ -20,12 +20,16 @@ void KeyHistory::take(const Write& write, const Edit& edit, const Author& by, bo
     added_[static_cast<std::size_t>(edit.type)].add(by.dot);
     if (list_ != nullptr) typed_.emplace_back(edit.type, by.dot);
     if (by.section->site == site_) own_additions_.add(by.dot);
+    if (edit.type > Type::list && is_new_to_list_ &&
+        !by.has_seen(added_[static_cast<std::size_t>(Type::list)]))
+      list_->remove_if(by, [&](const Dot& dot) { return !by.has_seen(dot); });
   }
-  const bool applies = !is_void && take_type(edit, by, found);
+  const bool is_gone = is_shown && edit.type < shown_type_;
+  const bool applies = !is_void && !is_gone && take_type(edit, by, found);
   if (is_void && type_ != edit.type)
     lose(Conflict::Kind::type, edit.cells[0], by.section->site, found);
   // Void or not, it makes the concurrent additions of a lower type void.
-  if (is_void && edit.is_addition && type_ && *type_ < edit.type) (void)take_type(edit, by, found);
+  if (is_void && !is_gone && edit.is_addition && type_ && *type_ < edit.type) (void)take_type(edit, by, found);
   // The list must know all that its authors saw, also what is void.
   if (edit.action == Edit::Action::list) {
     if (is_new_to_list_ && list_->take(write, by, beaten) > 0)
@@ -43,10 +47,8 @@ void KeyHistory::take(const Write& write, const Edit& edit, const Author& by, bo
 
 void KeyHistory::remove_key(const Edit& edit, const Author& by) {
   const auto is_seen = [&](const Dot& dot) { return by.has_seen(dot); };
-  // After the first removal the keyspace has nothing that the history does not know.
-  const bool is_first = removals_.dots().empty();
   removals_.add(by.dot);
-  is_removed_ = is_removed_ || (!is_shown_ && is_first);
+  if (!is_shown_ && !std::exchange(knows_all_, true)) is_removed_ = true;
   has_new_deadline_ = has_new_deadline_ || !is_shown_;
   std::erase_if(deadlines_, [&](const Deadline& each) { return is_seen(each.dot); });
   for (auto addition = additions_.begin(); addition != additions_.end();) {
@@ -120,9 +122,6 @@ bool KeyHistory::has_content() const {
 bool KeyHistory::take_type(const Edit& edit, const Author& by, Findings& found) {
   if (!type_) type_ = edit.type;
   if (!edit.is_addition) return type_ == edit.type;
-  if (edit.type > Type::list && is_new_to_list_ &&
-      !by.has_seen(added_[static_cast<std::size_t>(Type::list)]))
-    list_->remove_if(by, [&](const Dot& dot) { return !by.has_seen(dot); });
   if (type_ != edit.type) {
     const bool is_lost = has_content() || !by.has_seen(added_[static_cast<std::size_t>(*type_)]);
     if (is_lost) lose(Conflict::Kind::type, {}, type_site_, found);

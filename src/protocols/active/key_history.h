@@ -11,6 +11,8 @@
 // Types        An addition is void if one of a higher type is concurrent with it. Of concurrent
 //              whole values (RENAME, SORT STORE) the latest stays.
 // Deadlines    merge as a cell of their own, of which the longest counts. So do those of fields.
+// Trimming     may have taken writes that are concurrent with the first ones here. So only the
+//              keyspace knows its type, and a removal that it has had may have left something.
 // Threads      None. It holds views of the journal.
 #pragma once
 
@@ -37,6 +39,8 @@ class KeyHistory {
   KeyHistory(unsigned database, Bytes key, Bytes site, ListHistory* list)
       : database_(database), key_(key), site_(site), list_(list) {}
 
+  // Of the key in the keyspace, before writes are taken that it has had.
+  void set_shown_type(std::optional<Type> type) { shown_type_ = type; }
   // `is_shown`: the keyspace has had the write already.
   void take(const Write& write, const Edit& edit, const Author& by, bool is_shown, Findings& found);
   // Before take() of a removal by expiry: what this site must write behind it.
@@ -121,6 +125,8 @@ class KeyHistory {
   const Bytes site_;
 
   std::optional<Type> type_;  // of all that is kept below
+  std::optional<Type> shown_type_;
+  bool knows_all_ = false;  // that the keyspace has
   Bytes type_site_;           // that added to it last
   std::map<Bytes, Cell> cells_;
   std::multimap<Order, std::pair<Dot, Bytes>> additions_;  // to cells

@@ -192,7 +192,7 @@ void Merge::merge(const Write& write, const Edit& edit, Journal::Ref ref, Run& r
   if (waiting_.contains(name) &&
       (edit.is_expiry || (needs_list && !histories_.at(name).history.has_list())))
     show(name, histories_.at(name).history, *run.out, run.taken.answers);
-  Kept& kept = history_of(name, ref, needs_list);
+  Kept& kept = history_of(name, ref, needs_list, run.out);
   Findings found;
   std::string answer;
   if (edit.is_expiry && run.out != nullptr)
@@ -225,7 +225,7 @@ void Merge::drop(const KeyName& name) {
 }
 
 // Up to date with the writes before `before`.
-Merge::Kept& Merge::history_of(const KeyName& name, Journal::Ref before, bool needs_list) {
+Merge::Kept& Merge::history_of(const KeyName& name, Journal::Ref before, bool needs_list, Block* out) {
   const auto& [database, key] = name;
   auto found = histories_.find(name);
   const Journal::Ref after = found != histories_.end() ? found->second.last : 0;
@@ -234,9 +234,10 @@ Merge::Kept& Merge::history_of(const KeyName& name, Journal::Ref before, bool ne
   const bool has_list = found != histories_.end() && found->second.history.has_list();
   for (auto ref = refs.begin(); ref != refs.end() && !needs_list && !has_list; ++ref)
     needs_list = is_list_write(*journal_.writes_from(*ref, database).next());
-  if (found != histories_.end() && needs_list && !has_list) {
+  if (found != histories_.end() &&
+ ((needs_list && !has_list) || (out != nullptr && !found->second.knows_keyspace))) {
     drop(name);
-    return history_of(name, before, true);
+    return history_of(name, before, needs_list || has_list, out);
   }
   if (found == histories_.end()) {
     ListHistory* const list =
@@ -244,6 +245,9 @@ Merge::Kept& Merge::history_of(const KeyName& name, Journal::Ref before, bool ne
     found = histories_.emplace(name, Kept{KeyHistory(database, key, site_, list)}).first;
   }
   Kept& kept = found->second;
+  const store::Entry* const entry = out != nullptr ? out->data().find(database, key) : nullptr;
+  kept.history.set_shown_type(entry != nullptr ? std::optional(type_of(*entry)) : std::nullopt);
+  kept.knows_keyspace = kept.knows_keyspace || out != nullptr;
   Findings earlier;
   for (const Journal::Ref ref : refs) {
     Writes writes = journal_.writes_from(ref, database);
@@ -377,7 +381,7 @@ void Merge::write_repairs(Data& data, std::size_t bytes) {
 void Merge::before_trim() {
   if (state_.lists.empty()) return;
   (void)journal_.index(journal_.end());
-  for (const auto& [name, list] : state_.lists) (void)history_of(name, UINT64_MAX, true);
+  for (const auto& [name, list] : state_.lists) (void)history_of(name, UINT64_MAX, true, nullptr);
 }
 
 void Merge::after_trim(const Progress& trimmed) {

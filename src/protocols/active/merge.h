@@ -64,6 +64,7 @@ class Merge {
     KeyHistory history;
     Journal::Ref first = 0, last = 0;
     std::size_t writes = 0, bytes = 0;
+    bool knows_keyspace = false;
     Dot last_dot{};  // a write has a ref for each time that it names the key
   };
   struct Run {
@@ -80,7 +81,7 @@ class Merge {
   void count(Kept& kept, Journal::Ref ref, const Write& write);
   void drop(const KeyName& name);
   std::set<KeyName> unseen_keys(const Write& flush, const Section& section) const;
-  Kept& history_of(const KeyName& name, Journal::Ref before, bool needs_list);
+  Kept& history_of(const KeyName& name, Journal::Ref before, bool needs_list, Block* out);
   void show(const KeyName& name, KeyHistory& history, Block& out, Answers& answers);
   void note(const KeyName& name, Findings& found, Block* out, Answers& answers);
 

@@ -72,6 +72,7 @@ constexpr Story kStories[] = {
      "XREADGROUP GROUP g d STREAMS k >", "k: 1-1=x g@1-1"},
     {"XADD k 1-1 f x; XGROUP CREATE k g 0; XGROUP CREATECONSUMER k g c", "XGROUP DELCONSUMER k g c",
      "XREADGROUP GROUP g c STREAMS k >", "k: 1-1=x g@1-1,1-1:c"},
+    {"XADD k 1-1 f x", "DEL k", "XGROUP CREATE k g $; XGROUP DESTROY k g", "k: "},
     {"HSET k f 1", "HPEXPIREAT k 1800000000000 FIELDS 1 f", "HPEXPIREAT k 1750000000000 FIELDS 1 f",
      "k: f:until:1800000000000 f=1"},
     {"HSET k f 1; PEXPIREAT k 1800000000000; HPEXPIRE k 3 FIELDS 1 f", "HPERSIST k FIELDS 1 f",
@@ -174,6 +175,7 @@ std::string disagreement(TestSites& sites, std::uint64_t seed, unsigned family, 
     site.start();
     site.clock() = 1'700'000'000'000 + rng.between(0, 1500);
   }
+  const std::uint64_t writes = 6 + rng.below(8);  // of 20 steps
   std::string story;
   for (int step = 0; step < steps; ++step) {
     const std::size_t number = rng.below(sites.size());
@@ -181,11 +183,11 @@ std::string disagreement(TestSites& sites, std::uint64_t seed, unsigned family, 
     TestSite& site = sites[number];
     sites.advance(rng.between(0, 200));
     const std::uint64_t what = rng.below(20);
-    if (what < 11) {
+    if (what < writes) {
       const TestWords words = draw_write(rng, family, "k");
       (void)site.call(words);
       story += fmt::format("{}: {}", number, fmt::join(words, " "));
-    } else if (what < 17) {
+    } else if (what < writes + (20 - writes) * 2 / 3) {
       story += fmt::format("{} takes of {}", number, other);
       (void)site.take(sites[other], rng.chance(0.5) ? SIZE_MAX : rng.below(3) + 1);
       if (site.verdict != Site::Verdict::taken) return story + " and cannot";
@@ -213,7 +215,7 @@ TEST(Merge, sites_agree_whatever_they_wrote) {
         for (std::uint64_t seed = 1; seed <= seeds && story.empty(); ++seed)
           story =
               disagreement(sites, seed * 100 + static_cast<std::uint64_t>(steps), family, steps);
-      EXPECT_EQ(story, "") << count << " sites";
+      EXPECT_TRUE(story.empty()) << count << " sites:\n" << story;
     }
   }
 }

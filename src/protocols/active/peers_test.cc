@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "protocols/active/site_for_test.h"
+#include "protocols/active/writes_for_test.h"
 
 namespace banyan::active {
 namespace {
@@ -52,6 +53,30 @@ TEST(Rest, a_write_stays_while_one_that_it_makes_void_does) {
   write_all(sites, 2, {{"DEL", "k"}});
   ASSERT_TRUE(sites.settle());
   for (TestSite& site : sites) EXPECT_EQ(site.content(), Keys());
+}
+
+// The second site's write is still in the journal when the one that it had not seen is gone.
+TEST(Rest, a_write_whose_rival_is_trimmed_does_not_mislead_the_merge) {
+  struct Case {
+    Bytes trimmed, kept, later;
+    Keys outcome;
+  };
+  const Case cases[] = {
+      {"SADD k a", "SADD k b; DEL k", "DEL k", {}},
+      {"SET k a", "SADD k b", "APPEND k c", {{"k", "ac until:1800000000000"}}},
+      {"HSET k f 1 g 2", "SADD k b", "HDEL k f", {{"k", "g=2 until:1800000000000"}}}};
+  for (const Case& each : cases) {
+    TestSites sites(2);
+    write_all(sites, 0, commands_in(each.trimmed));
+    const Progress first = sites[0].site().has();
+    write_all(sites, 1, commands_in(each.kept));
+    sites.exchange();
+    Site::write_trim(first, sites[0].site().has(), sites[0]);
+    write_all(sites, 0, {{"PEXPIREAT", "k", "1800000000000"}});
+    write_all(sites, 1, commands_in(each.later));
+    ASSERT_TRUE(sites.settle());
+    for (TestSite& site : sites) EXPECT_EQ(site.content(), each.outcome) << each.later;
+  }
 }
 
 TEST(Rest, writers_of_the_past_are_forgotten) {

@@ -39,6 +39,12 @@ void delete_entries(Block& out, unsigned database, Bytes key, const std::vector<
   out.run(database, Command(words.begin(), words.end()));
 }
 
+void make_empty(const KeyPlace& place) {
+  const auto& [database, key, out] = place;
+  out.run(database, {"XGROUP", "CREATE", key, streams::kLateConsumer, "0", "MKSTREAM"});
+  out.run(database, {"XGROUP", "DESTROY", key, streams::kLateConsumer});
+}
+
 // The words behind its ID.
 std::string fields_of(Bytes command) {
   Writes writes(command, 0, 0);
@@ -59,6 +65,7 @@ std::optional<Conflict> StreamHistory::take(const Write& write, const Edit& edit
     if (edit.is_addition)
       additions_.emplace_back(
           by.dot, write.name == short_name("xadd") ? stream_id_in(write.words[4]) : Id());
+    is_made_ = is_made_ || (edit.is_addition && !is_shown);
     if (const std::optional<Bytes> group = GroupHistory::group_of(write)) {
       groups_[*group].take(write, by, knows_key, is_shown);
     } else {
@@ -108,6 +115,8 @@ std::string StreamHistory::show(const KeyPlace& place) {
   if (std::exchange(is_removed_, false)) {
     make_anew(place);
   } else {
+    if (is_made_ && place.out.data().find_stream(place.database, place.key) == nullptr)
+      make_empty(place);
     show_removals(place);
     show_entries(place);
     for (const Bytes command : new_last_ids_) place.out.run_all(place.database, command);
@@ -115,6 +124,7 @@ std::string StreamHistory::show(const KeyPlace& place) {
   std::string answer;
   for (auto& [name, group] : groups_) answer += show_group(place, name, group);
   changed_.clear();
+  is_made_ = false;
   trimmed_below_ = {};
   new_last_ids_.clear();
   return answer;
@@ -124,8 +134,7 @@ void StreamHistory::make_anew(const KeyPlace& place) {
   const auto& [database, key, out] = place;
   if (out.data().find_stream(database, key) != nullptr) out.run(database, {"DEL", key});
   if (!exists()) return;
-  out.run(database, {"XGROUP", "CREATE", key, streams::kLateConsumer, "0", "MKSTREAM"});
-  out.run(database, {"XGROUP", "DESTROY", key, streams::kLateConsumer});
+  make_empty(place);
   for (const auto& [id, values] : entries_)
     out.run_all(database, std::ranges::max(values, {}, &Kept::dot).command);
   Id last;

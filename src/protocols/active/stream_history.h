@@ -43,7 +43,7 @@ class StreamHistory {
   std::map<Bytes, GroupHistory> groups_;
 
   // What the keyspace lacks.
-  bool is_removed_ = false;
+  bool is_removed_ = false, is_made_ = false;
   std::set<Id> changed_;
   Id trimmed_below_;
   std::vector<Bytes> new_last_ids_;
