@@ -48,7 +48,7 @@ void ActiveSite::set_leading(bool leads) {
     if (check_) check_->cancel();
     check_.reset();
     unkept_.clear();
-    context_->kept = {};
+    context_->kept = context_->copied = {};
     acknowledgements_.release_all();
   }
   write_slots();
@@ -209,6 +209,7 @@ void ActiveSite::advance_kept() {
     return end.bytes() <= acknowledged &&
            (!syncs || node_.acknowledgements().reached({.offset = end}).on_local_disk);
   };
+  if (!context_->copied.empty() && is_kept(context_->copied_at)) context_->copied = {};
   for (; !unkept_.empty() && is_kept(unkept_.front().first); unkept_.pop_front()) {
     context_->kept = std::move(unkept_.front().second);
     ++context_->version;

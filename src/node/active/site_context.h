@@ -51,6 +51,7 @@ struct SiteContext {
     data.read();
     active::Standing result = active::Standing::of(data.site(), slots.only(served), data);
     result.copying = copying;
+    result.copying.add(copied);
     return result;
   }
   // Each piece of a copy takes a look at all of the journal: that is to be short for a while.
@@ -79,6 +80,10 @@ struct SiteContext {
   // One link at a time replaces slots by copies. Their writes are not sent meanwhile.
   SiteLink* copier = nullptr;
   active::Slots copying;
+  // Nor afterwards, until the site keeps the log up to there: a replica that is promoted without
+  // the copy would write the same changes again.
+  active::Slots copied;
+  log::Offset copied_at;
   Instant copies_until{};
   bool is_trimming = false;
 };

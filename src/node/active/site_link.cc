@@ -194,6 +194,8 @@ void SiteLink::take_copy() {
     out.run(0, {"FUNCTION", "LOAD", reply.items[i].text});
   out.commit();
   context_.kept = context_.kept.without(taken);
+  context_.copied.add(taken);
+  context_.copied_at = context_.node.log().next();
   context_.copying = to_copy_ = to_copy_.without(taken);
   too_old_ = too_old_.without(taken);
   if (!taken.empty() && !to_copy_.empty()) return;
