@@ -54,13 +54,14 @@ Result<> ActiveChecker::check_now(server::Server& server) const {
   return {};
 }
 
-Result<> ActiveChecker::check_end(server::Server& server) const {
+Result<> ActiveChecker::check_end(server::Server& server, bool may_repeat) const {
   const std::int64_t sum = number(server, "sum"), least = std::max(sum_acknowledged_, sum_had_);
-  if (sum < least || sum > sum_sent_)
+  if (sum < least || (sum > sum_sent_ && !may_repeat))
     return fail(fmt::format("{}: the sum is {}, not {} to {}", tag_, sum, least, sum_sent_));
   const std::set<std::string> present = members(server);
   for (const std::string& member : removed_)
-    if (present.contains(member)) return fail(fmt::format("{}: {} has returned", tag_, member));
+    if (present.contains(member) && !may_repeat)
+      return fail(fmt::format("{}: {} has returned", tag_, member));
   for (const std::string& member : added_)
     if (!present.contains(member) && !removal_sent_.contains(member))
       return fail(fmt::format("{}: {} is lost", tag_, member));

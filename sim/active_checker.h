@@ -29,7 +29,7 @@ class ActiveChecker {
   Write draw(Rng& rng, server::Server& server);
   void note_sum(server::Server& server);             // of a site that loses nothing
   Result<> check_now(server::Server& server) const;  // unless sites copy each other
-  Result<> check_end(server::Server& server) const;
+  Result<> check_end(server::Server& server, bool may_repeat) const;
 
  private:
   std::int64_t number(server::Server& server, Bytes name) const;

@@ -225,7 +225,8 @@ class SitesScenario {
       for (std::size_t site = 0; site < site_count_; ++site) {
         Member* const member = owner(site, checker);
         if (member == nullptr) continue;
-        if (is_end) TRY_DO(checker.check_end(*server_of(*member)));
+        // What a copy writes again may have reached a third site before (docs/active-active.md).
+        if (is_end) TRY_DO(checker.check_end(*server_of(*member), has_copies_ && site_count_ > 2));
         if (!has_copies_ && !loses(0)) TRY_DO(checker.check_now(*server_of(*member)));
         if (!has_copies_ && site > 0) checker.note_sum(*server_of(*member));
       }

@@ -117,6 +117,21 @@ def test_a_cut_may_outlast_the_backlog_of_both(nodes: Nodes):
     wait_until(lambda: ams.info("active")["active_traced_keys"] == "0", "nothing is kept")
 
 
+def test_of_three_sites_the_one_that_was_cut_off_copies(nodes: Nodes):
+    sites = Sites(nodes, ("ams", "fra", "rom"), active_backlog_size="16kb")
+    ams, _, rom = sites.nodes
+    sites.cut("rom")
+    for _ in range(50):
+        assert ams.client().pipeline([("INCR", "count"), ("SET", "a", "x" * 500),
+                                      ("WAITSITES", 1, 5000)])[2] == 1
+        rom.client().pipeline([("INCR", "count"), ("SET", "r", "x" * 5000)])
+    for node in sites.nodes:
+        wait_until(lambda: node.info("active")["active_traced_keys"] != "0", "the journal is full")
+    sites.mend()
+    sites.wait_equal()
+    assert ams.call("GET", "count") == b"100"
+
+
 def cut_with_little_memory(nodes: Nodes, backlog: str) -> None:
     sites = Sites(nodes, threads=2, active_backlog_size=backlog)
     ams, fra = sites.nodes

@@ -38,10 +38,12 @@ class Sites:
                    and len({node.call("DEBUG", "DIGEST") for node in self.nodes}) == 1,
                    "all sites have the same data", 60)
 
-    def cut(self) -> None:
-        for door in self.doors.values():
-            door.refuse()
-            door.cut()
+    def cut(self, site: str | None = None) -> None:
+        """The links of one site, or all."""
+        for names, door in self.doors.items():
+            if site is None or site in names:
+                door.refuse()
+                door.cut()
 
     def mend(self) -> None:
         for door in self.doors.values():

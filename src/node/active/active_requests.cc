@@ -97,7 +97,7 @@ Result<std::string> ActiveSite::begin_feed(std::uint64_t client,
   if (words[5] != databases) return fail(fmt::format("{} has {} databases", name, databases));
   TRY(const active::Standing asking, admit(words));
   const active::Plan plan =
-      active::make_plan(asking, context_->standing(asking.has), words[1] > name);
+      active::make_plan(asking, context_->standing(asking.has, words[1]), words[1] > name);
   feeds_->follow(client, words[1], asking.has.only(plan.follow));
   active::Packer out;
   for (const active::Slots* const slots : {&plan.shared, &plan.follow, &plan.copy, &plan.refused})
@@ -114,7 +114,7 @@ Result<std::vector<std::string>> ActiveSite::make_copy(std::span<const std::stri
   if (!context_->prepare_copy()) return reply;
   data().alone([&] {
     const active::Plan plan =
-        active::make_plan(asking, context_->standing(asking.has), has_later_name);
+        active::make_plan(asking, context_->standing(asking.has, words[1]), has_later_name);
     if (plan.copy.empty()) return;
     reply.push_back(
         active::make_copy(data().site(), plan.copy, words[3], context_->copy_bytes(), data()));

@@ -179,6 +179,10 @@ void ActiveSite::tick() {
   data().read();
   const auto max_lag = node_.settings().replication.active_max_lag;
   bool lags = false;
+  context_->online.clear();
+  for (SitePeer& peer : peers_)
+    if (!peer.addresses().empty() && peer.state() >= SiteLink::State::catching_up)
+      context_->online.insert(peer.name());
   for (SitePeer& peer : peers_) {
     peer.tick();
     lags = lags || (max_lag > 0ms && !data().site().given_up().contains(peer.name()) &&

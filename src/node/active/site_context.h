@@ -47,11 +47,12 @@ struct SiteContext {
   Instant now() { return node.main_worker().loop().now(); }
   // Offsets must not move during some pauses.
   bool may_write() { return !node.pause().stills_log(); }
-  active::Standing standing(const active::Slots& slots) {
+  active::Standing standing(const active::Slots& slots, const std::string& other) {
     data.read();
     active::Standing result = active::Standing::of(data.site(), slots.only(served), data);
     result.copying = copying;
     result.copying.add(copied);
+    result.followed = online.size() - online.count(other);
     return result;
   }
   // Each piece of a copy takes a look at all of the journal: that is to be short for a while.
@@ -73,6 +74,7 @@ struct SiteContext {
   Node& node;
   SiteData data;
   std::vector<std::string> names;  // of all sites, in order
+  std::set<std::string> online;    // those with which it has links that work
   active::Slots served;
   active::Progress kept;      // what this site's replicas and its disk have, too
   std::uint64_t version = 0;  // of what a report says

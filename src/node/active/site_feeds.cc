@@ -67,7 +67,8 @@ bool SiteFeeds::on_turn() {
 
 // True if it has not looked at all sections.
 bool SiteFeeds::send(Feed& feed) {
-  if (!feed.has.without(context_.served.without(context_.copying).without(context_.copied)).empty()) {
+  if (!feed.has.without(context_.served.without(context_.copying).without(context_.copied))
+           .empty()) {
     answer_error(*std::exchange(feed.pull, std::nullopt), kFollowAnew, true);
     return false;
   }

@@ -32,7 +32,7 @@ SiteLink::State SiteLink::state() const {
 }
 
 std::string SiteLink::standing(const Slots& slots) {
-  active::Standing standing = context_.standing(slots);
+  active::Standing standing = context_.standing(slots, site_);
   standing.too_old = too_old_;
   active::Packer out;
   standing.pack(out);

@@ -132,7 +132,7 @@ std::pair<GroupHistory::Id, GroupHistory::Id> GroupHistory::show(const KeyPlace&
   if (group == nullptr) return {};
   // Without ENTRIESREAD: each site has counted in a stream that lacked entries of the others.
   const Id to =
- has_moved ? std::ranges::max(positions_, {}, &std::pair<Author, Id>::second).second : from;
+      has_moved ? std::ranges::max(positions_, {}, &std::pair<Author, Id>::second).second : from;
   if (from != to || find_group(place, name)->last_id != to)
     out.run(database, {"XGROUP", "SETID", key, name, values::StreamIdText(to).text()});
   return {from, to};

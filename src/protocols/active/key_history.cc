@@ -29,7 +29,8 @@ void KeyHistory::take(const Write& write, const Edit& edit, const Author& by, bo
   if (is_void && type_ != edit.type)
     lose(Conflict::Kind::type, edit.cells[0], by.section->site, found);
   // Void or not, it makes the concurrent additions of a lower type void.
-  if (is_void && !is_gone && edit.is_addition && type_ && *type_ < edit.type) (void)take_type(edit, by, found);
+  if (is_void && !is_gone && edit.is_addition && type_ && *type_ < edit.type)
+    (void)take_type(edit, by, found);
   // The list must know all that its authors saw, also what is void.
   if (edit.action == Edit::Action::list) {
     if (is_new_to_list_ && list_->take(write, by, beaten) > 0)

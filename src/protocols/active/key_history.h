@@ -127,7 +127,7 @@ class KeyHistory {
   std::optional<Type> type_;  // of all that is kept below
   std::optional<Type> shown_type_;
   bool knows_all_ = false;  // that the keyspace has
-  Bytes type_site_;           // that added to it last
+  Bytes type_site_;         // that added to it last
   std::map<Bytes, Cell> cells_;
   std::multimap<Order, std::pair<Dot, Bytes>> additions_;  // to cells
   std::set<Bytes> repaired_;

@@ -225,7 +225,8 @@ void Merge::drop(const KeyName& name) {
 }
 
 // Up to date with the writes before `before`.
-Merge::Kept& Merge::history_of(const KeyName& name, Journal::Ref before, bool needs_list, Block* out) {
+Merge::Kept& Merge::history_of(const KeyName& name, Journal::Ref before, bool needs_list,
+                               Block* out) {
   const auto& [database, key] = name;
   auto found = histories_.find(name);
   const Journal::Ref after = found != histories_.end() ? found->second.last : 0;
@@ -235,7 +236,7 @@ Merge::Kept& Merge::history_of(const KeyName& name, Journal::Ref before, bool ne
   for (auto ref = refs.begin(); ref != refs.end() && !needs_list && !has_list; ++ref)
     needs_list = is_list_write(*journal_.writes_from(*ref, database).next());
   if (found != histories_.end() &&
- ((needs_list && !has_list) || (out != nullptr && !found->second.knows_keyspace))) {
+      ((needs_list && !has_list) || (out != nullptr && !found->second.knows_keyspace))) {
     drop(name);
     return history_of(name, before, needs_list || has_list, out);
   }

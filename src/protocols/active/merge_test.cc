@@ -114,6 +114,16 @@ TEST(Merge, pushes_stand_in_the_order_of_their_times) {
   for (TestSite& site : sites) EXPECT_EQ(shown(site), "k: 0 1 2 3 4 5");
 }
 
+TEST(Merge, a_trim_uncovers_an_entry_that_it_had_not_seen) {
+  TestSites sites(2);
+  call_all(sites, 0, "XADD k 1-1 f a");
+  call_all(sites, 1, "XADD k 1-1 f b");
+  (void)sites[0].take(sites[1]);
+  call_all(sites, 1, "XADD k MAXLEN 1 2-1 f c");
+  ASSERT_TRUE(sites.settle());
+  for (TestSite& site : sites) EXPECT_EQ(shown(site), "k: 1-1=a 2-1=c");
+}
+
 TEST(Merge, hyperloglogs_count_the_union) {
   TestSites sites(2);
   call_all(sites, 0, "PFADD k a b c");

@@ -36,26 +36,31 @@ Standing Standing::of(const Site& site, const Slots& slots, Data& data) {
 void Standing::pack(Packer& out) const {
   for (const Progress* const each : {&has, &trimmed, &rested, &filled, &too_old, &copying})
     each->pack(out);
+  out.number(followed);
 }
 
 Standing Standing::unpack(Unpacker& in) {
-  return {Progress::unpack(in), Progress::unpack(in), Progress::unpack(in),
-          Progress::unpack(in), Progress::unpack(in), Progress::unpack(in)};
+  return {Progress::unpack(in), Progress::unpack(in), Progress::unpack(in), Progress::unpack(in),
+          Progress::unpack(in), Progress::unpack(in), in.number()};
 }
 
 Plan make_plan(const Standing& asking, const Standing& asked, bool has_later_name) {
   const Slots shared = asking.has.only(asked.has).slots(), slots = shared.without(asked.copying);
-  const Slots other_lacks = slots.only(asked.has.lacking(asking.trimmed));
+  Slots other_lacks = slots.only(asked.has.lacking(asking.trimmed));
   Slots lacks = slots.only(asking.has.lacking(asked.trimmed));
   lacks.add(slots.only(asking.too_old).without(other_lacks));
+  if (asking.followed != asked.followed) {
+    lacks.add(other_lacks);
+    other_lacks = lacks;
+  }
   // What is at rest has left no traces: only a site that has it can tell what the other one
   // changed.
   const Slots both = lacks.only(other_lacks);
   const Slots is_new = both.only(asking.has.lacking(asked.rested)).only(asked.filled);
   const Slots other_is_new = both.only(asked.has.lacking(asking.rested)).only(asking.filled);
   const Slots less = asking.has.map(asked.has, [&](const Seen& ours, const Seen& theirs) {
-    return std::pair(ours.bytes_beyond(theirs), !has_later_name) <
-           std::pair(theirs.bytes_beyond(ours), has_later_name);
+    return std::tuple(asking.followed, ours.bytes_beyond(theirs), !has_later_name) <
+           std::tuple(asked.followed, theirs.bytes_beyond(ours), has_later_name);
   });
   Plan plan{.shared = shared,
             .follow = slots.without(lacks).without(other_lacks),

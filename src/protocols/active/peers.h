@@ -27,9 +27,10 @@ struct Report {
 // How far a primary is in the slots that it shares with one of another site.
 struct Standing {
   Progress has{}, trimmed{}, rested{};
-  Slots filled{};   // may have keys
-  Slots too_old{};  // it cannot merge what the other one sends
-  Slots copying{};  // it is about to replace them
+  Slots filled{};            // may have keys
+  Slots too_old{};           // it cannot merge what the other one sends
+  Slots copying{};           // it is about to replace them
+  std::size_t followed = 0;  // how many third sites it is in step with
 
   static Standing of(const Site& site, const Slots& slots, Data& data);
   void pack(Packer& out) const;
@@ -42,7 +43,8 @@ struct Plan {
   Slots follow{}, copy{};
   Slots refused{};  // each has data at rest that the other never had
 };
-// Of two sites that each lack what the other has trimmed, exactly one copies.
+// Of two sites that each lack what the other has trimmed, exactly one copies. Where it can
+// be, that is the one that was cut off: what it writes again has reached no third site before.
 Plan make_plan(const Standing& asking, const Standing& asked, bool has_later_name);
 
 class Peers {

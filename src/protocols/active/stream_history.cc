@@ -58,7 +58,10 @@ std::string fields_of(Bytes command) {
 std::optional<Conflict> StreamHistory::take(const Write& write, const Edit& edit, const Author& by,
                                             bool knows_key, bool is_shown) {
   const auto remove_seen = [&](auto entry) {
-    std::erase_if(entry->second, [&](const Kept& kept) { return by.has_seen(kept.dot); });
+    const auto is_seen = [&](const Kept& kept) { return by.has_seen(kept.dot); };
+    // That may uncover another entry with this ID.
+    if (std::erase_if(entry->second, is_seen) > 0 && !entry->second.empty() && !is_shown)
+      changed_.insert(entry->first);
     return entry->second.empty() ? entries_.erase(entry) : std::next(entry);
   };
   if (edit.action == Edit::Action::group) {
