@@ -10,7 +10,8 @@ import sys
 import time
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parent))
+TESTS = Path(__file__).resolve().parent
+sys.path[:0] = [str(TESTS), str(TESTS.parent / "tools")]
 
 from interop_clients_test import node_scripts
 from lib.mishaps import Mishaps
@@ -42,6 +43,13 @@ def start_sites(nodes: Nodes, mishaps: Mishaps) -> Node:
     return redis
 
 
+def content(node: Node) -> dict[bytes, object]:
+    """The digest of a score depends on the version of Redis."""
+    found = {key: node.call("DEBUG", "DIGEST-VALUE", key) for key in node.call("KEYS", "*")}
+    scores = node.call("ZRANGE", "scores", 0, -1, "WITHSCORES")
+    return {**found, b"scores": (scores[::2], [float(score) for score in scores[1::2]])}
+
+
 def judge(nodes: Nodes, mishaps: Mishaps, scripts: Path, seconds: float) -> None:
     redis = start_sites(nodes, mishaps)
     programs = {"redis-py": ["/usr/bin/python3", str(scripts / "redis_py_site.py")],
@@ -59,10 +67,15 @@ def judge(nodes: Nodes, mishaps: Mishaps, scripts: Path, seconds: float) -> None
     finally:
         counts = [(name, *map(int, client.communicate()[0].split())) for name, client in clients]
 
-    def agree() -> bool:
-        return (all(is_at_rest(site) for site in mishaps.servers)
-                and len({node.call("DEBUG", "DIGEST") for node in [*mishaps.servers, redis]}) == 1)
-    wait_until(agree, "all have the same data", 120)
+    def differing() -> list[bytes]:
+        contents = [content(node) for node in [*mishaps.servers, redis]]
+        return [key for key in {key for each in contents for key in each}
+                if any(each.get(key) != contents[0].get(key) for each in contents)]
+    wait_until(lambda: all(map(is_at_rest, mishaps.servers)), "the sites are at rest", 120)
+    try:
+        wait_until(lambda: not differing(), "all have the same data")
+    except AssertionError:
+        raise AssertionError(f"these keys differ: {differing()}") from None
     for name in programs:
         sent, acknowledged = (sum(each[at] for each in counts if each[0] == name) for at in (1, 2))
         counted = int(redis.call("GET", f"sum:{name}"))

@@ -41,6 +41,7 @@ def test_a_stock_redis_follows_a_site(nodes: Nodes):
     sites = Sites(nodes, repl_diskless_sync_delay=0)
     ams, fra = sites.nodes
     ams.call("RPUSH", "l", "a", "b", "c")
+    ams.call("XADD", "x", "0-1", "f", 0)
     redis.follow(ams)
     sites.wait_equal()
     sites.cut()
@@ -54,8 +55,10 @@ def test_a_stock_redis_follows_a_site(nodes: Nodes):
     nodes.wait_in_step(ams, redis)
     assert redis.call("DEBUG", "DIGEST") == ams.call("DEBUG", "DIGEST")
     assert [entry[0] for entry in redis.call("XRANGE", "x", "-", "+")] == [
-        b"1-1", b"2-0", b"3-1", b"4-0"]
-    assert "CRITICAL" not in redis.log()
+        b"0-1", b"1-1", b"2-0", b"3-1", b"4-0"]
+    ams.call("XTRIM", "x", "MINID", 2)
+    nodes.wait_in_step(ams, redis)
+    assert redis.call("XLEN", "x") == 3 and "CRITICAL" not in redis.log()
     for node in (ams, redis):  # what both have stored of the stream can be read
         assert fra.call("RESTORE", "copy", 0, node.call("DUMP", "x"), "REPLACE") == "OK"
 

@@ -86,6 +86,13 @@ def test_a_filter_keeps_requests_for_absent_ids_from_the_database(nodes: Nodes):
     assert code == 0 and "100.0 % reached the database without the filter" in output, output
 
 
+def test_the_demo_of_two_sites_counts_every_hit(nodes: Nodes):
+    if not server_path().exists():
+        raise Skip("banyan-server is not built")
+    code, output = dev(nodes, "demo", "sites", "--server", server_path())
+    assert code == 0 and re.search(r"(\d+) together\. The sites have \1 and \1\.", output), output
+
+
 def test_the_demos_of_a_cluster_end_well(nodes: Nodes):
     if not server_path().exists():
         raise Skip("banyan-server is not built")

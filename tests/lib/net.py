@@ -74,6 +74,7 @@ class Network:
         self.machines = [Machine(number + 1) for number in range(machines)]
         try:
             with self.switch.inside():
+                ip("link set lo up")
                 ip(f"link add switch address {self.switch.card} up type bridge")
                 ip(f"address add {self.switch.address}/24 dev switch")
             for machine in self.machines:

@@ -1,4 +1,5 @@
 """Two sites that both take writes: for trying them, and while the link between them is cut."""
+import threading
 import time
 from collections.abc import Callable
 from pathlib import Path
@@ -20,10 +21,10 @@ STORIES: list[tuple[str, list[Words], list[Words], Words]] = [
      ("HGETALL", "cart")),
     ("the later value stays", [("SET", "title", "first")], [("SET", "title", "second")],
      ("GET", "title")),
-    ("both likes count", [("SADD", "likes", "ann")], [("SADD", "likes", "bob")],
+    ("both likes count", [("SADD", "likes", 7)], [("SADD", "likes", 8)],
      ("SMEMBERS", "likes")),
-    ("scores add up", [("ZINCRBY", "scores", 5, "ann")], [("ZINCRBY", "scores", 7, "ann")],
-     ("ZSCORE", "scores", "ann")),
+    ("scores add up", [("ZINCRBY", "scores", 5, "red")], [("ZINCRBY", "scores", 7, "red")],
+     ("ZSCORE", "scores", "red")),
 ]
 
 
@@ -74,6 +75,24 @@ def are_equal(clients: list[Client]) -> bool:
             and len({client.call("DEBUG", "DIGEST") for client in clients}) == 1)
 
 
+class Load(threading.Thread):
+    """Counts hits on one site, as fast as that answers."""
+
+    def __init__(self, port: int):
+        super().__init__(daemon=True)
+        self.client, self.hits, self.ends = Client(port, timeout_s=5), 0, False
+        self.start()
+
+    def run(self) -> None:
+        while not self.ends:
+            self.hits += len(self.client.pipeline([("INCR", "hits")] * 10))
+
+    def finish(self) -> int:
+        self.ends = True
+        self.join()
+        return self.hits
+
+
 def sites(group: Group, program: Path, base: int) -> None:
     """Cuts the link of two sites, and lets both change the same keys."""
     doors = [Cutter(base), Cutter(base + 1)]  # all that one site has of the other passes here
@@ -97,6 +116,7 @@ def tell_story(members: list[Member], doors: list[Cutter]) -> None:
     clients[0].call("HSET", "cart", "apples", 1)
     wait_until(lambda: are_equal(clients), "both sites have the same data", 30)
     say(f"Both sites have visits = 100 and a cart with an apple. The link is cut for {CUT_S} s.\n")
+    loads = [Load(member.port) for member in members]
     for door in doors:
         door.refuse()
         door.cut()
@@ -109,6 +129,7 @@ def tell_story(members: list[Member], doors: list[Cutter]) -> None:
             time.sleep(0.02)  # the second site is later
         rows.append((why, writes, look, [shown(client.call(*look)) for client in clients]))
     time.sleep(CUT_S)
+    hits = [load.finish() for load in loads]
     for door in doors:
         door.resume()
     healed = time.monotonic()
@@ -119,7 +140,10 @@ def tell_story(members: list[Member], doors: list[Cutter]) -> None:
         told = [" ".join(map(str, each[0])) for each in writes]
         both = {shown(client.call(*look)) for client in clients}
         say(f"{told[0]:<24}{told[1]:<24}{had[0]:<14}{had[1]:<20}{' / '.join(both):<18}{why}")
-    say(f"\nThe sites agreed {took:.1f} s after the link was mended.")
+    counted = " and ".join(shown(client.call("GET", "hits")) for client in clients)
+    say(f"\nMeanwhile clients counted {hits[0]} hits in ams and {hits[1]} in fra, "
+        f"{sum(hits)} together. The sites have {counted}.")
+    say(f"The sites agreed {took:.1f} s after the link was mended.")
 
 
 DEMOS: dict[str, Callable] = {"sites": sites}

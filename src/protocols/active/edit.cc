@@ -160,7 +160,7 @@ void read_particulars(const Write& write, Edit& edit) {
       edit.action = Action::group;
       return;
     case short_name("xtrim"):
-      edit.cells = {{words.back()}};
+      edit.cells = {{write.note ? write.note->content : Bytes()}};
       return;
     case short_name("xgroup"):
       edit.is_addition = equals_ignoring_case(words[1], "CREATE");

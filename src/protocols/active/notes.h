@@ -24,6 +24,7 @@ enum class Note : char {
   gap = 'g',     // writes to other slots are left out: the next one begins at this position
   floor = 'c',   // raises the floor (progress.h)
   list = 'l',    // the next write: the length of the list before it, and the places that it changed
+  below = 'b',   // the next write, XTRIM MAXLEN, has removed the entries below this ID
   whole = 'w',   // the next write, a DEL, and so many bytes behind it are one value
   repair = 'p',  // the next write repeats a value, and replaces nothing (key_history.h)
 };

@@ -52,8 +52,8 @@ void Site::read(Bytes entries) {
         continue;
       case short_name("ping"):
         if (const auto note = active::read_note(write.words)) {
-          const bool is_remark =
-              note->kind == Note::list || note->kind == Note::whole || note->kind == Note::repair;
+          const bool is_remark = note->kind == Note::list || note->kind == Note::below ||
+                                 note->kind == Note::whole || note->kind == Note::repair;
           is_remark ? void(remark = raw) : read_note(*note, raw, entries);
         }
         continue;

@@ -194,11 +194,14 @@ const values::StreamValue* find_stream_value(Call& call) {
 
 std::string id_text(values::StreamId id) { return std::string(values::StreamIdText(id).text()); }
 
+// Not as MINID: on a replica of Redis that stops at a deleted entry with a higher ID, which the
+// merge leaves before one that it has inserted (stream_history.h).
 void log_trim(Call& call, const values::StreamValue& stream) {
   values::StreamReader reader(stream, values::kStreamIdMin, values::kStreamIdMax);
   const values::StreamId first =
       reader.next() ? reader.entry().id : stream.last_id().next().value_or(values::kStreamIdMax);
-  call.effects().instead({"XTRIM", call.arg(1), "MINID", id_text(first)});
+  call.effects().instead({"PING", note_text(Note::below, id_text(first))});
+  call.effects().instead({"XTRIM", call.arg(1), "MAXLEN", std::to_string(stream.size())});
   if (stream.size() == 0 && first == stream.last_id())
     call.effects().instead({"XDEL", call.arg(1), id_text(first)});
 }

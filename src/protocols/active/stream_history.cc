@@ -155,12 +155,15 @@ void StreamHistory::show_removals(const KeyPlace& place) {
   for (const Id id : changed_)
     if (stream->contains(id)) ids.push_back(id);
   const bool spares_some = !entries_.empty() && entries_.begin()->first < trimmed_below_;
-  for (values::StreamReader reader(*stream, {}, trimmed_below_); spares_some && reader.next();)
-    if (reader.entry().id < trimmed_below_ && !entries_.contains(reader.entry().id))
-      ids.push_back(reader.entry().id);
+  std::size_t trimmed = 0;
+  for (values::StreamReader reader(*stream, {}, trimmed_below_); reader.next();) {
+    const Id id = reader.entry().id;
+    if (id == trimmed_below_ || entries_.contains(id) || changed_.contains(id)) continue;
+    spares_some ? ids.push_back(id) : void(++trimmed);
+  }
+  const std::string size = std::to_string(stream->size() - ids.size() - trimmed);
   delete_entries(out, database, key, ids);
-  if (!spares_some && !trimmed_below_.is_zero())
-    out.run(database, {"XTRIM", key, "MINID", text_of(trimmed_below_)});
+  if (trimmed > 0) out.run(database, {"XTRIM", key, "MAXLEN", size});
 }
 
 void StreamHistory::show_entries(const KeyPlace& place) {
