@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 
+#include "base/touch.h"
 #include "data/persist/value_commands.h"
 #include "data/values/stream.h"
 #include "resp/request_writer.h"
@@ -19,6 +20,20 @@ const values::StreamValue* Data::find_stream(unsigned database, Bytes key) {
   const store::Entry* const entry = find(database, key);
   return entry != nullptr && type_of(*entry) == Type::stream ? &values::Stream::of(entry->body())
                                                              : nullptr;
+}
+
+void Data::prefetch(const SomeKeys& keys) {
+  if (keys.size() < 2) return;
+  store::Keyspace& all = keyspace();
+  std::vector<std::pair<const store::Table*, std::uint64_t>> probes;
+  probes.reserve(keys.size());
+  for (const auto& [database, key] : keys) {
+    if (database >= all.database_count()) continue;
+    const store::Key hashed = all.key(key);
+    prefetch_line(probes.emplace_back(&all.table(database, hashed), hashed.hash).first);
+  }
+  for (const auto& [table, hash] : probes) table->prefetch_bucket(hash);
+  for (const auto& [table, hash] : probes) (void)table->prefetch_entry(hash);
 }
 
 bool Data::has_keys(const Slots& slots) {

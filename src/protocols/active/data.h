@@ -37,6 +37,7 @@ class Data {
   // Also one whose time is over.
   const store::Entry* find(unsigned database, Bytes key);
   const values::StreamValue* find_stream(unsigned database, Bytes key);
+  void prefetch(const SomeKeys& keys);
   bool has_keys(const Slots& slots);
   void for_each(unsigned database, const Slots& slots, const store::Table::Visit& visit);
 

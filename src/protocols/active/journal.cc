@@ -3,6 +3,7 @@
 #include <bit>
 
 #include "base/check.h"
+#include "base/touch.h"
 
 namespace banyan::active {
 
@@ -74,7 +75,10 @@ void Journal::drop_buckets() {
 
 bool Journal::index(Number end, std::size_t bytes) {
   std::size_t done = 0;
+  SomeKeys some;
   for (indexed_ = std::max(indexed_, first_); indexed_ < end && done < bytes; ++indexed_) {
+    find_some_keys(at(indexed_), some);
+    prefetch(some, false);
     Writes writes(at(indexed_));
     while (const Write* const write = writes.next()) {
       if (write->is_flush()) add_flush(indexed_, *write);
@@ -112,6 +116,36 @@ void Journal::grow(Shard& shard) {
   }
   bucket_bytes_ += buckets.size() * sizeof(Bucket);
   shard.buckets = std::move(buckets);
+}
+
+// Step by step for all keys, so that their waits for memory overlap.
+void Journal::prefetch(const SomeKeys& keys, bool with_writes) const {
+  if (shards_.empty() || keys.size() < 2) return;
+  for (const auto& [database, key] : keys) {
+    const auto [number, tag] = hash_of(database, key);
+    const std::vector<Bucket>& buckets = shards_[number].buckets;
+    if (!buckets.empty()) prefetch_line(&buckets[tag & (buckets.size() - 1)]);
+  }
+  std::vector<Ref> refs, earlier;
+  refs.reserve(keys.size());
+  for (const auto& [database, key] : keys)
+    if (const Ref ref = last_of(database, key)) refs.push_back(ref);
+  for (int depth = with_writes ? 4 : 1; depth > 0; --depth) {
+    for (const Ref ref : refs) prefetch_line(&place(ref));
+    for (const Ref ref : refs) prefetch_line(&at(number_of(ref)).writer);
+    if (!with_writes) return;
+    for (const Ref ref : refs) prefetch_line(&at(number_of(ref)).bytes);
+    earlier.clear();
+    for (const Ref ref : refs) {
+      const Place& found = place(ref);
+      const char* const write = at(number_of(ref)).bytes.data() + found.offset;
+      prefetch_line(write);
+      prefetch_line(write + 48);
+      if (found.previous != 0 && is_kept(ref - found.previous))
+        earlier.push_back(ref - found.previous);
+    }
+    refs.swap(earlier);
+  }
 }
 
 Journal::Ref Journal::last_of(unsigned database, Bytes key) const {

@@ -66,6 +66,8 @@ class Journal {
   Ref add(const Write& write, Bytes key) { return add(end() - 1, write, key); }
   Ref add_flush(const Write& write) { return add_flush(end() - 1, write); }
 
+  // What add() reads for these keys, and if so wanted their last writes.
+  void prefetch(const SomeKeys& keys, bool with_writes) const;
   Ref last_of(unsigned database, Bytes key) const;
   bool has_writes(unsigned database, Bytes key) const {
     return last_of(database, key) != 0 || !flushes_.empty();

@@ -124,6 +124,9 @@ Merge::Taken Merge::take_last(const Progress& had, Block* out) {
     (void)journal_.index(journal_.end() - 1);
     journal_.take_over_last();
   }
+  find_some_keys(section, some_keys_);
+  if (is_indexed) journal_.prefetch(some_keys_, true);
+  if (out != nullptr) out->data().prefetch(some_keys_);
   // As long as all runs as it is, the section itself will stand in the log.
   const char* const begin = section.bytes.data();
   Writes writes(section);

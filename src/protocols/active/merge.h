@@ -91,6 +91,7 @@ class Merge {
   std::map<KeyName, Kept> histories_;
   std::size_t history_bytes_ = 0;
   std::set<KeyName> waiting_;
+  SomeKeys some_keys_;              // of the present section
   std::vector<Journal::Ref> refs_;  // of the present write
 };
 

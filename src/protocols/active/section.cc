@@ -108,6 +108,15 @@ bool Write::concerns(const Slots& slots) const {
   return false;
 }
 
+void find_some_keys(const Section& section, SomeKeys& keys) {
+  constexpr std::size_t kKeysMax = 256;
+  keys.clear();
+  Writes writes(section);
+  for (const Write* write = nullptr; keys.size() < kKeysMax && (write = writes.next()) != nullptr;)
+    if (const std::size_t first = write->keys().first)
+      keys.emplace_back(write->database, write->words[first]);
+}
+
 const Write* Writes::next() {
   write_.note.reset();
   const char* begin = rest_.data();

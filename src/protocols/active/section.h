@@ -76,6 +76,10 @@ struct Write {
   bool concerns(const Slots& slots) const;
 };
 
+// The first keys of a section with their databases, to fetch what they need into the cache.
+using SomeKeys = std::vector<std::pair<unsigned, Bytes>>;
+void find_some_keys(const Section& section, SomeKeys& keys);
+
 // Walks over the writes in some bytes of a section.
 class Writes {
  public:
