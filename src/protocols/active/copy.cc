@@ -294,8 +294,7 @@ Slots take_copy(Site& site, Bytes copy, const Offer& offer, const Slots& wanted,
     if (entry != nullptr) out.run(database, {"DEL", key});
     out.run_all(database, commands);
   }
-  out.commit();
-  for (const auto& [database, commands] : rewrites) out.run_all(database, commands);
+  out.run_own(rewrites);
   out.commit();
   return slots;
 }

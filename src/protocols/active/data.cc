@@ -103,6 +103,11 @@ void Block::add(Block& other) {
   other.commands_.clear();
 }
 
+void Block::run_own(std::span<const std::pair<unsigned, std::string>> writes) {
+  if (!writes.empty()) note(writes[0].first, Note::own, {});
+  for (const auto& [database, commands] : writes) run_all(database, commands);
+}
+
 void Block::commit() {
   if (!commands_.empty()) data_.log(first_database_, std::exchange(commands_, {}), last_database_);
 }

@@ -63,6 +63,9 @@ class Block {
   void add(unsigned database, Bytes commands, unsigned last_database);
   void add(Block& other);
 
+  // Behind an outcome, in its transaction: by database, what this site writes because of it.
+  void run_own(std::span<const std::pair<unsigned, std::string>> writes);
+
   void commit();
 
  private:

@@ -18,6 +18,7 @@ enum class Note : char {
   slots = 's',     // that own writes belong to from here on
   merged = 'm',    // a section of another writer; the rest of the transaction is its outcome
   replaced = 'x',  // all that is known of some slots; the rest of the transaction are their keys
+  own = 'o',       // ends what these two began: own writes follow, which must not be lost alone
   trimmed = 'r',   // the journal was trimmed
   given_up = 'f',  // the sites for which nothing is kept
   // Parts of sections (section.h).

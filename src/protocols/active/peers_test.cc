@@ -171,7 +171,9 @@ TEST(Copy, leaves_out_equal_values_and_writes_only_changed_cells_again) {
              {"HPEXPIREAT", "t", "1800000000000", "FIELDS", "1", "f"}});
   write_all(sites, 1, {{"SET", "other", std::string(2000, 'x')}});
   for (TestSite& site : sites) site.maintain(0);
+  const std::size_t before = sites[0].transactions;
   EXPECT_LT(sites[0].copy(sites[1], Slots::all()), 3000U);
+  EXPECT_EQ(sites[0].transactions, before + 1) << "a crash must not keep the copy alone";
   write_all(sites, 1, {{"SREM", "s", "x"}, {"DEL", "k", "h", "other"}});
   ASSERT_TRUE(sites.settle());
   for (TestSite& site : sites) {

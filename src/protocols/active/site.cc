@@ -74,6 +74,7 @@ void Site::read_note(const NoteView& note, Bytes raw, Bytes behind) {
   if (note.kind == Note::stamp) read_stamp(note.content);
   if (note.kind == Note::slots) read_own_slots(in);
   if (note.kind == Note::merged) read_merged(in, behind);
+  if (note.kind == Note::own) is_in_outcome_ = false;
   if (note.kind == Note::trimmed) read_trim(in);
   if (note.kind == Note::given_up) given_up_ = unpack_names(in);
   if (note.kind == Note::replaced) {

@@ -129,6 +129,7 @@ class TestSite final : public Data {
     resp::append_command(entry, {"MULTI"});
     resp::append_command(entry, {"SELECT", std::to_string(database)});
     resp::append_command(entry += commands, {"EXEC"});
+    ++transactions;
     site_->read(entry);
     replica_->read(entry);
   }
@@ -137,6 +138,7 @@ class TestSite final : public Data {
   void on_conflict(Conflict conflict) override { conflicts.push_back(std::move(conflict)); }
 
   std::vector<Conflict> conflicts;
+  std::size_t transactions = 0;                  // in its log
   Site::Verdict verdict = Site::Verdict::taken;  // of the last section
 
  private:

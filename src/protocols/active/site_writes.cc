@@ -106,11 +106,10 @@ void Site::finish(Block& out) { finish(out, {}); }
 
 void Site::finish(Block& out, Merge::Answers answers) {
   merge_.finish(out, answers);
+  out.run_own(answers);
   has_merged_ = true;
   out.commit();
   has_merged_ = false;
-  for (const auto& [database, commands] : answers) out.run_all(database, commands);
-  out.commit();
 }
 
 }  // namespace banyan::active
