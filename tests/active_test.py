@@ -158,6 +158,35 @@ def test_traces_and_copies_evict_nothing(nodes: Nodes):
     cut_with_little_memory(nodes, "1mb")
 
 
+def test_a_large_key_in_a_copy_evicts_nothing(nodes: Nodes):
+    sites = Sites(nodes, threads=2, active_backlog_size="1mb")
+    ams = sites.nodes[0]
+    for at in range(30):
+        ams.call("HSET", "large", at, "x" * 400_000)
+        assert ams.call("WAITSITES", 1, 10_000) == 1
+    sites.wait_equal()
+    sites.cut()
+    for node in sites.nodes:
+        limit = int(node.info("memory")["used_memory"]) + 6_000_000
+        node.call("CONFIG", "SET", "maxmemory", limit, "maxmemory-policy", "allkeys-lru")
+        node.call("HSET", "large", node.port, 1)
+        node.client().pipeline([("SET", "hot", "x" * 100_000)] * 20)
+        wait_until(lambda: node.info("active")["active_traced_keys"] != "0", "the journal is full")
+    sites.mend()
+    wait_until(lambda: {(node.call("SET", "hot", 1), node.call("HLEN", "large"))
+                        for node in sites.nodes} == {("OK", 32)}, "both have both fields", 30)
+
+
+def test_maxmemory_limits_the_keys_of_a_site(nodes: Nodes):
+    ams = Sites(nodes).nodes[0]
+    ams.call("CONFIG", "SET", "maxmemory", int(ams.info("memory")["used_memory"]) + 5_000_000)
+    client = ams.client()
+    for batch in range(40):
+        client.pipeline([*(("SET", f"{batch}:{key}", "x" * 4000) for key in range(100)),
+                         ("WAITSITES", 1, 10_000)])
+    assert 400 < ams.call("DBSIZE") < 2000
+
+
 def test_of_concurrent_libraries_one_stays(nodes: Nodes):
     sites = Sites(nodes)
     sites.wait_equal()

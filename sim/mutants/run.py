@@ -79,7 +79,7 @@ def first_seed(program: Path, world: str, last: int) -> tuple[int, str] | None:
 
 
 def judge_by_test(name: str, program: Path) -> bool:
-    done = subprocess.run([program], capture_output=True, text=True, cwd=TREE)
+    done = subprocess.run([program], capture_output=True, text=True, errors="replace", cwd=TREE)
     failed = re.search(r"^\[  FAILED  \] (\S+) \(", done.stdout, re.MULTILINE)
     print(f"caught  {name}: {failed[1]}" if failed else f"MISSED  {name}: {program.name} passes",
           flush=True)

@@ -53,7 +53,7 @@ void ActiveSite::serve(const DeferredReply& client, std::span<const std::string>
   if (!leads_) return answer_error(client, "TRYAGAIN This server is not a primary.", true);
   if (is("PULL", 0)) return feeds_->pull(client);
   if (is("FOLLOW", 5)) return answer_peer(client, begin_feed(client.id, words));
-  if (is("COPY", 3)) return answer_peer(client, make_copy(words));
+  if (is("COPY", 3)) return answer_peer(client, make_copy(client.id, words));
   if (is("COMPARE", 1))
     return answer_peer<std::string>(client, SiteCheck::compare(*context_, words[1]));
   answer_error(client, "ERR syntax error");
@@ -105,7 +105,8 @@ Result<std::string> ActiveSite::begin_feed(std::uint64_t client,
   return std::move(out.bytes);
 }
 
-Result<std::vector<std::string>> ActiveSite::make_copy(std::span<const std::string> words) {
+Result<std::vector<std::string>> ActiveSite::make_copy(std::uint64_t client,
+                                                       std::span<const std::string> words) {
   TRY(const active::Standing asking, admit(words));
   const bool has_later_name = words[1] > data().site().name();
   // Two sites never copy a slot from each other.
@@ -118,6 +119,7 @@ Result<std::vector<std::string>> ActiveSite::make_copy(std::span<const std::stri
     if (plan.copy.empty()) return;
     reply.push_back(
         active::make_copy(data().site(), plan.copy, words[3], context_->copy_bytes(), data()));
+    context_->sent_copies.try_emplace(client, data()).first->second.set(2 * reply[0].capacity());
     for (const auto& [name, library] : node_.shared().functions.all())
       reply.push_back(library->text);
     for (SitePeer& peer : peers_)

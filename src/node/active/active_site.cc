@@ -179,6 +179,7 @@ void ActiveSite::tick() {
   data().read();
   const auto max_lag = node_.settings().replication.active_max_lag;
   bool lags = false;
+  if (context_->now() > context_->copies_until) context_->sent_copies.clear();
   context_->online.clear();
   for (SitePeer& peer : peers_)
     if (!peer.addresses().empty() && peer.state() >= SiteLink::State::catching_up)

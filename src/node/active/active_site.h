@@ -64,7 +64,8 @@ class ActiveSite {
 
   Result<std::string> tell_nodes(std::span<const std::string> words);
   Result<std::string> begin_feed(std::uint64_t client, std::span<const std::string> words);
-  Result<std::vector<std::string>> make_copy(std::span<const std::string> words);
+  Result<std::vector<std::string>> make_copy(std::uint64_t client,
+                                             std::span<const std::string> words);
   Result<active::Standing> admit(std::span<const std::string> words);
   void welcome(const std::string& site);
 

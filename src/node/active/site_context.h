@@ -20,27 +20,6 @@ struct SiteNode {
   active::Slots slots{};  // of which it is the primary
 };
 
-// Pulls that a link keeps open: enough for a round trip of half a second.
-inline constexpr std::size_t kPullsOpen = 256;
-
-// Messages between sites, which maxmemory leaves out as it does the buffers of replicas.
-class HeldBytes {
- public:
-  explicit HeldBytes(SiteData& data) : data_(data) {}
-  ~HeldBytes() { set(0); }
-  HeldBytes(const HeldBytes&) = delete;
-
-  void set(std::size_t bytes) {
-    data_.hold(static_cast<std::ptrdiff_t>(bytes - std::exchange(bytes_, bytes)));
-  }
-  void add(std::size_t bytes) { set(bytes_ + bytes); }
-  void remove(std::size_t bytes) { set(bytes_ - bytes); }
-
- private:
-  SiteData& data_;
-  std::size_t bytes_ = 0;
-};
-
 struct SiteContext {
   explicit SiteContext(Node& of) : node(of), data(of) {}
 
@@ -88,6 +67,7 @@ struct SiteContext {
   log::Offset copied_at;
   Instant copies_until{};
   bool is_trimming = false;
+  std::map<std::uint64_t, HeldBytes> sent_copies;  // by client: the last piece, until copies_until
 };
 
 }  // namespace banyan::node

@@ -85,9 +85,15 @@ log::Offset SiteData::offset_reached(const active::Progress& progress) {
 }
 
 void SiteData::measure_memory() {
-  bytes_.store(site().memory_bytes() + entries_.capacity() + held_bytes_ +
-                   own_ends_.size() * sizeof(own_ends_[0]),
-               std::memory_order_relaxed);
+  bytes_.store(
+      site().memory_bytes() + entries_.capacity() + own_ends_.size() * sizeof(own_ends_[0]),
+      std::memory_order_relaxed);
+}
+
+std::size_t SiteData::memory_bytes() const {
+  const std::uint64_t from = receiving_from_;
+  const std::uint64_t now = from == UINT64_MAX ? 0 : node_.env().allocated_bytes();
+  return bytes_.load(std::memory_order_relaxed) + *held_bytes_ + (now > from ? now - from : 0);
 }
 
 bool SiteData::index_some(std::size_t bytes) {

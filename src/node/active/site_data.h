@@ -45,11 +45,10 @@ class SiteData final : public active::Data, private HistoryObserver {
   std::uint64_t merged() const { return merged_; }
   std::uint64_t locks() const { return locks_.load(std::memory_order_relaxed); }
   bool index_some(std::size_t bytes = 16 * 1024);  // see Site
-  // Bytes on their way to or from other sites.
-  void hold(std::ptrdiff_t bytes) {
-    held_bytes_ += static_cast<std::size_t>(bytes);
-    measure_memory();
-  }
+  // Until end_receiving(), or the next call: what is allocated from now on does not count for
+  // maxmemory. A piece of a copy has whole keys, and its size is known only when it is here.
+  void begin_receiving() { receiving_from_ = node_.env().allocated_bytes(); }
+  void end_receiving() { receiving_from_ = UINT64_MAX; }
 
   // active::Data
   bool run(unsigned database, std::span<const Bytes> words) override;
@@ -58,9 +57,10 @@ class SiteData final : public active::Data, private HistoryObserver {
   UnixMs now() const override { return node_.env().unix_ms(); }
   void on_conflict(active::Conflict conflict) override;
 
-  std::size_t memory_bytes() const override { return bytes_.load(std::memory_order_relaxed); }
+  std::size_t memory_bytes() const override;
 
  private:
+  friend class HeldBytes;
   struct Known {
     Known(const std::string& name, const HashSecret& secret) : site(name, secret), peers(site) {}
     active::Site site;
@@ -89,8 +89,27 @@ class SiteData final : public active::Data, private HistoryObserver {
   std::array<std::uint64_t, active::Conflict::kKinds> conflict_counts_{};
   std::uint64_t merged_ = 0;
   std::atomic<std::uint64_t> locks_ = 0;
-  std::size_t held_bytes_ = 0;
   std::atomic<std::size_t> bytes_ = 0;  // maxmemory leaves them out, so they are never stale
+  const std::shared_ptr<std::atomic<std::size_t>> held_bytes_ =
+      std::make_shared<std::atomic<std::size_t>>();
+  std::atomic<std::uint64_t> receiving_from_ = UINT64_MAX;
+};
+
+// Messages between sites, which maxmemory leaves out as it does the buffers of replicas. Any
+// thread.
+class HeldBytes {
+ public:
+  explicit HeldBytes(const SiteData& data) : total_(data.held_bytes_) {}
+  ~HeldBytes() { set(0); }
+  HeldBytes(const HeldBytes&) = delete;
+
+  void set(std::size_t bytes) { *total_ += bytes - bytes_.exchange(bytes); }
+  void add(std::size_t bytes) { set(bytes_ + bytes); }
+  void remove(std::size_t bytes) { set(bytes_ - bytes); }
+
+ private:
+  const std::shared_ptr<std::atomic<std::size_t>> total_;
+  std::atomic<std::size_t> bytes_ = 0;
 };
 
 const char* name_of(active::Conflict::Kind kind);

@@ -18,12 +18,11 @@ void SiteFeeds::end_all() {
 }
 
 void SiteFeeds::follow(std::uint64_t client, std::string site, active::Progress has) {
-  feeds_.erase(client);
-  Feed& feed = feeds_.emplace(client, context_.data).first->second;
-  feed.site = std::move(site);
-  feed.has = std::move(has);
-  feed.end = context_.data.site().journal().end();
-  feed.pulled_at = context_.now();
+  feeds_[client] = {.site = std::move(site),
+                    .has = std::move(has),
+                    .end = context_.data.site().journal().end(),
+                    .pulled_at = context_.now(),
+                    .unsent = std::make_shared<HeldBytes>(context_.data)};
 }
 
 void SiteFeeds::pull(const DeferredReply& client) {
@@ -97,13 +96,14 @@ bool SiteFeeds::send(Feed& feed) {
   out.number(0);
   report.pack(out);
   out.number(static_cast<std::uint64_t>(context_.data.now()));
-  feed.held.add(feed.sent_sizes.emplace_back(out.bytes.size()));
-  for (; feed.sent_sizes.size() > kPullsOpen; feed.sent_sizes.pop_front())
-    feed.held.remove(feed.sent_sizes.front());
   feed.told = std::move(report);
   feed.sent_at = is_complete ? now : now - kSendPeriod;
+  feed.unsent->add(2 * out.bytes.capacity());
   answer(*std::exchange(feed.pull, std::nullopt),
-         [bytes = std::move(out.bytes)](resp::ReplyWriter& reply) { reply.bulk(bytes); });
+         [bytes = std::move(out.bytes), unsent = feed.unsent](resp::ReplyWriter& reply) mutable {
+           reply.bulk(std::exchange(bytes, {}));
+           unsent->set(reply.output().memory_bytes());
+         });
   return false;
 }
 

@@ -26,8 +26,6 @@ class SiteFeeds {
 
  private:
   struct Feed {
-    explicit Feed(SiteData& data) : held(data) {}
-
     std::string site;
     active::Progress has;                       // in the slots that it follows
     active::Journal::Number next = 0, end = 0;  // `end`: of the journal, at the last answer
@@ -35,9 +33,7 @@ class SiteFeeds {
     active::Report told{};
     std::uint64_t version = 0;
     Instant sent_at{}, pulled_at{};
-    // Its last answers may still be in the client's buffer.
-    std::deque<std::size_t> sent_sizes;
-    HeldBytes held;
+    std::shared_ptr<HeldBytes> unsent{};  // in the client's buffer, at the last answer
   };
   bool send(Feed& feed);
   void wake_at(Instant at);

@@ -10,7 +10,8 @@ namespace {
 
 constexpr Duration kLinkRetryPause = 200ms, kPlanPeriod = 1s, kLinkRefusalPause = 2s;
 constexpr Duration kMergeSlice = 150us, kMergeSliceMax = 10ms;
-constexpr std::size_t kPullsAtOnce = 32;
+// Enough for a round trip of half a second.
+constexpr std::size_t kPullsOpen = 256, kPullsAtOnce = 32;
 
 }  // namespace
 
@@ -174,8 +175,8 @@ void SiteLink::ask_for_copy() {
     copy_connection_.emplace(context_.node, address_);
   }
   context_.copying = to_copy_;
-  // The offer, its request, and the copy while it arrives.
-  copy_bytes_.set(8 * context_.copy_bytes());
+  offer_ = active::Offer();
+  context_.data.begin_receiving();
   context_.data.alone(
       [&] { offer_ = active::Offer::of(to_copy_, context_.copy_bytes(), context_.data); });
   copy_connection_->ask({"COPY", context_.data.site().name(), standing(to_copy_), offer_.digests},
@@ -207,9 +208,9 @@ void SiteLink::end_copy() {
   to_copy_ = {};
   copy_.reset();
   offer_ = {};
-  copy_bytes_.set(0);
   copy_connection_.reset();
   if (context_.copier != this) return;
+  context_.data.end_receiving();
   context_.copier = nullptr;
   context_.copying = {};
 }

@@ -55,7 +55,7 @@ class SiteLink {
   std::optional<active::Plan> plan_;
   active::Slots left_out_, too_old_;
   std::deque<std::string> answers_;
-  HeldBytes answer_bytes_{context_.data}, copy_bytes_{context_.data};
+  HeldBytes answer_bytes_{context_.data};
   std::optional<Instant> paused_at_;  // with answers left
   std::optional<active::Unpacker> first_answer_;
   std::optional<active::Section> last_section_;

@@ -158,6 +158,7 @@ TEST(Merge, a_group_gets_entries_that_arrive_behind_its_position_once) {
     ASSERT_TRUE(sites.settle());
     for (TestSite& site : sites) {
       EXPECT_EQ(site.call(read), "*-1\r\n");
+      EXPECT_TRUE(site.call({"XINFO", "GROUPS", "k"}).ends_with("lag\r\n:0\r\n"));
       EXPECT_TRUE(site.call({"XPENDING", "k", "g"}).starts_with("*4\r\n:0\r\n"));
     }
   }

@@ -45,6 +45,19 @@ void make_empty(const KeyPlace& place) {
   out.run(database, {"XGROUP", "DESTROY", key, streams::kLateConsumer});
 }
 
+// Groups that stand behind an inserted entry no longer know how many they have read.
+void forget_counts(const KeyPlace& place, StreamId inserted) {
+  const auto& [database, key, out] = place;
+  const StreamValue* const stream = out.data().find_stream(database, key);
+  if (stream == nullptr) return;
+  std::vector<std::pair<std::string, StreamId>> groups;
+  for (const auto& [name, group] : stream->groups())
+    if (group.last_id >= inserted && group.entries_read != values::StreamGroup::kReadUnknown)
+      groups.emplace_back(name, group.last_id);
+  for (const auto& [name, id] : groups)
+    out.run(database, {"XGROUP", "SETID", key, name, text_of(id)});
+}
+
 // The words behind its ID.
 std::string fields_of(Bytes command) {
   Writes writes(command, 0, 0);
@@ -97,6 +110,7 @@ std::optional<Conflict> StreamHistory::take(const Write& write, const Edit& edit
         conflict = {
             .cell = text_of(id), .lost = fields_of(lost.command), .site = std::string(lost.site)};
     entries_[id].push_back(added);
+    if (!is_shown) ++new_entries_;
     additions_.emplace_back(by.dot, id);
   }
   return conflict;
@@ -128,6 +142,7 @@ std::string StreamHistory::show(const KeyPlace& place) {
   for (auto& [name, group] : groups_) answer += show_group(place, name, group);
   changed_.clear();
   is_made_ = false;
+  new_entries_ = 0;
   trimmed_below_ = {};
   new_last_ids_.clear();
   return answer;
@@ -195,14 +210,16 @@ void StreamHistory::show_entries(const KeyPlace& place) {
   }
   for (const auto& [id, command] : commands) out.run_all(database, command);
   stream = out.data().find_stream(database, key);
-  if (is_behind && stream != nullptr)
-    out.run(database, {"XSETID", key, text_of(std::max(counters.last_id, stream->last_id())),
-                       "ENTRIESADDED", std::to_string(counters.entries_added + added.size()),
-                       "MAXDELETEDID", text_of(counters.max_deleted_id)});
+  const std::uint64_t count = counters.entries_added + new_entries_;
+  if (stream != nullptr && (is_behind || stream->counters().entries_added != count))
+    out.run(database,
+            {"XSETID", key, text_of(std::max(counters.last_id, stream->last_id())), "ENTRIESADDED",
+             std::to_string(count), "MAXDELETEDID", text_of(counters.max_deleted_id)});
   if (!last.is_zero() && stream == nullptr)
     out.run(database, {"XADD", key, "MAXLEN", "0", text_of(last), "x", "y"});
   if (stream != nullptr && stream->last_id() < last)
     out.run(database, {"XSETID", key, text_of(last)});
+  if (is_behind) forget_counts(place, added.begin()->first);
 }
 
 // Returns the commands that mark its late entries.

@@ -45,6 +45,7 @@ class StreamHistory {
   // What the keyspace lacks.
   bool is_removed_ = false, is_made_ = false;
   std::set<Id> changed_;
+  std::uint64_t new_entries_ = 0;  // also those that are gone again
   Id trimmed_below_;
   std::vector<Bytes> new_last_ids_;
 };
