@@ -179,6 +179,7 @@ def test_a_large_key_in_a_copy_evicts_nothing(nodes: Nodes):
 
 def test_maxmemory_limits_the_keys_of_a_site(nodes: Nodes):
     ams = Sites(nodes).nodes[0]
+    ams.call("SET", "first", 1)  # makes the tables of all slots
     ams.call("CONFIG", "SET", "maxmemory", int(ams.info("memory")["used_memory"]) + 5_000_000)
     client = ams.client()
     for batch in range(40):

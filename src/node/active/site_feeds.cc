@@ -1,11 +1,14 @@
 #include "node/active/site_feeds.h"
 
+#include "node/clients/connection.h"
+
 namespace banyan::node {
 
 namespace {
 
 constexpr Duration kSendPeriod = 2ms, kHeartbeatPeriod = 1s, kFeedPatience = 60s;
-constexpr std::size_t kAnswerBytes = 64 * 1024, kSectionsLookedAt = 512;
+constexpr std::size_t kAnswerBytes = 64 * 1024, kAnswerBytesMax = 1024 * 1024,
+                      kSectionsLookedAt = 512;
 constexpr const char* kFollowAnew = "TRYAGAIN This node has other slots, or another role, now";
 
 }  // namespace
@@ -64,6 +67,17 @@ bool SiteFeeds::on_turn() {
   return more;
 }
 
+void SiteFeeds::answer_counted(const DeferredReply& client, std::string bytes,
+                               std::shared_ptr<HeldBytes> unsent) {
+  auto on_the_way = std::make_unique<HeldBytes>(context_.data);
+  on_the_way->set(bytes.capacity() + 2 * bytes.size());  // answer() copies them twice
+  answer(client, [client, held = std::move(on_the_way), bytes = std::move(bytes),
+                  unsent = std::move(unsent)](resp::ReplyWriter& reply) {
+    unsent->set(client.worker->find(client.id)->output().memory_bytes() + bytes.size());
+    reply.bulk(bytes);
+  });
+}
+
 // True if it has not looked at all sections.
 bool SiteFeeds::send(Feed& feed) {
   if (!feed.has.without(context_.served.without(context_.copying).without(context_.copied))
@@ -76,9 +90,12 @@ bool SiteFeeds::send(Feed& feed) {
   active::Packer out;
   feed.next = std::max(feed.next, journal.first());
   // Faster than the journal grows, however much clients write in a turn.
-  const auto least = feed.next + 2 * (journal.end() - std::exchange(feed.end, journal.end()));
+  std::size_t bytes = kAnswerBytes;
+  for (auto added = std::max(feed.next, std::exchange(feed.end, journal.end()));
+       added < journal.end() && bytes < kAnswerBytesMax; ++added)
+    if (journal.at(added).site != feed.site) bytes += 2 * journal.at(added).bytes.size();
   const auto end = std::min(journal.end(), feed.next + kSectionsLookedAt);
-  for (; feed.next < end && (out.bytes.size() < kAnswerBytes || feed.next < least); ++feed.next) {
+  for (; feed.next < end && out.bytes.size() < bytes; ++feed.next) {
     const active::Section& section = journal.at(feed.next);
     if (section.is_in(feed.has)) continue;
     const active::Slots lacking = section.lacking_in(feed.has).only(feed.has);
@@ -98,12 +115,7 @@ bool SiteFeeds::send(Feed& feed) {
   out.number(static_cast<std::uint64_t>(context_.data.now()));
   feed.told = std::move(report);
   feed.sent_at = is_complete ? now : now - kSendPeriod;
-  feed.unsent->add(2 * out.bytes.capacity());
-  answer(*std::exchange(feed.pull, std::nullopt),
-         [bytes = std::move(out.bytes), unsent = feed.unsent](resp::ReplyWriter& reply) mutable {
-           reply.bulk(std::exchange(bytes, {}));
-           unsent->set(reply.output().memory_bytes());
-         });
+  answer_counted(*std::exchange(feed.pull, std::nullopt), std::move(out.bytes), feed.unsent);
   return false;
 }
 

@@ -36,6 +36,8 @@ class SiteFeeds {
     std::shared_ptr<HeldBytes> unsent{};  // in the client's buffer, at the last answer
   };
   bool send(Feed& feed);
+  void answer_counted(const DeferredReply& client, std::string bytes,
+                      std::shared_ptr<HeldBytes> unsent);
   void wake_at(Instant at);
 
   SiteContext& context_;
