@@ -39,6 +39,16 @@ def test_keys_of_all_types_and_names_move_and_are_found_equal(nodes: Nodes):
             assert "cmdstat_dump" not in source.info("commandstats"), "none was copied twice"
 
 
+def test_the_target_gets_the_functions_that_it_lacks(nodes: Nodes):
+    first, second = nodes.banyan(**NO_DELAY), nodes.banyan(**NO_DELAY)
+    page, proxy = start_groups(nodes, first, second)
+    for node, name, number in ((first, "new", 1), (first, "both", 2), (second, "both", 3)):
+        node.call("FUNCTION", "LOAD", f"#!lua name={name}\n"
+                  f"redis.register_function('{name}', function() return {number} end)")
+    wait_job(page, carry_out(page, "/api/slots/move", slots=SLOT, to=second.address))
+    assert [proxy.call("FCALL", name, 1, TAG) for name in ("new", "both")] == [1, 3]
+
+
 def test_a_key_that_is_prolonged_does_not_expire_at_the_target(nodes: Nodes):
     """The dashboard is held up, so that the target hears of it too late. And what the target has
     is spoilt in other ways, before the source changes it."""

@@ -13,6 +13,39 @@ namespace banyan::dashboard::slots {
 using resp::Value;
 using topology::SlotMap;
 
+namespace {
+
+// Gives the target the libraries of functions that it lacks. Those that it has serve its own slots.
+void bring_functions(Caller& caller, const std::string& source, const std::string& target,
+                     const std::function<void(const Event& event)>& tell) {
+  const auto on_loaded = [target, tell](const Result<std::vector<Value>>& replies) {
+    if (!replies) return tell(Failed{replies.error().describe()});
+    for (const Value& reply : *replies)
+      if (reply.is_error() &&
+          !(reply.text.starts_with("ERR Library ") && reply.text.ends_with("already exists")))
+        return tell(Failed{target + " does not take the source's functions: " + reply.text});
+    tell(Cleared{});
+  };
+  caller.call(
+      source, {{"FUNCTION", "LIST", "WITHCODE"}},
+      [&caller, target, tell, on_loaded](const Result<std::vector<Value>>& replies) {
+        if (!replies) return tell(Failed{replies.error().describe()});
+        // A server that loads its data or runs a script may have some all the same.
+        const Value& list = replies->front();
+        if (list.is_error() && !list.text.starts_with("ERR") && !list.text.starts_with("NOPERM"))
+          return tell(Failed{list.text});
+        std::vector<client::Words> loads;
+        for (const Value& library : list.items)
+          for (std::size_t i = 0; i + 1 < library.items.size(); i += 2)
+            if (library.items[i].text == "library_code")
+              loads.push_back({"FUNCTION", "LOAD", library.items[i + 1].text});
+        if (loads.empty()) return tell(Cleared{});
+        caller.call(target, loads, on_loaded);
+      });
+}
+
+}  // namespace
+
 SlotMoves::SlotMoves(Env& env, const client::Deployment& servers, const Store& store,
                      const Survey& survey, Caller& caller, MapKeeper& maps)
     : env_(env),
@@ -205,8 +238,8 @@ void SlotMoves::clear() {
                  if (*sweep.ended) return;
                  if (!replies || replies->front().is_error())
                    return tell(Failed{sweep.server + " cannot be written to"});
-                 run_sweep(loop_, caller_, std::move(sweep), [tell](const Result<>& swept) {
-                   if (swept) return tell(Cleared{});
+                 run_sweep(loop_, caller_, std::move(sweep), [this, tell](const Result<>& swept) {
+                   if (swept) return bring_functions(values_, source_, target_, tell);
                    tell(Failed{swept.error().describe()});
                  });
                });
