@@ -207,10 +207,7 @@ class Deployment:
             except AssertionError:
                 print(" (missed)", end="")
         if step == "promoted":
-            # Not before a Sentinel has seen it: see Limits in docs/dashboard.md.
-            wait_until(lambda: any(
-                each.call("SENTINEL", "GET-MASTER-ADDR-BY-NAME", f"g{self.owner}")[1]
-                == b"%d" % replica.port for each in self.sentinels), "it is promoted", 20, 0.002)
+            wait_until(lambda: replica.call("ROLE")[0] == b"master", "it is promoted", 20, 0.002)
         self.kill(victim, replica.resume)
         job = self.wait_end(number)
         assert job["state"] == "done" or victim is replica or step == "waiting", job

@@ -206,6 +206,20 @@ def test_a_coordinated_failover_loses_nothing(nodes: Nodes):
     assert acknowledged > 0 and int(chosen.call("GET", "counter")) >= acknowledged
 
 
+def test_a_primary_takes_its_role_back_from_a_successor_that_died_unseen(nodes: Nodes):
+    primary, replica = nodes.banyan(), nodes.banyan()
+    replica.follow(primary)
+    watcher = sentinel(nodes, server_path(), primary)
+    watcher.call("SENTINEL", "SET", "g", "quorum", "1")
+    wait_until(lambda: watcher.call("SENTINEL", "REPLICAS", "g"), "it knows the replica")
+    primary.call("SET", "k", "v")
+    primary.call("FAILOVER")
+    wait_until(lambda: replica.call("ROLE")[0] == b"master", "it is promoted")
+    replica.kill()
+    wait_until(lambda: primary.call("ROLE")[0] == b"master", "it leads again", 30)
+    assert port_told_by(watcher) == primary.port and primary.call("GET", "k") == b"v"
+
+
 def test_the_king_returns_without_a_lost_write(nodes: Nodes):
     """The preferred primary gets its role back once it is in sync, while clients go on."""
     data = start_data(nodes)

@@ -145,6 +145,83 @@ TEST_F(ComebackTest, and_not_yet_when_the_primary_answers_again) {
   EXPECT_FALSE(must_wait());
 }
 
+// ---- The primary has handed its role to r1, and no Sentinel has seen r1 lead.
+
+struct HandoverTest : GroupForTest {
+  void SetUp() override { run_for(5s); }
+  void hand_over() {
+    servers["p"] = {.follows = "r1"};
+    servers["r1"].is_replica = false;
+  }
+  void expect_role_back() {
+    EXPECT_FALSE(servers["p"].is_replica);
+    EXPECT_TRUE(servers["r2"].is_replica);
+    EXPECT_EQ(group().current_primary().host, "p");
+    EXPECT_FALSE(group().primary.is_down());
+    EXPECT_EQ(group().config_epoch, group().ballot.last().epoch) << "others may name r1";
+  }
+};
+
+TEST_F(HandoverTest, the_primary_takes_its_role_back_when_its_successor_dies) {
+  tell([&](Actions& out) { EXPECT_TRUE(core.fail_over("g", true, now, out)); });
+  run_for(100ms);
+  ASSERT_TRUE(was_sent("p", "FAILOVER TO r1"));
+  hand_over();
+  end_process("r1");
+  run_for(15s);
+  expect_role_back();
+  EXPECT_TRUE(was_sent("p", "FAILOVER ABORT"));
+}
+
+TEST_F(HandoverTest, a_successor_that_was_only_cut_off_follows_as_soon_as_it_is_reached) {
+  hand_over();
+  kill("r1");
+  run_for(30s);
+  expect_role_back();
+  restart_process("r1");
+  run_for(2s);
+  EXPECT_TRUE(was_sent("r1", "SLAVEOF p"));
+}
+
+TEST_F(HandoverTest, a_successor_that_restarts_as_a_replica_does_not_leave_the_group_headless) {
+  hand_over();
+  servers["r1"] = {.is_link_up = false, .offset = 1};
+  run_for(15s);
+  expect_role_back();
+}
+
+TEST_F(HandoverTest, a_successor_that_leads_keeps_its_role_and_its_writes) {
+  servers["r2"].priority = 1;
+  hand_over();
+  run_for(15s);
+  EXPECT_EQ(group().current_primary().host, "r1");
+  EXPECT_FALSE(was_sent("p", "SLAVEOF NO ONE") || was_sent("r2", "SLAVEOF NO ONE"));
+}
+
+TEST_F(HandoverTest, a_replica_with_more_of_the_successors_writes_comes_before_the_primary) {
+  hand_over();
+  servers["r2"].offset = 200;
+  end_process("r1");
+  run_for(15s);
+  EXPECT_EQ(group().current_primary().host, "r2");
+}
+
+TEST_F(HandoverTest, a_minority_gives_no_role_back) {
+  others["s1"].votes_for_us = others["s2"].votes_for_us = false;
+  hand_over();
+  kill("r1");
+  run_for(60s);
+  EXPECT_TRUE(servers["p"].is_replica);
+}
+
+TEST_F(HandoverTest, a_voter_does_not_wait_for_a_failover_that_ended_with_the_same_primary) {
+  tell(Asked{.question = 1, .primary = {"p", 6379}, .epoch = Epoch{5}, .candidate = id('a')});
+  hear_hello("s1", 'a', Epoch{5}, "p");
+  end_process("p");
+  run_for(1s);
+  EXPECT_TRUE(heard("+try-failover"));
+}
+
 // ---- The obstacle is gone.
 
 TEST_F(ComebackTest, the_next_attempt_comes_soon_after_an_election_without_a_winner) {

@@ -85,9 +85,13 @@ void on_hello(Group& group, Hello hello, Step& step) {
   if (!is_newer(hello, group)) return;
   group.config_epoch = hello.config_epoch;
   step.self.promises.make();
+  // A failover has ended with the primary that we had: ours, or the one we waited for, is over.
+  if (hello.primary == group.primary.address) {
+    const bool is_over = group.config_epoch >= group.ballot.last().epoch;
+    if (is_over || hello.primary != group.current_primary()) group.failover = {};
+    return;
+  }
   if (hello.primary == group.current_primary()) return;
-  // Another failover, which ended with our old primary, has overtaken ours.
-  if (hello.primary == group.primary.address) return void(group.failover = {});
   step.announce(Level::warning, "+config-update-from", group, *sender);
   step.tell_clients(group, false, hello.primary);
   switch_primary(group, hello.primary, step);

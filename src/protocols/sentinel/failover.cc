@@ -101,8 +101,13 @@ Duration handover_max(const Group& group) {
   return std::min<Duration>(kHandoverMax, group.settings.failover_timeout);
 }
 
+// A primary that is to take its role back counts as down until it has.
+bool is_lost(Group& group, const Peer& chosen, const Step& step) {
+  return &chosen == &group.primary ? select_replica(group, step) != &chosen : chosen.is_down();
+}
+
 void send_no_one(Group& group, Peer& chosen, Step& step) {
-  if (chosen.is_down()) return enter(group, State::select_replica, step);
+  if (is_lost(group, chosen, step)) return enter(group, State::select_replica, step);
   // If the old primary is back, the other Sentinels will soon give it leases again.
   if (must_have_turned(group) && step.self.clock - group.failover.voted_at > kTurnedFor / 2) {
     enter(group, State::wait_start, step);
@@ -125,6 +130,12 @@ void send_no_one(Group& group, Peer& chosen, Step& step) {
                                  std::to_string(to.port), "TIMEOUT", std::to_string(limit.count())},
                                 step.out);
   } else {
+    if (&chosen == &group.primary) {
+      group.unaware = successor_of(group)->id;
+      // While it still waits for its successor's answer, it refuses REPLICAOF.
+      chosen.commands.send(CommandLink::Request::other,
+                           {command_name(group, chosen, "FAILOVER"), "ABORT"}, step.out);
+    }
     send_replicaof(group, chosen, nullptr, step);
   }
   ask_info(group, chosen, step);
@@ -138,10 +149,21 @@ void send_no_one(Group& group, Peer& chosen, Step& step) {
 State after_order(Group& group, const Peer& chosen, const Step& step) {
   const CommandLink& link = chosen.commands;
   if (group.failover.order.is_coordinated) return State::wait_promotion;
-  if (chosen.is_down() && select_replica(group, step)) return State::select_replica;
+  if (is_lost(group, chosen, step) && select_replica(group, step)) return State::select_replica;
   const bool is_another = link.is_up() && link.since() > group.failover.since &&
                           step.now - group.failover.since >= kRepeatPause;
   return is_another && chosen.info_at > link.since() ? State::send_no_one : State::wait_promotion;
+}
+
+// The new epoch outranks that of a Sentinel which has seen the successor's promotion.
+void end_with_same_primary(Group& group, Step& step) {
+  group.config_epoch = group.failover.epoch;
+  group.failover = {};
+  group.opinions.forget_all();
+  step.self.promises.make();
+  step.announce(Level::warning, "+role-taken-back", group);
+  group.for_each_peer([](Peer& peer) { peer.hello_sent_at.reset(); });
+  watch(group, step);
 }
 
 void wait_for_promotion(Group& group, Peer& chosen, Step& step) {
@@ -162,6 +184,7 @@ void wait_for_promotion(Group& group, Peer& chosen, Step& step) {
       ask_info(group, chosen, step);
     return;
   }
+  if (&chosen == &group.primary) return end_with_same_primary(group, step);
   step.announce(Level::warning, "+promoted-slave", group, chosen);
   enter(group, State::reconfigure_replicas, step);
   group.config_epoch = group.failover.epoch;

@@ -18,8 +18,8 @@ constexpr Duration kLostMax = 3s;  // since its last sign of life
 bool is_urgent(const Group& group, const Peer& peer) {
   const bool in_trouble = group.primary.is_down() || group.agreed_down_since ||
                           group.failover.state != Failover::State::none;
-  return peer.kind == Peer::Kind::replica &&
-         (in_trouble || (peer.info && (peer.info->link_down > 0s || !peer.info->is_link_up)));
+  if (peer.kind == Peer::Kind::primary) return peer.info && peer.info->is_replica;
+  return in_trouble || (peer.info && (peer.info->link_down > 0s || !peer.info->is_link_up));
 }
 
 void drop_stale_links(const Group& group, Peer& peer, Step& step) {

@@ -4,6 +4,7 @@
 
 #include "protocols/sentinel/election.h"
 #include "protocols/sentinel/lease.h"
+#include "protocols/sentinel/selection.h"
 
 namespace banyan::sentinel {
 namespace {
@@ -11,6 +12,8 @@ namespace {
 constexpr Duration kRefusedMin = 50ms;
 constexpr Duration kUrgentPause = 100ms;
 constexpr Duration kUrgentFor = 1s;  // a primary is down, and the others are about to notice
+// A successor's first lease is over by then, and a leader has had time to announce it.
+constexpr Duration kHandedOverMin = 4s;
 
 // If we never reached its process, that may not have started yet.
 bool is_gone(const Group& group, const Peer& peer) { return peer.info && has_ended(group, peer); }
@@ -25,6 +28,8 @@ bool seems_down(const Group& group, const Peer& peer, const Step& step) {
   if (peer.kind == Peer::Kind::primary && is_bound_to(group, peer, step)) return false;
   if (is_silent(group, peer, step)) return true;
   if (peer.kind != Peer::Kind::primary) return false;
+  if (successor_of(group) && peer.info_at - peer.role_since > std::max(patience, kHandedOverMin))
+    return true;
   // The server reports that it is a replica, and no Sentinel has made it a primary again.
   if (peer.info && peer.info->is_replica &&
       step.now - peer.role_since > patience + 2 * step.self.periods.info)

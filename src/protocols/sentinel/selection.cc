@@ -8,6 +8,7 @@ namespace {
 
 constexpr int kPingsMissedMax = 5;
 constexpr int kLinkDownFactor = 10;
+constexpr Duration kFreshInfoMax = 3s;
 
 // How long ago a replica may have lost its link to the primary. We do not know how long the primary
 // has been down if we never saw it alive, or if it came back as a replica or without its data. Then
@@ -56,7 +57,21 @@ bool needs_voter(const Group& group) {
       group.replicas, [](const Peer& replica) { return replica.info && replica.info->has_quorum; });
 }
 
+// The primary has handed its role over, and can take it back: it has all that it had acknowledged.
+bool may_lead_again(const Group& group, const Step& step) {
+  const Peer& primary = group.primary;
+  return primary.commands.is_up() && step.now - primary.info_at <= kFreshInfoMax &&
+         !primary.info->is_loading && primary.info->priority != 0 && holds_data(*primary.info);
+}
+
 }  // namespace
+
+const Peer* successor_of(const Group& group) {
+  const auto& info = group.primary.info;
+  if (!info || !info->is_replica) return nullptr;
+  const auto found = std::ranges::find(group.replicas, info->primary, &Peer::address);
+  return found == group.replicas.end() ? nullptr : &*found;
+}
 
 Peer* select_replica(Group& group, const Step& step) {
   const Duration link_down = link_down_max(group, step);
@@ -73,13 +88,28 @@ Peer* select_replica(Group& group, const Step& step) {
     return std::tuple(!shares_history(group, replica), replica.info->priority,
                       -replica.info->offset, Bytes(replica.run_id));
   };
+  const auto is_fit = [&](const Peer& replica) {
+    return is_wanted(replica) && is_suitable(group, replica, link_down, step) &&
+           (shares_history(group, replica) || !group.settings.has_strict_history);
+  };
   Peer* best = nullptr;
   for (Peer& replica : group.replicas)
-    if (is_wanted(replica) && is_suitable(group, replica, link_down, step) &&
-        (shares_history(group, replica) || !group.settings.has_strict_history) &&
-        (!best || rank(replica) < rank(*best)))
-      best = &replica;
-  return best;
+    if (is_fit(replica) && (!best || rank(replica) < rank(*best))) best = &replica;
+
+  Peer& primary = group.primary;
+  const Peer* const next = successor_of(group);
+  if (!next || !primary.is_down() || order.is_coordinated) return best;
+  // A successor that leads may have taken writes. Only one that is down is passed over unheard.
+  if (!next->is_down()) {
+    if (!next->commands.is_up() || !next->info || next->info_at <= primary.role_since)
+      return nullptr;
+    if (!next->info->is_replica && is_fit(*next) &&
+        (shares_history(group, *next) || next->info->offset >= primary.info->offset))
+      return group.find(next->id);
+  }
+  const bool is_behind =
+      best && shares_history(group, *best) && best->info->offset > primary.info->offset;
+  return !is_behind && is_wanted(primary) && may_lead_again(group, step) ? &primary : best;
 }
 
 }  // namespace banyan::sentinel

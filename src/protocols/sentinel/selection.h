@@ -6,6 +6,9 @@
 // with the history of the last primary come before all others. In a group with repl-ack-mode
 // quorum, only voters are chosen.
 //
+// A primary that is down because it has handed its role over is different. Its successor is chosen
+// if that leads; otherwise the primary itself, unless a replica has more of its data.
+//
 // Threads   None.
 #pragma once
 
@@ -15,5 +18,8 @@ namespace banyan::sentinel {
 
 // nullptr: none is suitable.
 Peer* select_replica(Group& group, const Step& step);
+
+// The replica that the primary says it follows: it has handed its role over. Null: there is none.
+const Peer* successor_of(const Group& group);
 
 }  // namespace banyan::sentinel
