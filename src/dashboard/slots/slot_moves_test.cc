@@ -1,0 +1,321 @@
+// A slot goes to and fro in the virtual world, between two whole servers, by two dashboards, while
+// the routers of two proxies count in it. Only the store is a model. In each round one part is
+// lost, mostly within milliseconds of a step of the handover.
+//
+// Goal    Each number that a client gets is higher than all that were given before it asked, and
+//         no write runs twice. A version stands for one map. When the trouble is over, the slot
+//         moves again, all agree on its owner, and only that has its keys.
+#include "dashboard/slots/slot_moves.h"
+
+#include <fmt/format.h>
+#include <gtest/gtest.h>
+
+#include "base/number.h"
+#include "dashboard/json.h"
+#include "dashboard/poller.h"
+#include "resp/request_writer.h"
+#include "sim/server_node.h"
+
+namespace banyan::dashboard::slots {
+namespace simulated {
+namespace {
+
+using topology::SlotMap;
+
+constexpr std::uint32_t kSlots = 1024;
+constexpr std::size_t kKeys = 40;  // many, so that most are not written during a given move
+// A target that hears of this late lets the key expire: only the comparison brings it back.
+constexpr Bytes kCount =
+    "local n = redis.call('INCR', KEYS[1]) redis.call('PEXPIRE', KEYS[1], 1) "
+    "redis.call('PERSIST', KEYS[1]) return n";
+
+std::string key_of(std::size_t number) { return fmt::format("{{moves}}{}", number); }
+
+struct Truth {
+  struct Counter {
+    std::int64_t sent = 0, given = 0;
+  };
+  std::array<Counter, kKeys> counters;
+  std::uint64_t answers = 0;
+  // Of the store:
+  Records records;
+  bool is_lost = false;
+  std::uint64_t leader = 0, last_session = 0;
+  Instant renewed{};
+};
+
+// As etcd: a lease makes the leader, and a write may be done without an answer.
+class ModelStore final : public Store {
+ public:
+  ModelStore(Loop& loop, sim::World& world, Truth& truth)
+      : loop_(loop), world_(world), truth_(truth), session_(++truth.last_session) {
+    renew();
+  }
+  bool leads() const override { return leads_; }
+  std::string leader() const override { return {}; }
+  std::string trouble() const override { return {}; }
+  const Records& records() const override { return records_; }
+  void write(std::vector<Change> changes, OnDone on_done) override {
+    loop_.call_after(1ms, [this, change = changes.at(0), on_done = std::move(on_done)]() mutable {
+      const bool is_done = leads_ && !truth_.is_lost && truth_.leader == session_;
+      if (is_done) truth_.records[change.name] = *change.record;
+      loop_.call_after(1ms, [this, change, is_done, on_done = std::move(on_done)]() mutable {
+        leads_ = leads_ && is_done && !truth_.is_lost;
+        if (!leads_) return on_done(fail(Errc::timed_out, "the store does not answer"));
+        records_[change.name] = *change.record;
+        on_done({});
+      });
+    });
+  }
+
+ private:
+  void renew() {
+    if (!truth_.is_lost) {
+      if (truth_.leader == 0 || world_.now() - truth_.renewed > 2s) truth_.leader = session_;
+      leads_ = truth_.leader == session_;
+      if (leads_) truth_.renewed = world_.now();
+      records_ = truth_.records;
+    }
+    loop_.call_after(150ms, [this] { renew(); });
+  }
+
+  Loop& loop_;
+  sim::World& world_;
+  Truth& truth_;
+  const std::uint64_t session_;
+  bool leads_ = false;
+  Records records_;
+};
+
+struct DashboardNode final : sim::Node {
+  DashboardNode(Env& env, const client::Deployment& servers, sim::World& world, Truth& truth)
+      : store(env.main_loop(), world, truth),
+        board(servers),
+        caller(env.main_loop(), servers, [](const std::string&) { return false; }),
+        maps(env.main_loop(), store, board.survey(), caller, servers),
+        moves(env, servers, store, board.survey(), caller, maps),
+        poller(env.main_loop(), servers, board, [](const std::string&) {}) {}
+
+  ModelStore store;
+  Board board;
+  Caller caller;
+  MapKeeper maps;
+  SlotMoves moves;
+  Poller poller;
+};
+
+class ProxyNode final : public sim::Node, private client::Answer {
+ public:
+  ProxyNode(Env& env, const client::Deployment& servers, Truth& truth)
+      : loop_(env.main_loop()), truth_(truth), router_(loop_, servers, random_seed(env)) {
+    count();
+  }
+
+ private:
+  void count() {
+    const std::size_t number = router_.draw() % kKeys;
+    const std::string key = key_of(number);
+    counter_ = &truth_.counters[number];
+    before_ = counter_->given;
+    ++counter_->sent;
+    router_.start({.bytes = resp::encode_command({"EVAL", kCount, "1", key}),
+                   .place = router_.place_of(key),
+                   .runs_script = true,
+                   .timeout = 2s},
+                  *this);
+    router_.flush();
+  }
+  void on_reply(Bytes reply) override {
+    if (reply.starts_with(':')) {
+      const std::int64_t number = parse_int(reply.substr(1, reply.size() - 3)).value_or(0);
+      EXPECT_GT(number, before_) << "a write is lost";
+      EXPECT_LE(number, counter_->sent) << "a write has run twice";
+      counter_->given = std::max(counter_->given, number);
+      ++truth_.answers;
+    }
+    go_on();
+  }
+  void on_failure(const client::Failure& failure) override {
+    if (!failure.may_have_run) --counter_->sent;
+    go_on();
+  }
+  void go_on() {
+    loop_.call_after(Duration(router_.draw() % 40'000), [this] { count(); });
+  }
+
+  Loop& loop_;
+  Truth& truth_;
+  client::Router router_;
+  Truth::Counter* counter_ = nullptr;
+  std::int64_t before_ = 0;
+};
+
+class Scenario {
+ public:
+  explicit Scenario(std::uint64_t seed) : rng_(seed), world_(rng_.next()) {
+    for (const char* name : {"a", "b"}) {
+      groups_.push_back(world_.add_node(name, [](Env& env) {
+        return sim::ServerNode::start(
+            env, {}, "appendonly yes\nappendfsync always\nrepl-diskless-sync-delay 0\n");
+      }));
+      const Address address{.host = sim::ip_of(groups_.back()), .port = 6379, .path = {}};
+      servers_.origins.push_back({.servers = {address}});
+    }
+    servers_.slots = kSlots;
+    for (const std::string number : {"1", "2"}) {
+      dashboards_.push_back(world_.add_node("dashboard" + number, [this](Env& env) {
+        return std::make_unique<DashboardNode>(env, servers_, world_, truth_);
+      }));
+      proxies_.push_back(world_.add_node("proxy" + number, [this](Env& env) {
+        return std::make_unique<ProxyNode>(env, servers_, truth_);
+      }));
+    }
+    judge_ = world_.add_bystander("judge");
+  }
+
+  void run() {
+    world_.run_for(6s);
+    for (int round = 0; round < 8 && !testing::Test::HasFailure(); ++round) {
+      begin_move();
+      wait_for_a_step();
+      lose_something();
+      if (rng_.chance(0.3)) {
+        watch(Duration(rng_.between(0, 20'000)));
+        lose_something();
+      }
+      watch(Duration(rng_.between(0, 5'000'000)));
+      truth_.is_lost = false;
+      world_.heal();
+      watch(Duration(rng_.between(0, 2'000'000)));
+    }
+    watch(6s);
+    const std::uint32_t before = stored().owners.at(slot_);
+    for (int tries = 0; tries < 60 && stored().owners[slot_] == before; ++tries) {
+      begin_move();
+      watch(1s);
+    }
+    EXPECT_NE(stored().owners[slot_], before) << "the slot moves again";
+    const std::uint64_t answers = truth_.answers;
+    watch(4s);
+    EXPECT_GT(truth_.answers, answers + 200) << "both proxies count again";
+    check_servers();
+  }
+
+ private:
+  DashboardNode* find(sim::NodeId node) {
+    return static_cast<DashboardNode*>(world_.find_node(node));
+  }
+  sim::NodeId leader() {
+    const DashboardNode* const first = find(dashboards_[0]);
+    return dashboards_[first != nullptr && first->store.leads() ? 0 : 1];
+  }
+  std::string address_of(std::uint32_t group) const { return name_of(servers_.origins.at(group)); }
+  SlotMap stored() const {
+    return *topology::parse_slot_map(read_json(truth_.records.at("slot-map"))->text);
+  }
+
+  void begin_move() {
+    DashboardNode* const node = find(leader());
+    if (node == nullptr || !node->store.leads() || node->maps.map().version == 0) return;
+    const std::uint32_t from = node->maps.map().owners[slot_];
+    const std::string slot = std::to_string(slot_);
+    for (const std::uint32_t group : {0U, 1U})
+      (void)node->moves.run(address_of(group), {"MAP", "CANCELSLOTMIGRATIONS"});
+    (void)node->moves.run(address_of(from), {"MAP", "MIGRATESLOTS", "SLOTSRANGE", slot, slot,
+                                             "NODE", address_of(1 - from)});
+  }
+
+  void wait_for_a_step() {
+    const std::uint64_t step = rng_.below(6);
+    const auto is_reached = [&] {
+      const DashboardNode* const node = find(leader());
+      if (node == nullptr || node->maps.map().version == 0) return false;
+      const SlotMap& map = node->maps.map();
+      return step == 0 ? node->maps.is_moving : step == 1 ? map.is_hurried : map.closed[slot_];
+    };
+    (void)world_.run_until(is_reached, 8s);
+    // Or until just after the verdict.
+    if (step == 2) (void)world_.run_until([&] { return !is_reached(); }, 3s);
+    watch(Duration(rng_.between(0, step == 0 ? 200'000 : step == 2 ? 500 : 15'000)));
+  }
+
+  void lose_something() {
+    const std::uint64_t part = rng_.below(6);
+    if (part == 0) return void(truth_.is_lost = true);
+    const sim::NodeId victim = part <= 2   ? leader()
+                               : part == 3 ? proxies_[rng_.below(2)]
+                                           : groups_[part - 4];
+    switch (rng_.below(4)) {
+      case 0:
+        return world_.crash(victim, sim::CrashKind::kill);
+      case 1:
+        return world_.crash(victim, sim::CrashKind::power_cut);
+      case 2:
+        return world_.pause(victim, Duration(rng_.between(0, 6'000'000)));
+      default:
+        world_.network().partition({victim}, {part <= 3 ? groups_[rng_.below(2)] : leader()});
+    }
+  }
+
+  void watch(Duration length) {
+    for (const Instant end = world_.now() + length; world_.now() < end;) {
+      world_.run_for(std::min<Duration>(end - world_.now(), 20ms));
+      for (const sim::NodeId node : dashboards_) {
+        if (find(node) == nullptr || testing::Test::HasFailure()) continue;
+        const SlotMap& map = find(node)->maps.map();
+        if (map.version == 0) continue;
+        const std::uint32_t owner = map.owners[slot_];
+        EXPECT_EQ(owners_.emplace(map.version, owner).first->second, owner)
+            << "two owners in version " << map.version;
+      }
+    }
+  }
+
+  void check_servers() {
+    for (const sim::NodeId proxy : proxies_) world_.crash(proxy);
+    watch(3s);
+    const SlotMap map = stored();
+    EXPECT_TRUE(map.closed_slots().empty());
+    Caller caller(world_.env(judge_).main_loop(), servers_,
+                  [](const std::string&) { return false; });
+    std::vector<client::Words> questions;
+    for (std::size_t i = 0; i < kKeys; ++i) questions.push_back({"GET", key_of(i)});
+    questions.push_back({"HGET", std::string(SlotMap::kKey), "map"});
+    for (const std::uint32_t group : {0U, 1U}) {
+      std::optional<Result<std::vector<resp::Value>>> got;
+      caller.call(address_of(group), questions, [&](auto replies) { got = std::move(replies); });
+      ASSERT_TRUE(world_.run_until([&] { return got.has_value(); }, 10s) && *got);
+      const std::vector<resp::Value>& replies = **got;
+      EXPECT_EQ(replies.back().text, map.text());
+      for (std::size_t i = 0; i < kKeys; ++i) {
+        const std::int64_t number = parse_int(replies[i].text).value_or(0);
+        const bool is_owner = map.owners[slot_] == group;
+        ASSERT_GE(number, is_owner ? truth_.counters[i].given : 0) << key_of(i);
+        ASSERT_LE(number, is_owner ? truth_.counters[i].sent : 0) << key_of(i);
+      }
+    }
+  }
+
+  const std::uint32_t slot_ = topology::slot_of(key_of(0), kSlots);
+  Rng rng_;
+  Truth truth_;
+  client::Deployment servers_;
+  sim::World world_;
+  std::vector<sim::NodeId> groups_, dashboards_, proxies_;
+  sim::NodeId judge_{};
+  std::map<std::uint64_t, std::uint32_t> owners_;  // by version
+};
+
+// With --gtest_repeat, each run takes the next seeds.
+TEST(SlotMoves, lose_no_write_whatever_part_is_lost) {
+  static std::uint64_t seed = 0;
+  for (int i = 0; i < 10; ++i) {
+    SCOPED_TRACE(testing::Message() << "seed " << ++seed);
+    Scenario(seed).run();
+    ASSERT_FALSE(testing::Test::HasFailure());
+  }
+}
+
+}  // namespace
+}  // namespace simulated
+}  // namespace banyan::dashboard::slots
