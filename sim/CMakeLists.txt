@@ -31,7 +31,7 @@ target_link_libraries(banyan_history PUBLIC banyan_resp)
 
 add_library(banyan_worlds STATIC ${sim_worlds})
 target_link_libraries(banyan_worlds PUBLIC banyan_sim banyan_history banyan_server banyan_sentinel banyan_cluster banyan_migration
-  banyan_proxy)
+  banyan_proxy banyan_dashboard_slots)
 target_precompile_headers(banyan_sim REUSE_FROM banyan_headers)
 target_precompile_headers(banyan_history REUSE_FROM banyan_headers)
 target_precompile_headers(banyan_worlds REUSE_FROM banyan_headers)

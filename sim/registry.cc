@@ -4,6 +4,7 @@
 #include "sim/client_world.h"
 #include "sim/cluster_world.h"
 #include "sim/counter_world.h"
+#include "sim/dashboard_world.h"
 #include "sim/disk_world.h"
 #include "sim/key_migration_world.h"
 #include "sim/proxy_world.h"
@@ -39,6 +40,12 @@ constexpr WorldSpec kWorlds[] = {
      .summary = "one server counts in a file; no number may be given twice",
      .run = [](std::uint64_t seed,
                bool trace) { return run_counter_world(seed, {.trace = trace}); }},
+    {.name = "dashboard",
+     .summary = "dashboards move a slot behind proxies: it has one owner, and that has every write",
+     .run = [](std::uint64_t seed, bool trace) -> Result<> {
+       TRY_DO(run_dashboard_world(seed, trace));
+       return {};
+     }},
     {.name = "disk",
      .summary = "a server on a disk that fails and forgets: what it promised is there again",
      .run = [](std::uint64_t seed, bool trace) -> Result<> {

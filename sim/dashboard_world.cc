@@ -1,23 +1,15 @@
-// A slot goes to and fro in the virtual world, between two whole servers, by two dashboards, while
-// the routers of two proxies count in it. Only the store is a model. In each round one part is
-// lost, mostly within milliseconds of a step of the handover.
-//
-// Goal    Each number that a client gets is higher than all that were given before it asked, and
-//         no write runs twice. A version stands for one map. When the trouble is over, the slot
-//         moves again, all agree on its owner, and only that has its keys.
-#include "dashboard/slots/slot_moves.h"
+#include "sim/dashboard_world.h"
 
 #include <fmt/format.h>
-#include <gtest/gtest.h>
 
 #include "base/number.h"
 #include "dashboard/json.h"
 #include "dashboard/poller.h"
+#include "dashboard/slots/slot_moves.h"
 #include "resp/request_writer.h"
 #include "sim/server_node.h"
 
 namespace banyan::dashboard::slots {
-namespace simulated {
 namespace {
 
 using topology::SlotMap;
@@ -42,6 +34,11 @@ struct Truth {
   bool is_lost = false;
   std::uint64_t leader = 0, last_session = 0;
   Instant renewed{};
+
+  std::string failure;  // the first
+  void expect(bool holds, Bytes otherwise) {
+    if (!holds && failure.empty()) failure = otherwise;
+  }
 };
 
 // As etcd: a lease makes the leader, and a write may be done without an answer.
@@ -128,8 +125,8 @@ class ProxyNode final : public sim::Node, private client::Answer {
   void on_reply(Bytes reply) override {
     if (reply.starts_with(':')) {
       const std::int64_t number = parse_int(reply.substr(1, reply.size() - 3)).value_or(0);
-      EXPECT_GT(number, before_) << "a write is lost";
-      EXPECT_LE(number, counter_->sent) << "a write has run twice";
+      truth_.expect(number > before_, "a write is lost");
+      truth_.expect(number <= counter_->sent, "a write has run twice");
       counter_->given = std::max(counter_->given, number);
       ++truth_.answers;
     }
@@ -152,7 +149,8 @@ class ProxyNode final : public sim::Node, private client::Answer {
 
 class Scenario {
  public:
-  explicit Scenario(std::uint64_t seed) : rng_(seed), world_(rng_.next()) {
+  Scenario(std::uint64_t seed, bool trace)
+      : rng_(seed), world_(rng_.next(), sim::World::Options{.faults = {}, .trace = trace}) {
     for (const char* name : {"a", "b"}) {
       groups_.push_back(world_.add_node(name, [](Env& env) {
         return sim::ServerNode::start(
@@ -173,9 +171,9 @@ class Scenario {
     judge_ = world_.add_bystander("judge");
   }
 
-  void run() {
+  Result<sim::DashboardReport> run() {
     world_.run_for(6s);
-    for (int round = 0; round < 8 && !testing::Test::HasFailure(); ++round) {
+    for (int round = 0; round < 8 && truth_.failure.empty(); ++round) {
       begin_move();
       wait_for_a_step();
       lose_something();
@@ -194,11 +192,17 @@ class Scenario {
       begin_move();
       watch(1s);
     }
-    EXPECT_NE(stored().owners[slot_], before) << "the slot moves again";
+    truth_.expect(stored().owners[slot_] != before, "the slot does not move any more");
     const std::uint64_t answers = truth_.answers;
     watch(4s);
-    EXPECT_GT(truth_.answers, answers + 200) << "both proxies count again";
+    truth_.expect(truth_.answers > answers + 200, "a proxy does not count any more");
     check_servers();
+    if (!truth_.failure.empty()) return fail(truth_.failure + "\n" + world_.logs());
+    sim::DashboardReport report{.event_hash = world_.event_hash(), .answers = truth_.answers};
+    std::uint32_t last = owners_.begin()->second;
+    for (const auto& [version, owner] : owners_)
+      report.moves += std::exchange(last, owner) != owner ? 1 : 0;
+    return report;
   }
 
  private:
@@ -261,12 +265,12 @@ class Scenario {
     for (const Instant end = world_.now() + length; world_.now() < end;) {
       world_.run_for(std::min<Duration>(end - world_.now(), 20ms));
       for (const sim::NodeId node : dashboards_) {
-        if (find(node) == nullptr || testing::Test::HasFailure()) continue;
+        if (find(node) == nullptr) continue;
         const SlotMap& map = find(node)->maps.map();
         if (map.version == 0) continue;
         const std::uint32_t owner = map.owners[slot_];
-        EXPECT_EQ(owners_.emplace(map.version, owner).first->second, owner)
-            << "two owners in version " << map.version;
+        truth_.expect(owners_.emplace(map.version, owner).first->second == owner,
+                      "a version of the map has two owners of the slot");
       }
     }
   }
@@ -275,7 +279,7 @@ class Scenario {
     for (const sim::NodeId proxy : proxies_) world_.crash(proxy);
     watch(3s);
     const SlotMap map = stored();
-    EXPECT_TRUE(map.closed_slots().empty());
+    truth_.expect(map.closed_slots().empty(), "the slot stays closed");
     Caller caller(world_.env(judge_).main_loop(), servers_,
                   [](const std::string&) { return false; });
     std::vector<client::Words> questions;
@@ -284,14 +288,18 @@ class Scenario {
     for (const std::uint32_t group : {0U, 1U}) {
       std::optional<Result<std::vector<resp::Value>>> got;
       caller.call(address_of(group), questions, [&](auto replies) { got = std::move(replies); });
-      ASSERT_TRUE(world_.run_until([&] { return got.has_value(); }, 10s) && *got);
+      (void)world_.run_until([&] { return got.has_value(); }, 10s);
+      if (!got || !*got) return truth_.expect(false, "a server does not answer");
       const std::vector<resp::Value>& replies = **got;
-      EXPECT_EQ(replies.back().text, map.text());
+      truth_.expect(replies.back().text == map.text(), "a server has another map than the store");
       for (std::size_t i = 0; i < kKeys; ++i) {
         const std::int64_t number = parse_int(replies[i].text).value_or(0);
-        const bool is_owner = map.owners[slot_] == group;
-        ASSERT_GE(number, is_owner ? truth_.counters[i].given : 0) << key_of(i);
-        ASSERT_LE(number, is_owner ? truth_.counters[i].sent : 0) << key_of(i);
+        if (map.owners[slot_] == group) {
+          truth_.expect(number >= truth_.counters[i].given, "the owner lacks a write");
+          truth_.expect(number <= truth_.counters[i].sent, "the owner has a write twice");
+        } else {
+          truth_.expect(number == 0, "a key is left behind");
+        }
       }
     }
   }
@@ -306,16 +314,13 @@ class Scenario {
   std::map<std::uint64_t, std::uint32_t> owners_;  // by version
 };
 
-// With --gtest_repeat, each run takes the next seeds.
-TEST(SlotMoves, lose_no_write_whatever_part_is_lost) {
-  static std::uint64_t seed = 0;
-  for (int i = 0; i < 10; ++i) {
-    SCOPED_TRACE(testing::Message() << "seed " << ++seed);
-    Scenario(seed).run();
-    ASSERT_FALSE(testing::Test::HasFailure());
-  }
+}  // namespace
+}  // namespace banyan::dashboard::slots
+
+namespace banyan::sim {
+
+Result<DashboardReport> run_dashboard_world(std::uint64_t seed, bool trace) {
+  return dashboard::slots::Scenario(seed, trace).run();
 }
 
-}  // namespace
-}  // namespace simulated
-}  // namespace banyan::dashboard::slots
+}  // namespace banyan::sim
