@@ -151,7 +151,7 @@ struct HandoverTest : GroupForTest {
   void SetUp() override { run_for(5s); }
   void hand_over() {
     servers["p"] = {.follows = "r1"};
-    servers["r1"].is_replica = false;
+    servers["r1"] = {.is_replica = false, .more = "master_repl_offset:100\r\n"};
   }
   void expect_role_back() {
     EXPECT_FALSE(servers["p"].is_replica);

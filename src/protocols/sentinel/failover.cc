@@ -103,7 +103,8 @@ Duration handover_max(const Group& group) {
 
 // A primary that is to take its role back counts as down until it has.
 bool is_lost(Group& group, const Peer& chosen, const Step& step) {
-  return &chosen == &group.primary ? select_replica(group, step) != &chosen : chosen.is_down();
+  if (&chosen != &group.primary) return chosen.is_down();
+  return chosen.info->is_replica && select_replica(group, step) != &chosen;
 }
 
 void send_no_one(Group& group, Peer& chosen, Step& step) {
