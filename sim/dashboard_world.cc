@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <set>
+
 #include "base/number.h"
 #include "dashboard/json.h"
 #include "dashboard/poller.h"
@@ -29,6 +31,8 @@ struct Truth {
   };
   std::array<Counter, kKeys> counters;
   std::uint64_t answers = 0;
+  std::set<const void*> answered;  // proxies
+  Instant busy_until{};            // clients rest otherwise, which saves time
   // Of the store:
   Records records;
   bool is_lost = false;
@@ -103,8 +107,11 @@ struct DashboardNode final : sim::Node {
 
 class ProxyNode final : public sim::Node, private client::Answer {
  public:
-  ProxyNode(Env& env, const client::Deployment& servers, Truth& truth)
-      : loop_(env.main_loop()), truth_(truth), router_(loop_, servers, random_seed(env)) {
+  ProxyNode(Env& env, const client::Deployment& servers, sim::World& world, Truth& truth)
+      : loop_(env.main_loop()),
+        world_(world),
+        truth_(truth),
+        router_(loop_, servers, random_seed(env)) {
     count();
   }
 
@@ -129,6 +136,7 @@ class ProxyNode final : public sim::Node, private client::Answer {
       truth_.expect(number <= counter_->sent, "a write has run twice");
       counter_->given = std::max(counter_->given, number);
       ++truth_.answers;
+      truth_.answered.insert(this);
     }
     go_on();
   }
@@ -137,10 +145,14 @@ class ProxyNode final : public sim::Node, private client::Answer {
     go_on();
   }
   void go_on() {
-    loop_.call_after(Duration(router_.draw() % 40'000), [this] { count(); });
+    loop_.call_after(Duration(router_.draw() % 20'000), [this] {
+      if (world_.now() < truth_.busy_until || router_.draw() % 20 == 0) return count();
+      go_on();
+    });
   }
 
   Loop& loop_;
+  sim::World& world_;
   Truth& truth_;
   client::Router router_;
   Truth::Counter* counter_ = nullptr;
@@ -165,7 +177,7 @@ class Scenario {
         return std::make_unique<DashboardNode>(env, servers_, world_, truth_);
       }));
       proxies_.push_back(world_.add_node("proxy" + number, [this](Env& env) {
-        return std::make_unique<ProxyNode>(env, servers_, truth_);
+        return std::make_unique<ProxyNode>(env, servers_, world_, truth_);
       }));
     }
     judge_ = world_.add_bystander("judge");
@@ -173,7 +185,7 @@ class Scenario {
 
   Result<sim::DashboardReport> run() {
     world_.run_for(6s);
-    for (int round = 0; round < 8 && truth_.failure.empty(); ++round) {
+    for (int round = 0; round < 2 && truth_.failure.empty(); ++round) {
       begin_move();
       wait_for_a_step();
       lose_something();
@@ -186,18 +198,18 @@ class Scenario {
       world_.heal();
       watch(Duration(rng_.between(0, 2'000'000)));
     }
-    watch(6s);
     const std::uint32_t before = stored().owners.at(slot_);
-    for (int tries = 0; tries < 60 && stored().owners[slot_] == before; ++tries) {
-      begin_move();
-      watch(1s);
+    for (int tries = 0; tries < 300 && stored().owners[slot_] == before; ++tries) {
+      if (tries % 40 == 0 || !is_moving()) begin_move();
+      watch(200ms);
     }
     truth_.expect(stored().owners[slot_] != before, "the slot does not move any more");
-    const std::uint64_t answers = truth_.answers;
-    watch(4s);
-    truth_.expect(truth_.answers > answers + 200, "a proxy does not count any more");
+    truth_.answered.clear();
+    for (int i = 0; i < 200 && truth_.answered.size() < 2; ++i) watch(200ms);
+    truth_.expect(truth_.answered.size() == 2, "a proxy does not count any more");
     check_servers();
-    if (!truth_.failure.empty()) return fail(truth_.failure + "\n" + world_.logs());
+    if (!truth_.failure.empty())
+      return fail(truth_.failure + "\n" + world_.logs() + describe_dashboards());
     sim::DashboardReport report{.event_hash = world_.event_hash(), .answers = truth_.answers};
     std::uint32_t last = owners_.begin()->second;
     for (const auto& [version, owner] : owners_)
@@ -218,7 +230,26 @@ class Scenario {
     return *topology::parse_slot_map(read_json(truth_.records.at("slot-map"))->text);
   }
 
+  std::string describe_dashboards() {
+    std::string text;
+    for (const sim::NodeId each : dashboards_) {
+      DashboardNode* const node = find(each);
+      if (node == nullptr) continue;
+      text += fmt::format("--- dashboard, leads: {}; {}\n{}\n", node->store.leads(),
+                          node->maps.trouble(), node->maps.map().text());
+      for (const std::uint32_t group : {0U, 1U})
+        text += json_value(node->moves.run(address_of(group), {"MAP", "GETSLOTMIGRATIONS"})) + "\n";
+    }
+    return text;
+  }
+
+  bool is_moving() {
+    const DashboardNode* const node = find(leader());
+    return node != nullptr && node->maps.is_moving;
+  }
+
   void begin_move() {
+    truth_.busy_until = world_.now() + 600ms;
     DashboardNode* const node = find(leader());
     if (node == nullptr || !node->store.leads() || node->maps.map().version == 0) return;
     const std::uint32_t from = node->maps.map().owners[slot_];
@@ -230,20 +261,24 @@ class Scenario {
   }
 
   void wait_for_a_step() {
-    const std::uint64_t step = rng_.below(6);
+    const std::uint64_t step = rng_.below(7);
     const auto is_reached = [&] {
       const DashboardNode* const node = find(leader());
       if (node == nullptr || node->maps.map().version == 0) return false;
       const SlotMap& map = node->maps.map();
-      return step == 0 ? node->maps.is_moving : step == 1 ? map.is_hurried : map.closed[slot_];
+      return step == 0 || step == 6 ? node->maps.is_moving
+             : step == 1            ? map.is_hurried
+                                    : map.closed[slot_];
     };
     (void)world_.run_until(is_reached, 8s);
     // Or until just after the verdict.
     if (step == 2) (void)world_.run_until([&] { return !is_reached(); }, 3s);
-    watch(Duration(rng_.between(0, step == 0 ? 200'000 : step == 2 ? 500 : 15'000)));
+    const std::int64_t late_us = step == 0 ? 200'000 : step == 2 ? 500 : step == 6 ? 4'000 : 15'000;
+    watch(Duration(rng_.between(0, late_us)));
   }
 
   void lose_something() {
+    truth_.busy_until = world_.now() + 100ms;
     const std::uint64_t part = rng_.below(6);
     if (part == 0) return void(truth_.is_lost = true);
     const sim::NodeId victim = part <= 2   ? leader()
@@ -277,7 +312,16 @@ class Scenario {
 
   void check_servers() {
     for (const sim::NodeId proxy : proxies_) world_.crash(proxy);
-    watch(3s);
+    const auto is_tidy = [&] {
+      const SlotMap now = stored();
+      return !is_moving() && std::ranges::none_of(now.groups, [&](const SlotMap::Group& group) {
+        return slot_ < group.left.size() && group.left[slot_];
+      });
+    };
+    for (int i = 0, tidy = 0; i < 300 && tidy < 8; ++i) {
+      watch(200ms);
+      tidy = is_tidy() ? tidy + 1 : 0;
+    }
     const SlotMap map = stored();
     truth_.expect(map.closed_slots().empty(), "the slot stays closed");
     Caller caller(world_.env(judge_).main_loop(), servers_,

@@ -23,6 +23,14 @@ class Walk final : public std::enable_shared_from_this<Walk> {
   Walk(Loop& loop, Caller& caller, Sweep sweep, OnSwept on_swept)
       : loop_(loop), caller_(caller), sweep_(std::move(sweep)), on_swept_(std::move(on_swept)) {}
 
+  void begin() {
+    if (!sweep_.ends_copies) return look("0");
+    ask({"EVAL", kDelete, "2", std::string(topology::SlotMap::kKey), std::string(kCopyKey),
+         sweep_.map},
+        [this](const resp::Value&) { look("0"); });
+  }
+
+ private:
   void look(const std::string& cursor) {
     ask({"SCAN", cursor, "COUNT", kKeysAtOnce}, [this](const resp::Value& reply) {
       if (reply.items.size() != 2) return on_swept_(fail("SCAN was not understood"));
@@ -30,7 +38,6 @@ class Walk final : public std::enable_shared_from_this<Walk> {
     });
   }
 
- private:
   void ask(client::Words words, std::function<void(const resp::Value&)> next) {
     caller_.call(
         sweep_.server, {std::move(words)},
@@ -81,7 +88,7 @@ class Walk final : public std::enable_shared_from_this<Walk> {
 }  // namespace
 
 void run_sweep(Loop& loop, Caller& caller, Sweep sweep, OnSwept on_swept) {
-  std::make_shared<Walk>(loop, caller, std::move(sweep), std::move(on_swept))->look("0");
+  std::make_shared<Walk>(loop, caller, std::move(sweep), std::move(on_swept))->begin();
 }
 
 }  // namespace banyan::dashboard::slots

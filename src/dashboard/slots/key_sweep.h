@@ -18,9 +18,10 @@ namespace banyan::dashboard::slots {
 struct Sweep {
   std::string server;
   std::string map;
-  std::vector<bool> deleted;          // by slot
-  std::vector<bool> forbidden = {};   // by slot: a key there is an error; empty: none is
-  Duration pause = 0us;               // between two looks
+  std::vector<bool> deleted;         // by slot
+  std::vector<bool> forbidden = {};  // by slot: a key there is an error; empty: none is
+  bool ends_copies = false;  // first: a dashboard that was frozen may still have keys on their way
+  Duration pause = 0us;      // between two looks
   std::shared_ptr<const bool> ended;  // it stops without a word when this is true
 };
 using OnSwept = std::move_only_function<void(Result<> done)>;

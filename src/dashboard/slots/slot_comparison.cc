@@ -6,6 +6,7 @@
 
 #include "base/number.h"
 #include "dashboard/answers.h"
+#include "dashboard/slot_ranges.h"
 #include "data/persist/dump.h"
 #include "topology/slot_map.h"
 
@@ -126,6 +127,14 @@ void SlotComparison::check_target(std::function<void()> next) {
         if (evictions_in(replies[1].text) != evicted_)
           return listener_.on_failed(target_ + " evicts keys: it needs more memory");
         if (replies[0].text != token_) return listener_.on_failed(target_ + " was flushed");
+        next();
+      });
+}
+
+void SlotComparison::check_permit(std::string permit, std::function<void()> next) {
+  ask(target_, {{"GET", std::string(kCopyKey)}},
+      [this, permit = std::move(permit), next = std::move(next)](const Replies& replies) {
+        if (replies[0].text != permit) return listener_.on_failed("another copy has begun");
         next();
       });
 }

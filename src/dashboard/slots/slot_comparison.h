@@ -38,6 +38,8 @@ class SlotComparison {
   void prepare(std::function<void()> next);  // before anything is written to the target
   // `next` is called if the target has neither evicted keys nor been flushed since.
   void check_target(std::function<void()> next);
+  // The same, if no other dashboard has begun a copy or a sweep there.
+  void check_permit(std::string permit, std::function<void()> next);
 
   void begin();  // the snapshot has been passed on
   void on_changed(Bytes key) { unsure_.emplace(key); }

@@ -38,9 +38,12 @@ SlotCopy::SlotCopy(Env& env, Caller& caller, Route route, Listener listener)
                    .on_failed = listener_.on_failed,
                    .on_step = [this] { send(); }}) {
   comparison_.prepare([this] {
+    // From here on, the output notices by itself when the permit is taken away.
     output_.start([this](const std::optional<follower::StreamPosition>&) {
-      follower_.follow(route_.source);
-      tick();
+      comparison_.check_permit(route_.permit, [this] {
+        follower_.follow(route_.source);
+        tick();
+      });
     });
   });
 }
@@ -100,6 +103,8 @@ bool SlotCopy::wants(const follower::Command& command) {
 }
 
 void SlotCopy::on_change(const follower::Change& change) {
+  // The target may have the slots by now, and another dashboard may delete them at the source.
+  if (is_drained_) return;
   std::vector<follower::Command> wanted;
   for (const follower::Command& command : change.commands)
     if (wants(command)) wanted.push_back(command);

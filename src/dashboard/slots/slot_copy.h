@@ -26,6 +26,7 @@ class SlotCopy final : private follower::ChangeSink, private relay::OutputOwner 
     Address source, target;
     std::vector<bool> slots;
     client::Login login;
+    std::string permit;  // what kCopyKey holds at the target, until a later copy or sweep begins
   };
   struct Listener {
     std::function<void(const std::string& why)> on_failed;

@@ -230,10 +230,11 @@ void SlotMoves::clear() {
               .deleted = map.groups[to].left,
               .forbidden = moving,
               .ended = ended_attempt_};
+  permit_ = std::to_string(random_seed(env_));
   sweep.deleted.resize(map.slots());
   for (std::uint32_t slot = 0; slot < moving.size(); ++slot)
     sweep.deleted[slot] = sweep.deleted[slot] && moving[slot];
-  caller_.call(target_, {{"SET", std::string(kCopyKey), std::to_string(random_seed(env_))}},
+  caller_.call(target_, {{"SET", std::string(kCopyKey), permit_}},
                [this, tell, sweep = std::move(sweep)](const auto& replies) mutable {
                  if (*sweep.ended) return;
                  if (!replies || replies->front().is_error())
@@ -276,7 +277,8 @@ void SlotMoves::copy() {
       SlotCopy::Route{.source = *parse_address(source_),
                       .target = *parse_address(target_),
                       .slots = marks(moves_.front().slots),
-                      .login = login_},
+                      .login = login_,
+                      .permit = permit_},
       SlotCopy::Listener{.on_failed = [tell](const std::string& why) { tell(Failed{why}); },
                          .on_drained = [tell] { tell(Drained{}); }});
 }
@@ -380,6 +382,7 @@ void SlotMoves::sweep_source() {
               {.server = server,
                .map = map.text(),
                .deleted = group.left,
+               .ends_copies = true,
                .pause = kSweepPause,
                .ended = ended_sweep_},
               [this, i, version = map.version, ended = ended_sweep_](const Result<>& swept) {

@@ -74,6 +74,7 @@ class SlotMoves {
   MapKeeper& maps_;
   std::deque<Move> moves_, ended_;  // the first of `moves_` is under way
   std::string source_, target_;     // primaries, in this attempt
+  std::string permit_;              // of its copy
   std::unique_ptr<SlotCopy> copy_;
   std::shared_ptr<bool> ended_attempt_ = std::make_shared<bool>(false);
   std::shared_ptr<bool> ended_sweep_ = std::make_shared<bool>(true);
