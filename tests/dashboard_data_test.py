@@ -1,4 +1,6 @@
 """banyan-dashboard shows keys and values, and changes them without losing an update."""
+import csv
+import io
 import json
 
 from lib.cluster import make_cluster
@@ -55,6 +57,39 @@ def check_types(server: Node, page: Dashboard) -> None:
     assert elements(page, "x")["1-1"]["value"] == ["field", "value"]
     assert change(page, "fresh", "hash", "f", "", "v") is None
     assert server.call("HGET", "fresh", "f") == b"v"
+    check_stream(server, page)
+    check_deletion(server, page)
+
+
+def check_stream(server: Node, page: Dashboard) -> None:
+    new = {"key": "x", "type": "stream"}
+    page.post("/api/data/edit", **new, name="2-1", fields=["a", {"hex": "ff"}, "b", ""])
+    for wrong in ({"fields": ["a"]}, {"fields": []}, {"value": "a"}):
+        assert page.fetch("/api/data/edit", body=new | wrong)[0] == 400
+    assert change(page, "x", "stream", "1-1", elements(page, "x")["1-1"]["version"]) is None
+    assert server.call("XRANGE", "x", "-", "+") == [[b"2-1", [b"a", b"\xff", b"b", b""]]]
+    server.call("XGROUP", "CREATE", "x", "g", 0)
+    server.call("XREADGROUP", "GROUP", "g", "ann", "STREAMS", "x", ">")
+    group, = page.post("/api/stream/groups", key="x")
+    assert (group["name"], group["pending"], group["oldest"][0]["consumer"]) == ("g", 1, "ann")
+    entry = {"key": "x", "consumer_group": "g", "id": "2-1", "consumer": "ann"}
+    page.post("/api/stream/claim", **entry, to="bob")
+    assert page.fetch("/api/stream/acknowledge", body=entry)[0] == 409, "bob has it now"
+    page.post("/api/stream/acknowledge", **entry | {"consumer": "bob"})
+    assert server.call("XPENDING", "x", "g")[0] == 0
+
+
+def check_deletion(server: Node, page: Dashboard) -> None:
+    """Also a change that leaves the size as it was stops it."""
+    for key, update in (("s", ["SET", "s", "NEW"]), ("h", ["HSET", "h", "f", "NEW"]),
+                        ("l", ["LMOVE", "l", "l", "LEFT", "RIGHT"]), ("z", ["ZADD", "z", 9, "m"])):
+        def delete(seen: dict, key: str = key) -> int:
+            fields = {name: seen[name] for name in ("type", "size", "version")}
+            return page.fetch("/api/data/delete", body={"key": key, **fields})[0]
+        before = page.post("/api/data/read", key=key)
+        server.call(*update)
+        assert delete(before) == 409
+        assert delete(page.post("/api/data/read", key=key)) == 200
 
 
 def test_values_of_all_types(nodes: Nodes):
@@ -79,6 +114,11 @@ def test_bytes_stay_bytes_and_long_values_are_cut(nodes: Nodes):
     server.call("SET", "long", "ü" * (3 << 20))
     long = elements(page, "long")[""]
     assert long["is_cut"] and long["length"] == 6 << 20 and len(long["value"]) < 100_000
+    server.call("SETRANGE", "wide", (1 << 20) - 1, "a")
+    before = elements(page, "wide")[""]
+    server.call("SETRANGE", "wide", (1 << 20) - 1, "b")
+    assert change(page, "wide", "string", "", before["version"], "lost"), "all of it is compared"
+    assert change(page, "long", "string", "", long["version"], "lost")["is_cut"]
     server.call("RPUSH", "list", *range(250))
     first = page.post("/api/data/read", key="list")
     more = page.post("/api/data/read", **{"key": "list", "from": first["next"]})
@@ -127,9 +167,48 @@ def test_keys_of_a_cluster_are_found_and_counted(nodes: Nodes):
     page = start_filled_cluster(nodes, [f"user:{n % 100}:{n}" for n in range(300)])
     page.post("/api/data/count")
     tree = counted(page)
-    assert (tree["keys"], tree["prefixes"]) == (300, [{"prefix": "user:", "keys": 300}])
+    assert (tree["keys"], tree["prefixes"]) == (
+        300, [{"prefix": "user:", "keys": 300, "bytes": None}])
     names = counted(page, "user:7:")["names"]
     assert sorted(names) == ["user:7:107", "user:7:207", "user:7:7"]
+    assert change(page, "big:1", "string", "", "", "v" * 200_000) is None
+
+    def is_weighed() -> bool:  # once the replica has it
+        page.post("/api/data/count", memory=1)
+        return counted(page)["keys"] == 301
+    wait_until(is_weighed, "all keys are counted", 30)
+    tree = counted(page)
+    big, users = tree["prefixes"]
+    assert big["bytes"] >= 200_000 > users["bytes"] > 3000 and tree["error"] == ""
+    assert tree["bytes"] == big["bytes"] + users["bytes"]
+    assert tree["biggest"][0] == {"name": "big:1", "bytes": big["bytes"]}
+
+
+def test_what_users_store_stays_text_in_exports(nodes: Nodes):
+    server, audit = nodes.banyan(), nodes.folder / "audit"
+    stored = [b"=1+1", b" @a", b"'a", b"hex:00", b"\xff", b'<img onerror="a,\n">', b"plain"]
+    shown = ["'=1+1", "' @a", "''a", "'hex:00", "hex:ff", '<img onerror="a,\n">', "plain"]
+    server.call("RPUSH", "=a:list", *stored, *range(200))
+    server.call("XADD", "x", "1-1", "-f", "+v")
+    server.call("RPUSH", "long", "v" * 40_000)
+    page = start_dashboard(nodes, url_of(server), "--audit-file", str(audit))
+    wait_until(lambda: page.deployment()["groups"], "the group is found")
+
+    def export(what: str, **fields) -> list[list[str]]:
+        status, body = page.fetch(f"/api/export/{what}", body=fields)
+        assert status == 200, body
+        return list(csv.reader(io.StringIO(body.decode(), newline="")))[1:]
+    assert [row[1] for row in export("key", key="=a:list")] == shown + list(map(str, range(200)))
+    assert export("key", key="x") == [["1-1", "'-f", "'+v"]]
+    assert b"too long" in page.fetch("/api/export/key", body={"key": "long"})[1]
+    assert page.fetch("/api/export/tree", body={})[0] == 409
+    page.post("/api/data/count")
+    counted(page)
+    assert export("tree") == [["", "3", ""], ["'=a:", "1", ""]]
+    search = page.post("/api/data/search", pattern="=*")["search"]
+    wait_until(lambda: not found(page, search)["is_running"], "all keys are looked at")
+    assert export("found", search=search) == [["'=a:list"]]
+    assert audit.read_text().count('"export"') == 5 and "plain" not in audit.read_text()
 
 
 def found(page: Dashboard, search: int) -> dict:
@@ -166,6 +245,9 @@ def test_keys_and_values_in_a_browser(nodes: Nodes):
     server.call("HSET", "user:1:profile", "name", "Ann", "avatar", b"\xff\xd8")
     server.call("SET", "<img src=x onerror=alert(1)>", "<b>text</b>")
     server.call("MSET", "100%", "a\r\nb\r\n", "mixed", "a\rb\n")
+    server.call("XADD", "events", "1-1", "colour", "blue")
+    server.call("XGROUP", "CREATE", "events", "painters", 0)
+    server.call("XREADGROUP", "GROUP", "painters", "ann", "STREAMS", "events", ">")
     for number in range(20):
         server.call("SET", f"session:{number}", number)
     use_browser(start(nodes, server), "data")

@@ -98,6 +98,11 @@ def test_the_role_look_changes_nothing(nodes: Nodes):
                "the replica is found")
     status, why = page.fetch("/api/promote", "a", "ann", {"node": replica.address})
     assert status == 403 and b"the role operate" in why
+    for role, paths in (("operate", "backup nodes/add nodes/remove"),
+                        ("edit", "stream/claim stream/acknowledge"),
+                        ("read", "stream/groups export/tree export/found export/key")):
+        for path in paths.split():
+            assert f"the role {role}" in page.fetch(f"/api/{path}", "a", "ann", {})[1].decode()
 
 
 def test_slots_move_between_groups(nodes: Nodes):

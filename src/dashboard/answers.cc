@@ -66,7 +66,9 @@ ClusterNode read_node(Bytes line) {
   ClusterNode node;
   node.id = take_until(line, ' ');
   Bytes address = take_until(line, ' ');  // 10.0.0.1:6379@16379,name
-  address = address.substr(0, address.find_first_of("@,"));
+  Bytes bus = take_until(address, ',');
+  address = take_until(bus, '@');
+  node.bus_port = bus;
   const std::size_t colon = address.rfind(':');
   if (colon != Bytes::npos && colon > 0)
     node.address = address_text(address.substr(0, colon), address.substr(colon + 1));

@@ -44,6 +44,7 @@ std::vector<CommandStats> read_command_stats(Bytes text);
 // CLUSTER NODES.
 struct ClusterNode {
   std::string id, address, primary_id;  // the last is empty for a primary
+  std::string bus_port = {};
   bool has_failed = false, is_self = false;
   std::int64_t epoch = 0;
   std::vector<std::pair<int, int>> slots = {};  // from, to

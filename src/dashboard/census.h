@@ -1,4 +1,4 @@
-// Census: looks at the names of all keys once, for all users of the dashboard.
+// Census: looks at all keys once, if wanted with their memory, for all users of the dashboard.
 //
 // Threads   The loop's.
 // Failure   walk()->error: what it could not look at.
@@ -14,16 +14,20 @@ class Census {
   Census(KeyWalks& walks, const Survey& survey) : walks_(walks), survey_(survey) {}
 
   // Begins anew, unless one is under way.
-  void start() {
+  void start(bool weighs) {
     if (walk_ != nullptr && walk_->is_running()) return;
     tree_ = std::make_unique<KeyTree>();
     keys_by_slot_.assign(survey_.slots(), 0);
-    walk_ = walks_.start("", [this](const std::vector<resp::Value>& names) {
-      for (const resp::Value& name : names) {
-        tree_->add(name.text);
-        if (!keys_by_slot_.empty()) ++keys_by_slot_[topology::slot_of(name.text, survey_.slots())];
-      }
-    });
+    walk_ = walks_.start(
+        "",
+        [this, weighs](const std::vector<resp::Value>& names) {
+          for (const resp::Value& name : names) {
+            tree_->add(name.text, weighs ? name.integer : 0);
+            if (!keys_by_slot_.empty())
+              ++keys_by_slot_[topology::slot_of(name.text, survey_.slots())];
+          }
+        },
+        weighs);
   }
 
   const KeyTree& tree() const { return *tree_; }

@@ -19,8 +19,8 @@ namespace banyan::dashboard {
 Result<std::string> find_home(const Survey& survey, Bytes key, Bytes group);
 
 // Reply: type, time to live in ms, number of elements (bytes of a string), what `from` has to be
-// for the next page ("": there is none), and for each element its name, value, length and version.
-// Long values are cut.
+// for the next page ("": there is none), and for each element its name, value, length and version;
+// then the version of the key, if these are all. Long values are cut.
 client::Words read_elements(const std::string& key, const std::string& from);
 
 // Makes one of these scripts fail with MOVED unless its server has this version of the SlotMap: a
@@ -30,15 +30,30 @@ client::Words guard_by_map(client::Words script, std::uint64_t version);
 struct Edit {
   std::string key, type, name, version;
   std::string value = {};
+  std::vector<std::string> fields = {};  // of a new entry of a stream, each with its value
   bool removes = false;
 };
 // Reply: 1; or what the element is instead: value, length and version; or the other type of the
 // key.
 client::Words change_element(const Edit& edit);
 
-// Removes the key, or sets its time to live (-1: none), if its type and size are still these.
+struct SeenKey {
+  std::string key, type;
+  std::int64_t size = 0;
+  std::string version = {};  // empty: any
+};
+// Removes the key, or sets its time to live (-1: none), if it is still as it was seen.
 // Reply: 1 or 0.
-client::Words change_key(const std::string& key, const std::string& type, std::int64_t size,
-                         const std::string& order, std::int64_t ttl_ms);
+client::Words change_key(const SeenKey& seen, const std::string& order, std::int64_t ttl_ms);
+
+// Reply, for the first groups of a stream: name, consumers, pending, lag or null, and the oldest
+// pending entries as XPENDING has them.
+client::Words read_consumer_groups(const std::string& key);
+struct Pending {
+  std::string group, id, consumer;
+};
+// Gives the entry to `heir`, or without one acknowledges it, if that consumer still has it.
+// Reply: 1 or 0.
+client::Words settle_pending(const std::string& key, const Pending& entry, const std::string& heir);
 
 }  // namespace banyan::dashboard

@@ -21,6 +21,7 @@ bool is_promoted(const Promotion& promotion, const resp::Value& reply) {
 
 bool is_seen(const Plan& plan, const Survey& survey) {
   if (plan.promotion) return has_primary(survey, plan.promotion->to);
+  if (!plan.leaver.empty()) return survey.find_group(plan.leaver) != nullptr;
   return std::ranges::all_of(plan.steps, [&](const Step& step) {
     return std::ranges::all_of(step.moves, [&](const SlotMove& move) {
       return has_primary(survey, move.from) && has_primary(survey, move.to);
@@ -39,7 +40,8 @@ std::vector<Order> questions_after_interruption(const Plan& plan) {
 std::vector<Order> missing_orders(const Plan& plan, std::size_t step, const Survey& survey,
                                   const std::vector<resp::Value>& replies) {
   const std::vector<Order>& orders = plan.steps[step].orders;
-  if (!plan.newcomer.empty()) return orders;
+  // One that was to be removed may have become a primary meanwhile.
+  if (plan.is_chore()) return orders.at(0).words[0] == "SHUTDOWN" ? std::vector<Order>() : orders;
   if (plan.promotion) {
     const bool is_harmless = orders.at(0).words[0] == "REPLICAOF";  // when it is given twice
     return is_harmless || !is_promoted(*plan.promotion, replies.at(0)) ? orders

@@ -28,7 +28,7 @@ std::vector<const char*> Jobs::Job::actions() const {
   std::vector<const char*> all;
   if (is_withdrawn) return all;
   if (is_paused) all.push_back("continue");
-  if (!is_paused && step + 1 < plan.steps.size()) all.push_back("pause");
+  if (!is_paused && plan.patience == 0s && step + 1 < plan.steps.size()) all.push_back("pause");
   if (!plan.withdrawal.empty()) all.push_back("cancel");
   return all;
 }
@@ -77,24 +77,26 @@ void Jobs::begin_step(Job& job, OnKept on_kept) {
 }
 
 void Jobs::give_orders(const Job& job) {
-  caller_.call_each(job.plan.steps[job.step].orders, true,
-                    [this, run = job.run](const std::vector<resp::Value>& replies) {
-                      Job* begun = find_running(run);
-                      if (begun == nullptr) return;
-                      if (!replies.back().is_error()) return look(run, kIntervalMin);
-                      const Plan& plan = begun->plan;
-                      const std::vector<Order>& given = plan.steps[begun->step].orders;
-                      std::vector<Order> withdrawal;
-                      for (std::size_t i = 0; i + 1 < replies.size(); ++i)
-                        for (const Order& each : plan.withdrawal)
-                          if (each.address == given[i].address) withdrawal.push_back(each);
-                      caller_.call_each(withdrawal, false, [](const std::vector<resp::Value>&) {});
-                      update(*begun,
-                             {.state = State::failed,
-                              .text = fmt::format("{}: {}", given[replies.size() - 1].address,
-                                                  replies.back().text)},
-                             kIgnored);
-                    });
+  caller_.call_each(
+      job.plan.steps[job.step].orders, !job.plan.is_chore(),
+      [this, run = job.run](const std::vector<resp::Value>& replies) {
+        Job* begun = find_running(run);
+        if (begun == nullptr) return;
+        const Plan& plan = begun->plan;
+        const std::vector<Order>& given = plan.steps[begun->step].orders;
+        std::size_t obeyed = 0;
+        while (obeyed < replies.size() && !is_refusal(given[obeyed], replies[obeyed])) ++obeyed;
+        if (obeyed == replies.size()) return look(run, kIntervalMin);
+        std::vector<Order> withdrawal;
+        for (std::size_t i = 0; i < obeyed; ++i)
+          for (const Order& each : plan.withdrawal)
+            if (each.address == given[i].address) withdrawal.push_back(each);
+        caller_.call_each(withdrawal, false, [](const std::vector<resp::Value>&) {});
+        update(*begun,
+               {.state = State::failed,
+                .text = fmt::format("{}: {}", given[obeyed].address, replies[obeyed].text)},
+               kIgnored);
+      });
 }
 
 void Jobs::look(std::uint64_t run, Duration interval) {
@@ -102,7 +104,7 @@ void Jobs::look(std::uint64_t run, Duration interval) {
   if (asked == nullptr) return;
   if (asked->is_withdrawn)  // not in cancel(), where it could overtake the orders
     caller_.call_each(asked->plan.withdrawal, false, [](const std::vector<resp::Value>&) {});
-  caller_.call_each(asked->plan.questions, false,
+  caller_.call_each(asked->plan.questions_at(asked->step), false,
                     [this, run, interval](const std::vector<resp::Value>& replies) {
                       if (Job* job = find_running(run)) judge(*job, replies, interval);
                     });

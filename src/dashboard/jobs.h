@@ -54,6 +54,7 @@ class Jobs {
   Result<Plan> plan_undo(std::uint64_t number);
   std::string list() const;  // JSON, the newest last
   bool has(std::uint64_t number) const;
+  const std::deque<Job>& all() const { return jobs_; }
 
   // In place of all that are here: the jobs of another dashboard, which carries them out.
   void follow(std::deque<Job> jobs);

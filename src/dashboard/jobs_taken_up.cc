@@ -67,7 +67,11 @@ void Jobs::go_on_after(const std::vector<resp::Value>& given, std::uint64_t run,
   Job* job = find_running(run);
   if (job == nullptr) return;
   const auto refusal = std::ranges::find_if(given, &resp::Value::is_error);
-  if (refusal == given.end() || !job->plan.moves_slots()) return look(run, kIntervalMin);
+  // A backup that was refused would look like one that has ended.
+  const bool matters = refusal != given.end() &&
+                       (job->plan.moves_slots() ||
+                        (job->plan.is_backup && !refusal->text.contains("already in progress")));
+  if (!matters) return look(run, kIntervalMin);
   if (loop_.now() < deadline) {
     loop_.call_after(kInterval, [this, run, deadline] { resume(run, deadline); });
     return;

@@ -2,9 +2,15 @@
 
 namespace banyan::dashboard {
 
-void KeyTree::add(Bytes key) {
+void KeyTree::add(Bytes key, std::int64_t bytes) {
+  if (bytes > (biggest_.size() < kBiggestMax ? 0 : biggest_.begin()->first) &&
+      key.size() <= kNameBytesMax) {
+    biggest_.emplace(bytes, key);
+    if (biggest_.size() > kBiggestMax) biggest_.erase(biggest_.begin());
+  }
   Branch* branch = &root_;
   ++branch->keys;
+  branch->bytes += bytes;
   Bytes rest = key;
   for (std::size_t end = rest.find(':'); end != Bytes::npos; end = rest.find(':')) {
     const Bytes part = rest.substr(0, end + 1);
@@ -18,6 +24,7 @@ void KeyTree::add(Bytes key) {
     }
     branch = &child->second;
     ++branch->keys;
+    branch->bytes += bytes;
     rest.remove_prefix(part.size());
   }
   if (names_ == kNamesMax || branch->names.size() == kNamesPerPrefix || key.size() > kNameBytesMax)

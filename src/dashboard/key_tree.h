@@ -8,6 +8,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -19,19 +20,23 @@ class KeyTree {
  public:
   static constexpr std::size_t kPrefixesMax = 100'000, kChildrenMax = 2'000;
   static constexpr std::size_t kNamesMax = 200'000, kNamesPerPrefix = 100, kNameBytesMax = 512;
+  static constexpr std::size_t kBiggestMax = 20;
 
   struct Branch {
-    std::int64_t keys = 0;                                     // in it, and in its children
+    std::int64_t keys = 0, bytes = 0;                          // in it, and in its children
     std::map<std::string, Branch, std::less<>> children = {};  // by what they add to the prefix
     std::vector<std::string> names = {};                       // of some keys that are in no child
   };
 
-  void add(Bytes key);
+  void add(Bytes key, std::int64_t bytes = 0);
+  // The kBiggestMax keys with the most bytes; the smallest first.
+  const std::set<std::pair<std::int64_t, std::string>>& biggest() const { return biggest_; }
   // Null: there is none, or it had no place.
   const Branch* find(Bytes prefix) const;
 
  private:
   Branch root_;
+  std::set<std::pair<std::int64_t, std::string>> biggest_;
   std::size_t prefixes_ = 0, names_ = 0;
 };
 

@@ -28,6 +28,7 @@ class KeyWalks {
     const std::string pattern;  // as of SCAN; empty: all keys
     const OnKeys on_keys;       // not called after stop()
     const UnixMs started;
+    const bool weighs = false;        // then `integer` of each name is the memory of its key
     std::int64_t keys = 0, seen = 0;  // about
     std::size_t running = 0;          // groups
     bool is_stopped = false;
@@ -42,11 +43,13 @@ class KeyWalks {
       : loop_(loop), survey_(survey), caller_(caller) {}
 
   // It goes on until it has ended or is stopped, whether its user keeps it or not.
-  std::shared_ptr<Walk> start(std::string pattern, Walk::OnKeys on_keys);
+  std::shared_ptr<Walk> start(std::string pattern, Walk::OnKeys on_keys, bool weighs = false);
 
  private:
   void scan(const std::shared_ptr<Walk>& walk, const std::string& address,
             const std::string& cursor);
+  void weigh(const std::shared_ptr<Walk>& walk, const std::string& address,
+             std::vector<resp::Value> names, std::function<void()> next);
   void end(Walk& walk, const std::string& error);
 
   Loop& loop_;

@@ -102,6 +102,14 @@ bool Survey::has_replica_in_step(const std::string& primary) const {
          });
 }
 
+std::string Survey::reader_of(const Group& group) const {
+  const auto replica = std::ranges::find_if(group.nodes, [&](const std::string& address) {
+    const Node& node = nodes_.at(address);
+    return node.is_up() && node.facts.is_replica && node.facts.is_linked && !node.facts.is_loading;
+  });
+  return replica == group.nodes.end() ? group.primary : *replica;
+}
+
 const Group* Survey::find_group(const std::string& address) const {
   const auto node = nodes_.find(address);
   const auto group = node == nodes_.end() ? groups_.end() : groups_.find(node->second.group);
@@ -255,6 +263,15 @@ void Survey::on_failure(const std::string& address, const std::string& why, Unix
   found->second.error = without_stop(why);
   if (found->second.state != Node::State::down)
     set_state(found->second, Node::State::unreachable, now);
+}
+
+void Survey::on_removed(const std::string& address, UnixMs when) {
+  const auto found = nodes_.find(address);
+  if (found == nodes_.end()) return;
+  const Node& node = found->second;
+  if (node.is_up() || node.state == Node::State::waiting || node.since > when) return;
+  nodes_.erase(found);
+  build_groups();
 }
 
 void Survey::conclude(UnixMs now) {

@@ -61,6 +61,8 @@ class Survey {
   // Of a group by its name: the one that answers, and that its Sentinels name. Empty: none.
   std::string primary_of(const std::string& group) const;
   bool has_replica_in_step(const std::string& primary) const;
+  // For what takes long: a replica that is in step, or else the primary.
+  std::string reader_of(const Group& group) const;
   const std::vector<std::pair<int, int>>& slots_without_owner() const { return unowned_; }
   // Of a cluster, or of a SlotMap; 0: keys are not spread by slots.
   std::uint32_t slots() const { return slot_count_; }
@@ -77,6 +79,8 @@ class Survey {
   void on_slot_map(const topology::SlotMap& map);
   void on_refusal(const std::string& address, const std::string& error);
   void on_failure(const std::string& address, const std::string& why, UnixMs now);
+  // Forgets the node, unless it has answered since.
+  void on_removed(const std::string& address, UnixMs when);
   // Draws the conclusions; nodes may be gone after it.
   void conclude(UnixMs now);
 

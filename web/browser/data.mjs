@@ -1,11 +1,14 @@
 // Finds keys by name and in the tree, and edits a field that changes meanwhile.
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
 import { browse, checkSmall } from "./open.mjs";
 
 await browse(async (open, shot) => {
   const page = await open("light", 1280, 720);
   await page.keyboard.type("gd");
+  await page.getByRole("checkbox", { name: "with their memory" }).check();
   await page.getByRole("button", { name: "Count the keys" }).click();
+  await page.locator("summary", { hasText: /^session: 20, [\d.]+ K?B$/ }).waitFor();
   await page.getByText("user:", { exact: false }).first().click();
   await page.getByText("user:1:", { exact: false }).first().click();
   await page.getByRole("button", { name: "user:1:profile" }).click();
@@ -38,6 +41,10 @@ await browse(async (open, shot) => {
   await page.getByRole("button", { name: "<img" }).click();
   await value.getByText("<b>text</b>").waitFor();
   await shot(page, "data");
+  const exported = page.waitForEvent("download");
+  await value.getByRole("button", { name: "Export" }).click();
+  const table = readFileSync(await (await exported).path(), "utf8");
+  assert.equal(table, 'name,value\r\n"","<b>text</b>"\r\n');
   await page.getByRole("textbox", { name: "Key" }).fill("new:key");
   await page.getByRole("button", { name: "Open" }).click();
   await value.getByRole("button", { name: "Create" }).click();
@@ -58,6 +65,21 @@ await browse(async (open, shot) => {
     const saved = await page.request.post("/api/data/read", { data: { key: name } });
     assert.equal((await saved.json()).elements[0].value, wanted, "the ends of lines stay");
   }
+
+  await page.evaluate(() => (location.hash = "=events"));
+  await value.getByRole("heading", { name: "events" }).waitFor();
+  await value.getByRole("button", { name: "Add" }).click();
+  await editor.getByRole("textbox").fill("colour\nred");
+  await editor.getByRole("button", { name: "Save" }).click();
+  await value.getByRole("row", { name: /colour red/ }).waitFor();
+  await value.getByRole("button", { name: "Settle" }).click();
+  await value.getByRole("textbox", { name: "give it to" }).fill("bob");
+  await shot(page, "data-stream");
+  await value.getByRole("button", { name: "Claim" }).click();
+  await value.getByText("1-1 with bob").waitFor();
+  await value.getByRole("button", { name: "Settle" }).click();
+  await value.getByRole("button", { name: "Acknowledge" }).click();
+  await value.getByText("pending: 0").waitFor();
 
   await page.getByRole("textbox", { name: "Key" }).fill("session:1?");
   await page.getByRole("button", { name: "Search" }).click();

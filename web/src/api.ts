@@ -21,8 +21,7 @@ export class Refusal extends Error {
   }
 }
 
-async function ask<T>(path: string, init?: RequestInit): Promise<T> {
-  const response = await fetch(path, init);
+async function read<T>(response: Response): Promise<T> {
   const type = response.headers.get("Content-Type");
   if (type !== "application/json") throw new Refusal(await response.text(), null);
   const reply = (await response.json()) as T & { error?: string };
@@ -30,10 +29,23 @@ async function ask<T>(path: string, init?: RequestInit): Promise<T> {
   return reply;
 }
 
-export const get = <T>(path: string) => ask<T>(path);
-export const post = <T>(path: string, fields: object) =>
-  ask<T>(path, {
-    method: "POST",
-    headers: { "Content-Type": "application/json" },
-    body: JSON.stringify(fields),
-  });
+const posted = (fields: object): RequestInit => ({
+  method: "POST",
+  headers: { "Content-Type": "application/json" },
+  body: JSON.stringify(fields),
+});
+
+export const get = async <T>(path: string) => read<T>(await fetch(path));
+export const post = async <T>(path: string, fields: object) =>
+  read<T>(await fetch(path, posted(fields)));
+
+// The name of the file is never one that users have stored.
+export async function download(path: string, fields: object, name: string): Promise<void> {
+  const response = await fetch(path, posted(fields));
+  if (!response.ok) return read(response);
+  const link = document.createElement("a");
+  link.href = URL.createObjectURL(await response.blob());
+  link.download = name;
+  link.click();
+  setTimeout(() => URL.revokeObjectURL(link.href), 60_000);
+}

@@ -1,7 +1,7 @@
 // Keys and values: any key by its name, all keys as a tree of prefixes. Names of keys stand behind
 // '#' in the URL, which browsers never send.
 import { useContext, useEffect, useRef, useState } from "preact/hooks";
-import { may, post } from "./api";
+import { download, may, post } from "./api";
 import { Action, Session } from "./operation";
 import * as text from "./text";
 import { shownBytes } from "./text";
@@ -15,8 +15,16 @@ interface Tree {
   percent: number;
   error: string;
   keys: number;
-  prefixes: { prefix: Bytes; keys: number }[];
+  bytes: number | null;
+  prefixes: Prefix[];
   names: Bytes[];
+  biggest: { name: Bytes; bytes: number }[];
+}
+
+interface Prefix {
+  prefix: Bytes;
+  keys: number;
+  bytes: number | null;
 }
 
 const INTERVAL_MS = 2000;
@@ -51,6 +59,16 @@ function useTree(prefix: Bytes): [Tree | null, string, () => void, (why: Error) 
   return [tree, error, ask, fail];
 }
 
+const andMemory = (bytes: number | null) => (bytes === null ? "" : `, ${text.bytes(bytes)}`);
+
+function Name({ name }: { name: Bytes }) {
+  return (
+    <button type="button" class="link" onClick={() => openKey(name)}>
+      {shownBytes(name) || "(empty name)"}
+    </button>
+  );
+}
+
 function Branch({ prefix }: { prefix: Bytes }) {
   const [tree, error] = useTree(prefix);
   if (error) return <p role="alert">{error}</p>;
@@ -59,27 +77,23 @@ function Branch({ prefix }: { prefix: Bytes }) {
   return (
     <ul>
       {tree.prefixes.map((child) => (
-        <Twig key={shownBytes(child.prefix)} prefix={child.prefix} keys={child.keys} />
+        <Twig key={shownBytes(child.prefix)} {...child} />
       ))}
       {tree.names.map((name) => (
-        <li key={shownBytes(name)}>
-          <button type="button" class="link" onClick={() => openKey(name)}>
-            {shownBytes(name) || "(empty name)"}
-          </button>
-        </li>
+        <li key={shownBytes(name)}><Name name={name} /></li>
       ))}
       {known < tree.keys && <li class="stale">and {text.count(tree.keys - known)} more</li>}
     </ul>
   );
 }
 
-function Twig({ prefix, keys }: { prefix: Bytes; keys: number }) {
+function Twig({ prefix, keys, bytes }: Prefix) {
   const [isOpen, setOpen] = useState(false);
   return (
     <li>
       <details onToggle={(event) => setOpen(event.currentTarget.open)}>
         <summary>
-          {shownBytes(prefix)} <span class="stale">{text.count(keys)}</span>
+          {shownBytes(prefix)} <span class="stale">{text.count(keys) + andMemory(bytes)}</span>
         </summary>
         {isOpen && <Branch prefix={prefix} />}
       </details>
@@ -89,16 +103,27 @@ function Twig({ prefix, keys }: { prefix: Bytes; keys: number }) {
 
 function Tree() {
   const [tree, error, ask, fail] = useTree("");
-  const count = () => void post("/api/data/count", {}).then(ask, fail);
+  const [memory, setMemory] = useState(0);
+  const count = () => void post("/api/data/count", { memory }).then(ask, fail);
+  const save = () => void download("/api/export/tree", {}, "prefixes.csv").catch(fail);
   const isCounted = tree !== null && tree.started !== 0;
   return (
     <section aria-label="Prefixes">
       <p>
         <Action role="read" label="Count the keys" run={count} disabled={tree?.is_running} />{" "}
-        {isCounted &&
-          `${text.count(tree.keys)} keys, ${tree.percent < 100 ? `${tree.percent} % ` : ""}` +
-            `counted since ${text.clock(tree.started)}`}
+        <label>
+          <input type="checkbox" checked={memory === 1} onChange={() => setMemory(1 - memory)} />
+          {" with their memory"}
+        </label>
       </p>
+      {isCounted && (
+        <p>
+          {`${text.count(tree.keys)} keys${andMemory(tree.bytes)}, ` +
+            `${tree.percent < 100 ? `${tree.percent} % ` : ""}` +
+            `counted since ${text.clock(tree.started)} `}
+          {!tree.is_running && <button type="button" onClick={save}>Export</button>}
+        </p>
+      )}
       {(error || tree?.error) && <p role="alert">{error || tree?.error}</p>}
       {tree && !isCounted && (
         <p>
@@ -106,6 +131,16 @@ function Tree() {
         </p>
       )}
       {isCounted && <Branch key={tree.started} prefix="" />}
+      {isCounted && tree.biggest.length > 0 && (
+        <details>
+          <summary>The biggest keys</summary>
+          <ul>
+            {tree.biggest.map(({ name, bytes }) => (
+              <li key={shownBytes(name)}><Name name={name} />{text.bytes(bytes)}</li>
+            ))}
+          </ul>
+        </details>
+      )}
     </section>
   );
 }

@@ -1,6 +1,6 @@
 // Keys whose names match a pattern, as they are found.
 import { useEffect, useState } from "preact/hooks";
-import { post, Refusal } from "./api";
+import { download, post, Refusal } from "./api";
 import * as text from "./text";
 import { shownBytes } from "./text";
 import type { Bytes } from "./text";
@@ -41,6 +41,7 @@ export function Search({ words, open }: { words: string; open: (key: Bytes) => v
     return () => clearTimeout(timer);
   }, [search, found, error]);
   useEffect(() => (search === 0 ? undefined : stop), [search]); // when it leaves the page
+  const save = () => void download("/api/export/found", { search }, "keys.csv").catch(fail);
   const names = found?.names ?? [];
   const share = found && found.percent < 100 ? `, ${found.percent} % searched` : "";
   const keys = names.length === 1 ? "key" : "keys";
@@ -49,6 +50,7 @@ export function Search({ words, open }: { words: string; open: (key: Bytes) => v
       <p role="status">
         {`${text.count(names.length)} ${keys} like ${pattern}${share}`}{" "}
         {found?.is_running && <button type="button" onClick={stop}>Stop</button>}
+        {found?.is_running === false && <button type="button" onClick={save}>Export</button>}
       </p>
       {(error || found?.error) && <p role="alert">{error?.message || found?.error}</p>}
       <ul>

@@ -98,6 +98,25 @@ export function Proxies() {
   );
 }
 
+export function Servers({ store }: { store: Store }) {
+  const { plan } = useContext(Session);
+  const backUp = () => plan({ path: "/api/backup", fields: {} });
+  return (
+    <>
+      {store.summary!.kind === "cluster" && (
+        <Field
+          role="operate"
+          name="Empty node"
+          example="10.0.0.4:6379"
+          label="Add as a primary"
+          run={(node) => plan({ path: "/api/nodes/add", fields: { node } })}
+        />
+      )}
+      <p><Action role="operate" label="Back up" run={backUp} /></p>
+    </>
+  );
+}
+
 export function NewReplica({ primary }: { primary: string }) {
   const { plan } = useContext(Session);
   return (

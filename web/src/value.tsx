@@ -1,7 +1,8 @@
 // The value of one key: a page of its elements, and their changes. A change names the version that
 // was read; if the element has another one meanwhile, both are shown.
 import { useEffect, useState } from "preact/hooks";
-import { Refusal, post } from "./api";
+import { Refusal, download, post } from "./api";
+import { Consumers } from "./consumers";
 import { Action } from "./operation";
 import * as text from "./text";
 import { shownBytes } from "./text";
@@ -21,12 +22,16 @@ interface Page {
   size: number;
   next: string;
   elements: Element[];
+  version: string; // empty: its elements are more than a page
 }
 
 type Theirs = Partial<Element> & { error: string; type?: string };
 
-const TYPES = ["string", "hash", "list", "set", "zset"];
-const VALUE_OF: Record<string, string> = { zset: "Score" };
+const TYPES = ["string", "hash", "list", "set", "zset", "stream"];
+const VALUE_OF: Record<string, string> = {
+  zset: "Score",
+  stream: "Fields and their values, a line for each",
+};
 const hasNames = (type: string) => type === "hash" || type === "zset" || type === "set";
 const isHex = (value: unknown) => typeof value === "object" && value !== null && "hex" in value;
 
@@ -97,11 +102,17 @@ function Editor({ type, element, save, close }: EditorProps) {
       {error && <p role="alert">{error}</p>}
       {theirs && (
         <div class="theirs">
-          <p>{theirs.version ? "It is now:" : "It is gone."}</p>
+          <p>
+            {theirs.is_cut ? `It has ${text.bytes(theirs.length!)} now: too long to be edited here.`
+            : theirs.version ? "It is now:"
+            : "It is gone."}
+          </p>
           {theirs.version && <pre>{shownBytes(theirs.value as Bytes)}</pre>}
-          <button type="button" onClick={() => store(theirs.version!)}>
-            Save mine all the same
-          </button>
+          {!theirs.is_cut && (
+            <button type="button" onClick={() => store(theirs.version!)}>
+              Save mine all the same
+            </button>
+          )}
         </div>
       )}
       <p>
@@ -128,7 +139,7 @@ function Row({ page, element, edit, remove }: RowProps) {
   const value = element.value;
   const isStream = Array.isArray(value);
   const shown = isStream ? value.map(shownBytes).join(" ") : shownBytes(value ?? "");
-  const isWhole = !element.is_cut && !isStream;
+  const isWhole = !element.is_cut;
   return (
     <tr>
       {page.type !== "string" && <th scope="row">{shownBytes(element.name)}</th>}
@@ -140,7 +151,7 @@ function Row({ page, element, edit, remove }: RowProps) {
       )}
       <td>
         {isAsking && <button type="button" onClick={removeNow}>Remove it</button>}
-        {isWhole && !isAsking && page.type !== "set" && (
+        {isWhole && !isAsking && !isStream && page.type !== "set" && (
           <Action role="edit" label="Edit" run={edit} />
         )}{" "}
         {isWhole && page.type !== "string" && (
@@ -155,9 +166,12 @@ function Row({ page, element, edit, remove }: RowProps) {
   );
 }
 
+// A key that is not seen as a whole is deleted only after its size was typed.
 function Whole({ page, change }: { page: Page; change: (path: string, more: object) => void }) {
   const [asked, ask] = useState<"" | "expire" | "delete">("");
   const [seconds, setSeconds] = useState("");
+  const [typed, setTyped] = useState("");
+  const isLarge = page.version === "" || page.elements.some((element) => element.version === "");
   const expire = (event: Event) => {
     event.preventDefault();
     change("expire", { ttl_ms: seconds === "" ? -1 : Math.round(Number(seconds) * 1000) });
@@ -186,7 +200,19 @@ function Whole({ page, change }: { page: Page; change: (path: string, more: obje
         <p role="alert">
           {`It has ${text.sizeOf(page.type, page.size)}. `}
           <button type="button" onClick={() => ask("")}>Keep it</button>{" "}
-          <button type="button" onClick={() => change("delete", {})}>Delete the key</button>
+          {isLarge && (
+            <label>
+              {`Type ${page.size} `}
+              <input value={typed} onInput={(event) => setTyped(event.currentTarget.value)} />{" "}
+            </label>
+          )}
+          <button
+            type="button"
+            disabled={isLarge && typed !== `${page.size}`}
+            onClick={() => change("delete", { version: page.version })}
+          >
+            Delete the key
+          </button>
         </p>
       )}
     </div>
@@ -224,13 +250,16 @@ export function Value({ name, group }: { name: Bytes; group: string }) {
       type: kind,
       name: element.name,
       version: element.version,
-      ...(value === undefined ? {} : { value }),
+      ...(value === undefined ? {}
+        : kind === "stream" ? { fields: shownBytes(value).replace(/\n$/, "").split("\n") }
+        : { value }),
     }).then(() => read());
   const change = (path: string, more: object) =>
     void post(`/api/data/${path}`, { ...home, type: page.type, size: page.size, ...more }).then(
       () => read(),
       fail,
     );
+  const save = () => void download("/api/export/key", home, "value.csv").catch(fail);
   const fresh: Element = { name: "", value: "", length: 0, is_cut: false, version: "" };
   const canGrow = TYPES.includes(kind) && (isMissing || kind !== "string");
   return (
@@ -251,6 +280,8 @@ export function Value({ name, group }: { name: Bytes; group: string }) {
       {canGrow && (
         <Action role="edit" label={isMissing ? "Create" : "Add"} run={() => setEdited(fresh)} />
       )}
+      {" "}
+      {!isMissing && <Action role="read" label="Export" run={save} />}
       {edited && (
         <Editor
           key={`${edited.version}${shownBytes(edited.name)}`}
@@ -276,6 +307,7 @@ export function Value({ name, group }: { name: Bytes; group: string }) {
         </table>
       </div>
       {page.next && <button type="button" onClick={() => void read(page.next)}>More</button>}
+      {page.type === "stream" && <Consumers home={home} page={page} />}
     </section>
   );
 }

@@ -4,7 +4,7 @@ import { Charts } from "./charts";
 import { Insight } from "./insight";
 import { Mark, stateOf } from "./marks";
 import { Action, Session } from "./operation";
-import { NewReplica, Proxies } from "./servers";
+import { NewReplica, Proxies, Servers } from "./servers";
 import type { Entry, Node, Problem, Store } from "./store";
 import * as text from "./text";
 import { Sentinels, Topology, nodeLink } from "./topology";
@@ -83,6 +83,9 @@ export function Overview({ store }: { store: Store }) {
 function Panel({ node, store }: { node: Node; store: Store }) {
   const { plan } = useContext(Session);
   const promote = () => plan({ path: "/api/promote", fields: { node: node.address } });
+  const remove = () => plan({ path: "/api/nodes/remove", fields: { node: node.address } });
+  const group = store.summary!.groups.find((each) => each.nodes.includes(node.address));
+  const isIdle = store.summary!.kind === "cluster" && group?.slots.length === 0;
   const facts = [
     ["Role", node.role === "replica" ? `replica of ${node.primary}` : node.role],
     ["State", `${stateOf(node)}, since ${text.clock(node.since)}`],
@@ -110,10 +113,11 @@ function Panel({ node, store }: { node: Node; store: Store }) {
       {node.role !== "sentinel" && <Charts node={node.address} activity={store.activity} />}
       {node.role === "replica" && (
         <Action role="operate" label="Promote" run={promote} disabled={node.state !== "up"} />
+      )}{" "}
+      {group && (isIdle || group.primary !== node.address) && (
+        <Action role="operate" label="Remove" run={remove} />
       )}
-      {node.role === "primary" && node.state === "up" && store.summary!.kind !== "cluster" && (
-        <NewReplica primary={node.address} />
-      )}
+      {node.role === "primary" && node.state === "up" && <NewReplica primary={node.address} />}
       {node.role !== "sentinel" && node.state === "up" && <Insight node={node} />}
     </section>
   );
@@ -168,6 +172,7 @@ export function Nodes({ store, chosen, filter }: { store: Store; chosen: string;
           </tbody>
         </table>
       </div>
+      {!panel && <Servers store={store} />}
     </>
   );
 }

@@ -1,4 +1,4 @@
-// Servers that join the deployment: replicas, and groups that share the keys by a SlotMap.
+// Servers that join or leave: replicas, nodes of a cluster, groups that share keys by a SlotMap.
 #include <fmt/format.h>
 
 #include <functional>
@@ -25,16 +25,35 @@ void ask_facts(const Call& call, const std::string& address,
   });
 }
 
-void add_replica(const Call& call) {
-  if (call.desk.board.survey().kind() == Survey::Kind::cluster)
-    return call.refuse(http::Status::conflict, "in a cluster: redis-cli --cluster add-node");
+void add_member(const Call& call, const std::string& node, const Facts& facts) {
+  if (facts.mode != "cluster")
+    return call.refuse(http::Status::conflict, node + " needs `cluster-enabled yes`");
+  call.desk.caller.call(node, {{"CLUSTER", "NODES"}}, [call, node, facts](const auto& replies) {
+    if (const resp::Value* known = reply_of(call, replies))
+      show_or_start(
+          call, "add node",
+          plan_member(call.desk.board.survey(),
+                      {.address = node, .facts = facts, .known = read_cluster_nodes(known->text)},
+                      call.text("primary")));
+  });
+}
+
+void add_server(const Call& call) {
+  const bool is_cluster = call.desk.board.survey().kind() == Survey::Kind::cluster;
+  if (!is_cluster && call.find("primary") == nullptr)
+    return call.refuse(http::Status::conflict, "these servers are no cluster");
   const std::string node = call.text("node");
   if (!parse_address(node))
     return call.refuse(http::Status::bad_request, node + ": expected HOST:PORT");
-  ask_facts(call, node, [call, node](const Facts& facts) {
+  ask_facts(call, node, [call, node, is_cluster](const Facts& facts) {
+    if (is_cluster) return add_member(call, node, facts);
     show_or_start(call, "add replica",
                   plan_replica(call.desk.board.survey(), node, facts, call.text("primary")));
   });
+}
+
+void remove_server(const Call& call) {
+  show_or_start(call, "remove node", plan_removal(call.desk.board.survey(), call.text("node")));
 }
 
 bool has_map(const Call& call) {
@@ -90,13 +109,22 @@ constexpr Field kNewReplica[] = {
     {"node", Field::Type::text, true, "The address of an empty server."},
     {"primary", Field::Type::text, true, "The address of the one that it is to follow."},
     kPlanField};
+constexpr Field kNewNode[] = {
+    {"node", Field::Type::text, true, "The address of an empty server in cluster mode."},
+    kPlanField};
+constexpr Field kOldNode[] = {{"node", Field::Type::text, true, "Its address."}, kPlanField};
 constexpr Field kNewGroup[] = {
     {"url", Field::Type::text, true, "redis://HOST or redis+sentinel://HOST,HOST/GROUP."}};
 constexpr Field kOldGroup[] = {{"group", Field::Type::text, true, "Its name."}};
 
 constexpr Route kGroupRoutes[] = {
     {"POST", "/api/replicas/add", Role::operate, "Makes an empty server a replica.", kNewReplica,
-     add_replica, Answerer::leader},
+     add_server, Answerer::leader},
+    {"POST", "/api/nodes/add", Role::operate, "Adds a primary without slots to the cluster.",
+     kNewNode, add_server, Answerer::leader},
+    {"POST", "/api/nodes/remove", Role::operate,
+     "Shuts a replica down, or a primary of a cluster that has nothing.", kOldNode, remove_server,
+     Answerer::leader},
     {"POST", "/api/groups/add", Role::operate, "Adds an empty group, without slots, to the map.",
      kNewGroup, add_group, Answerer::leader},
     {"POST", "/api/groups/remove", Role::operate, "Takes a group without slots off the map.",

@@ -18,11 +18,16 @@ std::string write_plan(const Plan& plan) {
 constexpr Field kPromotion[] = {{"node", Type::text, true, "The address of a replica."},
                                 kPlanField};
 constexpr Field kNumber = {"job", Type::number, true, "Its number."};
+constexpr Field kBackup[] = {kPlanField};
 constexpr Field kJob[] = {kNumber};
 constexpr Field kUndo[] = {kNumber, kPlanField};
 
 void promote(const Call& call) {
   show_or_start(call, "promote", plan_promotion(call.desk.board.survey(), call.text("node")));
+}
+
+void back_up(const Call& call) {
+  show_or_start(call, "back up", plan_backup(call.desk.board.survey()));
 }
 
 // What changes no server by itself needs no plan.
@@ -47,7 +52,7 @@ constexpr Route kOperationRoutes[] = {
      "The operations that run or have ended.",
      {},
      [](const Call& call) { call.reply(call.desk.jobs.list()); }},
-    {"POST", "/api/jobs/pause", Role::operate, "Pauses a move of slots after its step.", kJob,
+    {"POST", "/api/jobs/pause", Role::operate, "Pauses an operation after its step.", kJob,
      [](const Call& call) { steer(call, "pause", &Jobs::pause); }, Answerer::leader},
     {"POST", "/api/jobs/continue", Role::operate, "Continues an operation that pauses.", kJob,
      [](const Call& call) { steer(call, "continue", &Jobs::go_on); }, Answerer::leader},
@@ -57,6 +62,8 @@ constexpr Route kOperationRoutes[] = {
      undo, Answerer::leader},
     {"POST", "/api/promote", Role::operate, "Makes a replica the primary of its group.", kPromotion,
      promote, Answerer::leader},
+    {"POST", "/api/backup", Role::operate, "Lets one server of each group write a snapshot.",
+     kBackup, back_up, Answerer::leader},
 };
 
 }  // namespace

@@ -23,6 +23,9 @@ Desk::Desk(Env& of, const client::Deployment& servers, Audit& log, Store& kept_i
       jobs(env.main_loop(), board.survey(), caller,
            {.on_change =
                 [this](const std::string& json) {
+                  for (const Jobs::Job& job : jobs.all())
+                    if (job.ended != 0 && job.progress.state == Progress::State::done)
+                      board.survey().on_removed(job.plan.leaver, job.ended);
                   send(fmt::format("event: jobs\ndata: {}\n\n", json));
                 },
             .on_end =

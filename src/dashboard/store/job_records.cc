@@ -69,6 +69,8 @@ std::vector<SlotMove> read_moves(const Value& value) {
 Plan read_plan(const Value& record) {
   Plan plan{.title = member(record, "title").text,
             .newcomer = member(record, "newcomer").text,
+            .leaver = member(record, "leaver").text,
+            .is_backup = member(record, "backup").integer != 0,
             .questions = read_orders(member(record, "questions")),
             .withdrawal = read_orders(member(record, "withdrawal")),
             .patience = std::chrono::milliseconds(member(record, "patience_ms").integer)};
@@ -112,11 +114,11 @@ std::string write_plan(const Plan& plan) {
   };
   return fmt::format(
       R"({{"title":{},"steps":{},"promotion":{},"newcomer":{},"questions":{},"withdrawal":{},)"
-      R"("patience_ms":{}}})",
+      R"("patience_ms":{},"leaver":{},"backup":{}}})",
       json_text(plan.title), json_list(plan.steps, write_step),
       plan.promotion ? write_words({plan.promotion->from, plan.promotion->to}) : "null",
       json_text(plan.newcomer), write_orders(plan.questions), write_orders(plan.withdrawal),
-      plan.patience / 1ms);
+      plan.patience / 1ms, json_text(plan.leaver), plan.is_backup);
 }
 
 std::string write_job(const Jobs::Job& job) {
