@@ -146,7 +146,8 @@ resp::Value DataNode::run(WireId wire, const Words& words) {
     const bool is_primary = lower(words[1]) == "no";
     follow(is_primary ? std::nullopt : std::optional(host_of({words[1], 6379})));
   }
-  if (name == "failover") heir_ = host_of({words[2], 6379});
+  if (name == "failover")
+    heir_ = lower(words[1]) == "abort" ? std::nullopt : std::optional(host_of({words[2], 6379}));
   return simple("OK");
 }
 

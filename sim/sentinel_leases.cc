@@ -12,10 +12,12 @@ void LeaseChecker::hear(const SentinelHost& host, const Action& action) {
   const Group& group = host.group();
   const auto* sent = std::get_if<Send>(&action);
   // If the order replaces a healthy primary, Sentinels need not have turned against it.
-  if (sent && sent->words[0] == "SLAVEOF" && sent->words[1] == "NO" && must_have_turned(group))
-    orders_[host_of(group.promoted()->address)] = group.failover.voted_at + kTurnedFor;
+  if (sent && sent->words[0] == "SLAVEOF" && sent->words[1] == "NO" && must_have_turned(group)) {
+    const Peer& chosen = group.promoted() ? *group.promoted() : group.primary;  // takes it back
+    orders_[host_of(chosen.address)] = group.failover.voted_at + kTurnedFor;
+  }
   const auto* event = std::get_if<Announce>(&action);
-  if (!event || event->name != "+promoted-slave") return;
+  if (!event || (event->name != "+promoted-slave" && event->name != "+role-taken-back")) return;
   const HostId promoted = host_of(group.current_primary());
   promotion_ = {promoted, std::exchange(orders_[promoted], Instant{})};
 }

@@ -102,7 +102,12 @@ class Scenario {
   void moment() {
     const Instant end = scheduler_.now() + kMoment;
     while (scheduler_.run_next(end)) continue;
-    for (const auto& node : data_) node->live(data_);
+    for (const auto& node : data_) {
+      const bool was_primary = !node->source();
+      node->live(data_);
+      const std::optional<HostId> heir = was_primary ? node->source() : std::nullopt;
+      if (heir && is_troubled_ && rng_.chance(0.5)) lose_unseen(*heir);
+    }
     for (const auto& host : sentinels_)
       if (host->is_running()) checker_.look(*host);
     if (lease_ > 0s)
@@ -153,9 +158,15 @@ class Scenario {
     }
   }
 
+  // It has just been handed the role, and no Sentinel knows.
+  void lose_unseen(HostId heir) { rng_.chance(0.5) ? crash(heir) : cut_off(heir); }
+
   void cut() {
     if (rng_.chance(0.5)) return wires_.cut(any_host(), any_host());
-    const HostId alone = any_host();
+    cut_off(any_host());
+  }
+
+  void cut_off(HostId alone) {
     note(fmt::format("-- {} is cut off", alone));
     for (HostId other = 1; other <= data_count_ + sentinel_count_; ++other) {
       wires_.cut(alone, other);

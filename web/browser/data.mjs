@@ -9,8 +9,8 @@ await browse(async (open, shot) => {
   await page.getByRole("checkbox", { name: "with their memory" }).check();
   await page.getByRole("button", { name: "Count the keys" }).click();
   await page.locator("summary", { hasText: /^session: 20, [\d.]+ K?B$/ }).waitFor();
-  await page.getByText("user:", { exact: false }).first().click();
-  await page.getByText("user:1:", { exact: false }).first().click();
+  await page.locator("summary", { hasText: "user:" }).first().click();
+  await page.locator("summary", { hasText: "user:1:" }).first().click();
   await page.getByRole("button", { name: "user:1:profile" }).click();
   const value = page.getByRole("region", { name: "Value" });
   const row = value.getByRole("row", { name: /Ann/ });
