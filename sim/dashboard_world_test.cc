@@ -20,5 +20,10 @@ TEST(DashboardWorld, holds_and_the_same_seed_gives_the_same_events) {
   EXPECT_EQ(run_dashboard_world(seeds)->event_hash, last_hash);
 }
 
+TEST(DashboardWorld, a_leader_that_wakes_leaves_no_keys_at_a_target_that_was_swept) {
+  const auto report = run_dashboard_world(179);
+  EXPECT_TRUE(report) << report.error().describe();
+}
+
 }  // namespace
 }  // namespace banyan::sim

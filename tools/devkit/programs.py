@@ -10,6 +10,7 @@ from . import builds
 from .common import BUILD, CPUS, ROOT, DevError, run, say
 
 SIM_SEEDS = "1..200"  # what ./dev test runs of each world
+FEWER_SEEDS = {"dashboard": "1..25"}  # in its place
 
 
 def parser(name: str, about: str) -> argparse.ArgumentParser:

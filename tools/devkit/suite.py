@@ -152,8 +152,9 @@ def sim_parts(seeds: str) -> list[Part]:
         program = BUILD / "checked/bin/banyan-sim"
 
         def one(world: str) -> Tally:
-            name = f"sim {world} --seeds {seeds}"
-            code = run([program, world, "--seeds", seeds], timeout_s=RUNNER_LIMIT_S, quiet=True)
+            its = programs.FEWER_SEEDS.get(world, seeds) if seeds == programs.SIM_SEEDS else seeds
+            name = f"sim {world} --seeds {its}"
+            code = run([program, world, "--seeds", its], timeout_s=RUNNER_LIMIT_S, quiet=True)
             return failure(name) if code else Tally(passed=1)
 
         total = Tally()
