@@ -140,7 +140,7 @@ test_a_cancelled_move_leaves_the_slots_where_they_are.limit_s = 100
 
 
 def test_a_move_of_slots_pauses_goes_on_and_is_undone(nodes: Nodes):
-    primaries, _ = make_cluster(nodes)
+    primaries, replicas = make_cluster(nodes)
     page = start_cluster_page(nodes, primaries[0])
     fill(primaries)
     fields = {"slots": "0-4999", "to": primaries[1].address}
@@ -149,6 +149,7 @@ def test_a_move_of_slots_pauses_goes_on_and_is_undone(nodes: Nodes):
     paused = wait_job(page, number, "paused")
     assert paused["actions"] == ["continue", "cancel"] and 0 < paused["percent"] < 100
     assert owns(primaries[1], 0) and owns(primaries[0], 4999)
+    assert b"must end" in page.fetch("/api/nodes/remove", body={"node": replicas[0].address})[1]
     page.post("/api/jobs/continue", job=number)
     wait_job(page, number)
     assert owns(primaries[1], 4999)

@@ -52,6 +52,14 @@ TEST_F(DashboardInterruption, gives_an_order_again_that_had_no_effect) {
   EXPECT_TRUE(missing_orders(plan, 0, survey, {array_of({})}).empty()) << "the slot has arrived";
 }
 
+TEST_F(DashboardInterruption, repeats_a_backup_but_shuts_no_server_down) {
+  look("0-16383", "");
+  EXPECT_EQ(missing_orders(*plan_backup(survey), 0, survey, {}).size(), 1U);
+  const Plan removal = *plan_removal(survey, "b:1");
+  EXPECT_TRUE(missing_orders(removal, 0, survey, {}).empty()) << "it may have slots by now";
+  EXPECT_EQ(missing_orders(removal, 1, survey, {}).size(), 1U);
+}
+
 TEST_F(DashboardInterruption, does_not_promote_twice) {
   Plan plan{.steps = {{.orders = {{"s:1", {"SENTINEL", "FAILOVER", "g"}}}}},
             .promotion = Promotion{.from = "a:1", .to = "b:1"}};

@@ -53,6 +53,9 @@ void add_server(const Call& call) {
 }
 
 void remove_server(const Call& call) {
+  for (const Jobs::Job& job : call.desk.jobs.all())  // it may be about to get slots, or the role
+    if (job.ended == 0)
+      return call.refuse(http::Status::conflict, "first this must end: " + job.plan.title);
   show_or_start(call, "remove node", plan_removal(call.desk.board.survey(), call.text("node")));
 }
 

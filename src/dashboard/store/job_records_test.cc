@@ -50,6 +50,16 @@ TEST(DashboardJobs, of_a_promotion_keep_their_time_limit) {
   EXPECT_EQ(plan.patience, 20s);
 }
 
+TEST(DashboardJobs, of_chores_keep_their_kind) {
+  Jobs::Job job{.number = 1, .plan = {}, .user = {}, .started = 1};
+  job.plan.steps = {{.orders = {{"a:1", {"BGSAVE"}}}}};
+  job.plan.is_backup = true;
+  job.plan.leaver = "a:1";
+  const Plan plan = read_jobs(records_of({job})).at(0).plan;
+  EXPECT_TRUE(plan.is_backup);
+  EXPECT_EQ(plan.leaver, "a:1");
+}
+
 TEST(DashboardJobs, are_in_the_order_of_their_numbers) {
   const auto read = read_jobs(records_of({move_of_slots(10), move_of_slots(9)}));
   ASSERT_EQ(read.size(), 2U);
