@@ -200,7 +200,7 @@ class Scenario {
     }
     const std::uint32_t before = stored().owners.at(slot_);
     for (int tries = 0; tries < 300 && stored().owners[slot_] == before; ++tries) {
-      if (tries % 40 == 0 || !is_moving()) begin_move();
+      if (tries % 40 == 0 || (tries % 5 == 0 && !is_moving())) begin_move();
       watch(200ms);
     }
     truth_.expect(stored().owners[slot_] != before, "the slot does not move any more");
