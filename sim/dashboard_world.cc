@@ -28,6 +28,7 @@ std::string key_of(std::size_t number) { return fmt::format("{{moves}}{}", numbe
 struct Truth {
   struct Counter {
     std::int64_t sent = 0, given = 0;
+    bool is_doubtful = false;  // a write has failed, and may reach the old owner at any time
   };
   std::array<Counter, kKeys> counters;
   std::uint64_t answers = 0;
@@ -142,6 +143,7 @@ class ProxyNode final : public sim::Node, private client::Answer {
   }
   void on_failure(const client::Failure& failure) override {
     if (!failure.may_have_run) --counter_->sent;
+    counter_->is_doubtful |= failure.may_have_run;
     go_on();
   }
   void go_on() {
@@ -200,6 +202,7 @@ class Scenario {
     }
     const std::uint32_t before = stored().owners.at(slot_);
     for (int tries = 0; tries < 300 && stored().owners[slot_] == before; ++tries) {
+      if (tries % 40 == 39) delete_late_writes();
       if (tries % 40 == 0 || (tries % 5 == 0 && !is_moving())) begin_move();
       watch(200ms);
     }
@@ -258,6 +261,17 @@ class Scenario {
       (void)node->moves.run(address_of(group), {"MAP", "CANCELSLOTMIGRATIONS"});
     (void)node->moves.run(address_of(from), {"MAP", "MIGRATESLOTS", "SLOTSRANGE", slot, slot,
                                              "NODE", address_of(1 - from)});
+  }
+
+  // As a user does whose move is refused because of them.
+  void delete_late_writes() {
+    DashboardNode* const node = find(leader());
+    if (node == nullptr || node->maps.is_moving || node->maps.is_changing()) return;
+    client::Words words = {"DEL"};
+    for (std::size_t i = 0; i < kKeys; ++i)
+      if (truth_.counters[i].is_doubtful) words.push_back(key_of(i));
+    node->caller.call(address_of(1 - node->maps.map().owners.at(slot_)), {words},
+                      [](const auto&) {});
   }
 
   void wait_for_a_step() {
@@ -342,7 +356,7 @@ class Scenario {
           truth_.expect(number >= truth_.counters[i].given, "the owner lacks a write");
           truth_.expect(number <= truth_.counters[i].sent, "the owner has a write twice");
         } else {
-          truth_.expect(number == 0, "a key is left behind");
+          truth_.expect(number == 0 || truth_.counters[i].is_doubtful, "a key is left behind");
         }
       }
     }

@@ -4,7 +4,8 @@
 //
 // Goal      Each number that a client gets is higher than all that were given before it asked, and
 //           no write runs twice. A version stands for one map. When the trouble is over, the slot
-//           moves again, all agree on its owner, and only that has its keys.
+//           moves again, all agree on its owner, and only that has its keys, but for
+//           those of writes that failed.
 // Threads   None.
 #pragma once
 
