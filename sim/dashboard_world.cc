@@ -32,6 +32,7 @@ struct Truth {
   };
   std::array<Counter, kKeys> counters;
   std::uint64_t answers = 0;
+  bool has_lost_proxy = false;
   std::set<const void*> answered;  // proxies
   Instant busy_until{};            // clients rest otherwise, which saves time
   // Of the store:
@@ -143,7 +144,7 @@ class ProxyNode final : public sim::Node, private client::Answer {
   }
   void on_failure(const client::Failure& failure) override {
     if (!failure.may_have_run) --counter_->sent;
-    counter_->is_doubtful |= failure.may_have_run;
+    counter_->is_doubtful |= failure.may_have_run && truth_.has_lost_proxy;
     go_on();
   }
   void go_on() {
@@ -298,6 +299,7 @@ class Scenario {
     const sim::NodeId victim = part <= 2   ? leader()
                                : part == 3 ? proxies_[rng_.below(2)]
                                            : groups_[part - 4];
+    truth_.has_lost_proxy |= part == 3;
     switch (rng_.below(4)) {
       case 0:
         return world_.crash(victim, sim::CrashKind::kill);
