@@ -21,7 +21,7 @@ TEST(DashboardWorld, holds_and_the_same_seed_gives_the_same_events) {
 }
 
 TEST(DashboardWorld, a_leader_that_wakes_leaves_no_keys_at_a_target_that_was_swept) {
-  const auto report = run_dashboard_world(179);
+  const auto report = run_dashboard_world(49);
   EXPECT_TRUE(report) << report.error().describe();
 }
 
