@@ -214,7 +214,7 @@ class Scenario {
     check_servers();
     if (!truth_.failure.empty())
       return fail(truth_.failure + "\n" + world_.logs() + describe_dashboards());
-    sim::DashboardReport report{.event_hash = world_.event_hash(), .answers = truth_.answers};
+    sim::DashboardReport report{.events = world_.events_run(), .answers = truth_.answers};
     std::uint32_t last = owners_.begin()->second;
     for (const auto& [version, owner] : owners_)
       report.moves += std::exchange(last, owner) != owner ? 1 : 0;

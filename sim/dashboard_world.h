@@ -14,7 +14,8 @@
 namespace banyan::sim {
 
 struct DashboardReport {
-  std::uint64_t event_hash = 0;
+  // Not their hash: INFO has figures of the real process, so the lengths of its replies differ.
+  std::uint64_t events = 0;
   std::uint64_t answers = 0, moves = 0;
 };
 
