@@ -98,6 +98,11 @@ def test_the_role_look_changes_nothing(nodes: Nodes):
                "the replica is found")
     status, why = page.fetch("/api/promote", "a", "ann", {"node": replica.address})
     assert status == 403 and b"the role operate" in why
+    for role, paths in (("operate", "backup nodes/add nodes/remove"),
+                        ("edit", "stream/claim stream/acknowledge"),
+                        ("read", "stream/groups export/tree export/found export/key")):
+        for path in paths.split():
+            assert f"the role {role}" in page.fetch(f"/api/{path}", "a", "ann", {})[1].decode()
 
 
 def test_slots_move_between_groups(nodes: Nodes):
@@ -135,7 +140,7 @@ test_a_cancelled_move_leaves_the_slots_where_they_are.limit_s = 100
 
 
 def test_a_move_of_slots_pauses_goes_on_and_is_undone(nodes: Nodes):
-    primaries, _ = make_cluster(nodes)
+    primaries, replicas = make_cluster(nodes)
     page = start_cluster_page(nodes, primaries[0])
     fill(primaries)
     fields = {"slots": "0-4999", "to": primaries[1].address}
@@ -144,6 +149,7 @@ def test_a_move_of_slots_pauses_goes_on_and_is_undone(nodes: Nodes):
     paused = wait_job(page, number, "paused")
     assert paused["actions"] == ["continue", "cancel"] and 0 < paused["percent"] < 100
     assert owns(primaries[1], 0) and owns(primaries[0], 4999)
+    assert b"must end" in page.fetch("/api/nodes/remove", body={"node": replicas[0].address})[1]
     page.post("/api/jobs/continue", job=number)
     wait_job(page, number)
     assert owns(primaries[1], 4999)
