@@ -117,6 +117,18 @@ def test_a_cut_may_outlast_the_backlog_of_both(nodes: Nodes):
     wait_until(lambda: ams.info("active")["active_traced_keys"] == "0", "nothing is kept")
 
 
+def test_a_copy_in_many_pieces_ends_while_both_write(nodes: Nodes):
+    sites = Sites(nodes, active_backlog_size="256kb")
+    sites.cut()
+    for node in sites.nodes:
+        node.client().pipeline([("SET", f"{node.port}:{key}", "x" * 4000) for key in range(300)])
+    sites.mend()
+    wait_until(lambda: all([node.call("SET", "hot", 1) and state_of(node) == "online"
+                            for node in sites.nodes]), "both follow each other", 30)
+    sites.wait_equal()
+    assert sites.nodes[0].call("DBSIZE") == 601
+
+
 def test_of_three_sites_the_one_that_was_cut_off_copies(nodes: Nodes):
     sites = Sites(nodes, ("ams", "fra", "rom"), active_backlog_size="16kb")
     ams, _, rom = sites.nodes

@@ -45,9 +45,12 @@ struct SiteContext {
   }
   static constexpr std::size_t kCopyJournalBytes = 8 * 1024 * 1024;
 
-  // Of the keys in one piece. Its sections are looked for in all of the journal.
+  // Of the keys in one piece. What is written again because of it should fit into the journal, and
+  // its sections are looked for in all of that.
   std::size_t copy_bytes() {
-    return std::max<std::size_t>(1024 * 1024, data.site().journal().section_bytes() / 8);
+    const std::int64_t part = node.settings().replication.active_backlog_bytes / 16;
+    return std::max(static_cast<std::size_t>(std::clamp<std::int64_t>(part, 1024, 1024 * 1024)),
+                    data.site().journal().section_bytes() / 8);
   }
 
   Node& node;

@@ -148,7 +148,7 @@ bool SiteLink::take_some(active::Block& out) {
     feeds_.on_section(site_, *last_section_);
     const auto verdict = context_.data.site().take(*last_section_, plan_->follow, out);
     if (verdict == active::Site::Verdict::too_old)
-      too_old_ = plan_->follow.only(*last_section_->had);
+      too_old_.add(plan_->follow.only(*last_section_->had));
     return verdict == active::Site::Verdict::taken;
   }
   active::Report report = active::Report::unpack(in);
