@@ -50,7 +50,7 @@ TEST(Rest, a_write_stays_while_one_that_it_makes_void_does) {
   for (const std::size_t site : {1U, 2U}) (void)sites[site].take(sites[0]);
   for (const std::size_t site : {1U, 2U}) (void)sites[0].take(sites[site]);
   sites[0].maintain();
-  write_all(sites, 2, {{"DEL", "k"}});
+  write_all(sites, 2, commands_in("DEL k; SADD k c; DEL k"));
   ASSERT_TRUE(sites.settle());
   for (TestSite& site : sites) EXPECT_EQ(site.content(), Keys());
 }
