@@ -58,10 +58,11 @@ Plan make_plan(const Standing& asking, const Standing& asked, bool has_later_nam
   const Slots both = lacks.only(other_lacks);
   const Slots is_new = both.only(asking.has.lacking(asked.rested)).only(asked.filled);
   const Slots other_is_new = both.only(asked.has.lacking(asking.rested)).only(asking.filled);
-  const Slots less = asking.has.map(asked.has, [&](const Seen& ours, const Seen& theirs) {
+  Slots less = asking.has.map(asked.has, [&](const Seen& ours, const Seen& theirs) {
     return std::tuple(asking.followed, ours.bytes_beyond(theirs), !has_later_name) <
            std::tuple(asked.followed, theirs.bytes_beyond(ours), has_later_name);
   });
+  less.add(asking.copying);  // it goes on, though what it writes again makes it the busier one
   Plan plan{.shared = shared,
             .follow = slots.without(lacks).without(other_lacks),
             .copy = lacks.without(other_lacks),

@@ -182,6 +182,18 @@ TEST(Copy, leaves_out_equal_values_and_writes_only_changed_cells_again) {
   }
 }
 
+TEST(Copy, a_site_that_has_begun_goes_on_though_it_has_written_more) {
+  TestSites sites(2, true);
+  write_all(sites, 0, {{"SET", "k", std::string(2000, 'x')}});
+  write_all(sites, 1, {{"SET", "k", "v"}});
+  for (TestSite& site : sites) site.maintain(0);
+  Standing asking = Standing::of(sites[0].site(), Slots::all(), sites[0]);
+  const Standing asked = Standing::of(sites[1].site(), Slots::all(), sites[1]);
+  EXPECT_TRUE(make_plan(asking, asked, false).copy.empty());
+  asking.copying = Slots::of(5, 9);
+  EXPECT_EQ(make_plan(asking, asked, false).copy, asking.copying);
+}
+
 TEST(Copy, a_site_that_lost_everything_keeps_its_new_writes) {
   TestSites sites(2, true);
   write_all(sites, 0, {{"SET", "n", "10"}, {"SADD", "s", "x"}});
