@@ -158,7 +158,7 @@ def measure_cut(program: str, keys: int, writes: int) -> None:
                            check=True, stdout=subprocess.DEVNULL)
             time.sleep(1)  # redis-benchmark takes its random numbers from the second
         print(f"kept for each write: {field(ams, b'fresh_bytes') / writes:.0f} bytes, and "
-              f"{field(ams, b'index_bytes') / writes:.0f} in the index")
+              f"{field(ams, b'index_bytes') / writes:.0f} in the index", flush=True)
         link(sites, True)
         began = time.monotonic()
         busy = probe(ams, lambda: all(field(site, b"unsent_bytes") == 0 for site in sites))

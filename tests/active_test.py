@@ -134,9 +134,9 @@ def test_of_three_sites_the_one_that_was_cut_off_copies(nodes: Nodes):
     ams, _, rom = sites.nodes
     sites.cut("rom")
     for _ in range(50):
-        assert ams.client().pipeline([("INCR", "count"), ("SET", "a", "x" * 500),
+        assert ams.client().pipeline([("INCR", "count"), ("SET", "a", "x" * 1500),
                                       ("WAITSITES", 1, 5000)])[2] == 1
-        rom.client().pipeline([("INCR", "count"), ("SET", "r", "x" * 5000)])
+        rom.client().pipeline([("INCR", "count"), ("SET", "r", "x" * 9000)])
     for node in sites.nodes:
         wait_until(lambda: node.info("active")["active_traced_keys"] != "0", "the journal is full")
     sites.mend()

@@ -229,8 +229,10 @@ bool ActiveSite::maintain() {
   active::Site& site = data().site();
   context_->is_trimming = false;
   if (!context_->may_write() || site.is_at_rest()) return false;
-  active::Peers::Limit limit{
-      static_cast<std::size_t>(node_.settings().replication.active_backlog_bytes)};
+  // After a cut, the writes of each other site join those that have waited here.
+  const auto backlog = static_cast<std::size_t>(node_.settings().replication.active_backlog_bytes);
+  active::Peers::Limit limit{std::min(backlog, SIZE_MAX / active::kSitesMax) *
+                             (1 + context_->online.size())};
   if (context_->now() < context_->copies_until && site.journal().section_bytes() <= limit.bytes)
     limit = {SiteContext::kCopyJournalBytes,
              static_cast<active::Time>(data().now() - kSparedMs) * active::kTimePerMs};
