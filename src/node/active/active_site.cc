@@ -93,7 +93,8 @@ void ActiveSite::set_homes(bool lags) {
   node_.main_worker().alone([&] {
     std::vector<dispatch::Home>& homes = node_.policy().other_homes;
     homes.clear();
-    if ((lags_ = lags)) homes.push_back({"*", ""});
+    lags_ = lags;
+    if (lags) homes.push_back({"*", ""});
     for (const config::ActiveSite::Home& home : settings.homes)
       if (home.site != settings.name) homes.push_back({home.pattern, home.site});
     node_.policy().refresh();
