@@ -173,6 +173,7 @@ def test_a_shard_has_one_id(nodes: Nodes):
 
 def test_tools_read_shards_and_links_as_redis_tells_them(nodes: Nodes):
     primaries, (replica,) = make_cluster(nodes, replicas=1)
+    wait_until(lambda: len(primaries[1].call("CLUSTER", "LINKS")) == 6, "all links are open")
     links = [dict(zip(link[::2], link[1::2])) for link in primaries[1].call("CLUSTER", "LINKS")]
     assert [link[b"direction"] for link in links] == [b"to", b"from"] * 3
     assert all(to[b"node"] == back[b"node"] for to, back in zip(links[::2], links[1::2]))
