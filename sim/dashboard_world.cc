@@ -264,7 +264,7 @@ class Scenario {
                                              "NODE", address_of(1 - from)});
   }
 
-  // As a user does whose move is refused because of them.
+  // As an operator would, after they have made a move fail.
   void delete_late_writes() {
     DashboardNode* const node = find(leader());
     if (node == nullptr || node->maps.is_moving || node->maps.is_changing()) return;
