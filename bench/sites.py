@@ -2,7 +2,7 @@
 """What a second site that takes writes costs, and how soon it has them (active-site).
 
 usage: sites.py [--rounds N] [--rate WRITES] [--seconds S] [--keys N] [--writes N]
-                {cost,lag,cut} BANYAN-SERVER
+                [--only NAME] {cost,lag,cut,hot} BANYAN-SERVER
 
 cost  The processor time of a GET and a SET, as requests.py measures it, of a server that has a
       peer, of one that has a replica instead, and of one that has neither.
@@ -10,6 +10,8 @@ lag   One site gets writes at a steady rate, while another client writes and wai
       until the other site has confirmed that: the way there and back.
 cut   Both sites get random SETs while they are apart. Then how long they take to agree, and how
       long a client waits meanwhile.
+hot   The same with one key that gets all writes, and goes on getting some. Then, while a third
+      site is away and nothing comes to rest, the processor time that these take.
 """
 import argparse
 import os
@@ -28,6 +30,9 @@ from requests import measure, split_cores
 
 NAMES = ("ams", "fra")
 BATCHES_PER_S = 100
+HOT_KEYS = {"counter": "INCR k", "leaderboard": "ZINCRBY k 1 a", "session": "HSET k f v",
+            "queue": "RPUSH k a; LPOP k", "recent": "LPUSH k a; LTRIM k 0 99", "log": "RPUSH k a",
+            "stream": "XADD k MAXLEN 1000 * f v"}
 
 
 class Site(Server):
@@ -82,13 +87,17 @@ def compare(program: str, rounds: int) -> None:
             print(f"{name:<22}" + "".join(f"{each:>8.2f}" for each in figures), flush=True)
 
 
-def write_steadily(port: int, rate: int, until: float) -> None:
-    client = Client(port, 30)
-    count = rate // BATCHES_PER_S
-    batch = request(b"SET", b"key", b"value:0123456789") * count
+def write(client: Client, commands: str, times: int) -> None:
+    batch = b"".join(request(*each.encode().split()) for each in commands.split(";"))
+    client.socket.sendall(request(b"CLIENT", b"REPLY", b"OFF") + batch * times)
+    client.call(b"CLIENT", b"REPLY", b"ON")
+
+
+def write_steadily(port: int, commands: str, rate: int, is_over: Callable[[], bool]) -> None:
+    client = Client(port)
     next_at = time.monotonic()
-    while next_at < until:
-        client.pipeline(batch, count)
+    while not is_over():
+        write(client, commands, rate // BATCHES_PER_S)
         next_at += 1 / BATCHES_PER_S
         time.sleep(max(0.0, next_at - time.monotonic()))
 
@@ -99,7 +108,8 @@ def measure_lag(program: str, rate: int, seconds: int) -> None:
     with Site(program, 0, ports, cores) as ams, Site(program, 1, ports, cores):
         wait_for_peer(ams)
         until = time.monotonic() + seconds
-        load = threading.Thread(target=write_steadily, args=(ams.port, rate, until))
+        load = threading.Thread(target=write_steadily, args=(
+            ams.port, "SET key value:0123456789", rate, lambda: time.monotonic() > until))
         load.start()
         client, waits = Client(ams.port, 30), []
         while time.monotonic() < until:
@@ -120,22 +130,22 @@ def field(site: Site, name: bytes) -> int:
     return int(re.findall(name + rb"[:=](\d+)", status)[0])
 
 
-def link(sites: list[Site], on: bool) -> None:
+def link(sites: list[Site], on: bool, others: str = "") -> None:
     for site in sites:
         other = 1 - site.at
-        peer = f"{NAMES[other]} 127.0.0.1 {site.ports[other] if on else 0}"
+        peer = f"{NAMES[other]} 127.0.0.1 {site.ports[other] if on else 0}{others}"
         Client(site.port).call(b"CONFIG", b"SET", b"active-peer", peer.encode())
 
 
-def probe(site: Site, is_over: Callable[[], bool]) -> float:
-    """The 99.9th percentile of a GET, in milliseconds."""
+def probe(site: Site, is_over: Callable[[], bool], part: float = 0.999) -> float:
+    """The time that this part of all GETs take at most, in milliseconds."""
     client, waits = Client(site.port), []
     while not waits or len(waits) % 100 != 0 or not is_over():
         began = time.monotonic()
         client.call(b"GET", b"probe")
         waits.append(time.monotonic() - began)
         time.sleep(0.001)
-    return sorted(waits)[len(waits) * 999 // 1000] * 1000
+    return sorted(waits)[int((len(waits) - 1) * part)] * 1000
 
 
 def measure_cut(program: str, keys: int, writes: int) -> None:
@@ -167,6 +177,44 @@ def measure_cut(program: str, keys: int, writes: int) -> None:
               f"quiet {quiet:.2f} ms; {field(ams, b'conflicts_value')} conflicts")
 
 
+def processor_s(site: Site) -> float:
+    info = Client(site.port).call(b"INFO", b"cpu")
+    return sum(map(float, re.findall(rb"used_cpu_(?:sys|user):([\d.]+)", info)))
+
+
+def measure_hot(program: str, name: str, writes: int) -> None:
+    ports, cores, done = two_ports(), os.sched_getaffinity(0), threading.Event()
+    with Site(program, 0, ports, cores) as ams, Site(program, 1, ports, cores) as fra:
+        sites = [ams, fra]
+        wait_for_peer(ams)
+        link(sites, False, " rom - 0")
+        for site in sites:
+            write(Client(site.port), HOT_KEYS[name], writes)
+        loads = [threading.Thread(target=write_steadily, daemon=True,
+                                  args=(site.port, HOT_KEYS[name], 1000, done.is_set))
+                 for site in sites]
+        for load in loads:
+            load.start()
+
+        def until_small(counter: bytes) -> str:
+            began = time.monotonic()
+            longest = probe(ams, lambda: all(field(site, counter) < 100_000 for site in sites), 1)
+            return f"{time.monotonic() - began:>10.1f} s{longest:>7.0f} ms"
+        link(sites, True, " rom - 0")
+        print(f"{name:<12}{until_small(b'unsent_bytes')}", end="", flush=True)
+        began, before = time.monotonic(), processor_s(ams)
+        longest = probe(ams, lambda: time.monotonic() > began + 3, 1)
+        busy = (processor_s(ams) - before) / (time.monotonic() - began)
+        memory = int(re.findall(rb"used_memory_peak:(\d+)",
+                                Client(ams.port).call(b"INFO", b"memory"))[0])
+        print(f"{busy:>12.0%}{longest:>7.0f} ms", end="", flush=True)
+        link(sites, True)
+        print(f"{until_small(b'fresh_bytes')}{memory / writes:>10.0f} B", flush=True)
+        done.set()
+        for load in loads:
+            load.join()
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
@@ -174,16 +222,22 @@ def main() -> None:
     parser.add_argument("--rate", type=int, default=50_000)
     parser.add_argument("--seconds", type=int, default=10)
     parser.add_argument("--keys", type=int, default=10_000_000)
-    parser.add_argument("--writes", type=int, default=12_000_000)
-    parser.add_argument("what", choices=["cost", "lag", "cut"])
+    parser.add_argument("--writes", type=int, help="12,000,000 for cut, 500,000 for hot")
+    parser.add_argument("--only", choices=list(HOT_KEYS))
+    parser.add_argument("what", choices=["cost", "lag", "cut", "hot"])
     parser.add_argument("program", metavar="BANYAN-SERVER")
     options = parser.parse_args()
     if options.what == "cost":
         compare(options.program, options.rounds)
     elif options.what == "lag":
         measure_lag(options.program, options.rate, options.seconds)
+    elif options.what == "cut":
+        measure_cut(options.program, options.keys, options.writes or 12_000_000)
     else:
-        measure_cut(options.program, options.keys, options.writes)
+        print(f"{'':<12}{'merged, longest wait':>22}{'a site is away':>22}{'at rest':>22}"
+              f"{'a write':>12}")
+        for name in [options.only] if options.only else HOT_KEYS:
+            measure_hot(options.program, name, options.writes or 500_000)
 
 
 if __name__ == "__main__":

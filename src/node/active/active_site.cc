@@ -226,7 +226,7 @@ void ActiveSite::advance_kept() {
 
 // Repairs come first: replicas take a trim for the word that all of them are written.
 bool ActiveSite::maintain() {
-  constexpr UnixMs kSparedMs = 5000;
+  constexpr active::Time kSparedTime = 5000 * active::kTimePerMs;
   active::Site& site = data().site();
   context_->is_trimming = false;
   if (!context_->may_write() || site.is_at_rest()) return false;
@@ -235,8 +235,7 @@ bool ActiveSite::maintain() {
   active::Peers::Limit limit{std::min(backlog, SIZE_MAX / active::kSitesMax) *
                              (1 + context_->online.size())};
   if (context_->now() < context_->copies_until && site.journal().section_bytes() <= limit.bytes)
-    limit = {SiteContext::kCopyJournalBytes,
-             static_cast<active::Time>(data().now() - kSparedMs) * active::kTimePerMs};
+    limit = {SiteContext::kCopyJournalBytes, site.time_at(data().now()) - kSparedTime};
   data().alone([&] {
     context_->is_trimming =
         site.write_repairs(data(), kRepairBytesAtOnce) || data().peers().trim(limit, data());

@@ -56,7 +56,7 @@ void SiteLink::connect_later(Duration pause) {
   first_answer_.reset();
   answers_.clear();
   answer_bytes_.set(0);
-  is_complete_ = false;
+  is_complete_ = is_busy_ = false;
   connects_at_ = context_.now() + pause;
 }
 
@@ -123,9 +123,11 @@ bool SiteLink::on_turn() {
     if (copy_) return take_copy();
     active::Block out(context_.data);
     // To show a list costs as much as its history is long, however little has changed.
-    for (std::size_t steps = 1; goes_on && !answers_.empty(); ++steps) {
+    const std::size_t before = site.journal().section_bytes();
+    while (goes_on && !answers_.empty()) {
       goes_on = take_some(out);
-      if (loop.precise_now() > end && steps * 8 > site.waiting_size()) break;
+      const std::size_t taken = site.journal().section_bytes() - before;
+      if (loop.precise_now() > end && (is_busy_ || taken >= site.waiting_size())) break;
     }
     site.finish(out);
   };
@@ -142,14 +144,16 @@ bool SiteLink::on_turn() {
 bool SiteLink::take_some(active::Block& out) {
   if (!first_answer_) first_answer_.emplace(answers_.front());
   active::Unpacker& in = *first_answer_;
-  if (in.number(1) != 0) {
-    last_section_ = active::Section::unpack(in, last_section_ ? &*last_section_ : nullptr);
+  if (is_busy_ || in.number(1) != 0) {
+    if (!is_busy_)
+      last_section_ = active::Section::unpack(in, last_section_ ? &*last_section_ : nullptr);
     if (!in.is_good()) return false;
     feeds_.on_section(site_, *last_section_);
     const auto verdict = context_.data.site().take(*last_section_, plan_->follow, out);
     if (verdict == active::Site::Verdict::too_old)
       too_old_.add(plan_->follow.only(*last_section_->had));
-    return verdict == active::Site::Verdict::taken;
+    is_busy_ = verdict == active::Site::Verdict::busy;
+    return is_busy_ || verdict == active::Site::Verdict::taken;
   }
   active::Report report = active::Report::unpack(in);
   const auto sent_at = static_cast<UnixMs>(in.number(INT64_MAX));

@@ -34,8 +34,8 @@ std::int64_t SitePeer::lag_ms() {
   for (const active::Progress::Span& span : behind.spans())
     if (span.seen.latest() != 0) time = std::min(time, span.seen.latest());
   if (time == UINT64_MAX) return 0;
-  return std::max<std::int64_t>(
-      0, context_.data.now() - static_cast<UnixMs>(time / active::kTimePerMs));
+  const active::Time now = site.time_at(context_.data.now());
+  return static_cast<std::int64_t>((now - std::min(now, time)) / active::kTimePerMs);
 }
 
 std::uint64_t SitePeer::unsent_bytes() {

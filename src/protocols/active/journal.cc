@@ -12,7 +12,7 @@ static std::size_t heap_bytes_of(const Section& section, const Section* neighbou
   constexpr std::size_t kSharedBytes = 64;
   const std::size_t size = section.bytes.capacity() + 1;
   const std::size_t step = std::max<std::size_t>(16, std::bit_floor(size) / 4);  // size classes
-  std::size_t bytes = sizeof(Section) * 9 / 8 + (size + step - 1) / step * step;
+  std::size_t bytes = (sizeof(Section) + 16) * 9 / 8 + (size + step - 1) / step * step;
   if (neighbour != nullptr && neighbour->had == section.had) return bytes;
   for (const Progress::Span& span : section.had->spans())
     bytes += sizeof(span) + span.seen.dots().capacity() * sizeof(Dot);
@@ -22,6 +22,8 @@ static std::size_t heap_bytes_of(const Section& section, const Section* neighbou
 const Section& Journal::append(Section section) {
   heap_bytes_ += heap_bytes_of(section, empty() ? nullptr : &sections_.back());
   bytes_ += section.memory_bytes();
+  auto& ends = by_writer_[section.writer];
+  ends.emplace_back(std::max(section.to, ends.empty() ? 0 : ends.back().first), end());
   return sections_.emplace_back(std::move(section));
 }
 
@@ -33,7 +35,19 @@ void Journal::cut_last(const Write& write) {
   section.to = write.position;
 }
 
+void Journal::drop_last() {
+  const Section section = std::move(sections_.back());
+  sections_.pop_back();
+  CHECK(indexed_ <= end());
+  bytes_ -= section.memory_bytes();
+  heap_bytes_ -= heap_bytes_of(section, empty() ? nullptr : &sections_.back());
+  by_writer_.at(section.writer).pop_back();
+}
+
 void Journal::trim_front() {
+  const auto ends = by_writer_.find(sections_.front().writer);
+  ends->second.pop_front();
+  if (ends->second.empty()) by_writer_.erase(ends);
   bytes_ -= sections_.front().memory_bytes();
   heap_bytes_ -= heap_bytes_of(sections_.front(), sections_.size() > 1 ? &sections_[1] : nullptr);
   while (!places_.empty() && places_.front().section == static_cast<std::uint32_t>(first_)) {
@@ -66,7 +80,75 @@ void Journal::forget(const Slots& slots) {
   indexed_ = first_;
 }
 
+// ---- Windows.
+
+// end() if there is none.
+Journal::Number Journal::first_beyond(Writer writer, Position position) const {
+  const auto ends = by_writer_.find(writer);
+  if (ends == by_writer_.end()) return end();
+  const auto found = std::ranges::upper_bound(ends->second, std::pair(position, end()));
+  return found != ends->second.end() ? found->second : end();
+}
+
+// Calls visit(number, first slot, last slot) with the first section of each writer that the author
+// of `section` lacks in those slots.
+template <class Visit>
+void Journal::for_each_lacked(const Section& section, const Progress& has,
+                              const Visit& visit) const {
+  for (const auto& [first, last, had] : section.had->spans())
+    for (auto ours = std::ranges::lower_bound(has.spans(), first, {}, &Progress::Span::last);
+         ours != has.spans().end() && ours->first <= last; ++ours)
+      for (const Dot& dot : ours->seen.dots())
+        if (dot.writer != section.writer && !had.has(dot))
+          if (const Number number = first_beyond(dot.writer, had.of(dot.writer)); number < end())
+            visit(number, std::max(first, ours->first), std::min(last, ours->last));
+}
+
+// A writer's later sections have seen more than its first unseen one, in the slots of that one.
+Journal::Window Journal::window(const Progress& has) const {
+  Window window{end() - 1, end() - 1};
+  const auto reach = [&](Number number, Slot, Slot) {
+    window.context = std::min(window.context, number);
+  };
+  for_each_lacked(sections_.back(), has, [&](Number number, Slot first, Slot last) {
+    const Section& unseen = at(number);
+    const bool has_slots =
+        unseen.had->is_one_span_of_all() || Slots::of(first, last).without(*unseen.had).empty();
+    window.unseen = std::min(window.unseen, number);
+    reach(has_slots ? number : first_, first, last);
+    for_each_lacked(unseen, has, reach);
+  });
+  return window;
+}
+
+Journal::Number Journal::last_with(const Seen& dots) const {
+  Number last = first_;
+  for (const Dot& dot : dots.dots())
+    if (const Number number = first_beyond(dot.writer, dot.position - 1);
+        number < end() && at(number).from < dot.position)
+      last = std::max(last, number);
+  return last;
+}
+
 // ---- The index.
+
+constexpr std::uint32_t kAlikeMax = (1U << 30) - 1;
+
+static std::uint32_t commuting_kind(const Write& write) {
+  switch (write.name) {
+    case short_name("incr"):
+    case short_name("incrby"):
+    case short_name("decr"):
+    case short_name("decrby"):
+      return 1;
+    case short_name("hincrby"):
+      return 2;
+    case short_name("sadd"):
+      return 3;
+    default:
+      return 0;
+  }
+}
 
 void Journal::drop_buckets() {
   shards_.clear();
@@ -78,7 +160,7 @@ bool Journal::index(Number end, std::size_t bytes) {
   SomeKeys some;
   for (indexed_ = std::max(indexed_, first_); indexed_ < end && done < bytes; ++indexed_) {
     find_some_keys(at(indexed_), some);
-    prefetch(some, false);
+    (void)prefetch(some, false);
     Writes writes(at(indexed_));
     while (const Write* const write = writes.next()) {
       if (write->is_flush()) add_flush(indexed_, *write);
@@ -119,8 +201,8 @@ void Journal::grow(Shard& shard) {
 }
 
 // Step by step for all keys, so that their waits for memory overlap.
-void Journal::prefetch(const SomeKeys& keys, bool with_writes) const {
-  if (shards_.empty() || keys.size() < 2) return;
+bool Journal::prefetch(const SomeKeys& keys, bool with_writes) const {
+  if (shards_.empty()) return false;
   for (const auto& [database, key] : keys) {
     const auto [number, tag] = hash_of(database, key);
     const std::vector<Bucket>& buckets = shards_[number].buckets;
@@ -130,10 +212,10 @@ void Journal::prefetch(const SomeKeys& keys, bool with_writes) const {
   refs.reserve(keys.size());
   for (const auto& [database, key] : keys)
     if (const Ref ref = last_of(database, key)) refs.push_back(ref);
-  for (int depth = with_writes ? 4 : 1; depth > 0; --depth) {
+  for (int depth = 4; depth > 0; --depth) {
     for (const Ref ref : refs) prefetch_line(&place(ref));
     for (const Ref ref : refs) prefetch_line(&at(number_of(ref)).writer);
-    if (!with_writes) return;
+    if (!with_writes) return false;
     for (const Ref ref : refs) prefetch_line(&at(number_of(ref)).bytes);
     earlier.clear();
     for (const Ref ref : refs) {
@@ -146,6 +228,7 @@ void Journal::prefetch(const SomeKeys& keys, bool with_writes) const {
     }
     refs.swap(earlier);
   }
+  return std::ranges::any_of(refs, [&](Ref ref) { return has_many(ref); });
 }
 
 Journal::Ref Journal::last_of(unsigned database, Bytes key) const {
@@ -187,7 +270,9 @@ Journal::Ref Journal::add_place(Number number, const Write& write, Ref previous)
               .offset = static_cast<std::uint32_t>(write.raw.data() - section.bytes.data()),
               .begin = static_cast<std::uint32_t>(write.position - write.raw.size() - section.from),
               .previous = 0,
-              .other = 0};
+              .other = 0,
+              .kind = commuting_kind(write) & 3,
+              .alike = kAlikeMax};
   // In a bucket, 0 means that it is empty.
   if (static_cast<std::uint32_t>(end_ref()) == 0) places_.push_back(added);
   if (previous != 0) {
@@ -195,6 +280,9 @@ Journal::Ref Journal::add_place(Number number, const Write& write, Ref previous)
     const std::uint32_t further = place(previous).other;
     if (at(number_of(previous)).writer == section.writer)
       added.other = further != 0 && is_kept(previous - further) ? added.previous + further : 0;
+    const Number alike = number - number_of(previous) +
+                         (place(previous).kind == added.kind ? place(previous).alike : 0U);
+    added.alike = std::min<Number>(alike, kAlikeMax) & kAlikeMax;
   }
   places_.push_back(added);
   return end_ref() - 1;
@@ -216,27 +304,45 @@ Writes Journal::writes_from(Ref ref, unsigned database) const {
           section.from + place(ref).begin};
 }
 
-bool Journal::meets_unseen(Ref ref, unsigned database, const Author& by,
-                           std::vector<Writer> writers) const {
-  for (const Flush& flush : flushes_)
-    if (flush.empties(database) && !by.has_seen(dot_of(flush.ref))) return true;
-  while (!writers.empty() && place(ref).other != 0 && is_kept(ref -= place(ref).other)) {
-    const Dot dot = dot_of(ref);
-    if (!by.has_seen(dot)) return true;
-    std::erase(writers, dot.writer);  // it had seen the earlier ones, too
+bool Journal::has_many(Ref last) const {
+  constexpr int kMany = 256;
+  for (int left = kMany; left > 0; --left) {
+    if (!is_kept(last) || place(last).previous == 0) return false;
+    last -= place(last).previous;
   }
-  return false;
+  return true;
 }
 
-std::vector<Journal::Ref> Journal::chain(Ref last, Ref after, unsigned database) const {
+Journal::Unseen Journal::unseen_by(const Write& write, const Author& by, Ref last,
+                                   Number from) const {
+  for (auto flush = flushes_.rbegin(); flush != flushes_.rend() && is_within(flush->ref, from);
+       ++flush)
+    if (flush->empties(write.database) && !by.has_seen(dot_of(flush->ref))) return Unseen::other;
+  // With the last write of a writer it had seen the earlier ones.
+  for (Ref ref = last; is_within(ref, from); ref -= place(ref).other) {
+    if (!by.has_seen(dot_of(ref))) {
+      const bool are_alike = number_of(last) < from + place(last).alike;
+      return are_alike && place(last).kind != 0 && place(last).kind == commuting_kind(write)
+                 ? Unseen::commuting
+                 : Unseen::other;
+    }
+    if (place(ref).other == 0) break;
+  }
+  return Unseen::none;
+}
+
+std::vector<Journal::Ref> Journal::chain(Ref last, Ref after, Number from,
+                                         unsigned database) const {
   std::vector<Ref> refs;
-  for (Ref ref = last; ref > after && is_kept(ref); ref -= place(ref).previous) {
+  for (Ref ref = last; ref > after && is_within(ref, from); ref -= place(ref).previous) {
     refs.push_back(ref);
     if (place(ref).previous == 0) break;
   }
-  for (const Flush& flush : flushes_)
-    if (flush.ref > after && flush.empties(database)) refs.push_back(flush.ref);
-  std::ranges::sort(refs);
+  const std::size_t writes = refs.size();
+  for (auto flush = flushes_.rbegin();
+       flush != flushes_.rend() && flush->ref > after && is_within(flush->ref, from); ++flush)
+    if (flush->empties(database)) refs.push_back(flush->ref);
+  if (refs.size() > writes) std::ranges::sort(refs, std::greater());
   return refs;
 }
 

@@ -4,12 +4,13 @@
 // Vocabulary   Sections have *numbers*, which go on when the front is trimmed. A *ref* numbers a
 //              write in the index, once for each of its keys.
 // Cost         The index is made when it is first asked, so writes that no other site is concurrent
-//              with never enter it. It takes 20 bytes a write, and 8 to 21 a key.
+//              with never enter it. It takes 24 bytes a write, and 8 to 21 a key.
 // Threads      None.
 #pragma once
 
 #include <algorithm>
 #include <deque>
+#include <map>
 
 #include "base/hash.h"
 #include "protocols/active/section.h"
@@ -49,9 +50,20 @@ class Journal {
   const Section& append(Section section);
   // The last section ends with this write.
   void cut_last(const Write& write);
+  void drop_last();  // the index must not have it
   void trim_front();
   // Sections say nothing more of these slots. All refs and views end.
   void forget(const Slots& slots);
+
+  // From where on the journal matters to its last section. What comes before counts as if at rest.
+  struct Window {
+    Number unseen;   // its author had seen all sections before this one
+    Number context;  // and all before this one had been seen by the authors of the unseen ones
+  };
+  // `has`: all writes before that section.
+  Window window(const Progress& has) const;
+  // The last section that has one of these dots, or one before it.
+  Number last_with(const Seen& dots) const;
 
   // Indexes sections up to `end`, until about `bytes` of them are done; true if all are.
   bool index(Number end, std::size_t bytes = SIZE_MAX);
@@ -66,20 +78,23 @@ class Journal {
   Ref add(const Write& write, Bytes key) { return add(end() - 1, write, key); }
   Ref add_flush(const Write& write) { return add_flush(end() - 1, write); }
 
-  // What add() reads for these keys, and if so wanted their last writes.
-  void prefetch(const SomeKeys& keys, bool with_writes) const;
+  // What add() reads for these keys, and if so wanted their last writes. True if one has many.
+  bool prefetch(const SomeKeys& keys, bool with_writes) const;
   Ref last_of(unsigned database, Bytes key) const;
   bool has_writes(unsigned database, Bytes key) const {
     return last_of(database, key) != 0 || !flushes_.empty();
   }
   bool is_kept(Ref ref) const { return ref >= first_ref_; }
-  // Whether the key of `ref` has a write before it, or a flush, that its author had not seen.
-  // `writers`: all of which the author lacks anything.
-  bool meets_unseen(Ref ref, unsigned database, const Author& by,
-                    std::vector<Writer> writers) const;
-  // The writes to the key of `last` behind `after`, and the flushes between them, oldest first.
-  // Rarely, some are to another key.
-  std::vector<Ref> chain(Ref last, Ref after, unsigned database) const;
+
+  // These look at the writes to one key up to `last`, in the sections `from` on. Rarely, some are
+  // to another key.
+  bool has_many(Ref last) const;
+  enum class Unseen : std::uint8_t { none, commuting, other };
+  // What the author of `write` had not seen of them, and of the flushes.
+  Unseen unseen_by(const Write& write, const Author& by, Ref last, Number from) const;
+  // Those behind `after`, and the flushes between them, the latest first.
+  std::vector<Ref> chain(Ref last, Ref after, Number from, unsigned database) const;
+
   Number number_of(Ref ref) const;
   Writes writes_from(Ref ref, unsigned database) const;
 
@@ -89,6 +104,9 @@ class Journal {
     std::uint32_t begin;  // its position, less `from` of the section
     // How far back the write before it to its key is, and the last one of another writer; 0: none.
     std::uint32_t previous, other;
+    // Writes of one kind but 0 commute. All to its key in so many sections up to its own are of
+    // its kind; 0: an earlier one in its own section is not.
+    std::uint32_t kind : 2, alike : 30;
   };
   struct Bucket {
     std::uint32_t tag = 0, ref = 0;
@@ -104,6 +122,10 @@ class Journal {
   };
   static constexpr std::size_t kShards = 1024;  // one of them grows at a time
 
+  template <class Visit>
+  void for_each_lacked(const Section& section, const Progress& has, const Visit& visit) const;
+  Number first_beyond(Writer writer, Position position) const;
+  bool is_within(Ref ref, Number from) const { return is_kept(ref) && number_of(ref) >= from; }
   Ref add(Number number, const Write& write, Bytes key);
   Ref add_flush(Number number, const Write& write);
   Ref add_place(Number number, const Write& write, Ref previous);
@@ -117,6 +139,8 @@ class Journal {
 
   HashSecret secret_;
   std::deque<Section> sections_;
+  // The sections of each writer, with the furthest position of all up to there.
+  std::map<Writer, std::deque<std::pair<Position, Number>>> by_writer_;
   Number first_ = 0, indexed_ = 0;
   std::size_t bytes_ = 0, heap_bytes_ = 0, bucket_bytes_ = 0;
   std::deque<Place> places_;

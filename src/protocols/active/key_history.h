@@ -49,7 +49,7 @@ class KeyHistory {
   bool may_wait(const Edit& edit) const;
   void show(Block& out, Findings& found);
 
-  bool has_list() const { return list_ != nullptr; }
+  const ListHistory* list() const { return list_; }
 
  private:
   using Order = std::pair<Writer, Position>;

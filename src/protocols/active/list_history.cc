@@ -38,7 +38,89 @@ bool ListHistory::Piece::is_in(const Seen& view) const {
   return view.has(added) && std::ranges::none_of(removed, [&](auto& dot) { return view.has(dot); });
 }
 
+// ---- Folds.
+
+ListHistory::Piece ListHistory::Piece::split_off(std::size_t kept) {
+  Piece second{.added = added, .count = count - kept, .removed = removed, .is_shown = is_shown};
+  if (!values.empty()) {
+    second.values.assign(values.begin() + static_cast<std::ptrdiff_t>(kept), values.end());
+    values.resize(kept);
+  }
+  if (folded != nullptr) {
+    const bool is_near_head = kept * 2 <= count;
+    auto at = is_near_head ? folded->begin() : folded->end();
+    std::size_t begin = is_near_head ? 0 : count;
+    for (; is_near_head && begin + at->count <= kept; ++at) begin += at->count;
+    while (begin > kept) begin -= (--at)->count;
+    if (begin < kept) at = folded->insert(std::next(at), at->split_off(kept - begin));
+    second.folded = std::make_unique<std::list<Piece>>();
+    second.folded->splice(second.folded->end(), *folded, is_near_head ? folded->begin() : at,
+                          is_near_head ? at : folded->end());
+    if (is_near_head) folded.swap(second.folded);
+  }
+  count = kept;
+  return second;
+}
+
+// The piece, or those that are folded into it.
+void ListHistory::move_out(Place piece, std::list<Piece>& to, Place before) {
+  if (piece->folded == nullptr) return to.splice(before, pieces_, piece);
+  if (piece->count > 0 &&
+      (!piece->removed.empty() || piece->replaced.time != 0 || !piece->is_shown))
+    for (Piece& inner : *piece->folded) {
+      inner.removed = piece->removed;
+      inner.replaced = std::max(inner.replaced, piece->replaced);
+      inner.is_shown = piece->is_shown;
+      inner.values = piece->values;
+    }
+  to.splice(before, *piece->folded);
+  pieces_.erase(piece);
+}
+
+// Pieces that are gone stay apart: what was inserted behind them is not behind the piece before.
+void ListHistory::fold(const Seen& seen) {
+  forget_places();
+  folded_.add(seen);
+  Piece* into = nullptr;
+  for (auto next = pieces_.begin(); next != pieces_.end();) {
+    const Place piece = next++;
+    const bool stays = piece->removed.empty();
+    if (!seen.has(piece->added) || !seen.has(piece->replaced) || piece->is_in(seen) != stays ||
+        piece->is_shown != stays || !piece->values.empty() || piece->is_open) {
+      into = nullptr;
+      continue;
+    }
+    const std::size_t count = stays ? piece->count : 0;
+    if (into == nullptr || (into->count == 0) != (count == 0))
+      into = &*pieces_.insert(piece, {.folded = std::make_unique<std::list<Piece>>()});
+    into->count += count;
+    move_out(piece, *into->folded, into->folded->end());
+  }
+}
+
+void ListHistory::unfold() {
+  forget_places();
+  folded_ = {};
+  for (auto next = pieces_.begin(); next != pieces_.end();)
+    if (const Place piece = next++; piece->folded != nullptr) move_out(piece, pieces_, piece);
+}
+
+void ListHistory::forget_places() {
+  has_view_ = false;
+  view_.clear();
+  last_head_ = last_tail_ = std::nullopt;
+}
+
 // ---- The list as an author saw it.
+
+void ListHistory::change_viewer(const Seen& viewer) {
+  constexpr unsigned kViewersPerFold = 4;
+  has_view_ = false;
+  if (!viewer.has(folded_)) unfold();
+  recent_ = viewers_ == 0 ? viewer : recent_.common(viewer);
+  viewers_ = (viewers_ + 1) % kViewersPerFold;
+  if (viewers_ == 0) fold(recent_);
+}
 
 bool ListHistory::begin(const Author& by, bool is_shown) {
   if (taken_.has(by.dot)) return false;
@@ -46,7 +128,7 @@ bool ListHistory::begin(const Author& by, bool is_shown) {
   Seen viewer = taken_.common(*by.had);
   for (const Dot& dot : taken_.dots())
     if (dot.writer == by.dot.writer) viewer.add(dot);
-  has_view_ = has_view_ && viewer == viewer_;
+  if (viewer != viewer_) change_viewer(viewer);
   viewer_ = std::move(viewer);
   viewer_.add(by.dot);
   taken_.add(by.dot);
@@ -83,19 +165,9 @@ std::size_t ListHistory::split_view(std::size_t index) {
       begin -= view_[--number]->count;
   }
   if (begin == index) return number;
-  Piece& first = *view_[number];
-  const std::size_t kept = index - begin;
-  Piece second{.added = first.added,
-               .count = first.count - kept,
-               .removed = first.removed,
-               .is_shown = first.is_shown};
-  if (!first.values.empty()) {
-    second.values.assign(first.values.begin() + static_cast<std::ptrdiff_t>(kept),
-                         first.values.end());
-    first.values.resize(kept);
-  }
-  first.count = kept;
-  const Place added = pieces_.insert(std::next(view_[number]), std::move(second));
+  ++piece_count_;
+  const Place added =
+      pieces_.insert(std::next(view_[number]), view_[number]->split_off(index - begin));
   view_.insert(view_.begin() + static_cast<std::ptrdiff_t>(++number), added);
   return number;
 }
@@ -173,6 +245,7 @@ void ListHistory::add(Piece piece, std::size_t index, std::span<const Dot> beate
     before = end == End::head ? place_at_head(dot) : place_at_tail(dot);
   }
   view_length_ += piece.count;
+  ++piece_count_;
   const Place added = pieces_.insert(before, std::move(piece));
   view_.insert(view_.begin() + static_cast<std::ptrdiff_t>(number), added);
   if (end != End::none) (end == End::head ? last_head_ : last_tail_) = added;
@@ -319,9 +392,7 @@ void ListHistory::show(unsigned database, Bytes key, Block& out) {
 // A piece that is gone leaves an empty one: what was inserted behind it must not count as inserted
 // behind the piece before.
 bool ListHistory::rest(const Seen& seen) {
-  has_view_ = false;
-  view_ = {};
-  last_head_ = last_tail_ = std::nullopt;
+  unfold();
   const auto is_plain = [](const Piece& piece) {
     return piece.added.time == 0 && piece.removed.empty() && piece.replaced.time == 0;
   };
@@ -341,21 +412,31 @@ bool ListHistory::rest(const Seen& seen) {
     before.count = before.is_open ? 0 : before.count + piece->count;
     piece = pieces_.erase(piece);
   }
+  piece_count_ = pieces_.size();
+  taken_.raise_floor(seen.floor());
   return !seen.has(taken_);
 }
 
 void ListHistory::pack(Packer& out) const {
+  std::size_t count = 0;
+  for (const Piece& piece : pieces_) count += piece.folded != nullptr ? piece.folded->size() : 1;
   taken_.pack(out);
-  out.number(pieces_.size());
-  for (const Piece& piece : pieces_) {
+  out.number(count);
+  const auto pack_piece = [&](const Piece& piece, const Piece& fold) {
+    const std::vector<Dot>& removed = fold.count > 0 ? fold.removed : piece.removed;
     piece.added.pack(out);
-    piece.replaced.pack(out);
+    std::max(piece.replaced, fold.replaced).pack(out);
     out.number(piece.count);
     out.number(static_cast<std::uint64_t>(piece.pushed));
     out.number(piece.is_open ? 1 : 0);
-    out.number(piece.removed.size());
-    for (const Dot& dot : piece.removed) dot.pack(out);
-  }
+    out.number(removed.size());
+    for (const Dot& dot : removed) dot.pack(out);
+  };
+  for (const Piece& piece : pieces_)
+    if (piece.folded == nullptr)
+      pack_piece(piece, piece);
+    else
+      for (const Piece& inner : *piece.folded) pack_piece(inner, piece);
 }
 
 void ListHistory::unpack(Unpacker& in) {
@@ -371,6 +452,7 @@ void ListHistory::unpack(Unpacker& in) {
     for (std::size_t dots = in.count(); dots > 0; --dots) piece.removed.push_back(Dot::unpack(in));
     piece.is_shown = piece.removed.empty();
   }
+  piece_count_ = pieces_.size();
 }
 
 }  // namespace banyan::active

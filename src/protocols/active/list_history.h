@@ -6,7 +6,8 @@
 //              rest is one piece. Pushes stand in the order of their times; an inserted element
 //              stands behind the one before it, and behind later ones that were inserted there.
 // Cost         A write at an end is O(1) after one of the same author. Otherwise it is O(pieces),
-//              as show() is.
+//              as show() is. So pieces that the recent authors have all seen are *folded* into one,
+//              until an author comes that has not.
 // Threads      None.
 // Failure      Places that the list does not have are passed over.
 #pragma once
@@ -34,7 +35,8 @@ class ListHistory {
   void remove_if(const Author& by, const std::function<bool(const Dot& added)>& is_removed);
 
   bool has_new_elements() const;
-  std::size_t size() const { return pieces_.size(); }
+  const Seen& taken() const { return taken_; }
+  std::size_t memory_bytes() const { return piece_count_ * (sizeof(Piece) + 48); }
   // Makes the list in the keyspace, or its absence, what the history says.
   void show(unsigned database, Bytes key, Block& out);
   void hide();  // the key has another type
@@ -55,8 +57,11 @@ class ListHistory {
     Dot replaced{};               // by LSET
     bool is_shown = true;         // the keyspace has it
     std::vector<Bytes> values{};  // that the keyspace lacks
+    // All of them are gone, and its count is 0; or none is, and they share what happens to it.
+    std::unique_ptr<std::list<Piece>> folded{};
 
     bool is_in(const Seen& view) const;
+    Piece split_off(std::size_t kept);
   };
   using Place = std::list<Piece>::iterator;
 
@@ -68,9 +73,17 @@ class ListHistory {
   std::size_t remove(std::size_t index, std::size_t count, const Dot& dot);
   void remove(Piece& piece, const Dot& dot) const;
   void close(std::size_t length);
+  void change_viewer(const Seen& viewer);
+  void fold(const Seen& seen);
+  void unfold();
+  void move_out(Place piece, std::list<Piece>& to, Place before);
+  void forget_places();
 
   std::list<Piece> pieces_;
+  std::size_t piece_count_ = 1;  // with the folded ones
   Seen taken_;
+  Seen folded_, recent_;  // what all authors have seen since the last fold
+  unsigned viewers_ = 0;  // since then
   bool is_shown_ = true;  // the present write
   // The pieces that the last author saw, how many elements these have, and what it had of taken_.
   std::deque<Place> view_;

@@ -11,46 +11,14 @@ namespace banyan::active {
 
 namespace {
 
-// A shorter history is read again when it is needed.
-constexpr std::size_t kKeptWritesMin = 8;
-
-Author author_of(const Section& section, const Write& write, Bytes key) {
-  const Seen* const had = section.had->is_one_span_of_all() ? &section.had->spans()[0].seen
-                                                            : section.had->at(store::slot_of(key));
-  return {&section, had, {section.time, section.writer, write.position}};
-}
-
-// What a write does to a key; there may be several, as in MSET a 1 a 2.
-std::vector<Edit> edits_of(const Write& write, Bytes key) {
-  if (write.is_flush()) return {{.action = Edit::Action::remove_key, .key = key}};
-  std::vector<Edit> edits;
-  const Write::Keys keys = write.keys();
-  for (std::size_t i = keys.first; i != 0 && i < write.words.size(); i += keys.step)
-    if (write.words[i] == key) edits.push_back(read_edit(write, i));
-  std::erase_if(edits, [](const Edit& edit) { return edit.action == Edit::Action::none; });
-  return edits;
-}
-
-std::vector<Writer> writers_lacked(const Section& section, const Progress& progress) {
-  std::vector<Writer> writers;
-  (void)section.had->map(progress, [&](Seen& had, const Seen& ours) {
-    for (const Dot& dot : ours.dots())
-      if (dot.writer != section.writer && !had.has(dot) &&
-          std::ranges::count(writers, dot.writer) == 0)
-        writers.push_back(dot.writer);
-    return false;
-  });
-  return writers;
-}
-
 bool is_plain_set(const Write& write) { return write.name == short_name("set") && !write.note; }
 
 // The usual conflict needs no history: among SETs alone the latest counts. Whether that is the one
 // at `ref`; none if the key has other writes.
 std::optional<bool> is_latest_set(const Journal& journal, const Write& write, Journal::Ref ref,
-                                  const Author& by, Block* out) {
-  const std::vector<Journal::Ref> refs = journal.chain(ref, 0, write.database);
-  if (refs.size() >= kKeptWritesMin || by.had == nullptr) return std::nullopt;
+                                  Journal::Number from, const Author& by, Block* out) {
+  const std::vector<Journal::Ref> refs = journal.chain(ref, 0, from, write.database);
+  if (refs.size() >= Histories::kWritesMin || by.had == nullptr) return std::nullopt;
   Dot latest;
   Bytes value, site;
   for (const Journal::Ref each : refs) {
@@ -114,18 +82,18 @@ std::string repair_command(const store::Entry& entry, Bytes cell) {
 
 Merge::Taken Merge::take_last(const Progress& had, Block* out) {
   const Section& section = journal_.sections().back();
-  Run run{section, out, writers_lacked(section, had)};
+  const Journal::Window window = journal_.window(had);
+  Run run{section, out, window, window.unseen < journal_.end() - 1};
   run.taken.last_database = section.database;
-  const bool has_all_slots = had.without(*section.had).empty();
-  const bool is_indexed =
-      !run.writers.empty() || !waiting_.empty() || !section.had->is_one_span_of_all();
+  const bool is_indexed = run.lacks || !waiting_.empty() || !section.had->is_one_span_of_all();
   if (!is_indexed && out == nullptr) return run.taken;
+  find_some_keys(section, some_keys_);
   if (is_indexed) {
     (void)journal_.index(journal_.end() - 1);
+    if (journal_.prefetch(some_keys_, run.lacks) && read_ahead(run)) return {.is_busy = true};
     journal_.take_over_last();
   }
-  find_some_keys(section, some_keys_);
-  if (is_indexed) journal_.prefetch(some_keys_, true);
+  may_read_ahead_ = true;
   if (out != nullptr) out->data().prefetch(some_keys_);
   // As long as all runs as it is, the section itself will stand in the log.
   const char* const begin = section.bytes.data();
@@ -133,19 +101,17 @@ Merge::Taken Merge::take_last(const Progress& had, Block* out) {
   while (const Write* const write = writes.next()) {
     std::optional<Block> outcome;
     if (out != nullptr) run.out = &outcome.emplace(out->data());
-    bool is_plain = true;
-    if (is_indexed && write->is_flush()) {
-      take_flush(*write, journal_.add_flush(*write), has_all_slots, run);
-      is_plain = false;
-    } else if (write->name == short_name("function") && out != nullptr && !run.writers.empty()) {
+    Way way = Way::done;
+    if (is_indexed && write->is_flush())
+      take_flush(*write, journal_.add_flush(*write), had.without(*section.had).empty(), run);
+    else if (write->name == short_name("function") && out != nullptr && run.lacks)
       take_function(*write, run);
-      is_plain = false;
-    } else if (is_indexed) {
-      is_plain = take(*write, run);
-    }
+    else
+      way = is_indexed ? take(*write, run) : Way::as_it_is;
     if (out == nullptr) continue;
     const bool has_run =
-        is_plain && is_obeyed(*write) && out->data().run(write->database, write->words);
+        way != Way::done && is_obeyed(*write) && out->data().run(write->database, write->words);
+    if (!has_run && way == Way::as_it_is_or_merged) merge(*write, run);
     if (!has_run && std::exchange(run.taken.is_verbatim, false))
       out->add(section.database, Bytes(begin, write->raw.data()), write->database);
     if (has_run && !run.taken.is_verbatim) out->add(write->database, write->raw, write->database);
@@ -158,143 +124,120 @@ Merge::Taken Merge::take_last(const Progress& had, Block* out) {
   return run.taken;
 }
 
-// True: nothing was done, since it can run as it is.
-bool Merge::take(const Write& write, Run& run) {
+// A section is merged in one step, so long histories are read before. True if more is left.
+bool Merge::read_ahead(const Run& run) {
+  constexpr std::size_t kWritesAtOnce = 512;
+  if (run.out == nullptr || !may_read_ahead_) return false;
+  Writes writes(run.section);
+  while (const Write* const write = writes.next()) {
+    const std::size_t word = write->is_message() ? 0 : write->keys().first;
+    if (word == 0) continue;
+    const KeyName name{write->database, write->words[word]};
+    if (waiting_.contains(name)) continue;
+    const Author by = author_of(run.section, *write, name.second);
+    const Journal::Ref last = journal_.last_of(name.first, name.second);
+    const Histories::Need need{
+        .from = run.window.context, .list = is_list_write(*write), .data = &run.out->data()};
+    if (by.had != nullptr &&
+        journal_.unseen_by(*write, by, last, run.window.unseen) == Journal::Unseen::other &&
+        (histories_.has(name) || journal_.has_many(last)) &&
+        !histories_.read(name, need, kWritesAtOnce))
+      return true;
+  }
+  return false;
+}
+
+Merge::Way Merge::take(const Write& write, Run& run) {
+  using Unseen = Journal::Unseen;
   const Write::Keys keys = write.is_message() ? Write::Keys() : write.keys();
-  if (keys.first == 0) return true;
+  if (keys.first == 0) return Way::as_it_is;
   // The keys of one command may lie in slots of several nodes.
-  bool is_plain =
+  const bool is_ours =
       keys.first + keys.step >= write.words.size() || run.section.had->is_one_span_of_all();
+  Unseen unseen = is_ours ? Unseen::none : Unseen::other;
   refs_.clear();
   for (std::size_t i = keys.first; i < write.words.size(); i += keys.step) {
     const Bytes key = write.words[i];
     refs_.push_back(journal_.add(write, key));
-    if (!is_plain || (run.writers.empty() && waiting_.empty())) continue;
+    if (unseen != Unseen::none || (!run.lacks && waiting_.empty())) continue;
     const Author by = author_of(run.section, write, key);
-    is_plain = by.had != nullptr &&
-               !journal_.meets_unseen(refs_.back(), write.database, by, run.writers) &&
-               (waiting_.empty() || !waiting_.contains({write.database, std::string(key)}));
+    const bool waits = !waiting_.empty() && waiting_.contains({write.database, std::string(key)});
+    unseen = by.had == nullptr || waits
+                 ? Unseen::other
+                 : journal_.unseen_by(write, by, refs_.back(), run.window.unseen);
   }
-  if (is_plain) return true;
+  if (unseen == Unseen::none) return Way::as_it_is;
+  if (unseen == Unseen::commuting) return Way::as_it_is_or_merged;  // a sum may overflow
   if (is_plain_set(write) && write.words.size() >= 3 &&
-      (histories_.empty() || !histories_.contains({write.database, std::string(write.words[1])})))
-    if (const auto wins = is_latest_set(journal_, write, refs_[0],
+      !histories_.has({write.database, std::string(write.words[1])}))
+    if (const auto wins = is_latest_set(journal_, write, refs_[0], run.window.context,
                                         author_of(run.section, write, write.words[1]), run.out))
-      return *wins;
+      return *wins ? Way::as_it_is : Way::done;
+  merge(write, run);
+  return Way::done;
+}
+
+void Merge::merge(const Write& write, Run& run) {
+  const Write::Keys keys = write.keys();
   for (std::size_t i = keys.first, number = 0; i < write.words.size(); i += keys.step, ++number)
     if (const Edit edit = read_edit(write, i); edit.action != Edit::Action::none)
       merge(write, edit, refs_[number], run);
-  return false;
 }
 
 void Merge::merge(const Write& write, const Edit& edit, Journal::Ref ref, Run& run) {
   const Author by = author_of(run.section, write, edit.key);
   if (by.had == nullptr) return;
   const KeyName name{write.database, edit.key};
-  const bool needs_list = edit.type == Type::list;
-  if (waiting_.contains(name) &&
-      (edit.is_expiry || (needs_list && !histories_.at(name).history.has_list())))
-    show(name, histories_.at(name).history, *run.out, run.taken.answers);
-  Kept& kept = history_of(name, ref, needs_list, run.out);
+  const Histories::Need need{run.window.context, ref, edit.type == Type::list,
+                             run.out != nullptr ? &run.out->data() : nullptr};
+  if (waiting_.contains(name) && (edit.is_expiry || !histories_.serves(name, need)))
+    show(name, *run.out, run.taken.answers);
+  (void)histories_.read(name, need);
+  const KeyHistory& history = histories_.at(name);
   Findings found;
   std::string answer;
   if (edit.is_expiry && run.out != nullptr)
-    answer = kept.history.answer_to_expiry(edit, by, run.out->data());
-  kept.history.take(write, edit, by, run.out == nullptr, found);
-  count(kept, ref, write);
-  kept.last_dot = by.dot;
+    answer = history.answer_to_expiry(edit, by, run.out->data());
+  histories_.take(name, need, write, edit, by, found);
   note(name, found, run.out, run.taken.answers);
-  if (run.out != nullptr && kept.history.may_wait(edit)) {
-    waiting_.insert(name);
-    return;
-  }
-  if (run.out != nullptr) show(name, kept.history, *run.out, run.taken.answers);
+  if (run.out == nullptr) return histories_.release(name);
+  if (history.may_wait(edit)) return void(waiting_.insert(name));
+  show(name, *run.out, run.taken.answers);
   if (!answer.empty()) run.taken.answers.emplace_back(name.first, std::move(answer));
-  if (kept.writes < kKeptWritesMin) drop(name);
 }
 
-void Merge::count(Kept& kept, Journal::Ref ref, const Write& write) {
-  constexpr std::size_t kCellBytes = 400;  // rather too many than too few
-  const std::size_t bytes = kCellBytes * (std::max<std::size_t>(write.words.size(), 3) - 2);
-  if (kept.first == 0) kept.first = ref;
-  kept.last = ref;
-  ++kept.writes;
-  kept.bytes += bytes;
-  history_bytes_ += bytes;
-}
-
-void Merge::drop(const KeyName& name) {
-  if (const auto dropped = histories_.extract(name)) history_bytes_ -= dropped.mapped().bytes;
-}
-
-// Up to date with the writes before `before`.
-Merge::Kept& Merge::history_of(const KeyName& name, Journal::Ref before, bool needs_list,
-                               Block* out) {
-  const auto& [database, key] = name;
-  auto found = histories_.find(name);
-  const Journal::Ref after = found != histories_.end() ? found->second.last : 0;
-  std::vector<Journal::Ref> refs = journal_.chain(journal_.last_of(database, key), after, database);
-  std::erase_if(refs, [&](Journal::Ref ref) { return ref >= before; });
-  const bool has_list = found != histories_.end() && found->second.history.has_list();
-  for (auto ref = refs.begin(); ref != refs.end() && !needs_list && !has_list; ++ref)
-    needs_list = is_list_write(*journal_.writes_from(*ref, database).next());
-  if (found != histories_.end() &&
-      ((needs_list && !has_list) || (out != nullptr && !found->second.knows_keyspace))) {
-    drop(name);
-    return history_of(name, before, needs_list || has_list, out);
-  }
-  if (found == histories_.end()) {
-    ListHistory* const list =
-        needs_list || state_.lists.contains(name) ? &state_.lists[name] : nullptr;
-    found = histories_.emplace(name, Kept{KeyHistory(database, key, site_, list)}).first;
-  }
-  Kept& kept = found->second;
-  const store::Entry* const entry = out != nullptr ? out->data().find(database, key) : nullptr;
-  kept.history.set_shown_type(entry != nullptr ? std::optional(type_of(*entry)) : std::nullopt);
-  kept.knows_keyspace = kept.knows_keyspace || out != nullptr;
-  Findings earlier;
-  for (const Journal::Ref ref : refs) {
-    Writes writes = journal_.writes_from(ref, database);
-    const Write& write = *writes.next();
-    const Author by = author_of(journal_.at(journal_.number_of(ref)), write, key);
-    count(kept, ref, write);
-    if (by.had == nullptr || by.dot == kept.last_dot) continue;
-    kept.last_dot = by.dot;
-    for (const Edit& edit : edits_of(write, key)) kept.history.take(write, edit, by, true, earlier);
-  }
-  return kept;
-}
-
-void Merge::show(const KeyName& name, KeyHistory& history, Block& out, Answers& answers) {
+void Merge::show(const KeyName& name, Block& out, Answers& answers) {
   Findings found;
-  history.show(out, found);
+  histories_.at(name).show(out, found);
   note(name, found, &out, answers);
+  histories_.release(name);
   waiting_.erase(name);
 }
 
 void Merge::note(const KeyName& name, Findings& found, Block* out, Answers& answers) {
-  for (std::string& cell : found.repairs) state_.repairs.insert({name, std::move(cell)});
-  if (found.repairs_deadline) state_.repairs.insert({name, std::nullopt});
+  for (std::string& cell : found.repairs) repairs_.insert({name, std::move(cell)});
+  if (found.repairs_deadline) repairs_.insert({name, std::nullopt});
   if (!found.answer.empty()) answers.emplace_back(name.first, std::move(found.answer));
   for (Conflict& conflict : found.conflicts) out->data().on_conflict(std::move(conflict));
 }
 
 void Merge::finish(Block& out, Answers& answers) {
-  for (const KeyName& name : std::exchange(waiting_, {}))
-    show(name, histories_.at(name).history, out, answers);
+  for (const KeyName& name : std::exchange(waiting_, {})) show(name, out, answers);
 }
 
 std::size_t Merge::waiting_size() const {
   std::size_t size = 0;
-  for (const KeyName& name : waiting_) size += histories_.at(name).writes;
+  for (const KeyName& name : waiting_) size += histories_.length(name);
   return size;
 }
 
 // ---- FLUSHDB and FLUSHALL: a removal of each key.
 
-std::set<KeyName> Merge::unseen_keys(const Write& flush, const Section& section) const {
+std::set<KeyName> Merge::unseen_keys(const Write& flush, const Run& run) const {
+  const Section& section = run.section;
   std::set<KeyName> names;
-  for (const Section& other : journal_.sections()) {
+  for (Journal::Number number = run.window.unseen; number < journal_.end(); ++number) {
+    const Section& other = journal_.at(number);
     if (other.writer == section.writer || other.lacking_in(*section.had).only(*section.had).empty())
       continue;
     Writes writes(other);
@@ -311,7 +254,7 @@ std::set<KeyName> Merge::unseen_keys(const Write& flush, const Section& section)
 
 void Merge::take_flush(const Write& write, Journal::Ref ref, bool has_all_slots, Run& run) {
   if (run.out != nullptr) finish(*run.out, run.taken.answers);
-  const std::set<KeyName> unseen = unseen_keys(write, run.section);
+  const std::set<KeyName> unseen = unseen_keys(write, run);
   Write in_database = write;
   for (const auto& [database, key] : unseen) {
     in_database.database = database;
@@ -365,8 +308,8 @@ void Merge::take_function(const Write& write, Run& run) {
 
 void Merge::write_repairs(Data& data, std::size_t bytes) {
   Block out(data);
-  for (std::size_t written = 0; !state_.repairs.empty() && written < bytes;) {
-    const auto [name, cell] = std::move(state_.repairs.extract(state_.repairs.begin()).value());
+  for (std::size_t written = 0; !repairs_.empty() && written < bytes;) {
+    const auto [name, cell] = std::move(repairs_.extract(repairs_.begin()).value());
     const auto& [database, key] = name;
     const store::Entry* const entry = data.find(database, key);
     if (entry == nullptr) continue;
@@ -382,49 +325,30 @@ void Merge::write_repairs(Data& data, std::size_t bytes) {
   out.commit();
 }
 
-void Merge::before_trim() {
-  if (state_.lists.empty()) return;
-  (void)journal_.index(journal_.end());
-  for (const auto& [name, list] : state_.lists) (void)history_of(name, UINT64_MAX, true, nullptr);
-}
-
 void Merge::after_trim(const Progress& trimmed) {
-  std::erase_if(histories_, [&](const auto& each) {
-    const bool stays = journal_.is_kept(each.second.first);
-    if (!stays) history_bytes_ -= each.second.bytes;
-    return !stays;
-  });
-  for (auto list = state_.lists.begin(); list != state_.lists.end();) {
-    const Seen* const seen = trimmed.at(store::slot_of(list->first.second));
-    const bool stays = seen == nullptr || list->second.rest(*seen);
-    if (!stays) drop(list->first);
-    list = stays ? std::next(list) : state_.lists.erase(list);
-  }
+  repairs_.clear();  // the primary has written them
+  may_read_ahead_ = histories_.after_trim(trimmed) && may_read_ahead_;
 }
 
 void Merge::replace(const Slots& slots, MergeState state) {
-  const auto is_in = [&](const KeyName& name) {
-    return slots.at(store::slot_of(name.second)) != nullptr;
-  };
-  histories_.clear();
-  history_bytes_ = 0;
-  std::erase_if(state_.lists, [&](const auto& list) { return is_in(list.first); });
-  std::erase_if(state_.repairs, [&](const MergeState::Repair& each) { return is_in(each.key); });
-  state_.lists.merge(state.lists);
-  state_.repairs.merge(state.repairs);
+  histories_.replace(slots, std::move(state.lists));
+  std::erase_if(repairs_, [&](const MergeState::Repair& each) {
+    return slots.at(store::slot_of(each.key.second)) != nullptr;
+  });
+  repairs_.merge(state.repairs);
 }
 
-void MergeState::pack(Packer& out, const Slots& slots) const {
+void Merge::pack(Packer& out, const Slots& slots) const {
   const auto pack_name = [&](const KeyName& name) {
     if (slots.at(store::slot_of(name.second)) == nullptr) return false;
     out.number(name.first + 1);
     out.text(name.second);
     return true;
   };
-  for (const auto& [name, list] : lists)
+  for (const auto& [name, list] : histories_.lists())
     if (pack_name(name)) list.pack(out);
   out.number(0);
-  for (const Repair& repair : repairs) {
+  for (const MergeState::Repair& repair : repairs_) {
     if (!pack_name(repair.key)) continue;
     out.number(repair.cell ? 1 : 0);
     out.text(repair.cell.value_or(""));

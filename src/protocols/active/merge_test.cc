@@ -34,6 +34,7 @@ constexpr Story kStories[] = {
     {"", "SET k a", "SET k b", "k: b"},
     {"SET k 1", "INCRBY k 2", "INCRBY k 4", "k: 7"},
     {"SET k 1", "INCR k", "SET k 100", "k: 101"},
+    {"SET k 9223372036854775800", "INCRBY k 5", "INCRBY k 6", "k: 9223372036854775811"},
     {"SET k 7", "GETSET k 0", "INCR k", "k: 1"},
     {"SET k 7", "DEL k", "INCR k", "k: 1"},
     {"SET k 7", "SET k text", "INCR k", "k: text"},
@@ -179,8 +180,9 @@ TEST(Merge, what_is_lost_is_told) {
 
 // ---- Random histories.
 
-// What happened, if the sites do not agree.
-std::string disagreement(TestSites& sites, std::uint64_t seed, unsigned family, int steps) {
+// What happened, if the sites do not agree. The last one is cut off for `cut` of 100 steps.
+std::string disagreement(TestSites& sites, std::uint64_t seed, unsigned family, int steps,
+                         int cut = 0) {
   Rng rng(seed);
   for (TestSite& site : sites) {
     site.start();
@@ -199,6 +201,8 @@ std::string disagreement(TestSites& sites, std::uint64_t seed, unsigned family, 
       (void)site.call(words);
       story += fmt::format("{}: {}", number, fmt::join(words, " "));
     } else if (what < writes + (20 - writes) * 2 / 3) {
+      if (std::max(number, other) == sites.size() - 1 && std::abs(step * 200 / steps - 100) < cut)
+        continue;
       story += fmt::format("{} takes of {}", number, other);
       (void)site.take(sites[other], rng.chance(0.5) ? SIZE_MAX : rng.below(3) + 1);
       if (site.verdict != Site::Verdict::taken) return story + " and cannot";
@@ -229,6 +233,60 @@ TEST(Merge, sites_agree_whatever_they_wrote) {
       EXPECT_TRUE(story.empty()) << count << " sites:\n" << story;
     }
   }
+}
+
+TEST(Merge, sites_agree_when_one_returns_to_a_long_history) {
+  const std::uint64_t seeds = seeds_for_test(std::getenv("BANYAN_SOAK") ? 300 : 2);
+  TestSites sites(3);
+  for (unsigned family = 0; family < kTestFamilies; ++family)
+    for (std::uint64_t seed = 1; seed <= seeds; ++seed)
+      for (const int steps : {100, 200, 1500})
+        ASSERT_EQ(disagreement(sites, seed, family, steps, 80), "");
+}
+
+// ---- Keys with many writes.
+
+std::size_t history_bytes(TestSite& site) {
+  return site.site().memory_bytes() - site.site().journal().memory_bytes();
+}
+
+TEST(Merge, sums_and_added_members_need_no_history) {
+  TestSites sites(2);
+  for (std::size_t i = 0; i < 600; ++i)
+    call_all(sites, i % 2, fmt::format("INCR n; HINCRBY h f 1; SADD s {}", i % 3));
+  sites.exchange();
+  for (TestSite& site : sites) {
+    EXPECT_EQ(shown(site), "h: f=600; n: 600; s: 0 1 2");
+    EXPECT_EQ(history_bytes(site), 0U);
+  }
+}
+
+TEST(Merge, a_long_history_is_read_in_steps_while_clients_go_on) {
+  TestSites sites(2);
+  for (std::size_t i = 0; i < 3000; ++i) call_all(sites, 0, "INCR k");
+  call_all(sites, 1, "SET k 10000");
+  int steps = 0;
+  for (auto verdict = Site::Verdict::busy; verdict == Site::Verdict::busy; ++steps) {
+    call_all(sites, 0, "INCR k");
+    Block out(sites[0]);
+    verdict = sites[0].site().take(sites[1].site().journal().sections().back(), Slots::all(), out);
+    sites[0].site().finish(out);
+  }
+  EXPECT_GT(steps, 3);
+  ASSERT_TRUE(sites.settle());
+  for (TestSite& site : sites) EXPECT_EQ(shown(site), fmt::format("k: {}", 13000 + steps));
+}
+
+TEST(Merge, histories_stay_short_while_a_third_site_is_away) {
+  TestSites sites(3);
+  call_all(sites, 2, "HSET k f away g away");
+  for (int i = 0; i < 1000; ++i) {
+    for (const std::size_t site : {0U, 1U}) call_all(sites, site, fmt::format("HSET k f {}", i));
+    for (const std::size_t site : {0U, 1U}) (void)sites[site].take(sites[1 - site]);
+    ASSERT_LT(history_bytes(sites[0]), 250'000U);
+  }
+  ASSERT_TRUE(sites.settle());
+  for (TestSite& site : sites) EXPECT_EQ(shown(site), "k: f=999 g=away");
 }
 
 // ---- All short histories.

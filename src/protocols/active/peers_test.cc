@@ -92,6 +92,37 @@ TEST(Rest, writers_of_the_past_are_forgotten) {
   EXPECT_EQ(sites[1].content(), (Keys{{"k", "40"}}));
 }
 
+TEST(Rest, writers_stay_few_when_a_node_keeps_restarting_and_a_clock_was_ahead) {
+  TestSites sites(2);
+  sites[1].clock() += 100'000'000;
+  write_all(sites, 1, {{"INCR", "k"}});
+  sites[1].clock() -= 100'000'000;
+  for (int i = 0; i < 100; ++i) {
+    sites[0].fail_over();
+    write_all(sites, 0, {{"INCR", "k"}});
+    ASSERT_TRUE(sites.settle());
+    sites.advance(10'000);
+    ASSERT_LE(sites[1].site().has().spans()[0].seen.dots().size(), 20U);
+  }
+  EXPECT_EQ(sites[1].content(), (Keys{{"k", "101"}}));
+}
+
+TEST(Sections, the_later_write_wins_though_a_clock_was_ahead) {
+  TestSites sites(2);
+  sites[1].clock() += 100'000'000;
+  write_all(sites, 1, {{"SET", "k", "ahead"}});
+  sites[1].clock() -= 100'000'000;
+  write_all(sites, 1, {{"SET", "k", "right"}});
+  ASSERT_TRUE(sites.settle());
+  for (const std::size_t later : {0U, 1U}) {
+    write_all(sites, 1 - later, {{"SET", "k", "earlier"}});
+    sites.advance(100);
+    write_all(sites, later, {{"SET", "k", "later"}});
+    ASSERT_TRUE(sites.settle());
+    EXPECT_EQ(sites[0].content(), (Keys{{"k", "later"}}));
+  }
+}
+
 TEST(Sections, one_is_not_taken_before_what_its_writer_had_seen) {
   TestSites sites(3);
   write_all(sites, 0, {{"SET", "k", "a"}});

@@ -1,7 +1,5 @@
 #include "protocols/active/progress.h"
 
-#include <algorithm>
-
 #include "base/check.h"
 
 namespace banyan::active {

@@ -10,6 +10,7 @@
 // Threads      None; values.
 #pragma once
 
+#include <algorithm>
 #include <functional>
 #include <optional>
 #include <vector>
@@ -41,9 +42,8 @@ struct Dot {
 class Seen {
  public:
   Position of(Writer writer) const {
-    for (const Dot& dot : dots_)
-      if (dot.writer == writer) return dot.position;
-    return 0;
+    const auto at = std::ranges::lower_bound(dots_, writer, {}, &Dot::writer);
+    return at != dots_.end() && at->writer == writer ? at->position : 0;
   }
   bool has(const Dot& dot) const { return dot.position <= of(dot.writer) || dot.time <= floor_; }
   bool has(const Seen& other) const;

@@ -11,6 +11,7 @@ namespace {
 constexpr std::uint64_t kFormat = 1;
 // Another site merges a section in one piece.
 constexpr std::size_t kSectionBytes = 4096;
+constexpr Time kClockStepMax = 60'000 * kTimePerMs;  // more may be a jump of the wall clock
 
 std::set<std::string> unpack_names(Unpacker& in) {
   std::set<std::string> names;
@@ -96,7 +97,9 @@ void Site::read_stamp(Bytes text) {
   const auto writer = parse_unsigned(text.substr(0, colon));
   const auto ms = parse_unsigned(text.substr(std::min(colon + 1, text.size())));
   if (!writer || !ms) return;
-  stamp_ = std::min<std::uint64_t>(*ms, std::uint64_t{1} << 48) * kTimePerMs;
+  const Time before = std::exchange(stamp_, std::min<Time>(*ms, Time{1} << 48) * kTimePerMs);
+  // A time that is ahead of the wall clock must not stand still until that has caught up.
+  if (clock_ > stamp_ && stamp_ > before) clock_ += std::min(stamp_ - before, kClockStepMax) / 2;
   if (std::exchange(writer_, *writer) == *writer) return;
   position_ = own_database_ = 0;
   has_seen_more_ = true;
@@ -170,8 +173,6 @@ void Site::read_merged(Unpacker in, Bytes behind) {
 void Site::read_trim(Unpacker in) {
   const Progress to = Progress::unpack(in), stable = Progress::unpack(in);
   if (!in.is_good()) return;
-  merge_.state().repairs.clear();  // the primary has written them
-  merge_.before_trim();
   while (!journal_.empty() && journal_.sections().front().is_in(to)) {
     const Section& section = journal_.sections().front();
     if (!section.is_in(stable)) traces_.add(section);
@@ -217,7 +218,7 @@ std::string Site::pack(const Slots& slots) const {
     section.narrowed(slots).pack(out);
   }
   out.number(0);
-  merge_.state().pack(out, slots);
+  merge_.pack(out, slots);
   traces_.pack(out, slots);
   return std::move(out.bytes);
 }

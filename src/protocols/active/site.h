@@ -40,11 +40,13 @@ class Site {
   const Journal& journal() const { return journal_; }
   const Traces& traces() const { return traces_; }
   bool is_at_rest() const {
-    return journal_.empty() && merge_.state().repairs.empty() && rested_ == trimmed_;
+    return journal_.empty() && !merge_.has_repairs() && rested_ == trimmed_;
   }
   std::size_t memory_bytes() const {
     return journal_.memory_bytes() + merge_.memory_bytes() + traces_.memory_bytes();
   }
+  // The wall clock, or the time of the site that is furthest ahead of it.
+  Time time_at(UnixMs now) const { return std::max(clock_, static_cast<Time>(now) * kTimePerMs); }
   Dot last_own() const { return {own_time_, writer_, position_}; }
 
   // ---- From the log. `entries`: whole ones.
@@ -69,6 +71,7 @@ class Site {
 
   enum class Verdict : std::uint8_t {
     taken,    // or it was here already
+    busy,     // it has read some of a long history that this one needs: call again
     early,    // this site lacks something that comes before it
     too_old,  // its writer had not seen all that is trimmed here
   };
@@ -87,7 +90,7 @@ class Site {
   void add_own(Bytes raw, std::size_t bytes_left);
   void end_own();
   void add_last();
-  Position take_part(Section part, Block& out);
+  std::optional<Position> take_part(Section part, Block& out);
   void finish(Block& out, Merge::Answers answers);
 
   const std::string name_;

@@ -76,7 +76,9 @@ class TestSite final : public Data {
       Packer packed;
       section.pack(packed);
       Unpacker in(packed.bytes);
-      verdict = site_->take(Section::unpack(in), Slots::all(), out);
+      const Section sent = Section::unpack(in);
+      do verdict = site_->take(sent, Slots::all(), out);
+      while (verdict == Site::Verdict::busy);
       if (verdict != Site::Verdict::taken) break;
     }
     site_->finish(out);

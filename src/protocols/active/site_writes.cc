@@ -8,6 +8,11 @@ namespace {
 // A write that is so much older than one at rest will not come any more, not even from a primary
 // that was replaced without knowing it. Nodes agree on multiples of it, so their spans can join.
 constexpr Time kFloorStep = 600'000 * kTimePerMs;
+// Each section names all writers above the floor. While nodes keep restarting, the step is shorter.
+constexpr Time kFloorStepMin = kFloorStep / 16;
+constexpr std::ptrdiff_t kWritersMax = 16;
+
+Time floor_below(Time time, Time step) { return time < step ? 0 : (time / step - 1) * step; }
 
 void write_note(Note kind, Bytes content, Data& data) {
   Block out(data);
@@ -51,8 +56,14 @@ void Site::write_floor(Data& data) const {
   const Progress rested = rested_.only(own_slots_), has = has_.only(own_slots_);
   Time latest = UINT64_MAX;
   for (const Progress::Span& span : rested.spans()) latest = std::min(latest, span.seen.latest());
-  if (rested.empty() || latest < 2 * kFloorStep) return;
-  const Time floor = (latest / kFloorStep - 1) * kFloorStep;
+  if (rested.empty()) return;
+  Time step = kFloorStep, floor = floor_below(latest, step);
+  const auto is_crowded = [&](const Progress::Span& span) {
+    return std::ranges::count_if(span.seen.dots(),
+                                 [&](const Dot& dot) { return dot.time > floor; }) > kWritersMax;
+  };
+  while (step > kFloorStepMin && std::ranges::any_of(has.spans(), is_crowded))
+    floor = floor_below(latest, step /= 2);
   const auto gains = [&](const Progress::Span& span) {
     const bool is_apart =
         has.spans().size() > 1 && span.seen.floor() != has.spans()[0].seen.floor();
@@ -64,7 +75,7 @@ void Site::write_floor(Data& data) const {
 
 bool Site::write_repairs(Data& data, std::size_t bytes) {
   merge_.write_repairs(data, bytes);
-  return !merge_.state().repairs.empty();
+  return merge_.has_repairs();
 }
 
 // ---- The writes of other sites.
@@ -80,17 +91,20 @@ Site::Verdict Site::take(const Section& section, const Slots& slots, Block& out)
     const Progress needed = part.needed();
     if (!has_.has(needed)) return Verdict::early;
     if (!needed.has(trimmed_.only(part_slots))) return Verdict::too_old;
-    for (Position end = take_part(std::move(part), out); end < section.to;)
-      end = take_part(section.narrowed(part_slots, end), out);
+    std::optional<Position> end = take_part(std::move(part), out);
+    if (!end) return Verdict::busy;
+    while (*end < section.to)
+      end = take_part(section.narrowed(part_slots, *end), out).value_or(*end);
   }
   return Verdict::taken;
 }
 
-// Returns the position up to which it has taken it.
-Position Site::take_part(Section part, Block& out) {
+// Returns the position up to which it has taken it; none if the merge is busy.
+std::optional<Position> Site::take_part(Section part, Block& out) {
   const Section& section = journal_.append(std::move(part));
   Block outcome(out.data());
   Merge::Taken taken = merge_.take_last(has_, &outcome);
+  if (taken.is_busy) return journal_.drop_last(), std::nullopt;
   add_last();
   Packer note;
   section.pack(note, !taken.is_verbatim);

@@ -92,8 +92,12 @@ std::optional<Conflict> StreamHistory::take(const Write& write, const Edit& edit
   }
   if (edit.action == Edit::Action::trim) {
     const Id below = stream_id_in(edit.cells[0].name);
-    for (auto entry = entries_.begin(); entry != entries_.end() && entry->first < below;)
+    const bool goes_on =
+        trim_ && trim_->first.dot.writer == by.dot.writer && *trim_->first.had == *by.had;
+    for (auto entry = entries_.lower_bound(goes_on ? trim_->second : Id());
+         entry != entries_.end() && entry->first < below;)
       entry = remove_seen(entry);
+    trim_ = {by, below};
     if (!is_shown) trimmed_below_ = std::max(trimmed_below_, below);
     return std::nullopt;
   }
@@ -103,6 +107,7 @@ std::optional<Conflict> StreamHistory::take(const Write& write, const Edit& edit
     if (const auto entry = entries_.find(id); entry != entries_.end()) (void)remove_seen(entry);
     if (!is_shown) changed_.insert(id);
     if (edit.action != Edit::Action::put) continue;
+    if (trim_ && id < trim_->second) trim_.reset();
     const Kept added{by.dot, cell.value, by.section->site};
     for (const Kept& other : entries_[id])
       if (const Kept& lost = other.dot < added.dot ? other : added;

@@ -41,6 +41,8 @@ class StreamHistory {
   std::vector<std::pair<Dot, Id>> additions_;  // that make the stream exist
   std::vector<Kept> last_ids_;                 // writes that set it, and no entry
   std::map<Bytes, GroupHistory> groups_;
+  // The last trim. Another one that had seen the same finds nothing to remove below its ID.
+  std::optional<std::pair<Author, Id>> trim_;
 
   // What the keyspace lacks.
   bool is_removed_ = false, is_made_ = false;

@@ -1,0 +1,175 @@
+#include "protocols/active/histories.h"
+
+namespace banyan::active {
+
+// What a write does to a key; there may be several, as in MSET a 1 a 2.
+static std::vector<Edit> edits_of(const Write& write, Bytes key) {
+  if (write.is_flush()) return {{.action = Edit::Action::remove_key, .key = key}};
+  std::vector<Edit> edits;
+  const Write::Keys keys = write.keys();
+  for (std::size_t i = keys.first; i != 0 && i < write.words.size(); i += keys.step)
+    if (write.words[i] == key) edits.push_back(read_edit(write, i));
+  std::erase_if(edits, [](const Edit& edit) { return edit.action == Edit::Action::none; });
+  return edits;
+}
+
+Author author_of(const Section& section, const Write& write, Bytes key) {
+  const Seen* const had = section.had->is_one_span_of_all() ? &section.had->spans()[0].seen
+                                                            : section.had->at(store::slot_of(key));
+  return {&section, had, {section.time, section.writer, write.position}};
+}
+
+// ---- Reading.
+
+bool Histories::serves(const KeyName& name, const Need& need) const {
+  const auto found = kept_.find(name);
+  if (found == kept_.end()) return false;
+  const Kept& kept = found->second;
+  return kept.from <= need.from && (!need.list || kept.history.list() != nullptr) &&
+         (need.data == nullptr || kept.knows_keyspace);
+}
+
+// With the writes that it has still to read.
+Histories::Kept& Histories::open(const KeyName& name, const Need& need) {
+  const auto& [database, key] = name;
+  const bool is_new = !serves(name, need);
+  const bool has_new_list = is_new && need.list && lists_.try_emplace(name).second;
+  if (is_new) {
+    drop(name);
+    const auto found = lists_.find(name);
+    ListHistory* const list = found != lists_.end() ? &found->second : nullptr;
+    kept_.emplace(
+        name, Kept{.history = KeyHistory(database, key, site_, list),
+                   .from = list != nullptr ? std::min(need.from, journal_.last_with(list->taken()))
+                                           : need.from,
+                   .knows_keyspace = need.data != nullptr});
+    if (has_new_list) bytes_ += list->memory_bytes();
+  }
+  Kept& kept = kept_.at(name);
+  kept.needed = std::min(kept.needed, need.from);
+  if (kept.unread.empty()) {
+    kept.unread = journal_.chain(journal_.last_of(database, key), kept.last, kept.from, database);
+    std::erase_if(kept.unread, [&](Journal::Ref ref) { return ref >= need.before; });
+  }
+  if (is_new) {
+    kept.first = kept.unread.empty() ? journal_.end() - 1 : journal_.number_of(kept.unread.back());
+    kept_until_.emplace(kept.first, name);
+  }
+  if (has_new_list) lists_until_.emplace(kept.first, name);
+  return kept;
+}
+
+bool Histories::read(const KeyName& name, Need need, std::size_t most) {
+  const auto& [database, key] = name;
+  const store::Entry* const entry = need.data != nullptr ? need.data->find(database, key) : nullptr;
+  Findings earlier;
+  for (bool goes_on = true; goes_on;) {
+    const auto found = kept_.find(name);
+    goes_on = found != kept_.end() && !found->second.unread.empty();  // more may have come since
+    Kept& kept = open(name, need);
+    kept.history.set_shown_type(entry != nullptr ? std::optional(type_of(*entry)) : std::nullopt);
+    for (; !kept.unread.empty(); kept.unread.pop_back()) {
+      if (most-- == 0) return false;
+      kept.last = kept.unread.back();
+      Writes writes = journal_.writes_from(kept.last, database);
+      const Write& write = *writes.next();
+      if (kept.history.list() == nullptr && is_list_write(write)) {
+        goes_on = need.list = true;
+        break;
+      }
+      const Author by = author_of(journal_.at(journal_.number_of(kept.last)), write, key);
+      if (by.had == nullptr || by.dot == kept.last_dot) continue;
+      for (const Edit& edit : edits_of(write, key)) take(kept, write, edit, by, true, earlier);
+      earlier.repairs.clear();
+    }
+    kept.unread = std::vector<Journal::Ref>();
+  }
+  return true;
+}
+
+void Histories::take(const KeyName& name, const Need& need, const Write& write, const Edit& edit,
+                     const Author& by, Findings& found) {
+  Kept& kept = kept_.at(name);
+  kept.last = need.before;
+  take(kept, write, edit, by, need.data == nullptr, found);
+}
+
+void Histories::take(Kept& kept, const Write& write, const Edit& edit, const Author& by,
+                     bool is_shown, Findings& found) {
+  constexpr std::size_t kCellBytes = 400;  // rather too many than too few
+  const ListHistory* const list = kept.history.list();
+  if (list != nullptr) bytes_ -= list->memory_bytes();
+  kept.history.take(write, edit, by, is_shown, found);
+  if (list != nullptr) bytes_ += list->memory_bytes();
+  const std::size_t bytes = kCellBytes * std::max<std::size_t>(edit.cells.size(), 1);
+  kept.last_dot = by.dot;
+  ++kept.writes;
+  kept.bytes += bytes;
+  bytes_ += bytes;
+}
+
+// ---- Their end.
+
+// A site that lags needs much of it now and then, so the writes of some time decide.
+void Histories::release(const KeyName& name) {
+  constexpr std::size_t kWritesBetweenMin = 256;
+  Kept& kept = kept_.at(name);
+  if (kept.writes < kWritesMin) return drop(name);
+  if (kept.writes < kept.judged_at) return;
+  const Journal::Number needed = std::exchange(kept.needed, UINT64_MAX);
+  kept.judged_at = kept.writes + std::max(kept.writes / 4, kWritesBetweenMin);
+  if (journal_.chain(kept.last, 0, needed, name.first).size() * 2 + kWritesBetweenMin < kept.writes)
+    drop(name);
+}
+
+void Histories::drop(const KeyName& name) {
+  const auto dropped = kept_.extract(name);
+  if (dropped.empty()) return;
+  bytes_ -= dropped.mapped().bytes;
+  kept_until_.erase({dropped.mapped().first, dropped.key()});
+}
+
+bool Histories::after_trim(const Progress& trimmed) {
+  const auto is_due = [&](const auto& until) {
+    return !until.empty() && (until.begin()->first < journal_.first() || journal_.empty());
+  };
+  bool has_undone = false;
+  while (is_due(kept_until_)) {
+    const KeyName name = kept_until_.begin()->second;
+    has_undone = has_undone || !kept_.at(name).unread.empty();
+    drop(name);
+  }
+  std::vector<KeyName> due;
+  while (is_due(lists_until_))
+    due.push_back(std::move(lists_until_.extract(lists_until_.begin()).value().second));
+  for (const KeyName& name : due) {
+    ListHistory& list = lists_.at(name);
+    const Seen* const seen = trimmed.at(store::slot_of(name.second));
+    bytes_ -= list.memory_bytes();
+    if (seen != nullptr && !list.rest(*seen)) {
+      drop(name);
+      lists_.erase(name);
+      continue;
+    }
+    bytes_ += list.memory_bytes();
+    lists_until_.emplace(journal_.last_with(list.taken()), name);
+  }
+  return !has_undone;
+}
+
+void Histories::replace(const Slots& slots, Lists lists) {
+  kept_.clear();
+  kept_until_.clear();
+  lists_until_.clear();
+  bytes_ = 0;
+  std::erase_if(lists_, [&](const auto& list) {
+    return slots.at(store::slot_of(list.first.second)) != nullptr;
+  });
+  lists_.merge(lists);
+  for (const auto& [name, list] : lists_) {
+    lists_until_.emplace(journal_.last_with(list.taken()), name);
+    bytes_ += list.memory_bytes();
+  }
+}
+
+}  // namespace banyan::active
