@@ -1,11 +1,13 @@
 // Property: nothing that another site sends, and no state in a log or a snapshot, ends a site; and
 // what a site has saved can be loaded.
 //
-// The first byte says what the rest is: a section, standings and a report, a saved state, a log; or
-// lines of commands, for which a section is made that is concurrent with some writes of this site.
+// The first byte says what the rest is: a section, standings, a report or a compressed message; a
+// saved state or traces; a log; or lines of commands, for which a section is made that is
+// concurrent with some writes of this site.
 #include <cstdint>
 #include <ranges>
 
+#include "protocols/active/compression.h"
 #include "protocols/active/site_for_test.h"
 
 using namespace banyan;
@@ -45,9 +47,12 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     case 1:
       (void)make_plan(Standing::unpack(in), Standing::unpack(in), true);
       (void)site.peers().hear("b", Report::unpack(in));
+      (void)uncompressed(std::string(input));
+      CHECK(uncompressed(compressed("1" + std::string(input))) == "1" + std::string(input));
       break;
     case 2:
       (void)Site("a", {}).load(input);
+      (void)Traces::unpack(in).of_cell({std::vector<std::string>{"a"}, {}, 0, ""}, "");
       break;
     case 3:
       site.log(0, input, 0);

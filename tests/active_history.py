@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
 """Three active sites, each on a machine of its own, that die, freeze, lose each other and have
 clocks that run wrong, with redis-py and ioredis on each and a redis-server behind one: whether all
-agree afterwards, and every acknowledged increment is counted once."""
+agree, and every acknowledged increment is counted once. That is judged every ten minutes."""
 import argparse
+import math
 import random
 import signal
 import subprocess
@@ -21,6 +22,7 @@ from lib.sites import is_at_rest
 from lib.wait import wait_until
 
 NAMES = ("ams", "fra", "rom")
+ROUND_MINUTES = 10
 
 
 def start_sites(nodes: Nodes, mishaps: Mishaps) -> Node:
@@ -50,10 +52,10 @@ def content(node: Node) -> dict[bytes, object]:
     return {**found, b"scores": (scores[::2], [float(score) for score in scores[1::2]])}
 
 
-def judge(nodes: Nodes, mishaps: Mishaps, scripts: Path, seconds: float) -> None:
-    redis = start_sites(nodes, mishaps)
+def judge(redis: Node, mishaps: Mishaps, scripts: Path, seconds: float) -> None:
     programs = {"redis-py": ["/usr/bin/python3", str(scripts / "redis_py_site.py")],
                 "ioredis": ["node", str(scripts / "ioredis_site.mjs")]}
+    before = {name: int(redis.call("GET", f"sum:{name}") or 0) for name in programs}
     clients = [(name, subprocess.Popen([*program, site.host, str(PORT)], text=True,
                                        stdin=subprocess.PIPE, stdout=subprocess.PIPE))
                for name, program in programs.items() for site in mishaps.servers]
@@ -78,10 +80,10 @@ def judge(nodes: Nodes, mishaps: Mishaps, scripts: Path, seconds: float) -> None
         raise AssertionError(f"these keys differ: {differing()}") from None
     for name in programs:
         sent, acknowledged = (sum(each[at] for each in counts if each[0] == name) for at in (1, 2))
-        counted = int(redis.call("GET", f"sum:{name}"))
+        counted = int(redis.call("GET", f"sum:{name}")) - before[name]
         print(f"{name}: {sent} increments sent, {acknowledged} acknowledged, {counted} counted")
         assert 0 < acknowledged <= counted <= sent
-    print(dict(sorted(mishaps.counts.items())))
+    print(dict(sorted(mishaps.counts.items())), flush=True)
 
 
 def main() -> None:
@@ -95,7 +97,10 @@ def main() -> None:
         scripts = node_scripts(nodes)
         mishaps = Mishaps(nodes, random.Random(options.seed))
         with mishaps.network.switch.inside():
-            judge(nodes, mishaps, scripts, options.minutes * 60)
+            redis = start_sites(nodes, mishaps)
+            rounds = math.ceil(options.minutes / ROUND_MINUTES)
+            for _ in range(rounds):
+                judge(redis, mishaps, scripts, options.minutes * 60 / rounds)
     except AssertionError:
         print(nodes.logs())
         raise

@@ -129,6 +129,39 @@ def test_a_copy_in_many_pieces_ends_while_both_write(nodes: Nodes):
     assert sites.nodes[0].call("DBSIZE") == 601
 
 
+def test_writes_and_copies_may_be_compressed(nodes: Nodes):
+    sites = Sites(nodes, active_compression="yes", active_backlog_size="256kb")
+    ams, fra = sites.nodes
+    assert ams.client().pipeline([("SET", "sent", "ab" * 50_000), ("WAITSITES", 1, 5000)])[1] == 1
+    sites.cut()
+    ams.call("SET", "copied", "cd" * 500_000)
+    wait_until(lambda: ams.info("active")["active_traced_keys"] != "0", "the journal is full")
+    sites.mend()
+    sites.wait_equal()
+    assert fra.call("MGET", "sent", "copied") == [b"ab" * 50_000, b"cd" * 500_000]
+    assert sites.doors["fra", "ams"].passed["down"] < 100_000
+
+
+def test_a_merge_has_room_for_the_backlogs_of_both_sites(nodes: Nodes):
+    """A copy would bring back the element that one of them has removed."""
+    sites = Sites(nodes, active_backlog_size="4mb")
+    ams, fra = sites.nodes
+    ams.call("RPUSH", "jobs", "done", "open")
+    sites.wait_equal()
+    sites.cut()
+    ams.call("LPOP", "jobs")
+    for node in sites.nodes:
+        node.client().pipeline([("SET", "filler", "x" * 100_000)] * 35)
+    fra.call("RPUSH", "jobs", "new")
+    sites.doors["ams", "fra"].resume()
+    wait_until(lambda: ams.call("LRANGE", "jobs", 0, -1) == [b"open", b"new"], "one has merged")
+    assert ams.client().pipeline([("DEL", "filler"), ("WAITSITES", 1, 300)]) == [1, 0]
+    assert ams.info("active")["active_traced_keys"] == "0"
+    sites.mend()
+    sites.wait_equal()
+    assert fra.call("LRANGE", "jobs", 0, -1) == [b"open", b"new"]
+
+
 def test_of_three_sites_the_one_that_was_cut_off_copies(nodes: Nodes):
     sites = Sites(nodes, ("ams", "fra", "rom"), active_backlog_size="16kb")
     ams, _, rom = sites.nodes

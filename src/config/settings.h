@@ -76,6 +76,7 @@ struct Replication {
   std::int64_t active_backlog_bytes = std::int64_t{1} << 30;
   std::chrono::milliseconds active_max_lag{0};
   std::int64_t active_conflicts_max = 1024;
+  bool active_compression = false;
   PropagationErrors propagation_errors = PropagationErrors::ignore;
 
   bool needs_quorum() const { return ack_mode == AckMode::quorum; }

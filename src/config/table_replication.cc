@@ -189,6 +189,9 @@ constexpr Setting kTable[] = {
      .kind = integer<In<&Replication::active_backlog_bytes>>(1, kInt64Max, Notation::memory),
      .summary = "Bytes of writes kept for a site that lacks them. After a longer cut, one site "
                 "copies the other and writes its own changes again."},
+    {.name = "active-compression",
+     .kind = boolean<In<&Replication::active_compression>>(),
+     .summary = "Compresses what this node sends to other sites."},
     {.name = "active-max-lag",
      .kind = integer<In<&Replication::active_max_lag>>(0, kMillisecondsMax),
      .summary = "Milliseconds for which another site may lack a write before this one refuses "

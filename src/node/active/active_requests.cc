@@ -120,6 +120,7 @@ Result<std::vector<std::string>> ActiveSite::make_copy(std::uint64_t client,
     reply.push_back(
         active::make_copy(data().site(), plan.copy, words[3], context_->copy_bytes(), data()));
     context_->sent_copies.try_emplace(client, data()).first->second.set(4 * reply[0].capacity());
+    reply[0] = context_->for_sending(std::move(reply[0]));
     for (const auto& [name, library] : node_.shared().functions.all())
       reply.push_back(library->text);
     for (SitePeer& peer : peers_)

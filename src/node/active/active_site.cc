@@ -164,6 +164,7 @@ bool ActiveSite::on_turn() {
   if (!has_started_) return false;
   if (generation_ != data().generation()) on_role();
   if (data().unread_bytes() > kUnreadBytesMax) data().read();
+  data().free_garbage();
   bool more = data().site().journal().unindexed_time() > kUnindexedTimeMax && data().index_some();
   if (!leads_) return more;
   for (SitePeer& peer : peers_)

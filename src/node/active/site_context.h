@@ -8,6 +8,7 @@
 #include "node/active/site_data.h"
 #include "node/clients/pause.h"
 #include "node/clients/worker.h"
+#include "protocols/active/compression.h"
 
 namespace banyan::node {
 
@@ -51,6 +52,11 @@ struct SiteContext {
     const std::int64_t part = node.settings().replication.active_backlog_bytes / 16;
     return std::max(static_cast<std::size_t>(std::clamp<std::int64_t>(part, 1024, 1024 * 1024)),
                     data.site().journal().section_bytes() / 8);
+  }
+
+  std::string for_sending(std::string message) {
+    if (!node.settings().replication.active_compression) return message;
+    return active::compressed(std::move(message));
   }
 
   Node& node;

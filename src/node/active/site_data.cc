@@ -102,6 +102,20 @@ bool SiteData::index_some(std::size_t bytes) {
   return has_more;
 }
 
+void SiteData::free_garbage() {
+  active::Histories::Garbage garbage = site().take_garbage();
+  if (garbage.all.empty()) return;
+  auto held = std::make_shared<HeldBytes>(*this);
+  held->set(garbage.bytes);
+  measure_memory();
+  node_.main_worker().loop().offload(
+      [all = std::move(garbage.all), held]() mutable {
+        all.clear();
+        held->set(0);
+      },
+      [] {});
+}
+
 // ---- What the core does.
 
 void SiteData::alone(const std::function<void()>& change) {

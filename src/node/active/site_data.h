@@ -45,6 +45,7 @@ class SiteData final : public active::Data, private HistoryObserver {
   std::uint64_t merged() const { return merged_; }
   std::uint64_t locks() const { return locks_.load(std::memory_order_relaxed); }
   bool index_some(std::size_t bytes = 16 * 1024);  // see Site
+  void free_garbage();                             // in the background; the main worker only
   // Until end_receiving(), or the next call: what is allocated from now on does not count for
   // maxmemory. A piece of a copy has whole keys, and its size is known only when it is here.
   void begin_receiving() { receiving_from_ = node_.env().allocated_bytes(); }

@@ -115,7 +115,8 @@ bool SiteFeeds::send(Feed& feed) {
   out.number(static_cast<std::uint64_t>(context_.data.now()));
   feed.told = std::move(report);
   feed.sent_at = is_complete ? now : now - kSendPeriod;
-  answer_counted(*std::exchange(feed.pull, std::nullopt), std::move(out.bytes), feed.unsent);
+  answer_counted(*std::exchange(feed.pull, std::nullopt),
+                 context_.for_sending(std::move(out.bytes)), feed.unsent);
   return false;
 }
 

@@ -104,7 +104,8 @@ void SiteLink::pull() {
     connection_->ask(
         {"PULL"},
         [this](resp::Value reply) {
-          answer_bytes_.add(answers_.emplace_back(std::move(reply.text)).capacity());
+          answer_bytes_.add(
+              answers_.emplace_back(active::uncompressed(std::move(reply.text))).capacity());
         },
         kPullsAtOnce);
 }
@@ -189,7 +190,9 @@ void SiteLink::ask_for_copy() {
 
 // The keys, then the libraries of functions.
 void SiteLink::take_copy() {
-  const resp::Value reply = *std::exchange(copy_, std::nullopt);
+  resp::Value reply = *std::exchange(copy_, std::nullopt);
+  if (!reply.items.empty())
+    reply.items[0].text = active::uncompressed(std::move(reply.items[0].text));
   const Slots taken = reply.items.empty()
                           ? Slots()
                           : active::take_copy(context_.data.site(), reply.items[0].text, offer_,

@@ -123,16 +123,20 @@ void Histories::release(const KeyName& name) {
 }
 
 void Histories::drop(const KeyName& name) {
-  const auto dropped = kept_.extract(name);
+  auto dropped = kept_.extract(name);
   if (dropped.empty()) return;
   bytes_ -= dropped.mapped().bytes;
   kept_until_.erase({dropped.mapped().first, dropped.key()});
+  if (dropped.mapped().writes < kWritesMin) return;
+  garbage_.bytes += dropped.mapped().bytes;
+  garbage_.all.push_back(std::make_shared<decltype(dropped)>(std::move(dropped)));
 }
 
 bool Histories::after_trim(const Progress& trimmed) {
   const auto is_due = [&](const auto& until) {
     return !until.empty() && (until.begin()->first < journal_.first() || journal_.empty());
   };
+  garbage_ = {};
   bool has_undone = false;
   while (is_due(kept_until_)) {
     const KeyName name = kept_until_.begin()->second;

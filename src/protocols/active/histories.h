@@ -45,7 +45,14 @@ class Histories {
   bool after_trim(const Progress& trimmed);
   const Lists& lists() const { return lists_; }
   void replace(const Slots& slots, Lists lists);
-  std::size_t memory_bytes() const { return bytes_; }
+  std::size_t memory_bytes() const { return bytes_ + garbage_.bytes; }
+
+  // Long ones that have ended, for another thread to free. Otherwise the next trim does that.
+  struct Garbage {
+    std::vector<std::shared_ptr<void>> all;
+    std::size_t bytes = 0;
+  };
+  Garbage take_garbage() { return std::exchange(garbage_, {}); }
 
   static constexpr std::size_t kWritesMin = 8;  // a shorter one is read again when it is needed
 
@@ -75,6 +82,7 @@ class Histories {
   // To be looked at when that section is trimmed.
   std::set<std::pair<Journal::Number, KeyName>> kept_until_, lists_until_;
   std::size_t bytes_ = 0;
+  Garbage garbage_;
 };
 
 }  // namespace banyan::active

@@ -50,14 +50,12 @@ void Journal::trim_front() {
   if (ends->second.empty()) by_writer_.erase(ends);
   bytes_ -= sections_.front().memory_bytes();
   heap_bytes_ -= heap_bytes_of(sections_.front(), sections_.size() > 1 ? &sections_[1] : nullptr);
-  while (!places_.empty() && places_.front().section == static_cast<std::uint32_t>(first_)) {
-    places_.pop_front();
-    ++first_ref_;
-  }
+  while (first_ref_ < end_ref_ && number_of(first_ref_) == first_)
+    if (++first_ref_ % kChunkPlaces == 0) chunks_.pop_front();
   sections_.pop_front();
   ++first_;
   while (!flushes_.empty() && !is_kept(flushes_.front().ref)) flushes_.pop_front();
-  if (places_.empty()) drop_buckets();
+  if (first_ref_ == end_ref_) drop_index();
 }
 
 void Journal::forget(const Slots& slots) {
@@ -73,9 +71,7 @@ void Journal::forget(const Slots& slots) {
   heap_bytes_ = 0;
   for (const Section* before = nullptr; const Section& section : sections_)
     heap_bytes_ += heap_bytes_of(section, std::exchange(before, &section));
-  first_ref_ = end_ref();
-  places_ = {};
-  drop_buckets();
+  drop_index();
   flushes_ = {};
   indexed_ = first_;
 }
@@ -150,7 +146,9 @@ static std::uint32_t commuting_kind(const Write& write) {
   }
 }
 
-void Journal::drop_buckets() {
+void Journal::drop_index() {
+  first_ref_ = end_ref_;
+  chunks_.clear();
   shards_.clear();
   bucket_bytes_ = 0;
 }
@@ -181,8 +179,8 @@ std::pair<std::size_t, std::uint32_t> Journal::hash_of(unsigned database, Bytes 
 
 // Buckets hold the low bits of refs.
 Journal::Ref Journal::ref_in(const Bucket& bucket) const {
-  const std::uint32_t back = static_cast<std::uint32_t>(end_ref()) - bucket.ref;
-  return back != 0 && back <= places_.size() ? end_ref() - back : 0;
+  const std::uint32_t back = static_cast<std::uint32_t>(end_ref_) - bucket.ref;
+  return back != 0 && back <= end_ref_ - first_ref_ ? end_ref_ - back : 0;
 }
 
 // Keys whose writes were all trimmed stay until then.
@@ -274,9 +272,9 @@ Journal::Ref Journal::add_place(Number number, const Write& write, Ref previous)
               .kind = commuting_kind(write) & 3,
               .alike = kAlikeMax};
   // In a bucket, 0 means that it is empty.
-  if (static_cast<std::uint32_t>(end_ref()) == 0) places_.push_back(added);
+  if (static_cast<std::uint32_t>(end_ref_) == 0) push_place(added);
   if (previous != 0) {
-    added.previous = added.other = static_cast<std::uint32_t>(end_ref() - previous);
+    added.previous = added.other = static_cast<std::uint32_t>(end_ref_ - previous);
     const std::uint32_t further = place(previous).other;
     if (at(number_of(previous)).writer == section.writer)
       added.other = further != 0 && is_kept(previous - further) ? added.previous + further : 0;
@@ -284,8 +282,14 @@ Journal::Ref Journal::add_place(Number number, const Write& write, Ref previous)
                          (place(previous).kind == added.kind ? place(previous).alike : 0U);
     added.alike = std::min<Number>(alike, kAlikeMax) & kAlikeMax;
   }
-  places_.push_back(added);
-  return end_ref() - 1;
+  push_place(added);
+  return end_ref_ - 1;
+}
+
+void Journal::push_place(const Place& added) {
+  if (chunks_.empty() || end_ref_ % kChunkPlaces == 0)
+    chunks_.push_back(std::make_unique_for_overwrite<Chunk>());
+  (*chunks_.back())[end_ref_++ % kChunkPlaces] = added;
 }
 
 Journal::Number Journal::number_of(Ref ref) const {

@@ -9,6 +9,7 @@
 #pragma once
 
 #include <algorithm>
+#include <array>
 #include <deque>
 #include <map>
 
@@ -43,7 +44,7 @@ class Journal {
   const Section& at(Number number) const { return sections_[number - first_]; }
   const std::deque<Section>& sections() const { return sections_; }
   std::size_t section_bytes() const { return bytes_; }
-  std::size_t index_bytes() const { return places_.size() * sizeof(Place) + bucket_bytes_; }
+  std::size_t index_bytes() const { return chunks_.size() * sizeof(Chunk) + bucket_bytes_; }
   // Both, with what the allocator adds.
   std::size_t memory_bytes() const { return heap_bytes_ + index_bytes() * 9 / 8; }
 
@@ -108,6 +109,8 @@ class Journal {
     // its kind; 0: an earlier one in its own section is not.
     std::uint32_t kind : 2, alike : 30;
   };
+  static constexpr std::size_t kChunkPlaces = 512;
+  using Chunk = std::array<Place, kChunkPlaces>;  // those of a deque are too small to stay cached
   struct Bucket {
     std::uint32_t tag = 0, ref = 0;
   };
@@ -129,13 +132,15 @@ class Journal {
   Ref add(Number number, const Write& write, Bytes key);
   Ref add_flush(Number number, const Write& write);
   Ref add_place(Number number, const Write& write, Ref previous);
-  const Place& place(Ref ref) const { return places_[ref - first_ref_]; }
+  void push_place(const Place& added);
+  const Place& place(Ref ref) const {
+    return (*chunks_[ref / kChunkPlaces - first_ref_ / kChunkPlaces])[ref % kChunkPlaces];
+  }
   Dot dot_of(Ref ref) const;
-  Ref end_ref() const { return first_ref_ + places_.size(); }
   Ref ref_in(const Bucket& bucket) const;
   std::pair<std::size_t, std::uint32_t> hash_of(unsigned database, Bytes key) const;
   void grow(Shard& shard);
-  void drop_buckets();
+  void drop_index();
 
   HashSecret secret_;
   std::deque<Section> sections_;
@@ -143,8 +148,8 @@ class Journal {
   std::map<Writer, std::deque<std::pair<Position, Number>>> by_writer_;
   Number first_ = 0, indexed_ = 0;
   std::size_t bytes_ = 0, heap_bytes_ = 0, bucket_bytes_ = 0;
-  std::deque<Place> places_;
-  Ref first_ref_ = 1;
+  std::deque<std::unique_ptr<Chunk>> chunks_;
+  Ref first_ref_ = 1, end_ref_ = 1;
   std::vector<Shard> shards_;
   std::deque<Flush> flushes_;
 };

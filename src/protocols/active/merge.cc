@@ -155,21 +155,22 @@ Merge::Way Merge::take(const Write& write, Run& run) {
   const bool is_ours =
       keys.first + keys.step >= write.words.size() || run.section.had->is_one_span_of_all();
   Unseen unseen = is_ours ? Unseen::none : Unseen::other;
+  const auto waits = [&](Bytes key) {
+    return !waiting_.empty() && waiting_.contains({write.database, std::string(key)});
+  };
   refs_.clear();
   for (std::size_t i = keys.first; i < write.words.size(); i += keys.step) {
     const Bytes key = write.words[i];
     refs_.push_back(journal_.add(write, key));
     if (unseen != Unseen::none || (!run.lacks && waiting_.empty())) continue;
     const Author by = author_of(run.section, write, key);
-    const bool waits = !waiting_.empty() && waiting_.contains({write.database, std::string(key)});
-    unseen = by.had == nullptr || waits
+    unseen = by.had == nullptr || waits(key)
                  ? Unseen::other
                  : journal_.unseen_by(write, by, refs_.back(), run.window.unseen);
   }
   if (unseen == Unseen::none) return Way::as_it_is;
   if (unseen == Unseen::commuting) return Way::as_it_is_or_merged;  // a sum may overflow
-  if (is_plain_set(write) && write.words.size() >= 3 &&
-      !histories_.has({write.database, std::string(write.words[1])}))
+  if (is_plain_set(write) && write.words.size() >= 3 && !waits(write.words[1]))
     if (const auto wins = is_latest_set(journal_, write, refs_[0], run.window.context,
                                         author_of(run.section, write, write.words[1]), run.out))
       return *wins ? Way::as_it_is : Way::done;

@@ -46,6 +46,7 @@ class Merge {
 
   // Writes some of the repairs, about so many bytes.
   void write_repairs(Data& data, std::size_t bytes);
+  Histories::Garbage take_garbage() { return histories_.take_garbage(); }
   bool has_repairs() const { return !repairs_.empty(); }
 
   void after_trim(const Progress& trimmed);

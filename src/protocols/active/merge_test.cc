@@ -247,6 +247,7 @@ TEST(Merge, sites_agree_when_one_returns_to_a_long_history) {
 // ---- Keys with many writes.
 
 std::size_t history_bytes(TestSite& site) {
+  (void)site.site().take_garbage();
   return site.site().memory_bytes() - site.site().journal().memory_bytes();
 }
 

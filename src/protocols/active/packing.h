@@ -17,6 +17,9 @@ struct Packer {
     for (; value >= 0x80; value >>= 7) bytes += static_cast<char>(value | 0x80);
     bytes += static_cast<char>(value);
   }
+  void hash(std::uint64_t value) {  // all of its bits are in use
+    for (int left = 8; left > 0; --left, value >>= 8) bytes += static_cast<char>(value);
+  }
   void text(Bytes value) {
     number(value.size());
     bytes += value;
@@ -42,6 +45,14 @@ class Unpacker {
     spoil();
     return 0;
   }
+  std::uint64_t hash() {
+    if (rest_.size() < 8) return spoil(), 0;
+    std::uint64_t value = 0;
+    for (std::size_t at = 8; at > 0; --at)
+      value = value << 8 | static_cast<unsigned char>(rest_[at - 1]);
+    rest_.remove_prefix(8);
+    return value;
+  }
   // Of items that follow, each of at least one byte.
   std::size_t count() { return number(rest_.size()); }
   Bytes text() {
@@ -57,6 +68,7 @@ class Unpacker {
     is_good_ = false;
   }
   bool is_good() const { return is_good_; }
+  Bytes rest() const { return rest_; }
   bool is_at_end() const { return rest_.empty(); }
 
  private:

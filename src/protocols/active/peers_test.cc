@@ -191,6 +191,26 @@ TEST(Copy, keeps_what_both_sides_changed) {
   }
 }
 
+TEST(Copy, traces_take_few_bytes_a_key_however_often_it_was_written) {
+  TestSites sites(2, true);
+  write_all(sites, 0, {{"SET", "{t}n", "5"}, {"SET", "{t}gone", "x"}});
+  ASSERT_TRUE(sites.settle());
+  for (int i = 0; i < 4000; ++i) {
+    write_all(sites, 0, {{"SET", "{t}" + std::to_string(i % 1000), "x"}, {"INCR", "{t}n"}});
+    if (i == 0) sites.advance(20'000);
+    if (i == 3000) write_all(sites, 0, commands_in("SADD {t}s a b; SREM {t}s a; DEL {t}gone"));
+    if (i == 3500) sites[0].fail_over();
+    sites[0].maintain(0);
+  }
+  EXPECT_LT(sites[0].site().traces().memory_bytes(), 40'000U);
+  write_all(sites, 1, commands_in("INCR {t}n; SADD {t}s c"));
+  sites[1].maintain(0);
+  (void)copy_one(sites);
+  const Keys content = sites[1].content();
+  EXPECT_EQ(content.size(), 1002U);
+  EXPECT_EQ(content.at("{t}n") + " " + content.at("{t}s"), "4006 b c");
+}
+
 TEST(Copy, leaves_out_equal_values_and_writes_only_changed_cells_again) {
   TestSites sites(2, true);
   const std::string large(100'000, 'x');

@@ -56,6 +56,7 @@ class Site {
   std::string pack(const Slots& slots) const;  // a SlotState
   // Some of what will be needed when a site returns. True if there is more to do.
   bool index_some(std::size_t bytes = 16 * 1024) { return !journal_.index(journal_.end(), bytes); }
+  Histories::Garbage take_garbage() { return merge_.take_garbage(); }
 
   // ---- On a primary, which has read all of its log. What these write, it reads.
   static std::string stamp_text(Writer writer);  // for Log::stamp_with()

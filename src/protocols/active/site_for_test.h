@@ -89,6 +89,7 @@ class TestSite final : public Data {
     while (site_->write_repairs(*this, SIZE_MAX) || peers_->trim({journal_bytes}, *this)) {
     }
     site_->write_floor(*this);
+    (void)site_->take_garbage();
   }
   Plan plan(TestSite& other) {
     return make_plan(Standing::of(*site_, Slots::all(), *this),

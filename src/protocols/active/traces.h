@@ -1,10 +1,13 @@
 // Traces: what is remembered of writes that left the journal before all sites had them: which keys
 // and cells each site changed, and the sum of what it added. Copies (copy.h) need that.
 //
+// How it works Each slot has a string of *records* of about 22 bytes, one for each cell that was
+//              written. When it has grown by half, those that later ones make void are left out.
 // Invariants   A removal leaves no trace, so traces are bounded by the data that exist.
 //              The increments of the first seconds are kept one by one: a site may have got some of
 //              them without saying so.
 // Threads      None.
+// Failure      A record that cannot be read ends those of its slot.
 #pragma once
 
 #include <map>
@@ -21,7 +24,7 @@ class Traces {
   void erase(const Slots& slots);
   Traces only(const Slots& slots) const;
   void merge(Traces other);  // of other slots
-  std::size_t keys() const;
+  std::size_t keys() const;  // about
   std::size_t memory_bytes() const { return bytes_; }
 
   struct Changes {
@@ -35,6 +38,7 @@ class Traces {
     unsigned database;
     Bytes key;
   };
+  // The slots that these were asked about take ten times the memory from then on.
   bool has_key(const Question& question) const;
   Changes of_cell(const Question& question, Bytes cell) const;
 
@@ -42,6 +46,26 @@ class Traces {
   static Traces unpack(Unpacker& in);
 
  private:
+  enum class Kind : std::uint8_t { flush, remove_key, touch, remove, replace, put, early_sum, sum };
+  struct Record {
+    Kind kind = Kind::flush;
+    std::uint64_t owner = 0;  // the site and the database
+    Dot dot{};
+    std::uint64_t key = 0, cell = 0;  // hashes; 0: all databases, the one cell of a string
+    long double amount = 0;
+    bool is_real = false;
+  };
+  struct SlotTraces {
+    Time since = 0;
+    std::vector<std::pair<Writer, std::uint64_t>> sources{};  // with the owner
+    std::string records{};
+    std::uint64_t last_key = 0;  // the next record need not repeat it
+    std::size_t keys = 0, compacted_size = 0;
+
+    void add(const Record& record);
+    std::size_t memory_bytes() const;
+  };
+  // What records come to.
   struct Trace {
     Dot last, put;
     long double sum = 0;
@@ -49,22 +73,21 @@ class Traces {
     std::vector<std::pair<Dot, long double>> early;
   };
   struct KeyTraces {
-    std::uint64_t owner = 0;  // the site and the database
+    std::uint64_t owner = 0;
     Dot last;
     std::map<std::uint64_t, Trace> cells;
-    std::size_t bytes = 0;
   };
-  struct SlotTraces {
-    Time since = 0;
-    std::unordered_map<std::uint64_t, KeyTraces> keys;
-  };
+  using Keys = std::unordered_map<std::uint64_t, KeyTraces>;
 
-  void add(const Edit& edit, const Dot& dot, Slot slot, std::uint64_t owner);
-  void count(KeyTraces& key, std::ptrdiff_t bytes);
-  static std::ptrdiff_t bytes_of(const Trace& trace);
+  void add(const Edit& edit, Record record, Slot slot);
+  void add(const Record& record, Slot slot);
+  static void apply(const Record& record, Keys& keys);
+  static Keys read(const SlotTraces& traces);
+  static SlotTraces compacted(const SlotTraces& traces);
   const KeyTraces* find(const Question& question, Bytes site) const;
 
   std::map<Slot, SlotTraces> slots_;
+  mutable std::map<Slot, Keys> asked_;
   std::size_t bytes_ = 0;
 };
 
