@@ -39,6 +39,15 @@ def test_a_rewrite_under_load_loses_nothing_and_leaves_two_files(nodes: Nodes):
     assert writer.missing(node, writer.acknowledged) == []
 
 
+def test_restarts_do_not_put_off_the_automatic_rewrite(nodes: Nodes):
+    node = nodes.banyan(auto_aof_rewrite_min_size=250_000, **SETTINGS)
+    node.client().pipeline([("SET", "key", "x" * 100_000)] * 2)
+    node.kill()
+    node.start()
+    node.call("SET", "key", "x" * 100_000)
+    wait_until(lambda: node.info("persistence")["aof_rewrites"] == "1", "a rewrite has begun")
+
+
 def carry_over(source: Node, target: Node) -> None:
     """Both end first: Redis writes late when its disk is busy."""
     source.stop()

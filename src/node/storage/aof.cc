@@ -105,9 +105,9 @@ void Aof::tick() {
 Result<> Aof::begin() {
   TRY_DO(files_.open());
   node_.log_history().keep_active(true);
-  TRY(const std::uint64_t sealed_bytes, files_.begin());
+  TRY(const AofFiles::Sizes sizes, files_.begin());
   on_settings();
-  tell(Opened{sealed_bytes});
+  tell(Opened{sizes.sealed_bytes, sizes.base_bytes});
   node_.acknowledgements().add_disk();
   return {};
 }

@@ -76,7 +76,7 @@ Result<> AofFiles::open() {
 
 // --- The start.
 
-Result<std::uint64_t> AofFiles::begin() {
+Result<AofFiles::Sizes> AofFiles::begin() {
   remove_leftovers();
   if (!manifest_.base && manifest_.increments.empty()) TRY_DO(write_first_base());
   return open_last();
@@ -105,7 +105,7 @@ Result<> AofFiles::write_first_base() {
   return {};
 }
 
-Result<std::uint64_t> AofFiles::open_last() {
+Result<AofFiles::Sizes> AofFiles::open_last() {
   CHECK(folder_ && !writer_->is_open());
   Files& files = node_.env().files();
   const bool is_new = manifest_.increments.empty();
@@ -116,17 +116,18 @@ Result<std::uint64_t> AofFiles::open_last() {
   TRY(std::unique_ptr<File> file, files.open_append(folder_->path_of(last)));
   TRY(const std::uint64_t size, file->size());
   if (is_new) TRY_DO(folder_->write(manifest_));
-  std::uint64_t others_bytes = 0;
+  Sizes sizes;
   std::vector<persist::AofFile> others = manifest_.increments;
   others.pop_back();
   if (manifest_.base) others.push_back(*manifest_.base);
   for (const persist::AofFile& other : others) {
     TRY(const auto opened, files.open_read(folder_->path_of(other)));
     TRY(const std::uint64_t bytes, opened->size());
-    others_bytes += bytes;
+    sizes.sealed_bytes += bytes;
+    if (manifest_.base && other.name == manifest_.base->name) sizes.base_bytes = bytes;
   }
   writer_->open(std::move(file), size, node_.log().next(), node_.stream_database());
-  return others_bytes;
+  return sizes;
 }
 
 void AofFiles::remove_history() {

@@ -31,9 +31,11 @@ class AofFiles {
   // Reads which files there are.
   Result<> open();
   const std::string& path() const { return folder_->path(); }  // requires: open() has succeeded
-  // At the start: makes what is missing, and the writer append to the last increment. Returns the
-  // bytes of the other files.
-  Result<std::uint64_t> begin();
+  // At the start: makes what is missing, and the writer append to the last increment.
+  struct Sizes {
+    std::uint64_t sealed_bytes = 0, base_bytes = 0;  // of the other files, and of the base alone
+  };
+  Result<Sizes> begin();
   void remove_history();
 
   // --- A rewrite. `done` is not called for one that drop_rewrite() has ended.
@@ -68,7 +70,7 @@ class AofFiles {
 
   void remove_leftovers();
   Result<> write_first_base();
-  Result<std::uint64_t> open_last();
+  Result<Sizes> open_last();
   void remove_increment();
 
   Node& node_;

@@ -36,7 +36,7 @@ void AofPlan::on(const Event& event, const View& view, Instant now, Actions& out
                  [&](const Opened& e) {
                    state_ = State::complete;
                    sealed_bytes_ = e.sealed_bytes;
-                   stats_.base_bytes = sealed_bytes_ + view.bytes;
+                   stats_.base_bytes = e.base_bytes;
                  },
                  [&](const Enabled&) { start_anew(out); },
                  [&](const Disabled&) { disable(view, out); },

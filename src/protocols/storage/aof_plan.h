@@ -50,6 +50,7 @@ struct View {
 // ---- Events.
 struct Opened {  // at the start: the files hold all data
   std::uint64_t sealed_bytes = 0;
+  std::uint64_t base_bytes = 0;  // growth counts from there, or restarts would put rewrites off
 };
 struct Enabled {};
 struct Disabled {};

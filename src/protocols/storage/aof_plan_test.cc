@@ -133,7 +133,7 @@ TEST_F(AofPlanTest, a_rewrite_without_an_append_only_file_makes_only_a_base) {
 
 TEST_F(AofPlanTest, files_that_have_grown_are_rewritten) {
   plan.set_settings({.rewrite_percentage = 100, .rewrite_min_bytes = 300});
-  after(Opened{.sealed_bytes = 200});
+  after(Opened{.sealed_bytes = 200, .base_bytes = 200});
   view.bytes = 199;
   after(1s);
   EXPECT_FALSE(find<PrepareRewrite>());
