@@ -31,6 +31,7 @@ from requests import measure, split_cores
 NAMES = ("ams", "fra")
 BATCHES_PER_S = 100
 HOT_KEYS = {"counter": "INCR k", "leaderboard": "ZINCRBY k 1 a", "session": "HSET k f v",
+            "flag": "SET k v",
             "queue": "RPUSH k a; LPOP k", "recent": "LPUSH k a; LTRIM k 0 99", "log": "RPUSH k a",
             "stream": "XADD k MAXLEN 1000 * f v"}
 

@@ -29,6 +29,10 @@ bool Histories::serves(const KeyName& name, const Need& need) const {
          (need.data == nullptr || kept.knows_keyspace);
 }
 
+Journal::Number Histories::last_taken(const KeyName& name, const ListHistory& list) const {
+  return journal_.last_with(list.taken(), store::slot_of(name.second));
+}
+
 // With the writes that it has still to read.
 Histories::Kept& Histories::open(const KeyName& name, const Need& need) {
   const auto& [database, key] = name;
@@ -38,11 +42,10 @@ Histories::Kept& Histories::open(const KeyName& name, const Need& need) {
     drop(name);
     const auto found = lists_.find(name);
     ListHistory* const list = found != lists_.end() ? &found->second : nullptr;
-    kept_.emplace(
-        name, Kept{.history = KeyHistory(database, key, site_, list),
-                   .from = list != nullptr ? std::min(need.from, journal_.last_with(list->taken()))
-                                           : need.from,
-                   .knows_keyspace = need.data != nullptr});
+    kept_.emplace(name, Kept{.history = KeyHistory(database, key, site_, list),
+                             .from = list != nullptr ? std::min(need.from, last_taken(name, *list))
+                                                     : need.from,
+                             .knows_keyspace = need.data != nullptr});
     if (has_new_list) bytes_ += list->memory_bytes();
   }
   Kept& kept = kept_.at(name);
@@ -156,7 +159,7 @@ bool Histories::after_trim(const Progress& trimmed) {
       continue;
     }
     bytes_ += list.memory_bytes();
-    lists_until_.emplace(journal_.last_with(list.taken()), name);
+    lists_until_.emplace(last_taken(name, list), name);
   }
   return !has_undone;
 }
@@ -171,7 +174,7 @@ void Histories::replace(const Slots& slots, Lists lists) {
   });
   lists_.merge(lists);
   for (const auto& [name, list] : lists_) {
-    lists_until_.emplace(journal_.last_with(list.taken()), name);
+    lists_until_.emplace(last_taken(name, list), name);
     bytes_ += list.memory_bytes();
   }
 }

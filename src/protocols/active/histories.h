@@ -70,6 +70,7 @@ class Histories {
     std::size_t judged_at = 0;
   };
 
+  Journal::Number last_taken(const KeyName& name, const ListHistory& list) const;
   Kept& open(const KeyName& name, const Need& need);
   void take(Kept& kept, const Write& write, const Edit& edit, const Author& by, bool is_shown,
             Findings& found);

@@ -86,49 +86,56 @@ Journal::Number Journal::first_beyond(Writer writer, Position position) const {
   return found != ends->second.end() ? found->second : end();
 }
 
-// Calls visit(number, first slot, last slot) with the first section of each writer that the author
-// of `section` lacks in those slots.
-template <class Visit>
-void Journal::for_each_lacked(const Section& section, const Progress& has,
-                              const Visit& visit) const {
+// Of each writer, the first section that the author of `section` lacks. Its later ones have seen
+// more, in the slots of that one; if these are not all, the first of the journal stands in.
+void Journal::add_lacked(const Section& section, const Progress& has,
+                         std::vector<Number>& numbers) const {
+  const auto add = [&](Number number) {
+    if (std::ranges::count(numbers, number) == 0) numbers.push_back(number);
+  };
   for (const auto& [first, last, had] : section.had->spans())
     for (auto ours = std::ranges::lower_bound(has.spans(), first, {}, &Progress::Span::last);
          ours != has.spans().end() && ours->first <= last; ++ours)
-      for (const Dot& dot : ours->seen.dots())
-        if (dot.writer != section.writer && !had.has(dot))
-          if (const Number number = first_beyond(dot.writer, had.of(dot.writer)); number < end())
-            visit(number, std::max(first, ours->first), std::min(last, ours->last));
+      for (const Dot& dot : ours->seen.dots()) {
+        if (dot.writer == section.writer || had.has(dot)) continue;
+        const Number number = first_beyond(dot.writer, had.of(dot.writer));
+        if (number == end()) continue;
+        add(number);
+        const Slots& slots = *at(number).had;
+        if (!slots.is_one_span_of_all() &&
+            !Slots::of(std::max(first, ours->first), std::min(last, ours->last))
+                 .without(slots)
+                 .empty())
+          add(first_);
+      }
 }
 
-// A writer's later sections have seen more than its first unseen one, in the slots of that one.
+// A concurrent write may make an unseen one void. Whether it does may depend on what it had not
+// seen itself, as with XGROUP DESTROY and the CREATE of the group that the unseen one has used.
 Journal::Window Journal::window(const Progress& has) const {
-  Window window{end() - 1, end() - 1};
-  const auto reach = [&](Number number, Slot, Slot) {
-    window.context = std::min(window.context, number);
-  };
-  for_each_lacked(sections_.back(), has, [&](Number number, Slot first, Slot last) {
-    const Section& unseen = at(number);
-    const bool has_slots =
-        unseen.had->is_one_span_of_all() || Slots::of(first, last).without(*unseen.had).empty();
-    window.unseen = std::min(window.unseen, number);
-    reach(has_slots ? number : first_, first, last);
-    for_each_lacked(unseen, has, reach);
-  });
+  std::vector<Number> numbers{end() - 1};
+  Window window{};
+  for (std::size_t level = 0, done = 0; level < 3; ++level) {
+    for (const std::size_t size = numbers.size(); done < size; ++done)
+      add_lacked(at(numbers[done]), has, numbers);
+    window.context = std::ranges::min(numbers);
+    if (level == 0) window.unseen = window.context;
+  }
   return window;
 }
 
-Journal::Number Journal::last_with(const Seen& dots) const {
+Journal::Number Journal::last_with(const Seen& dots, Slot slot) const {
   Number last = first_;
   for (const Dot& dot : dots.dots())
     if (const Number number = first_beyond(dot.writer, dot.position - 1);
-        number < end() && at(number).from < dot.position)
+        number < end() && at(number).from < dot.position && at(number).had->at(slot) != nullptr)
       last = std::max(last, number);
   return last;
 }
 
 // ---- The index.
 
-constexpr std::uint32_t kAlikeMax = (1U << 30) - 1;
+constexpr std::uint32_t kAlikeMax = (1U << 29) - 1;
 
 static std::uint32_t commuting_kind(const Write& write) {
   switch (write.name) {
@@ -270,7 +277,8 @@ Journal::Ref Journal::add_place(Number number, const Write& write, Ref previous)
               .previous = 0,
               .other = 0,
               .kind = commuting_kind(write) & 3,
-              .alike = kAlikeMax};
+              .alike = kAlikeMax,
+              .has_seen_all = 0};
   // In a bucket, 0 means that it is empty.
   if (static_cast<std::uint32_t>(end_ref_) == 0) push_place(added);
   if (previous != 0) {
@@ -308,9 +316,8 @@ Writes Journal::writes_from(Ref ref, unsigned database) const {
           section.from + place(ref).begin};
 }
 
-bool Journal::has_many(Ref last) const {
-  constexpr int kMany = 256;
-  for (int left = kMany; left > 0; --left) {
+bool Journal::has_many(Ref last, std::size_t many) const {
+  for (; many > 1; --many) {
     if (!is_kept(last) || place(last).previous == 0) return false;
     last -= place(last).previous;
   }
@@ -330,7 +337,7 @@ Journal::Unseen Journal::unseen_by(const Write& write, const Author& by, Ref las
                  ? Unseen::commuting
                  : Unseen::other;
     }
-    if (place(ref).other == 0) break;
+    if (place(ref).other == 0 || place(ref).has_seen_all != 0) break;
   }
   return Unseen::none;
 }

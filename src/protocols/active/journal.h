@@ -59,12 +59,12 @@ class Journal {
   // From where on the journal matters to its last section. What comes before counts as if at rest.
   struct Window {
     Number unseen;   // its author had seen all sections before this one
-    Number context;  // and all before this one had been seen by the authors of the unseen ones
+    Number context;  // the first that is concurrent with an unseen one, or with one of those
   };
   // `has`: all writes before that section.
   Window window(const Progress& has) const;
-  // The last section that has one of these dots, or one before it.
-  Number last_with(const Seen& dots) const;
+  // The last section that has one of these dots in that slot, or one before it.
+  Number last_with(const Seen& dots, Slot slot) const;
 
   // Indexes sections up to `end`, until about `bytes` of them are done; true if all are.
   bool index(Number end, std::size_t bytes = SIZE_MAX);
@@ -77,6 +77,7 @@ class Journal {
   // The caller indexes the last section itself, in order: all before it must be done.
   void take_over_last() { indexed_ = end(); }
   Ref add(const Write& write, Bytes key) { return add(end() - 1, write, key); }
+  void mark_has_seen_all(Ref ref) { place(ref).has_seen_all = 1; }
   Ref add_flush(const Write& write) { return add_flush(end() - 1, write); }
 
   // What add() reads for these keys, and if so wanted their last writes. True if one has many.
@@ -89,7 +90,7 @@ class Journal {
 
   // These look at the writes to one key up to `last`, in the sections `from` on. Rarely, some are
   // to another key.
-  bool has_many(Ref last) const;
+  bool has_many(Ref last, std::size_t many = 256) const;
   enum class Unseen : std::uint8_t { none, commuting, other };
   // What the author of `write` had not seen of them, and of the flushes.
   Unseen unseen_by(const Write& write, const Author& by, Ref last, Number from) const;
@@ -107,7 +108,8 @@ class Journal {
     std::uint32_t previous, other;
     // Writes of one kind but 0 commute. All to its key in so many sections up to its own are of
     // its kind; 0: an earlier one in its own section is not.
-    std::uint32_t kind : 2, alike : 30;
+    std::uint32_t kind : 2, alike : 29;
+    std::uint32_t has_seen_all : 1;  // the earlier writes to its key; 0 if that is not known
   };
   static constexpr std::size_t kChunkPlaces = 512;
   using Chunk = std::array<Place, kChunkPlaces>;  // those of a deque are too small to stay cached
@@ -125,15 +127,14 @@ class Journal {
   };
   static constexpr std::size_t kShards = 1024;  // one of them grows at a time
 
-  template <class Visit>
-  void for_each_lacked(const Section& section, const Progress& has, const Visit& visit) const;
+  void add_lacked(const Section& section, const Progress& has, std::vector<Number>& numbers) const;
   Number first_beyond(Writer writer, Position position) const;
   bool is_within(Ref ref, Number from) const { return is_kept(ref) && number_of(ref) >= from; }
   Ref add(Number number, const Write& write, Bytes key);
   Ref add_flush(Number number, const Write& write);
   Ref add_place(Number number, const Write& write, Ref previous);
   void push_place(const Place& added);
-  const Place& place(Ref ref) const {
+  Place& place(Ref ref) const {
     return (*chunks_[ref / kChunkPlaces - first_ref_ / kChunkPlaces])[ref % kChunkPlaces];
   }
   Dot dot_of(Ref ref) const;

@@ -126,6 +126,7 @@ bool ListHistory::begin(const Author& by, bool is_shown) {
   if (taken_.has(by.dot)) return false;
   is_shown_ = is_shown;
   Seen viewer = taken_.common(*by.had);
+  viewer.raise_floor(by.had->floor());  // which may stand for all that it had of a writer
   for (const Dot& dot : taken_.dots())
     if (dot.writer == by.dot.writer) viewer.add(dot);
   if (viewer != viewer_) change_viewer(viewer);

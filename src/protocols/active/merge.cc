@@ -17,11 +17,10 @@ bool is_plain_set(const Write& write) { return write.name == short_name("set") &
 // at `ref`; none if the key has other writes.
 std::optional<bool> is_latest_set(const Journal& journal, const Write& write, Journal::Ref ref,
                                   Journal::Number from, const Author& by, Block* out) {
-  const std::vector<Journal::Ref> refs = journal.chain(ref, 0, from, write.database);
-  if (refs.size() >= Histories::kWritesMin || by.had == nullptr) return std::nullopt;
+  if (journal.has_many(ref, Histories::kWritesMin) || by.had == nullptr) return std::nullopt;
   Dot latest;
   Bytes value, site;
-  for (const Journal::Ref each : refs) {
+  for (const Journal::Ref each : journal.chain(ref, 0, from, write.database)) {
     if (each == ref) continue;
     Writes writes = journal.writes_from(each, write.database);
     const Write& other = *writes.next();
@@ -167,6 +166,7 @@ Merge::Way Merge::take(const Write& write, Run& run) {
     unseen = by.had == nullptr || waits(key)
                  ? Unseen::other
                  : journal_.unseen_by(write, by, refs_.back(), run.window.unseen);
+    if (unseen == Unseen::none) journal_.mark_has_seen_all(refs_.back());
   }
   if (unseen == Unseen::none) return Way::as_it_is;
   if (unseen == Unseen::commuting) return Way::as_it_is_or_merged;  // a sum may overflow

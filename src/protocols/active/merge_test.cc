@@ -125,6 +125,31 @@ TEST(Merge, a_trim_uncovers_an_entry_that_it_had_not_seen) {
   for (TestSite& site : sites) EXPECT_EQ(shown(site), "k: 1-1=a 2-1=c");
 }
 
+TEST(Merge, a_pop_counts_the_elements_of_a_writer_that_its_site_has_forgotten) {
+  TestSites sites(2);
+  call_all(sites, 1, "RPUSH k x");
+  sites.advance(3'600'000);
+  call_all(sites, 0, "SET other 1");
+  sites.exchange();
+  sites[0].maintain();
+  call_all(sites, 1, "RPUSH k y");
+  call_all(sites, 0, "RPUSH k z; LPOP k");
+  ASSERT_TRUE(sites.settle());
+  for (TestSite& site : sites) EXPECT_EQ(shown(site), "k: y z; other: 1");
+}
+
+TEST(Merge, a_group_that_is_made_anew_keeps_its_position_after_a_concurrent_destroy) {
+  TestSites sites(2);
+  call_all(sites, 0, "XGROUP CREATE k g 0 MKSTREAM");
+  ASSERT_TRUE(sites.settle());
+  call_all(sites, 0, "XGROUP DESTROY k g; XGROUP CREATE k g 0; XGROUP SETID k g 2-1");
+  call_all(sites, 1, "XGROUP DESTROY k g");
+  (void)sites[1].take(sites[0], 2);
+  call_all(sites, 1, "XGROUP SETID k g 1-1");
+  ASSERT_TRUE(sites.settle());
+  for (TestSite& site : sites) EXPECT_EQ(shown(site), "k:  g@2-1");
+}
+
 TEST(Merge, hyperloglogs_count_the_union) {
   TestSites sites(2);
   call_all(sites, 0, "PFADD k a b c");
@@ -188,13 +213,14 @@ std::string disagreement(TestSites& sites, std::uint64_t seed, unsigned family, 
     site.start();
     site.clock() = 1'700'000'000'000 + rng.between(0, 1500);
   }
-  const std::uint64_t writes = 6 + rng.below(8);  // of 20 steps
+  const std::uint64_t writes = 6 + rng.below(8);        // of 20 steps
+  const UnixMs pace = rng.chance(0.3) ? 200'000 : 200;  // with the slow one, floors rise
   std::string story;
   for (int step = 0; step < steps; ++step) {
     const std::size_t number = rng.below(sites.size());
     const std::size_t other = (number + 1 + rng.below(sites.size() - 1)) % sites.size();
     TestSite& site = sites[number];
-    sites.advance(rng.between(0, 200));
+    sites.advance(rng.between(0, pace));
     const std::uint64_t what = rng.below(20);
     if (what < writes) {
       const TestWords words = draw_write(rng, family, "k");

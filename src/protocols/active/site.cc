@@ -155,19 +155,21 @@ void Site::read_own_slots(Unpacker in) {
 void Site::add_last() {
   const Section& section = journal_.sections().back();
   section.add_to(has_);
-  clock_ = std::max(clock_, section.time);
+  merged_time_ = std::max(merged_time_, section.time);
   has_seen_more_ = true;
 }
 
 void Site::read_merged(Unpacker in, Bytes behind) {
   is_in_outcome_ = true;
-  if (has_merged_) return;
-  Section section = Section::unpack(in, journal_.empty() ? nullptr : &journal_.sections().back());
-  if (const std::size_t size = in.number(behind.size())) section.bytes = behind.substr(0, size);
-  if (!in.is_good()) return;
-  journal_.append(std::move(section));
-  (void)merge_.take_last(has_, nullptr);
-  add_last();
+  if (!has_merged_) {
+    Section section = Section::unpack(in, journal_.empty() ? nullptr : &journal_.sections().back());
+    if (const std::size_t size = in.number(behind.size())) section.bytes = behind.substr(0, size);
+    if (!in.is_good()) return;
+    journal_.append(std::move(section));
+    (void)merge_.take_last(has_, nullptr);
+    add_last();
+  }
+  clock_ = std::max(clock_, merged_time_);  // not before the stamp, on the primary either
 }
 
 void Site::read_trim(Unpacker in) {

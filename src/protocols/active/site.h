@@ -101,7 +101,8 @@ class Site {
   Progress has_, trimmed_, rested_;
   Slots own_slots_;
   std::set<std::string> given_up_;
-  Time clock_ = 0;  // the latest that it has
+  Time clock_ = 0;  // the latest that it has, or later
+  Time merged_time_ = 0;
 
   // The own writer.
   Writer writer_ = 0;

@@ -135,6 +135,7 @@ class TestSite final : public Data {
     ++transactions;
     site_->read(entry);
     replica_->read(entry);
+    CHECK(site_->last_own() == replica_->last_own());
   }
   store::Keyspace& keyspace() override { return keyspace_; }
   UnixMs now() const override { return context_.now; }
