@@ -240,7 +240,7 @@ bool ActiveSite::maintain() {
   data().alone([&] {
     context_->is_trimming =
         site.write_repairs(data(), kRepairBytesAtOnce) || data().peers().trim(limit, data());
-    if (!context_->is_trimming) site.write_floor(data());
+    if (!context_->is_trimming) site.write_floor(data().peers().kept_by_all(), data());
   });
   return context_->is_trimming;
 }

@@ -98,23 +98,21 @@ Report Peers::report(const Slots& slots, const Progress& kept) const {
 
 // ---- Trimming.
 
-Progress Peers::stable() const {
-  Progress stable = site_.has();
+Progress Peers::kept_by_all(const std::set<std::string>& but) const {
+  Progress all = site_.has();
   for (const std::string& name : names_) {
-    if (site_.given_up().contains(name)) continue;
+    if (but.contains(name)) continue;
     const auto kept = kept_.find(name);
-    stable =
-        stable.map(kept != kept_.end() ? kept->second : Progress(),
-                   [](Seen& seen, const Seen& other) { return seen = seen.common(other), true; });
+    all = all.common(kept != kept_.end() ? kept->second : Progress());
   }
-  stable.add(site_.rested());
-  return stable;
+  return all;
 }
 
 bool Peers::trim(const Limit& limit, Data& data) {
   constexpr std::size_t kSectionsAtOnce = 256, kTracedBytesAtOnce = 64 * 1024;
   const Journal& journal = site_.journal();
-  const Progress stable = this->stable();
+  Progress stable = kept_by_all(site_.given_up());
+  stable.add(site_.rested());
   stable_end_ = std::max(stable_end_, journal.first());
   const Journal::Number look_end = std::min(journal.end(), stable_end_ + kSectionsAtOnce);
   while (stable_end_ < look_end && journal.at(stable_end_).is_in(stable)) ++stable_end_;

@@ -62,6 +62,7 @@ class Peers {
   // Told by that site, or through others.
   Progress has(const std::string& name) const;
   Report report(const Slots& slots, const Progress& kept) const;
+  Progress kept_by_all(const std::set<std::string>& but = {}) const;
 
   struct Limit {
     std::size_t bytes;         // beyond them the journal is trimmed though sites lack it
@@ -71,8 +72,6 @@ class Peers {
   bool trim(const Limit& limit, Data& data);
 
  private:
-  Progress stable() const;
-
   const Site& site_;
   std::vector<std::string> names_;
   std::map<std::string, Progress> has_, kept_;

@@ -257,6 +257,22 @@ TEST(Copy, a_site_that_lost_everything_keeps_its_new_writes) {
   EXPECT_EQ(sites[1].content()["s"], "x y");
 }
 
+TEST(Copy, a_site_that_was_given_up_for_hours_keeps_its_writes) {
+  TestSites sites(2, true);
+  write_all(sites, 1, {{"INCR", "n"}});
+  ASSERT_TRUE(sites.settle());
+  Site::write_given_up({"b"}, sites[0]);
+  for (int hour = 0; hour < 3; ++hour) {
+    for (const std::size_t site : {0U, 1U}) write_all(sites, site, {{"INCR", "n"}});
+    sites[0].maintain();
+    sites.advance(3'600'000);
+  }
+  Site::write_given_up({}, sites[0]);
+  sites[0].maintain();
+  EXPECT_EQ(copy_one(sites), 1U);
+  EXPECT_EQ(sites[0].content(), (Keys{{"n", "7"}}));
+}
+
 TEST(Copy, sites_with_data_that_the_other_never_had_refuse_each_other) {
   TestSites sites(2, true);
   for (const std::size_t site : {0U, 1U}) {

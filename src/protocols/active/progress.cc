@@ -155,6 +155,11 @@ Progress Progress::without(const Progress& slots) const {
   return result;
 }
 
+Progress Progress::common(const Progress& other) const {
+  return map(other,
+             [](Seen& ours, const Seen& theirs) { return ours = ours.common(theirs), true; });
+}
+
 Progress Progress::lacking(const Progress& other) const {
   Progress result;
   const Seen nothing;

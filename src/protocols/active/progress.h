@@ -100,6 +100,7 @@ class Progress {
   Progress slots() const;
   Progress only(const Progress& slots) const;
   Progress without(const Progress& slots) const;
+  Progress common(const Progress& other) const;  // in the slots of this one
   // The slots in which `other` has writes that this one has not.
   Progress lacking(const Progress& other) const;
   bool has(const Progress& other) const { return lacking(other).empty(); }

@@ -181,8 +181,7 @@ void Site::read_trim(Unpacker in) {
     section.add_to(trimmed_);
     journal_.trim_front();
   }
-  rested_.add(trimmed_.map(
-      stable, [](Seen& seen, const Seen& all) { return seen = seen.common(all), true; }));
+  rested_.add(trimmed_.common(stable));
   traces_.erase(trimmed_.without(rested_.lacking(trimmed_)));
   merge_.after_trim(trimmed_);
 }

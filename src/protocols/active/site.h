@@ -66,7 +66,8 @@ class Site {
   static void write_given_up(const std::set<std::string>& sites, Data& data);
   // The journal loses the sections that `to` has. `stable`: what all sites have.
   static void write_trim(const Progress& to, const Progress& stable, Data& data);
-  void write_floor(Data& data) const;  // if that lets it forget a writer
+  // If that lets it forget a writer. `kept`: by all sites, also those that were given up.
+  void write_floor(const Progress& kept, Data& data) const;
   // True if some are left.
   bool write_repairs(Data& data, std::size_t bytes);
 

@@ -51,9 +51,9 @@ void Site::write_trim(const Progress& to, const Progress& stable, Data& data) {
   write_note(Note::trimmed, out.bytes, data);
 }
 
-// All sites have seen what is at rest, so all that they will still write is later.
-void Site::write_floor(Data& data) const {
-  const Progress rested = rested_.only(own_slots_), has = has_.only(own_slots_);
+// All sites have seen these writes, so all that they will still write is later.
+void Site::write_floor(const Progress& kept, Data& data) const {
+  const Progress rested = rested_.only(own_slots_).common(kept), has = has_.only(own_slots_);
   Time latest = UINT64_MAX;
   for (const Progress::Span& span : rested.spans()) latest = std::min(latest, span.seen.latest());
   if (rested.empty()) return;
