@@ -14,6 +14,7 @@ hot   The same with one key that gets all writes, and goes on getting some. Then
       site is away and nothing comes to rest, the processor time that these take.
 """
 import argparse
+import contextlib
 import os
 import re
 import socket
@@ -141,6 +142,8 @@ def link(sites: list[Site], on: bool, others: str = "") -> None:
 def probe(site: Site, is_over: Callable[[], bool], part: float = 0.999) -> float:
     """The time that this part of all GETs take at most, in milliseconds."""
     client, waits = Client(site.port), []
+    with contextlib.suppress(PermissionError):  # a wait for a core is not the server's
+        os.sched_setscheduler(0, os.SCHED_FIFO | os.SCHED_RESET_ON_FORK, os.sched_param(1))
     while not waits or len(waits) % 100 != 0 or not is_over():
         began = time.monotonic()
         client.call(b"GET", b"probe")

@@ -144,17 +144,17 @@ def test_writes_and_copies_may_be_compressed(nodes: Nodes):
 
 def test_a_merge_has_room_for_the_backlogs_of_both_sites(nodes: Nodes):
     """A copy would bring back the element that one of them has removed."""
-    sites = Sites(nodes, active_backlog_size="4mb")
+    sites = Sites(nodes, active_backlog_size="100mb")
     ams, fra = sites.nodes
     ams.call("RPUSH", "jobs", "done", "open")
     sites.wait_equal()
     sites.cut()
     ams.call("LPOP", "jobs")
     for node in sites.nodes:
-        node.client().pipeline([("SET", "filler", "x" * 100_000)] * 35)
+        node.client().pipeline([("SET", "filler", "x" * 1_000_000)] * 90)
     fra.call("RPUSH", "jobs", "new")
     sites.doors["ams", "fra"].resume()
-    wait_until(lambda: ams.call("LRANGE", "jobs", 0, -1) == [b"open", b"new"], "one has merged")
+    wait_until(lambda: ams.call("LRANGE", "jobs", 0, -1) == [b"open", b"new"], "one has merged", 60)
     assert ams.client().pipeline([("DEL", "filler"), ("WAITSITES", 1, 300)]) == [1, 0]
     assert ams.info("active")["active_traced_keys"] == "0"
     sites.mend()
@@ -175,6 +175,19 @@ def test_of_three_sites_the_one_that_was_cut_off_copies(nodes: Nodes):
     sites.mend()
     sites.wait_equal()
     assert ams.call("GET", "count") == b"100"
+
+
+def test_sites_that_stay_connected_need_no_copy_however_small_the_backlog(nodes: Nodes):
+    sites = Sites(nodes, active_backlog_size="16kb")
+    ams, fra = sites.nodes
+    for door in sites.doors.values():
+        door.stall()
+    for node in sites.nodes:
+        node.client().pipeline([("SET", node.port, "x" * 1000)] * 100)
+    assert ams.client().pipeline([("SET", "last", 1), ("WAITSITES", 1, 300)])[1] == 0
+    sites.mend()
+    sites.wait_equal()
+    assert "+peer-exchange" not in ams.log() + fra.log()
 
 
 def cut_with_little_memory(nodes: Nodes, backlog: str) -> None:

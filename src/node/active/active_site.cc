@@ -228,6 +228,7 @@ void ActiveSite::advance_kept() {
 // Repairs come first: replicas take a trim for the word that all of them are written.
 bool ActiveSite::maintain() {
   constexpr active::Time kSparedTime = 5000 * active::kTimePerMs;
+  constexpr std::size_t kSparedBytesMax = 64 * 1024 * 1024;
   active::Site& site = data().site();
   context_->is_trimming = false;
   if (!context_->may_write() || site.is_at_rest()) return false;
@@ -235,8 +236,12 @@ bool ActiveSite::maintain() {
   const auto backlog = static_cast<std::size_t>(node_.settings().replication.active_backlog_bytes);
   active::Peers::Limit limit{std::min(backlog, SIZE_MAX / active::kSitesMax) *
                              (1 + context_->online.size())};
-  if (context_->now() < context_->copies_until && site.journal().section_bytes() <= limit.bytes)
-    limit = {SiteContext::kCopyJournalBytes, site.time_at(data().now()) - kSparedTime};
+  // However small the backlog is, a site that follows or copies must not fall behind it at once.
+  const bool is_copied = context_->now() < context_->copies_until;
+  if ((is_copied || !context_->online.empty()) &&
+      site.journal().section_bytes() <= limit.bytes + kSparedBytesMax)
+    limit = {is_copied ? std::min(limit.bytes, SiteContext::kCopyJournalBytes) : limit.bytes,
+             site.time_at(data().now()) - kSparedTime};
   data().alone([&] {
     context_->is_trimming =
         site.write_repairs(data(), kRepairBytesAtOnce) || data().peers().trim(limit, data());

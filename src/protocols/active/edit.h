@@ -22,6 +22,7 @@ Type type_of(const store::Entry& entry);
 
 // Sums, and bits, come out the same in any order.
 enum class Change : std::uint8_t { sum, bit, real_sum, field_deadline, other };
+inline constexpr std::size_t kChanges = 5;
 
 struct Edit {
   enum class Action : std::uint8_t {

@@ -18,10 +18,12 @@ void KeyHistory::take(const Write& write, const Edit& edit, const Author& by, bo
   if (edit.action == Edit::Action::remove_key || edit.action == Edit::Action::deadline) return;
   if (edit.is_addition) {
     added_[static_cast<std::size_t>(edit.type)].add(by.dot);
-    if (list_ != nullptr) typed_.emplace_back(edit.type, by.dot);
+    if (list_ != nullptr && edit.type > Type::list)
+      typed_[{edit.type, {by.dot.writer, by.dot.position}}] = by.dot;
     if (by.section->site == site_) own_additions_.add(by.dot);
-    if (edit.type > Type::list && is_new_to_list_ &&
-        !by.has_seen(added_[static_cast<std::size_t>(Type::list)]))
+    const Seen& pushes = added_[static_cast<std::size_t>(Type::list)];
+    if (edit.type > Type::list && is_new_to_list_ && !by.has_seen(pushes) &&
+        std::exchange(made_void_[by.dot.writer], pushes) != pushes)
       list_->remove_if(by, [&](const Dot& dot) { return !by.has_seen(dot); });
   }
   const bool is_gone = is_shown && edit.type < shown_type_;
@@ -72,9 +74,15 @@ void KeyHistory::remove_key(const Edit& edit, const Author& by) {
   if (edit.whole == 0) return;
   if (list_ == nullptr)
     std::erase_if(wholes_, [&](const Whole& each) { return is_seen(each.dot); });
+  std::map<Order, Whole> beaten;  // by their ends
   for (const Whole& whole : wholes_)
     if (!is_seen(whole.dot) && whole.dot < by.dot)
-      remove_if([&](const Dot& dot) { return whole.has(dot); }, by);
+      beaten.insert(beaten.end(), {{whole.dot.writer, whole.end}, whole});
+  const auto is_beaten = [&](const Dot& dot) {
+    const auto whole = beaten.lower_bound({dot.writer, dot.position});
+    return whole != beaten.end() && whole->second.has(dot);
+  };
+  if (!beaten.empty()) remove_if(is_beaten, by);
   wholes_.push_back({by.dot, by.dot.position + edit.whole});
 }
 
@@ -84,17 +92,16 @@ void KeyHistory::remove_if(const IsRemoved& is_removed, const Author& by) {
     std::erase_if(cell.values, [&](const Value& value) { return is_removed(value.dot); });
     std::erase_if(cell.changes, [&](const auto& each) { return is_removed(each.second.dot); });
     std::erase_if(cell.deadlines, [&](const Changed& each) { return is_removed(each.dot); });
-    cell.sum = 0;
-    cell.others = 0;
-    for (const auto& [order, change] : cell.changes)
-      change.kind == Change::sum ? void(cell.sum += change.amount) : void(++cell.others);
+    cell.sum = cell.real_sum = 0;
+    cell.counts = {};
+    for (const auto& [order, change] : cell.changes) cell.count(change, 1);
   }
   if (is_new_to_list_) list_->remove_if(by, is_removed);
   if (stream_ != nullptr) stream_->remove_if(is_removed, is_shown_);
   is_removed_ = is_removed_ || !is_shown_;
 }
 
-// The concurrent writes that make this one void: of each writer at least the first.
+// The concurrent writes that make this one void: of each writer the first.
 std::vector<Dot> KeyHistory::beaten_by(const Edit& edit, const Author& by) const {
   std::vector<Dot> dots;
   const auto own = std::ranges::find_if(wholes_.rbegin(), wholes_.rend(), [&](const Whole& whole) {
@@ -102,14 +109,17 @@ std::vector<Dot> KeyHistory::beaten_by(const Edit& edit, const Author& by) const
   });
   if (own != wholes_.rend() && own->has(by.dot) && edit.action != Edit::Action::deadline)
     for (const Whole& whole : wholes_)
-      if (whole.dot > own->dot && !by.has_seen(whole.dot)) dots.push_back(whole.dot);
+      if (whole.dot > own->dot && !by.has_seen(whole.dot) &&
+          std::ranges::count(dots, whole.dot.writer, &Dot::writer) == 0)
+        dots.push_back(whole.dot);
   if (!edit.is_addition) return dots;
   for (std::size_t type = static_cast<std::size_t>(edit.type) + 1; type < kTypes; ++type)
-    for (const Dot& dot : added_[type].dots())
-      if (!by.has_seen(dot)) dots.push_back(dot);
-  if (dots.empty() || edit.type != Type::list) return dots;
-  for (const auto& [type, dot] : typed_)
-    if (type > edit.type && !by.has_seen(dot)) dots.push_back(dot);
+    for (const Dot& last : added_[type].dots()) {
+      if (by.has_seen(last)) continue;
+      auto first = typed_.upper_bound({Type(type), {last.writer, by.had->of(last.writer)}});
+      while (edit.type == Type::list && by.has_seen(first->second)) ++first;  // below the floor
+      dots.push_back(edit.type == Type::list ? first->second : last);
+    }
   return dots;
 }
 
@@ -140,6 +150,13 @@ bool KeyHistory::take_type(const Edit& edit, const Author& by, Findings& found) 
 
 // ---- Cells.
 
+void KeyHistory::Cell::count(const Changed& change, int times) {
+  counts[static_cast<std::size_t>(change.kind)] += static_cast<std::size_t>(times);
+  if (change.kind == Change::sum) sum += change.amount * times;
+  if (change.kind == Change::real_sum) real_sum += change.amount * times;
+  if (count(Change::real_sum) == 0) real_sum = 0;
+}
+
 void KeyHistory::touch(Bytes cell) {
   if (!is_shown_) touched_.insert(cell);
 }
@@ -154,7 +171,7 @@ void KeyHistory::remove_from(Cell& cell, const IsRemoved& is_removed) {
       each = cell.changes.upper_bound({change.dot.writer, UINT64_MAX});
       continue;
     }
-    change.kind == Change::sum ? void(cell.sum -= change.amount) : void(--cell.others);
+    cell.count(change, -1);
     each = cell.changes.erase(each);
   }
 }
@@ -198,7 +215,7 @@ void KeyHistory::take_change(const Write& write, const Edit& edit, Bytes name, c
   const Order order{by.dot.writer, by.dot.position};
   const Changed change{by.dot, write.raw, edit.change, edit.amount, by.section->site == site_};
   if (!cell.changes.insert({order, change}).second) return;
-  edit.change == Change::sum ? void(cell.sum += edit.amount) : void(++cell.others);
+  cell.count(change, 1);
   additions_.insert({order, {by.dot, name}});
   if (edit.change == Change::bit) {
     Dot& latest = cell.bits[write.words[2]];

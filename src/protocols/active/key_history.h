@@ -68,13 +68,15 @@ class KeyHistory {
   struct Cell {
     std::vector<Value> values;
     std::map<Order, Changed> changes;
-    long double sum = 0;     // of those that are sums
-    std::size_t others = 0;  // that are not
+    long double sum = 0, real_sum = 0;
+    std::array<std::size_t, kChanges> counts{};  // by kind
     std::map<Change, Seen> changed;
     std::map<Bytes, Dot> bits;
     std::vector<Changed> deadlines;  // of a field: those that no other had seen
     Seen resets;
     Dot repaired;
+    void count(const Changed& change, int times);
+    std::size_t count(Change kind) const { return counts[static_cast<std::size_t>(kind)]; }
     bool is_empty() const { return values.empty() && changes.empty(); }
     Bytes longest_deadline() const {
       return std::ranges::max(deadlines, {}, &Changed::amount).command;
@@ -114,6 +116,7 @@ class KeyHistory {
 
   void show_cells(Block& out, Findings& found);
   void show_cell(Bytes name, Block& out, Findings& found);
+  bool replay_sum(Bytes name, Block& out, Findings& found);
   void replay(Bytes name, const Author* unseen_by, Block& out, Findings& found);
   bool run_change(Bytes command, Bytes name, Block& out, Findings& found) const;
   std::string answer_to_field_expiry(Bytes name, const Author& by, const store::Entry& entry,
@@ -135,7 +138,10 @@ class KeyHistory {
   std::unique_ptr<StreamHistory> stream_;
   std::vector<Deadline> deadlines_;
   std::vector<Whole> wholes_;
-  std::vector<std::pair<Type, Dot>> typed_;  // all additions, if there is a list
+  // If there is a list: all additions of higher types, and the list's own that each writer of
+  // those has made void.
+  std::map<std::pair<Type, Order>, Dot> typed_;
+  std::map<Writer, Seen> made_void_;
   std::array<Seen, kTypes> added_;
   Seen removals_, own_additions_;
 

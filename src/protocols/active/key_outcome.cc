@@ -1,4 +1,5 @@
 // How the keyspace follows a KeyHistory.
+#include <cmath>
 #include <limits>
 #include <ranges>
 
@@ -129,15 +130,30 @@ void KeyHistory::show_cell(Bytes name, Block& out, Findings& found) {
   replay(name, nullptr, out, found);
 }
 
+// All changes of a cell in one or two commands, or false. For reals and deadlines that may come out
+// a little differently than on other sites, so it takes a repair, and is worth it only for many.
+bool KeyHistory::replay_sum(Bytes name, Block& out, Findings& found) {
+  constexpr std::size_t kMany = 4;
+  constexpr auto kSumMax = static_cast<long double>(std::numeric_limits<std::int64_t>::max());
+  const Cell& cell = cells_[name];
+  const bool is_exact = cell.count(Change::sum) == cell.changes.size();
+  const bool is_real = cell.count(Change::real_sum) > 0;
+  const long double sum = cell.sum + cell.real_sum;
+  if (cell.count(Change::bit) + cell.count(Change::other) > 0 || !(std::abs(sum) < kSumMax) ||
+      (!is_exact && cell.changes.size() < kMany))
+    return false;
+  if ((is_real || cell.count(Change::sum) > 0) &&
+      !out.run(database_, add_command(*type_, key_, {name, format_long_double(sum)}, is_real)))
+    return false;
+  if (!cell.deadlines.empty()) (void)run_change(cell.longest_deadline(), name, out, found);
+  if (!is_exact) found.repairs.emplace_back(name);
+  return true;
+}
+
 // The changes of a cell: all, or those that an author had not seen.
 void KeyHistory::replay(Bytes name, const Author* unseen_by, Block& out, Findings& found) {
   const Cell& cell = cells_[name];
-  if (cell.changes.empty()) return;
-  constexpr auto kSumMax = static_cast<long double>(std::numeric_limits<std::int64_t>::max());
-  if (unseen_by == nullptr && cell.others == 0 && cell.sum < kSumMax && cell.sum > -kSumMax) {
-    const std::string sum = std::to_string(static_cast<std::int64_t>(cell.sum));
-    if (out.run(database_, add_command(*type_, key_, {name, sum}, false))) return;
-  }
+  if (cell.changes.empty() || (unseen_by == nullptr && replay_sum(name, out, found))) return;
   std::map<Dot, Bytes> commands;
   for (const auto& [order, change] : cell.changes)
     if (unseen_by == nullptr || !unseen_by->has_seen(change.dot))

@@ -80,6 +80,7 @@ void ListHistory::move_out(Place piece, std::list<Piece>& to, Place before) {
 // Pieces that are gone stay apart: what was inserted behind them is not behind the piece before.
 void ListHistory::fold(const Seen& seen) {
   forget_places();
+  is_hidden_ = false;
   folded_.add(seen);
   Piece* into = nullptr;
   for (auto next = pieces_.begin(); next != pieces_.end();) {
@@ -224,6 +225,7 @@ std::size_t ListHistory::take(const Write& write, const Author& by,
       if (element.replaced > by.dot) return 0;
       element.replaced = by.dot;
       if (!is_shown_) element.values = {words[3]};
+      is_hidden_ = false;
       return 0;
     }
   }
@@ -234,7 +236,8 @@ void ListHistory::add(Piece piece, std::size_t index, std::span<const Dot> beate
   const End end = piece.pushed;
   piece.removed.assign(beaten_by.begin(), beaten_by.end());
   piece.is_shown = is_shown_ && beaten_by.empty();
-  if (is_shown_) piece.values = {};
+  if (is_shown_ || !beaten_by.empty()) piece.values = {};
+  is_hidden_ = is_hidden_ && !beaten_by.empty();
   std::size_t number = end == End::tail ? view_.size() : 0;
   Place before;
   if (end == End::none) {
@@ -337,6 +340,7 @@ void ListHistory::close(std::size_t length) {
 }
 
 void ListHistory::hide() {
+  if (std::exchange(is_hidden_, true)) return;
   for (Piece& piece : pieces_) {
     piece.is_shown = false;
     piece.values = {};
@@ -348,6 +352,7 @@ void ListHistory::show(unsigned database, Bytes key, Block& out) {
   const store::Entry* entry = out.data().find(database, key);
   if (entry != nullptr && type_of(*entry) != Type::list) entry = nullptr;
   const std::size_t length = entry != nullptr ? values::ListView(entry->body()).size() : 0;
+  is_hidden_ = false;
   close(length);
   const auto stays = [](const Piece& piece) {
     return piece.is_shown && piece.removed.empty() && piece.values.empty();
@@ -394,6 +399,7 @@ void ListHistory::show(unsigned database, Bytes key, Block& out) {
 // behind the piece before.
 bool ListHistory::rest(const Seen& seen) {
   unfold();
+  is_hidden_ = false;
   const auto is_plain = [](const Piece& piece) {
     return piece.added.time == 0 && piece.removed.empty() && piece.replaced.time == 0;
   };

@@ -82,9 +82,10 @@ class ListHistory {
   std::list<Piece> pieces_;
   std::size_t piece_count_ = 1;  // with the folded ones
   Seen taken_;
-  Seen folded_, recent_;  // what all authors have seen since the last fold
-  unsigned viewers_ = 0;  // since then
-  bool is_shown_ = true;  // the present write
+  Seen folded_, recent_;    // what all authors have seen since the last fold
+  unsigned viewers_ = 0;    // since then
+  bool is_shown_ = true;    // the present write
+  bool is_hidden_ = false;  // all pieces are
   // The pieces that the last author saw, how many elements these have, and what it had of taken_.
   std::deque<Place> view_;
   std::size_t view_length_ = 0;

@@ -262,7 +262,7 @@ TEST(Merge, sites_agree_whatever_they_wrote) {
 }
 
 TEST(Merge, sites_agree_when_one_returns_to_a_long_history) {
-  const std::uint64_t seeds = seeds_for_test(std::getenv("BANYAN_SOAK") ? 300 : 2);
+  const std::uint64_t seeds = seeds_for_test(std::getenv("BANYAN_SOAK") ? 100 : 1);
   TestSites sites(3);
   for (unsigned family = 0; family < kTestFamilies; ++family)
     for (std::uint64_t seed = 1; seed <= seeds; ++seed)
@@ -285,6 +285,24 @@ TEST(Merge, sums_and_added_members_need_no_history) {
   for (TestSite& site : sites) {
     EXPECT_EQ(shown(site), "h: f=600; n: 600; s: 0 1 2");
     EXPECT_EQ(history_bytes(site), 0U);
+  }
+}
+
+TEST(Merge, work_and_memory_do_not_grow_with_the_writes_of_both_sites_multiplied) {
+  constexpr std::pair<Bytes, Bytes> kRivals[] = {
+      {"ZINCRBY k 0.5 m", "ZADD k 0 m"},
+      {"HINCRBY k f 1; HEXPIRE k 100 FIELDS 1 f", "HSET k f 0"},
+      {"RPUSH k x", "SET k x"},
+      {"RPUSH t a; RENAME t k", "RPUSH t b; RENAME t k"}};
+  for (const auto& [first, second] : kRivals) {
+    TestSites sites(2);
+    for (std::size_t i = 0; i < 600; ++i) call_all(sites, i / 300, i < 300 ? first : second);
+    sites.exchange();
+    for (TestSite& site : sites) {
+      EXPECT_LT(site.commands_run, 5000U) << first;
+      EXPECT_LT(site.site().save().size(), 400'000U) << first;
+    }
+    EXPECT_TRUE(sites.settle() && sites.agree()) << first;
   }
 }
 

@@ -123,6 +123,7 @@ class TestSite final : public Data {
 
   bool run(unsigned database, std::span<const Bytes> words) override {
     merging_.database = database;
+    ++commands_run;
     if (short_name(words[0]) == short_name("flushdb")) return keyspace_.detach(database), true;
     return invoke(merging_, words).first;
   }
@@ -143,6 +144,7 @@ class TestSite final : public Data {
 
   std::vector<Conflict> conflicts;
   std::size_t transactions = 0;                  // in its log
+  std::size_t commands_run = 0;                  // by the merge
   Site::Verdict verdict = Site::Verdict::taken;  // of the last section
 
  private:
