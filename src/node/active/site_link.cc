@@ -111,7 +111,8 @@ void SiteLink::pull() {
 }
 
 bool SiteLink::on_turn() {
-  if ((answers_.empty() && !copy_) || !context_.may_write()) return false;
+  if ((answers_.empty() && !copy_) || !context_.may_write() || context_.now() < resumes_at_)
+    return false;
   Loop& loop = context_.node.main_worker().loop();
   active::Site& site = context_.data.site();
   // With more to do than one slice takes, merging gets as much time as the clients have had.
@@ -128,9 +129,13 @@ bool SiteLink::on_turn() {
     while (goes_on && !answers_.empty()) {
       goes_on = take_some(out);
       const std::size_t taken = site.journal().section_bytes() - before;
-      if (loop.precise_now() > end && (is_busy_ || taken >= site.waiting_size())) break;
+      if (loop.precise_now() > end && (is_busy_ || taken >= 16 * site.waiting_size())) break;
     }
+    const bool has_waited = site.waiting_size() > 0;
     site.finish(out);
+    // After such a long step clients get as much time, and more writes arrive for the next one.
+    if (const Instant now = loop.precise_now(); has_waited && now - start > 2 * kMergeSliceMax)
+      resumes_at_ = now + (now - start);
   };
   if (is_indexed) context_.data.alone(merge);
   paused_at_ = answers_.empty() ? std::nullopt : std::optional(loop.precise_now());

@@ -56,6 +56,7 @@ class SiteLink {
   active::Slots left_out_, too_old_;
   std::deque<std::string> answers_;
   HeldBytes answer_bytes_{context_.data};
+  Instant resumes_at_{};
   std::optional<Instant> paused_at_;  // with answers left
   std::optional<active::Unpacker> first_answer_;
   std::optional<active::Section> last_section_;
