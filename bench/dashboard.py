@@ -15,7 +15,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "tests"))
 
-from dashboard_store_test import store
+from dashboard.dashboard_store_test import store
 from lib.cluster import join
 from lib.dashboard import start_browser, start_dashboard
 from lib.etcd import start_etcd

@@ -22,7 +22,7 @@ from lib.nodes import Node, Nodes
 from lib.resp import ReplyError
 from lib.switches import are_of_one_mind, start_data, start_sentinel
 from lib.wait import wait_until
-from quorum_test import Group
+from quorum.quorum_test import Group
 
 
 def start_group(nodes: Nodes, has_quorum: bool) -> list[Node]:

@@ -20,10 +20,10 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "tests"))
 
-from dashboard_operations_test import carry_out, jobs
+from dashboard.dashboard_operations_test import carry_out, jobs
 from lib.nodes import Node, Nodes
 from lib.proxy import start_proxy, url_of
-from sharded_test import NO_DELAY, SLOTS, slot_map, start_groups
+from dashboard.sharded_test import NO_DELAY, SLOTS, slot_map, start_groups
 
 
 class Load:

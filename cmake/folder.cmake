@@ -54,25 +54,25 @@ endfunction()
 # Programs: the server, the writer of generated docs, simulations (sim/), fuzz targets (fuzz/), micro-benchmarks (bench/).
 function(banyan_programs)
   if(EXISTS ${CMAKE_SOURCE_DIR}/src/server/main.cc)
-    add_executable(banyan-server src/server/main.cc)
+    add_executable(banyan-server src/programs/server/main.cc)
     target_link_libraries(banyan-server banyan_server)
     set_target_properties(banyan-server PROPERTIES ENABLE_EXPORTS ON)  # names for the report of a crash
     add_custom_command(TARGET banyan-server POST_BUILD COMMAND ${CMAKE_COMMAND} -E create_symlink
       banyan-server ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/banyan-sentinel)
   endif()
-  add_executable(banyan-check src/check/main.cc)
+  add_executable(banyan-check src/programs/check/main.cc)
   target_link_libraries(banyan-check banyan_check)
   foreach(name redis-check-rdb redis-check-aof)  # as scripts know them
     add_custom_command(TARGET banyan-check POST_BUILD COMMAND ${CMAKE_COMMAND} -E create_symlink
       banyan-check ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/${name})
   endforeach()
-  add_executable(banyan-proxy src/proxy/service/main.cc)
-  target_link_libraries(banyan-proxy banyan_service)
-  add_executable(banyan-relay src/relay/program/main.cc)
-  target_link_libraries(banyan-relay banyan_program)
-  add_executable(banyan-dashboard src/dashboard/site/main.cc)
-  target_link_libraries(banyan-dashboard banyan_site)
-  add_executable(banyan src/front/main.cc)
+  add_executable(banyan-proxy src/programs/proxy/main.cc)
+  target_link_libraries(banyan-proxy banyan_proxy_program)
+  add_executable(banyan-relay src/programs/relay/main.cc)
+  target_link_libraries(banyan-relay banyan_relay)
+  add_executable(banyan-dashboard src/programs/dashboard/main.cc)
+  target_link_libraries(banyan-dashboard banyan_dashboard_program)
+  add_executable(banyan src/programs/banyan/main.cc)
   target_link_libraries(banyan banyan_front)
   add_executable(banyan-render-docs tools/render_docs/main.cc tools/render_docs/man_page.cc
     tools/render_docs/client_table.cc tools/render_docs/proxy_table.cc)  # for ./dev docs and packages

@@ -16,4 +16,4 @@ foreach(file index.html page.js page.css)
 endforeach()
 set_source_files_properties(web/embedded.cc PROPERTIES OBJECT_DEPENDS "${page_files}"
   COMPILE_DEFINITIONS "PAGE_FOLDER=\"${page_folder}\";PAGE_DIGEST=${page_digest}" SKIP_PRECOMPILE_HEADERS ON)
-target_sources(banyan_site PRIVATE web/embedded.cc ${page_files})
+target_sources(banyan_dashboard_program PRIVATE web/embedded.cc ${page_files})

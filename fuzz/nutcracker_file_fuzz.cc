@@ -3,7 +3,7 @@
 #include <cstdint>
 
 #include "base/check.h"
-#include "proxy/nutcracker_file.h"
+#include "proxy_settings/nutcracker_file.h"
 
 namespace banyan::proxy {
 namespace {

@@ -12,11 +12,11 @@
 #include <vector>
 
 #include "base/check.h"
-#include "proxy/proxy.h"
+#include "programs/proxy/core/proxy.h"
 #include "resp/reply_parser.h"
 #include "resp/request_parser.h"
-#include "sim/client.h"
-#include "sim/test_nodes.h"
+#include "sim/kernel/client.h"
+#include "sim/kernel/test_nodes.h"
 
 namespace {
 

@@ -2,10 +2,10 @@
 #include <cstdint>
 
 #include "base/check.h"
-#include "protocols/voting/voter_file.h"
+#include "protocols/quorum_mode/voter_file.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-  using namespace banyan::voting;
+  using namespace banyan::quorum_mode;
   const auto file = parse_voter_file({reinterpret_cast<const char*>(data), size});
   if (!file) return 0;
   const auto again = parse_voter_file(to_text(*file));

@@ -1,21 +1,16 @@
-# banyan_sim      the virtual world: what a node stands on when it is simulated.
-# banyan_history  clients and a follower that record what a node says, and the judge of it.
-# banyan_worlds   the worlds that run in it (*_world.cc), named in registry.cc, and what they are
-#                 made of (server_node.cc, resp_client.cc, promises.cc, client_servers.cc, client_groups.cc, cluster_*.cc ...).
-# banyan-sim      runs one of them for one seed or many; sim_test the tests of both.
-# banyan-voting-model  visits all states of a small model of quorum mode.
-file(GLOB sim_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cc)
-set(sim_worlds ${sim_sources})
-set(sim_history ${sim_sources})
-set(sim_tests ${sim_sources})
-set(of_worlds "(_world|/registry|/(server_node|resp_client|promises|client_(servers|groups)|(active|cluster|quorum|replication|sentinel|workers)_[a-z]+))\\.cc$")
-set(of_history "/(history[a-z_]*|wire)\\.cc$")
-list(FILTER sim_sources EXCLUDE REGEX "_test\\.cc$|/main\\.cc$|${of_worlds}|${of_history}")
-list(FILTER sim_history INCLUDE REGEX ${of_history})
-list(FILTER sim_history EXCLUDE REGEX "_(test|main|world)\\.cc$")
-list(FILTER sim_worlds INCLUDE REGEX ${of_worlds})
+# banyan_sim           kernel/: the virtual world on which a simulated node stands.
+# banyan_history       history/: clients and a follower that record what a node says, and the judge of it.
+# banyan_worlds        worlds/: the worlds that run in the virtual world, named in worlds/registry.cc.
+# banyan-sim           runs one world for one seed or many.
+# banyan-voting-model  quorum_model/: visits all states of a small model of quorum mode.
+file(GLOB sim_sources CONFIGURE_DEPENDS kernel/*.cc)
+file(GLOB sim_history CONFIGURE_DEPENDS history/*.cc)
+file(GLOB_RECURSE sim_worlds CONFIGURE_DEPENDS worlds/*.cc)
+set(sim_tests ${sim_sources} ${sim_worlds})
 list(FILTER sim_tests INCLUDE REGEX "_test\\.cc$")
-list(FILTER sim_tests EXCLUDE REGEX "/history_test\\.cc$")
+foreach(files sim_sources sim_history sim_worlds)
+  list(FILTER ${files} EXCLUDE REGEX "(_test|/main)\\.cc$")
+endforeach()
 
 banyan_batches(sim_sources ${sim_sources})
 banyan_batches(sim_worlds ${sim_worlds})
@@ -38,14 +33,14 @@ target_precompile_headers(banyan_worlds REUSE_FROM banyan_headers)
 
 add_executable(banyan-sim main.cc)
 target_link_libraries(banyan-sim banyan_worlds)
-add_executable(banyan-history history_main.cc)
+add_executable(banyan-history history/main.cc)
 target_link_libraries(banyan-history banyan_history banyan_net)
-add_executable(banyan-voting-model voting_model/main.cc voting_model/model.cc)
+add_executable(banyan-voting-model quorum_model/main.cc quorum_model/model.cc)
 target_include_directories(banyan-voting-model PRIVATE ${CMAKE_SOURCE_DIR})
 target_link_libraries(banyan-voting-model banyan_base)
 
 if(BANYAN_TESTS)
-  add_executable(history_test history_test.cc)
+  add_executable(history_test history/history_test.cc)
   target_link_libraries(history_test banyan_history GTest::gtest_main)
   target_precompile_headers(history_test REUSE_FROM banyan_test_headers)
   banyan_test_options(history_test)

@@ -10,8 +10,8 @@
 #include <fmt/core.h>
 
 #include "base/number.h"
-#include "sim/cluster_crowd.h"
-#include "sim/registry.h"
+#include "sim/worlds/cluster/cluster_crowd.h"
+#include "sim/worlds/registry.h"
 
 namespace banyan::sim {
 namespace {

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Whether one serial order explains all that a server with several workers answers: banyan-history
-(sim/history_load.h) asks and judges, this starts the server, anew whenever it was told to end."""
+(sim/history/history_load.h) asks and judges, this starts the server, anew whenever it was told to
+end."""
 import argparse
 import subprocess
 import sys

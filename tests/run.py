@@ -90,7 +90,7 @@ def run_in_child(path: Path, name: str, limit_s: float) -> Tally:
 
 def main() -> int:
     arguments = argparse.ArgumentParser(description=__doc__)
-    arguments.add_argument("files", nargs="*", type=Path, help="default: tests/*_test.py")
+    arguments.add_argument("files", nargs="*", type=Path, help="default: tests/*/*_test.py")
     arguments.add_argument("--filter", default="", help="only tests with this in FILE.NAME")
     # One more than there are processors: most tests wait for something half of their time.
     arguments.add_argument("--jobs", type=int, default=CPUS + 1)
@@ -104,7 +104,7 @@ def main() -> int:
     if options.one:
         path, name = options.one.split("::")
         return run_one(Path(path), name)
-    tests = discover(options.files or sorted(TESTS.glob("*_test.py")), options.filter)
+    tests = discover(options.files or sorted(TESTS.glob("*/*_test.py")), options.filter)
     if options.list:
         print("\n".join(f"{path.stem}.{name}" for path, name, _ in tests))
         return 0

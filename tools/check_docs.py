@@ -55,7 +55,7 @@ def dev_commands(root: Path) -> set[str]:
 
 def tests_of(root: Path) -> set[str]:
     """As `Suite.name` and `file_test.test_name`."""
-    names = {f"{path.stem}.{name}" for path in (root / "tests").glob("*_test.py")
+    names = {f"{path.stem}.{name}" for path in (root / "tests").rglob("*_test.py")
              for name in re.findall(r"^def (test_\w+)", path.read_text(), flags=re.MULTILINE)}
     for folder in ("src", "sim"):
         for path in (root / folder).rglob("*_test.cc"):

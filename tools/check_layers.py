@@ -76,6 +76,8 @@ class Layers:
 
     def forbids(self, folder: str, to: str) -> str:
         """Why one folder may not include another; empty if it may."""
+        if program_of(to) not in ("", program_of(folder)):
+            return f"it belongs to the program {program_of(to)}"
         if self.rank.get(to, len(self.rank)) > self.rank[folder]:
             return f"{to}/ stands above it"
         if any(folder in group and to in group for group in self.rules.get("apart", [])):
@@ -100,6 +102,12 @@ class Layers:
                 line = code.count("\n", 0, match.start()) + 1
                 self.errors.append(
                     f"src/{name}:{line}: {folder}/ may not use {what}: {match.group()}")
+
+
+def program_of(folder: str) -> str:
+    """The name of the program to which a folder belongs; empty for a library."""
+    top, _, rest = folder.partition("/")
+    return rest.split("/")[0] if top == "programs" else ""
 
 
 def cycles(graph: dict[str, set[str]]) -> list[str]:

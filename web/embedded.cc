@@ -1,5 +1,5 @@
 // The files of web/dist, compressed, inside the program. The build names their folder.
-#include "dashboard/site/files.h"
+#include "programs/dashboard/files.h"
 
 #define EMBED(name, file)                                                                    \
   __asm__(".section .rodata\n" #name "_begin:\n.incbin \"" PAGE_FOLDER "/" file "\"\n" #name \

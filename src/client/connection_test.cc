@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-#include "sim/test_nodes.h"
+#include "sim/kernel/test_nodes.h"
 
 namespace banyan::client {
 namespace {

@@ -1,5 +1,5 @@
 // Tests of the client library with threads of its callers, against a server that runs in the test.
-// tests/client_test.py has the real ones.
+// tests/client/client_test.py has the real ones.
 #include <gtest/gtest.h>
 #include <sys/socket.h>
 #include <sys/wait.h>

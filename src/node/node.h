@@ -1,5 +1,6 @@
 // Node: one server, as its parts and commands see it: gives access to settings, data, log, workers
-// and all other parts. The composition root (server/server.h) derives from it and owns the parts.
+// and all other parts. The composition root (programs/server/server.h) derives from it and owns the
+// parts.
 //
 // Vocabulary   A *part* does one job of the node: Replication, Snapshots, Aof and so on. The
 //              headers of the parts document them; this one only names them.

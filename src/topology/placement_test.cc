@@ -1,5 +1,5 @@
-// Tests of where keys live. tests/places_test.py compares with the real Twemproxy; the numbers here
-// are those that the others' documents and programs give.
+// Tests of where keys live. tests/proxy/places_test.py compares with the real Twemproxy; the
+// numbers here are those that the others' documents and programs give.
 #include "topology/placement.h"
 
 #include <gtest/gtest.h>

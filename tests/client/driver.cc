@@ -2,7 +2,7 @@
 //                      [--quorum-of NODES] ask
 // banyan-client-driver SERVERS ... load SECONDS THREADS
 //
-// The client library, for tests/client_test.py. SERVERS is an address, or
+// The client library, for tests/client/client_test.py. SERVERS is an address, or
 // ring:PLACES,ADDRESS*WEIGHT,...
 //
 //   ask    reads commands, one a line, words between spaces, and prints each reply on a line.

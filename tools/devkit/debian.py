@@ -48,6 +48,6 @@ def package_command(words: list[str]) -> int:
         return 0
     packages.install("prove")
     make(revision() - 1, FOLDER / "previous")  # to upgrade from
-    return run([sys.executable, "tests/run.py", *sorted((ROOT / "tests").glob("*_proof.py")),
+    return run([sys.executable, "tests/run.py", *sorted(ROOT.glob("tests/packages/*_proof.py")),
                 "--jobs", "2", "--filter", chosen.filter],
                env=os.environ | {"BANYAN_PACKAGES": str(FOLDER)})

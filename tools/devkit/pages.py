@@ -8,7 +8,7 @@ from .common import BUILD, ROOT, DevError, say
 RENDERER = "banyan-render-docs"
 PAGES = {"commands": ROOT / "docs/commands.md", "settings": ROOT / "docs/settings.md",
          "client": ROOT / "src/client/command_table.inc",
-         "proxy": ROOT / "src/proxy/command_table.inc"}
+         "proxy": ROOT / "src/programs/proxy/core/command_table.inc"}
 
 
 def render() -> dict[str, str]:

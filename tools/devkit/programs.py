@@ -66,9 +66,9 @@ def differential_command(words: list[str]) -> int:
 def history_command(words: list[str]) -> int:
     builds.build("release", ["banyan-server", "banyan-history"])
     if words[:1] == ["quorum"]:
-        return run([sys.executable, ROOT / "tests/quorum_history.py", *words[1:]])
+        return run([sys.executable, ROOT / "tests/quorum/quorum_history.py", *words[1:]])
     if words[:1] == ["sites"]:
-        return run([sys.executable, ROOT / "tests/active_history.py", *words[1:]])
+        return run([sys.executable, ROOT / "tests/active/active_history.py", *words[1:]])
     return run([sys.executable, ROOT / "tests/history.py", *words])
 
 

@@ -179,8 +179,8 @@ def all_parts(options: argparse.Namespace) -> list[Part]:
              for name in checks.CHECKS]
     parts += unit_parts(options.filter) + fuzz_parts()
     parts += transcript_parts(options)
-    whole_servers = sorted(ROOT.glob("tests/*_test.py"))
-    interop = [path for path in whole_servers if path.name.startswith("interop")]
+    whole_servers = sorted(ROOT.glob("tests/*/*_test.py"))
+    interop = [path for path in whole_servers if path.parent.name == "interop"]
     parts.append(process_part("processes", [p for p in whole_servers if p not in interop], options))
     parts.append(process_part("interop", interop, options))
     parts.append(Part("differential", counted("differential", DIFFERENTIAL),

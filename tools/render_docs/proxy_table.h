@@ -1,5 +1,5 @@
-// The table by which a proxy checks the rights of users, proxy/command_table.inc: of each command,
-// what ACL rules and key specs say.
+// The table by which a proxy checks the rights of users, programs/proxy/core/command_table.inc: of
+// each command, what ACL rules and key specs say.
 #pragma once
 
 #include <string>

@@ -1,8 +1,8 @@
 // Commands about the whole node, tested on a node in the virtual world.
 #include <gtest/gtest.h>
 
-#include "server/server.h"
-#include "sim/client.h"
+#include "programs/server/server.h"
+#include "sim/kernel/client.h"
 
 namespace banyan::node {
 namespace {

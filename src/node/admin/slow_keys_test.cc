@@ -1,7 +1,7 @@
 // rdb-key-save-delay and key-load-delay on a node in the virtual world.
 #include <gtest/gtest.h>
 
-#include "server/world_for_test.h"
+#include "programs/server/world_for_test.h"
 
 namespace banyan::node {
 namespace {

@@ -2,7 +2,7 @@
 
 #include "commands/syntax.h"
 #include "node/families.h"
-#include "server/world_for_test.h"
+#include "programs/server/world_for_test.h"
 #include "users/secrets.h"
 
 namespace banyan::node {

@@ -1,7 +1,7 @@
 // Waiting clients, transactions and subscribers, tested from outside a whole node.
 #include <gtest/gtest.h>
 
-#include "server/world_for_test.h"
+#include "programs/server/world_for_test.h"
 
 namespace banyan::node {
 namespace {

@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "node/cluster/cluster_driver.h"
-#include "server/world_for_test.h"
+#include "programs/server/world_for_test.h"
 
 namespace banyan::node {
 namespace {

@@ -1,5 +1,5 @@
 // CertainReplies: holds the replies of a node until what they tell is *certain*: a majority of the
-// voters has it (protocols/voting). Until then another node could lead without it.
+// voters has it (protocols/quorum_mode). Until then another node could lead without it.
 //
 // How it works A worker asks at the end of its turn, as for the append-only file, whose promises
 //              stay in force. Replies to reads wait, too, since they may show such a write.

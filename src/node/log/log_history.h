@@ -60,7 +60,7 @@ class LogHistory {
   void begin(const std::optional<replication::Position>& position);
   // The primary continues under a new id. False if nothing has changed.
   bool follow(const std::string& id);
-  // Ids from now on name this epoch (protocols/voting).
+  // Ids from now on name this epoch (protocols/quorum_mode).
   void set_epoch(std::uint64_t epoch) { epoch_ = epoch; }
   // This node becomes a primary, and continues the log by itself. Alone on the node.
   void promote(const std::optional<replication::Position>& position);

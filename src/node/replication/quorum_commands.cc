@@ -13,7 +13,7 @@ namespace {
 constexpr std::size_t kAddressMax = 300;
 
 // The core is the main worker's.
-Result<> ask(Call& call, voting::Event question) {
+Result<> ask(Call& call, quorum_mode::Event question) {
   Node& node = node_of(call);
   if (!node.replication().quorum().is_on())
     return fail("repl-ack-mode of this server is not quorum");
@@ -25,15 +25,15 @@ Result<> ask(Call& call, voting::Event question) {
   return {};
 }
 
-Result<voting::Promise> parse_promise(const Call& call) {
+Result<quorum_mode::Promise> parse_promise(const Call& call) {
   const auto epoch = quorum::parse_epoch(call.arg(2));
   if (!epoch || *epoch == quorum::Epoch{}) return fail("invalid epoch");
   if (call.arg(3).empty() || call.arg(3).size() > kAddressMax) return fail("invalid address");
-  return voting::Promise{*epoch, std::string(call.arg(3))};
+  return quorum_mode::Promise{*epoch, std::string(call.arg(3))};
 }
 
 Result<> leads(Call& call) {
-  voting::LeaderHeard heard;
+  quorum_mode::LeaderHeard heard;
   TRY(heard.leader, parse_promise(call));
   const auto end = replication::parse_offset(call.arg(4));
   if (!end) return fail(Errc::not_an_integer);
@@ -42,12 +42,12 @@ Result<> leads(Call& call) {
 }
 
 Result<> promise(Call& call) {
-  voting::PromiseAsked asked;
+  quorum_mode::PromiseAsked asked;
   TRY(asked.wanted, parse_promise(call));
   return ask(call, std::move(asked));
 }
 
-Result<> state(Call& call) { return ask(call, voting::StateAsked{}); }
+Result<> state(Call& call) { return ask(call, quorum_mode::StateAsked{}); }
 
 constexpr Flag kFlags = Flag::admin | Flag::no_script | Flag::no_multi | Flag::stale;
 

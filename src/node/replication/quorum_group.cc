@@ -11,13 +11,13 @@
 #include "node/log/certain_replies.h"
 #include "node/log/log_history.h"
 #include "node/storage/aof.h"
-#include "protocols/voting/voter_file.h"
+#include "protocols/quorum_mode/voter_file.h"
 #include "resp/request_writer.h"
 
 namespace banyan::node {
 
 using quorum::number;
-using voting::Voter;
+using quorum_mode::Voter;
 
 namespace {
 
@@ -48,14 +48,14 @@ QuorumGroup::QuorumGroup(Node& node, QuorumOwner& owner, Replicas& replicas)
 
 Result<> QuorumGroup::begin(std::uint64_t data_epoch, bool has_data) {
   Files& files = node_.env().files();
-  voting::VoterFile stored;
+  quorum_mode::VoterFile stored;
   if (files.exists(kFile)) {
     TRY_IN(const std::string text, read_text_file(files, kFile), kFile);
-    TRY_IN(stored, voting::parse_voter_file(text), kFile);
+    TRY_IN(stored, quorum_mode::parse_voter_file(text), kFile);
   }
   const config::Replication& settings = node_.settings().replication;
   if (settings.voters.empty()) return fail("repl-ack-mode quorum needs repl-voters");
-  data_epoch_ = voting::Epoch{data_epoch};
+  data_epoch_ = quorum_mode::Epoch{data_epoch};
   core_ = std::make_unique<Voter>(stored.promise, stored.is_complete && has_data && acks_disk());
   core_->set_voters({}, settings.voters);
   node_.log_history().keep_active(true);
@@ -68,7 +68,7 @@ Result<> QuorumGroup::begin(std::uint64_t data_epoch, bool has_data) {
     node_.policy().refresh();
   });
   find_self();
-  if (settings.primary_host.empty()) tell(voting::LeadWanted{});
+  if (settings.primary_host.empty()) tell(quorum_mode::LeadWanted{});
   return {};
 }
 
@@ -89,21 +89,21 @@ bool QuorumGroup::acks_disk() const {
 
 // ---- The core.
 
-voting::Data QuorumGroup::data() const {
+quorum_mode::Data QuorumGroup::data() const {
   const replication::ReplicaLink& link = owner_.link();
   const bool is_linked = link.state() == replication::ReplicaLink::State::streaming;
   const bool fetches = core_->state() == Voter::State::fetching;
   return {.rank = {data_epoch_, node_.log().next().bytes()},
           .leader = is_linked && !fetches && link.position()
-                        ? voting::Epoch{replication::epoch_of(link.position()->replid)}
-                        : voting::Epoch{},
+                        ? quorum_mode::Epoch{replication::epoch_of(link.position()->replid)}
+                        : quorum_mode::Epoch{},
           .is_linked = is_linked,
           .is_receiving = link.state() >= replication::ReplicaLink::State::awaiting_snapshot};
 }
 
-void QuorumGroup::tell(const voting::Event& event) {
+void QuorumGroup::tell(const quorum_mode::Event& event) {
   if (!is_on()) return;
-  voting::Actions actions;
+  quorum_mode::Actions actions;
   core_->on(event, data(), node_.main_worker().loop().now(), actions);
   add(std::move(actions));
 }
@@ -113,16 +113,16 @@ void QuorumGroup::tick() {
   const Instant now = node_.main_worker().loop().now();
   if (core_->self().empty() && now - asked_for_self_at_ >= 1s) find_self();
   hear_silent_replicas(now);
-  voting::Actions actions;
+  quorum_mode::Actions actions;
   core_->tick(data(), now, actions);
   add(std::move(actions));
   const bool is_complete = core_->is_sure() && acks_disk() && node_.aof().is_complete();
-  if (is_complete != is_complete_ && !is_storing_) add({voting::Persist{core_->promise()}});
+  if (is_complete != is_complete_ && !is_storing_) add({quorum_mode::Persist{core_->promise()}});
   node_.certain_replies().give_up_after(node_.settings().replication.ack_timeout);
   publish();
 }
 
-void QuorumGroup::add(voting::Actions actions) {
+void QuorumGroup::add(quorum_mode::Actions actions) {
   std::ranges::move(actions, std::back_inserter(actions_));
   carry_out();
 }
@@ -131,7 +131,7 @@ void QuorumGroup::add(voting::Actions actions) {
 void QuorumGroup::carry_out() {
   if (std::exchange(is_busy_, true)) return;
   while (!actions_.empty() && !is_storing_) {
-    const voting::Action action = std::move(actions_.front());
+    const quorum_mode::Action action = std::move(actions_.front());
     actions_.pop_front();
     carry_out(action);
   }
@@ -139,29 +139,29 @@ void QuorumGroup::carry_out() {
   publish();
 }
 
-void QuorumGroup::carry_out(const voting::Action& action) {
+void QuorumGroup::carry_out(const quorum_mode::Action& action) {
   std::visit(overloaded{
                  [&](const LogLine& a) { node_.logger().write(a); },
-                 [&](const voting::Persist&) { store(); },
-                 [&](const voting::LeaveLeader&) { leave_leader(); },
-                 [&](const voting::Reply& a) { reply(a); },
-                 [&](const voting::AskPromise& a) {
+                 [&](const quorum_mode::Persist&) { store(); },
+                 [&](const quorum_mode::LeaveLeader&) { leave_leader(); },
+                 [&](const quorum_mode::Reply& a) { reply(a); },
+                 [&](const quorum_mode::AskPromise& a) {
                    for (const std::string& voter : a.voters)
                      links_.ask(voter, {"QUORUM", "PROMISE", std::to_string(number(a.wanted.epoch)),
                                         a.wanted.candidate});
                  },
-                 [&](const voting::AskState& a) {
+                 [&](const quorum_mode::AskState& a) {
                    for (const std::string& voter : a.voters) links_.ask(voter, {"QUORUM", "STATE"});
                  },
-                 [&](const voting::Announce& a) {
+                 [&](const quorum_mode::Announce& a) {
                    for (const std::string& voter : a.voters)
                      links_.ask(voter,
                                 {"QUORUM", "LEADS", std::to_string(number(a.leader.epoch)),
                                  a.leader.candidate, std::to_string(node_.log().next().bytes())});
                  },
-                 [&](const voting::Fetch& a) { follow(a.voter); },
-                 [&](const voting::Lead& a) { begin_leading(a.epoch); },
-                 [&](const voting::Follow& a) { follow_leader(a.leader); },
+                 [&](const quorum_mode::Fetch& a) { follow(a.voter); },
+                 [&](const quorum_mode::Lead& a) { begin_leading(a.epoch); },
+                 [&](const quorum_mode::Follow& a) { follow_leader(a.leader); },
              },
              action);
 }
@@ -174,8 +174,8 @@ void QuorumGroup::store() {
   };
   is_storing_ = true;
   const bool is_complete = core_->is_sure() && acks_disk() && node_.aof().is_complete();
-  const auto work =
-      std::make_shared<Work>(Work{to_text(voting::VoterFile{core_->promise(), is_complete}), {}});
+  const auto work = std::make_shared<Work>(
+      Work{to_text(quorum_mode::VoterFile{core_->promise(), is_complete}), {}});
   node_.env().main_loop().offload(
       [work, &files = node_.env().files()] {
         work->result = write_whole_file(files, kFile, work->text);
@@ -198,23 +198,23 @@ void QuorumGroup::store() {
 
 // ---- Questions and answers.
 
-void QuorumGroup::ask(const DeferredReply& client, voting::Event question) {
+void QuorumGroup::ask(const DeferredReply& client, quorum_mode::Event question) {
   const std::uint64_t token = ++last_token_;
   clients_.emplace(token, client);
   std::visit(overloaded{
-                 [&](voting::PromiseAsked& e) { e.token = token; },
-                 [&](voting::LeaderHeard& e) { e.token = token; },
-                 [&](voting::StateAsked& e) { e.token = token; },
+                 [&](quorum_mode::PromiseAsked& e) { e.token = token; },
+                 [&](quorum_mode::LeaderHeard& e) { e.token = token; },
+                 [&](quorum_mode::StateAsked& e) { e.token = token; },
                  [](auto&) {},
              },
              question);
   tell(question);
 }
 
-void QuorumGroup::reply(const voting::Reply& action) {
+void QuorumGroup::reply(const quorum_mode::Reply& action) {
   const auto found = clients_.find(action.token);
   CHECK(found != clients_.end());
-  voting::Answer now = action.answer;
+  quorum_mode::Answer now = action.answer;
   now.rank = data().rank;  // since the question came, it may have taken more
   answer(found->second, [now, id = node_.run_id()](resp::ReplyWriter& reply) {
     reply.array(8);
@@ -242,12 +242,12 @@ void QuorumGroup::on_answer(const std::string& voter, const resp::Value& answer)
     if (core_->self().empty()) core_->set_voters(voter, core_->voters());
     return;
   }
-  tell(voting::Answered{voter,
-                        {.promised = {voting::Epoch(items[1].integer), items[2].text},
-                         .rank = {voting::Epoch(items[3].integer), items[4].integer},
-                         .is_sure = items[5].integer == 1,
-                         .has_leader = items[6].integer == 1,
-                         .voters = split(items[7].text)}});
+  tell(quorum_mode::Answered{voter,
+                             {.promised = {quorum_mode::Epoch(items[1].integer), items[2].text},
+                              .rank = {quorum_mode::Epoch(items[3].integer), items[4].integer},
+                              .is_sure = items[5].integer == 1,
+                              .has_leader = items[6].integer == 1,
+                              .voters = split(items[7].text)}});
 }
 
 void QuorumGroup::on_refusal(const std::string& voter, Bytes error) {
@@ -257,7 +257,7 @@ void QuorumGroup::on_refusal(const std::string& voter, Bytes error) {
     node_.logger().warning(
         "{} is in repl-voters, but does not vote: {}. The others must make up the majority.", voter,
         is_foreign ? "it is no Banyan server" : replication::printable(error));
-  if (is_foreign) tell(voting::CannotVote{voter});
+  if (is_foreign) tell(quorum_mode::CannotVote{voter});
 }
 
 // One of the voters is this node: the one that answers with our own run id.
@@ -281,7 +281,7 @@ const std::string* QuorumGroup::voter_of(const replication::ReplicaFeed& replica
 void QuorumGroup::on_confirmed(const replication::ReplicaFeed& replica) {
   if (!is_on() || !leads()) return;
   if (const std::string* voter = voter_of(replica))
-    tell(voting::Confirmed{*voter, replica.acked()});
+    tell(quorum_mode::Confirmed{*voter, replica.acked()});
 }
 
 // Acknowledgements that repeat the last one are no news, but signs of life.
@@ -296,10 +296,10 @@ void QuorumGroup::hear_silent_replicas(Instant now) {
 }
 
 void QuorumGroup::on_marker(std::uint64_t epoch) {
-  data_epoch_ = std::max(data_epoch_, voting::Epoch{epoch});
+  data_epoch_ = std::max(data_epoch_, quorum_mode::Epoch{epoch});
 }
 
-void QuorumGroup::on_snapshot(std::uint64_t epoch) { data_epoch_ = voting::Epoch{epoch}; }
+void QuorumGroup::on_snapshot(std::uint64_t epoch) { data_epoch_ = quorum_mode::Epoch{epoch}; }
 
 void QuorumGroup::write_marker() {
   node_.certain_replies().begin();
@@ -323,18 +323,18 @@ std::uint64_t QuorumGroup::epoch_min() const {
 // ---- The role.
 
 void QuorumGroup::want_to_lead() {
-  if (core_->state() == Voter::State::following) tell(voting::LeadWanted{});
+  if (core_->state() == Voter::State::following) tell(quorum_mode::LeadWanted{});
 }
 
 void QuorumGroup::on_follow() {
-  if (!acts_itself_) tell(voting::FollowOrdered{});
+  if (!acts_itself_) tell(quorum_mode::FollowOrdered{});
 }
 
-void QuorumGroup::begin_leading(voting::Epoch epoch) {
+void QuorumGroup::begin_leading(quorum_mode::Epoch epoch) {
   acts_itself_ = true;
   owner_.lead_epoch(number(epoch));
   acts_itself_ = false;
-  tell(voting::MarkerWritten{marker_end_});
+  tell(quorum_mode::MarkerWritten{marker_end_});
 }
 
 // What workers have read or written while this node led must not be sent any more.

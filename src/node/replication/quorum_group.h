@@ -1,5 +1,5 @@
-// QuorumGroup: the driver of voting::Voter (repl-ack-mode quorum): asks the other voters, stores
-// promises, and makes this node lead or follow as the core decides.
+// QuorumGroup: the driver of quorum_mode::Voter (repl-ack-mode quorum): asks the other voters,
+// stores promises, and makes this node lead or follow as the core decides.
 //
 // Vocabulary   The *file* (voter.conf in `dir`) keeps the last promise, and whether the data on
 //              this disk are *complete*: everything that this node has ever confirmed. That needs
@@ -18,8 +18,8 @@
 #include "node/clients/deferred.h"
 #include "node/replication/replicas.h"
 #include "node/replication/voter_links.h"
+#include "protocols/quorum_mode/voter.h"
 #include "protocols/replication/replica_link.h"
-#include "protocols/voting/voter.h"
 
 namespace banyan::node {
 
@@ -50,19 +50,19 @@ class QuorumGroup {
   Result<> change_voters(const std::vector<std::string>& voters);
 
   // ---- Orders from outside.
-  void lead() { tell(voting::LeadOrdered{}); }
+  void lead() { tell(quorum_mode::LeadOrdered{}); }
   void want_to_lead();  // as soon as no other voter does
   void on_follow();     // this node has been told to follow another one
   // A question of another voter.
-  void ask(const DeferredReply& client, voting::Event question);
+  void ask(const DeferredReply& client, quorum_mode::Event question);
 
   // ---- What happens to the data.
   void on_confirmed(const replication::ReplicaFeed& replica);
   void on_marker(std::uint64_t epoch);    // a record in the stream: the epoch has begun
   void on_snapshot(std::uint64_t epoch);  // of the history of the new data
   void on_data() {
-    if (is_on() && (!core_->is_sure() || core_->state() == voting::Voter::State::fetching))
-      tell(voting::DataChanged{});
+    if (is_on() && (!core_->is_sure() || core_->state() == quorum_mode::Voter::State::fetching))
+      tell(quorum_mode::DataChanged{});
   }
   // Writes the marker of our own epoch. Alone on the node.
   void write_marker();
@@ -71,7 +71,7 @@ class QuorumGroup {
   bool is_voter() const { return is_on() && !core_->self().empty(); }
   // The name in repl-voters of this replica of ours; null: it is no voter.
   const std::string* voter_of(const replication::ReplicaFeed& replica) const;
-  bool leads() const { return core_->state() == voting::Voter::State::leading; }
+  bool leads() const { return core_->state() == quorum_mode::Voter::State::leading; }
   // It has everything that it ever confirmed.
   bool is_complete() const { return core_->is_sure(); }
   // While it leads: a majority follows.
@@ -85,18 +85,18 @@ class QuorumGroup {
   std::string info() const;  // lines of INFO replication
 
  private:
-  void tell(const voting::Event& event);
-  voting::Data data() const;
-  void add(voting::Actions actions);
+  void tell(const quorum_mode::Event& event);
+  quorum_mode::Data data() const;
+  void add(quorum_mode::Actions actions);
   void carry_out();
-  void carry_out(const voting::Action& action);
+  void carry_out(const quorum_mode::Action& action);
   void store();
-  void reply(const voting::Reply& action);
+  void reply(const quorum_mode::Reply& action);
   void on_answer(const std::string& voter, const resp::Value& answer);
   void on_refusal(const std::string& voter, Bytes error);
   void find_self();
   void hear_silent_replicas(Instant now);
-  void begin_leading(voting::Epoch epoch);
+  void begin_leading(quorum_mode::Epoch epoch);
   void leave_leader();
   void follow_leader(const std::string& leader);
   void follow(const std::string& voter);
@@ -107,13 +107,13 @@ class QuorumGroup {
   QuorumOwner& owner_;
   Replicas& replicas_;
   VoterLinks links_;
-  std::unique_ptr<voting::Voter> core_;
-  std::deque<voting::Action> actions_;
+  std::unique_ptr<quorum_mode::Voter> core_;
+  std::deque<quorum_mode::Action> actions_;
   bool is_busy_ = false, is_storing_ = false;
   bool acts_itself_ = false;  // a change of the role is ours, no order from outside
   bool is_complete_ = false;  // as the file says
   bool had_majority_ = false;
-  voting::Epoch data_epoch_{};
+  quorum_mode::Epoch data_epoch_{};
   std::int64_t marker_end_ = 0;
   std::optional<Instant> without_leader_since_{};
   Instant asked_for_self_at_{};

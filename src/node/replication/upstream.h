@@ -34,7 +34,7 @@ class UpstreamOwner {
                               const std::optional<replication::Position>& position) = 0;
   virtual void adopt_id(const std::string& id) = 0;
   virtual void become_primary(const std::optional<replication::Position>& position) = 0;
-  // The primary's epoch begins (protocols/voting).
+  // The primary's epoch begins (protocols/quorum_mode).
   virtual void on_marker(std::uint64_t epoch) = 0;
   virtual void on_hand_over(replication::HandOver to) = 0;
   // The data will be replaced, because the primary has another history: `theirs` is what we know of

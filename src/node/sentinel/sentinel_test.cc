@@ -3,7 +3,7 @@
 
 #include "base/text_file.h"
 #include "node/sentinel/sentinel_driver.h"
-#include "server/world_for_test.h"
+#include "programs/server/world_for_test.h"
 
 namespace banyan::node {
 namespace {

@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "data/persist/aof_record.h"
-#include "server/world_for_test.h"
+#include "programs/server/world_for_test.h"
 
 namespace banyan::node {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "sim/world.h"
+#include "sim/kernel/world.h"
 
 namespace banyan::node {
 namespace {

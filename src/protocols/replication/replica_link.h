@@ -165,7 +165,7 @@ class ReplicaLink {
     std::string user{}, password{};
     std::string version{};  // REPLCONF version; empty: not sent
     bool load_from_socket = false;
-    std::uint64_t epoch_min = 0;  // of a voter (protocols/voting): follows no earlier leader,
+    std::uint64_t epoch_min = 0;  // of a voter (protocols/quorum_mode): follows no earlier leader,
     bool acks_at_once = false, acks_disk = false;  // and confirms at once, or what its disk has
     std::int64_t fetches_to = 0;  // a candidate: no snapshot of epoch_min may be shorter
     Duration timeout = 60s;

@@ -41,7 +41,7 @@ using Level = LogLevel;
 // 40 letters and digits. (Ids are hexadecimal, but tools and tests in the field invent others.)
 bool is_replid(Bytes text);
 // Replication ids of histories that a majority of voters has agreed on contain the epoch of their
-// leader (protocols/voting). 0 for all other ids.
+// leader (protocols/quorum_mode). 0 for all other ids.
 std::uint64_t epoch_of(Bytes replid);
 // `random`: a replication id without an epoch.
 std::string with_epoch(std::string random, std::uint64_t epoch);

@@ -1,0 +1,71 @@
+#include "sim/worlds/active/active_checker.h"
+
+#include <fmt/core.h>
+
+#include "base/number.h"
+#include "data/values/set.h"
+#include "node/active/active_site.h"
+
+namespace banyan::sim {
+
+std::int64_t ActiveChecker::number(server::Server& server, Bytes name) const {
+  const store::Entry* const entry = server.active_site().data().find(0, tag_ + std::string(name));
+  IntegerText room;
+  return entry != nullptr ? parse_int(entry->text(room)).value_or(0) : 0;
+}
+
+std::set<std::string> ActiveChecker::members(server::Server& server) const {
+  std::set<std::string> all;
+  IntegerText room;
+  if (const store::Entry* const entry = server.active_site().data().find(0, tag_ + "members"))
+    values::Set::of(entry->body()).for_each([&](const auto& each) {
+      all.emplace(each.as_text(room));
+    });
+  return all;
+}
+
+ActiveChecker::Write ActiveChecker::draw(Rng& rng, server::Server& server) {
+  const std::uint64_t kind = rng.below(8);
+  if (kind == 0) return {{"SET", tag_ + "seen", std::to_string(number(server, "sum"))}};
+  if (kind < 4) {
+    ++sum_sent_;
+    return {{"INCR", tag_ + "sum"}, [this] { ++sum_acknowledged_; }};
+  }
+  const std::set<std::string> present = members(server);
+  if (kind < 6 || present.empty()) {
+    const std::string member = std::to_string(++next_member_);
+    return {{"SADD", tag_ + "members", member}, [this, member] { added_.insert(member); }};
+  }
+  const std::string member =
+      *std::next(present.begin(), static_cast<std::ptrdiff_t>(rng.below(present.size())));
+  removal_sent_.insert(member);
+  return {{"SREM", tag_ + "members", member}, [this, member] { removed_.insert(member); }};
+}
+
+void ActiveChecker::note_sum(server::Server& server) {
+  sum_had_ = std::max(sum_had_, number(server, "sum"));
+}
+
+Result<> ActiveChecker::check_now(server::Server& server) const {
+  const std::int64_t sum = number(server, "sum"), seen = number(server, "seen");
+  if (seen > sum)
+    return fail(
+        fmt::format("{}: a write that saw the sum {} is at a site with {}", tag_, seen, sum));
+  return {};
+}
+
+Result<> ActiveChecker::check_end(server::Server& server, bool may_repeat) const {
+  const std::int64_t sum = number(server, "sum"), least = std::max(sum_acknowledged_, sum_had_);
+  if (sum < least || (sum > sum_sent_ && !may_repeat))
+    return fail(fmt::format("{}: the sum is {}, not {} to {}", tag_, sum, least, sum_sent_));
+  const std::set<std::string> present = members(server);
+  for (const std::string& member : removed_)
+    if (present.contains(member) && !may_repeat)
+      return fail(fmt::format("{}: {} has returned", tag_, member));
+  for (const std::string& member : added_)
+    if (!present.contains(member) && !removal_sent_.contains(member))
+      return fail(fmt::format("{}: {} is lost", tag_, member));
+  return {};
+}
+
+}  // namespace banyan::sim

@@ -1,0 +1,66 @@
+#include "sim/worlds/active/active_world.h"
+
+#include <fstream>
+
+#include <gtest/gtest.h>
+
+#include "base/seeds_for_test.h"
+#include "node/active/active_site.h"
+#include "sim/kernel/client.h"
+#include "sim/worlds/server_node.h"
+
+namespace banyan::sim {
+namespace {
+
+TEST(ActiveWorld, holds_and_the_same_seed_gives_the_same_events) {
+  std::uint64_t written = 0, conflicts = 0;
+  constexpr std::uint64_t kSeeds = seeds_for_test(6);
+  for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
+    const auto first = run_active_world(seed), second = run_active_world(seed);
+    ASSERT_TRUE(first && second) << "dev sim active --seed " << seed;
+    EXPECT_EQ(first->event_hash, second->event_hash) << "seed " << seed;
+    written += first->written;
+    conflicts += first->conflicts;
+  }
+  EXPECT_GT(written, 100 * kSeeds);
+  EXPECT_GT(conflicts, kSeeds);
+}
+
+TEST(ActiveWorld, holds_for_the_seeds_that_once_failed) {
+  std::ifstream file("sim/seeds/active.txt");
+  int count = 0;
+  for (std::string line; std::getline(file, line);) {
+    if (line.empty() || line.starts_with('#')) continue;
+    ++count;
+    const auto result = run_active_world(std::stoull(line));
+    EXPECT_TRUE(result) << "dev sim active --seed " << line << "\n" << result.error().describe();
+  }
+  EXPECT_GT(count, 0);
+}
+
+// Random failovers find this only as a copy of all data, which makes the sites agree, too.
+TEST(ActiveWorld, a_write_is_kept_until_the_replica_of_the_other_site_has_it) {
+  World world(1);
+  const auto add = [&](const std::string& name, const std::string& settings) {
+    return world.add_node(name, [settings](Env& env) {
+      return ServerNode::start(env, {}, "save ''\nrepl-diskless-sync-delay 0\n" + settings);
+    });
+  };
+  const NodeId ams = add("ams", "active-site ams\nactive-peer fra fra 6379\n");
+  const NodeId fra = add("fra", "active-site fra\nactive-peer ams ams 6379\n");
+  const NodeId replica = add("replica", "active-site fra\nreplicaof fra 6379\n");
+  Client client(world, "client");
+  world.run_for(3s);
+  world.network().block(fra, replica);
+  client.connect(ams, ServerNode::kPort);
+  client.send("SET k v\r\nWAITSITES 1 0\r\n");
+  EXPECT_EQ(client.wait_line(), "+OK");
+  EXPECT_EQ(client.wait_line(), ":1");
+  const auto is_at_rest = [&] { return find_server(world, ams)->active_site().is_in_step(); };
+  EXPECT_FALSE(world.run_until(is_at_rest, 5s));
+  world.network().unblock(fra, replica);
+  EXPECT_TRUE(world.run_until(is_at_rest, 30s));
+}
+
+}  // namespace
+}  // namespace banyan::sim

@@ -1,0 +1,29 @@
+#include "sim/worlds/clients/client_world.h"
+
+#include <gtest/gtest.h>
+
+#include "base/seeds_for_test.h"
+
+namespace banyan::sim {
+namespace {
+
+TEST(ClientWorld, holds_and_the_same_seed_gives_the_same_events) {
+  ClientReport all;
+  for (std::uint64_t seed = 1; seed <= seeds_for_test(12); ++seed) {
+    const auto first = run_client_world(seed), second = run_client_world(seed);
+    ASSERT_TRUE(first && second) << "dev sim client --seed " << seed << ": "
+                                 << first.error().describe();
+    EXPECT_EQ(first->event_hash, second->event_hash) << "seed " << seed;
+    all.answered += first->answered;
+    all.failed_unrun += first->failed_unrun;
+    all.failed_perhaps_run += first->failed_perhaps_run;
+    all.changes += first->changes;
+  }
+  EXPECT_GT(all.answered, 1000U);
+  EXPECT_GT(all.failed_unrun, 0U);
+  EXPECT_GT(all.failed_perhaps_run, 0U);
+  EXPECT_GT(all.changes, 10U);
+}
+
+}  // namespace
+}  // namespace banyan::sim

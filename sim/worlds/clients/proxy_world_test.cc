@@ -1,0 +1,27 @@
+#include "sim/worlds/clients/proxy_world.h"
+
+#include <gtest/gtest.h>
+
+#include "base/seeds_for_test.h"
+
+namespace banyan::sim {
+namespace {
+
+TEST(ProxyWorld, holds_and_the_same_seed_gives_the_same_events) {
+  ProxyReport all;
+  for (std::uint64_t seed = 1; seed <= seeds_for_test(12); ++seed) {
+    const auto first = run_proxy_world(seed), second = run_proxy_world(seed);
+    ASSERT_TRUE(first && second) << "dev sim proxy --seed " << seed << ": "
+                                 << first.error().describe();
+    EXPECT_EQ(first->event_hash, second->event_hash) << "seed " << seed;
+    all.answered += first->answered;
+    all.refused += first->refused;
+    all.changes += first->changes;
+  }
+  EXPECT_GT(all.answered, 1000U);
+  EXPECT_GT(all.refused, 0U);
+  EXPECT_GT(all.changes, 10U);
+}
+
+}  // namespace
+}  // namespace banyan::sim

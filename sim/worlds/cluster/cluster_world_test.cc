@@ -1,0 +1,34 @@
+#include "sim/worlds/cluster/cluster_world.h"
+
+#include <gtest/gtest.h>
+
+#include "base/seeds_for_test.h"
+#include "sim/worlds/cluster/cluster_crowd.h"
+#include "sim/worlds/cluster/cluster_redis_gossip.h"
+
+namespace banyan::sim {
+namespace {
+
+// `dev sim` runs many more seeds. The world must also contain failovers: without any, all checks
+// would hold trivially.
+TEST(ClusterWorld, holds_and_the_same_seed_gives_the_same_events) {
+  std::uint64_t wins = 0;
+  constexpr std::uint64_t kSeeds = seeds_for_test(10);
+  for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
+    const auto first = run_cluster_world(seed), second = run_cluster_world(seed);
+    ASSERT_TRUE(first && second) << "dev sim cluster --seed " << seed;
+    EXPECT_EQ(first->event_hash, second->event_hash) << "seed " << seed;
+    wins += first->wins;
+  }
+  EXPECT_GT(wins, kSeeds);
+}
+
+TEST(ClusterCrowd, replaces_ten_primaries_at_once_and_says_less_than_redis) {
+  const auto report = run_crowd(60, 1s);
+  ASSERT_TRUE(report);
+  EXPECT_LT(report->replaced, 3s);
+  EXPECT_LT(report->bytes_per_s, redis_gossip_rate(60, 1s) / 2);
+}
+
+}  // namespace
+}  // namespace banyan::sim

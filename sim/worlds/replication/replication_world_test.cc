@@ -1,0 +1,47 @@
+#include "sim/worlds/replication/replication_world.h"
+
+#include <fstream>
+
+#include <gtest/gtest.h>
+
+#include "base/seeds_for_test.h"
+
+namespace banyan::sim {
+namespace {
+
+void expect_to_hold(std::uint64_t seed) {
+  const auto result = run_replication_world(seed);
+  ASSERT_TRUE(result) << "dev sim replication --seed " << seed << "\n" << result.error().describe();
+}
+
+TEST(ReplicationWorld, holds_for_the_seeds_that_once_failed) {
+  std::ifstream file("sim/seeds/replication.txt");
+  ASSERT_TRUE(file) << "run it from the folder of the source";
+  std::uint64_t count = 0;
+  for (std::string line; std::getline(file, line) && !HasFatalFailure();) {
+    if (line.empty() || line.starts_with('#')) continue;
+    ++count;
+    expect_to_hold(std::stoull(line));
+  }
+  EXPECT_GT(count, 0U);
+}
+
+// `dev sim` runs many more seeds. A world in which nothing is written, or nothing is ever compared,
+// would hold too.
+TEST(ReplicationWorld, holds_and_the_same_seed_gives_the_same_events) {
+  std::uint64_t acknowledged = 0, compared = 0;
+  constexpr std::uint64_t kSeeds = seeds_for_test(10);
+  for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
+    const auto first = run_replication_world(seed), second = run_replication_world(seed);
+    ASSERT_TRUE(first && second) << "dev sim replication --seed " << seed;
+    EXPECT_EQ(first->event_hash, second->event_hash) << "seed " << seed;
+    EXPECT_EQ(first->acknowledged, second->acknowledged);
+    acknowledged += first->acknowledged;
+    compared += first->contents_compared;
+  }
+  EXPECT_GT(acknowledged, 100 * kSeeds);
+  EXPECT_GT(compared, 50 * kSeeds);
+}
+
+}  // namespace
+}  // namespace banyan::sim

@@ -1,0 +1,127 @@
+// Follower: a replica without data. It takes the snapshot and the stream of a primary apart, and
+// gives them to a sink in their order.
+//
+// Invariants   Nothing is left out: after a broken link, or with another primary of the same
+//              history, the stream goes on behind the last change; otherwise a snapshot begins.
+//              It acknowledges no offset, so that WAIT never counts it as a copy of the data.
+// Threads      The loop's.
+// Failure      Log lines, and another attempt a second later.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "base/env.h"
+#include "changes/change.h"
+#include "data/persist/rdb_loader.h"
+#include "protocols/replication/framing.h"
+#include "protocols/replication/replica_link.h"
+#include "resp/request_parser.h"
+
+namespace banyan::changes {
+
+class ChangeSink {
+ public:
+  // What the sink knows is outdated; all data of the primary follow.
+  virtual void on_snapshot_begin() = 0;
+  // `version` is that of the RDB format in which the primary wrote it.
+  virtual void on_key(std::int64_t database, const persist::RdbKey& key, int version) = 0;
+  virtual void on_function(Bytes code) = 0;
+  virtual void on_snapshot_end(const StreamPosition& at) = 0;
+  virtual void on_change(const Change& change) = 0;
+  virtual void on_log_line(const LogLine& line) = 0;
+
+ protected:
+  ~ChangeSink() = default;
+};
+
+class Follower final : private StreamHandler, private persist::RdbSink {
+ public:
+  struct Settings {
+    std::string user{}, password{};
+    bool is_encrypted = false;
+  };
+  // `from`: where an earlier run ended.
+  Follower(Loop& loop, ChangeSink& sink, Settings settings, std::optional<StreamPosition> from);
+  ~Follower();
+
+  void follow(const Address& primary);
+  const std::optional<Address>& primary() const { return primary_; }
+  bool is_streaming() const { return link_.state() == replication::ReplicaLink::State::streaming; }
+  // The primary answers, but has not told yet where the stream goes on.
+  bool is_asking() const {
+    using State = replication::ReplicaLink::State;
+    return link_.state() == State::psync_sent || link_.state() == State::awaiting_snapshot;
+  }
+  bool is_copying() const {
+    return link_.state() == replication::ReplicaLink::State::receiving_snapshot ||
+           link_.state() == replication::ReplicaLink::State::loading_snapshot;
+  }
+  void tick();  // ten times a second
+  // While it is paused, the primary keeps what it would send.
+  void pause(bool on);
+
+  // Behind the last change that the sink has got; nullopt from the beginning of a snapshot to its
+  // end.
+  std::optional<StreamPosition> position() const;
+
+ private:
+  void on_connected() override;
+  void on_readable() override;
+  void on_connect_failed(const Error& error) override;
+
+  Result<> on_aux(Bytes key, Bytes value) override;
+  Result<> on_select(std::uint64_t db) override;
+  Result<> on_resize(std::uint64_t, std::uint64_t) override { return {}; }
+  Result<> on_key(const persist::RdbKey& key) override;
+  Result<> on_function(Bytes code) override;
+  Result<> on_end() override { return {}; }
+
+  void on(const replication::link::Event& event);
+  void carry_out();
+  void handle(const replication::link::BeginSnapshot& action);
+  void handle(const replication::link::LoadSnapshot& action);
+  void handle(const replication::link::AdoptSnapshot& action);
+  void disconnect();
+  void send(Bytes bytes);
+  void consume(Bytes input);
+  void receive_snapshot(Bytes& input);
+  void receive_stream(Bytes input);
+  void take(std::span<const Bytes> words, std::size_t size);
+  void end_block();
+
+  Loop& loop_;
+  ChangeSink& sink_;
+  const Settings settings_;
+  replication::ReplicaLink link_;
+  replication::link::Actions actions_;
+  bool carrying_out_ = false;
+  std::optional<Address> primary_;
+  std::optional<StreamPosition> first_;  // until a primary is named
+  std::unique_ptr<Stream> socket_;
+  std::string unsent_;
+  bool is_paused_ = false;
+  std::vector<char> room_;
+  replication::LineReader lines_;
+
+  std::uint64_t snapshot_number_ = 0;
+  std::optional<replication::PayloadReader> payload_;
+  std::unique_ptr<persist::RdbLoader> rdb_;
+  std::string load_error_;
+  std::int64_t snapshot_database_ = 0, stream_database_ = 0;
+
+  resp::RequestParser parser_;
+  std::string stream_;  // what is not taken yet
+  std::int64_t offset_ = 0, database_ = 0;
+  std::int64_t offset_database_ = 0;  // at offset_; database_ may be ahead, inside of a transaction
+  bool in_block_ = false, wants_ack_ = false;
+  std::int64_t block_bytes_ = 0;
+  struct Kept {
+    std::int64_t database;
+    std::vector<std::string> words;
+  };
+  std::vector<Kept> block_;
+};
+
+}  // namespace banyan::changes

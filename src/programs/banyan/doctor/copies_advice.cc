@@ -1,0 +1,148 @@
+// Whether the data outlive a machine: where replicas, Sentinels and the primaries of a cluster run.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "base/number.h"
+#include "programs/banyan/doctor/advice.h"
+
+namespace banyan::doctor {
+
+namespace {
+
+std::vector<std::string> split(Bytes text, char at) {
+  std::vector<std::string> parts;
+  while (!text.empty()) {
+    const std::size_t end = std::min(text.find(at), text.size());
+    if (end > 0) parts.emplace_back(text.substr(0, end));
+    text.remove_prefix(std::min(end + 1, text.size()));
+  }
+  return parts;
+}
+
+// "ip=10.0.0.2,port=6379,state=online,...".
+std::string ip_of_replica(Bytes line) {
+  for (const std::string& part : split(line, ','))
+    if (part.starts_with("ip=")) return part.substr(3);
+  return "";
+}
+
+struct ClusterNode {
+  std::string id, host, primary;  // no primary: it is one itself
+  bool has_slots = false;
+};
+
+// The lines of CLUSTER NODES: id address flags primary ping pong epoch link slots...
+std::vector<ClusterNode> read_cluster(const std::string& text) {
+  std::vector<ClusterNode> nodes;
+  for (const std::string& line : split(text, '\n')) {
+    const std::vector<std::string> words = split(line, ' ');
+    if (words.size() < 8) continue;
+    nodes.push_back({.id = words[0],
+                     .host = words[1].substr(0, words[1].substr(0, words[1].find('@')).rfind(':')),
+                     .primary = words[3] == "-" ? "" : words[3],
+                     .has_slots = words.size() > 8});
+  }
+  return nodes;
+}
+
+void advise_on_cluster(const Node& node, Advices& to) {
+  if (field(node.info, "cluster_state") == "fail")
+    to.push_back({"The cluster does not serve all slots.",
+                  fmt::format("redis-cli --cluster fix {}", node.address.to_string())});
+  const std::vector<ClusterNode> nodes = read_cluster(node.cluster_nodes);
+  std::map<std::string, std::size_t> voters;  // by host
+  std::size_t all = 0;
+  for (const ClusterNode& each : nodes)
+    if (each.has_slots) ++voters[each.host], ++all;
+  for (const auto& [host, count] : voters)
+    if (all > 1 && 2 * count >= all)
+      to.push_back(
+          {fmt::format("{} of {} primaries run on {}: when that machine fails, no majority "
+                       "is left to replace them.",
+                       count, all, host),
+           "redis-cli -h ... CLUSTER FAILOVER     # to a replica on another machine"});
+  for (const ClusterNode& primary : nodes) {
+    if (!primary.has_slots) continue;
+    const bool is_safe = std::ranges::any_of(nodes, [&](const ClusterNode& replica) {
+      return replica.primary == primary.id && replica.host != primary.host;
+    });
+    if (!is_safe)
+      to.push_back({fmt::format("The slots of {} have no replica on another machine.", primary.id),
+                    "redis-cli --cluster add-node NEW:PORT " + node.address.to_string() +
+                        " --cluster-slave --cluster-master-id " + primary.id});
+  }
+}
+
+}  // namespace
+
+void advise_on_copies(const Machine& machine, const Node& node, Advices& to) {
+  if (field(node.info, "cluster_enabled") == "1") return advise_on_cluster(node, to);
+  std::int64_t replicas = 0, here = 0;
+  for (std::int64_t i = 0; i < number(node.info, "connected_slaves"); ++i) {
+    const std::string& line = field(node.info, fmt::format("slave{}", i));
+    if (line.find(",port=0,") != std::string::npos) continue;  // a relay, which keeps no copy
+    ++replicas;
+    const std::string ip = ip_of_replica(line);
+    here += node.is_local ? machine.is_own(ip) : ip == node.address.host;
+  }
+  if (replicas > 0 && here == replicas && field(node.info, "role") == "master")
+    to.push_back(
+        {"All replicas run on the machine of their primary: when it fails, no copy of the "
+         "data is within reach.",
+         fmt::format("redis-cli -h OTHER REPLICAOF {} {}     # on another machine",
+                     node.is_local ? "THIS" : node.address.host, node.address.port)});
+  const std::int64_t wanted = number(node.settings, "min-replicas-to-write");
+  if (wanted > 0 && number(node.info, "min_slaves_good_slaves") < wanted)
+    to.push_back({fmt::format("Writes are refused: min-replicas-to-write wants {} replicas, and {} "
+                              "are in step.",
+                              wanted, number(node.info, "min_slaves_good_slaves")),
+                  node.cli() + " INFO replication"});
+}
+
+void advise_on_sentinel(const Node& sentinel, const Watched& watched, Advices& to) {
+  const Fields& primary = watched.primary;
+  const std::string& name = field(primary, "name");
+  const std::int64_t all = number(primary, "num-other-sentinels") + 1;
+  const std::int64_t quorum = number(primary, "quorum");
+  const std::string monitor = fmt::format("sentinel monitor {} {} {} {}", name,
+                                          field(primary, "ip"), field(primary, "port"), quorum);
+  const std::string one_more = monitor + "     # in the sentinel.conf of one more machine";
+  if (quorum > all) {
+    to.push_back({fmt::format("{} Sentinels must agree before {} is replaced, but there are only "
+                              "{}: it never will be.",
+                              quorum, name, all),
+                  all < 3 ? one_more
+                          : fmt::format("{} SENTINEL SET {} quorum {}     # on each Sentinel",
+                                        sentinel.cli(), name, all / 2 + 1)});
+  } else if (all < 3) {
+    to.push_back({fmt::format("There are only {} Sentinels for {}: when one fails, the others are "
+                              "no majority, and nothing replaces a failed primary.",
+                              all, name),
+                  one_more});
+  } else if (!watched.quorum_error.empty()) {
+    to.push_back(
+        {"Too few Sentinels are within reach to replace " + name + ": " + watched.quorum_error,
+         fmt::format("{} SENTINEL SENTINELS {}", sentinel.cli(), name)});
+  }
+  std::set<std::string> hosts;
+  for (const Fields& other : watched.sentinels) hosts.insert(field(other, "ip"));
+  if (all >= 3 && hosts.size() == 1 &&
+      (*hosts.begin() == sentinel.address.host || is_loopback(*hosts.begin())))
+    to.push_back({"All Sentinels for " + name +
+                      " run on one machine: when it fails, nothing "
+                      "replaces the primary.",
+                  one_more});
+  if (number(primary, "num-slaves") == 0)
+    to.push_back({name + " has no replica that could take its place.",
+                  fmt::format("redis-cli -h OTHER REPLICAOF {} {}", field(primary, "ip"),
+                              field(primary, "port"))});
+  if (field(primary, "flags").find("_down") != std::string::npos)
+    to.push_back(
+        {fmt::format("{} at {}:{} is down.", name, field(primary, "ip"), field(primary, "port")),
+         fmt::format("redis-cli -h {} -p {} PING", field(primary, "ip"), field(primary, "port"))});
+}
+
+}  // namespace banyan::doctor

@@ -1,0 +1,230 @@
+#include "programs/banyan/doctor/doctor.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+#include <sstream>
+
+#include "base/number.h"
+#include "config/include_paths.h"
+#include "programs/banyan/doctor/advice.h"
+#include "programs/banyan/doctor/target.h"
+
+namespace banyan::doctor {
+
+namespace {
+
+constexpr const char* kUsage =
+    "Usage: banyan doctor [HOST:PORT | HOST PORT | FILE.conf] ...\n"
+    "\n"
+    "Looks at this machine and at running servers and Sentinels, and says what is wrong and which\n"
+    "line mends it. Without arguments it looks at those of /etc/banyan. $REDISCLI_AUTH is the\n"
+    "password of servers that are named by their address.\n"
+    "The exit status is 0 if nothing is wrong, and 1 otherwise.\n";
+constexpr const char* kFilesOfPackage = "/etc/banyan/*.conf";
+constexpr std::size_t kFilesMax = 1000;
+constexpr Bytes kNoServers[] = {"proxy", "relay", "dashboard"};  // programs with options there
+
+class Visit {
+ public:
+  Visit(Env& env, Loop& loop) : env_(env), loop_(loop), machine_(look_at_machine(env.files())) {}
+
+  void look_at(const Target& target);
+  void look_at_machine_alone() {
+    tell([&](Advices& to) { advise_on_machine(machine_, {}, to); });
+  }
+  bool has_found() const { return !told_.empty(); }
+
+ private:
+  template <class Advise>
+  void tell(Advise advise) {
+    Advices found;
+    advise(found);
+    for (const Advice& each : found)
+      if (told_.insert(each.problem).second)
+        fmt::print("  {}\n      {}\n", each.problem, each.remedy);
+  }
+  void tell_of_silence(const Target& target, const Error& why);
+  void look_at_server(const Target& target, RemoteServer& server, Node node);
+  std::vector<Voter> ask_voters(const Target& target, const Node& node);
+  void look_at_sentinel(RemoteServer& server, const Node& node);
+
+  Env& env_;
+  Loop& loop_;
+  const Machine machine_;
+  std::set<std::string> told_;  // several servers may suffer from the same
+};
+
+// Whether clients without a user name need a password.
+bool needs_login(RemoteServer& server, const Fields& settings) {
+  const Result<resp::Value> user = server.ask({"ACL", "GETUSER", "default"});
+  if (!user || user->items.size() < 2) return !field(settings, "requirepass").empty();
+  return std::ranges::none_of(user->items[1].items,
+                              [](const resp::Value& flag) { return flag.text == "nopass"; });
+}
+
+std::string summary(const Fields& info) {
+  const std::string& ours = field(info, "banyan_version");
+  const std::string program =
+      ours.empty() ? "Redis " + field(info, "redis_version") : "Banyan " + ours;
+  if (field(info, "redis_mode") == "sentinel") return program + ", Sentinel";
+  if (field(info, "role") == "slave")
+    return fmt::format("{}, replica of {}:{}", program, field(info, "master_host"),
+                       field(info, "master_port"));
+  const std::string& replicas = field(info, "connected_slaves");
+  return fmt::format("{}, primary with {} replica{}", program, replicas,
+                     replicas == "1" ? "" : "s");
+}
+
+void Visit::tell_of_silence(const Target& target, const Error& why) {
+  const std::string file = target.loaded.config_file;
+  std::string remedy = file.empty()
+                           ? "banyan server --port " + std::to_string(target.access.address.port)
+                           : "banyan server " + file;
+  if (!target.service.empty())
+    remedy = fmt::format("systemctl restart {0}; journalctl -u {0}", target.service);
+  if (why.text().find("NOAUTH") != Bytes::npos || why.text().find("WRONGPASS") != Bytes::npos)
+    remedy = "REDISCLI_AUTH=... banyan doctor " + target.access.address.to_string();
+  const Bytes end = why.text().ends_with('.') ? "" : ".";
+  tell([&](Advices& to) {
+    to.push_back({fmt::format("No answer from {}{}", why.text(), end), remedy});
+  });
+}
+
+void Visit::look_at(const Target& target) {
+  const bool waits_for_use =  // a Sentinel that was never given a primary
+      !target.loaded.config_file.empty() && target.loaded.sentinel &&
+      target.loaded.settings.sentinel.empty();
+  const Result<> prepared = prepare_tls(env_, target);
+  RemoteServer server(loop_, target.access);
+  const Result<Fields> info =
+      prepared ? server.info() : Result<Fields>(std::unexpected(prepared.error()));
+  if (!info && waits_for_use) return;
+  fmt::print("{}{}\n", server.name(), info ? ": " + summary(*info) : "");
+  if (!info) return tell_of_silence(target, info.error());
+  Node node{.address = target.access.address,
+            .file = target.loaded.config_file,
+            .service = target.service,
+            .is_local =
+                !target.access.address.path.empty() || machine_.is_own(target.access.address.host),
+            .info = *info};
+  tell([&](Advices& to) { advise_on_place(node, to); });
+  if (field(*info, "redis_mode") == "sentinel") return look_at_sentinel(server, node);
+  look_at_server(target, server, std::move(node));
+}
+
+void Visit::look_at_server(const Target& target, RemoteServer& server, Node node) {
+  node.settings = server.config("*").value_or(Fields{});
+  node.needs_login = needs_login(server, node.settings);
+  if (!node.file.empty()) node.clients_wanted = target.loaded.settings.network.clients_max;
+  if (field(node.info, "cluster_enabled") == "1") {
+    if (const auto state = server.ask({"CLUSTER", "INFO"})) node.info.merge(fields_in(state->text));
+    if (const auto nodes = server.ask({"CLUSTER", "NODES"})) node.cluster_nodes = nodes->text;
+  }
+  if (node.is_local) {
+    node.process = look_at_process(env_.files(), number(node.info, "process_id"));
+    const auto sync = measure_sync(env_.files(), field(node.settings, "dir"));
+    if (sync) node.sync = *sync;
+  }
+  std::vector<Voter> voters;
+  const bool has_quorum = field(node.settings, "repl-ack-mode") == "quorum";
+  if (has_quorum) voters = ask_voters(target, node);
+  tell([&](Advices& to) {
+    if (node.is_local) advise_on_machine(machine_, node, to);
+    advise_on_node(machine_, node, to);
+    if (has_quorum) advise_on_quorum(node, voters, to);
+  });
+}
+
+// As the node itself reaches them.
+std::vector<Voter> Visit::ask_voters(const Target& target, const Node& node) {
+  std::vector<Voter> voters;
+  std::istringstream names(field(node.settings, "repl-voters"));
+  for (std::string name; names >> name;) {
+    Target other{.access = target.access, .loaded = target.loaded};
+    if (const auto named = target_of(env_.files(), name))
+      other.access.address = named->access.address;
+    if (const std::string& password = field(node.settings, "masterauth"); !password.empty()) {
+      other.access.user = field(node.settings, "masteruser");
+      other.access.password = password;
+    }
+    other.access.is_encrypted = field(node.settings, "tls-replication") == "yes";
+    const Result<> prepared = prepare_tls(env_, other);
+    RemoteServer server(loop_, other.access);
+    const Result<Fields> info =
+        prepared ? server.info() : Result<Fields>(std::unexpected(prepared.error()));
+    Voter voter{.name = name, .address = other.access.address};
+    if (info) {
+      voter.info = *info;
+      voter.settings = server.config("*").value_or(Fields{});
+    } else {
+      voter.silence = info.error().text();
+    }
+    voters.push_back(std::move(voter));
+  }
+  return voters;
+}
+
+void Visit::look_at_sentinel(RemoteServer& server, const Node& node) {
+  const Result<resp::Value> primaries = server.ask({"SENTINEL", "MASTERS"});
+  if (!primaries) return;
+  for (const resp::Value& primary : primaries->items) {
+    Watched watched{.primary = fields_of(primary)};
+    const std::string& name = field(watched.primary, "name");
+    if (const auto others = server.ask({"SENTINEL", "SENTINELS", name}))
+      for (const resp::Value& other : others->items) watched.sentinels.push_back(fields_of(other));
+    if (const auto quorum = server.ask({"SENTINEL", "CKQUORUM", name}); !quorum)
+      watched.quorum_error = quorum.error().text();
+    tell([&](Advices& to) { advise_on_sentinel(node, watched, to); });
+  }
+}
+
+// HOST PORT as HOST:PORT.
+void join_addresses(std::vector<std::string>& words) {
+  for (std::size_t i = 0; i + 1 < words.size(); ++i) {
+    const std::string& host = words[i];
+    if (host.ends_with(".conf") || host.find_first_of("/:") != std::string::npos ||
+        parse_int(host) || !parse_int(words[i + 1]))
+      continue;
+    words[i] += ":" + words[i + 1];
+    words.erase(words.begin() + static_cast<std::ptrdiff_t>(i) + 1);
+  }
+}
+
+}  // namespace
+
+int run_doctor(Env& env, std::span<const std::string> words) {
+  std::vector<std::string> wanted(words.begin(), words.end());
+  if (!wanted.empty() && wanted.front().starts_with("-")) {
+    const bool is_asked = wanted.front() == "-h" || wanted.front() == "--help";
+    fmt::print(is_asked ? stdout : stderr, "{}", kUsage);
+    return is_asked ? kNothingWrong : kMisused;
+  }
+  join_addresses(wanted);
+  if (wanted.empty()) {
+    wanted = config::expand_pattern(env.files(), kFilesOfPackage, kFilesMax);
+    std::erase_if(wanted, [](const std::string& path) {  // proxy.conf, proxy@6391.conf
+      const std::string name = path.substr(path.rfind('/') + 1);
+      return std::ranges::any_of(kNoServers, [&](Bytes each) { return name.starts_with(each); });
+    });
+  }
+  if (wanted.empty()) wanted = {"127.0.0.1:6379"};
+  Visit visit(env, env.start_worker("connections"));
+  bool is_misused = false;  // the others may have troubles all the same
+  for (const std::string& word : wanted) {
+    const Result<Target> target = target_of(env.files(), word);
+    if (!target) {
+      fmt::print(stderr, "{}\n", target.error().text());
+      is_misused = true;
+      continue;
+    }
+    visit.look_at(*target);
+  }
+  visit.look_at_machine_alone();
+  if (is_misused) return kMisused;
+  if (!visit.has_found()) fmt::print("Nothing is wrong.\n");
+  return visit.has_found() ? kFound : kNothingWrong;
+}
+
+}  // namespace banyan::doctor

@@ -1,0 +1,142 @@
+// What a group with `repl-ack-mode quorum` lacks to confirm writes, and to keep them.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <iterator>
+#include <set>
+#include <sstream>
+
+#include "programs/banyan/doctor/advice.h"
+
+namespace banyan::doctor {
+
+namespace {
+
+using Names = std::set<std::string>;
+
+Names voters_named_by(const Voter& voter) {
+  std::istringstream words(field(voter.settings, "repl-voters"));
+  return {std::istream_iterator<std::string>(words), {}};
+}
+
+std::string joined(const Names& names) { return fmt::format("{}", fmt::join(names, " ")); }
+
+std::string in_configuration_of(const std::string& name) {
+  return "     # in the configuration of " + name + ", then restart it";
+}
+
+std::string cli(const Voter& voter) { return Node{.address = voter.address}.cli(); }
+
+// The list that most voters have.
+Names common_list(const std::vector<Voter>& voters) {
+  Names found;
+  std::ptrdiff_t most = 0;
+  for (const Voter& voter : voters) {
+    const Names names = voters_named_by(voter);
+    const auto count = std::ranges::count(voters, names, voters_named_by);
+    if (names.empty() || count <= most) continue;
+    most = count;
+    found = names;
+  }
+  return found;
+}
+
+void advise_on_silent(const std::vector<Voter>& voters, Advices& to) {
+  const auto answering = static_cast<std::size_t>(
+      std::ranges::count_if(voters, [](const Voter& voter) { return voter.silence.empty(); }));
+  const std::size_t majority = voters.size() / 2 + 1;
+  for (const Voter& voter : voters) {
+    if (voter.silence.empty()) continue;
+    const std::string effect =
+        answering < majority ? "writes are refused"
+        : answering == majority
+            ? "when one more fails, writes are refused"
+            : fmt::format("{} more may fail before writes are refused", answering - majority);
+    const bool wants_login = voter.silence.find("NOAUTH") != std::string::npos ||
+                             voter.silence.find("WRONGPASS") != std::string::npos;
+    to.push_back({fmt::format("{}. {} of {} voters answer, and {} must: {}.", voter.silence,
+                              answering, voters.size(), majority, effect),
+                  wants_login
+                      ? "masterauth ...     # the password of " + voter.name + ", on all voters"
+                      : "systemctl restart banyan     # on the machine of " + voter.name});
+  }
+}
+
+// Whether its voice counts. False: what else is said of voters does not apply.
+bool advise_on_role(const Voter& voter, const Names& all, Advices& to) {
+  if (!voter.info.contains("banyan_version")) {
+    to.push_back(
+        {fmt::format("{} is in repl-voters, but a Redis: it confirms nothing.", voter.name),
+         "banyan takeover ...     # its redis.conf, on the machine of " + voter.name});
+    return false;
+  }
+  if (field(voter.settings, "repl-ack-mode") != "quorum") {
+    to.push_back({fmt::format("{} is in repl-voters, but confirms nothing: its repl-ack-mode is "
+                              "not quorum.",
+                              voter.name),
+                  fmt::format("repl-ack-mode quorum, repl-voters {}{}", joined(all),
+                              in_configuration_of(voter.name))});
+    return false;
+  }
+  return true;
+}
+
+void advise_on_list(const Voter& voter, const Names& all, Advices& to) {
+  const Names own = voters_named_by(voter);
+  if (own == all) return;
+  Names missing, more;
+  std::ranges::set_difference(all, own, std::inserter(missing, missing.end()));
+  std::ranges::set_difference(own, all, std::inserter(more, more.end()));
+  std::string difference = missing.empty() ? "" : " lacks " + joined(missing);
+  if (!more.empty()) difference += (missing.empty() ? " also has " : ", and has ") + joined(more);
+  to.push_back({fmt::format("The voters do not agree on repl-voters: that of {}{}. Two majorities "
+                            "may then share no voter, and confirmed writes can be lost.",
+                            voter.name, difference),
+                "repl-voters " + joined(all) + in_configuration_of(voter.name)});
+}
+
+void advise_on_data(const Voter& voter, Advices& to) {
+  if (field(voter.info, "quorum_complete") == "0")
+    to.push_back({fmt::format("{} may have lost writes that it had confirmed before it restarted. "
+                              "It does not count in elections until it has all data of the leader.",
+                              voter.name),
+                  cli(voter) + " INFO replication     # master_link_status must be up; if no voter "
+                               "leads, start all of them"});
+  if (field(voter.settings, "appendonly") != "yes" ||
+      field(voter.settings, "appendfsync") != "always")
+    to.push_back({fmt::format("{} confirms writes before they are on its disk: if all voters lose "
+                              "power at once, the last ones are lost, and writes go on only when "
+                              "all voters are back.",
+                              voter.name),
+                  cli(voter) + " CONFIG SET appendonly yes appendfsync always"});
+}
+
+std::string set_on_all(const Names& all, const std::string& more) {
+  return fmt::format("CONFIG SET repl-voters \"{} {}\"     # on all voters, then CONFIG REWRITE",
+                     joined(all), more);
+}
+
+}  // namespace
+
+void advise_on_quorum(const Node& node, const std::vector<Voter>& voters, Advices& to) {
+  const Names all = common_list(voters);
+  advise_on_silent(voters, to);
+  for (const Voter& voter : voters) {
+    if (!voter.silence.empty() || !advise_on_role(voter, all, to)) continue;
+    advise_on_list(voter, all, to);
+    advise_on_data(voter, to);
+  }
+  const std::string& own_id = field(node.info, "run_id");
+  if (std::ranges::none_of(voters, [&](const Voter& voter) {
+        return !voter.silence.empty() || field(voter.info, "run_id") == own_id;
+      }))
+    to.push_back({"This server is not in its own repl-voters: it confirms nothing.",
+                  set_on_all(all, node.address.to_string())});
+  if (voters.size() < 3)
+    to.push_back({fmt::format("There {} only {} voter{}: when one fails, writes are refused.",
+                              voters.size() == 1 ? "is" : "are", voters.size(),
+                              voters.size() == 1 ? "" : "s"),
+                  set_on_all(all, "NEW:PORT")});
+}
+
+}  // namespace banyan::doctor

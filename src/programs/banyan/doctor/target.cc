@@ -1,0 +1,89 @@
+#include "programs/banyan/doctor/target.h"
+
+#include <cstdlib>
+
+#include "base/number.h"
+#include "base/tls_options.h"
+
+namespace banyan::doctor {
+
+namespace {
+
+std::string password_for_all() {
+  const char* given = std::getenv("REDISCLI_AUTH");
+  return given == nullptr ? "" : given;
+}
+
+// "/etc/banyan/sentinel@26380.conf" belongs to banyan-sentinel@26380.
+std::string service_of(const std::string& path) {
+  if (directory_of(path) != "/etc/banyan") return "";
+  const std::string name = path.substr(path.rfind('/') + 1, path.size() - path.rfind('/') - 6);
+  return name.starts_with("sentinel") ? "banyan-" + name : name;
+}
+
+// Where a server that listens as `bind` says can be reached from its own machine.
+std::string host_of(const config::Network& network) {
+  if (network.bind.empty()) return "127.0.0.1";
+  std::string first = network.bind.front();
+  if (first.starts_with('-')) first.erase(0, 1);
+  return first == "*" || first == "0.0.0.0" ? "127.0.0.1" : first == "::*" ? "::1" : first;
+}
+
+}  // namespace
+
+Result<Target> target_of_file(Files& files, const std::string& path) {
+  const bool is_sentinel = path.substr(path.rfind('/') + 1).starts_with("sentinel");
+  config::CommandLine command_line;
+  command_line.sentinel = is_sentinel;
+  command_line.config_file = path;
+  TRY(config::Loaded loaded, config::load(files, command_line, nullptr));
+  const config::Settings& settings = loaded.settings;
+  Access access{
+      .address = {.host = host_of(settings.network), .port = settings.network.port, .path = {}},
+      .password = settings.security.password};
+  if (access.password.empty()) access.password = password_for_all();
+  if (settings.network.port == 0) {
+    access.is_encrypted = settings.tls.port != 0;
+    access.address.port = settings.tls.port;
+    if (!access.is_encrypted)
+      access.address = {.host = {}, .port = 0, .path = settings.network.unix_socket};
+  }
+  std::string service = service_of(loaded.config_file);
+  return Target{
+      .access = std::move(access), .service = std::move(service), .loaded = std::move(loaded)};
+}
+
+Result<Target> target_of(Files& files, const std::string& word) {
+  if (word.ends_with(".conf")) return target_of_file(files, word);
+  Target target{.access = {.password = password_for_all()}};
+  if (word.starts_with('/')) {
+    target.access.address.path = word;
+    return target;
+  }
+  const std::size_t colon = word.rfind(':');
+  const Bytes port_word = colon == std::string::npos ? word : Bytes(word).substr(colon + 1);
+  const auto port = parse_int(port_word);
+  if (!port || *port < 1 || *port > 65535)
+    return fail("'" + word + "' is no address: HOST:PORT, PORT, or a file that ends in .conf");
+  std::string host = colon == std::string::npos ? "127.0.0.1" : word.substr(0, colon);
+  if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
+  target.access.address = {.host = host, .port = static_cast<std::uint16_t>(*port), .path = {}};
+  return target;
+}
+
+Result<> prepare_tls(Env& env, const Target& target) {
+  if (!target.access.is_encrypted) return {};
+  const config::Tls& tls = target.loaded.settings.tls;
+  TlsOptions options;
+  options.certificate_file = tls.certificate_file;
+  options.key_file = tls.key_file;
+  options.key_password = tls.key_file_password;
+  options.client_certificate_file = tls.client_certificate_file;
+  options.client_key_file = tls.client_key_file;
+  options.client_key_password = tls.client_key_file_password;
+  options.ca_certificate_file = tls.ca_certificate_file;
+  options.ca_certificate_directory = tls.ca_certificate_directory;
+  return env.set_tls(options);
+}
+
+}  // namespace banyan::doctor

@@ -1,0 +1,55 @@
+#include "programs/banyan/programs.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace banyan::front {
+
+namespace {
+
+constexpr Bytes kPrefix = "banyan-";
+
+struct Known {
+  Bytes name, what;
+};
+constexpr Known kKnown[] = {
+    {"server", "run a server: banyan server /etc/banyan/banyan.conf"},
+    {"sentinel", "run a Sentinel, which replaces a primary that fails"},
+    {"check", "verify and repair data files"},
+    {"proxy", "run a proxy in front of many servers"},
+    {"dashboard", "run a web page about servers"},
+    {"relay", "pass every change on, to a file, another Redis or Kafka"},
+};
+
+}  // namespace
+
+std::optional<std::string> find_program(Files& files, const std::string& folder, Bytes name) {
+  if (name.empty() || name.starts_with('-') || name.find('/') != Bytes::npos) return std::nullopt;
+  std::string path = fmt::format("{}/{}{}", folder, kPrefix, name);
+  if (!files.exists(path)) return std::nullopt;
+  return path;
+}
+
+std::string explain_absence(const std::string& folder, Bytes name) {
+  if (std::ranges::find(kKnown, name, &Known::name) != std::end(kKnown))
+    return fmt::format("{}{} is not installed: there is none in {}", kPrefix, name, folder);
+  return fmt::format("there is no command '{}'; `banyan` lists them", name);
+}
+
+std::string overview(Files& files, const std::string& folder) {
+  std::string text =
+      "Usage: banyan COMMAND ...\n\n"
+      "  doctor      say what is wrong with this machine and its servers, and what mends it\n"
+      "  takeover    put Banyan in the place of a running Redis, with its data\n";
+  for (const std::string& program : files.list(folder).value_or(std::vector<std::string>{})) {
+    if (!program.starts_with(kPrefix)) continue;
+    const Bytes name = Bytes(program).substr(kPrefix.size());
+    const auto* known = std::ranges::find(kKnown, name, &Known::name);
+    const Bytes what = known == std::end(kKnown) ? "" : known->what;
+    text += fmt::format("  {:<11} {}\n", name, what);
+  }
+  return text + "\nbanyan COMMAND --help tells more; banyan --version, the version.\n";
+}
+
+}  // namespace banyan::front

@@ -1,0 +1,256 @@
+#include "programs/banyan/takeover/takeover.h"
+
+#include <fmt/format.h>
+
+#include <optional>
+
+#include "base/text_file.h"
+#include "programs/banyan/doctor/target.h"
+#include "programs/banyan/takeover/configuration.h"
+#include "programs/banyan/takeover/exchange.h"
+#include "programs/banyan/takeover/obstacles.h"
+#include "programs/banyan/takeover/service.h"
+
+namespace banyan::takeover {
+
+using doctor::field;
+using doctor::Fields;
+using doctor::number;
+using doctor::RemoteServer;
+using doctor::Target;
+
+namespace {
+
+constexpr const char* kKept = ".before-takeover";
+constexpr int kOtherPorts = 20;
+
+class Takeover {
+ public:
+  Takeover(Env& env, Loop& loop, Options options)
+      : env_(env), files_(env.files()), loop_(loop), options_(std::move(options)) {}
+
+  Result<> go();
+  Result<> go_back();
+
+ private:
+  void tell_plan(const Fields& redis, const Configuration& configuration) const;
+  Result<> carry_out(const Target& redis, RemoteServer& old, const Configuration& configuration);
+  Result<> write_files(const Configuration& configuration);
+  Result<> move_data_aside(const config::Persistence& names);
+  Result<std::uint16_t> follow_and_exchange(RemoteServer& old, RemoteServer& ours,
+                                            std::uint16_t port);
+  void restore(RemoteServer& ours);
+  // So that a restart finds the roles and ports as they are now.
+  void note_roles(RemoteServer& server, const std::string& file);
+  Result<> keep(const std::string& path);
+
+  Env& env_;
+  Files& files_;
+  Loop& loop_;
+  const Options options_;
+  bool was_running_ = false;  // our server
+  bool has_written_ = false;
+  std::optional<std::string> before_{};  // its configuration, if there was one
+};
+
+// Only then is the way back open.
+void tell_whether_it_follows(RemoteServer& old, Bytes name, std::uint16_t port) {
+  const std::string where = port == 0 ? "" : fmt::format(" on port {}", port);
+  if (const Result<> follows = wait_until_it_follows(old); follows) {
+    fmt::print("{} follows it{}.\n", name, where);
+  } else {
+    fmt::print("{}{} does not follow it: {}\n", name, where, follows.error().text());
+  }
+}
+
+std::vector<std::uint16_t> ports_after(std::uint16_t port) {
+  std::vector<std::uint16_t> ports;
+  for (int i = 1; i <= kOtherPorts && port + i <= 65535; ++i)
+    ports.push_back(static_cast<std::uint16_t>(port + i));
+  return ports;
+}
+
+// A copy beside the file; the first one stays, which is the original.
+Result<> Takeover::keep(const std::string& path) {
+  const std::string copy = path + kKept;
+  if (!files_.exists(path) || files_.exists(copy)) return {};
+  TRY(const std::string text, read_whole_file(files_, path));
+  TRY_DO(write_whole_file(files_, copy, text));
+  files_.copy_access(path, copy);
+  return {};
+}
+
+void Takeover::tell_plan(const Fields& redis, const Configuration& configuration) const {
+  fmt::print("Banyan can take the place of Redis {} on port {}. It would\n",
+             field(redis, "redis_version"), field(redis, "tcp_port"));
+  fmt::print(
+      "- write {0} (the present one is kept as {0}{1}):\n{2}"
+      "- start Banyan, which copies the data ({3}) into {4} while Redis serves\n"
+      "- hold back writes for a moment, and give the port to Banyan; clients connect again\n"
+      "- let Redis go on as a replica on another port, for the way back\n",
+      options_.file, kKept, without_secrets(configuration.text), field(redis, "used_memory_human"),
+      options_.directory);
+  for (const std::string& note : configuration.notes) fmt::print("Note: {}\n", note);
+}
+
+Result<> Takeover::go() {
+  TRY(const Target redis, doctor::target_of_file(files_, options_.redis_file));
+  if (redis.access.is_encrypted || redis.access.address.port == 0)
+    return fail("This Redis has no port without TLS. docs/migration.md shows the steps by hand.");
+  RemoteServer old(loop_, redis.access);
+  TRY(const Fields info, examine_redis(old, doctor::look_at_machine(files_)));
+  TRY(const Fields running, old.config("*"));
+  TRY(const Configuration configuration, make_configuration(files_, redis, running, options_));
+  if (files_.exists(options_.file)) {
+    TRY(const Target present, doctor::target_of_file(files_, options_.file));
+    RemoteServer server(loop_, present.access);
+    TRY(was_running_, is_ours_running(server));
+    if (was_running_ && options_.is_certain) TRY_DO(stop_server(options_, server));
+  }
+  if (!options_.is_certain) {
+    tell_plan(info, configuration);
+    fmt::print("\nNothing has been changed. With --yes it does this.\n");
+    return {};
+  }
+  return carry_out(redis, old, configuration);
+}
+
+Result<> Takeover::write_files(const Configuration& configuration) {
+  TRY_DO(files_.make_directories(options_.directory));
+  if (files_.exists(options_.file)) {
+    TRY(before_, read_whole_file(files_, options_.file));
+  }
+  TRY_DO(keep(options_.file));
+  has_written_ = true;
+  TRY_DO(write_whole_file(files_, options_.file, configuration.text));
+  if (configuration.users_from.empty()) return {};
+  TRY(const std::string users, read_whole_file(files_, configuration.users_from));
+  TRY_DO(keep(configuration.users_to));
+  TRY_DO(write_whole_file(files_, configuration.users_to, users));
+  files_.copy_access(options_.file, configuration.users_to);
+  return {};
+}
+
+// A server that follows another one replaces its data; what lies there may still be wanted.
+Result<> Takeover::move_data_aside(const config::Persistence& names) {
+  const std::string aside =
+      fmt::format("{}/before-takeover-{}", options_.directory, env_.unix_ms());
+  for (const std::string& name : {names.rdb_file, names.aof_directory}) {
+    const std::string path = options_.directory + "/" + name;
+    if (!files_.exists(path)) continue;
+    TRY_DO(files_.make_directories(aside));
+    TRY_DO(files_.rename(path, aside + "/" + name));
+    fmt::print("{} was there already: it is now in {}\n", path, aside);
+  }
+  return {};
+}
+
+Result<std::uint16_t> Takeover::follow_and_exchange(RemoteServer& old, RemoteServer& ours,
+                                                    std::uint16_t port) {
+  TRY_DO(start_server(options_));
+  TRY_DO(wait_until_it_answers(ours));
+  fmt::print("Banyan runs and copies the data.\n");
+  TRY_DO(wait_until_it_follows(ours));
+  TRY_DO(old.ask({"CONFIG", "SET", "masterauth", ours.access().password}));
+  return exchange({.server = old, .other_ports = ports_after(port)},
+                  {.server = ours, .other_ports = {}}, port);
+}
+
+void Takeover::restore(RemoteServer& ours) {
+  if (const Result<> stopped = stop_server(options_, ours); !stopped)
+    fmt::print(stderr, "{}\n", stopped.error().text());
+  if (has_written_) {
+    const Result<> restored =
+        before_ ? write_whole_file(files_, options_.file, *before_) : files_.remove(options_.file);
+    if (!restored) fmt::print(stderr, "{}\n", restored.error().text());
+  }
+  if (was_running_) (void)start_server(options_);
+}
+
+void Takeover::note_roles(RemoteServer& server, const std::string& file) {
+  Result<> noted = keep(file);
+  if (noted)
+    if (const auto written = server.ask({"CONFIG", "REWRITE"}); !written)
+      noted = std::unexpected(written.error());
+  if (!noted)
+    fmt::print(
+        "Note: {} is as it was ({}). Change port and replicaof there before the next start "
+        "of that server.\n",
+        file, noted.error().text());
+}
+
+Result<> Takeover::carry_out(const Target& redis, RemoteServer& old,
+                             const Configuration& configuration) {
+  const std::uint16_t port = redis.access.address.port;
+  doctor::Access access = redis.access;
+  access.address = {.host = "", .port = 0, .path = configuration.socket};
+  access.password = configuration.password;
+  RemoteServer ours(loop_, access);
+  // Also one that does not run: systemd may be about to try again, with the old configuration.
+  Result<> prepared = stop_server(options_, ours);
+  if (prepared) prepared = write_files(configuration);
+  if (prepared) prepared = move_data_aside(redis.loaded.settings.persistence);
+  const Result<std::uint16_t> other =
+      prepared ? follow_and_exchange(old, ours, port) : std::unexpected(prepared.error());
+  if (!other) {
+    restore(ours);
+    return fail(fmt::format("{}\nRedis serves port {} as before.", other.error().text(), port));
+  }
+  note_roles(ours, options_.file);
+  note_roles(old, redis.loaded.config_file);
+  if (const Result<> lasts = start_at_boot(options_); !lasts)
+    fmt::print(stderr, "{}\n", lasts.error().text());
+  fmt::print("Banyan serves port {} with all data.\n", port);
+  tell_whether_it_follows(old, "Redis", *other);
+  for (const std::string& note : configuration.notes) fmt::print("Note: {}\n", note);
+  fmt::print(
+      "\nThe way back:        banyan takeover --back {} --yes\n"
+      "When you are sure:   {}\n",
+      options_.redis_file,
+      line_that_ends_redis(number(old.info("server").value_or(Fields{}), "process_id"), *other));
+  return {};
+}
+
+Result<> Takeover::go_back() {
+  TRY(const Target present, doctor::target_of_file(files_, options_.file));
+  TRY(const Target redis, doctor::target_of_file(files_, options_.redis_file));
+  RemoteServer ours(loop_, present.access);
+  RemoteServer old(loop_, redis.access);
+  TRY_DO(examine_pair(ours, old));
+  const std::uint16_t port = present.access.address.port;
+  if (!options_.is_certain) {
+    fmt::print(
+        "Redis on port {} has all data. It would get port {} again, and Banyan would follow "
+        "it.\nNothing has been changed. With --yes it does this.\n",
+        redis.access.address.port, port);
+    return {};
+  }
+  TRY_DO(exchange({.server = ours, .other_ports = {0}}, {.server = old, .other_ports = {}}, port));
+  note_roles(ours, options_.file);
+  note_roles(old, redis.loaded.config_file);
+  fmt::print("Redis serves port {} again, with all data.\n", port);
+  tell_whether_it_follows(ours, "Banyan", 0);
+  fmt::print("To end Banyan: {}\n",
+             is_run_by_systemd(options_)
+                 ? "systemctl disable --now banyan"
+                 : "redis-cli -s " + options_.directory + "/banyan.sock SHUTDOWN");
+  return {};
+}
+
+}  // namespace
+
+int run_takeover(Env& env, std::span<const std::string> words) {
+  Result<Options> options = parse_options(words);
+  if (!options || options->wants_help) {
+    fmt::print(options ? stdout : stderr, "{}\n", options ? kUsage : options.error().text());
+    return options ? 0 : 2;
+  }
+  const bool goes_back = options->goes_back;
+  Takeover takeover(env, env.start_worker("connections"), *std::move(options));
+  const Result<> done = goes_back ? takeover.go_back() : takeover.go();
+  if (done) return 0;
+  fmt::print(stderr, "{}\n", done.error().text());
+  return 1;
+}
+
+}  // namespace banyan::takeover

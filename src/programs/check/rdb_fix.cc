@@ -1,0 +1,133 @@
+#include "programs/check/rdb_fix.h"
+
+#include <algorithm>
+
+#include "data/persist/rdb_encoder.h"
+#include "data/persist/rdb_file.h"
+#include "data/persist/rdb_loader.h"
+#include "data/persist/values.h"
+#include "programs/check/file_parts.h"
+
+namespace banyan::check {
+namespace {
+
+constexpr std::size_t kChunkBytes = 1 << 20;
+
+// Writes what it is given to a new file, in the old one's own bytes; only whole values.
+class Salvage final : public persist::RdbSink {
+ public:
+  Salvage(const Console& console, persist::RdbFileWriter& file, int version)
+      : console_(console),
+        file_(file),
+        encoder_(out_, {.version = std::max(version, persist::kRdbVersionWrittenMin)}) {
+    // The head of begin() would claim that this is a new snapshot.
+    head_ = fmt::format("{}{:04}", persist::kRdbMagic,
+                        std::max(version, persist::kRdbVersionWrittenMin));
+  }
+
+  Result<> begin() {
+    encoder_.pass(head_);
+    return file_.append(head_);
+  }
+  Result<> end() {
+    encoder_.end();
+    return flush();
+  }
+  std::uint64_t kept() const { return kept_; }
+  std::uint64_t lost() const { return lost_; }
+
+  Result<> on_aux(Bytes key, Bytes value) override {
+    encoder_.aux(key, value);
+    return {};
+  }
+  Result<> on_select(std::uint64_t db) override {
+    db_ = db;
+    encoder_.select_db(db);
+    return {};
+  }
+  Result<> on_resize(std::uint64_t keys, std::uint64_t keys_with_expiry) override {
+    encoder_.resize_db(keys, keys_with_expiry);
+    return {};
+  }
+  Result<> on_key(const persist::RdbKey& key) override {
+    const values::EncodingLimits limits;
+    persist::RdbReader reader(key.payload, key.payload_offset);
+    const Result<store::Entry*> entry =
+        persist::load_value(reader, key.type, key.key, {.limits = limits, .keep_expired = true});
+    if (!entry) {
+      ++lost_;
+      console_.say("Left out: key '{}' of DB {}: {}", key.key, db_, entry.error().describe());
+      return {};
+    }
+    if (*entry != nullptr) store::Entry::destroy(*entry);
+    ++kept_;
+    encoder_.key(key.type, key.key, key.meta);
+    out_ += key.payload;
+    return out_.size() < kChunkBytes ? Result<>() : flush();
+  }
+  Result<> on_function(Bytes code) override {
+    encoder_.function(code);
+    return {};
+  }
+  Result<> on_module(Bytes name) override {
+    console_.say("Left out: the data that module '{}' keeps beside keys", name);
+    return {};
+  }
+  Result<> on_end() override { return {}; }
+
+ private:
+  Result<> flush() {
+    encoder_.take(chunk_);
+    return file_.append(chunk_);
+  }
+
+  const Console& console_;
+  persist::RdbFileWriter& file_;
+  std::string out_, chunk_, head_;
+  persist::RdbEncoder encoder_;
+  std::uint64_t kept_ = 0, lost_ = 0, db_ = 0;
+};
+
+// The version that the head claims; the newest where there is no head.
+Result<int> version_of(Files& files, const std::string& path) {
+  std::string head(persist::kRdbHeaderBytes, '\0');
+  TRY(const std::unique_ptr<File> file, files.open_read(path));
+  TRY(const std::size_t count, file->read(head.data(), head.size()));
+  persist::RdbParser parser;
+  Bytes input = Bytes(head).substr(0, count);
+  TRY_IN([[maybe_unused]] const persist::RdbItem* const item, parser.next(input),
+         path + " does not begin as an RDB file does");
+  return parser.version();
+}
+
+}  // namespace
+
+Result<> fix_rdb(const Console& console, const std::string& path) {
+  TRY(const int version, version_of(console.files, path));
+  TRY(const std::unique_ptr<File> old, console.files.open_read(path));
+  TRY(const std::uint64_t size, old->size());
+  TRY(const auto file, persist::RdbFileWriter::create(console.files, path, 0, 0, {}));
+  Salvage salvage(console, *file, version);
+  TRY_DO(salvage.begin());
+  persist::RdbLoader loader(salvage, {.verify_checksum = false});
+  Result<> read = read_pieces(console.files, path, 0, [&](Bytes piece) -> Result<bool> {
+    TRY(const auto progress, loader.feed(piece));
+    return !progress.done;
+  });
+  if (!read && read.error().code() == Errc::io) return read;
+  if (!loader.done())
+    console.say("Left out: the {} bytes from offset {} on: {}", size - loader.offset(),
+                loader.offset(), read ? "the file ends too early" : read.error().describe());
+  else if (salvage.lost() == 0)
+    console.say("All can be read, but not all is as it was saved: the checksum does not say what.");
+  TRY_DO(salvage.end());
+  console.say("{} keys can be kept, {} that were found cannot.", salvage.kept(), salvage.lost());
+  if (!console.may_continue()) return fail("Aborting...");
+  const std::string kept = free_name(console.files, path, "damaged");
+  TRY_DO(copy_part(console.files, path, 0, size, kept));
+  TRY_DO(file->commit());
+  console.say("Successfully fixed RDB {}; as it was, it lies in {}", path, kept);
+  return {};
+}
+
+}  // namespace banyan::check

@@ -1,0 +1,128 @@
+#include "programs/dashboard/api.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+
+#include "programs/dashboard/core/json.h"
+
+namespace banyan::dashboard {
+namespace {
+
+using http::Status;
+using resp::Value;
+
+const Route* find_route(Bytes method, Bytes path) {
+  for (const std::span<const Route> table : route_tables())
+    for (const Route& each : table)
+      if (path == each.path && method == each.method) return &each;
+  return nullptr;
+}
+
+bool has_type(const Value& value, Field::Type type) {
+  switch (type) {
+    case Field::Type::text:
+      return value.kind == Value::Kind::bulk;
+    case Field::Type::number:
+      return value.kind == Value::Kind::integer;
+    case Field::Type::texts:
+      return value.kind == Value::Kind::array &&
+             std::ranges::all_of(value.items,
+                                 [](const Value& each) { return each.kind == Value::Kind::bulk; });
+  }
+  return false;
+}
+
+Result<Value> read_body(Bytes text, std::span<const Field> fields) {
+  TRY_IN(Value body, read_json(text.empty() ? "{}" : text), "the body");
+  if (body.kind != Value::Kind::map) return fail("the body must be an object");
+  for (std::size_t i = 0; i < body.items.size(); i += 2) {
+    const auto field = std::ranges::find_if(
+        fields, [&](const Field& each) { return body.items[i].text == each.name; });
+    if (field == fields.end()) return fail(fmt::format("unknown field '{}'", body.items[i].text));
+    if (!has_type(body.items[i + 1], field->type))
+      return fail(fmt::format("'{}' has a wrong type", field->name));
+  }
+  for (const Field& field : fields) {
+    const bool is_given =
+        std::ranges::any_of(body.items, [&](const Value& each) { return each.text == field.name; });
+    if (field.is_needed && !is_given) return fail(fmt::format("'{}' is needed", field.name));
+  }
+  return body;
+}
+
+}  // namespace
+
+std::span<const std::span<const Route>> route_tables() {
+  static const std::array tables = {state_routes(), operation_routes(), slot_routes(),
+                                    data_routes(),  node_routes(),      proxy_routes(),
+                                    group_routes()};
+  return tables;
+}
+
+const Value* Call::find(Bytes name) const {
+  for (std::size_t i = 0; i < body.items.size(); i += 2)
+    if (body.items[i].text == name) return &body.items[i + 1];
+  return nullptr;
+}
+
+std::string Call::text(Bytes name) const {
+  const Value* value = find(name);
+  return value == nullptr ? std::string() : value->text;
+}
+
+std::int64_t Call::number(Bytes name, std::int64_t otherwise) const {
+  const Value* value = find(name);
+  return value == nullptr ? otherwise : value->integer;
+}
+
+void Call::reply(std::string json) const {
+  answer({.body = std::move(json), .type = "application/json"});
+}
+
+void Call::refuse(Status status, Bytes why) const {
+  answer({.status = status,
+          .body = fmt::format("{{\"error\":{}}}\n", json_text(why)),
+          .type = "application/json"});
+}
+
+void Call::finish(const Result<>& kept) const {
+  if (kept) return reply("{}");
+  const bool is_known = kept.error().code() != Errc::timed_out;
+  refuse(Status::unavailable, is_known ? "this cannot be recorded: " + kept.error().describe()
+                                       : "It is not known whether this was recorded; it may still "
+                                         "begin: see Activity.");
+}
+
+bool Call::record(Bytes action, const std::string& more) const {
+  const Result<> written = desk.audit.write(user.name, from, action, more);
+  if (!written)
+    refuse(Status::unavailable, "the audit log cannot be written: " + written.error().describe());
+  return written.has_value();
+}
+
+bool run_api(Desk& desk, const User& user, const http::Request& request, const Address& from,
+             const http::Server::Answer& answer) {
+  if (!request.path.starts_with("/api/")) return false;
+  Call call{.desk = desk, .user = user, .from = from.host, .body = {}, .answer = answer};
+  const Bytes method = request.method == "HEAD" ? Bytes("GET") : request.method;
+  const Route* route = find_route(method, request.path);
+  if (route == nullptr) {
+    call.refuse(Status::not_found, fmt::format("there is no {} {}", method, request.path));
+  } else if (user.role < route->role) {
+    call.refuse(Status::forbidden, fmt::format("this needs the role {}", name_of(route->role)));
+  } else if (Result<Value> body = read_body(request.body, route->fields); !body) {
+    call.refuse(Status::bad_request, body.error().describe());
+  } else {
+    call.body = *std::move(body);
+    if (route->answerer == Answerer::leader && !desk.store.leads()) {
+      pass_on(call, *route, request);
+    } else {
+      route->run(call);
+    }
+  }
+  return true;
+}
+
+}  // namespace banyan::dashboard

@@ -1,0 +1,141 @@
+// Servers that join or leave: replicas, nodes of a cluster, groups that share keys by a SlotMap.
+#include <fmt/format.h>
+
+#include <functional>
+
+#include "client/url.h"
+#include "programs/dashboard/api.h"
+#include "programs/dashboard/core/json.h"
+
+namespace banyan::dashboard {
+namespace {
+
+// The only reply; null: there is none, and the call is answered.
+const resp::Value* reply_of(const Call& call, const Result<std::vector<resp::Value>>& replies) {
+  if (replies && !replies->front().is_error()) return &replies->front();
+  call.refuse(http::Status::bad_gateway,
+              replies ? replies->front().text : replies.error().describe());
+  return nullptr;
+}
+
+void ask_facts(const Call& call, const std::string& address,
+               std::function<void(const Facts& facts)> next) {
+  call.desk.caller.call(address, {{"INFO"}}, [call, next = std::move(next)](const auto& replies) {
+    if (const resp::Value* info = reply_of(call, replies)) next(read_info(info->text));
+  });
+}
+
+void add_member(const Call& call, const std::string& node, const Facts& facts) {
+  if (facts.mode != "cluster")
+    return call.refuse(http::Status::conflict, node + " needs `cluster-enabled yes`");
+  call.desk.caller.call(node, {{"CLUSTER", "NODES"}}, [call, node, facts](const auto& replies) {
+    if (const resp::Value* known = reply_of(call, replies))
+      show_or_start(
+          call, "add node",
+          plan_member(call.desk.board.survey(),
+                      {.address = node, .facts = facts, .known = read_cluster_nodes(known->text)},
+                      call.text("primary")));
+  });
+}
+
+void add_server(const Call& call) {
+  const bool is_cluster = call.desk.board.survey().kind() == Survey::Kind::cluster;
+  if (!is_cluster && call.find("primary") == nullptr)
+    return call.refuse(http::Status::conflict, "these servers are no cluster");
+  const std::string node = call.text("node");
+  if (!parse_address(node))
+    return call.refuse(http::Status::bad_request, node + ": expected HOST:PORT");
+  ask_facts(call, node, [call, node, is_cluster](const Facts& facts) {
+    if (is_cluster) return add_member(call, node, facts);
+    show_or_start(call, "add replica",
+                  plan_replica(call.desk.board.survey(), node, facts, call.text("primary")));
+  });
+}
+
+void remove_server(const Call& call) {
+  for (const Jobs::Job& job : call.desk.jobs.all())  // it may be about to get slots, or the role
+    if (job.ended == 0)
+      return call.refuse(http::Status::conflict, "first this must end: " + job.plan.title);
+  show_or_start(call, "remove node", plan_removal(call.desk.board.survey(), call.text("node")));
+}
+
+bool has_map(const Call& call) {
+  if (call.desk.maps == nullptr)
+    call.refuse(http::Status::conflict, "no map gives slots to groups here: see --slots");
+  return call.desk.maps != nullptr;
+}
+
+slots::MapKeeper::OnTold answerer_of(const Call& call) {
+  return [call](const Result<std::uint64_t>& version) {
+    if (!version) return call.refuse(http::Status::conflict, version.error().describe());
+    call.reply("{}");
+  };
+}
+
+// Proxies send SCAN and its like to all groups: one that is not there, or not empty, would show.
+void add_if_unused(const Call& call, const client::Origin& group, const std::string& primary) {
+  ask_facts(call, primary, [call, group, primary](const Facts& facts) {
+    if (const Result<> unused = check_unused(call.desk.board.survey(), primary, facts); !unused)
+      return call.refuse(http::Status::conflict, unused.error().describe());
+    if (call.record("add group", "\"group\":" + json_text(name_of(group))))
+      call.desk.maps->add_group(group, answerer_of(call));
+  });
+}
+
+void add_group(const Call& call) {
+  if (!has_map(call)) return;
+  const Result<client::Deployment> parsed = client::parse_url(call.text("url"));
+  if (!parsed) return call.refuse(http::Status::bad_request, parsed.error().describe());
+  const client::Origin& group = parsed->origins[0];
+  if (parsed->is_cluster || !have_same_login(*parsed, {}) || !group.servers[0].path.empty())
+    return call.refuse(http::Status::bad_request,
+                       "expected redis://HOST or redis+sentinel://HOST/GROUP, without a password");
+  const std::string first = group.servers[0].to_string();
+  if (group.sentinel_group.empty()) return add_if_unused(call, group, first);
+  call.desk.caller.call_sentinel(
+      first, {{"SENTINEL", "GET-MASTER-ADDR-BY-NAME", group.sentinel_group}},
+      [call, group, first](const auto& replies) {
+        const resp::Value* named = reply_of(call, replies);
+        if (named == nullptr) return;
+        if (named->items.size() != 2)
+          return call.refuse(http::Status::conflict, first + " watches no " + group.sentinel_group);
+        add_if_unused(call, group, address_text(named->items[0].text, named->items[1].text));
+      });
+}
+
+void remove_group(const Call& call) {
+  if (has_map(call) && call.record("remove group", "\"group\":" + json_text(call.text("group"))))
+    call.desk.maps->remove_group(call.text("group"), answerer_of(call));
+}
+
+constexpr Field kNewReplica[] = {
+    {"node", Field::Type::text, true, "The address of an empty server."},
+    {"primary", Field::Type::text, true, "The address of the one that it is to follow."},
+    kPlanField};
+constexpr Field kNewNode[] = {
+    {"node", Field::Type::text, true, "The address of an empty server in cluster mode."},
+    kPlanField};
+constexpr Field kOldNode[] = {{"node", Field::Type::text, true, "Its address."}, kPlanField};
+constexpr Field kNewGroup[] = {
+    {"url", Field::Type::text, true, "redis://HOST or redis+sentinel://HOST,HOST/GROUP."}};
+constexpr Field kOldGroup[] = {{"group", Field::Type::text, true, "Its name."}};
+
+constexpr Route kGroupRoutes[] = {
+    {"POST", "/api/replicas/add", Role::operate, "Makes an empty server a replica.", kNewReplica,
+     add_server, Answerer::leader},
+    {"POST", "/api/nodes/add", Role::operate, "Adds a primary without slots to the cluster.",
+     kNewNode, add_server, Answerer::leader},
+    {"POST", "/api/nodes/remove", Role::operate,
+     "Shuts a replica down, or a primary of a cluster that has nothing.", kOldNode, remove_server,
+     Answerer::leader},
+    {"POST", "/api/groups/add", Role::operate, "Adds an empty group, without slots, to the map.",
+     kNewGroup, add_group, Answerer::leader},
+    {"POST", "/api/groups/remove", Role::operate, "Takes a group without slots off the map.",
+     kOldGroup, remove_group, Answerer::leader},
+};
+
+}  // namespace
+
+std::span<const Route> group_routes() { return kGroupRoutes; }
+
+}  // namespace banyan::dashboard

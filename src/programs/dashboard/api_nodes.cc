@@ -1,0 +1,259 @@
+// What one node tells of itself, on request: slow commands, latency, clients, settings; and the
+// console.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <functional>
+#include <map>
+
+#include "client/command_facts.h"
+#include "programs/dashboard/api.h"
+#include "programs/dashboard/core/element.h"
+#include "programs/dashboard/core/json.h"
+
+namespace banyan::dashboard {
+namespace {
+
+using Type = Field::Type;
+using http::Status;
+using resp::Value;
+
+constexpr std::size_t kClientsShown = 1000;
+
+// Sends the command to the node in the call's body; `write` makes JSON of the reply.
+void ask_node(const Call& call, const client::Words& words,
+              std::function<std::string(const Value& reply)> write) {
+  const std::string address = call.text("node");
+  if (!call.desk.board.survey().nodes().contains(address))
+    return call.refuse(Status::conflict, "there is no node " + address);
+  call.desk.caller.call(
+      address, {words},
+      [call, write = std::move(write)](const Result<std::vector<Value>>& replies) {
+        if (!replies) return call.refuse(Status::bad_gateway, replies.error().describe());
+        const Value& reply = (*replies)[0];
+        if (reply.is_error()) return call.refuse(Status::bad_gateway, reply.text);
+        call.reply(write(reply));
+      });
+}
+
+void show_slow(const Call& call) {
+  ask_node(call, {"SLOWLOG", "GET", "128"}, [](const Value& reply) {
+    return json_list(reply.items, [](const Value& entry) {
+      const bool has_client = entry.items.size() > 4;  // since Redis 4
+      return fmt::format(R"({{"time":{},"us":{},"words":{},"client":{}}})",
+                         entry.items[1].integer * 1000, entry.items[2].integer,
+                         json_value(entry.items[3]),
+                         has_client ? json_value(entry.items[4]) : "\"\"");
+    });
+  });
+}
+
+void show_latency(const Call& call) {
+  ask_node(call, {"INFO", "commandstats", "latencystats"}, [](const Value& reply) {
+    return json_list(read_command_stats(reply.text), [](const CommandStats& each) {
+      return fmt::format(R"({{"name":{},"calls":{},"us":{},"p99_us":{}}})", json_text(each.name),
+                         each.calls, each.us, each.p99_us);
+    });
+  });
+}
+
+void show_clients(const Call& call) {
+  ask_node(call, {"CLIENT", "LIST"}, [](const Value& reply) {
+    std::vector<std::string> clients;
+    Bytes text = reply.text;
+    while (!text.empty() && clients.size() < kClientsShown) {
+      std::vector<std::pair<Bytes, Bytes>> fields;
+      Bytes line = take_until(text, '\n');
+      while (!line.empty()) {
+        Bytes value = take_until(line, ' ');
+        const Bytes name = take_until(value, '=');
+        fields.emplace_back(name, value);
+      }
+      if (fields.empty()) continue;
+      const std::string members = json_list(fields, [](const auto& field) {
+        return fmt::format("{}:{}", json_text(field.first), json_text(field.second));
+      });
+      clients.push_back(fmt::format("{{{}}}", Bytes(members).substr(1, members.size() - 2)));
+    }
+    return json_list(clients, std::identity());
+  });
+}
+
+// Settings that name the node itself, and so differ always.
+bool is_own(Bytes name) {
+  constexpr Bytes kOwn[] = {"port",
+                            "tls-port",
+                            "bind",
+                            "pidfile",
+                            "logfile",
+                            "dir",
+                            "replicaof",
+                            "slaveof",
+                            "unixsocket",
+                            "dbfilename",
+                            "aclfile",
+                            "metrics-port",
+                            "cluster-config-file"};
+  return name.find("-announce-") != Bytes::npos || std::ranges::find(kOwn, name) != std::end(kOwn);
+}
+
+std::string write_setting(Bytes name, const std::vector<std::string>& values) {
+  const bool is_secret = name.find("pass") != Bytes::npos || name.find("auth") != Bytes::npos;
+  return fmt::format(R"({{"name":{},"values":{}}})", json_text(name),
+                     json_list(values, [&](const std::string& value) {
+                       return is_secret && !value.empty() ? "\"(secret)\"" : json_text(value);
+                     }));
+}
+
+void compare_settings(const Call& call) {
+  const Survey& survey = call.desk.board.survey();
+  const auto group = std::ranges::find_if(survey.groups(), [&](const auto& entry) {
+    return std::ranges::find(entry.second.nodes, call.text("node")) != entry.second.nodes.end();
+  });
+  if (group == survey.groups().end()) return call.refuse(Status::conflict, "there is no such node");
+  std::vector<std::string> nodes = group->second.nodes;
+  std::erase_if(nodes, [&](const std::string& each) { return !survey.nodes().at(each).is_up(); });
+  std::vector<Order> orders;
+  for (const std::string& address : nodes) orders.push_back({address, {"CONFIG", "GET", "*"}});
+  call.desk.caller.call_each(orders, false, [call, nodes](const std::vector<Value>& replies) {
+    std::map<std::string, std::vector<std::string>> all;
+    std::vector<std::string> errors;
+    for (std::size_t node = 0; node < replies.size(); ++node) {
+      const std::vector<Value>& items = replies[node].items;
+      if (replies[node].is_error()) errors.push_back(nodes[node] + ": " + replies[node].text);
+      for (std::size_t i = 0; i + 1 < items.size(); i += 2) {
+        all[items[i].text].resize(nodes.size());
+        all[items[i].text][node] = items[i + 1].text;
+      }
+    }
+    std::vector<std::string> settings;
+    for (const auto& [name, values] : all)
+      if (!is_own(name) && std::ranges::adjacent_find(values, std::not_equal_to()) != values.end())
+        settings.push_back(write_setting(name, values));
+    call.reply(fmt::format(R"({{"nodes":{},"settings":{},"errors":{}}})",
+                           json_list(nodes, json_text), json_list(settings, std::identity()),
+                           json_list(errors, json_text)));
+  });
+}
+
+// Who may edit data may run what does nothing but read and change some keys.
+Role role_for(const client::CommandFacts& facts, std::span<const Bytes> words) {
+  constexpr Bytes kPowerful[] = {"eval", "evalsha", "fcall", "migrate"};
+  const bool is_powerful =
+      std::ranges::any_of(kPowerful, [&](Bytes name) { return facts.name.starts_with(name); });
+  return is_powerful || find_first_key(facts, words) == 0 ? Role::operate : Role::edit;
+}
+
+// How much a command may do, as the field `allow` has it.
+constexpr std::array<Bytes, 3> kWeights = {"read", "write", "all"};
+
+std::size_t weight_of(const client::CommandFacts& facts, Role role) {
+  constexpr Bytes kLooking =
+      " info ping echo role time lastsave config|get client|list slowlog|get slowlog|len"
+      " latency|latest latency|history latency|doctor memory|stats memory|doctor cluster|info"
+      " cluster|nodes cluster|shards cluster|slots cluster|keyslot command|docs command|info ";
+  if (facts.name == "keys") return 2;
+  if (facts.is_readonly || kLooking.find(fmt::format(" {} ", facts.name)) != Bytes::npos) return 0;
+  return role == Role::edit ? 1 : 2;
+}
+
+// False: the call is answered.
+bool is_allowed(const Call& call, const client::CommandFacts& facts, Role role) {
+  if (call.find("allow") == nullptr) return true;
+  const auto* const allowed = std::ranges::find(kWeights, call.text("allow"));
+  const std::size_t weight = weight_of(facts, role);
+  if (allowed == kWeights.end()) {
+    call.refuse(Status::bad_request, "'allow' is read, write or all");
+    return false;
+  }
+  if (allowed >= &kWeights.at(weight)) return true;
+  const char* const why = weight == 1            ? "changes data"
+                          : facts.name == "keys" ? "keeps the server from its clients"
+                                                 : "may change the server or all of its data";
+  call.answer({.status = Status::conflict,
+               .body = fmt::format(R"({{"error":"This command {}.","needs":"{}"}})", why,
+                                   kWeights.at(weight)),
+               .type = "application/json"});
+  return false;
+}
+
+// The console goes around the proxies, and so around the map of the slots.
+Result<> check_slots(const Call& call, const client::CommandFacts& facts,
+                     std::span<const Bytes> words) {
+  if (call.desk.maps == nullptr || facts.is_readonly || !has_right_arity(facts, words.size()))
+    return {};
+  const topology::SlotMap& map = call.desk.maps->map();
+  const Group* const group = call.desk.board.survey().find_group(call.text("node"));
+  std::vector<std::size_t> keys;
+  find_keys(facts, words, keys);
+  for (const std::size_t at : keys) {
+    if (call.user.role == Role::operate && is_own_key(words[at])) continue;
+    if (is_own_key(words[at])) return fail("this key belongs to the dashboard");
+    if (map.version == 0 || group == nullptr) return fail("no slots are assigned yet");
+    const std::uint32_t slot = topology::slot_of(words[at], map.slots());
+    if (std::ranges::any_of(
+            map.groups, [slot](const auto& each) { return !each.left.empty() && each.left[slot]; }))
+      return fail(fmt::format("slot {} moves: try again later", slot));
+    // Keys at a wrong place must be removable, as a move asks for it.
+    const std::string& owner = map.groups[map.owners[slot]].name;
+    if (owner != group->name && facts.name != "del")
+      return fail(fmt::format("slot {} is with {}: clients would not see this", slot, owner));
+  }
+  return {};
+}
+
+void run_command(const Call& call) {
+  client::Words words;
+  for (const Value& word : call.find("words")->items) words.push_back(word.text);
+  const std::vector<Bytes> views(words.begin(), words.end());
+  const client::CommandFacts* facts = views.empty() ? nullptr : client::find_command(views);
+  if (facts == nullptr) return call.refuse(Status::bad_request, "this command is not known");
+  if (facts->changes_connection || client::will_block(*facts, views))
+    return call.refuse(Status::bad_request,
+                       "this command needs a connection of its own: redis-cli");
+  const Role role = role_for(*facts, views);
+  if (call.user.role < role)
+    return call.refuse(Status::forbidden, fmt::format("this needs the role {}", name_of(role)));
+  if (!is_allowed(call, *facts, role)) return;
+  if (const Result<> placed = check_slots(call, *facts, views); !placed)
+    return call.refuse(Status::conflict, placed.error().describe());
+  const std::size_t key = find_first_key(*facts, views);
+  const std::string what =
+      fmt::format(R"("node":{},"command":{}{}{})", json_text(call.text("node")),
+                  json_text(facts->name), key == 0 || key >= views.size() ? "" : R"(,"key":)",
+                  key == 0 || key >= views.size() ? "" : json_bytes(views[key]));
+  if (!facts->is_readonly && !call.record("command", what)) return;
+  ask_node(call, words, [](const Value& reply) {
+    return fmt::format(R"({{"reply":{}}})", json_text(resp::to_text(reply)));
+  });
+}
+
+constexpr Field kNode[] = {{"node", Type::text, true, "Its address."}};
+constexpr Field kCommand[] = {
+    {"node", Type::text, true, "The address of the node that runs it."},
+    {"words", Type::texts, true, "The command, word by word."},
+    {"allow", Type::text, false, "read, write (keys) or all, the default: what it may do."}};
+
+constexpr Route kNodeRoutes[] = {
+    {"POST", "/api/node/load", Role::look, "Its load of the last hour.", kNode,
+     [](const Call& call) { call.reply(call.desk.board.history().write(call.text("node"))); }},
+    {"POST", "/api/node/slow", Role::read, "SLOWLOG GET.", kNode, show_slow},
+    {"POST", "/api/node/latency", Role::look, "What each command took since the start.", kNode,
+     show_latency},
+    {"POST", "/api/node/clients", Role::look, "CLIENT LIST, at most 1000.", kNode, show_clients},
+    {"POST", "/api/node/commands", Role::look, "The names of its commands.", kNode,
+     [](const Call& call) {
+       ask_node(call, {"COMMAND", "LIST"}, json_value);
+     }},
+    {"POST", "/api/node/settings", Role::look, "Settings that differ in the group of a node.",
+     kNode, compare_settings},
+    {"POST", "/api/command", Role::edit, "Runs a command; all but those for keys need `operate`.",
+     kCommand, run_command},
+};
+
+}  // namespace
+
+std::span<const Route> node_routes() { return kNodeRoutes; }
+
+}  // namespace banyan::dashboard

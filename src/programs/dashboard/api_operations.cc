@@ -1,0 +1,92 @@
+// Operations on servers, and the jobs that they become.
+#include <fmt/format.h>
+
+#include "programs/dashboard/api.h"
+#include "programs/dashboard/core/json.h"
+
+namespace banyan::dashboard {
+namespace {
+
+using Type = Field::Type;
+
+std::string write_plan(const Plan& plan) {
+  return fmt::format(R"("title":{},"effects":{},"commands":{},"plan":{})", json_text(plan.title),
+                     json_list(plan.effects, json_text), json_list(plan.commands(), json_text),
+                     json_text(plan.id()));
+}
+
+constexpr Field kPromotion[] = {{"node", Type::text, true, "The address of a replica."},
+                                kPlanField};
+constexpr Field kNumber = {"job", Type::number, true, "Its number."};
+constexpr Field kBackup[] = {kPlanField};
+constexpr Field kJob[] = {kNumber};
+constexpr Field kUndo[] = {kNumber, kPlanField};
+
+void promote(const Call& call) {
+  show_or_start(call, "promote", plan_promotion(call.desk.board.survey(), call.text("node")));
+}
+
+void back_up(const Call& call) {
+  show_or_start(call, "back up", plan_backup(call.desk.board.survey()));
+}
+
+// What changes no server by itself needs no plan.
+void steer(const Call& call, Bytes action,
+           Result<> (Jobs::*steer_job)(std::uint64_t number, Jobs::OnKept on_kept)) {
+  const std::int64_t number = call.number("job", 0);
+  if (!call.record(action, fmt::format(R"("job":{})", number))) return;
+  const Result<> done = (call.desk.jobs.*steer_job)(
+      static_cast<std::uint64_t>(number), [call](const Result<>& kept) { call.finish(kept); });
+  if (!done) call.refuse(http::Status::conflict, done.error().describe());
+}
+
+void undo(const Call& call) {
+  show_or_start(call, "undo",
+                call.desk.jobs.plan_undo(static_cast<std::uint64_t>(call.number("job", 0))));
+}
+
+constexpr Route kOperationRoutes[] = {
+    {"GET",
+     "/api/jobs",
+     Role::look,
+     "The operations that run or have ended.",
+     {},
+     [](const Call& call) { call.reply(call.desk.jobs.list()); }},
+    {"POST", "/api/jobs/pause", Role::operate, "Pauses an operation after its step.", kJob,
+     [](const Call& call) { steer(call, "pause", &Jobs::pause); }, Answerer::leader},
+    {"POST", "/api/jobs/continue", Role::operate, "Continues an operation that pauses.", kJob,
+     [](const Call& call) { steer(call, "continue", &Jobs::go_on); }, Answerer::leader},
+    {"POST", "/api/jobs/cancel", Role::operate, "Cancels an operation that runs.", kJob,
+     [](const Call& call) { steer(call, "cancel", &Jobs::cancel); }, Answerer::leader},
+    {"POST", "/api/jobs/undo", Role::operate, "Plans the way back from one that has ended.", kUndo,
+     undo, Answerer::leader},
+    {"POST", "/api/promote", Role::operate, "Makes a replica the primary of its group.", kPromotion,
+     promote, Answerer::leader},
+    {"POST", "/api/backup", Role::operate, "Lets one server of each group write a snapshot.",
+     kBackup, back_up, Answerer::leader},
+};
+
+}  // namespace
+
+void show_or_start(const Call& call, Bytes action, Result<Plan> plan) {
+  if (!plan) return call.refuse(http::Status::conflict, plan.error().describe());
+  const bool is_confirmed = call.find("plan") != nullptr;
+  if (!is_confirmed) return call.reply(fmt::format("{{{}}}", write_plan(*plan)));
+  if (call.text("plan") != plan->id())
+    return call.answer(
+        {.status = http::Status::conflict,
+         .body = fmt::format(R"({{"error":"The servers have changed: this is the new plan.",{}}})",
+                             write_plan(*plan)),
+         .type = "application/json"});
+  if (!call.record(action, fmt::format(R"("commands":{})", json_list(plan->commands(), json_text))))
+    return;
+  call.desk.jobs.start(*std::move(plan), call.user.name,
+                       [call](const Result<std::uint64_t>& number) {
+                         if (!number) return call.finish(std::unexpected(number.error()));
+                         call.reply(fmt::format(R"({{"job":{}}})", *number));
+                       });
+}
+
+std::span<const Route> operation_routes() { return kOperationRoutes; }
+
+}  // namespace banyan::dashboard

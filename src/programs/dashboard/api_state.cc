@@ -1,0 +1,73 @@
+// What the dashboard knows by itself: the deployment and its changes, and the user.
+#include <fmt/format.h>
+
+#include "programs/dashboard/api.h"
+#include "programs/dashboard/core/json.h"
+
+namespace banyan::dashboard {
+namespace {
+
+void show_events(const Call& call) {
+  call.answer({.body = fmt::format("{}event: jobs\ndata: {}\n\n", call.desk.board.whole(),
+                                   call.desk.jobs.list()),
+               .type = "text/event-stream",
+               .is_stream = true});
+}
+
+void show_user(const Call& call) {
+  call.reply(fmt::format(R"({{"name":{},"role":"{}"}})", json_text(call.user.name),
+                         name_of(call.user.role)));
+}
+
+void show_store(const Call& call) {
+  const Store& store = call.desk.store;
+  call.reply(fmt::format(R"({{"leads":{},"leader":{},"trouble":{}}})", store.leads(),
+                         json_text(store.leads() ? call.desk.page : store.leader()),
+                         json_text(store.trouble())));
+}
+
+constexpr Route kStateRoutes[] = {
+    {"GET",
+     "/api/openapi.json",
+     Role::look,
+     "This description.",
+     {},
+     [](const Call& call) { call.reply(describe_api()); }},
+    {"GET",
+     "/api/deployment",
+     Role::look,
+     "What the page shows: groups, nodes and problems.",
+     {},
+     [](const Call& call) { call.reply(call.desk.board.deployment()); }},
+    {"GET",
+     "/api/activity",
+     Role::look,
+     "What has happened.",
+     {},
+     [](const Call& call) { call.reply(call.desk.board.activity()); }},
+    {"GET",
+     "/api/events",
+     Role::look,
+     "Server-sent events: the whole, then what changes.",
+     {},
+     show_events},
+    {"GET",
+     "/api/store",
+     Role::look,
+     "Which dashboard leads, and what is wrong with the place where operations are kept.",
+     {},
+     show_store},
+    {"GET",
+     "/api/load",
+     Role::look,
+     "The load of the last hour, of all nodes together.",
+     {},
+     [](const Call& call) { call.reply(call.desk.board.history().write("")); }},
+    {"GET", "/api/user", Role::look, "The user of this request, and its role.", {}, show_user},
+};
+
+}  // namespace
+
+std::span<const Route> state_routes() { return kStateRoutes; }
+
+}  // namespace banyan::dashboard

@@ -1,0 +1,57 @@
+// Activity: what has happened in a deployment, with times: new primaries, nodes that went silent,
+// came back or joined.
+//
+// Invariants   What is found at the start is no event. At most kEntriesMax entries, the newest
+//              last.
+// Threads      None.
+#pragma once
+
+#include <deque>
+#include <string>
+#include <vector>
+
+#include "programs/dashboard/core/survey.h"
+
+namespace banyan::dashboard {
+
+class Activity {
+ public:
+  static constexpr std::size_t kEntriesMax = 1000;
+
+  struct Entry {
+    std::uint64_t number;
+    UnixMs time;
+    std::string text;
+  };
+
+  // Compares the survey with what it was before. Returns how many entries are new.
+  std::size_t look(const Survey& survey, UnixMs now);
+  const std::deque<Entry>& entries() const { return entries_; }
+  // Puts what others have seen before the first entry in front of it. The numbers begin anew.
+  void restore(std::deque<Entry> older);
+
+  struct Lead {
+    std::string primary = {}, former = {};
+    UnixMs changed = 0;  // when the group last got another primary; 0: not since the start
+    UnixMs silent = 0;   // for so long the former one was silent then
+  };
+  Lead lead_of(std::size_t group) const;
+
+ private:
+  struct Before {
+    Node::State state;
+    UnixMs since;
+    std::string run_id;
+  };
+
+  void add(UnixMs time, std::string text);
+  void look_at_node(const std::string& address, const Node& node, UnixMs now);
+  void look_at_group(std::size_t number, const Group& group, const Survey& survey, UnixMs now);
+
+  std::deque<Entry> entries_;
+  std::uint64_t last_number_ = 0;
+  std::map<std::string, Before> nodes_;
+  std::map<std::size_t, Lead> leads_;
+};
+
+}  // namespace banyan::dashboard

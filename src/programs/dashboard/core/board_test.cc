@@ -1,0 +1,243 @@
+// Deployments as the survey, the verdict and the activity see them, from the replies of their
+// nodes.
+#include "programs/dashboard/core/board.h"
+
+#include <fmt/format.h>
+#include <gtest/gtest.h>
+
+#include "client/url.h"
+
+namespace banyan::dashboard {
+namespace {
+
+class Watching {
+ public:
+  explicit Watching(const char* url) : board_(*client::parse_url(url)) {}
+
+  Survey& survey() { return board_.survey(); }
+  void primary(const std::string& address, const std::vector<std::string>& replicas = {}) {
+    std::string info = fmt::format("role:master\nrun_id:{}\nmaster_repl_offset:100\n", address);
+    for (std::size_t i = 0; i < replicas.size(); ++i) {
+      const Address to = *parse_address(replicas[i]);
+      info += fmt::format("slave{}:ip={},port={},state=online,offset=60\n", i, to.host, to.port);
+    }
+    survey().on_info(address, info, now_);
+  }
+  void replica(const std::string& address, const std::string& of, bool is_linked = true) {
+    const Address to = *parse_address(of);
+    survey().on_info(address,
+                     fmt::format("role:slave\nrun_id:{}\nmaster_host:{}\nmaster_port:{}\n"
+                                 "master_link_status:{}\n",
+                                 address, to.host, to.port, is_linked ? "up" : "down"),
+                     now_);
+  }
+  void silent(const std::string& address) { survey().on_failure(address, "refused", now_); }
+  void map(const std::string& from, const std::string& text) {
+    survey().on_cluster_nodes(from, text, now_);
+  }
+  void sentinel(const std::string& address) {
+    survey().on_info(address, "run_id:" + address, now_);
+  }
+  void watched(const std::vector<std::vector<std::string>>& entries, bool are_sentinels) {
+    std::vector<resp::Value> items;
+    for (const auto& words : entries) {
+      std::vector<resp::Value> fields;
+      for (const std::string& word : words)
+        fields.push_back(resp::Value::of_text(resp::Value::Kind::bulk, word));
+      items.push_back(resp::Value::of_items(resp::Value::Kind::array, std::move(fields)));
+    }
+    survey().on_watched("g", resp::Value::of_items(resp::Value::Kind::array, std::move(items)),
+                        are_sentinels, now_);
+  }
+  std::string later(UnixMs by = 1000) {
+    now_ += by;
+    return board_.refresh(now_);
+  }
+  std::string headline() {
+    later();
+    return judge(survey()).headline;
+  }
+  bool has_problem(Bytes text) {
+    for (const Problem& each : judge(survey()).problems)
+      if (each.text.find(text) != std::string::npos) return true;
+    return false;
+  }
+  const Board& board() const { return board_; }
+
+ private:
+  Board board_;
+  UnixMs now_ = 1'000'000;
+};
+
+TEST(DashboardBoard, a_server_alone) {
+  Watching all("redis://10.0.0.1");
+  EXPECT_EQ(all.headline(), "Looking for the servers.");
+  all.primary("10.0.0.1:6379");
+  EXPECT_EQ(all.headline(), "Serving, but 10.0.0.1 must not fail.");
+  all.silent("10.0.0.1:6379");
+  EXPECT_EQ(all.headline(), "No server can be reached.");
+}
+
+TEST(DashboardBoard, finds_replicas_of_a_primary_and_the_primary_of_a_replica) {
+  Watching all("redis://10.0.0.2");
+  all.replica("10.0.0.2:6379", "10.0.0.1:6379");
+  all.later();
+  ASSERT_TRUE(all.survey().nodes().contains("10.0.0.1:6379"));
+  all.primary("10.0.0.1:6379", {"10.0.0.2:6379", "10.0.0.3:6379"});
+  all.later();
+  ASSERT_EQ(all.survey().groups().size(), 1);
+  const Group& group = all.survey().groups().begin()->second;
+  EXPECT_EQ(group.primary, "10.0.0.1:6379");
+  EXPECT_EQ(group.nodes.size(), 3);
+  EXPECT_EQ(all.survey().nodes().at("10.0.0.2:6379").behind, 40);
+  EXPECT_EQ(all.headline(), "Serving, but 10.0.0.1 must not fail.") << "nothing promotes a replica";
+}
+
+TEST(DashboardBoard, a_server_with_two_names_is_one) {
+  Watching all("redis://db1");
+  all.survey().on_info("db1:6379", "role:slave\nrun_id:a\nmaster_host:h\nmaster_port:1\n",
+                       1'000'000);
+  all.survey().on_info("h:1", "role:master\nrun_id:b\nslave0:ip=10.0.0.1,port=6379,offset=0\n",
+                       1'000'000);
+  all.survey().on_info("10.0.0.1:6379", "role:slave\nrun_id:a\nmaster_host:h\nmaster_port:1\n",
+                       1'000'000);
+  EXPECT_FALSE(all.survey().nodes().contains("db1:6379"));
+  EXPECT_TRUE(all.survey().nodes().contains("10.0.0.1:6379"));
+}
+
+class SentinelGroup : public testing::Test {
+ protected:
+  void SetUp() override {
+    look("10.0.0.1:6379");
+    all.primary("10.0.0.1:6379", {"10.0.0.2:6379"});
+    all.replica("10.0.0.2:6379", "10.0.0.1:6379");
+  }
+  void look(const std::string& primary, const std::string& flags = "master") {
+    const Address to = *parse_address(primary);
+    all.watched({{"ip", to.host, "port", "6379", "flags", flags, "quorum", "2"}}, false);
+    all.watched({{"ip", "10.0.0.2", "port", "26379"}, {"ip", "10.0.0.3", "port", "26379"}}, true);
+    for (int i = 1; i <= 3; ++i) all.sentinel(fmt::format("10.0.0.{}:26379", i));
+  }
+  Watching all{"redis+sentinel://10.0.0.1/g"};
+};
+
+TEST_F(SentinelGroup, survives_any_machine) {
+  EXPECT_EQ(all.headline(), "Serving; any one machine may fail.");
+  all.silent("10.0.0.3:26379");
+  EXPECT_EQ(all.headline(), "Serving, but 10.0.0.1 must not fail.") << "one Sentinel would be left";
+}
+
+TEST_F(SentinelGroup, needs_a_replica_in_step) {
+  all.replica("10.0.0.2:6379", "10.0.0.1:6379", false);
+  EXPECT_EQ(all.headline(), "Serving, but 10.0.0.1 must not fail.");
+  EXPECT_TRUE(all.has_problem("g has no replica that could take over"));
+}
+
+TEST_F(SentinelGroup, slots_are_not_moved_from_a_primary_that_the_sentinels_have_replaced) {
+  all.later();
+  EXPECT_EQ(all.survey().primary_of("g"), "10.0.0.1:6379");
+  all.silent("10.0.0.2:6379");
+  all.watched({{"ip", "10.0.0.2", "port", "6379", "flags", "master", "quorum", "2"}}, false);
+  all.later();
+  EXPECT_EQ(all.survey().primary_of("g"), "");
+}
+
+TEST_F(SentinelGroup, a_failover_is_told) {
+  all.later();
+  all.silent("10.0.0.1:6379");
+  EXPECT_EQ(all.headline(), "g: 10.0.0.1:6379 cannot be reached from here.");
+  look("10.0.0.1:6379", "master,o_down");
+  EXPECT_EQ(all.headline(), "g: no primary serves.");
+  all.primary("10.0.0.2:6379");
+  const std::string events = all.later();
+  EXPECT_NE(events.find("10.0.0.2:6379 is the new primary, in the place of 10.0.0.1:6379"),
+            std::string::npos);
+  EXPECT_EQ(all.headline(), "Serving, but 10.0.0.2 must not fail.");
+  all.replica("10.0.0.1:6379", "10.0.0.2:6379");
+  EXPECT_EQ(all.headline(), "Serving; any one machine may fail.");
+  EXPECT_NE(all.board().activity().find("10.0.0.1:6379 is back"), std::string::npos);
+}
+
+constexpr const char* kCluster =
+    "a 10.0.0.1:1@2 myself,master - 0 0 1 connected 0-5000\n"
+    "b 10.0.0.2:1@2 master - 0 0 2 connected 5001-10000\n"
+    "c 10.0.0.3:1@2 master - 0 0 3 connected 10001-16383\n"
+    "d 10.0.0.2:2@2 slave a 0 0 1 connected\n"
+    "e 10.0.0.3:2@2 slave b 0 0 2 connected\n"
+    "f 10.0.0.1:2@2 slave c 0 0 3 connected\n";
+
+TEST(DashboardBoard, a_cluster) {
+  Watching all("redis+cluster://10.0.0.1:1");
+  all.primary("10.0.0.1:1");
+  EXPECT_EQ(all.headline(), "Looking for the servers.") << "no map yet";
+  all.map("10.0.0.1:1", kCluster);
+  all.primary("10.0.0.2:1");
+  all.primary("10.0.0.3:1");
+  all.replica("10.0.0.2:2", "10.0.0.1:1");
+  all.replica("10.0.0.3:2", "10.0.0.2:1");
+  all.replica("10.0.0.1:2", "10.0.0.3:1");
+  EXPECT_EQ(all.headline(), "Serving; any one machine may fail.");
+  EXPECT_EQ(all.survey().groups().size(), 3);
+
+  all.silent("10.0.0.1:1");
+  all.primary("10.0.0.2:2");
+  all.map("10.0.0.2:1",
+          "a 10.0.0.1:1@2 master,fail - 0 0 1 disconnected\n"
+          "b 10.0.0.2:1@2 myself,master - 0 0 2 connected 5001-10000\n"
+          "c 10.0.0.3:1@2 master - 0 0 3 connected 10001-16383\n"
+          "d 10.0.0.2:2@2 master - 0 0 4 connected 0-5000\n");
+  EXPECT_EQ(all.headline(), "Serving, but 10.0.0.2 must not fail.");
+  EXPECT_TRUE(all.has_problem("Without 10.0.0.2, the cluster has no majority"));
+}
+
+TEST(DashboardBoard, cut_off_from_half_of_a_cluster_it_calls_none_down) {
+  Watching all("redis+cluster://10.0.0.1:1");
+  all.map("10.0.0.1:1", kCluster);
+  for (const char* address : {"10.0.0.1:1", "10.0.0.2:1", "10.0.0.3:1"}) all.primary(address);
+  for (const char* address : {"10.0.0.1:2", "10.0.0.2:2", "10.0.0.3:2"})
+    all.replica(address, "10.0.0.1:1");
+  for (const char* address : {"10.0.0.2:1", "10.0.0.2:2", "10.0.0.3:1"}) all.silent(address);
+  EXPECT_EQ(all.headline(), "This dashboard reaches 3 of 6 nodes, and these reach the others.");
+  EXPECT_EQ(judge(all.survey()).level, Level::warn);
+  EXPECT_EQ(all.board().deployment().find(R"("state":"down")"), std::string::npos);
+}
+
+TEST(DashboardBoard, a_cluster_that_lacks_slots) {
+  Watching all("redis+cluster://10.0.0.1:1");
+  for (const char* address : {"10.0.0.1:1", "10.0.0.2:1", "10.0.0.3:1"}) {
+    all.map("10.0.0.1:1", kCluster);
+    all.primary(address);
+  }
+  std::string holed = kCluster;
+  holed.replace(holed.find("10001-16383"), 11, "10001-12000 12003-16383");
+  all.map("10.0.0.1:1", holed);
+  EXPECT_EQ(all.headline(), "Slots 12001-12002 have no owner.");
+  all.map("10.0.0.1:1", kCluster);
+  all.silent("10.0.0.2:1");
+  EXPECT_EQ(all.headline(), "Slots 5001-10000: 10.0.0.2:1 cannot be reached from here.");
+}
+
+TEST(DashboardBoard, a_node_that_left_the_cluster_is_forgotten) {
+  Watching all("redis+cluster://10.0.0.1:1");
+  all.primary("10.0.0.1:1");
+  all.map("10.0.0.1:1", kCluster);
+  EXPECT_NE(all.later().find("10.0.0.3:2"), std::string::npos);
+  const std::string smaller = std::string(kCluster).substr(0, std::string(kCluster).find("e 10"));
+  all.later(70'000);
+  all.map("10.0.0.1:1", smaller);
+  EXPECT_NE(all.later().find(R"("gone":["10.0.0.1:2","10.0.0.3:2"])"), std::string::npos);
+}
+
+TEST(DashboardBoard, tells_only_what_changes) {
+  Watching all("redis://10.0.0.1");
+  all.primary("10.0.0.1:6379", {"10.0.0.2:6379"});
+  EXPECT_NE(all.later(), "");
+  EXPECT_EQ(all.later(), "");
+  all.replica("10.0.0.2:6379", "10.0.0.1:6379");
+  const std::string change = all.later();
+  EXPECT_NE(change.find(R"("address":"10.0.0.2:6379")"), std::string::npos);
+  EXPECT_EQ(change.find(R"("address":"10.0.0.1:6379")"), std::string::npos);
+}
+
+}  // namespace
+}  // namespace banyan::dashboard

@@ -1,0 +1,206 @@
+#include "programs/dashboard/core/jobs.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+
+#include "programs/dashboard/core/json.h"
+
+namespace banyan::dashboard {
+
+using State = Progress::State;
+
+namespace {
+
+constexpr auto kIgnored = [](const Result<>&) {};
+
+}  // namespace
+
+const char* name_of(State state) {
+  constexpr std::array kNames = {"running", "paused", "done", "failed", "cancelled"};
+  return kNames.at(static_cast<std::size_t>(state));
+}
+
+std::vector<const char*> Jobs::Job::actions() const {
+  const bool has_moved = plan.moves_slots() || (plan.promotion && progress.state == State::done);
+  if (ended != 0) return has_moved ? std::vector{"undo"} : std::vector<const char*>();
+  std::vector<const char*> all;
+  if (is_withdrawn) return all;
+  if (is_paused) all.push_back("continue");
+  if (!is_paused && plan.patience == 0s && step + 1 < plan.steps.size()) all.push_back("pause");
+  if (!plan.withdrawal.empty()) all.push_back("cancel");
+  return all;
+}
+
+void Jobs::start(Plan plan, std::string user, OnStarted on_started) {
+  const auto oldest = std::ranges::find_if(jobs_, [](const Job& job) { return job.ended != 0; });
+  if (jobs_.size() >= kJobsMax && oldest != jobs_.end()) jobs_.erase(oldest);
+  jobs_.push_back({.number = ++last_number_,
+                   .plan = std::move(plan),
+                   .user = std::move(user),
+                   .started = loop_.unix_ms(),
+                   .progress = {.text = "Begun."},
+                   .run = ++last_run_});
+  begin_step(jobs_.back(), [this, number = last_number_, run = last_run_,
+                            on_started = std::move(on_started)](const Result<>& kept) mutable {
+    if (kept) return on_started(number);
+    std::erase_if(jobs_, [run](const Job& job) { return job.run == run; });
+    on_started(std::unexpected(kept.error()));
+  });
+}
+
+Jobs::Job* Jobs::find_running(std::uint64_t run) {
+  const auto job = std::ranges::find(jobs_, run, &Job::run);
+  return job == jobs_.end() || job->ended != 0 ? nullptr : &*job;
+}
+
+void Jobs::begin_step(Job& job, OnKept on_kept) {
+  listener_.keep(job, [this, run = job.run, on_kept = std::move(on_kept)](Result<> kept) mutable {
+    const bool is_kept = kept.has_value();
+    const bool is_unknown = !is_kept && kept.error().code() == Errc::timed_out;
+    const std::string why = is_kept ? "" : kept.error().describe();
+    on_kept(std::move(kept));
+    Job* begun = find_running(run);
+    if (begun == nullptr) return;
+    if (is_kept) {
+      give_orders(*begun);
+    } else {
+      begun->is_paused = true;
+      begun->progress.state = State::paused;
+      begun->progress.text +=
+          is_unknown ? " It is not known whether this was recorded: " : " It cannot be recorded: ";
+      begun->progress.text += why;
+    }
+    listener_.on_change(list());
+  });
+}
+
+void Jobs::give_orders(const Job& job) {
+  caller_.call_each(
+      job.plan.steps[job.step].orders, !job.plan.is_chore(),
+      [this, run = job.run](const std::vector<resp::Value>& replies) {
+        Job* begun = find_running(run);
+        if (begun == nullptr) return;
+        const Plan& plan = begun->plan;
+        const std::vector<Order>& given = plan.steps[begun->step].orders;
+        std::size_t obeyed = 0;
+        while (obeyed < replies.size() && !is_refusal(given[obeyed], replies[obeyed])) ++obeyed;
+        if (obeyed == replies.size()) return look(run, kIntervalMin);
+        std::vector<Order> withdrawal;
+        for (std::size_t i = 0; i < obeyed; ++i)
+          for (const Order& each : plan.withdrawal)
+            if (each.address == given[i].address) withdrawal.push_back(each);
+        caller_.call_each(withdrawal, false, [](const std::vector<resp::Value>&) {});
+        update(*begun,
+               {.state = State::failed,
+                .text = fmt::format("{}: {}", given[obeyed].address, replies[obeyed].text)},
+               kIgnored);
+      });
+}
+
+void Jobs::look(std::uint64_t run, Duration interval) {
+  const Job* asked = find_running(run);
+  if (asked == nullptr) return;
+  if (asked->is_withdrawn)  // not in cancel(), where it could overtake the orders
+    caller_.call_each(asked->plan.withdrawal, false, [](const std::vector<resp::Value>&) {});
+  caller_.call_each(asked->plan.questions_at(asked->step), false,
+                    [this, run, interval](const std::vector<resp::Value>& replies) {
+                      if (Job* job = find_running(run)) judge(*job, replies, interval);
+                    });
+}
+
+bool Jobs::is_late(const Job& job) const {
+  const UnixMs limit = job.plan.patience / 1ms;
+  return limit != 0 && job.started + limit <= loop_.unix_ms();
+}
+
+void Jobs::judge(Job& job, const std::vector<resp::Value>& replies, Duration interval) {
+  Progress progress = job.plan.look(job.step, survey_, replies);
+  if (progress.state == State::running && is_late(job))
+    progress = {.state = State::failed, .text = "It has not happened in time."};
+  const bool has_next = progress.state == State::done && job.step + 1 < job.plan.steps.size();
+  if (has_next) {
+    ++job.step;
+    progress.state = job.is_withdrawn ? State::cancelled
+                     : job.is_paused  ? State::paused
+                                      : State::running;
+  }
+  const bool goes_on = progress.state == State::running;
+  if (has_next && goes_on) {
+    job.progress = std::move(progress);
+    return begin_step(job, kIgnored);
+  }
+  if (progress != job.progress) update(job, std::move(progress), kIgnored);
+  if (!goes_on) return;
+  loop_.call_after(
+      interval, [this, run = job.run, interval] { look(run, std::min(interval * 2, kInterval)); });
+}
+
+void Jobs::update(Job& job, Progress progress, OnKept on_kept) {
+  job.progress = std::move(progress);
+  if (job.progress.state != State::running && job.progress.state != State::paused) {
+    job.ended = loop_.unix_ms();
+    listener_.on_end(job);
+  }
+  listener_.keep(job, std::move(on_kept));
+  listener_.on_change(list());
+}
+
+Result<Jobs::Job*> Jobs::find(std::uint64_t number, Bytes action) {
+  const auto job = std::ranges::find(jobs_, number, &Job::number);
+  if (job == jobs_.end()) return fail(fmt::format("there is no job {}", number));
+  for (const char* each : job->actions())
+    if (action == each) return &*job;
+  return fail(
+      fmt::format("this job is {}: '{}' is not possible", name_of(job->progress.state), action));
+}
+
+Result<> Jobs::pause(std::uint64_t number, OnKept on_kept) {
+  TRY(Job * job, find(number, "pause"));
+  job->is_paused = true;
+  update(*job, job->progress, std::move(on_kept));
+  return {};
+}
+
+Result<> Jobs::go_on(std::uint64_t number, OnKept on_kept) {
+  TRY(Job * job, find(number, "continue"));
+  job->is_paused = false;
+  if (job->progress.state == State::paused) {
+    job->progress.state = State::running;
+    begin_step(*job, std::move(on_kept));
+  } else {
+    update(*job, job->progress, std::move(on_kept));
+  }
+  return {};
+}
+
+Result<> Jobs::cancel(std::uint64_t number, OnKept on_kept) {
+  TRY(Job * job, find(number, "cancel"));
+  job->is_withdrawn = true;
+  Progress progress = job->progress;
+  if (progress.state == State::paused) progress.state = State::cancelled;
+  update(*job, std::move(progress), std::move(on_kept));
+  return {};
+}
+
+Result<Plan> Jobs::plan_undo(std::uint64_t number) {
+  TRY(const Job* job, find(number, "undo"));
+  return dashboard::plan_undo(survey_, job->plan);
+}
+
+std::string Jobs::list() const {
+  return json_list(jobs_, [](const Job& job) {
+    const bool will_pause = job.is_paused && job.progress.state == State::running;
+    return fmt::format(
+        R"({{"number":{},"title":{},"user":{},"started":{},"ended":{},"state":"{}","text":{},)"
+        R"("percent":{},"actions":{}}})",
+        job.number, json_text(job.plan.title), json_text(job.user), job.started, job.ended,
+        name_of(job.progress.state),
+        json_text(job.progress.text + (will_pause ? " It pauses after this step." : "")),
+        job.progress.percent < 0 ? "null" : std::to_string(job.progress.percent),
+        json_list(job.actions(), json_text));
+  });
+}
+
+}  // namespace banyan::dashboard

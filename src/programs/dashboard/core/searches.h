@@ -1,0 +1,45 @@
+// Searches: look for keys whose names match a pattern, and keep what they have found so far.
+//
+// Invariants   At most kSearchesMax are kept, and of each kNamesMax names, with kBytesMax together.
+//              One that is not asked about for kForgetTime ends.
+// Threads      The loop's.
+// Failure      Search::walk->error: what could not be looked at.
+#pragma once
+
+#include <list>
+#include <set>
+
+#include "programs/dashboard/core/key_walks.h"
+
+namespace banyan::dashboard {
+
+struct Search {
+  std::uint64_t number;
+  Instant asked;  // about it
+  std::set<std::string> names = {};
+  std::size_t bytes = 0;  // of them
+  std::shared_ptr<KeyWalks::Walk> walk = {};
+};
+
+class Searches {
+ public:
+  static constexpr std::size_t kSearchesMax = 20, kNamesMax = 1000, kBytesMax = 1 << 20;
+  static constexpr Duration kForgetTime = 30s;
+
+  Searches(Loop& loop, KeyWalks& walks) : loop_(loop), walks_(walks) {}
+
+  // Returns its number.
+  std::uint64_t start(std::string pattern);
+  const Search* find(std::uint64_t number);  // null: it is forgotten
+  void stop(std::uint64_t number);
+
+ private:
+  void on_names(Search& search, const std::vector<resp::Value>& names) const;
+
+  Loop& loop_;
+  KeyWalks& walks_;
+  std::uint64_t last_number_ = 0;
+  std::list<Search> searches_;  // the oldest first
+};
+
+}  // namespace banyan::dashboard

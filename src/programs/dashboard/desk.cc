@@ -1,0 +1,54 @@
+#include "programs/dashboard/desk.h"
+
+#include <fmt/format.h>
+
+#include "programs/dashboard/core/json.h"
+
+namespace banyan::dashboard {
+
+Desk::Desk(Env& of, const client::Deployment& servers, Audit& log, Store& kept_in, std::string at,
+           std::vector<std::string> given_proxies)
+    : env(of),
+      audit(log),
+      store(kept_in),
+      page(std::move(at)),
+      http(env.main_loop()),
+      board(servers),
+      caller(env.main_loop(), servers,
+             [this](const std::string& address) {
+               const auto& nodes = board.survey().nodes();
+               const auto node = nodes.find(address);
+               return node != nodes.end() && node->second.is_sentinel;
+             }),
+      jobs(env.main_loop(), board.survey(), caller,
+           {.on_change =
+                [this](const std::string& json) {
+                  for (const Jobs::Job& job : jobs.all())
+                    if (job.ended != 0 && job.progress.state == Progress::State::done)
+                      board.survey().on_removed(job.plan.leaver, job.ended);
+                  send(fmt::format("event: jobs\ndata: {}\n\n", json));
+                },
+            .on_end =
+                [this](const Jobs::Job& job) {
+                  (void)audit.write(
+                      job.user, "", "job ended",
+                      fmt::format(R"("job":{},"state":"{}","text":{})", job.number,
+                                  name_of(job.progress.state), json_text(job.progress.text)));
+                },
+            .keep = [this](const Jobs::Job& job,
+                           Store::OnDone on_kept) { keeper.keep_job(job, std::move(on_kept)); }}),
+      keeper(store, jobs, board.activity_log(), [this] { send(board.whole()); }),
+      proxies(env.main_loop(), store, std::move(given_proxies)),
+      walks(env.main_loop(), board.survey(), caller),
+      census(walks, board.survey()),
+      searches(env.main_loop(), walks) {
+  if (servers.slots == 0) return;
+  maps =
+      std::make_unique<slots::MapKeeper>(env.main_loop(), store, board.survey(), caller, servers);
+  moves = std::make_unique<slots::SlotMoves>(env, servers, store, board.survey(), caller, *maps);
+  caller.map_answerer = [this](const std::string& address, const client::Words& words) {
+    return moves->run(address, words);
+  };
+}
+
+}  // namespace banyan::dashboard

@@ -1,0 +1,45 @@
+// Desk: what the handlers of the API work with.
+//
+// Threads   The main loop's.
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include "http/client.h"
+#include "programs/dashboard/audit.h"
+#include "programs/dashboard/core/board.h"
+#include "programs/dashboard/core/census.h"
+#include "programs/dashboard/core/jobs.h"
+#include "programs/dashboard/core/searches.h"
+#include "programs/dashboard/slots/slot_moves.h"
+#include "programs/dashboard/store/keeper.h"
+#include "programs/dashboard/store/proxies.h"
+
+namespace banyan::dashboard {
+
+struct Desk {
+  // `page`: where other dashboards reach this one.
+  Desk(Env& env, const client::Deployment& servers, Audit& audit, Store& store, std::string page,
+       std::vector<std::string> proxies);
+
+  Env& env;
+  Audit& audit;
+  Store& store;
+  const std::string page;
+  http::Client http;
+  Board board;
+  Caller caller;
+  Jobs jobs;
+  Keeper keeper;
+  Proxies proxies;
+  KeyWalks walks;
+  Census census;
+  Searches searches;
+  // Null: no SlotMap gives slots to groups.
+  std::unique_ptr<slots::MapKeeper> maps = {};
+  std::unique_ptr<slots::SlotMoves> moves = {};
+  std::function<void(const std::string& events)> send = {};  // to all browsers
+};
+
+}  // namespace banyan::dashboard

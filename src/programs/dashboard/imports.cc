@@ -1,0 +1,96 @@
+#include "programs/dashboard/imports.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+
+#include "programs/dashboard/core/answers.h"
+#include "programs/dashboard/core/json.h"
+#include "proxy_settings/nutcracker_file.h"
+#include "topology/placement.h"
+
+namespace banyan::dashboard {
+namespace {
+
+using resp::Value;
+
+// What a dump tells, wherever it stands there: the records of Codis's store have names of their
+// own, which differ by the way in which they were dumped.
+struct CodisDump {
+  std::map<std::int64_t, std::vector<Address>> groups;  // the primary first
+  std::map<std::int64_t, std::int64_t> slots;           // by number: the group
+  std::vector<Address> sentinels;
+  std::string product, trouble;
+
+  void read(const Value& value) {
+    for (const Value& each : value.items) read(each);
+    if (value.kind != Value::Kind::map) return;
+    const Value &id = member(value, "id"), &servers = member(value, "servers");
+    if (const std::string& name = member(value, "product_name").text; !name.empty()) product = name;
+    if (const Value& group = member(value, "group_id"); !group.is_null()) {
+      slots[id.integer] = group.integer;
+      if (!member(member(value, "action"), "state").text.empty())
+        trouble = fmt::format("slot {} is on its way: let Codis end that first", id.integer);
+    } else if (!servers.is_null()) {
+      for (const Value& server : servers.items) {
+        const std::string& text = server.text.empty() ? member(server, "server").text : server.text;
+        const std::optional<Address> address = parse_address(text);
+        if (!address) trouble = text + " is no address";
+        if (address) (id.is_null() ? sentinels : groups[id.integer]).push_back(*address);
+      }
+    }
+  }
+};
+
+Result<Import> read_codis(Bytes text) {
+  TRY(const Value json, read_json(trim(text)));
+  CodisDump dump;
+  dump.read(json);
+  if (!dump.trouble.empty()) return fail(dump.trouble);
+  if (dump.slots.size() != topology::Placement::kCodisSlots)
+    return fail(
+        fmt::format("it has {} slots, not 1024: is it a dump of Codis?", dump.slots.size()));
+  Import import;
+  import.servers.slots = topology::Placement::kCodisSlots;
+  const bool has_sentinels = !dump.sentinels.empty() && !dump.product.empty();
+  std::vector<std::int64_t> numbers;
+  for (const auto& [number, servers] : dump.groups) {
+    numbers.push_back(number);
+    import.servers.origins.push_back(
+        has_sentinels ? client::Origin{.servers = dump.sentinels,
+                                       .sentinel_group = fmt::format("{}-{}", dump.product, number)}
+                      : client::Origin{.servers = servers});
+  }
+  for (const auto& [slot, group] : dump.slots) {
+    const auto found = std::ranges::find(numbers, group);
+    if (found == numbers.end()) return fail(fmt::format("slot {} has no group", slot));
+    import.owners.push_back(static_cast<std::uint32_t>(found - numbers.begin()));
+  }
+  return import;
+}
+
+Result<Import> read_twemproxy(Bytes text) {
+  TRY(proxy::Settings settings, proxy::read_nutcracker_file(text));
+  Import import;
+  for (proxy::Pool& pool : settings.pools) {
+    client::Deployment& servers = pool.servers;
+    if (servers.is_cluster) return fail("pool " + pool.name + " is a cluster: name it by its URL");
+    if (import.servers.origins.empty()) import.servers.login = servers.login;
+    if (import.servers.login.password != servers.login.password)
+      return fail("its pools have different passwords: start a dashboard for each");
+    for (client::Origin& origin : servers.origins)
+      if (!origin.servers[0].host.empty()) import.servers.origins.push_back(std::move(origin));
+  }
+  if (import.servers.origins.empty()) return fail("it names no server with a host and a port");
+  return import;
+}
+
+}  // namespace
+
+Result<Import> read_import(Bytes name, Bytes text) {
+  const bool is_yaml = name.ends_with(".yml") || name.ends_with(".yaml");
+  return is_yaml ? read_twemproxy(text) : read_codis(text);
+}
+
+}  // namespace banyan::dashboard

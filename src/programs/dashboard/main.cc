@@ -1,0 +1,105 @@
+// banyan-dashboard: watches the servers it is told, and serves a page about them until a signal
+// ends it.
+#include <fmt/core.h>
+
+#include <cstdio>
+
+#include "base/options_file.h"
+#include "base/text_file.h"
+#include "base/version.h"
+#include "net/kernel_env.h"
+#include "os/daemon.h"
+#include "os/kernel_files.h"
+#include "programs/dashboard/command_line.h"
+#include "programs/dashboard/core/poller.h"
+#include "programs/dashboard/imports.h"
+#include "programs/dashboard/pages.h"
+#include "programs/dashboard/store/open_store.h"
+
+namespace banyan::dashboard {
+namespace {
+
+Result<std::vector<User>> find_users(Files& files, const CommandLine& told) {
+  if (!told.users_file.empty()) {
+    TRY(const std::string text, read_text_file(files, told.users_file));
+    TRY_IN(std::vector<User> users, read_users(text), told.users_file);
+    return users;
+  }
+  if (told.password_file.empty()) return std::vector<User>();
+  TRY(const std::string text, read_text_file(files, told.password_file));
+  const Bytes password = trim(Bytes(text).substr(0, text.find('\n')));
+  if (password.empty()) return fail(told.password_file + ": its first line must be the password");
+  return std::vector{make_user("admin", Role::operate, password)};
+}
+
+// In the place of URLs. Returns the owner of each slot, if the file says so.
+Result<std::vector<std::uint32_t>> import_servers(Files& files, CommandLine& told) {
+  if (told.import_file.empty()) return std::vector<std::uint32_t>();
+  TRY(const std::string text, read_text_file(files, told.import_file));
+  TRY_IN(Import import, read_import(told.import_file, text), told.import_file);
+  if (!told.servers.origins.empty()) import.servers.login = told.servers.login;
+  told.servers = std::move(import.servers);
+  return std::move(import.owners);
+}
+
+Result<int> serve(CommandLine told) {
+  net::KernelEnv env;
+  TRY(std::vector<std::uint32_t> owners, import_servers(env.files(), told));
+  TRY(std::vector<User> users, find_users(env.files(), told));
+  TRY(Audit audit, Audit::open(env, told.audit_file));
+  // What the servers protect by a password is not given away to all users of this machine.
+  Access access(std::move(users), told.servers.login.password.empty() ? Role::operate : Role::look,
+                [&audit](const std::string& user, const std::string& from) {
+                  (void)audit.write(user, from, "locked out", "");
+                });
+  Loop& loop = env.main_loop();
+  TRY(const std::unique_ptr<Store> store, open_store(env, told.store, told.announce));
+  Desk desk(env, told.servers, audit, *store, told.announce, told.proxies);
+  if (desk.maps != nullptr) desk.maps->first_owners = std::move(owners);
+  Pages pages(desk, access);
+  desk.send = [&](const std::string& events) { pages.send_events(events); };
+  store->on_change = [&] { desk.keeper.refresh(); };
+  TRY_IN(const std::unique_ptr<Listener> listener,
+         loop.listen(told.listen, {},
+                     [&](std::unique_ptr<Stream> stream) { pages.accept(std::move(stream)); }),
+         "listen on " + told.listen.to_string());
+  if (store->leads()) desk.keeper.refresh();  // a file has its records at once
+  const Poller poller(loop, told.servers, desk.board, [&](const std::string& events) {
+    desk.send(events);
+    desk.keeper.keep_activity();
+  });
+  for (const Signal signal : {Signal::terminate, Signal::interrupt})
+    env.on_signal(signal, [&env] { env.stop(0); });
+  fmt::print("The page is on http://{}/\n", listener->local().to_string());
+  std::fflush(stdout);
+  if (os::has_notify_socket()) (void)os::notify_supervisor("READY=1");
+  return env.run();
+}
+
+}  // namespace
+}  // namespace banyan::dashboard
+
+int main(int argc, char** argv) {
+  using namespace banyan;
+  os::KernelFiles files;
+  const auto words = with_options_file(files, {argv + 1, argv + argc});
+  const Result<dashboard::CommandLine> told =
+      words ? dashboard::parse_command_line(*words) : std::unexpected(words.error());
+  if (!told) {
+    fmt::print(stderr, "banyan-dashboard: {}; --help describes the arguments\n",
+               told.error().describe());
+    return 2;
+  }
+  if (told->mode == dashboard::CommandLine::Mode::help) {
+    fmt::print("{}", dashboard::kUsage);
+    return 0;
+  }
+  if (told->mode == dashboard::CommandLine::Mode::version) {
+    fmt::print("Banyan dashboard v={}\n", kBanyanVersion);
+    return 0;
+  }
+  const Result<int> code = dashboard::serve(*told);
+  if (code) return *code;
+  fmt::print(stderr, "banyan-dashboard: {}\n", code.error().describe());
+  return 1;
+}

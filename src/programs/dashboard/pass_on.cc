@@ -1,0 +1,83 @@
+#include <fmt/format.h>
+
+#include "programs/dashboard/api.h"
+#include "programs/dashboard/core/answers.h"
+#include "programs/dashboard/core/json.h"
+
+namespace banyan::dashboard {
+namespace {
+
+constexpr Bytes kPassed = "passed-on";
+constexpr Duration kPatience = 8s, kVacancyMax = 5s, kRetry = 100ms;
+
+std::string describe_vacancy(const Desk& desk) {
+  if (const std::string trouble = desk.store.trouble(); !trouble.empty())
+    return "changes are refused: " + trouble;
+  std::string text = "no dashboard leads at the moment: try again";
+  if (desk.store.leader() == desk.page)  // its own key, from before a restart, or that of a twin
+    text += ". If that lasts, another one announces the same address, " + desk.page;
+  return text;
+}
+
+struct Passing {
+  Call call;
+  const Route* route;
+  std::string body, login;
+  bool was_passed;
+  Instant deadline;
+  std::string recorded = {};  // the leader that the audit log names
+};
+
+void try_to_pass(Passing passing);
+
+// The next leader is a matter of seconds, unless the store is lost.
+void wait_for_leader(Passing passing, const std::string& refusal) {
+  Loop& loop = passing.call.desk.env.main_loop();
+  if (!passing.call.desk.store.trouble().empty() || loop.now() >= passing.deadline)
+    return passing.call.refuse(http::Status::unavailable, refusal);
+  loop.call_after(kRetry,
+                  [passing = std::move(passing)]() mutable { try_to_pass(std::move(passing)); });
+}
+
+void try_to_pass(Passing passing) {
+  const Call call = passing.call;
+  if (call.desk.store.leads()) return passing.route->run(call);
+  const std::string leader = call.desk.store.leader(), trouble = call.desk.store.trouble();
+  const std::optional<Address> to = parse_address(leader);
+  if (!to || leader == call.desk.page || passing.was_passed)
+    return wait_for_leader(std::move(passing), describe_vacancy(call.desk));
+  const Bytes path = passing.route->path;
+  if (std::exchange(passing.recorded, leader) != leader &&
+      !call.record("pass on", fmt::format(R"("path":"{}","to":{})", path, json_text(leader))))
+    return;
+  const http::Question question{.to = *to,
+                                .target = fmt::format("{}?{}", path, kPassed),
+                                .body = passing.body,
+                                .headers = passing.login};
+  call.desk.http.ask(
+      question, kPatience,
+      [passing = std::move(passing), leader, trouble](Result<http::Response> answer) mutable {
+        if (answer) return passing.call.answer(*std::move(answer));
+        const std::string why =
+            fmt::format("the leading dashboard, {}, does not answer: {}", leader,
+                        trouble.empty() ? answer.error().describe() : trouble);
+        if (answer.error().code() == Errc::closed)  // it was not sent
+          return wait_for_leader(std::move(passing), why);
+        passing.call.refuse(http::Status::unavailable, why);
+      });
+}
+
+}  // namespace
+
+void pass_on(const Call& call, const Route& route, const http::Request& request) {
+  try_to_pass({.call = call,
+               .route = &route,
+               .body = std::string(request.body),
+               .login = request.authorization.empty()
+                            ? std::string()
+                            : fmt::format("Authorization: {}\r\n", request.authorization),
+               .was_passed = request.query == kPassed,
+               .deadline = call.desk.env.main_loop().now() + kVacancyMax});
+}
+
+}  // namespace banyan::dashboard

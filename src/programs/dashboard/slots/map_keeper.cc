@@ -1,0 +1,376 @@
+#include "programs/dashboard/slots/map_keeper.h"
+
+#include <algorithm>
+#include <memory>
+
+#include "client/slot_leases.h"
+#include "programs/dashboard/core/json.h"
+
+namespace banyan::dashboard::slots {
+
+using topology::SlotMap;
+
+namespace {
+
+constexpr const char* kRecord = "slot-map";
+
+// Returns the map that the server has, if that is another one of the same or a later version. Where
+// the key was lost, clients may have leases that it does not show any more: a field stands for them
+// until it counts as silent.
+constexpr const char* kTell = R"(
+local known, map = redis.call('HGET', KEYS[1], 'version'), redis.call('HGET', KEYS[1], 'map')
+if not known or not map or tonumber(known) < tonumber(ARGV[1]) then
+  redis.call('HMSET', KEYS[1], 'version', ARGV[1], 'map', ARGV[2])
+  if not map then redis.call('HSET', KEYS[1], 'client unknown', '0 ' .. ARGV[3]) end
+  return ''
+end
+return map == ARGV[2] and '' or map)";
+
+// Returns the number of the group that gets the closed slots. It is written each time, for WAIT.
+constexpr const char* kVerdict = R"(
+local version, group = string.match(redis.call('HGET', KEYS[1], 'verdict') or '', '(%d+) (%d+)')
+if version ~= ARGV[1] then
+  if redis.call('HGET', KEYS[1], 'version') ~= ARGV[1] then
+    return redis.error_reply('ERR it has another map of the slots')
+  end
+  group = ARGV[2]
+end
+redis.call('HSET', KEYS[1], 'verdict', ARGV[1] .. ' ' .. group)
+return tonumber(group))";
+
+// Of a client that has no lease any more: but it may have come back just now.
+constexpr const char* kForget = R"(
+if redis.call('HGET', KEYS[1], ARGV[1]) == ARGV[2] then redis.call('HDEL', KEYS[1], ARGV[1]) end)";
+
+// Without user and password: each proxy that reads the map has its own.
+std::string url_of(const client::Origin& group) {
+  std::string url = group.sentinel_group.empty() ? "redis://" : "redis+sentinel://";
+  for (const Address& server : group.servers)
+    url += (url.ends_with('/') ? "" : ",") + server.to_string();
+  return group.sentinel_group.empty() ? url : url + "/" + group.sentinel_group;
+}
+
+// What follows a map with closed slots when they go to a group, or stay there.
+SlotMap settled(SlotMap map, std::uint32_t group) {
+  ++map.version;
+  map.is_hurried = false;
+  for (SlotMap::Group& each : map.groups) each.left.resize(map.slots());
+  for (std::uint32_t slot = 0; slot < map.slots(); ++slot) {
+    if (!map.closed[slot]) continue;
+    map.closed[slot] = false;
+    map.groups[std::exchange(map.owners[slot], group)].left[slot] = true;
+    map.groups[group].left[slot] = false;
+  }
+  return map;
+}
+
+}  // namespace
+
+MapKeeper::MapKeeper(Loop& loop, Store& store, Survey& survey, Caller& caller,
+                     const client::Deployment& groups)
+    : loop_(loop), store_(store), survey_(survey), caller_(caller), slots_(groups.slots) {
+  for (const client::Origin& origin : groups.origins)
+    given_.push_back({.name = name_of(origin), .url = url_of(origin)});
+  tick();
+}
+
+MapKeeper::~MapKeeper() { loop_.cancel(timer_); }
+
+void MapKeeper::tick() {
+  read();
+  if (store_.leads()) {
+    if (map_.version == 0) make_first();
+    if (map_.version != 0) add_groups();
+    if (map_.version != 0) tell(primaries(), [](const Result<std::uint64_t>&) {});
+    if (++ticks_ % kForgets == 0)
+      for (const std::string& server : primaries()) forget_silent(server);
+  }
+  timer_ = loop_.call_after(kInterval, [this] { tick(); });
+}
+
+void MapKeeper::read() {
+  if (is_storing_) return;
+  const auto found = store_.records().find(kRecord);
+  if (found == store_.records().end() || found->second == record_) return;
+  record_ = found->second;
+  const Result<resp::Value> text = read_json(record_);
+  Result<SlotMap> map = text ? topology::parse_slot_map(text->text) : std::unexpected(text.error());
+  if (map && map->slots() != slots_) map = fail("it has another number of slots than --slots says");
+  trouble_ = map ? "" : "the map in the store: " + map.error().describe();
+  if (!map) return;
+  stored_ = map->version;
+  adopt(*std::move(map));
+}
+
+void MapKeeper::adopt(SlotMap map) {
+  if (map.version <= map_.version) return;
+  map_ = std::move(map);
+  is_closed_ = !map_.closed_slots().empty();
+  adopted_ = loop_.now();
+  next_verdict_ = {};
+  survey_.on_slot_map(map_);
+}
+
+// The store is empty. The groups may still have the map of an earlier one.
+void MapKeeper::make_first() {
+  if (is_making_ || store_.records().contains(kRecord)) return;
+  std::vector<Order> orders;
+  for (const SlotMap::Group& each : given_) {
+    const auto group = std::ranges::find_if(
+        survey_.groups(), [&](const auto& known) { return known.second.name == each.name; });
+    if (group == survey_.groups().end() || group->second.primary.empty() ||
+        !survey_.nodes().at(group->second.primary).is_up()) {
+      trouble_ = "no slots are assigned yet: " + each.name + " cannot be reached";
+      return;
+    }
+    orders.push_back({group->second.primary, {"HGET", std::string(SlotMap::kKey), "map"}});
+    orders.push_back({group->second.primary, {"DBSIZE"}});
+  }
+  is_making_ = true;
+  caller_.call_each(std::move(orders), true, [this](const std::vector<resp::Value>& replies) {
+    is_making_ = false;
+    if (replies.back().is_error()) {
+      trouble_ = replies.back().text;
+    } else {
+      adopt_or_divide(replies);
+    }
+  });
+}
+
+// Keys that are there already must stay where clients look for them.
+void MapKeeper::adopt_or_divide(const std::vector<resp::Value>& replies) {
+  SlotMap first{.groups = given_};
+  std::vector<std::uint32_t> with_keys;
+  for (std::uint32_t i = 0; i < given_.size(); ++i) {
+    Result<SlotMap> map = topology::parse_slot_map(replies[2 * i].text);
+    if (map && map->slots() == slots_ && map->version > first.version) first = *std::move(map);
+    if (replies[2 * i + 1].integer > 0) with_keys.push_back(i);
+  }
+  if (first.version == 0 && with_keys.size() > 1 && first_owners.empty()) {
+    trouble_ = "several groups have keys, and no map says which slots they have";
+    return;
+  }
+  if (first.version == 0) {
+    topology::Members members;
+    for (const SlotMap::Group& each : given_) members.push_back({.name = each.name});
+    first.owners = !first_owners.empty() ? first_owners
+                   : with_keys.empty()   ? topology::divide_slots(slots_, members)
+                                         : std::vector<std::uint32_t>(slots_, with_keys[0]);
+    first.closed.resize(slots_);
+  }
+  ++first.version;
+  change([first = std::move(first)](SlotMap& map) { map = first; }, {},
+         [](const Result<std::uint64_t>&) {});
+}
+
+void MapKeeper::add_groups() {
+  const auto is_new = [](const SlotMap& map, const SlotMap::Group& group) {
+    return std::ranges::find(map.groups, group.name, &SlotMap::Group::name) == map.groups.end();
+  };
+  if (is_changing() ||
+      std::ranges::none_of(given_, [&](const auto& each) { return is_new(map_, each); }))
+    return;
+  change(
+      [this, is_new](SlotMap& map) {
+        for (const SlotMap::Group& each : given_)
+          if (is_new(map, each)) map.groups.push_back(each);
+      },
+      {}, [](const Result<std::uint64_t>&) {});
+}
+
+void MapKeeper::add_group(const client::Origin& group, OnTold on_told) {
+  const SlotMap::Group added{.name = name_of(group), .url = url_of(group)};
+  if (map_.version == 0) return on_told(fail("no slots are assigned yet"));
+  if (added.name.find_first_of(" \t\r\n") != std::string::npos ||
+      added.url.find_first_of(" \t\r\n") != std::string::npos)
+    return on_told(fail("names of groups and hosts have no spaces"));
+  if (is_changing()) return on_told(fail("the map is changing: try again"));
+  if (std::ranges::find(map_.groups, added.name, &SlotMap::Group::name) != map_.groups.end())
+    return on_told(fail("there is a group " + added.name + " already"));
+  change([added](SlotMap& map) { map.groups.push_back(added); }, {}, std::move(on_told));
+}
+
+void MapKeeper::remove_group(const std::string& name, OnTold on_told) {
+  read();
+  const auto group = std::ranges::find(map_.groups, name, &SlotMap::Group::name);
+  const auto number = static_cast<std::uint32_t>(group - map_.groups.begin());
+  if (group == map_.groups.end()) return on_told(fail("there is no group " + name));
+  if (!map_.slots_of(number).empty()) return on_told(fail(name + " has slots: move them first"));
+  if (std::ranges::find(given_, name, &SlotMap::Group::name) != given_.end())
+    return on_told(fail(name + " is among the URLs of this dashboard: start it without that one"));
+  if (is_moving || is_changing()) return on_told(fail("the map is changing: try again"));
+  change(
+      [number](SlotMap& map) {
+        map.groups.erase(map.groups.begin() + number);
+        for (std::uint32_t& owner : map.owners) owner -= owner > number ? 1 : 0;
+      },
+      {}, std::move(on_told));
+}
+
+// ---- Slots that are closed.
+
+void MapKeeper::open_all() {
+  if (loop_.now() < next_verdict_ || !changes_.empty()) return;
+  const bool is_ours = made_here_ == map_.version;
+  if (!is_closed_) {
+    if (is_moving || !store_.leads() || (!map_.is_hurried && stored_ >= map_.version)) return;
+    next_verdict_ = loop_.now() + kInterval;
+    change([](SlotMap& map) { map.is_hurried = false; }, {}, [](const Result<std::uint64_t>&) {});
+  } else if (is_ours && !is_moving) {
+    keep_closed_slots();
+  } else if (!is_ours && loop_.now() - adopted_ >= kInterval) {
+    // The target may have the next map, though the source has lost its verdict in a restart.
+    next_verdict_ = Instant::max();
+    tell(primaries(), [this, version = map_.version](const Result<std::uint64_t>&) {
+      if (map_.version == version) keep_closed_slots();
+    });
+  }
+}
+
+void MapKeeper::keep_closed_slots() {
+  next_verdict_ = Instant::max();
+  settle(map_.version, map_.owners[map_.closed_slots().at(0).first],
+         [this, version = map_.version](const Result<std::uint64_t>&) {
+           if (map_.version != version) return;
+           next_verdict_ = loop_.now() + kVerdictRetry;
+           made_here_ = 0;  // the source may have a later map: the next try asks for it
+         });
+}
+
+// A replica must have the verdict before it counts: it may be asked next.
+void MapKeeper::settle(std::uint64_t version, std::uint32_t group, OnTold on_told) {
+  if (version != map_.version || !is_closed_) return on_told(fail("the slots were opened again"));
+  const std::string& owner = map_.groups[map_.owners[map_.closed_slots().at(0).first]].name;
+  const std::string source = survey_.primary_of(owner);
+  if (source.empty()) return on_told(fail(owner + " has no primary"));
+  const int replicas = survey_.has_replica_in_step(source) ? 1 : 0;
+  caller_.call(
+      source,
+      {{"EVAL", kVerdict, "1", std::string(SlotMap::kKey), std::to_string(version),
+        std::to_string(group)},
+       {"WAIT", std::to_string(replicas), "1000"}},
+      [this, closed = map_, group, source, replicas,
+       on_told = std::move(on_told)](const Result<std::vector<resp::Value>>& replies) mutable {
+        if (!replies) return on_told(std::unexpected(replies.error()));
+        const resp::Value& verdict = replies->front();
+        if (verdict.is_error() || std::cmp_greater_equal(verdict.integer, closed.groups.size()))
+          return on_told(fail(source + ": " + verdict.text));
+        if (replies->back().integer < replicas)
+          return on_told(fail("no replica of " + source + " has all data in time"));
+        adopt(settled(closed, static_cast<std::uint32_t>(verdict.integer)));
+        tell(primaries(), [](const Result<std::uint64_t>&) {});
+        if (verdict.integer != group) return on_told(fail("another verdict came first"));
+        on_told(closed.version + 1);
+      });
+}
+
+// ---- Changes.
+
+void MapKeeper::change(Edit edit, std::vector<std::string> servers, OnTold on_told) {
+  changes_.push_back({std::move(edit), std::move(servers), std::move(on_told)});
+  if (changes_.size() == 1) store_next();
+}
+
+// A server has a map that this store has not: the store is an older copy, or another dashboard has
+// one of its own. Clients go by the servers.
+bool MapKeeper::has_later(const std::string& server, const std::string& text) {
+  if (text.empty() || text == map_.text()) return false;
+  Result<SlotMap> found = topology::parse_slot_map(text);
+  if (found && found->version < map_.version) return false;
+  trouble_ = server + " has a later map of the slots than the store";
+  if (!found || found->slots() != slots_ || !changes_.empty()) return true;
+  if (found->version == map_.version) {
+    if (!store_.leads()) return true;
+    ++found->version;
+  }
+  adopt(*std::move(found));
+  return true;
+}
+
+void MapKeeper::store_next() {
+  read();
+  if (is_closed_) {
+    for (Change& change : std::exchange(changes_, {}))
+      change.on_told(fail("some slots are changing their owner: try again"));
+    return;
+  }
+  is_storing_ = true;
+  SlotMap next = map_;
+  ++next.version;
+  changes_.front().edit(next);
+  std::string record = json_text(next.text());
+  store_.write({Store::Change{kRecord, record}},
+               [this, next = std::move(next), record](const Result<>& done) mutable {
+                 is_storing_ = false;
+                 Change change = std::move(changes_.front());
+                 changes_.pop_front();
+                 if (done) {
+                   stored_ = made_here_ = next.version;
+                   adopt(std::move(next));
+                   record_ = std::move(record);
+                   trouble_.clear();
+                   tell(primaries(), [](const Result<std::uint64_t>&) {});
+                   tell(change.servers, std::move(change.on_told));
+                 } else {
+                   trouble_ = done.error().describe();
+                   change.on_told(std::unexpected(done.error()));
+                 }
+                 if (!changes_.empty() && !is_storing_) store_next();
+               });
+}
+
+void MapKeeper::forget_silent(const std::string& server) {
+  caller_.call(server, {{"HGETALL", std::string(SlotMap::kKey)}},
+               [this, server](const Result<std::vector<resp::Value>>& replies) {
+                 if (!replies) return;
+                 const std::vector<resp::Value>& fields = replies->front().items;
+                 for (std::size_t i = 0; i + 1 < fields.size(); i += 2) {
+                   const std::string &name = fields[i].text, &text = fields[i + 1].text;
+                   if (!name.starts_with("client ")) continue;
+                   auto& [told, since] = told_[{server, name}];
+                   if (std::exchange(told, text) != text) since = loop_.now();
+                   if (loop_.now() - since < client::SlotLeases::kPatience) continue;
+                   told_.erase({server, name});
+                   caller_.call(server,
+                                {{"EVAL", kForget, "1", std::string(SlotMap::kKey), name, text}},
+                                [](const auto&) {});
+                 }
+               });
+}
+
+std::vector<std::string> MapKeeper::primaries() const {
+  std::vector<std::string> found;
+  for (const auto& [number, group] : survey_.groups())
+    if (!group.primary.empty() && survey_.nodes().at(group.primary).is_up())
+      found.push_back(group.primary);
+  return found;
+}
+
+// All at once: one that is silent must not keep the map from the others.
+void MapKeeper::tell(const std::vector<std::string>& servers, OnTold on_told) {
+  struct Telling {
+    std::size_t missing;
+    std::uint64_t version;
+    OnTold on_told;
+  };
+  if (servers.empty()) return on_told(map_.version);
+  const auto telling =
+      std::make_shared<Telling>(Telling{servers.size(), map_.version, std::move(on_told)});
+  const std::string version = std::to_string(map_.version), text = map_.text(),
+                    time = std::to_string(loop_.unix_ms());
+  for (const std::string& server : servers)
+    caller_.call(server, {{"EVAL", kTell, "1", std::string(SlotMap::kKey), version, text, time}},
+                 [this, telling, server](const Result<std::vector<resp::Value>>& replies) {
+                   const bool is_taken = replies && !replies->front().is_error();
+                   const bool is_told = is_taken && !has_later(server, replies->front().text);
+                   if (!telling->on_told || (is_told && --telling->missing > 0)) return;
+                   OnTold done = std::exchange(telling->on_told, nullptr);
+                   if (is_told) return done(telling->version);
+                   done(fail(server + ": " +
+                             (is_taken  ? "it has a later map of the slots"
+                              : replies ? replies->front().text
+                                        : replies.error().describe())));
+                 });
+}
+
+}  // namespace banyan::dashboard::slots

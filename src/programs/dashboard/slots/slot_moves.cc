@@ -1,0 +1,414 @@
+#include "programs/dashboard/slots/slot_moves.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "base/number.h"
+#include "base/overloaded.h"
+#include "programs/dashboard/core/answers.h"
+
+namespace banyan::dashboard::slots {
+
+using resp::Value;
+using topology::SlotMap;
+
+namespace {
+
+// Gives the target the libraries of functions that it lacks. Those that it has serve its own slots.
+void bring_functions(Caller& caller, const std::string& source, const std::string& target,
+                     const std::function<void(const Event& event)>& tell) {
+  const auto on_loaded = [target, tell](const Result<std::vector<Value>>& replies) {
+    if (!replies) return tell(Failed{replies.error().describe()});
+    for (const Value& reply : *replies)
+      if (reply.is_error() &&
+          !(reply.text.starts_with("ERR Library ") && reply.text.ends_with("already exists")))
+        return tell(Failed{target + " does not take the source's functions: " + reply.text});
+    tell(Cleared{});
+  };
+  caller.call(
+      source, {{"FUNCTION", "LIST", "WITHCODE"}},
+      [&caller, target, tell, on_loaded](const Result<std::vector<Value>>& replies) {
+        if (!replies) return tell(Failed{replies.error().describe()});
+        // A server that loads its data or runs a script may have some all the same.
+        const Value& list = replies->front();
+        if (list.is_error() && !list.text.starts_with("ERR") && !list.text.starts_with("NOPERM"))
+          return tell(Failed{list.text});
+        std::vector<client::Words> loads;
+        for (const Value& library : list.items)
+          for (std::size_t i = 0; i + 1 < library.items.size(); i += 2)
+            if (library.items[i].text == "library_code")
+              loads.push_back({"FUNCTION", "LOAD", library.items[i + 1].text});
+        if (loads.empty()) return tell(Cleared{});
+        caller.call(target, loads, on_loaded);
+      });
+}
+
+}  // namespace
+
+SlotMoves::SlotMoves(Env& env, const client::Deployment& servers, const Store& store,
+                     const Survey& survey, Caller& caller, MapKeeper& maps)
+    : env_(env),
+      loop_(env.main_loop()),
+      login_(servers.login),
+      store_(store),
+      survey_(survey),
+      caller_(caller),
+      values_(
+          loop_, servers, [](const std::string&) { return false; }, SIZE_MAX),
+      maps_(maps) {
+  tick();
+}
+
+SlotMoves::~SlotMoves() {
+  loop_.cancel(timer_);
+  *ended_attempt_ = *ended_sweep_ = true;
+}
+
+// ---- What is asked.
+
+Value SlotMoves::run(const std::string& source, const client::Words& words) {
+  if (words.at(1) == "GETSLOTMIGRATIONS") return list(source);
+  if (words[1] == "CANCELSLOTMIGRATIONS") {
+    cancel(source);
+  } else if (const Result<> added = add(source, words); !added) {
+    return Value::of_text(Value::Kind::error, "ERR " + added.error().describe());
+  }
+  return Value::of_text(Value::Kind::simple, "OK");
+}
+
+// MAP MIGRATESLOTS SLOTSRANGE first last ... NODE group
+Result<> SlotMoves::add(const std::string& source, const client::Words& words) {
+  const Group* const home = survey_.find_group(source);
+  if (home == nullptr) return fail(source + " is in no group");  // it may be a replica by now
+  Move move{.source = source, .from = home->name, .to = words.back(), .created = loop_.unix_ms()};
+  for (std::size_t i = 3; i + 3 < words.size(); i += 2)
+    move.slots.emplace_back(parse_int(words[i]).value_or(-1), parse_int(words[i + 1]).value_or(-1));
+  const std::uint32_t from = number_of(move.from), to = number_of(move.to);
+  if (from == to || std::max(from, to) >= maps_.map().groups.size())
+    return fail(move.to + " is no other group");
+  const std::vector<bool> moving = marks(move.slots);
+  for (std::uint32_t slot = 0; slot < moving.size(); ++slot)
+    if (moving[slot] && maps_.map().owners[slot] != from)
+      return fail(fmt::format("slot {} is not with {}", slot, move.from));
+  const auto& nodes = survey_.nodes();
+  move.keys =
+      nodes.at(source).facts.keys * count_slots(move.slots) / std::max(count_slots(home->slots), 1);
+  moves_.push_back(std::move(move));
+  return {};
+}
+
+void SlotMoves::cancel(const std::string& source) {
+  for (std::size_t i = 0; i < moves_.size(); ++i) {
+    if (moves_[i].source != source) continue;
+    Actions actions;
+    moves_[i].transfer.cancel(actions);
+    if (i == 0) carry_out(actions);
+  }
+}
+
+Value SlotMoves::list(const std::string& source) const {
+  std::vector<Value> all;
+  for (const std::deque<Move>* moves : {&moves_, &ended_})
+    for (const Move& move : *moves) {
+      if (move.source != source) continue;
+      std::string ranges;
+      for (const auto& [first, last] : move.slots)
+        ranges += fmt::format("{}{}-{}", ranges.empty() ? "" : " ", first, last);
+      std::string state = move.transfer.state();
+      if (state == "copying" && copy_ != nullptr && copy_->is_whole()) state = "comparing";
+      std::vector<Value> fields;
+      for (const auto& [name, text] : {std::pair("operation", std::string("EXPORT")),
+                                       {"slot_ranges", ranges},
+                                       {"target_node", move.to},
+                                       {"state", state},
+                                       {"message", move.transfer.message()}}) {
+        fields.push_back(Value::of_text(Value::Kind::bulk, name));
+        fields.push_back(Value::of_text(Value::Kind::bulk, text));
+      }
+      for (const auto& [name, number] : {std::pair("create_time", move.created),
+                                         {"keys", move.keys},
+                                         {"keys_sent", move.keys_sent},
+                                         {"pause_us", move.transfer.pause() / 1us}}) {
+        fields.push_back(Value::of_text(Value::Kind::bulk, name));
+        fields.push_back(Value::of_integer(number));
+      }
+      all.push_back(Value::of_items(Value::Kind::array, std::move(fields)));
+    }
+  return Value::of_items(Value::Kind::array, std::move(all));
+}
+
+// ---- The move that is under way.
+
+void SlotMoves::tick() {
+  maps_.read();
+  if (!store_.leads()) {
+    if (!moves_.empty()) stop();
+    moves_.clear();
+  }
+  maps_.open_all();
+  if (moves_.empty()) {
+    sweep_source();
+  } else {
+    Actions actions;
+    moves_.front().transfer.tick(loop_.now(), actions);
+    carry_out(actions);
+    if (copy_ != nullptr) {
+      moves_.front().keys_sent = copy_->keys();
+      const Move& move = moves_.front();
+      if (survey_.primary_of(move.from) != source_ || survey_.primary_of(move.to) != target_)
+        tell(Failed{.why = "a primary has failed", .is_waiting = true});
+      else if (copy_->is_near())
+        tell(Copied{});
+    }
+  }
+  if (!moves_.empty() && moves_.front().transfer.end() != SlotTransfer::End::none) {
+    moves_.front().keys = moves_.front().keys_sent;
+    ended_.push_front(std::move(moves_.front()));
+    moves_.pop_front();
+    if (ended_.size() > kEndedMax) ended_.pop_back();
+  }
+  timer_ = loop_.call_after(maps_.map().is_hurried ? kHurriedTick : kTick, [this] { tick(); });
+}
+
+void SlotMoves::tell(const Event& event) {
+  if (moves_.empty()) return;
+  Actions actions;
+  moves_.front().transfer.on(event, loop_.now(), actions);
+  carry_out(actions);
+}
+
+std::function<void(const Event& event)> SlotMoves::teller() {
+  return [this, ended = ended_attempt_](const Event& event) {
+    if (*ended) return;
+    loop_.call_after(0us, [this, ended, event] {
+      if (!*ended) tell(event);
+    });
+  };
+}
+
+void SlotMoves::carry_out(const Actions& actions) {
+  for (const Action& action : actions)
+    std::visit(overloaded{
+                   [&](const Clear&) { clear(); },
+                   [&](const Publish& a) { publish(a.change); },
+                   [&](const Copy&) { copy(); },
+                   [&](const AskClients& a) { ask_clients(a.unblocks); },
+                   [&](const Mark&) { mark(); },
+                   [&](const Confirm&) { confirm(); },
+                   [&](const Stop&) { stop(); },
+               },
+               action);
+}
+
+// A new attempt. First it ends what a dashboard that was replaced may still send to the target.
+void SlotMoves::clear() {
+  const Move& move = moves_.front();
+  *ended_sweep_ = true;
+  ended_attempt_ = std::make_shared<bool>(false);
+  source_ = survey_.primary_of(move.from);
+  target_ = survey_.primary_of(move.to);
+  const auto tell = teller();
+  if (source_.empty() || target_.empty())
+    return tell(Failed{.why = (source_.empty() ? move.from : move.to) + " has no primary",
+                       .is_waiting = true});
+  // The owner may be changing after all: then the target's keys are no copies.
+  if (maps_.is_changing())
+    return tell(Failed{.why = "the map is still changing", .is_waiting = true});
+  const std::vector<bool> moving = marks(move.slots);
+  const SlotMap& map = maps_.map();
+  const std::uint32_t from = number_of(move.from), to = number_of(move.to);
+  bool are_there = true, are_here = true;
+  for (std::uint32_t slot = 0; slot < moving.size(); ++slot) {
+    are_there = are_there && (!moving[slot] || map.owners[slot] == to);
+    are_here = are_here && (!moving[slot] || map.owners[slot] == from);
+  }
+  if (are_there) return tell(Arrived{});
+  if (!are_here) return tell(Failed{"the slots are not with " + move.from + " any more", true});
+  Sweep sweep{.server = target_,
+              .map = map.text(),
+              .deleted = map.groups[to].left,
+              .forbidden = moving,
+              .ended = ended_attempt_};
+  permit_ = std::to_string(random_seed(env_));
+  sweep.deleted.resize(map.slots());
+  for (std::uint32_t slot = 0; slot < moving.size(); ++slot)
+    sweep.deleted[slot] = sweep.deleted[slot] && moving[slot];
+  caller_.call(target_, {{"SET", std::string(kCopyKey), permit_}},
+               [this, tell, sweep = std::move(sweep)](const auto& replies) mutable {
+                 if (*sweep.ended) return;
+                 if (!replies || replies->front().is_error())
+                   return tell(Failed{sweep.server + " cannot be written to"});
+                 run_sweep(loop_, caller_, std::move(sweep), [this, tell](const Result<>& swept) {
+                   if (swept) return bring_functions(values_, source_, target_, tell);
+                   tell(Failed{swept.error().describe()});
+                 });
+               });
+}
+
+void SlotMoves::publish(MapChange change) {
+  const Move& move = moves_.front();
+  maps_.is_moving = true;
+  const std::uint32_t to = number_of(move.to);
+  auto on_told = [this, ended = ended_attempt_,
+                  tell = teller()](const Result<std::uint64_t>& version) {
+    if (*ended) return;
+    if (!version) return tell(Failed{version.error().describe()});
+    published_ = *version;
+    tell(Published{*version});
+  };
+  if (change == MapChange::move) return maps_.settle(published_, to, std::move(on_told));
+  const auto edit = [change, to, moving = marks(move.slots)](SlotMap& map) {
+    map.groups[to].left.resize(map.slots());
+    map.is_hurried = change != MapChange::begin;
+    for (std::uint32_t slot = 0; slot < moving.size(); ++slot) {
+      if (!moving[slot]) continue;
+      map.groups[to].left[slot] = true;
+      map.closed[slot] = change == MapChange::close;
+    }
+  };
+  maps_.change(edit, {source_, target_}, std::move(on_told));
+}
+
+void SlotMoves::copy() {
+  const auto tell = teller();
+  copy_ = std::make_unique<SlotCopy>(
+      env_, values_,
+      SlotCopy::Route{.source = *parse_address(source_),
+                      .target = *parse_address(target_),
+                      .slots = marks(moves_.front().slots),
+                      .login = login_,
+                      .permit = permit_},
+      SlotCopy::Listener{.on_failed = [tell](const std::string& why) { tell(Failed{why}); },
+                         .on_drained = [tell] { tell(Drained{}); }});
+}
+
+void SlotMoves::ask_clients(bool unblocks) {
+  std::vector<client::Words> questions = {{"HGETALL", std::string(SlotMap::kKey)}};
+  if (unblocks) questions.push_back({"CLIENT", "LIST"});
+  caller_.call(source_, questions, [this, tell = teller()](const auto& replies) {
+    if (!replies || replies->front().is_error())
+      return tell(Failed{source_ + " does not tell its clients"});
+    Clients clients;
+    bool has_map = false;
+    const std::vector<Value>& fields = replies->front().items;
+    for (std::size_t i = 0; i + 1 < fields.size(); i += 2) {
+      has_map = has_map || fields[i].text == "map";
+      if (fields[i].text.starts_with("client ")) clients.told[fields[i].text] = fields[i + 1].text;
+    }
+    if (!has_map) return tell(Failed{source_ + " has lost the map of the slots, and its clients"});
+    if (replies->size() > 1) unblock(replies->back());
+    tell(clients);
+  });
+}
+
+// Those that wait for an element are told to ask again, and proxies do so at the new owner. Redis
+// before 5 can only end their connections.
+void SlotMoves::unblock(const Value& clients) {
+  std::vector<client::Words> orders, kills;
+  Bytes lines = clients.text;
+  while (!lines.empty()) {
+    const Bytes line = take_until(lines, '\n');
+    const std::size_t flags = line.find(" flags=");
+    if (!line.starts_with("id=") || flags == Bytes::npos) continue;
+    Bytes id = line.substr(3), letters = line.substr(flags + 7);
+    if (take_until(letters, ' ').find('b') == Bytes::npos) continue;
+    const std::string number(take_until(id, ' '));
+    orders.push_back({"CLIENT", "UNBLOCK", number, "ERROR"});
+    kills.push_back({"CLIENT", "KILL", "ID", number});
+  }
+  if (orders.empty()) return;
+  caller_.call(source_, orders,
+               [this, kills, ended = ended_attempt_](const Result<std::vector<Value>>& replies) {
+                 if (!*ended && replies && replies->front().is_error())
+                   caller_.call(source_, kills, [](const auto&) {});
+               });
+}
+
+// First a replica must know that the slots are closed: it may be the next primary.
+void SlotMoves::mark() {
+  wait_for_replica(source_, [this] {
+    const std::string mark = fmt::format("{}-{}", random_seed(env_), ++last_mark_);
+    copy_->expect_mark(mark);
+    caller_.call(source_, {{"HSET", std::string(SlotMap::kKey), "mark", mark}},
+                 [tell = teller()](const auto& replies) {
+                   if (!replies || replies->front().is_error())
+                     tell(Failed{"the source takes no writes"});
+                 });
+  });
+}
+
+void SlotMoves::confirm() {
+  wait_for_replica(target_, [tell = teller()] { tell(Confirmed{}); });
+}
+
+// If the server has replicas, one of them must have all that was written until now.
+void SlotMoves::wait_for_replica(const std::string& server, const std::function<void()>& next) {
+  const bool has_replicas = survey_.has_replica_in_step(server);
+  caller_.call(
+      server,
+      {{"HSET", std::string(SlotMap::kKey), "mark", std::to_string(++last_mark_)},
+       {"WAIT", has_replicas ? "1" : "0", "1000"}},
+      [tell = teller(), ended = ended_attempt_, server, has_replicas, next](const auto& replies) {
+        if (*ended) return;
+        const bool is_written = replies && !replies->front().is_error();
+        if (is_written && (!has_replicas || replies->back().integer > 0)) return next();
+        tell(Failed{is_written ? "no replica of " + server + " has all data in time"
+                               : server + " takes no writes"});
+      });
+}
+
+void SlotMoves::stop() {
+  *ended_attempt_ = true;
+  if (copy_ != nullptr) moves_.front().keys_sent = copy_->keys();
+  copy_.reset();
+  maps_.is_moving = false;
+  maps_.open_all();
+}
+
+// ---- What is left behind.
+
+void SlotMoves::sweep_source() {
+  if (!*ended_sweep_ || !store_.leads() || maps_.map().version == 0 || maps_.is_changing() ||
+      loop_.now() < next_sweep_)
+    return;
+  const SlotMap& map = maps_.map();
+  for (std::uint32_t i = 0; i < map.groups.size(); ++i) {
+    const SlotMap::Group& group = map.groups[i];
+    const std::string server = survey_.primary_of(group.name);
+    if (server.empty() || std::ranges::find(group.left, true) == group.left.end()) continue;
+    ended_sweep_ = std::make_shared<bool>(false);
+    run_sweep(loop_, caller_,
+              {.server = server,
+               .map = map.text(),
+               .deleted = group.left,
+               .ends_copies = true,
+               .pause = kSweepPause,
+               .ended = ended_sweep_},
+              [this, i, version = map.version, ended = ended_sweep_](const Result<>& swept) {
+                *ended = true;
+                next_sweep_ = swept ? Instant() : loop_.now() + kSweepRetry;
+                maps_.sweep_trouble = swept ? "" : swept.error().describe();
+                if (!swept || maps_.map().version != version) return;
+                maps_.change([i](SlotMap& next) { next.groups[i].left.clear(); }, {},
+                             [](const Result<std::uint64_t>&) {});
+              });
+    return;
+  }
+}
+
+std::uint32_t SlotMoves::number_of(const std::string& group) const {
+  const auto& groups = maps_.map().groups;
+  return static_cast<std::uint32_t>(std::ranges::find(groups, group, &SlotMap::Group::name) -
+                                    groups.begin());
+}
+
+std::vector<bool> SlotMoves::marks(const SlotRanges& slots) const {
+  std::vector<bool> marked(maps_.map().slots());
+  for (const auto& [first, last] : slots)
+    for (int slot = std::max(first, 0); slot <= last && slot < std::ssize(marked); ++slot)
+      marked[static_cast<std::size_t>(slot)] = true;
+  return marked;
+}
+
+}  // namespace banyan::dashboard::slots

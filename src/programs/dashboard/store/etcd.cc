@@ -1,0 +1,56 @@
+#include "programs/dashboard/store/etcd.h"
+
+#include <fmt/format.h>
+#include <openssl/evp.h>
+
+#include <algorithm>
+
+#include "base/number.h"
+#include "programs/dashboard/core/json.h"
+
+namespace banyan::dashboard {
+
+using resp::Value;
+
+void Etcd::call(const char* method, std::string body, Duration patience, OnReply on_reply) {
+  const std::size_t asked = current_;
+  auto judge = [this, asked,
+                on_reply = std::move(on_reply)](Result<http::Response> answer) mutable {
+    Result<Value> reply = answer ? read_json(trim(answer->body)) : std::unexpected(answer.error());
+    if (answer && reply && answer->status != http::Status::ok)
+      reply = fail(Errc::io, member(*reply, "error").text);
+    if (reply) return on_reply(std::move(reply));
+    if (current_ == asked) current_ = (asked + 1) % servers_.size();
+    on_reply(std::unexpected(
+        std::move(reply).error().in(fmt::format("etcd {}", servers_[asked].to_string()))));
+  };
+  client_.ask(
+      {.to = servers_[asked], .target = fmt::format("/v3/{}", method), .body = std::move(body)},
+      patience, std::move(judge));
+}
+
+std::string to_base64(Bytes bytes) {
+  std::string text((bytes.size() + 2) / 3 * 4 + 1, '\0');
+  const int size = EVP_EncodeBlock(reinterpret_cast<unsigned char*>(text.data()),
+                                   reinterpret_cast<const unsigned char*>(bytes.data()),
+                                   static_cast<int>(bytes.size()));
+  text.resize(static_cast<std::size_t>(size));
+  return text;
+}
+
+std::string from_base64(Bytes text) {
+  std::string bytes(text.size() / 4 * 3 + 3, '\0');
+  const int size = EVP_DecodeBlock(reinterpret_cast<unsigned char*>(bytes.data()),
+                                   reinterpret_cast<const unsigned char*>(text.data()),
+                                   static_cast<int>(text.size()));
+  const auto padding = std::ranges::count(text, '=');
+  bytes.resize(static_cast<std::size_t>(std::max(size - padding, std::ptrdiff_t{0})));
+  return bytes;
+}
+
+std::int64_t number(const Value& object, Bytes name) {
+  const Value& value = member(object, name);
+  return value.text.empty() ? value.integer : parse_int(value.text).value_or(0);
+}
+
+}  // namespace banyan::dashboard

@@ -1,0 +1,102 @@
+#include "programs/dashboard/store/keeper.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <utility>
+
+#include "programs/dashboard/core/json.h"
+#include "programs/dashboard/store/job_records.h"
+
+namespace banyan::dashboard {
+namespace {
+
+constexpr Bytes kActivity = "activity/";  // "activity/1767225600000-17": the time, the number
+
+std::vector<Records::const_iterator> find_entries(const Records& records) {
+  std::vector<Records::const_iterator> found;
+  for (auto each = records.lower_bound(std::string(kActivity));
+       each != records.end() && each->first.starts_with(kActivity); ++each)
+    found.push_back(each);
+  return found;
+}
+
+// Two dashboards see one event at slightly different times.
+constexpr UnixMs kSameEvent = 10'000;
+
+bool is_among(const std::deque<Activity::Entry>& entries, const Activity::Entry& wanted) {
+  return std::ranges::any_of(entries, [&](const Activity::Entry& each) {
+    return each.text == wanted.text && std::abs(each.time - wanted.time) < kSameEvent;
+  });
+}
+
+std::deque<Activity::Entry> read_activity(const Records& records) {
+  std::deque<Activity::Entry> entries;
+  for (const auto& each : find_entries(records))
+    if (const auto record = read_json(each->second))
+      entries.push_back({.number = 0,
+                         .time = member(*record, "time").integer,
+                         .text = member(*record, "text").text});
+  return entries;
+}
+
+}  // namespace
+
+void Keeper::refresh() {
+  const bool is_first = !std::exchange(has_restored_, true);
+  const bool leads = store_.leads();
+  const bool has_led = std::exchange(was_leading_, leads);
+  if (is_first) {
+    activity_.restore(read_activity(store_.records()));
+    on_restored_();
+  }
+  if (has_led && leads) return;
+  std::deque<Jobs::Job> jobs = read_jobs(store_.records());
+  if (!leads) return jobs_.follow(std::move(jobs));
+  jobs_.take_up(std::move(jobs));
+  // What has happened while no dashboard led is kept, too, but not what the last leader has kept.
+  const std::deque<Activity::Entry> stored = read_activity(store_.records());
+  kept_ = 0;
+  for (const Activity::Entry& entry : activity_.entries())
+    if (!stored.empty() && (entry.time <= stored.back().time || is_among(stored, entry)))
+      kept_ = entry.number;
+  keep_activity();
+}
+
+void Keeper::keep_job(const Jobs::Job& job, Store::OnDone on_done) {
+  std::vector<Store::Change> changes = {{job_name(job.number), write_job(job)}};
+  const Records& records = store_.records();
+  if (!records.contains(plan_name(job.number))) {  // it is new: another one may have been forgotten
+    changes.push_back({plan_name(job.number), write_plan(job.plan)});
+    for (const Jobs::Job& each : read_jobs(records)) {
+      if (jobs_.has(each.number)) continue;
+      changes.push_back({job_name(each.number), std::nullopt});
+      changes.push_back({plan_name(each.number), std::nullopt});
+    }
+  }
+  store_.write(std::move(changes), std::move(on_done));
+}
+
+void Keeper::keep_activity() {
+  if (!store_.leads()) return;
+  std::vector<Store::Change> changes;
+  for (const Activity::Entry& entry : activity_.entries())
+    if (entry.number > kept_)
+      changes.push_back(
+          {fmt::format("{}{}-{}", kActivity, entry.time, entry.number),
+           fmt::format(R"({{"time":{},"text":{}}})", entry.time, json_text(entry.text))});
+  if (changes.empty()) return;
+  kept_ = activity_.entries().back().number;
+  const auto stored = find_entries(store_.records());
+  const std::size_t count = stored.size() + changes.size();
+  for (std::size_t i = 0; i < stored.size() && count - i > Activity::kEntriesMax; ++i)
+    changes.push_back({stored[i]->first, std::nullopt});
+  for (std::size_t i = 0; i < changes.size(); i += Store::kChangesMax) {
+    const auto first = changes.begin() + static_cast<std::ptrdiff_t>(i);
+    const auto size = std::min(Store::kChangesMax, changes.size() - i);
+    store_.write({first, first + static_cast<std::ptrdiff_t>(size)}, [](const Result<>&) {});
+  }
+}
+
+}  // namespace banyan::dashboard

@@ -1,0 +1,29 @@
+// Asks every worker for a value of its own.
+//
+// Threads   `ask` runs on each worker's thread, `on_answers` on that of the asking one.
+#pragma once
+
+#include <utility>
+#include <vector>
+
+#include "programs/proxy/core/worker.h"
+
+namespace banyan::proxy {
+
+// Their answers come in the order of Common::workers.
+template <class T, class Ask, class OnAnswers>
+void ask_workers(Worker& asking, Ask ask, OnAnswers on_answers) {
+  const auto& workers = asking.common().workers;
+  const auto answers = std::make_shared<std::vector<T>>(workers.size());
+  asking.ask_all(
+      [&workers, answers, ask = std::move(ask)](Worker& worker) {
+        for (std::size_t i = 0; i < workers.size(); ++i)
+          if (workers[i].get() == &worker) (*answers)[i] = ask(worker);
+        return std::string();
+      },
+      [answers, on_answers = std::move(on_answers)](std::span<const std::string>) mutable {
+        on_answers(std::move(*answers));
+      });
+}
+
+}  // namespace banyan::proxy

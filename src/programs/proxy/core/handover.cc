@@ -1,0 +1,100 @@
+// A Proxy and its Workers give their clients to a successor, or get those of a predecessor.
+#include <algorithm>
+
+#include "base/number.h"
+#include "programs/proxy/core/proxy.h"
+
+namespace banyan::proxy {
+namespace {
+
+constexpr Duration kNextLook = 1ms, kNextLookAtKept = 1s;
+constexpr int kIdlePerLook = 50;  // the others are still served here, so they need not hurry
+
+}  // namespace
+
+void Proxy::hand_over(OnLeaving on_leaving, Task on_end) {
+  stop_listening();
+  struct Ending {
+    OnLeaving on_leaving;
+    Task on_end;
+    std::size_t left;  // workers with clients
+  };
+  const auto ending = std::make_shared<Ending>(
+      Ending{std::move(on_leaving), std::move(on_end), common_.workers.size()});
+  Loop& main = common_.env.main_loop();
+  for (const auto& worker : common_.workers)
+    worker->loop().post([&worker = *worker, &main, ending] {
+      worker.hand_over({.client =
+                            [&main, ending](std::string state, std::unique_ptr<Stream> stream) {
+                              main.post([ending, state = std::move(state),
+                                         stream = std::move(stream)]() mutable {
+                                ending->on_leaving(std::move(state), std::move(stream));
+                              });
+                            },
+                        .end =
+                            [&main, ending] {
+                              main.post([ending] {
+                                if (--ending->left == 0) ending->on_end();
+                              });
+                            }});
+    });
+}
+
+void Proxy::resume(Bytes state, std::unique_ptr<Stream> stream) {
+  resp::RequestParser parser;
+  std::vector<Bytes> words;
+  if (parser.parse(state, {.authenticated = true}, words) !=
+          resp::RequestParser::Outcome::command ||
+      words.size() < 2)
+    return;
+  const auto pool = std::ranges::find(settings_->pools, words[0], &Pool::name);
+  if (pool == settings_->pools.end()) return;
+  const auto id = static_cast<std::uint64_t>(parse_int(words[1]).value_or(0));
+  Worker& worker = *common_.workers[id % common_.workers.size()];
+  common_.meters->count_client();
+  worker.loop().post([&worker, id,
+                      number = static_cast<std::size_t>(pool - settings_->pools.begin()),
+                      state = std::string(state), stream = std::move(stream)]() mutable {
+    worker.resume(number, std::move(stream), id, state);
+  });
+}
+
+// Clients that are never without a request pause for the moment that they need to leave.
+void Worker::hand_over(const Leaving& leaving) {
+  if (sessions_.empty()) return leaving.end();
+  if (keeps_clients_) {
+    loop_.call_after(kNextLookAtKept, [this, leaving] { hand_over(leaving); });
+    return;
+  }
+  for (const auto& pool : pools_) pool->hold_up(true);
+  int idle = kIdlePerLook;
+  for (const auto& session : sessions_)
+    if (session->may_leave() && (session->has_to_wait() || idle-- > 0)) {
+      std::string state = session->describe_for_successor();
+      leaving.client(std::move(state), session->leave());
+    }
+  loop_.call_after(kNextLook, [this, leaving] { hand_over(leaving); });
+}
+
+void Proxy::end_hand_over() {
+  for (const auto& worker : common_.workers)
+    worker->loop().post([&worker = *worker] { worker.end_hand_over(); });
+}
+
+void Worker::end_hand_over() {
+  keeps_clients_ = true;
+  for (const auto& session : sessions_)
+    if (!session->is_encrypted()) session->close();
+  for (const auto& pool : pools_) pool->hold_up(false);
+}
+
+void Worker::resume(std::size_t pool, std::unique_ptr<Stream> stream, std::uint64_t id,
+                    Bytes state) {
+  accept(pool, std::move(stream), id);
+  std::vector<Bytes> words;
+  resp::RequestParser parser;
+  (void)parser.parse(state, {.authenticated = true}, words);  // Proxy::resume() has tried it
+  sessions_.back()->resume(words);
+}
+
+}  // namespace banyan::proxy

@@ -1,0 +1,93 @@
+#include "programs/proxy/core/health.h"
+
+#include <fmt/core.h>
+
+#include <list>
+
+namespace banyan::proxy {
+namespace {
+
+// One look at everything. Destroys itself when all its questions have ended.
+class Examination {
+ public:
+  Examination(Worker& main, std::function<void(const Health&)> on_known)
+      : main_(main), on_known_(std::move(on_known)) {}
+
+  void begin() {
+    for (const auto& pool : main_.pools()) ask(*pool);
+    // A worker that hangs may answer after the report, or never.
+    const auto finish = [this, is_open = std::make_shared<bool>(true)](bool have_answered) {
+      if (!std::exchange(*is_open, false)) return;
+      do_workers_answer_ = have_answered;
+      conclude();
+    };
+    main_.ask_all([](Worker&) { return std::string(); },
+                  [finish](std::span<const std::string>) { finish(true); });
+    main_.loop().call_after(Health::kPatience, [finish] { finish(false); });
+  }
+
+ private:
+  struct Pool {
+    std::string name;
+    std::size_t asked = 0, answered = 0;
+    std::string error = {};
+  };
+
+  struct Question final : client::Answer {
+    Question(Examination& of, Pool& in) : whole(of), pool(in) {}
+    void on_reply(Bytes) override {
+      ++pool.answered;
+      whole.conclude();
+    }
+    void on_failure(const client::Failure& failure) override {
+      pool.error = failure.error.describe();
+      whole.conclude();
+    }
+
+    Examination& whole;
+    Pool& pool;
+  };
+
+  void ask(Backends& backends) {
+    Pool& pool = pools_.emplace_back(Pool{.name = backends.pool().name});
+    client::Router& router = backends.find(backends.first_access()).router;
+    std::vector<client::Place> places = router.all_places();
+    if (places.empty()) places = {client::kAnywhere};
+    pool.asked = places.size();
+    missing_ += places.size();
+    for (const client::Place place : places)
+      router.start({.bytes = "*1\r\n$4\r\nPING\r\n",
+                    .place = place,
+                    .is_readonly = true,
+                    .timeout = Health::kPatience},
+                   questions_.emplace_back(*this, pool));
+  }
+
+  void conclude() {
+    if (--missing_ > 0) return;
+    const std::unique_ptr<Examination> self(this);
+    Health health{.is_well = do_workers_answer_};
+    if (!do_workers_answer_) health.report = "a worker does not answer\n";
+    for (const Pool& pool : pools_) {
+      health.is_well = health.is_well && pool.answered > 0;
+      health.report += fmt::format("{}: {} of {} servers answer{}{}\n", pool.name, pool.answered,
+                                   pool.asked, pool.error.empty() ? "" : "; ", pool.error);
+    }
+    on_known_(health);
+  }
+
+  Worker& main_;
+  const std::function<void(const Health&)> on_known_;
+  std::list<Pool> pools_;
+  std::list<Question> questions_;
+  std::size_t missing_ = 1;  // answers; the workers are one
+  bool do_workers_answer_ = false;
+};
+
+}  // namespace
+
+void check_health(Worker& main, std::function<void(const Health&)> on_known) {
+  (new Examination(main, std::move(on_known)))->begin();
+}
+
+}  // namespace banyan::proxy

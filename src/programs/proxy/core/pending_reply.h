@@ -1,0 +1,81 @@
+// PendingReply: a reply that is owed to a client, from its request until it can leave in its turn.
+//
+//   free -> owed -> settled: its bytes are known, earlier replies are not -> free
+//
+// Invariants   It outlives its session: what comes then is dropped.
+// Threads      The loop's.
+#pragma once
+
+#include <deque>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "client/router.h"
+#include "programs/proxy/core/meters.h"
+#include "programs/proxy/core/timing.h"
+
+namespace banyan::proxy {
+
+class Session;
+class PendingReplies;
+
+// Where requests are timed, or limits are set.
+struct Watched {
+  Timed timed = {};
+  Meter* payer = nullptr;  // for the reply, beside the client
+};
+
+// Its first cache line has what a reply needs that comes in its turn.
+class alignas(64) PendingReply final : public client::Answer {
+ public:
+  explicit PendingReply(PendingReplies& of) : owner(of) {}
+
+  void on_reply(Bytes reply) override;
+  void on_failure(const client::Failure& failure) override;
+
+  PendingReplies& owner;
+  Session* session = nullptr;  // null: it has gone
+  PendingReply* next = nullptr;
+  std::size_t request_bytes = 0;
+  client::Router::Ticket ticket;
+  bool is_settled = false;
+  bool is_silent = false;            // the client wants none
+  bool is_write = false;             // see Session::follow_write()
+  bool is_watched = false;           // `watched` is in use
+  std::string bytes;                 // when it is settled
+  std::unique_ptr<Watched> watched;  // made when it is needed, and kept
+};
+
+// Those of one worker, for using them again.
+class PendingReplies {
+ public:
+  PendingReply& take() {
+    if (free_ == nullptr) return all_.emplace_back(*this);
+    PendingReply& taken = *free_;
+    free_ = taken.next;
+    fetch_lines(free_, 1);  // for the next request
+    taken.next = nullptr;
+    return taken;
+  }
+  void give_back(PendingReply& reply) {
+    constexpr std::size_t kKeptBytes = 1024;
+    if (reply.is_settled) {
+      if (reply.bytes.capacity() > kKeptBytes) std::string().swap(reply.bytes);
+      reply.bytes.clear();
+    }
+    if (std::exchange(reply.is_watched, false)) [[unlikely]]
+      *reply.watched = {};
+    reply.session = nullptr;
+    reply.is_settled = reply.is_silent = reply.is_write = false;
+    reply.ticket = {};
+    reply.next = free_;
+    free_ = &reply;
+  }
+
+ private:
+  std::deque<PendingReply> all_;
+  PendingReply* free_ = nullptr;
+};
+
+}  // namespace banyan::proxy

@@ -1,0 +1,128 @@
+#include "programs/proxy/core/proxy.h"
+
+#include <fmt/core.h>
+
+namespace banyan::proxy {
+namespace {
+
+constexpr std::chrono::seconds kKeepAlive{300};
+
+}  // namespace
+
+Proxy::Proxy(Env& env, Settings settings)
+    : settings_(std::make_shared<const Settings>(std::move(settings))),
+      common_{.env = env,
+              .workers = {},
+              .run_id = random_hex(env, 40),
+              .started = env.main_loop().now(),
+              .operation = settings_->operation,
+              .meters = std::make_unique<Meters>(settings_->operation.limits,
+                                                 settings_->operation.clients_max)} {}
+
+Proxy::~Proxy() {
+  common_.workers.clear();  // their clients use the rest of it until they have gone
+}
+
+Result<> Proxy::start() {
+  if (const std::string& path = common_.operation.acl_file; !path.empty()) {
+    common_.user_file = std::make_unique<UserFile>(common_.env.files(), path);
+    TRY(common_.users, common_.user_file->read());
+  }
+  // The main loop is a worker, too.
+  for (unsigned i = 0; i < settings_->workers; ++i) {
+    Loop& loop =
+        i == 0 ? common_.env.main_loop() : common_.env.start_worker(fmt::format("worker-{}", i));
+    common_.workers.push_back(
+        std::make_unique<Worker>(common_, settings_, loop, random_seed(common_.env)));
+  }
+  for (const auto& worker : common_.workers)
+    worker->loop().post([&worker = *worker] { worker.start(); });
+  for (std::size_t i = 0; i < settings_->pools.size(); ++i) {
+    TRY(std::unique_ptr<Door> door, open_door(settings_->pools[i]));
+    door->pool = i;
+    doors_.push_back(std::move(door));
+  }
+  return {};
+}
+
+Result<std::unique_ptr<Proxy::Door>> Proxy::open_door(const Pool& pool) {
+  Loop::ListenOptions options{.backlog = pool.backlog, .unix_permissions = pool.unix_permissions};
+  auto door = std::make_unique<Door>();
+  door->keeps_alive = pool.keeps_alive;
+  const auto listen = [&](const Address& at) {
+    return common_.env.main_loop().listen(
+        at, options,
+        [this, &door = *door](std::unique_ptr<Stream> stream) { accept(door, std::move(stream)); });
+  };
+  TRY_IN(door->listener, listen(pool.listen), "listen on " + pool.listen.to_string());
+  if (!pool.tls_listen) return door;
+  options.is_encrypted = true;
+  TRY_IN(door->tls_listener, listen(*pool.tls_listen),
+         "listen with TLS on " + pool.tls_listen->to_string());
+  return door;
+}
+
+void Proxy::accept(const Door& door, std::unique_ptr<Stream> stream) {
+  if (!common_.meters->let_client_in()) {
+    (void)stream->write(fmt::format("-ERR max number of clients reached (--max-clients {})\r\n",
+                                    common_.operation.clients_max));
+    return;
+  }
+  stream->set_no_delay(true);
+  if (door.keeps_alive) stream->set_keep_alive(kKeepAlive);
+  const std::uint64_t id = ++last_client_;
+  Worker& worker = *common_.workers[id % common_.workers.size()];
+  worker.loop().post([&worker, pool = door.pool, id, stream = std::move(stream)]() mutable {
+    worker.accept(pool, std::move(stream), id);
+  });
+}
+
+Result<Reload> Proxy::change(Settings settings) {
+  const auto next = std::make_shared<const Settings>(std::move(settings));
+  Reload plan = plan_reload(*settings_, *next);
+  if (plan.changes_nothing()) return plan;
+  Doors opened(next->pools.size());
+  for (std::size_t i = 0; i < opened.size(); ++i) {
+    if (plan.steps[i].listener) continue;
+    TRY(opened[i], open_door(next->pools[i]));
+  }
+  for (std::size_t i = 0; i < opened.size(); ++i) {
+    if (plan.steps[i].listener) opened[i] = std::move(doors_[*plan.steps[i].listener]);
+    opened[i]->pool = i;
+    opened[i]->keeps_alive = next->pools[i].keeps_alive;
+  }
+  doors_ = std::move(opened);
+  settings_ = next;
+  for (const auto& worker : common_.workers)
+    worker->loop().post([&worker = *worker, next, plan] { worker.change(next, plan); });
+  return plan;
+}
+
+void Proxy::count(OnCounters on_counters) {
+  struct Sum {
+    Worker::SharedSettings settings;
+    Counters counters;
+    std::size_t missing;
+    OnCounters on_counters;
+  };
+  auto sum = std::make_shared<Sum>(
+      Sum{settings_, Counters(*settings_), common_.workers.size(), std::move(on_counters)});
+  sum->counters.clients_ever = static_cast<std::int64_t>(last_client_);
+  // Changes come to a worker in the order of this thread: its pools are those of `settings`.
+  for (const auto& worker : common_.workers)
+    worker->loop().post([this, &worker = *worker, sum]() mutable {
+      Counters counters(*sum->settings);
+      worker.add_counters(counters);
+      common_.env.main_loop().post([sum = std::move(sum), counters = std::move(counters)] {
+        sum->counters += counters;
+        if (--sum->missing == 0) sum->on_counters(*sum->settings, sum->counters);
+      });
+    });
+}
+
+std::chrono::seconds Proxy::uptime() const {
+  return std::chrono::duration_cast<std::chrono::seconds>(common_.env.main_loop().now() -
+                                                          common_.started);
+}
+
+}  // namespace banyan::proxy

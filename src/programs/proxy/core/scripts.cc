@@ -1,0 +1,43 @@
+#include "programs/proxy/core/scripts.h"
+
+#include <fmt/core.h>
+#include <openssl/sha.h>
+
+#include <array>
+#include <functional>
+
+namespace banyan::proxy {
+namespace {
+
+std::string digest_of(Bytes text) {
+  std::array<unsigned char, SHA_DIGEST_LENGTH> hash;
+  SHA1(reinterpret_cast<const unsigned char*>(text.data()), text.size(), hash.data());
+  std::string digits;
+  for (const unsigned char byte : hash) digits += fmt::format("{:02x}", byte);
+  return digits;
+}
+
+}  // namespace
+
+bool Scripts::remember(Bytes text) {
+  if (text.size() > kBytesMax / 4 || !hashes_.insert(std::hash<Bytes>()(text)).second) return false;
+  std::string digest = digest_of(text);
+  if (!texts_.emplace(digest, text).second) return false;
+  digests_.push_back(std::move(digest));
+  bytes_ += text.size();
+  while (bytes_ > kBytesMax) {
+    const auto oldest = texts_.find(digests_.front());
+    bytes_ -= oldest->second.size();
+    hashes_.erase(std::hash<Bytes>()(oldest->second));
+    texts_.erase(oldest);
+    digests_.pop_front();
+  }
+  return true;
+}
+
+const std::string* Scripts::find(Bytes digest) const {
+  const auto found = texts_.find(lower(digest));
+  return found == texts_.end() ? nullptr : &found->second;
+}
+
+}  // namespace banyan::proxy

@@ -1,0 +1,88 @@
+// SLOWLOG: what took long, of all workers.
+#include <fmt/core.h>
+
+#include <algorithm>
+
+#include "base/number.h"
+#include "programs/proxy/core/ask_workers.h"
+
+namespace banyan::proxy {
+namespace {
+
+using Entries = std::vector<SlowEntry>;
+
+constexpr const char* kSlowlogHelp[] = {
+    "SLOWLOG <subcommand> [<arg> ...]. Subcommands are:",
+    "GET [<count>]",
+    "    Show the last <count> entries (default 10, -1 = all), newest first. The last",
+    "    argument of each tells the time of the server from that of the proxy.",
+    "LEN, RESET, HELP",
+    "    Count the entries, drop them, print this help.",
+};
+
+void append_bulk(std::string& out, Bytes text) {
+  out += fmt::format("${}\r\n{}\r\n", text.size(), text);
+}
+
+// Clients know entries of six elements, and no others: so the split is a word more.
+void append_entry(std::string& out, const SlowEntry& entry) {
+  const Duration total = entry.own + entry.server;
+  out += fmt::format("*6\r\n:{}\r\n:{}\r\n:{}\r\n*{}\r\n", entry.id, entry.time / 1000, total / 1us,
+                     entry.words.size() + 1);
+  for (const std::string& word : entry.words) append_bulk(out, word);
+  append_bulk(out, fmt::format("(server {} us, proxy {} us)", entry.server / 1us, entry.own / 1us));
+  append_bulk(out, entry.client);
+  append_bulk(out, entry.client_name);
+}
+
+Entries newest_of(std::vector<Entries> parts, std::size_t count) {
+  Entries all;
+  for (Entries& part : parts) std::ranges::move(part, std::back_inserter(all));
+  std::ranges::sort(all, std::ranges::greater(),
+                    [](const SlowEntry& entry) { return std::pair(entry.time, entry.id); });
+  all.resize(std::min({all.size(), count, SlowLog::kLengthMax}));
+  return all;
+}
+
+}  // namespace
+
+void Session::slowlog(const Request& request) {
+  const Words words = request.words;
+  const std::string verb = lower(words[1]);
+  if (verb == "help" && words.size() == 2) {
+    return reply_help(kSlowlogHelp);
+  }
+  const bool gets = verb == "get";
+  if (!gets && verb != "len" && verb != "reset")
+    return reply_error(fmt::format("ERR unknown subcommand '{}'. Try SLOWLOG HELP.", words[1]));
+  if (words.size() > (gets ? 3U : 2U))
+    return reply_error(fmt::format(
+        "ERR unknown subcommand or wrong number of arguments for '{}'. Try SLOWLOG HELP.", verb));
+  std::int64_t count = 10;
+  if (words.size() == 3) {
+    const auto given = parse_int(words[2]);
+    if (!given || *given < -1)
+      return reply_error("ERR count should be greater than or equal to -1");
+    count = *given;  // -1: as many as there are
+  }
+  PendingReply& pending = begin(0);
+  ask_workers<Entries>(
+      worker_,
+      [clears = verb == "reset"](Worker& worker) -> Entries {
+        if (worker.timing() == nullptr) return {};
+        SlowLog& log = worker.timing()->slow_log();
+        if (clears) log.clear();
+        return {log.entries().begin(), log.entries().end()};
+      },
+      [&pending, verb, gets, count](std::vector<Entries> parts) {
+        if (verb == "reset") return pending.on_reply("+OK\r\n");
+        const Entries shown =
+            newest_of(std::move(parts), gets ? static_cast<std::size_t>(count) : SIZE_MAX);
+        if (!gets) return pending.on_reply(fmt::format(":{}\r\n", shown.size()));
+        std::string out = fmt::format("*{}\r\n", shown.size());
+        for (const SlowEntry& entry : shown) append_entry(out, entry);
+        pending.on_reply(out);
+      });
+}
+
+}  // namespace banyan::proxy

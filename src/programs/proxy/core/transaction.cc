@@ -1,0 +1,61 @@
+#include "programs/proxy/core/transaction.h"
+
+#include <fmt/core.h>
+
+#include <utility>
+
+#include "client/command_facts.h"
+#include "resp/request_writer.h"
+
+namespace banyan::proxy {
+namespace {
+
+bool concerns_all_servers(const client::CommandFacts& facts) {
+  return facts.name == "scan" ||
+         (facts.spread == client::Spread::everywhere && facts.name != "ping");
+}
+
+// As outside of a transaction: a command of a module has its key first.
+Result<client::Place> place_of_command(const client::Router& router,
+                                       const client::CommandFacts* facts,
+                                       std::span<const Bytes> words) {
+  if (facts != nullptr) return find_place(router, *facts, words);
+  return words.size() > 1 ? router.place_of(words[1]) : client::kAnywhere;
+}
+
+}  // namespace
+
+std::string Transaction::add(const client::Router& router, std::span<const Bytes> words,
+                             bool is_for_servers) {
+  const client::CommandFacts* const facts = client::find_command(words);
+  std::string wrong;
+  if (facts != nullptr && !client::has_right_arity(*facts, words.size())) {
+    wrong = fmt::format("ERR wrong number of arguments for '{}' command", facts->name);
+  } else if (!is_for_servers || (facts != nullptr && facts->changes_connection)) {
+    wrong = fmt::format("ERR {} cannot be part of a transaction through a proxy", upper(words[0]));
+  } else if (facts != nullptr && concerns_all_servers(*facts) && !router.has_one_group()) {
+    wrong =
+        fmt::format("ERR {} concerns all servers, and a transaction runs on one", upper(words[0]));
+  } else {
+    const Result<client::Place> place = place_of_command(router, facts, words);
+    if (!place || (*place != client::kAnywhere && place_ != client::kAnywhere && *place != place_))
+      wrong = "CROSSSLOT Keys in request don't hash to the same slot";
+    else if (*place != client::kAnywhere)
+      place_ = *place;
+  }
+  if (!wrong.empty()) {
+    is_refused_ = true;
+    return wrong;
+  }
+  resp::append_command(bytes_, words);
+  ++count_;
+  return {};
+}
+
+client::Command Transaction::take_command() {
+  resp::append_command(bytes_, {"EXEC"});
+  return {
+      .bytes = std::move(bytes_), .replies = count_ + 2, .place = place_, .is_transaction = true};
+}
+
+}  // namespace banyan::proxy

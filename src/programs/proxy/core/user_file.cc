@@ -1,0 +1,69 @@
+#include "programs/proxy/core/user_file.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <array>
+
+#include "base/text_file.h"
+#include "commands/option_keys.h"
+#include "users/user_lines.h"
+
+namespace banyan::commands::for_rights {
+
+#include "programs/proxy/core/command_table.inc"
+
+}  // namespace banyan::commands::for_rights
+
+namespace banyan::proxy {
+namespace {
+
+using commands::Found;
+using commands::Registry;
+
+constexpr std::array<commands::Family, 1> kFamilies = {commands::for_rights::kCommands};
+
+bool runs_script(const commands::CommandSpec& spec) {
+  constexpr std::array<Bytes, 6> kNames = {"eval",       "eval_ro", "evalsha",
+                                           "evalsha_ro", "fcall",   "fcall_ro"};
+  return std::ranges::find(kNames, spec.name) != kNames.end();
+}
+
+}  // namespace
+
+UserFile::UserFile(Files& files, std::string path)
+    : files_(files), path_(std::move(path)), registry_(kFamilies) {}
+
+Result<SharedUsers> UserFile::read() const {
+  TRY_IN(const std::string text, read_text_file(files_, path_), "ACL file");
+  const auto users = std::make_shared<users::Users>(registry_);
+  TRY(users::RightsByName all, users::read_acl_file(text, path_, users->grammar()));
+  for (auto& [name, rights] : all) users->set(name, std::move(rights));
+  return SharedUsers(users);
+}
+
+std::string find_denial(const users::User& user, const Registry& registry,
+                        std::span<const Bytes> words) {
+  if (!user.is_limited) return {};
+  const Found found = registry.resolve(words);
+  // Of a module's command, nothing is known.
+  if (found.spec == nullptr)
+    return fmt::format("NOPERM User {} has no permissions to run the '{}' command", user.name,
+                       words[0]);
+  if (found.only_key != 0 && found.only_key < words.size() &&
+      user.rights().allows(found, words[found.only_key]))
+    return {};
+  if (const users::Denial denial = user.check(found, words))
+    return "NOPERM " + users::describe(denial, user, *found.spec, words, false);
+  // The server would run all that is in them, with the rights of the pool.
+  if (runs_script(*found.spec))
+    return fmt::format(
+        "NOPERM User {} may not run scripts through this proxy: that takes rights to everything",
+        user.name);
+  if (found.spec->reads_any_key != nullptr && found.spec->reads_any_key(words) &&
+      !user.may_run(found, words, true))
+    return "ERR BY and GET of SORT denied due to insufficient ACL permissions.";
+  return {};
+}
+
+}  // namespace banyan::proxy

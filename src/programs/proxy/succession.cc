@@ -1,0 +1,164 @@
+#include "programs/proxy/succession.h"
+
+#include <fmt/core.h>
+
+#include "base/number.h"
+#include "net/kernel_listener.h"
+#include "net/passed_stream.h"
+#include "os/daemon.h"
+#include "os/program.h"
+
+namespace banyan::proxy {
+namespace {
+
+using Status = os::MessageSocket::Status;
+
+constexpr const char* kVariable = "BANYAN_PREDECESSOR";
+constexpr int kPatienceMs = 10'000;
+constexpr Duration kTimeToLeave = 60s;
+constexpr std::size_t kClientsPerTurn = 256;
+constexpr std::uint64_t kClientsMeanwhile = 1'000'000;  // at most, until the successor serves
+// What a message begins with.
+constexpr char kSocket = 'S', kLastSocket = 'L', kServes = 'R', kClient = 'C';
+
+std::vector<std::string> command_of(net::KernelEnv& env, std::vector<std::string> arguments) {
+  // As it is now: an upgrade replaces the file.
+  arguments.insert(arguments.begin(), env.system_facts().executable);
+  return arguments;
+}
+
+}  // namespace
+
+Succession::Link Succession::find_predecessor() {
+  return os::MessageSocket::take_legacy(kVariable);
+}
+
+Succession::Succession(net::KernelEnv& env, Proxy& proxy, std::vector<std::string> arguments,
+                       Link predecessor, Log log)
+    : env_(env),
+      proxy_(proxy),
+      command_(command_of(env, std::move(arguments))),
+      log_(std::move(log)),
+      link_(std::move(predecessor)) {}
+
+Succession::~Succession() { end_link(); }
+
+void Succession::end_link() {
+  if (!link_) return;
+  env_.main_loop().poller().dismiss(std::exchange(id_, net::SourceId::none));
+  watched_ = 0;
+  link_.reset();
+}
+
+void Succession::watch(std::uint32_t events) {
+  net::Poller& poller = env_.main_loop().poller();
+  if (id_ == net::SourceId::none) id_ = poller.enroll(*this);
+  (void)poller.watch(id_, link_->descriptor(), std::exchange(watched_, events), events);
+}
+
+// ---- Behind a predecessor.
+
+void Succession::inherit() {
+  env_.on_signal(Signal::user1, [this] { start_successor(); });
+  if (!link_) return;
+  os::MessageSocket::Message message;
+  while (link_->wait(kPatienceMs) && link_->receive(message) == Status::ok) {
+    if (message.text[0] == kLastSocket)
+      return proxy_.count_clients_from(parse_unsigned(Bytes(message.text).substr(1)).value_or(0));
+    env_.main_loop().listening().inherited[message.text.substr(1)] = std::move(message.descriptor);
+  }
+  link_.reset();  // the predecessor has gone
+}
+
+void Succession::begin() {
+  env_.main_loop().listening().inherited.clear();  // of addresses that are no more
+  if (link_) {
+    (void)link_->send(std::string(1, kServes));
+    watch(EPOLLIN);
+  }
+  (void)os::notify_supervisor(fmt::format("READY=1\nMAINPID={}", env_.process_id()));
+}
+
+void Succession::take_clients() {
+  os::MessageSocket::Message message;
+  for (std::size_t i = 0; i < kClientsPerTurn; ++i) {
+    const Status status = link_->receive(message);
+    if (status == Status::again) return;
+    if (status == Status::ended) return end_link();
+    if (message.text[0] != kClient || !message.descriptor.is_open()) continue;
+    proxy_.resume(Bytes(message.text).substr(1),
+                  net::make_passed_stream(std::move(message.descriptor)));
+  }
+}
+
+// ---- Before a successor.
+
+void Succession::start_successor() {
+  if (link_ || has_successor_) return log_("SIGUSR1: the last replacement is still under way");
+  auto ends = os::MessageSocket::make_pair();
+  if (!ends) return log_("no successor: " + std::string(ends.error().describe()));
+  os::forget_program_ends();  // we may outlive the successor
+  const Result<std::int64_t> process =
+      os::start_program(command_, {.descriptor = ends->second.descriptor(), .variable = kVariable});
+  if (!process) return log_("no successor: " + std::string(process.error().describe()));
+  successor_ = *process;
+  link_ = std::move(ends->first);
+  give_sockets();
+  watch(EPOLLIN);
+}
+
+void Succession::give_sockets() {
+  for (const auto& [address, listener] : env_.main_loop().listening().open)
+    (void)link_->send(kSocket + address, listener->descriptor());
+  (void)link_->send(kLastSocket + std::to_string(proxy_.last_client() + kClientsMeanwhile));
+}
+
+void Succession::hand_over() {
+  has_successor_ = true;
+  log_(fmt::format("process {} serves from now on; clients go there", successor_));
+  for (const auto& [address, listener] : env_.main_loop().listening().open) listener->retire();
+  env_.main_loop().call_after(kTimeToLeave, [this] { stay_with_encrypted(); });
+  proxy_.hand_over(
+      [this](const std::string& state, std::unique_ptr<Stream> stream) {
+        leaving_.push_back({kClient + state, std::move(stream)});
+        send_clients();
+      },
+      [this] {
+        has_left_ = true;
+        send_clients();
+      });
+}
+
+void Succession::stay_with_encrypted() {
+  end_link();  // the successor may be replaced in its turn
+  leaving_.clear();
+  proxy_.end_hand_over();
+}
+
+void Succession::send_clients() {
+  if (!link_) leaving_.clear();
+  while (!leaving_.empty()) {
+    const Client& client = leaving_.front();
+    const Status status = link_->send(client.state, client.stream->descriptor());
+    if (status == Status::again) return watch(EPOLLIN | EPOLLOUT);
+    if (status == Status::ended) return env_.stop(1);
+    leaving_.pop_front();
+  }
+  if (link_) watch(EPOLLIN);
+  if (has_left_) env_.stop(0);
+}
+
+void Succession::on_ready(std::uint32_t events) {
+  if (successor_ == 0) return take_clients();
+  if (has_successor_ && (events & EPOLLOUT) != 0) return send_clients();
+  os::MessageSocket::Message message;
+  const Status status = link_->receive(message);
+  if (status == Status::ok && message.text[0] == kServes) return hand_over();
+  if (status != Status::ended) return;
+  if (has_successor_) return env_.stop(1);  // with it, what it had
+  log_("the successor did not start; this process goes on");
+  successor_ = 0;
+  end_link();
+}
+
+}  // namespace banyan::proxy

@@ -1,0 +1,37 @@
+// The command line of banyan-relay.
+//
+// Threads   A pure function.
+// Failure   What is wrong, for the user.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/tls_options.h"
+#include "changes/filter.h"
+#include "client/router.h"
+#include "programs/relay/kafka_writer.h"
+
+namespace banyan::relay {
+
+struct CommandLine {
+  enum class Mode : std::uint8_t { serve, help, version };
+  Mode mode = Mode::serve;
+  client::Deployment source = {};
+  std::string file = {};                          // "-" is standard output
+  std::optional<client::Deployment> target = {};  // a Redis in its place
+  KafkaSettings kafka = {};                       // or a topic, if it has a name
+  std::string position_file = {};
+  std::string name = "1";
+  bool empties_target = false, gives_values = false;
+  changes::Filter filter = {};
+  TlsOptions tls = {};
+};
+
+extern const char* const kUsage;
+
+// Without the program's name.
+Result<CommandLine> parse_command_line(const std::vector<std::string>& arguments);
+
+}  // namespace banyan::relay

@@ -1,0 +1,20 @@
+#include "programs/server/renamed_commands.h"
+
+#include <fmt/core.h>
+
+namespace banyan::server {
+
+Result<> rename_commands(std::span<const config::RenamedCommand> renamed,
+                         commands::Registry& registry) {
+  for (const config::RenamedCommand& command : renamed) {
+    if (registry.find(command.from) == nullptr)
+      return fail(
+          fmt::format("{}: No such command in rename-command: '{}'", command.place, command.from));
+    if (!registry.rename(command.from, command.to))
+      return fail(
+          fmt::format("{}: Target command name already exists: '{}'", command.place, command.to));
+  }
+  return {};
+}
+
+}  // namespace banyan::server

@@ -1,0 +1,223 @@
+// What makes a changed setting take effect: the hooks of config::Config. They run alone on the
+// node, on the main loop's thread (config_commands.cc sees to it).
+#include "node/admin/user_changes.h"
+#include "node/cluster/cluster_driver.h"
+#include "node/replication/quorum_group.h"
+#include "programs/server/server.h"
+#include "programs/server/tls_settings.h"
+
+namespace banyan::server {
+
+namespace {
+
+using config::Settings;
+
+Result<> reopen_listeners(Server& server, const Settings& settings, const char* why_not) {
+  if (server.listeners().open(settings.network, settings.tls.port)) return {};
+  return fail(why_not);
+}
+
+// What the system says, without what was tried: "No such file or directory".
+std::string reason(const Error& error) {
+  const Bytes text = error.text();
+  const std::size_t colon = text.rfind(": ");
+  return std::string(colon == Bytes::npos ? text : text.substr(colon + 2));
+}
+
+// The node moves into the directory, and remembers where that is.
+Result<> change_directory(Server& server, Settings& settings) {
+  Files& files = server.env().files();
+  if (Result<> moved = files.change_directory(settings.persistence.directory); !moved)
+    return fail("Changing directory: " + reason(moved.error()));
+  TRY(settings.persistence.directory, files.working_directory());
+  return server.aof().on_directory();
+}
+
+}  // namespace
+
+void Server::add_tls_hooks() {
+  config_.on_change({"tls-port",
+                     "tls-replication",
+                     "tls-cluster",
+                     "tls-auth-clients",
+                     "tls-cert-file",
+                     "tls-key-file",
+                     "tls-key-file-pass",
+                     "tls-client-cert-file",
+                     "tls-client-key-file",
+                     "tls-client-key-file-pass",
+                     "tls-dh-params-file",
+                     "tls-ca-cert-file",
+                     "tls-ca-cert-dir",
+                     "tls-protocols",
+                     "tls-ciphers",
+                     "tls-ciphersuites",
+                     "tls-prefer-server-ciphers",
+                     "tls-session-caching",
+                     "tls-session-cache-size",
+                     "tls-session-cache-timeout",
+                     "max-new-tls-connections-per-cycle"},
+                    [this](Settings& settings) -> Result<> {
+                      const Result<> configured = configure_tls(env_, settings);
+                      if (configured) return {};
+                      logger_.warning("{}", configured.error().text());
+                      return fail(fmt::format("Unable to update TLS configuration. {}",
+                                              configured.error().text()));
+                    });
+}
+
+// For tools that renew certificates and send SIGHUP.
+void Server::reload_certificates() {
+  if (!uses_tls(settings())) return;
+  if (const Result<> configured = configure_tls(env_, settings()); !configured)
+    return logger_.warning("The TLS certificates were not reloaded: {}", configured.error().text());
+  logger_.notice("TLS certificates reloaded");
+}
+
+void Server::add_network_hooks() {
+  config_.on_change({"port", "tls-port"}, [this](Settings& settings) {
+    return reopen_listeners(*this, settings, "Unable to listen on this port. Check server logs.");
+  });
+  config_.on_change({"bind"}, [this](Settings& settings) {
+    return reopen_listeners(*this, settings, "Failed to bind to specified addresses.");
+  });
+  config_.on_change({"metrics-port", "bind"}, [this](Settings&) -> Result<> {
+    if (status_pages_.open()) return {};
+    return fail("Unable to listen on the metrics port. Check server logs.");
+  });
+}
+
+void Server::add_file_hooks() {
+  config_.on_change({"dir"},
+                    [this](Settings& settings) { return change_directory(*this, settings); });
+  config_.on_change({"logfile"}, [this](Settings& settings) -> Result<> {
+    if (env_.set_log_file(settings.logging.file)) return {};
+    return fail("Can't open the log file");
+  });
+}
+
+Result<> Server::apply_oom_score() {
+  return oom_score_.apply(settings().process, !settings().replication.primary_host.empty());
+}
+
+// No error: a privileged process may do as it likes.
+void Server::check_oom_scores() {
+  const auto& values = settings().process.oom_score_values;
+  if (std::is_sorted(values.begin(), values.end())) return;
+  logger_.warning(
+      "The oom-score-adj-values configuration may not work for non-privileged processes! Please "
+      "consult the documentation.");
+}
+
+void Server::show_title() {
+  if (settings().process.set_title) env_.set_process_title(config_.title());
+}
+
+void Server::add_process_hooks() {
+  config_.on_change({"oom-score-adj-values"}, [this](Settings&) -> Result<> {
+    check_oom_scores();
+    return {};
+  });
+  config_.on_change({"oom-score-adj", "oom-score-adj-values"},
+                    [this](Settings&) { return apply_oom_score(); });
+  config_.on_change({"proc-title-template", "port", "bind", "tls-port"},
+                    [this](Settings&) -> Result<> {
+                      show_title();
+                      return {};
+                    });
+}
+
+void Server::add_aof_hooks() {
+  config_.on_change({"appendonly"}, [this](Settings& settings) -> Result<> {
+    if (!settings.persistence.append_only) {
+      aof_.disable();
+    } else if (const Result<> enabled = aof_.enable(); !enabled) {
+      logger_.warning("{}", enabled.error().text());
+      return fail("Unable to turn on AOF. Check server logs.");
+    }
+    return {};
+  });
+  config_.on_change({"appendfsync", "aof-timestamp-enabled", "aof-disable-auto-gc"},
+                    [this](Settings&) -> Result<> {
+                      aof_.on_settings();
+                      return {};
+                    });
+}
+
+void Server::check_memory_limit() {
+  const std::int64_t limit = settings().memory.max_bytes;
+  if (limit > 0 && limit < 1024 * 1024)
+    logger_.warning(
+        "WARNING: You specified a maxmemory value that is less than 1MB (current value is {} "
+        "bytes). Are you sure this is what you really want?",
+        limit);
+}
+
+void Server::add_settings_hooks() {
+  add_tls_hooks();  // before what listens with TLS
+  add_network_hooks();
+  add_file_hooks();
+  add_aof_hooks();  // in the directory where the node is by then
+  add_process_hooks();
+  config_.on_change({}, [this](Settings&) -> Result<> {
+    apply_limits();
+    return {};
+  });
+  config_.on_change({"maxmemory"}, [this](Settings&) -> Result<> {
+    eviction_.on_new_limit();
+    return {};
+  });
+  config_.on_change({}, [this](Settings&) -> Result<> {
+    if (cluster_driver_ != nullptr) cluster_driver_->on_settings();
+    return {};
+  });
+  config_.on_change({"save", "stop-writes-on-bgsave-error"}, [this](Settings&) -> Result<> {
+    snapshots_->refresh_policy();
+    replication_->on_settings();  // whether a file is wanted that no replica waits for
+    return {};
+  });
+  config_.on_change({"bind-source-addr",
+                     "tls-port",
+                     "tls-replication",
+                     "masteruser",
+                     "masterauth",
+                     "repl-timeout",
+                     "repl-ping-replica-period",
+                     "repl-backlog-size",
+                     "repl-backlog-ttl",
+                     "repl-disable-tcp-nodelay",
+                     "repl-diskless-sync",
+                     "repl-diskless-sync-delay",
+                     "repl-diskless-sync-max-replicas",
+                     "repl-diskless-load",
+                     "replica-priority",
+                     "replica-announced",
+                     "replica-announce-ip",
+                     "replica-announce-port",
+                     "replica-ignore-disk-write-errors",
+                     "replica-lazy-flush",
+                     "replica-max-lag",
+                     "min-replicas-to-write",
+                     "min-replicas-max-lag",
+                     "primary-lease",
+                     "propagation-error-behavior"},
+                    [this](Settings& wanted) -> Result<> {
+                      if (cluster_driver_ != nullptr) TRY_DO(ClusterDriver::check(wanted));
+                      replication_->on_settings();
+                      return {};
+                    });
+  config_.on_change({"repl-voters"}, [this](Settings& wanted) -> Result<> {
+    return replication_->quorum().change_voters(wanted.replication.voters);
+  });
+  config_.on_change({"active-peer", "active-home"}, [this](Settings&) -> Result<> {
+    main_worker().dispatcher().post([this] { active_site_.on_settings(); });
+    return {};
+  });
+  // Last: no other hook can fail behind it, and the old passwords need not come back.
+  config_.on_change({"requirepass"}, [this](Settings&) -> Result<> {
+    follow_password(*this);
+    return {};
+  });
+}
+
+}  // namespace banyan::server

@@ -1,0 +1,248 @@
+// Voter: one node's part in a group whose writes are *certain* when a majority of its voters has
+// them (repl-ack-mode quorum). It decides which voter may lead, and which writes are certain.
+//
+//   following  takes the writes of a leader, or waits for one
+//   asking     has been told to lead, and asks the other voters for their promise
+//   fetching   has a majority, and takes from another voter what that one has more
+//   leading    serves clients; a write is answered when it is certain
+//
+// Vocabulary   An *epoch* has at most one leader. A voter that *promises* an epoch to a candidate
+//              takes nothing more from leaders of earlier epochs. The *rank* of a voter says how
+//              far its data go. The first record of an epoch is its *marker*. A voter that may have
+//              lost data it had confirmed (it restarted) is not *sure*, until it has again what
+//              the leader had after the restart.
+// Invariants   What was certain once is in the data of every later leader: any two majorities share
+//              a voter, and the leader of an epoch begins with the highest rank of a majority.
+//              Nothing becomes certain before the marker of its leader's epoch is.
+//              Confirmations count from voters that have promised the epoch: one that loses its
+//              data must not become sure again with those of an earlier leader.
+//              The lists of two voters differ by one voter at most: then their majorities share a
+//              voter, too.
+//              Without a majority of sure voters, a leader needs the promises of all that can vote,
+//              and of a majority: then no data can be more complete.
+// Threads      None.
+// Failure      Lost messages are repeated by tick(). A voter that cannot store its promise does not
+//              give it: Persist is a barrier.
+//
+// The driver   carries out the actions in order, and what follows Persist when the disk has it. It
+//              follows only primaries whose epoch is at least epoch_min(). After Fetch it takes no
+//              snapshot with less than that voter told of: it may have restarted since.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "base/log_line.h"
+#include "base/time.h"
+#include "protocols/quorum/epoch.h"
+
+namespace banyan::quorum_mode {
+
+using quorum::Epoch;
+
+// Of two voters, the one with the higher rank has everything certain that the other has.
+struct Rank {
+  Epoch epoch{};  // in which the last byte was written
+  std::int64_t offset = 0;
+  friend auto operator<=>(const Rank&, const Rank&) = default;
+};
+
+struct Promise {
+  Epoch epoch{};
+  std::string candidate{};  // its address
+  friend bool operator==(const Promise&, const Promise&) = default;
+};
+
+// What the core must know of the node's data when it is called.
+struct Data {
+  Rank rank{};
+  Epoch leader{};          // of the primary whose stream arrives now; 0: none, or it has no epochs
+  bool is_linked = false;  // to the primary that it follows, and has all of its data
+  bool is_receiving = false;  // from that primary, perhaps a snapshot
+};
+
+// ---- Events.
+struct LeadOrdered {};    // REPLICAOF NO ONE, or an election of the cluster
+struct LeadWanted {};     // started as a primary: leads if no other node does
+struct FollowOrdered {};  // REPLICAOF
+struct PromiseAsked {
+  std::uint64_t token = 0;  // for the answer
+  Promise wanted;
+};
+// Another voter says that it leads.
+struct LeaderHeard {
+  std::uint64_t token = 0;
+  Promise leader;
+  std::int64_t end = 0;  // of its log when it said so
+};
+struct StateAsked {
+  std::uint64_t token = 0;
+};
+// The answer of another voter to any of these questions.
+struct Answer {
+  Promise promised;
+  Rank rank{};
+  bool is_sure = false;
+  bool has_leader = false;
+  std::vector<std::string> voters{};  // as that node knows them
+  friend bool operator==(const Answer&, const Answer&) = default;
+};
+struct Answered {
+  std::string voter;
+  Answer answer;
+};
+// The server at this address does not know the questions (Redis). Its confirmations do not count,
+// so it has no more to give than a voter that has lost all data.
+struct CannotVote {
+  std::string voter;
+};
+struct MarkerWritten {  // after Lead
+  std::int64_t end = 0;
+};
+struct Confirmed {  // a voter has our log so far
+  std::string voter;
+  std::int64_t offset = 0;
+};
+struct DataChanged {};  // of a voter that follows or fetches
+using Event = std::variant<LeadOrdered, LeadWanted, FollowOrdered, PromiseAsked, LeaderHeard,
+                           StateAsked, Answered, CannotVote, MarkerWritten, Confirmed, DataChanged>;
+
+// ---- Actions.
+struct Persist {
+  Promise promise;
+};
+struct LeaveLeader {
+};  // take nothing more from the primary we follow; if we lead, serve no clients
+struct Reply {
+  std::uint64_t token = 0;
+  Answer answer;
+};
+struct AskPromise {
+  std::vector<std::string> voters;
+  Promise wanted;
+};
+struct AskState {
+  std::vector<std::string> voters;
+};
+struct Announce {  // that we lead
+  std::vector<std::string> voters;
+  Promise leader;
+};
+struct Fetch {  // follow this voter until its data are ours
+  std::string voter;
+};
+struct Lead {  // begin a new history with this epoch, write its marker, serve clients
+  Epoch epoch{};
+};
+struct Follow {
+  std::string leader;
+};
+using Action = std::variant<LogLine, Persist, LeaveLeader, Reply, AskPromise, AskState, Announce,
+                            Fetch, Lead, Follow>;
+using Actions = std::vector<Action>;
+
+class Voter {
+ public:
+  enum class State : std::uint8_t { following, asking, fetching, leading };
+  static constexpr Duration kRepeat = 200ms;    // of questions without an answer
+  static constexpr Duration kAnnounce = 1s;     // of a leader; others ask as often how all are
+  static constexpr Duration kSilence = 2500ms;  // voters confirm each second, or at once
+  static constexpr Duration kFetchPatience = 3s;
+  // A voter that gave up for another candidate asks again if that one does not lead by then.
+  static constexpr Duration kTurn = 2s;
+
+  // `stored`: the last promise on the disk. `is_sure`: all that this node ever confirmed is there.
+  Voter(Promise stored, bool is_sure) : promise_(std::move(stored)), is_sure_(is_sure) {}
+
+  // `self` is one of `voters`, or empty: then this node has no vote and cannot lead.
+  void set_voters(std::string self, std::vector<std::string> voters);
+  // Why the voters may not be changed to these now; empty: they may.
+  std::string objection_to(const std::vector<std::string>& voters, Instant now) const;
+
+  void on(const Event& event, const Data& data, Instant now, Actions& out);
+  void tick(const Data& data, Instant now, Actions& out);
+
+  State state() const { return state_; }
+  const Promise& promise() const { return promise_; }
+  bool is_sure() const { return is_sure_; }
+  const std::string& self() const { return self_; }
+  const std::vector<std::string>& voters() const { return voters_; }
+  // What this node may follow.
+  Epoch epoch_min(const Data& data) const {
+    return state_ == State::fetching ? wanted_.epoch : std::max(promise_.epoch, data.rank.epoch);
+  }
+  // Of a snapshot of that epoch; 0 unless it fetches.
+  std::int64_t offset_min() const { return state_ == State::fetching ? wanted_.offset : 0; }
+  // Up to this offset, the writes of the present leader, this node, are certain.
+  std::int64_t certain() const { return certain_; }
+  // While leading: a majority confirms, and has confirmed all that is older than `patience`. A new
+  // leader has that much time until the others have found it.
+  bool has_majority(const Data& data, Duration patience, Instant now) const;
+  // For operators: since when a voter has been silent.
+  struct Peer {
+    std::optional<Answer> answer{};
+    Instant answered_at{}, confirmed_at{};
+    std::int64_t confirmed = 0;
+  };
+  const std::map<std::string, Peer>& peers() const { return peers_; }
+
+ private:
+  friend struct VoterMemory;  // of the model, which compares states
+  void handle(const LeadOrdered& event, const Data& data, Instant now, Actions& out);
+  void handle(const LeadWanted& event, const Data& data, Instant now, Actions& out);
+  void handle(const FollowOrdered& event, const Data& data, Instant now, Actions& out);
+  void handle(const PromiseAsked& event, const Data& data, Instant now, Actions& out);
+  void handle(const LeaderHeard& event, const Data& data, Instant now, Actions& out);
+  void handle(const StateAsked& event, const Data& data, Instant now, Actions& out);
+  void handle(const Answered& event, const Data& data, Instant now, Actions& out);
+  void handle(const CannotVote& event, const Data& data, Instant now, Actions& out);
+  void handle(const MarkerWritten& event, const Data& data, Instant now, Actions& out);
+  void handle(const Confirmed& event, const Data& data, Instant now, Actions& out);
+  void handle(const DataChanged& event, const Data& data, Instant now, Actions& out);
+
+  std::size_t majority() const { return voters_.size() / 2 + 1; }
+  std::vector<std::string> others() const;
+  void give_up(Actions& out);
+  void yield_turn(Instant now, Actions& out);
+  bool is_split() const;
+  Duration split_patience() const;
+  bool follows_us(const Answer& answer) const;
+  bool may_start(Instant now) const;
+  void ask(const Data& data, Instant now, Actions& out);
+  void decide(const Data& data, Instant now, Actions& out);
+  void lead(Instant now, Actions& out);
+  void be_sure_if_complete(const Data& data);
+  bool has_promised(const Peer& peer) const;
+  void find_certain(const Data& data, Instant now);
+  Answer answer(const Data& data) const;
+
+  std::string self_;
+  std::vector<std::string> voters_;
+  State state_ = State::following;
+  Promise promise_;
+  bool is_sure_;
+  bool wants_to_lead_ = false;
+  Epoch seen_{};                         // the highest that any voter has promised
+  std::map<std::string, Answer> votes_;  // while asking
+  std::set<std::string> cannot_vote_;    // while asking
+  Rank wanted_{};                        // while fetching,
+  std::string source_;                   // from this voter
+  Instant asked_at_{}, linked_at_{}, led_at_{};
+  // While not sure: what the leader had after our restart.
+  std::optional<Rank> complete_from_{};
+  // While leading.
+  std::optional<std::int64_t> marker_end_{};
+  std::int64_t certain_ = 0;
+  Instant certain_at_{};  // when it moved, or nothing was left to confirm
+  Instant announced_at_{};
+  std::map<std::string, Peer> peers_;
+};
+
+const char* to_string(Voter::State state);
+
+}  // namespace banyan::quorum_mode

@@ -1,0 +1,55 @@
+// What a proxy is told to do: its pools, and what holds for all of them. Whatever file or command
+// line it comes from ends here.
+//
+// Vocabulary   A *pool* is an address for clients with the servers behind it.
+// Threads      Immutable once made; shared by all workers.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "client/router.h"
+#include "proxy_settings/operation.h"
+
+namespace banyan::proxy {
+
+// Where reads go, in the words of users.
+Result<client::ReadFrom> parse_reads(Bytes way);
+
+// How old the data of a replica may be, unless the operator says otherwise.
+inline constexpr Duration kDefaultLagMax = 1s;
+
+struct HotLimits {
+  std::size_t keys = 0, bytes = 0;  // 0: nothing is kept
+};
+
+struct Pool {
+  std::string name;
+  Address listen = {};
+  std::optional<Address> tls_listen = {};  // for encrypted connections, beside it
+  unsigned unix_permissions = 0;           // of a Unix socket; 0: the process's umask decides
+  int backlog = 512;
+  bool keeps_alive = false;  // TCP keepalive towards clients
+
+  client::Deployment servers = {};
+  // Of a ring, beside servers.origins: the names that keys are spread by. And how they are:
+  // "ketama:fnv1a_64", "modula:murmur:{}" with a tag. servers.placement follows from both.
+  topology::Members members = {};
+  std::string scheme = {};
+  Duration timeout = 0us;       // of a request; 0: none
+  std::string password = {};    // that clients have to give; empty: none
+  bool connects_early = false;  // before the first request
+  client::ReadFrom reads = client::ReadFrom::primary;
+  std::vector<std::string> readers = {};  // the users that `reads` is for; empty: all
+  bool reads_own_writes = false;          // also from replicas; needs servers.lag_max
+  HotLimits hot = {};                     // of values that the proxy answers itself
+};
+
+struct Settings {
+  std::vector<Pool> pools;
+  unsigned workers = 1;
+  std::vector<std::string> warnings = {};  // for the log: what may surprise
+  Operation operation = {};
+};
+
+}  // namespace banyan::proxy

@@ -1,0 +1,1 @@
+"""Active sites: several primaries that all take writes."""

@@ -1,0 +1,105 @@
+"""Active sites that have replicas, Sentinels or shards."""
+from lib.cluster import ClusterClient, make_cluster, my_id
+from lib.nodes import Node, Nodes, server_path
+from lib.resp import ReplyError
+from lib.sites import Sites, is_at_rest
+from lib.wait import wait_until
+from sentinel.sentinel_test import SWITCH, port_told_by, sentinel, wait_known
+
+
+def name_peer(nodes: list[Node], name: str, other: Node) -> None:
+    for node in nodes:
+        node.call("CONFIG", "SET", "active-peer", f"{name} 127.0.0.1 {other.port}")
+
+
+def test_a_failover_by_sentinel_keeps_what_either_site_had(nodes: Nodes):
+    primary, replica = (nodes.banyan(active_site="ams", repl_diskless_sync_delay=0) for _ in "ab")
+    fra = nodes.banyan(active_site="fra")
+    door = nodes.cutter(primary)
+    replica.follow(primary)
+    name_peer([primary, replica], "fra", fra)
+    name_peer([fra], "ams", primary)
+    sentinels = [sentinel(nodes, server_path(), primary) for _ in range(2)]
+    wait_known(sentinels, 1)
+    with primary.client() as client:
+        client.call("INCR", "count")
+        assert client.call("WAIT", 1, 30_000) == 1
+        replica.follow(door)
+        door.stall()
+        client.call("INCRBY", "count", 10)  # only the other site gets this
+        assert client.call("WAITSITES", 1, 30_000) == 1
+    primary.kill()
+    fra.call("INCRBY", "count", 100)
+    wait_until(lambda: port_told_by(sentinels[0]) == replica.port, "the replica leads", SWITCH)
+    replica.call("INCRBY", "count", 1000)
+    for node in (replica, fra):
+        wait_until(lambda: node.call("GET", "count") == b"1111", "all are counted", 30)
+
+
+def test_a_stock_redis_follows_a_site(nodes: Nodes):
+    redis = nodes.redis(enable_debug_command="yes")
+    sites = Sites(nodes, repl_diskless_sync_delay=0)
+    ams, fra = sites.nodes
+    ams.call("RPUSH", "l", "a", "b", "c")
+    ams.call("XADD", "x", "0-1", "f", 0)
+    redis.follow(ams)
+    sites.wait_equal()
+    sites.cut()
+    for node, n in ((fra, 1), (ams, 2), (fra, 3), (ams, 4)):
+        for words in (("INCRBYFLOAT", "n", n), ("RPUSH", "l", n), ("LPOP", "l"), ("APPEND", "s", n),
+                      ("XADD", "x", f"{n}-*", "f", n), ("SADD", "m", n), ("SUNIONSTORE", "u", "m"),
+                      ("ZADD", "z", "GT", n, "m"), ("PFADD", "h", n)):
+            node.call(*words)
+    sites.mend()
+    sites.wait_equal()
+    nodes.wait_in_step(ams, redis)
+    assert redis.call("DEBUG", "DIGEST") == ams.call("DEBUG", "DIGEST")
+    assert [entry[0] for entry in redis.call("XRANGE", "x", "-", "+")] == [
+        b"0-1", b"1-1", b"2-0", b"3-1", b"4-0"]
+    ams.call("XTRIM", "x", "MINID", 2)
+    nodes.wait_in_step(ams, redis)
+    assert redis.call("XLEN", "x") == 3 and "CRITICAL" not in redis.log()
+    for node in (ams, redis):  # what both have stored of the stream can be read
+        assert fra.call("RESTORE", "copy", 0, node.call("DUMP", "x"), "REPLACE") == "OK"
+
+
+def test_clusters_of_different_sizes_agree_while_slots_move_and_a_shard_fails_over(nodes: Nodes):
+    ams, replicas = make_cluster(nodes, 3, 1, active_site="ams", active_peer=["fra", "-", "0"])
+    fra, _ = make_cluster(nodes, 2, 0, active_site="fra", active_peer=["ams", "-", "0"],
+                          cluster_node_timeout=15000)
+    clients = [ClusterClient(ams[1]), ClusterClient(fra[0])]
+    keys = [f"key:{number}" for number in range(60)]
+
+    def count() -> None:
+        for client in clients:
+            for key in keys:
+                wait_until(lambda: has_counted(client, key), "the cluster takes the write", 30)
+
+    def has_counted(client: ClusterClient, key: str) -> bool:
+        try:
+            return client.call("INCR", key) > 0
+        except (OSError, ReplyError):
+            client.owners.clear()
+            return False
+
+    def move(source: Node, target: Node, first: int, last: int) -> None:
+        source.call("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", first, last, "NODE", my_id(target))
+        wait_until(lambda: b"success" in source.call("CLUSTER", "GETSLOTMIGRATIONS")[0],
+                   "the slots have moved", 60)
+
+    count()
+    move(ams[1], ams[2], 6000, 9000)  # with writes that the other site lacks
+    name_peer(ams + replicas, "fra", fra[1])
+    name_peer(fra, "ams", ams[2])
+    count()
+    move(fra[0], fra[1], 0, 7000)
+    count()
+    nodes.wait_in_step(ams[0], replicas[0])
+    ams[0].kill()
+    count()
+    for client in clients:
+        wait_until(lambda: all(client.call("GET", key) == b"8" for key in keys), "all count", 60)
+    for node in ams[1:] + replicas + fra:
+        wait_until(lambda: is_at_rest(node), "nothing is kept", 30)
+        assert "+peer-exchange" not in node.log()
+    assert "MIGRATESLOTS" in fra[0].error_of("CLUSTER", "SETSLOT", 8000, "MIGRATING", my_id(fra[1]))

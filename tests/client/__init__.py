@@ -1,0 +1,1 @@
+"""The client library, and the promises that it shares with the proxy."""

@@ -1,0 +1,1 @@
+"""Cluster mode: gossip, failover and the movement of slots."""

@@ -1,0 +1,1 @@
+"""banyan-dashboard, and the sharded groups that it manages."""

@@ -1,0 +1,1 @@
+"""Commands and data types on whole servers."""

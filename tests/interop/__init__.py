@@ -1,0 +1,1 @@
+"""Banyan beside the servers, clients and applications of others."""

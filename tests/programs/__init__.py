@@ -1,0 +1,1 @@
+"""The smaller programs: banyan, banyan-check, ./dev and the test library."""

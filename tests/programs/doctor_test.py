@@ -1,0 +1,106 @@
+"""`banyan` and `banyan doctor`: what people type first, and when something is wrong."""
+import os
+import subprocess
+
+from lib.nodes import Nodes, server_path
+from lib.switches import start_sentinel
+from lib.wait import wait_until
+from quorum.quorum_test import Group
+
+
+def banyan(*words, status: int | None = 0, **more: str) -> str:
+    """Runs the command, and returns what it printed."""
+    done = subprocess.run([server_path().with_name("banyan"), *map(str, words)], text=True,
+                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=50,
+                          env=os.environ | more)
+    assert status in (None, done.returncode), f"status {done.returncode}: {done.stdout}"
+    return done.stdout
+
+
+def test_the_front_door_finds_the_programs_beside_it(nodes: Nodes):
+    said = banyan()
+    assert "doctor" in said and "  server " in said and "  check " in said
+    assert "v=" in banyan("server", "--version")
+    assert "Usage" in banyan("check", status=1)
+    assert "there is no command 'serve'" in banyan("serve", status=2)
+    assert "no command '../bin/x'" in banyan("../bin/x", status=2)
+    joined = nodes.folder / "banyan-later"
+    joined.write_text("#!/bin/sh\necho later \"$@\"\n")
+    joined.chmod(0o755)
+    copy = nodes.folder / "banyan"
+    copy.write_bytes(server_path().with_name("banyan").read_bytes())
+    copy.chmod(0o755)
+    done = subprocess.run([copy, "later", "a b"], capture_output=True, text=True)
+    assert done.stdout == "later a b\n"
+    done = subprocess.run([copy, "check", "rdb"], capture_output=True, text=True)
+    assert done.returncode == 2, done
+    assert f"banyan-check is not installed: there is none in {copy.parent}\n" in done.stderr, done
+
+
+def test_doctor_names_what_is_wrong_and_the_line_that_mends_it(nodes: Nodes):
+    primary = nodes.banyan(protected_mode="no", bind="*", maxmemory="900gb", appendonly="yes")
+    replica = nodes.banyan()
+    replica.follow(primary)
+    wait_until(lambda: primary.info("replication")["connected_slaves"] == "1", "a replica")
+    said = banyan("doctor", primary.port, status=1)
+    mend = f"redis-cli -p {primary.port} CONFIG SET"
+    assert f"{mend} requirepass ..." in said, said
+    assert f"{mend} maxmemory " in said, said
+    assert "All replicas run on the machine of their primary" in said, said
+    primary.call("CONFIG", "SET", "requirepass", "secret", "maxmemory", "1gb")
+    assert "REDISCLI_AUTH=..." in banyan("doctor", primary.port, status=1)
+    said = banyan("doctor", primary.port, status=1, REDISCLI_AUTH="secret")
+    assert "requirepass" not in said and "maxmemory" not in said, said
+    primary.stop()
+    wait_until(lambda: replica.info("replication")["master_link_status"] == "down", "the link ends")
+    said = banyan("doctor", replica.port, primary.address, status=1)
+    assert "This replica has no connection to its primary" in said, said
+    assert f"No answer from {primary.address}" in said, said
+
+
+def test_doctor_reads_the_file_of_a_server(nodes: Nodes):
+    node = nodes.banyan()
+    node.stop()
+    file = nodes.folder / "banyan.conf"
+    file.write_text(f"port {node.port}\nrequirepass 'a b'\ndir {node.folder}\nmaxclients 20\n")
+    assert f"banyan server {file}" in banyan("doctor", file, status=1)
+    node.config, node.settings = file, {}
+    node.start()
+    said = banyan("doctor", file, status=None)
+    assert "primary with 0 replicas" in said, said
+    file.write_text("port many\n")
+    said = banyan("doctor", file, node.port, status=2, REDISCLI_AUTH="a b")
+    assert "port many" in said and "primary with 0 replicas" in said, said
+    assert "is no address" in banyan("doctor", "here", status=2)
+
+
+def test_doctor_tells_that_a_quorum_cannot_be_reached(nodes: Nodes):
+    primary = nodes.banyan()
+    sentinel = start_sentinel(nodes, primary)
+    said = banyan("doctor", sentinel.port, status=1)
+    assert "2 Sentinels must agree before g is replaced, but there are only 1" in said, said
+    assert f"sentinel monitor g 127.0.0.1 {primary.port} 2" in said, said
+    assert "g has no replica that could take its place" in said, said
+
+
+def test_doctor_tells_what_voters_lack(nodes: Nodes):
+    group = Group(nodes, appendonly="yes", appendfsync="always")
+    leader = group.wait_leader()
+    last = group.nodes[2]
+    wait_until(lambda: all(node.info("replication")["quorum_complete"] == "1"
+                           for node in group.nodes), "all voters are complete", 20)
+    said = banyan("doctor", "127.0.0.1", leader.port, status=None)
+    assert "voter" not in said, said
+    last.call("CONFIG", "SET", "appendfsync", "everysec")
+    said = banyan("doctor", leader.port, status=1)
+    assert (f"redis-cli -h 127.0.0.1 -p {last.port} CONFIG SET appendonly yes appendfsync always"
+            in said), said
+    last.stop()
+    last.settings["repl-voters"] = [node.address for node in group.nodes[1:]]
+    last.start()
+    said = banyan("doctor", leader.port, status=1)
+    assert f"that of {last.address} lacks {leader.address}." in said, said
+    last.kill()
+    said = banyan("doctor", leader.port, status=1)
+    assert "2 of 3 voters answer, and 2 must: when one more fails, writes are" in said, said
+    assert f"systemctl restart banyan     # on the machine of {last.address}" in said, said

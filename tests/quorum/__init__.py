@@ -1,0 +1,1 @@
+"""Quorum mode: writes that a majority of voters confirms."""

@@ -1,0 +1,1 @@
+"""Primaries and their replicas."""

@@ -1,0 +1,1 @@
+"""One server: its settings, clients, users, limits and threads."""
