@@ -1,48 +1,45 @@
-# Several files of a folder are compiled as one, so that what they include is read once and not ten times.
+# The files of a folder are compiled as one unit, a batch. Reading our headers and instantiating their templates takes the
+# compiler up to ten seconds, and a batch pays that once instead of once for each file.
 #
-# So a file shares its own names with its neighbours: "redefinition of ..." says that two of them give one name to
-# different things. The names below are the exception, since every table has them: each file gets its own. A file that
-# opens a namespace other than `commands` (using namespace), or has a State or Scenario, is the last of its batch, or compiled alone.
+# A file therefore shares its internal names with its neighbours: "redefinition of ..." means that two of them give one
+# name to different things. The names below are the exception, since many files have them: each file gets its own.
+#
+# A file that opens a namespace (`using namespace`) or defines an alias `State` changes the meaning of what follows it. Such
+# a file is compiled only with files that open the same, and after all others.
 option(BANYAN_BATCHES "Compile several files as one" ON)
-set(own_names kTable kSubcommands kFlags kAdmin kGrow kRead kReads kReadsAndUpdates In Model)
-set(bytes_per_batch 100000)  # the largest takes 15 s alone; each costs up to 4 s for what all of them include
+set(own_names kTable kSubcommands kFlags kAdmin kGrow kRead kReads kReadsAndUpdates In Model Scenario)
 
-# banyan_batches(RESULT files...): what is to be compiled in the place of these files, in batches of about one size.
+# banyan_batches(RESULT files...): the units to compile in the place of these files.
 function(banyan_batches result)
   if(NOT BANYAN_BATCHES)
     set(${result} ${ARGN} PARENT_SCOPE)
     return()
   endif()
-  set(openers)
-  set(together)
-  set(total 0)
+  set(plain)
+  set(kinds)
   foreach(file ${ARGN})
-    file(STRINGS ${file} opened REGEX "^(using namespace|using State =|class Scenario)")
+    file(STRINGS ${file} opened REGEX "^(using namespace|using State =)")
     list(FILTER opened EXCLUDE REGEX "(commands|literals);$")
     if(opened)
-      list(APPEND openers ${file})
+      string(MAKE_C_IDENTIFIER "${opened}" kind)
+      list(APPEND kinds ${kind})
+      list(APPEND files_${kind} ${file})
     else()
-      list(APPEND together ${file})
+      list(APPEND plain ${file})
     endif()
-    file(SIZE ${file} size)
-    math(EXPR total "${total} + ${size}")
   endforeach()
-  math(EXPR share "${total} / (${total} / ${bytes_per_batch} + 1)")
+  list(REMOVE_DUPLICATES kinds)
+  list(POP_FRONT kinds first)
+  list(APPEND plain ${files_${first}})
   set(compiled)
-  while(together)
-    set(batch)
-    set(filled 0)
-    while(together AND filled LESS share)
-      list(POP_FRONT together file)
-      list(APPEND batch ${file})
-      file(SIZE ${file} size)
-      math(EXPR filled "${filled} + ${size}")
-    endwhile()
-    list(POP_FRONT openers opener)
-    banyan_write_batch(written ${batch} ${opener})
+  if(plain)
+    banyan_write_batch(compiled ${plain})
+  endif()
+  foreach(kind ${kinds})
+    banyan_write_batch(written ${files_${kind}})
     list(APPEND compiled ${written})
-  endwhile()
-  set(${result} ${compiled} ${openers} PARENT_SCOPE)
+  endforeach()
+  set(${result} ${compiled} PARENT_SCOPE)
 endfunction()
 
 # Paths count from the source folder: another clone writes the same batch, and ccache knows it.

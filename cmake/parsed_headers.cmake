@@ -1,11 +1,11 @@
-# Headers of others that most of our files include: parsed once per build, not once per file. None of ours belongs
-# here, for its change would rebuild everything. A file includes what it uses all the same: the builds of clang do
-# without this.
+# Headers of others that most of our files include are parsed once for each build, not once for each unit. None of ours
+# belongs here, because a change to it would rebuild everything. A file still includes what it uses: the presets `lint` and
+# `fuzz` do without parsed headers.
 
-# banyan_parse_headers(name headers...), then target_precompile_headers(some_target REUSE_FROM name)
+# banyan_parse_headers(name headers...)
 function(banyan_parse_headers name)
   file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/${name}.cc CONTENT "")
-  add_library(${name} OBJECT ${CMAKE_BINARY_DIR}/${name}.cc)
+  add_library(${name} OBJECT EXCLUDE_FROM_ALL ${CMAKE_BINARY_DIR}/${name}.cc)
   target_link_libraries(${name} PRIVATE fmt::fmt Threads::Threads)
   target_precompile_headers(${name} PRIVATE ${ARGN})
   if(CCACHE AND NOT CMAKE_DISABLE_PRECOMPILE_HEADERS)
@@ -20,14 +20,19 @@ function(banyan_tell_ccache name)
   list(TRANSFORM lines PREPEND "#include ")
   list(JOIN lines "\n" text)
   file(WRITE ${CMAKE_BINARY_DIR}/${name}.h "${text}\n")
-  execute_process(COMMAND ${CMAKE_CXX_COMPILER} -std=c++23 -E -P ${CMAKE_BINARY_DIR}/${name}.h
-    OUTPUT_VARIABLE said COMMAND_ERROR_IS_FATAL ANY)
+  execute_process(COMMAND ${CMAKE_CXX_COMPILER} ${CMAKE_CXX23_STANDARD_COMPILE_OPTION} -x c++ -E -P
+    ${CMAKE_BINARY_DIR}/${name}.h OUTPUT_VARIABLE said COMMAND_ERROR_IS_FATAL ANY)
   string(SHA256 sum "${said}")
-  file(WRITE ${CMAKE_BINARY_DIR}/CMakeFiles/${name}.dir/cmake_pch.hxx.gch.sum ${sum})
+  if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+    file(WRITE ${CMAKE_BINARY_DIR}/CMakeFiles/${name}.dir/cmake_pch.hxx.gch.sum ${sum})
+  else()  # clang's file names the clone in which it was made, so it must not come from the cache
+    file(WRITE ${CMAKE_BINARY_DIR}/CMakeFiles/${name}.dir/cmake_pch.hxx.pch.sum ${sum})
+    set_target_properties(${name} PROPERTIES CXX_COMPILER_LAUNCHER "")
+  endif()
 endfunction()
 
-# Test code runs once for each time it is compiled: optimising it all the way takes longer than it saves. (What is
-# parsed once must be parsed with the same options.) The release preset builds no tests unless asked to by name.
+# Test code runs once for each time it is compiled: optimising it all the way takes longer than it saves. The release preset
+# builds no tests unless asked to by name.
 function(banyan_test_options name)
   target_compile_options(${name} PRIVATE $<IF:$<CONFIG:Release>,-O1,-O0>)
   if(CMAKE_BUILD_TYPE STREQUAL "Release")
@@ -35,12 +40,27 @@ function(banyan_test_options name)
   endif()
 endfunction()
 
-if(NOT CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+# banyan_use_headers(target): the target uses the parsed headers, and like them is compiled without exceptions.
+function(banyan_use_headers name)
+  target_compile_options(${name} PRIVATE -fno-exceptions)
+  target_precompile_headers(${name} REUSE_FROM banyan_headers)
+endfunction()
+
+# banyan_use_test_headers(target): the same for a program of tests. Tests have exceptions, as GoogleTest has.
+function(banyan_use_test_headers name)
+  banyan_test_options(${name})
+  target_precompile_headers(${name} REUSE_FROM banyan_test_headers)
+endfunction()
+
+if(BANYAN_FUZZ)
   set(CMAKE_DISABLE_PRECOMPILE_HEADERS ON)
 endif()
-set(common <algorithm> <array> <atomic> <bit> <chrono> <cmath> <cstdint> <cstring> <expected> <functional>
-  <limits> <map> <memory> <optional> <set> <span> <string> <string_view> <utility> <variant> <vector> <fmt/core.h>)
+set(common <algorithm> <array> <atomic> <bit> <chrono> <cmath> <cstdint> <cstring> <deque> <expected> <functional>
+  <limits> <list> <map> <memory> <mutex> <optional> <set> <span> <string> <string_view> <unordered_map> <utility> <variant>
+  <vector> <fmt/core.h>)
 banyan_parse_headers(banyan_headers ${common})
+target_compile_options(banyan_headers PRIVATE -fno-exceptions)
+banyan_parse_headers(banyan_unwinding_headers ${common})
 if(BANYAN_TESTS)
   banyan_parse_headers(banyan_test_headers ${common} <gtest/gtest.h>)
   target_link_libraries(banyan_test_headers PRIVATE GTest::gtest)

@@ -5,18 +5,18 @@
 
 namespace banyan::node {
 
-using State = replication::Leadership::State;
+using LeaseState = replication::Leadership::State;
 
 namespace {
 
-dispatch::Standing standing_of(State state) {
+dispatch::Standing standing_of(LeaseState state) {
   switch (state) {
-    case State::off:
-    case State::leading:
+    case LeaseState::off:
+    case LeaseState::leading:
       return dispatch::Standing::leads;
-    case State::asking:
+    case LeaseState::asking:
       return dispatch::Standing::asks;
-    case State::behind:
+    case LeaseState::behind:
       return dispatch::Standing::behind;
   }
   return dispatch::Standing::leads;

@@ -8,7 +8,7 @@ namespace banyan::node {
 
 using cluster::Slot;
 using cluster::SlotSet;
-using State = cluster::SlotMigration::State;
+using MigrationState = cluster::SlotMigration::State;
 
 namespace {
 
@@ -56,7 +56,7 @@ Result<> MigrationTarget::begin(std::uint64_t client, cluster::SlotMigration mig
                     "they are not needed, delete them there by CLUSTER FLUSHSLOT {}",
                     full, full));
   if (is_left) return fail(Errc::custom, "TRYAGAIN The slots are still being emptied");
-  migration.state = State::copying;
+  migration.state = MigrationState::copying;
   incoming_.emplace(client, Incoming{std::move(migration)});
   member_.on_migrations();
   return {};
@@ -64,7 +64,7 @@ Result<> MigrationTarget::begin(std::uint64_t client, cluster::SlotMigration mig
 
 Result<> MigrationTarget::send_digest(std::uint64_t client, DeferredReply held) {
   TRY(Incoming * incoming, find(client));
-  incoming->migration.state = State::comparing;
+  incoming->migration.state = MigrationState::comparing;
   incoming->digest = std::make_unique<DigestWalk>(
       member_.node().main_worker(), abandoned_, member_.node().keyspace(),
       incoming->migration.slots, [held](Result<std::string> digest) {
@@ -83,7 +83,7 @@ Result<> MigrationTarget::take_site_state(std::uint64_t client, Bytes state) {
 
 Result<> MigrationTarget::expect(std::uint64_t client) {
   TRY(Incoming * incoming, find(client));
-  incoming->migration.state = State::handing_over;
+  incoming->migration.state = MigrationState::handing_over;
   return expect_grant(member_, incoming->migration.slots, incoming->migration.source);
 }
 
@@ -100,7 +100,7 @@ void MigrationTarget::end(std::uint64_t client) {
   cluster::SlotMigration& migration = ended.mapped().migration;
   if (member_.state().expected.slots == migration.slots) (void)expect_grant(member_, {}, {});
   const bool is_ours = member_.state().self().slots.has(migration.slots.ranges().front().first);
-  migration.state = is_ours ? State::success : State::failed;
+  migration.state = is_ours ? MigrationState::success : MigrationState::failed;
   if (!is_ours) {
     migration.message = "the source closed the connection";
     member_.delete_keys(migration.slots);

@@ -4,7 +4,7 @@ namespace banyan::node {
 
 using cluster::Slot;
 using cluster::SlotSet;
-using State = cluster::SlotMigration::State;
+using MigrationState = cluster::SlotMigration::State;
 
 SlotMigrations::SlotMigrations(Membership& member)
     : member_(member),
@@ -57,7 +57,7 @@ void SlotMigrations::end_first() {
   source_.reset();
   cluster::SlotMigration& migration = outgoing_.front();
   migration.updated = member_.now().wall;
-  if (migration.state == State::success)
+  if (migration.state == MigrationState::success)
     member_.node().logger().notice("{} slots are with {} now; writers waited for {} ms",
                                    migration.slots.count(), migration.target.text(),
                                    migration.pause / 1ms);
@@ -75,7 +75,7 @@ Result<> SlotMigrations::cancel() {
     source_->cancel();
   }
   while (outgoing_.size() > (source_ ? 1U : 0U)) {
-    outgoing_.back().state = State::cancelled;
+    outgoing_.back().state = MigrationState::cancelled;
     remember(outgoing_.back());
     outgoing_.pop_back();
   }

@@ -1,0 +1,26 @@
+# How much work the compiler spends on each folder. docs/decisions/0029-a-faster-build.md has the measurements.
+
+# Code in these folders does not run for ordinary requests, so the release build optimises it less (-O1).
+set(cold_folders config options http protocols/sentinel protocols/migration protocols/storage
+  node/admin node/sentinel node/migration proxy_settings
+  programs/server programs/proxy programs/dashboard programs/dashboard/core programs/dashboard/store
+  programs/banyan programs/banyan/doctor programs/banyan/takeover)
+
+# The build with ASan and UBSan is not optimised, except for these folders: their inner loops are where random tests spend
+# their time.
+set(inner_folders base data/encodings data/sketches data/store data/log resp)
+
+# Errors are values, so everything is compiled without exceptions, which spares the compiler a fifth of its time. These
+# folders are different: an error in Lua unwinds the stack through the C++ functions that a script has called, yaml-cpp
+# throws, and so does the public interface of the client library.
+set(unwinding_folders scripts scripts/libraries dispatch proxy_settings library)
+
+# banyan_optimise(folder units...): sets the level of optimisation of these units, which were made from the folder.
+function(banyan_optimise folder)
+  if(CMAKE_BUILD_TYPE STREQUAL "Release" AND folder IN_LIST cold_folders)
+    set_property(SOURCE ${ARGN} APPEND PROPERTY COMPILE_OPTIONS -O1)
+  elseif(BANYAN_SANITIZE MATCHES "address" AND folder IN_LIST inner_folders)
+    set_property(SOURCE ${ARGN} APPEND PROPERTY COMPILE_OPTIONS -O1)
+    set_property(SOURCE ${ARGN} PROPERTY SKIP_PRECOMPILE_HEADERS ON)  # clang refuses those of another level
+  endif()
+endfunction()
