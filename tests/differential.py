@@ -20,6 +20,7 @@ TESTS = Path(__file__).resolve().parent
 sys.path[:0] = [str(TESTS), str(TESTS.parent / "tools")]
 
 from devkit.common import Tally, failure, say
+from lib import own_network
 from lib.compare import agree, plain
 from lib.generate import Command, Generator, read_table, tokens_in, without_tokens
 from lib.nodes import Nodes, Skip
@@ -301,7 +302,8 @@ def run(nodes: Nodes, options: argparse.Namespace) -> Tally:
     except (OSError, ServerGone) as error:
         say(f"FAIL  {error}\n{nodes.logs()}")
         return failure("differential: a server is gone")
-    say(f"in {time.monotonic() - started:.1f} s")
+    tally.tests["differential"] = time.monotonic() - started
+    say(f"in {tally.tests['differential']:.1f} s")
     return tally
 
 
@@ -321,6 +323,7 @@ def main() -> int:
     if isinstance(options.families, str):
         options.families = options.families.split(",")
     options.settings = SETTINGS
+    own_network.enter()
     nodes = Nodes()
     try:
         tally = run(nodes, options)

@@ -15,8 +15,8 @@ from pathlib import Path
 TESTS = Path(__file__).resolve().parent
 sys.path[:0] = [str(TESTS), str(TESTS.parent / "tools")]
 
-from devkit.common import CPUS, Tally, failure, say
-from lib import through_proxy, transcript
+from devkit.common import CPUS, Stopwatch, Tally, failure, say, verdict
+from lib import own_network, through_proxy, transcript
 from lib.cluster import make_cluster
 from lib.nodes import Node, Nodes, redis_path, server_path
 from lib.proxy import proxy_path, start_proxy, url_of
@@ -178,7 +178,10 @@ class Run:
             session = Session(node.port)
             session.behind = behind
             for case in cases:
+                watch = Stopwatch()
                 outcome = self.run_case(case, session)
+                if not outcome.skipped:
+                    outcome.tests[f"{self.path.name}:{case.line + 1}"] = watch.seconds()
                 tally.add(outcome)
                 if not outcome.passed:
                     session.close()  # unread replies must not meet the next case
@@ -278,17 +281,16 @@ def untold_commands(options: argparse.Namespace) -> Tally:
         for case in transcript.parse(path):
             told |= {step.words[0].decode().lower() for step in case.steps if step.words}
     untold = sorted({name.decode().lower().split("|")[0] for name in listed} - told)
-    if not untold:
-        return Tally(passed=1)
-    say(f"FAIL  commands without a transcript: {' '.join(untold)}")
-    return failure("every command has a transcript")
+    if untold:
+        say(f"FAIL  commands without a transcript: {' '.join(untold)}")
+    return verdict("every command has a transcript", not untold)
 
 
 def untold_differences() -> Tally:
-    if not (untold := through_proxy.untold()):
-        return Tally(passed=1)
-    say(f"FAIL  {through_proxy.PAGE.name} lacks what differs through a proxy: {'; '.join(untold)}")
-    return failure("differences through a proxy are in the documents")
+    if untold := through_proxy.untold():
+        say(f"FAIL  {through_proxy.PAGE.name} lacks what differs through a proxy: "
+            + "; ".join(untold))
+    return verdict("differences through a proxy are in the documents", not untold)
 
 
 def all_targets(ours: str) -> list[Target]:
@@ -317,6 +319,7 @@ def main() -> int:
     arguments.add_argument("--jobs", type=int, default=max(4, CPUS))
     arguments.add_argument("--tally", type=Path, help="leave the counts in this file")
     options = arguments.parse_args()
+    own_network.enter()
     files = options.files or sorted((TESTS / "commands").glob("*.test"))
     prefix = options.rewrite or options.target or ""
     targets = [each for each in all_targets(options.server) if each.name.startswith(prefix)]
@@ -328,7 +331,8 @@ def main() -> int:
     with ThreadPoolExecutor(options.jobs) as pool:
         for tally in pool.map(Run.run, runs):
             total.add(tally)
-    if not options.files and not prefix and not options.filter and Path(options.server).exists():
+    is_whole = not options.files and not options.filter and not options.rewrite
+    if is_whole and any(target.name == "banyan-1" for target in targets):
         total.add(untold_commands(options))
         total.add(untold_differences())
     if options.tally:

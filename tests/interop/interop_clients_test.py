@@ -8,6 +8,7 @@ from pathlib import Path
 from devkit.group import Group
 from lib.cluster import make_cluster
 from lib.nodes import ROOT, Nodes, Skip, server_path
+from lib.own_network import on_the_machines_network
 from lib.ports import free_ports
 from lib.wait import wait_until
 from cluster.slot_migration_test import move, wait_over
@@ -61,8 +62,8 @@ def node_scripts(nodes: Nodes) -> Path:
     if not shutil.which("npm"):
         raise Skip("npm is not installed")
     MODULES.mkdir(parents=True, exist_ok=True)
-    with open(MODULES / "lock", "w") as lock:  # another test may want them too
-        fcntl.flock(lock, fcntl.LOCK_EX)
+    with open(MODULES / "lock", "w") as lock, on_the_machines_network():
+        fcntl.flock(lock, fcntl.LOCK_EX)  # another test may want them too
         shutil.copy(SCRIPTS / "package.json", MODULES)
         done = subprocess.run(["npm", "install", "--no-package-lock", "--no-audit", "--no-fund"],
                               cwd=MODULES, capture_output=True, text=True)

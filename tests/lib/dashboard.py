@@ -10,6 +10,7 @@ import tempfile
 from pathlib import Path
 
 from .nodes import ROOT, Node, Nodes, Skip, server_path
+from .own_network import on_the_machines_network
 from .wait import wait_until
 
 BROWSER_LIMIT_S = 300  # of a test: some seconds, but many times that on a busy machine
@@ -102,8 +103,8 @@ def need_page_tools(*more: str) -> None:
         if not shutil.which(program):
             raise Skip(f"{program} is not installed: ./dev setup")
     wanted, made = ROOT / "web/package-lock.json", ROOT / "web/node_modules/made-of"
-    with open(wanted) as lock:  # another test may want them too
-        fcntl.flock(lock, fcntl.LOCK_EX)
+    with open(wanted) as lock, on_the_machines_network():
+        fcntl.flock(lock, fcntl.LOCK_EX)  # another test may want them too
         if made.exists() and made.read_text() == wanted.read_text():
             return
         done = subprocess.run(["npm", "ci", "--no-audit", "--no-fund", "--ignore-scripts"],

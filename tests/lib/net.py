@@ -2,18 +2,15 @@
 another can be cut in one direction or both: what is sent on it is lost without a word.
 
 They are network namespaces, and gone when nothing uses them any more."""
-import ctypes
 import os
 import subprocess
-from contextlib import contextmanager
 from pathlib import Path
 
 from .nodes import Node, Skip
+from .own_network import NEW_NETWORK, current, libc, visiting
 
-NEW_NETWORK = 0x40000000  # CLONE_NEWNET
 PORT = 6379
 NOBODYS_CARD = "02:00:00:00:00:ff"
-libc = ctypes.CDLL(None, use_errno=True)
 
 
 def ip(command: str) -> None:
@@ -24,23 +21,16 @@ class Space:
     """A network namespace."""
 
     def __init__(self):
-        home = os.open("/proc/thread-self/ns/net", os.O_RDONLY)
+        home = current()
         if libc.unshare(NEW_NETWORK) != 0:
             raise Skip("network namespaces need privileges")
-        self.descriptor = os.open("/proc/thread-self/ns/net", os.O_RDONLY)
+        self.descriptor = current()
         libc.setns(home, NEW_NETWORK)
         os.close(home)
 
-    @contextmanager
     def inside(self):
         """This thread is there: what it starts runs there, and its new sockets are of there."""
-        home = os.open("/proc/thread-self/ns/net", os.O_RDONLY)
-        assert libc.setns(self.descriptor, NEW_NETWORK) == 0
-        try:
-            yield
-        finally:
-            assert libc.setns(home, NEW_NETWORK) == 0
-            os.close(home)
+        return visiting(self.descriptor)
 
 
 class Machine(Space):

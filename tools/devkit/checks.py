@@ -6,9 +6,9 @@ from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from pathlib import Path
 
-from . import lint, pages
-from .common import CPUS, ROOT, DevError, Tally, failure, run, run_part, say, \
-    tracked_files
+from . import builds, changes, lint, pages
+from .common import CPUS, ROOT, DevError, Tally, run, say, tracked_files, verdict
+from .schedule import Job, Schedule, total_of
 
 CLANG_FORMAT = "clang-format-16"
 
@@ -62,25 +62,36 @@ CHECKS: dict[str, Callable[[], bool]] = {
     "sizes": partial(script, "check_sizes"),
     "headers": partial(script, "check_headers"),
     "docs": partial(script, "check_docs"),
-    "tidy": lint.tidy_changed,
     "flake8": lint.flake8,
     "mypy": lint.mypy,
     "tools": tools_tests,
     "pages": pages.are_fresh,
 }
+NAMES = [*CHECKS, "tidy"]
 
 
 def run_check(name: str) -> Tally:
-    return Tally(passed=1) if CHECKS[name]() else failure(f"check:{name}")
+    return verdict(f"check:{name}", CHECKS[name]())
+
+
+def check_jobs(names: list[str], changed: list[str] | None, after: tuple[str, ...]) -> list[Job]:
+    """`changed`: the files for clang-tidy; None for all. `after` builds what writes the pages."""
+    jobs = [Job(f"check:{name}", partial(run_check, name), after=after if name == "pages" else ())
+            for name in names if name != "tidy"]
+    if "tidy" in names:
+        jobs += lint.tidy_jobs(None if changed is None else lint.cpp_files(changed))
+    return jobs
 
 
 def check_command(words: list[str]) -> int:
-    unknown = set(words) - set(CHECKS)
-    if unknown:
-        raise DevError(f"no check {' '.join(sorted(unknown))}; there are {', '.join(CHECKS)}")
-    total = Tally()
-    for name in words or CHECKS:
-        total.add(run_part(f"check:{name}", partial(run_check, name)))
+    if unknown := set(words) - set(NAMES):
+        raise DevError(f"no check {' '.join(sorted(unknown))}; there are {', '.join(NAMES)}")
+    names, change = words or NAMES, changes.unverified()
+    jobs = [builds.job(pages.PRESET, "renderer", [pages.RENDERER])] if "pages" in names else []
+    jobs += check_jobs(names, change.files, tuple(job.name for job in jobs))
+    total = total_of(Schedule(jobs, {}).run())
+    if "tidy" in names and not lint.cpp_files(change.files):
+        say(f"not run: check:tidy, because no C++ file has changed since {change.since}")
     say(total.line())
     return 1 if total.failed else 0
 

@@ -1,17 +1,21 @@
 """What every command of ./dev shares: paths, running programs, counting test cases."""
+import contextlib
 import json
 import os
+import select
+import signal
 import subprocess
 import sys
+import tempfile
 import time
-import traceback
-from collections.abc import Callable
 from dataclasses import dataclass, field
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 BUILD = ROOT / "build"
+CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "banyan"
 CPUS = len(os.sched_getaffinity(0))
+GRACE_S = 15  # for a test that was told to end
 
 
 class DevError(Exception):
@@ -20,19 +24,26 @@ class DevError(Exception):
 
 @dataclass
 class Tally:
-    """Test cases by outcome; `failures` names the failed ones for the end of the report."""
+    """Runs of test cases by outcome; `failures` names the failed ones for the end of the report."""
     passed: int = 0
     failed: int = 0
     skipped: int = 0
     failures: list[str] = field(default_factory=list)
-    seconds: dict[str, float] = field(default_factory=dict, compare=False)  # of each part
+    # The tests that ran, with their seconds. A test has the same name in every build, against every
+    # server and with every seed, so these are the distinct tests.
+    tests: dict[str, float] = field(default_factory=dict, compare=False)
+    remarks: list[str] = field(default_factory=list, compare=False)  # why it failed or was skipped
+    cpu_seconds: float = field(default=0, compare=False)
 
     def add(self, other: "Tally") -> None:
-        self.seconds |= other.seconds
         self.passed += other.passed
         self.failed += other.failed
         self.skipped += other.skipped
         self.failures += other.failures
+        self.remarks += other.remarks
+        self.cpu_seconds += other.cpu_seconds
+        for name, seconds in other.tests.items():
+            self.tests[name] = max(seconds, self.tests.get(name, 0))
 
     def line(self) -> str:
         return f"{self.passed} passed, {self.failed} failed, {self.skipped} skipped"
@@ -45,14 +56,21 @@ class Tally:
         return cls(**json.loads(path.read_text()))
 
 
-def failure(name: str) -> Tally:
-    return Tally(failed=1, failures=[name])
+def failure(name: str, why: str = "") -> Tally:
+    return Tally(failed=1, failures=[name], remarks=[why.rstrip()] if why else [])
+
+
+def verdict(name: str, holds: bool) -> Tally:
+    """The tally of a single test."""
+    tally = Tally(passed=1) if holds else failure(name)
+    tally.tests[name] = 0
+    return tally
 
 
 def say(text: str) -> None:
     """Prints a line. If the output is closed (./dev up | head), the work goes on without it."""
     try:
-        print(text, flush=True)
+        print(text + "\n", end="", flush=True)  # in one piece: other threads print too
     except BrokenPipeError:
         os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
 
@@ -81,16 +99,79 @@ def text_of(output: bytes | str) -> str:
     return output if isinstance(output, str) else output.decode(errors="replace")
 
 
-def run_counted(args: list, name: str, timeout_s: float, env: dict | None = None) -> Tally:
+@dataclass
+class Ended:
+    """What watch() knows of a program that has ended."""
+    code: int
+    output: str
+    cpu_seconds: float
+
+
+_children: set[int] = set()  # the process groups of watch()
+
+
+def watch(args: list, limit_s: float, env: dict[str, str] | None = None) -> Ended:
+    """Runs a test program in a process group of its own. At the limit the program gets SIGTERM and
+    some time to report, and at the end whatever is left of the group is killed."""
+    with tempfile.TemporaryFile() as output:
+        child = subprocess.Popen([str(arg) for arg in args], cwd=ROOT, env=env, process_group=0,
+                                 stdin=subprocess.DEVNULL, stdout=output, stderr=subprocess.STDOUT)
+        _children.add(child.pid)
+        is_late = not _ends_within(child.pid, limit_s)
+        if is_late:
+            os.kill(child.pid, signal.SIGTERM)
+            _ends_within(child.pid, GRACE_S)
+        os.killpg(child.pid, signal.SIGKILL)  # the child is not reaped yet: the number is still its
+        _children.discard(child.pid)
+        _, status, usage = os.wait4(child.pid, 0)
+        child.returncode = 124 if is_late else os.waitstatus_to_exitcode(status)
+        output.seek(0)
+        text = (f"no end after {limit_s:g} s\n" if is_late else "") + text_of(output.read())
+    return Ended(child.returncode, text, usage.ru_utime + usage.ru_stime)
+
+
+def _ends_within(pid: int, seconds: float) -> bool:
+    """Waits for the end of a child without reaping it."""
+    try:
+        descriptor = os.pidfd_open(pid)
+    except ProcessLookupError:
+        return True
+    try:
+        return bool(select.select([descriptor], [], [], seconds)[0])
+    finally:
+        os.close(descriptor)
+
+
+def end_children() -> None:
+    """For an interrupted run: the programs of watch() do not get the terminal's signals."""
+    children = list(_children)
+    for pid in children:
+        with contextlib.suppress(ProcessLookupError):
+            os.kill(pid, signal.SIGTERM)
+    for pid in children:
+        _ends_within(pid, GRACE_S)
+        with contextlib.suppress(ProcessLookupError):
+            os.killpg(pid, signal.SIGKILL)
+
+
+def run_counted(args: list, name: str, limit_s: float, env: dict[str, str] | None = None) -> Tally:
     """Runs a runner that leaves its counts in the file it is given as --tally."""
-    path = BUILD / "tally" / f"{name.replace(':', '-').replace('/', '-')}.json"
-    path.parent.mkdir(parents=True, exist_ok=True)
-    path.unlink(missing_ok=True)
-    code = run([*args, "--tally", path], timeout_s=timeout_s, env=env)
-    tally = Tally.load(path) if path.exists() else Tally()
-    if code != 0 and tally.failed == 0:
-        tally.add(failure(f"{name} (exit code {code})"))
+    with tempfile.TemporaryDirectory(prefix="banyan-tally-") as folder:
+        path = Path(folder) / "tally.json"
+        ended = watch([*args, "--tally", path], limit_s, env)
+        tally = Tally.load(path) if path.exists() else Tally()
+    if (ended.code != 0 or tally == Tally()) and not tally.failed:
+        tally.add(failure(f"{name} (exit code {ended.code})"))
+    tally.remarks = [ended.output.rstrip()] if ended.output else []
+    tally.cpu_seconds = ended.cpu_seconds
     return tally
+
+
+def git(*words: str) -> list[str]:
+    """The lines that git prints; none when it fails, as for a branch that a clone lacks."""
+    done = subprocess.run(["git", "-c", "core.quotePath=false", *words], cwd=ROOT,
+                          capture_output=True, text=True)
+    return done.stdout.splitlines() if done.returncode == 0 else []
 
 
 def tracked_files(*patterns: str) -> list[Path]:
@@ -111,22 +192,6 @@ class Stopwatch:
 
     def __str__(self) -> str:
         return f"{self.seconds():.1f} s"
-
-
-def run_part(name: str, part: Callable[[], Tally]) -> Tally:
-    """Runs a part of the tests and reports it on one line; whatever goes wrong counts as failed."""
-    watch = Stopwatch()
-    try:
-        tally = part()
-    except DevError as error:
-        say(str(error))
-        tally = failure(name)
-    except Exception:
-        say(traceback.format_exc())
-        tally = failure(name)
-    say(f"{'FAIL ' if tally.failed else 'ok   '} {name:<20} {tally.line()} ({watch})")
-    tally.seconds[name] = watch.seconds()
-    return tally
 
 
 def fail_hard(message: str) -> None:

@@ -1,13 +1,12 @@
 """./dev package: the Debian packages, and the proof that they work where nothing else is."""
-import os
 import shutil
 import subprocess
-import sys
 from pathlib import Path
 
-from . import builds, packages
-from .common import BUILD, ROOT, DevError, run, say
+from . import builds, packages, process_tests
+from .common import BUILD, ROOT, DevError, Tally, run, say
 from .programs import parser
+from .schedule import Schedule, total_of
 
 FOLDER = BUILD / "packages"
 
@@ -39,15 +38,29 @@ def package_command(words: list[str]) -> int:
                          help="then try them on bare systems of Debian 12 (root; some minutes)")
     options.add_argument("--filter", default="", help="only proofs with this in their name")
     chosen = options.parse_args(words)
+    if chosen.prove:
+        tally = prove(chosen.filter)
+        say(tally.line())
+        return 1 if tally.failed else 0
+    made = make_current()
+    say(f"To install it: sudo apt install ./{made[0].relative_to(ROOT)}")
+    return 0
+
+
+def make_current() -> list[Path]:
     packages.install("run", "package")
     made = make(revision(), FOLDER)
     for path in made:
         say(str(path.relative_to(ROOT)))
-    if not chosen.prove:
-        say(f"To install it: sudo apt install ./{made[0].relative_to(ROOT)}")
-        return 0
+    return made
+
+
+def prove(wanted: str) -> Tally:
+    """Builds the packages and runs the proofs with `wanted` in their names."""
+    make_current()
     packages.install("prove")
     make(revision() - 1, FOLDER / "previous")  # to upgrade from
-    return run([sys.executable, "tests/run.py", *sorted(ROOT.glob("tests/packages/*_proof.py")),
-                "--jobs", "2", "--filter", chosen.filter],
-               env=os.environ | {"BANYAN_PACKAGES": str(FOLDER)})
+    tests = process_tests.discover(sorted(ROOT.glob("tests/packages/*_proof.py")), wanted)
+    env = {"BANYAN_PACKAGES": str(FOLDER)}
+    jobs = [process_tests.job_of(test, "proofs", env) for test in tests]
+    return total_of(Schedule(jobs, {}, waiting_max=2).run())

@@ -1,46 +1,53 @@
-"""The linters: clang-tidy, flake8 and mypy. ./dev check runs clang-tidy on new and changed code,
-./dev lint on everything.
+"""The linters: clang-tidy, flake8 and mypy. ./dev check and ./dev test run clang-tidy on new and
+changed code, ./dev lint on everything.
 
-clang-tidy reads C++ in the batches in which it is compiled (cmake/batches.cmake): most of its time
-goes into headers, so a dozen files cost little more than one. The user's cache folder remembers
-the batches that were fine; they are read again when one of their files or headers has changed.
+Most of clang-tidy's time goes into headers, so it reads the wanted files of each batch
+(cmake/batches.cmake) together. The user's cache folder remembers the files that were fine; a file
+is read again when it, one of its headers or the rules have changed.
 """
 import hashlib
 import json
-import os
 import re
-import subprocess
-from concurrent.futures import ThreadPoolExecutor
-from functools import cache
+import shlex
+import tempfile
+from collections.abc import Iterable
+from dataclasses import dataclass
+from functools import cache, partial
 from pathlib import Path
 
-from . import builds
-from .common import BUILD, CPUS, ROOT, DevError, Stopwatch, run, say
+from . import builds, graph
+from .common import BUILD, CACHE, ROOT, DevError, Tally, run, say, verdict
+from .schedule import Job, Schedule
 
 CLANG_TIDY = "clang-tidy-16"
-CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "banyan-lint"
-COMMITS = 10  # on the main branch: how many count as new
-CHECK_S = 30  # ./dev check begins no batch later than this; what is left, the next run takes
-INCLUDE = re.compile(r'^#include "([^"]+)"', re.MULTILINE)
+MARKS = CACHE / "lint"
+PART = "check:tidy"
 
 
-@cache
-def included(path: Path) -> tuple[Path, ...]:
-    """The project's own files that this one includes."""
-    names = INCLUDE.findall(path.read_text())
-    found = (next((base / name for base in (ROOT / "src", ROOT, path.parent)
-                   if (base / name).is_file()), None) for name in names)
-    return tuple(each for each in found if each)
+@dataclass(frozen=True)
+class Unit:
+    """A batch, or a source that is compiled alone."""
+    path: Path
+    options: tuple[str, ...]  # of the compiler
+
+    def sources(self) -> tuple[Path, ...]:
+        return graph.included(self.path) if self.is_batch() else (self.path,)
+
+    def is_batch(self) -> bool:
+        return "batches" in self.path.parts
+
+    def text_with(self, sources: list[Path]) -> str:
+        """The batch without its other sources."""
+        def keep(line: re.Match[str]) -> str:
+            return line[0] if ROOT / line[1] in sources else ""
+        return re.sub(r'#include "(.*)"\n', keep, self.path.read_text())
 
 
-def files_of(batch: Path) -> set[Path]:
-    """The batch, its sources and all their headers."""
-    files, waiting = {batch}, [batch]
-    while waiting:
-        new = set(included(waiting.pop())) - files
-        files |= new
-        waiting += new
-    return files
+def units() -> list[Unit]:
+    builds.reconfigure_if_stale(graph.PRESET)
+    commands = json.loads((BUILD / graph.PRESET / "compile_commands.json").read_text())
+    return [Unit(Path(each["file"]), tuple(shlex.split(each["command"])[1:-4]))  # -o X -c Y
+            for each in commands if not each["file"].endswith("_headers.cc")]
 
 
 @cache
@@ -48,75 +55,66 @@ def digest(path: Path) -> bytes:
     return hashlib.sha256(path.read_bytes()).digest()
 
 
-def mark(batch: Path) -> Path:
-    """The empty file in the cache that says: this batch, with these contents, was fine."""
+def mark(source: Path) -> Path:
+    """The empty file in the cache that says: this source, with these headers, was fine."""
     state = hashlib.sha256(digest(ROOT / ".clang-tidy"))
-    for path in sorted(files_of(batch)):
+    for path in sorted(graph.files_of(source)):
         state.update(digest(path))
-    return CACHE / state.hexdigest()
+    return MARKS / state.hexdigest()
 
 
-def batches() -> list[Path]:
-    builds.reconfigure_if_stale("lint")
-    commands = json.loads((BUILD / "lint/compile_commands.json").read_text())
-    return [Path(each["file"]) for each in commands if not each["file"].endswith("_headers.cc")]
-
-
-def batches_with(files: list[Path]) -> list[Path]:
-    """One batch for each file, in the order of the files: that of a header is its own source's."""
-    contents = {batch: files_of(batch) for batch in batches()}
-    found: dict[Path, None] = {}
+def sources_for(files: Iterable[Path], known: list[Path]) -> set[Path]:
+    """The known sources that make clang-tidy read these files. A header is read through its own
+    source, or else through one that includes it."""
+    wanted = {source for path in files if (source := path.with_suffix(".cc")) in known}
     for path in files:
-        owners = [batch for batch, inside in contents.items() if path.with_suffix(".cc") in inside]
-        owners += [batch for batch, inside in contents.items() if path in inside]
-        found.update(dict.fromkeys(owners[:1]))
-    return list(found)
+        if not any(path in graph.files_of(source) for source in wanted):
+            reader = next((source for source in known if path in graph.files_of(source)), None)
+            if reader is None:
+                raise DevError(f"clang-tidy cannot read {path.relative_to(ROOT)}: nothing that is "
+                               "built includes it (./dev setup installs what benchmarks need)")
+            wanted.add(reader)
+    return wanted
 
 
-def git(*words: str) -> list[str]:
-    """The lines that git prints; none when it fails, as for a branch that a clone lacks."""
-    return subprocess.run(["git", *words], cwd=ROOT, capture_output=True, text=True).stdout.split()
+def tidy(unit: Unit, sources: list[Path]) -> Tally:
+    marks = [mark(source) for source in sources]  # before the run: a file may be edited meanwhile
+    with tempfile.NamedTemporaryFile("w", suffix=".cc", dir=unit.path.parent if unit.is_batch()
+                                     else None) as batch:
+        if unit.is_batch():
+            batch.write(unit.text_with(sources))
+            batch.flush()
+        is_fine = run([CLANG_TIDY, "--quiet", f"--config-file={ROOT / '.clang-tidy'}",
+                       batch.name if unit.is_batch() else unit.path, "--", *unit.options],
+                      quiet=True) == 0
+    if is_fine:
+        MARKS.mkdir(parents=True, exist_ok=True)
+        for path in marks:
+            path.touch()
+    return verdict(PART, is_fine)
 
 
-def changed_files() -> list[Path]:
-    """C++ files that are not committed yet, or whose commits the main branch lacks; on the main
-    branch itself, those of its last commits. The newest first."""
-    head = git("rev-parse", "HEAD")
-    forks = [git("merge-base", branch, "HEAD") for branch in ("origin/main", "main")]
-    begin = next((fork for fork in forks if fork and fork != head),
-                 git("rev-list", "--first-parent", f"--max-count={COMMITS + 1}", "HEAD")[-1:])
-    names = git("diff", "--name-only", "HEAD")
-    names += git("ls-files", "--others", "--exclude-standard")
-    names += git("log", "--name-only", "--format=", f"{begin[0]}..HEAD") if begin else []
-    paths = [ROOT / name for name in dict.fromkeys(names) if name.endswith((".cc", ".h"))]
-    return [path for path in paths if path.is_file()]
+def tidy_jobs(files: list[Path] | None) -> list[Job]:
+    """Jobs that read these C++ files, or all, as far as they are not known to be fine."""
+    if files == []:
+        return []
+    all_units = units()
+    known = [source for unit in all_units for source in unit.sources()]
+    wanted = set(known) if files is None else sources_for(files, known)
+    jobs = []
+    for unit in all_units:
+        unread = [each for each in unit.sources() if each in wanted and not mark(each).exists()]
+        if unread:
+            more = f" and {len(unread) - 1} more" if unread[1:] else ""
+            jobs.append(Job(f"{PART} {unread[0].relative_to(ROOT)}{more}",
+                            partial(tidy, unit, unread), PART, guess_s=10 + 2 * len(unread)))
+    return jobs or [Job(f"{PART} (all {len(wanted)} files are known to be fine)",
+                        partial(verdict, PART, True), PART)]
 
 
-def tidy(wanted: list[Path], limit_s: float = float("inf")) -> bool:
-    """Checks the batches that are not known to be fine. True without a finding."""
-    CACHE.mkdir(parents=True, exist_ok=True)
-    marks = {batch: mark(batch) for batch in wanted}
-    unknown = [batch for batch in wanted if not marks[batch].exists()]
-    watch = Stopwatch()
-
-    def check(batch: Path) -> bool | None:
-        if watch.seconds() > limit_s:
-            return None
-        fine = run(["nice", CLANG_TIDY, "-p", BUILD / "lint", "--quiet", batch], quiet=True) == 0
-        if fine:
-            marks[batch].touch()
-        return fine
-
-    with ThreadPoolExecutor(CPUS) as pool:
-        results = list(pool.map(check, unknown))
-    if left := results.count(None):
-        say(f"clang-tidy: {left} of {len(unknown)} batches are left for the next run or ./dev lint")
-    return False not in results
-
-
-def tidy_changed() -> bool:
-    files = changed_files()
-    return not files or tidy(batches_with(files), CHECK_S)
+def cpp_files(names: list[str]) -> list[Path]:
+    paths = (ROOT / name for name in names if name.endswith((".cc", ".h")))
+    return [path for path in paths if path.exists()]
 
 
 def flake8() -> bool:
@@ -131,8 +129,7 @@ def lint_command(words: list[str]) -> int:
     files = [(ROOT / word).resolve() for word in words]
     if missing := [word for word, path in zip(words, files) if not path.is_file()]:
         raise DevError(f"there is no file {' '.join(missing)}")
-    wanted = batches_with(files) if files else batches()
-    say(f"clang-tidy: {len(wanted)} batches of files")
-    results = [tidy(wanted)] if files else [tidy(wanted), flake8(), mypy()]
+    results = [not each.tally.failed for each in Schedule(tidy_jobs(files or None), {}).run()]
+    results += [] if files else [flake8(), mypy()]
     say("lint: " + ("fine" if all(results) else "with findings"))
     return 0 if all(results) else 1

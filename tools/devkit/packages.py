@@ -1,7 +1,13 @@
 """What ./dev needs of Debian: the sections of tools/packages.txt, installed by tools/install."""
 import shutil
 
+from . import peers
 from .common import ROOT, DevError, run
+
+
+def setup_command(_: list[str]) -> None:
+    install_for_tests()
+    peers.install_all()
 
 
 def install_for_tests() -> None:

@@ -5,17 +5,16 @@ import subprocess
 from . import builds
 from .common import BUILD, ROOT, DevError, say
 
-RENDERER = "banyan-render-docs"
+RENDERER, PRESET = "banyan-render-docs", "checked"
 PAGES = {"commands": ROOT / "docs/commands.md", "settings": ROOT / "docs/settings.md",
          "client": ROOT / "src/client/command_table.inc",
          "proxy": ROOT / "src/programs/proxy/core/command_table.inc"}
 
 
 def render() -> dict[str, str]:
-    builds.build("release", [RENDERER])
     texts = {}
     for name in PAGES:
-        done = subprocess.run([BUILD / "release/bin" / RENDERER, name], capture_output=True,
+        done = subprocess.run([BUILD / PRESET / "bin" / RENDERER, name], capture_output=True,
                               text=True)
         if done.returncode != 0:
             raise DevError(f"{RENDERER} {name} failed: {done.stderr.strip()}")
@@ -37,6 +36,7 @@ def are_fresh() -> bool:
 
 
 def docs_command(_: list[str]) -> int:
+    builds.build(PRESET, [RENDERER])
     for name, text in render().items():
         PAGES[name].write_text(text)
         say(f"wrote {PAGES[name].relative_to(ROOT)}")

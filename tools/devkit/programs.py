@@ -9,8 +9,8 @@ from pathlib import Path
 from . import builds
 from .common import BUILD, CPUS, ROOT, DevError, run, say
 
-SIM_SEEDS = "1..200"  # what ./dev test runs of each world
-FEWER_SEEDS = {"dashboard": "1..25"}  # in its place
+SIM_SEEDS = 200  # of each world, in ./dev test --all
+FEWER_SEEDS = {"dashboard": 25}  # in its place
 
 
 def parser(name: str, about: str) -> argparse.ArgumentParser:
@@ -34,7 +34,7 @@ def sim_command(words: list[str]) -> int:
     options = parser("sim", "Runs simulated worlds.")
     options.add_argument("world", nargs="?", help="one world; without it, each")
     options.add_argument("--seed", type=int, help="one seed")
-    options.add_argument("--seeds", default=SIM_SEEDS, help="a range of seeds: 1..1000")
+    options.add_argument("--seeds", default=f"1..{SIM_SEEDS}", help="a range of seeds: 1..1000")
     options.add_argument("--trace", action="store_true", help="print every event")
     options.add_argument("--preset", default="checked")
     chosen = options.parse_args(words)

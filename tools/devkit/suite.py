@@ -1,266 +1,145 @@
-"""./dev test: every test there is, in parts that can be run alone.
+"""./dev test and ./dev soak: choose parts (selection.py), run their jobs (schedule.py), and report.
 
-A part belongs to presets and targets that it needs built; all builds come first. The last line of
-the output counts single test cases over all parts: "N passed, M failed, K skipped".
+The last line of the output counts the runs of test cases over all parts, and the different tests
+among them: "N passed, M failed, K skipped (D distinct tests)".
 """
 import argparse
-import json
 import os
-import subprocess
-import sys
 import time
-import tomllib
-from collections.abc import Callable
-from concurrent.futures import ThreadPoolExecutor
-from dataclasses import dataclass, field
-from functools import partial
-from pathlib import Path
 
-from . import builds, checks, packages, programs
-from .common import BUILD, CPUS, ROOT, DevError, Stopwatch, Tally, failure, run, run_counted, \
-    run_part, say
+from . import changes, durations, packages, parts, programs, selection
+from .common import DevError, Stopwatch, Tally, failure, say
+from .parts import Part, Size
+from .schedule import Job, Outcome, Schedule, total_of
+from .selection import Selection
 
-# The program that ships is built as `release`. `checked` is the same with every CHECK, DCHECKs too.
-UNIT_PRESETS = {"unit": "checked", "asan": "asan", "tsan": "tsan"}
-SLOWEST_TOLD = 12
-UNIT_LIMIT_S, RUNNER_LIMIT_S = 800, 1800  # only to end what hangs, also on a slow machine
-DIFFERENTIAL = [sys.executable, "tests/differential.py", "--commands", "3000000", "--server",
-                BUILD / "checked/bin/banyan-server"]
-SANITIZER_OPTIONS = {
-    "ASAN_OPTIONS": "detect_stack_use_after_return=1:strict_string_checks=1",
-    "UBSAN_OPTIONS": "print_stacktrace=1:halt_on_error=1",
-    "TSAN_OPTIONS": "halt_on_error=1:second_deadlock_stack=1",
-}
-
-
-def sanitizer_prefix() -> list[str]:
-    """Some kernels scatter a process's memory more widely than gcc 12's sanitizers can bear."""
-    fixed = ["setarch", "-R"]
-    return fixed if subprocess.run([*fixed, "true"], capture_output=True).returncode == 0 else []
-
-
-@dataclass
-class Part:
-    name: str
-    run: Callable[[], Tally]
-    needs: dict[str, list[str]] = field(default_factory=dict)  # preset: targets; [] builds all
-    alone: bool = True  # false: may run beside other parts of its kind
-
-
-def threaded_folders() -> set[str]:
-    kinds = tomllib.loads((ROOT / "tools/layers.toml").read_text())["kinds"]
-    return {Path(folder).name for folder in kinds["threads"]}
-
-
-def unit_parts(filter_: str) -> list[Part]:
-    """Each unit test program checked, and under both sanitizers. That of threads runs only what
-    has threads (tools/layers.toml): elsewhere there is nothing for it to see."""
-    parts = []
-    for name in builds.registered_tests("checked"):
-        folder = name.removesuffix("_test")
-        for kind, preset in UNIT_PRESETS.items():
-            if kind == "tsan" and folder not in threaded_folders():
-                continue
-            parts.append(Part(f"{kind}:{folder}", unit_runner(kind, preset, name, filter_),
-                              {preset: [name]}, alone=False))
-    order = list(UNIT_PRESETS)
-    return sorted(parts, key=lambda part: order.index(part.name.split(":")[0]))
-
-
-def unit_runner(kind: str, preset: str, name: str, filter_: str) -> Callable[[], Tally]:
-    def runner() -> Tally:
-        report = BUILD / "tally" / f"{kind}-{name}.json"
-        report.parent.mkdir(exist_ok=True)
-        report.unlink(missing_ok=True)
-        words: list = sanitizer_prefix() if kind != "unit" else []
-        words += [BUILD / preset / "bin" / name, f"--gtest_output=json:{report}", "--gtest_brief=1"]
-        words += [f"--gtest_filter=*{filter_}*"] if filter_ else []
-        code = run(words, timeout_s=UNIT_LIMIT_S, quiet=True, env=os.environ | SANITIZER_OPTIONS)
-        tally = read_gtest(report, f"{kind}:") if report.exists() else Tally()
-        if code != 0 and not tally.failed:
-            tally.add(failure(f"{kind}:{name} (exit code {code})"))
-        return tally
-    return runner
-
-
-def read_gtest(report: Path, prefix: str) -> Tally:
-    tally = Tally()
-    for group in json.loads(report.read_text())["testsuites"]:
-        for test in group["testsuite"]:
-            if test.get("failures"):
-                tally.add(failure(f"{prefix}{group['name']}.{test['name']}"))
-            elif test["result"] == "SKIPPED":
-                tally.skipped += 1
-            elif test["result"] == "COMPLETED":
-                tally.passed += 1
-    return tally
-
-
-def missing(what: str) -> Callable[[], Tally]:
-    def runner() -> Tally:
-        say(f"skip  {what}")
-        return Tally(skipped=1)
-    return runner
-
-
-def server(preset: str) -> Path:
-    return BUILD / preset / "bin/banyan-server"
-
-
-def server_needs(preset: str) -> dict[str, list[str]]:
-    return {preset: ["banyan-server"]}
-
-
-def transcript_parts(options: argparse.Namespace) -> list[Part]:
-    if not list((ROOT / "tests/commands").glob("*.test")):
-        return [Part("transcripts", missing("transcripts: there are none in tests/commands"))]
-    words = [sys.executable, "tests/transcripts.py"]
-    words += ["--filter", options.filter] if options.filter else []
-    if options.rewrite:
-        words += ["--rewrite", options.rewrite]
-    runs: list[tuple[str, str, list[str]]] = [("transcripts", "checked", [])]
-    if not options.rewrite:
-        runs += [("transcripts-asan", "asan", ["--target", "banyan"]),
-                 ("transcripts-tsan", "tsan", ["--target", "banyan-4"])]
-    words = [*sanitizer_prefix(), *words, "--server"]
-    proxy = {"release": ["banyan-proxy"]}
-    return [Part(name, counted(name, [*words, server(preset), *more]),
-                 server_needs(preset) | (proxy if preset == "checked" else {}))
-            for name, preset, more in runs]
-
-
-def counted(name: str, words: list, limit_s: float = RUNNER_LIMIT_S) -> Callable[[], Tally]:
-    return lambda: run_counted(words, name, limit_s, env=os.environ | SANITIZER_OPTIONS)
-
-
-def process_part(name: str, files: list[Path], options: argparse.Namespace) -> Part:
-    if not files:
-        return Part(name, missing(f"{name}: there are no tests of this kind"))
-    words = [sys.executable, "tests/run.py", *files]
-    words += ["--filter", options.filter] if options.filter else []
-    needed = ["banyan-server", "banyan-proxy", "banyan-history", "banyan-places",
-              "banyan-dashboard", "banyan-client-driver", "banyan-voting-model", "banyan-installed"]
-    return Part(name, counted(name, words), {"release": needed})
-
-
-def sim_parts(seeds: str) -> list[Part]:
-    """Worlds are known once the simulator is built, so all of them are one part."""
-    if not (ROOT / "sim/main.cc").exists():
-        return [Part("sim", missing("sim: there is no sim/main.cc"))]
-
-    def runner() -> Tally:
-        program = BUILD / "checked/bin/banyan-sim"
-
-        def one(world: str) -> Tally:
-            its = programs.FEWER_SEEDS.get(world, seeds) if seeds == programs.SIM_SEEDS else seeds
-            name = f"sim {world} --seeds {its}"
-            code = run([program, world, "--seeds", its], timeout_s=RUNNER_LIMIT_S, quiet=True)
-            return failure(name) if code else Tally(passed=1)
-
-        total = Tally()
-        with ThreadPoolExecutor(CPUS) as pool:
-            for tally in pool.map(lambda world: run_part(f"sim {world}", partial(one, world)),
-                                  programs.sim_worlds(program)):
-                total.add(tally)
-        return total
-    return [Part("sim", runner, {"checked": ["banyan-sim"]})]
-
-
-def fuzz_parts() -> list[Part]:
-    def runner(target: str) -> Tally:
-        name = f"fuzz:{target}"
-        return failure(name) if programs.fuzz_briefly(target) else Tally(passed=1)
-    return [Part(f"fuzz:{target}", partial(runner, target), {"fuzz": [f"{target}_fuzz"]},
-                 alone=False) for target in programs.fuzz_targets()]
-
-
-def all_parts(options: argparse.Namespace) -> list[Part]:
-    parts = [Part(f"check:{name}", partial(checks.run_check, name))
-             for name in checks.CHECKS]
-    parts += unit_parts(options.filter) + fuzz_parts()
-    parts += transcript_parts(options)
-    whole_servers = sorted(ROOT.glob("tests/*/*_test.py"))
-    interop = [path for path in whole_servers if path.parent.name == "interop"]
-    parts.append(process_part("processes", [p for p in whole_servers if p not in interop], options))
-    parts.append(process_part("interop", interop, options))
-    parts.append(Part("differential", counted("differential", DIFFERENTIAL),
-                      server_needs("checked")))
-    return parts + sim_parts(options.seeds)
-
-
-def build_for(parts: list[Part], everything: bool) -> Tally:
-    """Builds what the parts need, preset by preset. `everything`: the whole checked preset, so that
-    no program goes unbuilt."""
-    needs: dict[str, set[str]] = {}  # preset: targets
-    for part in parts:
-        for preset, targets in part.needs.items():
-            needs.setdefault(preset, set()).update(targets)
-    tally = Tally()
-    for preset, wanted in needs.items():
-        watch = Stopwatch()
-        say(f"      build:{preset} …")
-        try:
-            builds.build(preset, [] if everything and preset == "checked" else sorted(wanted))
-            say(f"ok    build:{preset} ({watch})")
-            tally.seconds[f"build:{preset}"] = watch.seconds()
-        except DevError as error:
-            say(f"FAIL  build:{preset}: {error}")
-            tally.add(failure(f"build:{preset}"))
-    return tally
-
-
-def run_parts(parts: list[Part]) -> Tally:
-    """Parts that allow it run beside each other; the others in order."""
-    total = Tally()
-    beside = [part for part in parts if not part.alone]
-    for part in parts:
-        if part.alone:
-            total.add(run_part(part.name, part.run))
-        elif part is beside[0]:
-            with ThreadPoolExecutor(CPUS) as pool:
-                for tally in pool.map(lambda each: run_part(each.name, each.run), beside):
-                    total.add(tally)
-    return total
+SLOWEST_TOLD = 10
+# Names under which parts are known, too.
+SECOND_NAMES = {"voting": "quorum_mode", "service": "proxy_program", "site": "dashboard_program",
+                "program": "relay"}
 
 
 def read_options(name: str, words: list[str]) -> argparse.Namespace:
-    options = programs.parser(name, "Builds and runs tests. Parts: check:*, unit:*, asan:*, "
-                                    "tsan:*, fuzz:*, transcripts, processes, interop, "
-                                    "differential, sim.")
+    options = programs.parser(name, "Builds and runs tests. Without arguments it runs every test "
+                                    "once. docs/testing.md describes the parts.")
     options.add_argument("names", nargs="*", help="only parts with one of these in their name")
+    size = options.add_mutually_exclusive_group()
+    size.add_argument("--changed", action="store_true",
+                      help="only the tests that uncommitted and unpushed changes can affect")
+    size.add_argument("--all", action="store_true",
+                      help="every sanitizer, all seeds, fuzz targets, mutants and package proofs")
+    options.add_argument("--since", metavar="COMMIT", help="count as changed what differs from it")
     options.add_argument("--filter", default="", help="only test cases with this in their name")
     options.add_argument("--rewrite", nargs="?", const="banyan-1", metavar="TARGET",
                          help="put replies into the transcripts: ./dev test transcripts --rewrite")
-    options.add_argument("--seeds", default=programs.SIM_SEEDS, help="of each simulated world")
+    options.add_argument("--seeds", help="of each simulated world: 1..1000")
     options.add_argument("--list", action="store_true", help="print the parts and stop")
     options.add_argument("--minutes", type=float, default=10, help="how long soak goes on")
     return options.parse_args(words)
 
 
+def is_named(part: Part, names: list[str], takes_all: bool) -> bool:
+    """The repetitions of a part with another build, the mutants and the proofs take long: a word
+    that only happens to be in their names does not choose them."""
+    def matches(name: str) -> bool:
+        kind, colon, rest = name.partition(":")
+        if part.name == kind + colon + SECOND_NAMES.get(rest, rest):
+            return True
+        if not takes_all and not part.program and part.name.startswith(selection.ONLY_IN_ALL):
+            return False
+        return name in part.name
+    return any(map(matches, names))
+
+
+def select(options: argparse.Namespace) -> Selection:
+    if options.since:
+        change = changes.since(options.since)
+    else:
+        change = changes.unpushed() if options.changed else changes.unverified()
+    candidates = parts.all_parts(None if options.all else change.files)
+    if options.names:
+        candidates = [part for part in candidates if is_named(part, options.names, options.all)]
+        if not candidates:
+            raise DevError(f"no part is called {' or '.join(options.names)}: ./dev test --list")
+    if options.changed:
+        say(f"{len(change.files)} files have changed since {change.since}")
+        return selection.affected(candidates, change) if change.files else Selection()
+    if options.all or options.names or options.list:
+        return Selection(candidates)
+    return selection.usual(candidates, change)
+
+
+def jobs_of(chosen: Selection, options: argparse.Namespace) -> list[Job]:
+    size = Size(options.all or bool(options.names), options.seeds, options.filter, options.rewrite,
+                chosen.process_tests)
+    needs, jobs = parts.Builds(), []
+    for part in chosen.parts:
+        its = part.jobs(size, needs)
+        if not its and part.name == "check:tidy":
+            chosen.not_run.append("check:tidy, because no C++ file has changed (./dev lint reads "
+                                  "all)")
+        jobs += its
+    return needs.jobs() + jobs
+
+
+def run_jobs(jobs: list[Job], options: argparse.Namespace) -> list[Outcome]:
+    outcomes = Schedule(jobs, durations.load()).run()
+    if not options.filter:  # a filter shortens jobs and leaves their names
+        durations.save({each.job.name: each.duration for each in outcomes
+                        if each.duration and each.tally.passed and not each.tally.failed})
+    return outcomes
+
+
+def slowest(seconds: dict[str, float]) -> str:
+    ranked = sorted(seconds.items(), key=lambda item: -item[1])[:SLOWEST_TOLD]
+    return "\n".join(f"{took:8.1f} s  {name}" for name, took in ranked)
+
+
+def report_durations(outcomes: list[Outcome], total: Tally) -> None:
+    by_part: dict[str, float] = {}
+    tests = dict(total.tests)
+    for each in outcomes:
+        if each.duration:
+            by_part[each.job.part] = by_part.get(each.job.part, 0) + each.duration.seconds
+            if each.job.name in tests:  # the job is one test
+                tests[each.job.name] = each.duration.seconds
+    if len(by_part) > 1:
+        say(f"The slowest parts, as the sum of their jobs:\n{slowest(by_part)}")
+    if len(tests) > 1:
+        say(f"The slowest tests:\n{slowest(tests)}")
+
+
 def test_command(words: list[str]) -> int:
     options = read_options("test", words)
     watch = Stopwatch()
-    total = Tally()
     try:
         packages.install_for_tests()
-        parts = [part for part in all_parts(options)
-                 if not options.names or any(name in part.name for name in options.names)]
+        chosen = select(options)
         if options.list:
-            say("\n".join(part.name for part in parts))
+            say("\n".join(listing(chosen)))
             return 0
-        if not parts:
-            raise DevError(f"no part is called {' or '.join(options.names)}: ./dev test --list")
-        total.add(build_for(parts, everything=not options.names))
-        total.add(run_parts(parts))
+        outcomes = run_jobs(jobs_of(chosen, options), options)
+        total = total_of(outcomes)
+        report_durations(outcomes, total)
+        for sentence in chosen.not_run:
+            say(f"not run: {sentence}")
+        if options.filter and not total.tests:
+            raise DevError(f"no test has {options.filter} in its name")
     except DevError as error:
         say(str(error))
-        total.add(failure("dev test"))
+        total = failure("dev test")
     for name in total.failures:
         say(f"failed: {name}")
-    slowest = sorted(total.seconds.items(), key=lambda part: -part[1])[:SLOWEST_TOLD]
-    say(f"in {watch}, the slowest: " + ", ".join(f"{name} {s:.0f} s" for name, s in slowest))
-    say(total.line())
+    say(f"in {watch}")
+    say(f"{total.line()} ({len(total.tests)} distinct tests)")
     return 1 if total.failed else 0
+
+
+def listing(chosen: Selection) -> list[str]:
+    if chosen.process_tests is None:
+        return [part.name for part in chosen.parts]
+    return [part.name for part in chosen.parts if part.name not in ("processes", "interop")] + \
+        sorted(chosen.process_tests)
 
 
 def soak_command(words: list[str]) -> int:
@@ -268,19 +147,22 @@ def soak_command(words: list[str]) -> int:
     this see BANYAN_SOAK in their environment."""
     os.environ["BANYAN_SOAK"] = "1"
     options = read_options("soak", words)
-    parts = [part for part in all_parts(options)
-             if not part.name.startswith("check:") and (
-                 not options.names or any(name in part.name for name in options.names))]
-    if build_for(parts, everything=False).failed:
-        return 1
-    end = time.monotonic() + options.minutes * 60
-    rounds = 0
-    while time.monotonic() < end:
+    chosen = select(options)
+    chosen.parts = [part for part in chosen.parts if not part.name.startswith(("check:", "build:"))]
+    jobs = jobs_of(chosen, options)
+    if not jobs:
+        raise DevError("there is no such test to repeat")
+    end, rounds = None, 0
+    while end is None or time.monotonic() < end:
         rounds += 1
         say(f"== round {rounds}")
-        total = run_parts(parts)
-        if total.failed:
+        began = time.monotonic()
+        outcomes = Schedule(jobs, durations.load()).run()
+        if (total := total_of(outcomes)).failed:
             say(f"failed in round {rounds}: {', '.join(total.failures)}")
             return 1
+        building_s = sum(each.duration.seconds for each in outcomes
+                         if each.duration and each.job.part.startswith("build:"))
+        end = end or began + building_s + options.minutes * 60
     say(f"soak: {rounds} rounds without a failure")
     return 0

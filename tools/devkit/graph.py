@@ -1,0 +1,73 @@
+"""The dependency graph of the build: which sources and headers go into which program.
+
+Ninja's build file says which units make up a program, and the #include lines say which files make
+up a unit. Both are known as soon as a preset is configured, before anything is compiled.
+"""
+import re
+from functools import cache
+from pathlib import Path
+
+from . import builds
+from .common import BUILD, ROOT
+
+INCLUDE = re.compile(r'^#include (?:"([^"]+)"|<(banyan/[^>]+)>)', re.MULTILINE)
+# "build OUTPUT: RULE INPUTS | MORE INPUTS || what only has to come first"
+RULE = re.compile(r"build (\S+)[^:]*: \S+ (.*?)(?: \|\| .*)?$")
+PRESET = "lint"  # the one that has every program: unit tests and fuzz targets too
+
+
+@cache
+def included(path: Path) -> tuple[Path, ...]:
+    """The project's own files that this one includes."""
+    bases = (ROOT / "src", ROOT, ROOT / "src/library", path.parent)
+    found = (next((base / name for base in bases if (base / name).is_file()), None)
+             for name in map("".join, INCLUDE.findall(path.read_text())))
+    return tuple(each for each in found if each)
+
+
+def files_of(unit: Path) -> set[Path]:
+    """The unit, its sources and all their headers."""
+    files, waiting = {unit}, [unit]
+    while waiting:
+        new = set(included(waiting.pop())) - files
+        files |= new
+        waiting += new
+    return files
+
+
+class Graph:
+    def __init__(self, build_file: Path) -> None:
+        self.inputs: dict[str, list[str]] = {}
+        for line in build_file.read_text().splitlines():
+            if rule := RULE.match(line.replace("$ ", "\0")):
+                self.inputs[rule[1]] = [name.replace("\0", " ") for name in rule[2].split()]
+
+    def units(self, program: str) -> set[Path]:
+        """What is compiled for the program, also in the libraries that it links."""
+        seen: set[str] = set()
+        waiting = [f"bin/{program}"]
+        while waiting:
+            new = set(self.inputs.get(waiting.pop(), ())) - seen
+            seen |= new
+            waiting += new
+        return {Path(name) for name in seen if name.endswith(".cc")}
+
+    def files(self, program: str) -> set[Path]:
+        return set().union(*map(files_of, self.units(program)))
+
+    def own_folders(self, program: str) -> set[Path]:
+        """The folders of the files that are compiled into the program itself, not into a library.
+        For a program of unit tests, these are the folders that it tests."""
+        objects = [name for name in self.inputs[f"bin/{program}"] if name.endswith(".o")]
+        units = [Path(self.inputs[name][0]) for name in objects]
+        return {source.parent for unit in units for source in (unit, *included(unit))
+                if source.suffix == ".cc" and not source.is_relative_to(BUILD)}
+
+    def programs(self) -> list[str]:
+        return sorted(name.removeprefix("bin/") for name in self.inputs if name.startswith("bin/"))
+
+
+@cache
+def load() -> Graph:
+    builds.reconfigure_if_stale(PRESET)
+    return Graph(BUILD / PRESET / "build.ninja")

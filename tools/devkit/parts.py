@@ -1,0 +1,263 @@
+"""The parts of the test suite, and the jobs of which each consists at a given size."""
+import json
+import os
+import re
+import subprocess
+import sys
+import tempfile
+from collections.abc import Callable, Iterable
+from dataclasses import dataclass, field
+from functools import cache, partial
+from pathlib import Path
+
+from . import builds, changes, checks, debian, graph, pages, process_tests, programs
+from .common import BUILD, CPUS, ROOT, Tally, failure, run, run_counted, verdict, watch
+from .process_tests import ProcessTest
+from .schedule import Job, Lane
+
+UNIT_LIMIT_S, RUNNER_LIMIT_S = 1800, 3600  # only to end what hangs, also on a slow machine
+UNIT_PRESETS = {"asan": "asan", "unit": "checked", "tsan": "tsan"}
+SANITIZER_OPTIONS = {
+    "ASAN_OPTIONS": "detect_stack_use_after_return=1:strict_string_checks=1",
+    "UBSAN_OPTIONS": "print_stacktrace=1:halt_on_error=1",
+    "TSAN_OPTIONS": "halt_on_error=1:second_deadlock_stack=1",
+}
+# What the tests with whole programs start. `banyan-installed` is all that users get.
+PROGRAMS = ["banyan-installed", "banyan-history", "banyan-places", "banyan-client-driver",
+            "banyan-voting-model", pages.RENDERER]
+DIFFERENTIAL_ROUNDS, ROUND_COMMANDS = 7500, 400  # as tests/differential.py has them
+SHARES = 5  # a short run takes one of so many parts of the seeds
+
+
+@dataclass(frozen=True)
+class Size:
+    is_full: bool = False     # all seeds; otherwise the share that the commit chooses
+    seeds: str | None = None  # of each world, whatever is_full says
+    filter: str = ""
+    rewrite: str | None = None
+    process_tests: set[str] | None = None  # by their titles; None: all
+
+    def takes(self, test: ProcessTest) -> bool:
+        return self.filter in test.title and (self.process_tests is None
+                                              or test.title in self.process_tests)
+
+    def share_of(self, count: int) -> range:
+        """Of the seeds from 1 to count."""
+        if self.is_full:
+            return range(1, count + 1)
+        share = changes.number_of_commit() % SHARES
+        return range(count * share // SHARES + 1, count * (share + 1) // SHARES + 1)
+
+
+@dataclass
+class Builds:
+    """Collects what the jobs need built. A group is built by one run of ninja, and the groups in
+    the order of ORDER: first the one for which the longest work waits."""
+    groups: dict[tuple[str, str], set[str]] = field(default_factory=dict)
+    ORDER = ["checked programs", "release programs", "asan server", "asan tests", "checked sim"]
+
+    def need(self, preset: str, group: str, targets: Iterable[str]) -> tuple[str, ...]:
+        self.groups.setdefault((preset, group), set()).update(targets)
+        return (builds.job_name(preset, group),)
+
+    def jobs(self) -> list[Job]:
+        def rank(key: tuple[str, str]) -> int:
+            return [*self.ORDER, " ".join(key)].index(" ".join(key))
+        return [builds.job(*key, sorted(self.groups[key])) for key in sorted(self.groups, key=rank)]
+
+
+@dataclass(frozen=True)
+class Part:
+    name: str
+    jobs: Callable[[Size, Builds], list[Job]]
+    program: str = ""  # of unit tests, or a fuzz target
+
+
+@cache
+def sanitizer_prefix() -> list[str]:
+    """Some kernels scatter a process's memory more widely than the sanitizers can bear."""
+    fixed = ["setarch", "-R"]
+    return fixed if subprocess.run([*fixed, "true"], capture_output=True).returncode == 0 else []
+
+
+def server(preset: str) -> Path:
+    return BUILD / preset / "bin/banyan-server"
+
+
+def read_gtest(report: Path, prefix: str) -> Tally:
+    tally = Tally()
+    for group in json.loads(report.read_text())["testsuites"]:
+        for test in group["testsuite"]:
+            name = f"{group['name']}.{test['name']}"
+            if test.get("failures"):
+                tally.add(failure(prefix + name))
+            elif test["result"] == "SKIPPED":
+                tally.skipped += 1
+                continue
+            elif test["result"] == "COMPLETED":
+                tally.passed += 1
+            else:
+                continue
+            tally.tests[name] = float(test.get("time", "0").rstrip("s"))
+    return tally
+
+
+def run_unit(kind: str, program: str, wanted: str) -> Tally:
+    with tempfile.TemporaryDirectory(prefix="banyan-unit-") as folder:
+        report = Path(folder) / "report.json"
+        words = [*sanitizer_prefix(), BUILD / UNIT_PRESETS[kind] / "bin" / program,
+                 f"--gtest_output=json:{report}", "--gtest_brief=1", f"--gtest_filter=*{wanted}*"]
+        ended = watch(words, UNIT_LIMIT_S, os.environ | SANITIZER_OPTIONS)
+        tally = read_gtest(report, f"{kind}:") if report.exists() else Tally()
+    if ended.code != 0 and not tally.failed:
+        tally.add(failure(f"{kind}:{program} (exit code {ended.code})"))
+    tally.remarks = [ended.output[-8000:]] if tally.failed else []
+    tally.cpu_seconds = ended.cpu_seconds
+    return tally
+
+
+def unit_part(kind: str, program: str) -> Part:
+    name = f"{kind}:{program.removesuffix('_test')}"
+
+    def jobs(size: Size, needs: Builds) -> list[Job]:
+        return [Job(name, partial(run_unit, kind, program, size.filter),
+                    after=needs.need(UNIT_PRESETS[kind], "tests", [program]),
+                    guess_s=len(graph.load().units(program)))]
+    return Part(name, jobs, program)
+
+
+def fuzz_part(target: str) -> Part:
+    name, program = f"fuzz:{target}", f"{target}_fuzz"
+
+    def jobs(_: Size, needs: Builds) -> list[Job]:
+        return [Job(name, lambda: verdict(name, programs.fuzz_briefly(target) == 0),
+                    after=needs.need("fuzz", "targets", [program]))]
+    return Part(name, jobs, program)
+
+
+def runner_job(name: str, part: str, words: list, after: tuple[str, ...], lane: Lane) -> Job:
+    words = [*sanitizer_prefix(), sys.executable, *words]
+    return Job(name, partial(run_counted, words, name, RUNNER_LIMIT_S,
+                             os.environ | SANITIZER_OPTIONS), part, lane, after, guess_s=60)
+
+
+def needs_server(preset: str, needs: Builds) -> tuple[str, ...]:
+    if preset == "checked":
+        return needs.need(preset, "programs", ["banyan-server", "banyan-proxy"])
+    return needs.need(preset, "server", ["banyan-server"])
+
+
+def transcript_part(name: str, preset: str, targets: list[str]) -> Part:
+    def jobs(size: Size, needs: Builds) -> list[Job]:
+        words = ["tests/transcripts.py", "--server", server(preset), "--filter", size.filter]
+        if size.rewrite and name != "transcripts":
+            return []
+        if size.rewrite:
+            return [runner_job(name, name, [*words, "--rewrite", size.rewrite],
+                               needs_server(preset, needs), Lane.waiting)]
+        return [runner_job(f"{name} on {target}", name, [*words, "--target", target],
+                           needs_server(preset, needs), Lane.waiting) for target in targets]
+    return Part(name, jobs)
+
+
+def process_part(name: str, preset: str, is_interop: bool) -> Part:
+    def jobs(size: Size, needs: Builds) -> list[Job]:
+        env = {"BANYAN_SERVER": str(server(preset))}
+        made = [process_tests.job_of(test, name, env, needs.need(preset, "programs", PROGRAMS))
+                for test in all_process_tests()
+                if (test.area == "interop") == is_interop and size.takes(test)]
+        for job in made if preset != "checked" else []:
+            job.name += f" ({preset})"
+        return made
+    return Part(name, jobs)
+
+
+@cache
+def all_process_tests() -> list[ProcessTest]:
+    return process_tests.discover(sorted(ROOT.glob("tests/*/*_test.py")))
+
+
+def differential_part(name: str, preset: str, rounds: int) -> Part:
+    def jobs(size: Size, needs: Builds) -> list[Job]:
+        seeds = size.share_of(rounds)
+        words = ["tests/differential.py", "--server", server(preset), "--seed", seeds.start,
+                 "--commands", len(seeds) * ROUND_COMMANDS]
+        return [runner_job(f"{name}, {len(seeds)} rounds", name, words,
+                           needs_server(preset, needs), Lane.waiting)]
+    return Part(name, jobs)
+
+
+def worlds() -> list[str]:
+    return re.findall(r'\.name = "(\w+)"', (ROOT / "sim/worlds/registry.cc").read_text())
+
+
+def run_world(world: str, seeds: str) -> Tally:
+    ended = watch([BUILD / "checked/bin/banyan-sim", world, "--seeds", seeds], RUNNER_LIMIT_S)
+    tally = verdict(f"sim {world}", ended.code == 0)
+    tally.remarks = [ended.output[-8000:] if tally.failed else f"      seeds {seeds}"]
+    tally.cpu_seconds = ended.cpu_seconds
+    return tally
+
+
+def sim_jobs(size: Size, needs: Builds) -> list[Job]:
+    jobs = []
+    for world in worlds():
+        share = size.share_of(programs.FEWER_SEEDS.get(world, programs.SIM_SEEDS))
+        seeds = size.seeds or f"{share[0]}..{share[-1]}"
+        if size.filter in world:
+            jobs.append(Job(f"sim {world}", partial(run_world, world, seeds), "sim",
+                            after=needs.need("checked", "sim", ["banyan-sim"]), guess_s=30))
+    return jobs
+
+
+def check_part(name: str, changed: list[str] | None) -> Part:
+    def jobs(_: Size, needs: Builds) -> list[Job]:
+        after = needs.need(pages.PRESET, "programs", [pages.RENDERER]) if name == "pages" else ()
+        return checks.check_jobs([name], changed, after)
+    return Part(f"check:{name}", jobs)
+
+
+def build_part(name: str, preset: str, group: str, targets: list[str]) -> Part:
+    """Compiles what no test of the run needs, so that nothing goes unbuilt."""
+    def jobs(_: Size, needs: Builds) -> list[Job]:
+        needs.need(preset, group, targets)
+        return []
+    return Part(name, jobs)
+
+
+def benchmarks() -> list[str]:
+    return [name for name in graph.load().programs()
+            if graph.load().own_folders(name) == {ROOT / "bench"}]
+
+
+def mutants_jobs(size: Size, _: Builds) -> list[Job]:
+    words = [sys.executable, "sim/mutants/run.py", size.filter, "--jobs", CPUS]
+    return [Job("mutants", lambda: verdict("mutants", run(words) == 0), cpus=CPUS)]
+
+
+def proofs_jobs(size: Size, _: Builds) -> list[Job]:
+    return [Job("proofs", partial(debian.prove, size.filter), lane=Lane.last)]
+
+
+def all_parts(changed: list[str] | None) -> list[Part]:
+    """`changed`: the files for clang-tidy; None for all."""
+    unit_programs = [name for name in graph.load().programs() if name.endswith("_test")]
+    return [
+        *(check_part(name, changed) for name in checks.NAMES),
+        build_part("build:release", "release", "programs", ["banyan-installed"]),
+        build_part("build:benchmarks", "checked", "benchmarks", benchmarks()),
+        *(unit_part(kind, program) for kind in UNIT_PRESETS for program in unit_programs),
+        *map(fuzz_part, programs.fuzz_targets()),
+        transcript_part("transcripts", "checked", ["banyan", "proxy", "redis"]),
+        transcript_part("transcripts-asan", "asan", ["banyan"]),
+        transcript_part("transcripts-tsan", "tsan", ["banyan-4"]),
+        process_part("processes", "checked", is_interop=False),
+        process_part("interop", "checked", is_interop=True),
+        process_part("release-processes", "release", is_interop=False),
+        process_part("release-interop", "release", is_interop=True),
+        differential_part("differential", "checked", DIFFERENTIAL_ROUNDS),
+        differential_part("asan-differential", "asan", DIFFERENTIAL_ROUNDS // 10),
+        Part("sim", sim_jobs),
+        Part("mutants", mutants_jobs),
+        Part("proofs", proofs_jobs),
+    ]

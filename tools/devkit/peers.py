@@ -1,0 +1,60 @@
+"""Programs of others that tests need and Debian 12 lacks. They come from conda-forge, through
+micromamba, and are kept in the user's cache."""
+import fcntl
+import hashlib
+import shutil
+from pathlib import Path
+
+from .common import CACHE, DevError, run, say
+
+PACKAGES = {
+    "redis": ["redis-server=8.8"],
+    "valkey": ["valkey-server=9.1"],
+    "kubernetes": ["kubernetes-server=1.34", "kubernetes-node=1.34", "kubernetes-client=1.34",
+                   "coredns"],
+}
+
+
+def can_install() -> bool:
+    return shutil.which("micromamba") is not None
+
+
+def prefix(peer: str) -> Path:
+    """Other packages get another folder, so that clones of different commits can share a cache."""
+    wanted = hashlib.sha256(" ".join(PACKAGES[peer]).encode()).hexdigest()[:8]
+    return CACHE / "peers" / f"{peer}-{wanted}"
+
+
+def is_installed(peer: str) -> bool:
+    return (prefix(peer) / "complete").exists()
+
+
+def how_to_get(peer: str) -> str:
+    return f"it needs {' '.join(PACKAGES[peer])}: put micromamba on the PATH and run ./dev setup"
+
+
+def install(peer: str) -> None:
+    """Does nothing if the peer is there. An installation that was interrupted is begun anew."""
+    folder = prefix(peer)
+    folder.parent.mkdir(parents=True, exist_ok=True)
+    with open(folder.parent / "lock", "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if is_installed(peer):
+            return
+        say(f"installing {' '.join(PACKAGES[peer])} in {folder}")
+        shutil.rmtree(folder, ignore_errors=True)
+        if run(["micromamba", "create", "--yes", "--quiet", "--prefix", folder,
+                "--root-prefix", folder.parent / "mamba", "--override-channels",
+                "--channel", "conda-forge", *PACKAGES[peer]], timeout_s=1200, quiet=True) != 0:
+            raise DevError(f"micromamba could not install {' '.join(PACKAGES[peer])}")
+        (folder / "complete").touch()
+
+
+def install_all() -> None:
+    missing = [peer for peer in PACKAGES if not is_installed(peer)]
+    if missing and not can_install():
+        say(f"Tests that need {', '.join(missing)} from conda-forge will be skipped. To run them, "
+            "put micromamba on the PATH and run ./dev setup again.")
+        return
+    for peer in missing:
+        install(peer)

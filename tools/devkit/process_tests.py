@@ -1,0 +1,73 @@
+"""The tests that drive whole programs (tests/AREA/*_test.py), as jobs: each runs in a process of
+its own, which tests/run.py provides."""
+import json
+import os
+import subprocess
+import sys
+from dataclasses import dataclass
+from functools import partial
+from pathlib import Path
+
+from . import peers
+from .common import ROOT, DevError, Stopwatch, Tally, failure, watch
+from .schedule import Job, Lane
+
+RUNNER = ROOT / "tests/run.py"
+SKIPPED = 75  # the exit code of a test that cannot run here
+
+
+@dataclass(frozen=True)
+class ProcessTest:
+    path: str
+    name: str
+    limit_s: float
+    peers: list[str]     # of peers.PACKAGES
+    programs: list[str]  # ours that it starts, besides the server
+    modules: list[str]   # the Python files that it imports, its own among them
+
+    @property
+    def title(self) -> str:
+        return f"{Path(self.path).stem}.{self.name}"
+
+    @property
+    def area(self) -> str:
+        return Path(self.path).parent.name
+
+
+def discover(files: list[Path], wanted: str = "") -> list[ProcessTest]:
+    """The tests of these files with `wanted` in their titles. Another process imports the files."""
+    if not files:
+        return []
+    done = subprocess.run([sys.executable, RUNNER, "--describe", *files], capture_output=True,
+                          text=True)
+    if done.returncode != 0:
+        raise DevError(f"the tests cannot be imported:\n{done.stderr[-3000:]}")
+    tests = [ProcessTest(**each) for each in json.loads(done.stdout)]
+    return [test for test in tests if wanted in test.title]
+
+
+def run_test(test: ProcessTest, env: dict[str, str]) -> Tally:
+    if lacking := [peer for peer in test.peers if not peers.is_installed(peer)]:
+        if not peers.can_install():
+            return Tally(skipped=1, remarks=[peers.how_to_get(lacking[0])])
+        for peer in lacking:
+            peers.install(peer)
+    stopwatch = Stopwatch()
+    ended = watch([sys.executable, RUNNER, "--one", f"{test.path}::{test.name}"],
+                  test.limit_s, os.environ | env | {"PYTHONUNBUFFERED": "1"})
+    if ended.code == SKIPPED and not test.peers:
+        return Tally(skipped=1, remarks=[ended.output.strip()])
+    if ended.code == SKIPPED:
+        tally = failure(test.title, f"It must not be skipped, since its peers are installed: "
+                                    f"{ended.output}")
+    else:
+        tally = failure(test.title, ended.output) if ended.code else Tally(passed=1)
+    tally.tests[test.title] = stopwatch.seconds()
+    tally.cpu_seconds = ended.cpu_seconds
+    return tally
+
+
+def job_of(test: ProcessTest, part: str, env: dict[str, str], after: tuple[str, ...] = ()) -> Job:
+    """A test that has not been measured yet is taken for a long one if it has a long limit."""
+    return Job(test.title, partial(run_test, test, env), part, Lane.waiting, after,
+               guess_s=test.limit_s / 20)

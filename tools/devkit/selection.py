@@ -1,0 +1,173 @@
+"""Which parts and tests a run of ./dev test takes, and what it says about the others."""
+import tomllib
+from dataclasses import dataclass, field
+from pathlib import Path
+
+from . import graph, parts
+from .changes import Change
+from .common import ROOT
+from .parts import Part
+from .process_tests import ProcessTest
+
+ONLY_IN_ALL = ("unit:", "release-", "asan-", "mutants", "proofs")
+BUILD_FILES = ("CMakeLists.txt", "CMakePresets.json", ".cmake")
+# Everything sends commands, so the graph would take every test for a change to one family of them.
+# These areas are the ones that test the commands themselves.
+FAMILY_AREAS = {"data", "scripts"}
+# These areas start any program through ./dev, `banyan` or the installation.
+INDIRECT_AREAS = {"programs", "packages"}
+# Files that tests read or run, but that are neither compiled nor imported.
+DATA = {"web/": {"dashboard"}, "packaging/": {"packages", "proxy"}, "dev": {"programs"},
+        "tools/devkit/": {"programs"}, "tools/install": {"programs"},
+        "tests/clients/": {"interop", "proxy", "active"}}
+
+
+@dataclass
+class Selection:
+    parts: list[Part] = field(default_factory=list)
+    process_tests: set[str] | None = None  # by their titles; None: all
+    not_run: list[str] = field(default_factory=list)  # sentences for the report
+
+
+class Impact:
+    """What a change reaches, by the graph of the build."""
+
+    def __init__(self, change: Change) -> None:
+        self.names = change.files
+        self.files = {ROOT / name for name in change.files}
+        self.sources = {path for path in self.files if path.suffix in (".cc", ".h", ".inc")}
+        self.changes_build = any(name.endswith(BUILD_FILES) for name in self.names)
+
+    def has(self, *prefixes: str) -> bool:
+        return any(name.startswith(prefixes) for name in self.names)
+
+    def reaches(self, program: str) -> bool:
+        if self.changes_build:
+            return True
+        inside = graph.load().files(program) if self.sources else set()
+        gone = {path.parent for path in self.sources if not path.exists()}
+        return bool(inside & self.sources or gone & {path.parent for path in inside})
+
+    def has_changed_folder_of(self, program: str) -> bool:
+        """Whether a source has changed in a folder that this program of unit tests is about."""
+        folders = graph.load().own_folders(program)
+        return any(folder_name(path) in map(folder_name, folders) or path.parent in folders
+                   for path in self.sources)
+
+    def is_in_command_families(self) -> bool:
+        """Whether all that reaches the server lies in subfolders of src/commands."""
+        reaching = self.sources & graph.load().files("banyan-server")
+        return bool(reaching) and not self.changes_build and \
+            all(path.parent.parent == ROOT / "src/commands" for path in reaching)
+
+
+def folder_name(path: Path) -> str:
+    """The folder of src to which a file or folder belongs. The subfolders of node are one."""
+    folder = path.parent if path.suffix else path
+    return "node" if folder.is_relative_to(ROOT / "src/node") else str(folder)
+
+
+def has_threads(folder: Path) -> bool:
+    kinds = tomllib.loads((ROOT / "tools/layers.toml").read_text())["kinds"]
+    return any(folder.is_relative_to(ROOT / "src" / name) for name in kinds["threads"])
+
+
+def is_due(part: Part, impact: Impact) -> bool | None:
+    """Whether the usual run takes a part that depends on the change; None for any other part."""
+    kind, _, name = part.name.partition(":")
+    if kind == "tsan":
+        return any(map(has_threads, graph.load().own_folders(part.program))) and \
+            impact.has_changed_folder_of(part.program)
+    if kind == "transcripts-tsan":
+        inside = impact.sources & graph.load().files("banyan-server") if impact.sources else set()
+        return any(has_threads(path.parent) for path in inside)
+    if kind == "fuzz":
+        return impact.reaches(part.program) or impact.has(f"fuzz/corpus/{name.split('_')[0]}",
+                                                          f"fuzz/{name}.dict")
+    if part.name == "check:tidy":
+        return any(path.suffix != ".inc" and path.exists() for path in impact.sources)
+    return bool(impact.sources) or impact.changes_build if kind == "build" else None
+
+
+def usual(candidates: list[Part], change: Change) -> Selection:
+    """Every test once, and the costly checks for what has changed."""
+    impact = Impact(change)
+    candidates = [part for part in candidates if not part.name.startswith(ONLY_IN_ALL)]
+    left = [part for part in candidates if is_due(part, impact) is False]
+    chosen = Selection([part for part in candidates if part not in left])
+    if left:
+        chosen.not_run.append(f"{summary(left)}, which the changes since {change.since} do not "
+                              "concern (./dev test --all runs them)")
+    return chosen
+
+
+def summary(left: list[Part]) -> str:
+    """As in "check:tidy, 8 of tsan:*"."""
+    kinds: dict[str, list[str]] = {}
+    for part in left:
+        kind = part.name.partition(":")[0]
+        kinds.setdefault(kind if part.program else part.name, []).append(part.name)
+    return ", ".join(f"{len(names)} of {kind}:*" if names[1:] else names[0]
+                     for kind, names in kinds.items())
+
+
+def affects_test(impact: Impact, test: ProcessTest, reached: set[str]) -> bool:
+    """`reached`: the programs that the change reaches."""
+    if impact.files & set(map(Path, test.modules)) or impact.has("tests/run.py"):
+        return True
+    if any(impact.has(prefix) and test.area in areas for prefix, areas in DATA.items()):
+        return True
+    others = [path.name for path in impact.files - impact.sources if path.suffix != ".py"]
+    if any(name in Path(test.path).read_text() for name in others):
+        return True
+    if "banyan-server" in reached and (test.area in FAMILY_AREAS or
+                                       not impact.is_in_command_families()):
+        return True
+    others_reached = reached - {"banyan-server"}
+    return bool(others_reached & set(test.programs) or others_reached and
+                test.area in INDIRECT_AREAS)
+
+
+def affects_part(impact: Impact, part: Part, reached: set[str]) -> bool:
+    kind = part.name.partition(":")[0]
+    if kind == "asan":
+        if impact.is_in_command_families() and part.program == "sim_test":
+            return impact.has("sim/")
+        return impact.reaches(part.program) or part.program == "sim_test" and impact.has("sim/")
+    if kind.startswith("transcripts"):
+        return "banyan-server" in reached or impact.has("tests/commands/", "tests/lib/",
+                                                        "tests/transcripts.py") or \
+            kind == "transcripts" and "banyan-proxy" in reached
+    if kind == "differential":
+        return "banyan-server" in reached or impact.has("tests/lib/", "tests/differential.py")
+    if part.name == "sim":
+        return impact.has("sim/") if impact.is_in_command_families() else \
+            impact.reaches("banyan-sim")
+    if part.name in ("check:flake8", "check:mypy", "check:tools"):
+        return impact.has("tools/", "dev", ".") or any(p.suffix == ".py" for p in impact.files)
+    if part.name == "check:pages":
+        return "banyan-server" in reached or impact.has("docs/", "tools/render_docs/") or \
+            any(path.suffix == ".inc" for path in impact.sources)
+    if part.name in ("check:tidy", "check:format", "check:headers", "check:layers"):
+        return bool(impact.sources) or impact.has(".clang", "tools/") and part.name != "check:tidy"
+    return True
+
+
+def affected(candidates: list[Part], change: Change) -> Selection:
+    """For --changed: what the change can affect, of the builds `checked` and `asan`."""
+    impact = Impact(change)
+    reached = {name for name in graph.load().programs()
+               if name.startswith("banyan") and name not in ("banyan-sim", "banyan-render-docs")
+               and impact.reaches(name)}
+    tests = {test.title for test in parts.all_process_tests()
+             if affects_test(impact, test, reached)}
+    slow = (*ONLY_IN_ALL, "tsan:", "transcripts-tsan", "fuzz:", "build:")
+    chosen = Selection([part for part in candidates if not part.name.startswith(slow)
+                        and affects_part(impact, part, reached)], tests)
+    if due := [part for part in candidates if part.name.startswith(slow) and is_due(part, impact)]:
+        chosen.not_run.append(f"{summary(due)}, which need builds of their own (./dev test runs "
+                              "them)")
+    if impact.is_in_command_families():
+        chosen.not_run.append("the simulations and the tests of other areas, which only use the "
+                              "changed commands (./dev test runs them)")
+    return chosen
