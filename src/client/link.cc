@@ -63,7 +63,7 @@ void Link::send(Request& request) {
     return;
   }
   if (request.reads_replica != reads_replica_) set_mode(request.reads_replica);
-  // Nothing may come between the two. ASKING undoes CACHING: see Router::on_replies().
+  // Nothing may come between the two. ASKING undoes CACHING: see RequestDispatcher::on_replies().
   if (request.command.caching != Caching::as_usual) [[unlikely]]
     set_caching(request.command.caching);
   if (request.target != nullptr) connection_->send_encoded(std::string(kAsking), 1, [](auto&&) {});

@@ -8,6 +8,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <utility>
@@ -71,6 +72,9 @@ class Link;
 class Server;
 struct Request;
 
+// A condition on a place and the server that a request or a session uses for it.
+using RouteTest = std::function<bool(Place place, const Server& server)>;
+
 class RequestOwner {
  public:
   virtual void on_replies(Request& request, Bytes replies) = 0;
@@ -104,6 +108,12 @@ struct alignas(64) Request final : RawRequest {
   void forget_delay() {
     if (std::exchange(is_delayed_, false)) [[unlikely]]
       delay_ = {};
+  }
+  // Returns whether `other` is an earlier request of the same sender and place that is still
+  // awaited. It is meaningful only if the sender is not 0.
+  bool must_follow(const Request& other) const {
+    return other.command.sender == command.sender && other.number < number &&
+           other.command.place == command.place && other.answer != nullptr;
   }
 
   RequestOwner& owner;

@@ -12,21 +12,10 @@
 #include <string>
 #include <vector>
 
+#include "client/asker.h"
 #include "client/subscriber.h"
 
 namespace banyan::client {
-
-class Server;
-
-class Asker {
- public:
-  using OnAnswers = std::move_only_function<void(Result<std::vector<resp::Value>>)>;
-  // The replies to all `commands`, in their order. Never inside the call.
-  virtual void ask(Server& server, const std::vector<Words>& commands, OnAnswers on_answers) = 0;
-
- protected:
-  ~Asker() = default;
-};
 
 class Sentinels {
  public:

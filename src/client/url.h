@@ -11,7 +11,7 @@
 // Threads   A pure function.
 #pragma once
 
-#include "client/router.h"
+#include "client/deployment.h"
 
 namespace banyan::client {
 

@@ -1,0 +1,48 @@
+// ClusterFollower: learns the groups of a cluster and the owners of its slots, from CLUSTER SLOTS
+// and from redirections.
+//
+// Invariants   At most one CLUSTER SLOTS is outstanding. Every group of a cluster has a primary.
+// Threads      The loop's.
+// Failure      Malformed parts of a reply are skipped. If a node refuses CLUSTER SLOTS before any
+//              node has answered it, the waiting requests fail with that error.
+#pragma once
+
+#include <set>
+
+#include "base/rng.h"
+#include "client/group_table.h"
+#include "client/roles.h"
+
+namespace banyan::client {
+
+class ClusterFollower {
+ public:
+  ClusterFollower(Loop& loop, Rng& rng, ServerSet& servers, GroupTable& groups, Roles& roles,
+                  TopologyOwner& owner)
+      : loop_(loop), rng_(rng), servers_(servers), groups_(groups), roles_(roles), owner_(owner) {}
+
+  // Asks a random node for the slots, unless a node is being asked or has just been asked.
+  void refresh();
+  // Returns whether the last reply is so old that it should be refreshed without any other reason.
+  bool is_stale(Instant now) const;
+  // Applies a MOVED or ASK error, given without its '-' and line end, so that the next dispatch
+  // sends `request` to the named node. Returns false if the error is malformed.
+  bool redirect(Request& request, const Server& from, Bytes error);
+
+ private:
+  void on_answers(const Server& from, const Result<std::vector<resp::Value>>& answers);
+  bool apply_slots(const Server& from, const resp::Value& reply);
+  Group& group_led_by(Server& server, const std::set<const Server*>& primaries);
+
+  Loop& loop_;
+  Rng& rng_;
+  ServerSet& servers_;
+  GroupTable& groups_;
+  Roles& roles_;
+  TopologyOwner& owner_;
+  Instant next_refresh_{};  // no node is asked before this time
+  Instant last_map_{};      // when the last usable reply arrived
+  bool is_refreshing_ = false;
+};
+
+}  // namespace banyan::client

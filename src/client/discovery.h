@@ -1,0 +1,73 @@
+// Discovery: keeps the GroupTable of a Router up to date. It owns the sources of topology and
+// decides when each of them is consulted.
+//
+// How it works  A periodic *tick* polls the sources, once a second as a rule and every 20 ms while
+//               a group is in doubt. A lost connection or a refused write puts a group in doubt,
+//               which brings the tick forward. These are the sources:
+//
+//                 PrimarySearch    ROLE and Sentinels: which server is the primary of a group
+//                 ClusterFollower  CLUSTER SLOTS and redirections: a cluster's groups and slots
+//                 SlotMapFollower  the groups and slots of a SlotMap; it has a timer of its own
+//
+//               A source finds servers in the ServerSet, asks them through TopologyOwner, and
+//               applies the result through Roles and GroupTable. To add a source, make it a member
+//               of this class, and call it from start() and tick().
+// Invariants    start() is called once. A deployment in which nothing can change has no tick.
+// Threads       The loop's.
+// Failure       None. While a source does not answer, the table keeps what it has.
+// Callbacks     No Answer is called inside a call.
+#pragma once
+
+#include <optional>
+
+#include "base/rng.h"
+#include "client/alarm.h"
+#include "client/cluster_follower.h"
+#include "client/primary_search.h"
+#include "client/roles.h"
+#include "client/slot_map_follower.h"
+
+namespace banyan::client {
+
+class Discovery {
+ public:
+  Discovery(Loop& loop, const Deployment& deployment, Rng& rng, ServerSet& servers,
+            GroupTable& groups, TopologyOwner& owner);
+
+  // Creates the groups of the deployment and asks the first questions, for which the owner must be
+  // ready.
+  void start();
+
+  // These return null if the deployment is of another kind.
+  ClusterFollower* cluster() { return cluster_ ? &*cluster_ : nullptr; }
+  SlotMapFollower* slot_map() { return slot_map_ ? &*slot_map_ : nullptr; }
+
+  bool lacks_slot_map() const { return slot_map_ && !slot_map_->has_map(); }
+  // Returns whether connections to a replaced primary are still to be closed.
+  bool has_replaced() const { return roles_.has_replaced(); }
+
+  // A connection to `server` has been established.
+  void on_reachable(const Server& server);
+  // A connection to `server` has ended, or could not be established.
+  void on_lost(const Server& server, const Link& link, bool had_requests);
+  // A server of `group` has refused a command that was meant for the primary.
+  void on_not_primary(Group& group) { roles_.doubt(group); }
+
+ private:
+  void tick();
+  void look_for_dead_connections();
+
+  Loop& loop_;
+  const Deployment& deployment_;
+  Rng& rng_;
+  ServerSet& servers_;
+  GroupTable& groups_;
+  TopologyOwner& owner_;
+  Alarm tick_;
+  Roles roles_;
+  PrimarySearch search_;
+  std::optional<ClusterFollower> cluster_;
+  std::optional<SlotMapFollower> slot_map_;
+};
+
+}  // namespace banyan::client

@@ -1,0 +1,61 @@
+#include "client/parked_requests.h"
+
+#include <algorithm>
+
+#include "base/check.h"
+
+namespace banyan::client {
+
+bool ParkedRequests::has_earlier(const Request& request) const {
+  return std::ranges::any_of(requests_, [&](const Request* other) {
+    return request.must_follow(*other) && !other->delay().verdict;
+  });
+}
+
+void ParkedRequests::park(Request& request, Duration pause) {
+  CHECK(request.number != 0 && request.link == nullptr);
+  Request::Delay& delay = request.delay();
+  delay.not_before = loop_.now() + pause;
+  if (!delay.verdict) {
+    detours_.add();
+    delay.not_before = last_until_ = std::max(delay.not_before, last_until_);
+  }
+  if (!std::exchange(request.is_parked, true)) requests_.push_back(&request);
+  wake_.ring_by(delay.not_before);
+}
+
+void ParkedRequests::reject(Request& request, Error error) {
+  request.delay().verdict = Failure{.error = std::move(error), .may_have_run = false};
+  park(request, 0us);
+}
+
+void ParkedRequests::reject_waiting(const Error& error) {
+  for (Request* const request : requests_)
+    if (!request->delay().verdict) reject(*request, error);
+}
+
+void ParkedRequests::resume() {
+  last_until_ = {};
+  for (Request* request : requests_) request->delay().not_before = {};
+  if (!empty()) wake_.ring_by(loop_.now());
+}
+
+void ParkedRequests::take_due(const std::function<void(Request&)>& proceed) {
+  std::vector<Request*> parked;
+  parked.swap(requests_);
+  // They may have been refused in another order.
+  std::ranges::sort(parked, {}, &Request::number);
+  const Instant now = loop_.now();
+  for (Request* request : parked) {
+    CHECK(request->is_parked);
+    if (request->answer != nullptr && request->delay().not_before > now) {
+      requests_.push_back(request);
+      wake_.ring_by(request->delay().not_before);
+      continue;
+    }
+    request->is_parked = false;
+    proceed(*request);
+  }
+}
+
+}  // namespace banyan::client

@@ -1,0 +1,116 @@
+#include "client/primary_search.h"
+
+#include "base/check.h"
+
+namespace banyan::client {
+
+Group& PrimarySearch::add_group(const Origin& origin) {
+  CHECK(!origin.servers.empty());
+  Group& group = groups_.add();
+  if (!origin.sentinel_group.empty()) {
+    watch_sentinels(group, origin);
+  } else if (origin.servers.size() == 1) {
+    group.primary = &servers_.data_server_at(origin.servers[0]);
+    group.primary->group = &group;
+    return group;
+  } else {
+    roles_.set_replicas(group, origin.servers);  // one of them will say that it is the primary
+  }
+  group.has_alternatives = group.is_in_doubt = true;
+  return group;
+}
+
+void PrimarySearch::poll(Group& group) {
+  CHECK(!group.is_retired);
+  const bool measures_lag = deployment_.lag_max > 0us;
+  if (group.is_in_doubt || measures_lag) ask_roles(group);
+  if (group.sentinels != nullptr) group.sentinels->ask();
+}
+
+// ---- Sentinels.
+
+void PrimarySearch::watch_sentinels(Group& group, const Origin& origin) {
+  std::vector<Server*> sentinels;
+  sentinels.reserve(origin.servers.size());
+  for (const Address& address : origin.servers) sentinels.push_back(&servers_.sentinel_at(address));
+  group.sentinels = std::make_unique<Sentinels>(
+      asker_, origin.sentinel_group, std::move(sentinels),
+      [this, &group](const auto& verdict) { on_verdict(group, verdict); });
+  group.sentinels->listen(loop_, deployment_.sentinel_login);
+}
+
+void PrimarySearch::on_verdict(Group& group, const std::optional<Sentinels::Verdict>& verdict) {
+  if (group.is_retired) return;
+  if (!verdict) {
+    // No Sentinel has answered, so the last known primary is asked whether it still has the role.
+    if (group.is_in_doubt && group.primary != nullptr) confirm(group, *group.primary, group.epoch);
+    return;
+  }
+  roles_.set_replicas(group, verdict->replicas);
+  Server& named = servers_.data_server_at(verdict->primary);
+  const auto replaced = group.replaced.find(&named);
+  if (verdict->epoch < group.epoch ||
+      (replaced != group.replaced.end() && replaced->second >= verdict->epoch))
+    return;
+  if (&named == group.primary && !group.is_in_doubt) {
+    group.epoch = verdict->epoch;
+  } else {
+    confirm(group, named, verdict->epoch);
+  }
+}
+
+void PrimarySearch::confirm(Group& group, Server& server, std::uint64_t epoch) {
+  CHECK(epoch >= group.epoch);
+  asker_.ask(server, {{"ROLE"}},
+             [this, &group, &server, epoch](const Result<std::vector<resp::Value>>& answers) {
+               if (!answers || answers->front().items.empty() || epoch < group.epoch ||
+                   group.is_retired || answers->front().items[0].text != "master")
+                 return;
+               group.epoch = epoch;
+               group.replaced.erase(&server);
+               roles_.set_primary(group, server);
+             });
+}
+
+// ---- ROLE.
+
+void PrimarySearch::ask_roles(Group& group) {
+  std::vector<Server*> servers = group.replicas;
+  if (group.primary != nullptr && (group.sentinels == nullptr || !group.is_in_doubt))
+    servers.push_back(group.primary);
+  for (Server* server : servers) {
+    if (server->is_resting() || std::exchange(server->is_asked, true)) continue;
+    asker_.ask(*server, {{"ROLE"}},
+               [this, &group, server,
+                asked = loop_.now()](const Result<std::vector<resp::Value>>& answers) {
+                 CHECK(server->is_asked);
+                 server->is_asked = false;
+                 if (answers) on_role(group, *server, asked, answers->front());
+               });
+  }
+}
+
+void PrimarySearch::on_role(Group& group, Server& server, Instant asked, const resp::Value& role) {
+  if (role.items.size() < 2 || group.is_retired) return;
+  const bool is_primary = role.items[0].text == "master";
+  if (!is_primary) {
+    // Without Sentinels or a cluster, nothing else says that it was replaced.
+    if (&server == group.primary && group.sentinels == nullptr && !deployment_.is_cluster) {
+      group.primary = nullptr;
+      group.replicas.push_back(&server);
+      roles_.doubt(group);
+    }
+    if (role.items.size() == 5 && role.items[3].text == "connected")
+      group.note_replica(server, role.items[4].integer);
+    return;
+  }
+  if (&server == group.primary) {
+    if (group.sentinels == nullptr) group.is_in_doubt = false;
+    return group.note_primary(asked, role.items[1].integer);
+  }
+  const bool is_free = group.primary == nullptr || !group.primary->is_reachable();
+  const bool may_return = group.sentinels == nullptr || !group.replaced.contains(&server);
+  if (group.is_in_doubt && is_free && may_return) roles_.set_primary(group, server);
+}
+
+}  // namespace banyan::client

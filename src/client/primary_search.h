@@ -1,0 +1,53 @@
+// PrimarySearch: finds the primary of a group by asking its servers with ROLE, and by asking its
+// Sentinels if it has any. It also creates the group for an origin, because the origin determines
+// how the primary is found.
+//
+// How it works  A server that the Sentinels name becomes the primary once it has confirmed the role
+//               itself. Without their verdict, a server that claims the role is accepted only while
+//               the group is in doubt and the known primary cannot be reached. The replies to ROLE
+//               also show how far each replica lags behind.
+// Invariants    A server has at most one question of poll() outstanding. The epoch of a group never
+//               decreases.
+// Threads       The loop's.
+// Failure       A question that fails is ignored; the next poll() asks again.
+#pragma once
+
+#include <optional>
+
+#include "client/group_table.h"
+#include "client/roles.h"
+
+namespace banyan::client {
+
+class PrimarySearch {
+ public:
+  PrimarySearch(Loop& loop, const Deployment& deployment, ServerSet& servers, GroupTable& groups,
+                Roles& roles, Asker& asker)
+      : loop_(loop),
+        deployment_(deployment),
+        servers_(servers),
+        groups_(groups),
+        roles_(roles),
+        asker_(asker) {}
+
+  // Adds a group to the table. It starts in doubt unless the origin is a single data server.
+  Group& add_group(const Origin& origin);
+  // Asks the group's Sentinels. Also asks its servers if the group is in doubt or lag is measured.
+  void poll(Group& group);
+
+ private:
+  void watch_sentinels(Group& group, const Origin& origin);
+  void on_verdict(Group& group, const std::optional<Sentinels::Verdict>& verdict);
+  void confirm(Group& group, Server& server, std::uint64_t epoch);
+  void ask_roles(Group& group);
+  void on_role(Group& group, Server& server, Instant asked, const resp::Value& role);
+
+  Loop& loop_;
+  const Deployment& deployment_;
+  ServerSet& servers_;
+  GroupTable& groups_;
+  Roles& roles_;
+  Asker& asker_;
+};
+
+}  // namespace banyan::client

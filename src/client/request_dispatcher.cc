@@ -1,0 +1,367 @@
+#include "client/request_dispatcher.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+#include "base/check.h"
+#include "client/refusal.h"
+#include "resp/request_writer.h"
+
+namespace banyan::client {
+namespace {
+
+constexpr Duration kFirstPause = 10ms, kLongestPause = 200ms;
+constexpr Duration kDetourPause = 1ms, kLeasePause = 5ms;
+constexpr unsigned kRedirectionsAtOnce = 5;
+
+std::int64_t ms(Duration length) { return length / 1ms; }
+
+std::string name_of(const Server& server) { return server.address().to_string(); }
+
+// Asks on behalf of the Router itself.
+class Question final : public Answer {
+ public:
+  Question(std::size_t replies, Asker::OnAnswers on_answers)
+      : replies_(replies), on_answers_(std::move(on_answers)) {}
+
+  void on_reply(Bytes replies) override {
+    const std::unique_ptr<Question> self(this);
+    std::vector<resp::Value> values;
+    if (const Result<> parsed = resp::ReplyParser().feed(replies, values); !parsed)
+      return on_answers_(std::unexpected(parsed.error()));
+    CHECK(values.size() == replies_);
+    on_answers_(std::move(values));
+  }
+  void on_failure(const Failure& failure) override {
+    const std::unique_ptr<Question> self(this);
+    on_answers_(std::unexpected(failure.error));
+  }
+
+ private:
+  const std::size_t replies_;
+  Asker::OnAnswers on_answers_;
+};
+
+// The error for which a command may have to go elsewhere; empty: there is none.
+Bytes refusal_of(const Command& command, Bytes replies) {
+  if (!command.is_transaction) return replies[0] == '-' && command.replies == 1 ? replies : Bytes();
+  while (replies.starts_with('+')) replies.remove_prefix(replies.find('\n') + 1);
+  return replies.starts_with('-') ? replies.substr(0, replies.find('\n') + 1) : Bytes();
+}
+
+}  // namespace
+
+RequestDispatcher::RequestDispatcher(const World& world)
+    : loop_(world.loop),
+      deployment_(world.deployment),
+      rng_(world.rng),
+      tracker_(world.tracker),
+      servers_(world.servers),
+      discovery_(world.discovery),
+      traffic_(world.traffic),
+      ring_(world.ring),
+      sessions_(world.sessions),
+      requests_(world.requests),
+      detours_(world.detours),
+      choice_(loop_, deployment_, rng_, world.groups, discovery_),
+      parked_(loop_, detours_, [this] { run_parked(); }),
+      deadline_(loop_, [this] { expire(); }) {}
+
+RequestDispatcher::~RequestDispatcher() {
+  for (const Request& request : requests_.all())
+    if (request.only != nullptr) delete static_cast<Question*>(request.answer);
+}
+
+// ---- The start of a request.
+
+RequestTicket RequestDispatcher::start(Command&& command, Answer& answer) {
+  if (deployment_.finds_own_writes) own_writes_.on_start(command);
+  return start_at(nullptr, std::move(command), answer);
+}
+
+void RequestDispatcher::ask(Duration timeout, Server& server, const std::vector<Words>& commands,
+                            Asker::OnAnswers on_answers) {
+  Command command{.replies = static_cast<std::uint32_t>(commands.size()),
+                  .is_readonly = true,
+                  .timeout = timeout};
+  for (const Words& words : commands)
+    resp::append_command(command.bytes, std::vector<Bytes>(words.begin(), words.end()));
+  auto question = std::make_unique<Question>(commands.size(), std::move(on_answers));
+  start_at(&server, std::move(command), *question.release());
+  servers_.flush();
+}
+
+RequestTicket RequestDispatcher::start_at(Server* only, Command&& command, Answer& answer) {
+  Request& request = requests_.acquire(*this, std::move(command), answer);
+  request.only = only;
+  request.deadline = loop_.now() + request.command.timeout;
+  deadline_.ring_by(request.deadline);
+  dispatch(request);
+  return {&request, request.number};
+}
+
+// ---- Towards a server.
+
+// Sends or parks the request. It calls no Answer: a failure is reported on a later turn.
+void RequestDispatcher::dispatch(Request& request) {
+  DCHECK(request.link == nullptr && !request.is_parked);
+  if (request.command.session != SessionId::none) return dispatch_in_session(request);
+  if (parked_.would_overtake(request)) return parked_.park(request, 0us);
+  Server* const server = find_server(request);
+  if (server == nullptr) return;
+  if (detours_.would_overtake(request, *server)) return parked_.park(request, kDetourPause);
+  hand_over(request, *server, request.command.blocks ? &server->lease() : nullptr);
+}
+
+void RequestDispatcher::dispatch_in_session(Request& request) {
+  const DedicatedSessions::Session& session = sessions_.get(request.command.session);
+  request.command.blocks = false;  // it has its own connection already
+  if (session.is_broken)
+    return parked_.reject(request, Error(Errc::closed, "the connection of this session has ended"));
+  if (session.link == nullptr) {
+    request.command.place = session.place;
+    Server* const server = find_server(request);
+    if (server == nullptr) return;
+    sessions_.connect(request.command.session, *server);
+  }
+  hand_over(request, *session.server, session.link);
+}
+
+// If no server can take the request at present, parks it and returns null.
+Server* RequestDispatcher::find_server(Request& request) {
+  Server* const server = choice_.choose(request);
+  if (SlotMapFollower* const slot_map = discovery_.slot_map()) {
+    if (std::optional<std::string> obstacle = slot_map->find_obstacle(request, server)) {
+      request.delay().last_error = *std::move(obstacle);
+      parked_.park(request, kLeasePause);
+      return nullptr;
+    }
+  }
+  if (server != nullptr && !server->is_resting()) return server;
+  if (server != nullptr)
+    request.delay().last_error = name_of(*server) + ": " + server->last_error();
+  else if (request.command.from == ReadFrom::only_replica)
+    request.delay().last_error = "no replica is reachable, and current enough";
+  if (choice_.may_wait(request, server))
+    parked_.park(request, kFirstPause);
+  else
+    parked_.reject(request, Error(Errc::closed, request.delay().last_error));
+  return nullptr;
+}
+
+// A null `link` stands for the shared connection of the server.
+void RequestDispatcher::hand_over(Request& request, Server& server, Link* link) {
+  request.server = &server;
+  request.reads_replica = request.command.from != ReadFrom::primary && deployment_.is_cluster &&
+                          server.group != nullptr && server.group->primary != &server;
+  if (request.only == nullptr) traffic_.count_request(request);
+  detours_.on_send(request);
+  if (link != nullptr)
+    link->send(request);
+  else
+    server.send(request);
+  servers_.mark_dirty(server);
+}
+
+void RequestDispatcher::run_parked() {
+  parked_.take_due([this](Request& request) {
+    if (request.answer == nullptr)
+      release(request);
+    else if (request.delay().verdict)
+      end(request, Failure(*request.delay().verdict));
+    else
+      dispatch(request);
+  });
+  servers_.flush();
+}
+
+void RequestDispatcher::reject_parked(const Server& from, const std::string& reason) {
+  parked_.reject_waiting(Error(Errc::custom, name_of(from) + ": " + reason));
+}
+
+// ---- From a server.
+
+void RequestDispatcher::on_replies(Request& request, Bytes replies) {
+  Server& server = *request.server;
+  Link* const link = std::exchange(request.link, nullptr);
+  if (request.only == nullptr) {
+    const std::size_t origin = traffic_.origin_of(request);
+    traffic_.count_response(origin, replies);
+    ring_.on_reply(origin);
+  }
+  if (request.answer == nullptr) return release(request);  // it was given up
+  --link->live;
+  const bool is_untracked = request.command.caching == Caching::yes && request.target != nullptr;
+  request.target = nullptr;
+  if (request.command.blocks)
+    server.give_back(*link, true);
+  else if (link->live == 0 && link != server.shared_link())
+    forget_retired(server);
+  const SlotMapFollower* const slot_map = discovery_.slot_map();
+  if (slot_map != nullptr && slot_map->is_too_late(request, server)) {
+    if (request.command.is_readonly) return parked_.park(request, 0us);
+    return end(request, {fail(name_of(server) + ": its reply came too late").error(), true});
+  }
+  const Bytes refusal = refusal_of(request.command, replies);
+  if (!refusal.empty() && react(request, server, refusal)) return;
+  if (request.command.as_of == Instant::max() && choice_.has_missed_write(request, server))
+      [[unlikely]]
+    return parked_.park(request, 0us);
+  Answer& answer = *request.answer;
+  release(request);
+  answer.on_reply(replies);
+  if (is_untracked) tracker_.forget_all();
+}
+
+// Handles an error reply. Returns true if the request has been sent again or parked.
+bool RequestDispatcher::react(Request& request, Server& from, Bytes error) {
+  if (request.only != nullptr) return false;
+  error = error.substr(1, error.size() - 3);
+  if (!is_refusal(error, deployment_.has_slots(), request.command.runs_script)) return false;
+  const Bytes code = error.substr(0, error.find(' '));
+  if (request.command.session != SessionId::none) {  // it has to begin anew
+    if (code == "MOVED") (void)redirect(request, from, error);
+    return false;
+  }
+  if (code == "MOVED" || code == "ASK") {
+    if (!redirect(request, from, error)) return false;
+    if (++request.delay().redirections <= kRedirectionsAtOnce) {
+      dispatch(request);
+      servers_.flush();
+      return true;
+    }
+  } else if (code == "BEHIND" && (request.command.from == ReadFrom::replica ||
+                                  request.command.from == ReadFrom::nearest)) {
+    request.command.from = ReadFrom::primary;
+    dispatch(request);
+    servers_.flush();
+    return true;
+  } else if (code == "READONLY" || code == "BEHIND") {
+    if (from.group == nullptr || !from.group->has_alternatives) return false;
+    if (request.command.from == ReadFrom::primary) discovery_.on_not_primary(*from.group);
+  }
+  Request::Delay& delay = request.delay();
+  delay.last_error = name_of(from) + ": " + std::string(error);
+  delay.pause = std::min(std::max(kFirstPause, delay.pause * 2), kLongestPause);
+  parked_.park(request, delay.pause / 2 + Duration(rng_.between(0, delay.pause.count() / 2)));
+  return true;
+}
+
+// Returns false unless the error is a valid redirection of a cluster.
+bool RequestDispatcher::redirect(Request& request, const Server& from, Bytes error) {
+  ClusterFollower* const cluster = discovery_.cluster();
+  return cluster != nullptr && cluster->redirect(request, from, error);
+}
+
+void RequestDispatcher::settle(Link::Lost lost, const Error& cause) {
+  Request& request = *lost.request;
+  if (request.answer == nullptr) return release(request);
+  request.target = nullptr;
+  request.delay().last_error = name_of(*request.server) + ": " + cause.describe();
+  const bool is_bound = request.only != nullptr || request.command.session != SessionId::none;
+  const bool may_repeat =
+      !lost.was_sent || request.command.is_readonly || deployment_.repeats_writes;
+  if (cause.code() == Errc::custom || is_bound || !may_repeat)
+    return end(request, {Error(cause.code(), request.delay().last_error), lost.was_sent});
+  parked_.park(request, 0us);
+}
+
+Stream* RequestDispatcher::only_awaited() const {
+  if (requests_.count_live() != 1 || !parked_.empty() || discovery_.has_replaced()) return nullptr;
+  const Request& request = *requests_.newest();
+  return request.number != 0 && request.link != nullptr && request.link->is_open()
+             ? request.link->stream()
+             : nullptr;
+}
+
+// ---- The end of a request.
+
+void RequestDispatcher::cancel(RequestTicket ticket) {
+  if (ticket.is_awaited()) give_up(*ticket.request);
+}
+
+void RequestDispatcher::expire() {
+  const Instant now = loop_.now();
+  std::vector<RequestTicket> due;
+  Instant next = Instant::max();
+  for (Request& request : requests_.all()) {
+    if (request.answer == nullptr) continue;  // given up, or not under way
+    if (request.deadline <= now)
+      due.push_back({&request, request.number});
+    else
+      next = std::min(next, request.deadline);
+  }
+  deadline_.ring_by(next);
+  std::ranges::sort(due, {}, &RequestTicket::number);
+  for (const RequestTicket& ticket : due) {
+    if (!ticket.is_awaited()) continue;  // an earlier Answer has ended it
+    Request& request = *ticket.request;
+    Answer& answer = *request.answer;
+    const std::int64_t time = ms(request.command.timeout);
+    const std::string server = request.server == nullptr ? "" : name_of(*request.server);
+    const std::string& last_error = request.delay().last_error;
+    const std::string reason = last_error.empty() ? "" : "; " + last_error;
+    if (request.link != nullptr && request.only == nullptr) {
+      traffic_.count_timeout(request);
+      ring_.on_failure(*request.server);
+    }
+    const bool may_have_run = give_up(request);
+    answer.on_failure(
+        {Error(
+             Errc::timed_out,
+             may_have_run
+                 ? fmt::format("no reply from {} in {} ms; the command may have run", server, time)
+                 : fmt::format("no server could take the command in {} ms{}", time, reason)),
+         may_have_run});
+  }
+}
+
+// Returns whether it may have run. Then its place on a shared link stays, and swallows the reply.
+bool RequestDispatcher::give_up(Request& request) {
+  request.answer = nullptr;
+  if (request.link == nullptr) return false;  // it is parked, and released there
+  Server& server = *request.server;
+  Link& link = *request.link;
+  const bool was_sent = !link.withdraw(request);
+  if (was_sent) --link.live;
+  if (request.command.blocks)
+    server.give_back(link, false);  // ends it: the server must not serve a client that has gone
+  if (request.command.blocks || !was_sent) {
+    release(request);
+  } else {
+    if (server.look_for_silence(link)) detours_.add();
+    forget_retired(server);
+  }
+  return was_sent;
+}
+
+void RequestDispatcher::forget_retired(Server& server) {
+  for (const Link::Lost& each : server.drop_forgotten()) release(*each.request);
+}
+
+void RequestDispatcher::close_session(SessionId id, bool is_clean) {
+  const std::optional<DedicatedSessions::Session> session = sessions_.remove(id);
+  if (!session || session->link == nullptr) return;
+  for (const Link::Lost& lost : session->link->take_requests()) {
+    release(*lost.request);
+    is_clean = false;  // a reply is still to come
+  }
+  session->server->give_back(*session->link, is_clean);
+}
+
+void RequestDispatcher::end(Request& request, const Failure& failure) {
+  Answer* const answer = request.answer;
+  if (!failure.may_have_run) traffic_.count_unsent(request);
+  release(request);
+  if (answer != nullptr) answer->on_failure(failure);
+}
+
+void RequestDispatcher::release(Request& request) {
+  if (deployment_.finds_own_writes && request.only == nullptr)
+    own_writes_.on_end(request.command, loop_);
+  detours_.on_release(request);
+  requests_.release(request);
+}
+
+}  // namespace banyan::client

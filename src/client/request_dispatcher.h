@@ -1,0 +1,112 @@
+// RequestDispatcher: takes each request of a Router from its start to its end. It sends the
+// request, parks it while no server can take it, repeats it after a refusal or a lost connection,
+// and fails it at its deadline.
+//
+// Vocabulary   A request is *given up* when it is cancelled or times out. If it has been sent over
+//              a shared connection, it stays live until its reply has been discarded.
+// Invariants   Between turns of the loop, a live request is either parked or held by one
+//              connection. Its Answer is called once, or not at all if it is cancelled. A request
+//              that may have run is repeated only if it is read-only or the deployment allows it.
+// Threads      The loop's.
+// Failure      Answer::on_failure().
+// Callbacks    Of the public methods, only settle() calls an Answer. An Answer may start and cancel
+//              other requests.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "base/rng.h"
+#include "client/alarm.h"
+#include "client/dedicated_sessions.h"
+#include "client/detours.h"
+#include "client/discovery.h"
+#include "client/group_ring.h"
+#include "client/own_writes.h"
+#include "client/parked_requests.h"
+#include "client/request_pool.h"
+#include "client/server_choice.h"
+#include "client/tracker.h"
+#include "client/traffic_counter.h"
+
+namespace banyan::client {
+
+class RequestDispatcher final : private RequestOwner {
+ public:
+  // The arguments of the constructor. They must outlive the dispatcher.
+  struct World {
+    Loop& loop;
+    const Deployment& deployment;
+    Rng& rng;
+    const TrackerFeed& tracker;
+    ServerSet& servers;
+    const GroupTable& groups;
+    Discovery& discovery;
+    TrafficCounter& traffic;
+    GroupRing& ring;
+    DedicatedSessions& sessions;
+    RequestPool& requests;
+    Detours& detours;
+  };
+
+  explicit RequestDispatcher(const World& world);
+  // Does not call the Answers of the requests that are still under way.
+  ~RequestDispatcher();
+  RequestDispatcher(const RequestDispatcher&) = delete;
+  RequestDispatcher& operator=(const RequestDispatcher&) = delete;
+
+  // These four do what the Router's methods of the same names promise.
+  RequestTicket start(Command&& command, Answer& answer);
+  void cancel(RequestTicket ticket);
+  void close_session(SessionId id, bool is_clean);
+  Stream* only_awaited() const;
+  // Starts a question; see Asker.
+  void ask(Duration timeout, Server& server, const std::vector<Words>& commands,
+           Asker::OnAnswers on_answers);
+
+  // Repeats or fails a request whose connection has ended.
+  void settle(Link::Lost lost, const Error& cause);
+  // Tries all parked requests again on the next turn of the loop.
+  void resume_parked() { parked_.resume(); }
+  // Fails all parked requests on the next turn of the loop, with an error that `from` has given.
+  void reject_parked(const Server& from, const std::string& reason);
+  // Closes the retired connections of `server` that have only given-up requests left.
+  void forget_retired(Server& server);
+
+ private:
+  RequestTicket start_at(Server* only, Command&& command, Answer& answer);
+  void dispatch(Request& request);
+  void dispatch_in_session(Request& request);
+  Server* find_server(Request& request);
+  void hand_over(Request& request, Server& server, Link* link);
+  void run_parked();
+
+  void on_replies(Request& request, Bytes replies) override;
+  bool react(Request& request, Server& from, Bytes error);
+  bool redirect(Request& request, const Server& from, Bytes error);
+
+  void expire();
+  bool give_up(Request& request);
+  void end(Request& request, const Failure& failure);
+  void release(Request& request);
+
+  Loop& loop_;
+  const Deployment& deployment_;
+  Rng& rng_;
+  const TrackerFeed& tracker_;
+  ServerSet& servers_;
+  Discovery& discovery_;
+  TrafficCounter& traffic_;
+  GroupRing& ring_;
+  DedicatedSessions& sessions_;
+  RequestPool& requests_;
+  Detours& detours_;
+
+  ServerChoice choice_;
+  OwnWrites own_writes_;
+  ParkedRequests parked_;
+  // Most commands have the same timeout, so this alarm is set about once in that time.
+  Alarm deadline_;
+};
+
+}  // namespace banyan::client

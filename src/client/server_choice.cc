@@ -1,0 +1,62 @@
+#include "client/server_choice.h"
+
+#include <algorithm>
+
+namespace banyan::client {
+
+Server* ServerChoice::choose(const Request& request) {
+  if (request.only != nullptr) return request.only;
+  if (request.target != nullptr) return request.target;
+  Group* const group = groups_.find(request.command.place);
+  if (group == nullptr) {
+    if (ClusterFollower* const cluster = discovery_.cluster()) cluster->refresh();
+    return nullptr;
+  }
+  if (request.command.from != ReadFrom::primary) {
+    Server* const replica = choose_replica(*group, request.command);
+    if (replica != nullptr || request.command.from == ReadFrom::only_replica) return replica;
+  }
+  // A primary that was unreachable may have been replaced, so the Sentinels' verdict is awaited.
+  if (group->is_in_doubt && group->sentinels != nullptr) return nullptr;
+  return group->primary;
+}
+
+// The configured order decides first, then the client's zone, then chance. The zone of a server is
+// known once it has been connected to.
+Server* ServerChoice::choose_replica(const Group& group, const Command& command) {
+  const Instant now = loop_.now();
+  const Duration lag_max = deployment_.lag_max;
+  const std::vector<Address>& order = deployment_.order;
+  std::vector<Server*> chosen;
+  std::pair<std::ptrdiff_t, bool> best(PTRDIFF_MAX, true);
+  const auto add = [&](Server* server) {
+    if (server->is_resting()) return;
+    const bool is_far = !server->zone().empty() && server->zone() != deployment_.zone;
+    const std::pair rank(std::ranges::find(order, server->address()) - order.begin(), is_far);
+    if (rank < best) chosen.clear();
+    best = std::min(best, rank);
+    if (rank == best) chosen.push_back(server);
+  };
+  for (Server* server : group.replicas)
+    if (server->current_as_of >= command.as_of &&
+        (lag_max == 0us || server->current_as_of + lag_max >= now))
+      add(server);
+  if (command.from == ReadFrom::nearest && group.primary != nullptr && !group.is_in_doubt)
+    add(group.primary);
+  return chosen.empty() ? nullptr : chosen[rng_.below(chosen.size())];
+}
+
+bool ServerChoice::may_wait(const Request& request, const Server* server) const {
+  if (request.only != nullptr) return false;
+  const Group* const group =
+      server == nullptr ? groups_.find(request.command.place) : server->group;
+  return group == nullptr ? deployment_.has_slots() : group->has_alternatives;
+}
+
+bool ServerChoice::has_missed_write(const Request& request, const Server& from) const {
+  if (!request.command.is_readonly || deployment_.is_cluster) return false;
+  const Group* const group = groups_.find(request.command.place);
+  return group != nullptr && (group->is_in_doubt || group->primary != &from);
+}
+
+}  // namespace banyan::client

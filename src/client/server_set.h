@@ -1,0 +1,49 @@
+// ServerSet: all servers that a Router has heard of, by address, and which of them have commands
+// that are not written yet.
+//
+// Vocabulary   A *data server* is any server other than a Sentinel.
+// Invariants   A Server is never removed, so pointers to it stay valid as long as the set exists.
+//              A Server is in the list for flush() exactly while its `is_dirty` is set.
+// Threads      The loop's.
+// Failure      None. Adding a server does not connect to it.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "client/deployment.h"
+#include "client/server.h"
+
+namespace banyan::client {
+
+class ServerSet {
+ public:
+  ServerSet(const Server::World& world, const Deployment& deployment)
+      : world_(world), deployment_(deployment) {}
+
+  // These two add the server if it is new.
+  Server& data_server_at(const Address& address);
+  Server& sentinel_at(const Address& address);
+
+  // The result is sorted by address, so that it is the same in every run.
+  std::vector<Server*> data_servers() const;
+  // Returns whether every data server has answered its last login with an error.
+  bool have_all_refused() const;
+
+  // Notes that `server` has commands for the next flush().
+  void mark_dirty(Server& server) {
+    if (!std::exchange(server.is_dirty, true)) dirty_.push_back(&server);
+  }
+  void flush();
+
+ private:
+  const Server::World world_;
+  const Deployment& deployment_;
+  std::map<std::string, std::unique_ptr<Server>> servers_;
+  std::vector<Server*> dirty_;
+};
+
+}  // namespace banyan::client

@@ -1,0 +1,68 @@
+// SlotMapFollower: reads the SlotMap from the primaries of groups without cluster mode, applies it
+// to the GroupTable, and decides whether a request may use a slot. slot_leases.h describes the
+// protocol and its vocabulary.
+//
+// Invariants   The adopted map has as many slots as the GroupTable. The first group of the map is
+//              the first group of the table. A primary has at most one question for the version of
+//              the map outstanding.
+// Threads      The loop's.
+// Failure      A map that is invalid or cannot be read is ignored. Requests wait without a lease,
+//              and the reason appears in their error if they time out.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "client/alarm.h"
+#include "client/primary_search.h"
+#include "client/slot_leases.h"
+
+namespace banyan::client {
+
+class SlotMapFollower {
+ public:
+  // `id` distinguishes this follower from the others. `tick` is the alarm of Discovery, which
+  // finds the primaries of the groups that a new map adds.
+  SlotMapFollower(Loop& loop, std::uint64_t id, ServerSet& servers, GroupTable& groups,
+                  PrimarySearch& search, Alarm& tick, TopologyOwner& owner)
+      : loop_(loop),
+        servers_(servers),
+        groups_(groups),
+        search_(search),
+        tick_(tick),
+        owner_(owner),
+        leases_(id) {}
+  ~SlotMapFollower() { loop_.cancel(timer_); }
+  SlotMapFollower(const SlotMapFollower&) = delete;
+  SlotMapFollower& operator=(const SlotMapFollower&) = delete;
+
+  // Asks all primaries for the version of the map. After the first call, it repeats by itself.
+  void poll();
+  bool has_map() const { return leases_.has_map(); }
+
+  // Returns the reason why `request` must wait instead of going to `server`, if there is one. A
+  // missing lease is requested at once. `server` is null if none could be chosen.
+  std::optional<std::string> find_obstacle(const Request& request, const Server* server);
+  // Returns whether the lease had ended when the reply arrived. That happens when this process was
+  // held up, and another server may then have received the slot before the command ran.
+  bool is_too_late(const Request& request, const Server& from) const;
+
+ private:
+  void poll_at(Instant when);
+  void on_version(Server& server, Instant asked, const std::vector<resp::Value>& answers);
+  void on_map(Bytes text);
+  void apply_map(const std::vector<Origin>& origins);
+  RouteTest forbidden_routes() const;
+
+  Loop& loop_;
+  ServerSet& servers_;
+  GroupTable& groups_;
+  PrimarySearch& search_;
+  Alarm& tick_;
+  TopologyOwner& owner_;
+  SlotLeases leases_;
+  TimerId timer_ = TimerId::none;
+};
+
+}  // namespace banyan::client
