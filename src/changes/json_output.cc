@@ -1,7 +1,5 @@
 #include "changes/json_output.h"
 
-#include <fmt/core.h>
-
 #include "base/text_file.h"
 #include "changes/key_json.h"
 #include "client/command_facts.h"
@@ -9,10 +7,25 @@
 namespace banyan::changes {
 namespace {
 
-void append_command(std::string& out, const Command& command) {
-  out += fmt::format("\"db\":{},\"command\":[", command.database);
-  for (const Bytes word : command.words) out += json_text(word) + ",";
-  out.back() = ']';
+void write_command_members(json::Writer& out, const Command& command) {
+  out.members({{"db", command.database}, {"command", json::list_of_bytes(command.words)}});
+}
+
+void write_command(json::Writer& out, const Command& command) {
+  out.begin_object();
+  write_command_members(out, command);
+  out.end_object();
+}
+
+void write_change(json::Writer& out, const Change& change) {
+  out.begin_object();
+  out.member("offset", change.offset);
+  if (change.is_transaction) {
+    out.member("transaction", json::list(change.commands, write_command));
+  } else {
+    write_command_members(out, change.commands[0]);
+  }
+  out.end_object();
 }
 
 Bytes first_key(const Change& change) {
@@ -25,27 +38,7 @@ Bytes first_key(const Change& change) {
 }  // namespace
 
 std::string json_line(const Change& change) {
-  std::string line = fmt::format("{{\"offset\":{},", change.offset);
-  if (change.is_transaction) {
-    line += "\"transaction\":[";
-    for (const Command& command : change.commands) {
-      line += '{';
-      append_command(line, command);
-      line += "},";
-    }
-    line.back() = ']';
-  } else {
-    append_command(line, change.commands[0]);
-  }
-  return line + "}";
-}
-
-// What only a module can read stands as the bytes of the snapshot.
-std::string json_line(std::int64_t database, const persist::RdbKey& key) {
-  const auto line = json_key(static_cast<std::uint64_t>(database), key);
-  if (line) return *line;
-  return fmt::format("{{\"db\":{},\"key\":{},\"type\":\"unknown\",\"value\":{}}}", database,
-                     json_text(key.key), json_hex(key.payload));
+  return json::write([&](json::Writer& out) { write_change(out, change); });
 }
 
 JsonOutput::JsonOutput(Env& env, OutputOwner& owner, std::unique_ptr<LineWriter> writer,
@@ -78,28 +71,43 @@ void JsonOutput::start(Found found) {
 
 void JsonOutput::begin_snapshot() {
   has_new_snapshot_ = true;
-  add_line("{\"snapshot\":\"begin\"}");
+  write_line(json::object({{"snapshot", "begin"}}));
 }
 
 void JsonOutput::add_key(std::int64_t database, const persist::RdbKey& key, int) {
-  const std::string line = json_line(database, key);
-  if (!line.empty()) add_line(line, key.key);
+  const Result<persist::OwnedEntry> entry = load_entry(key);
+  if (entry && *entry == nullptr) return;
+  const auto line = [&](json::Writer& out) {
+    if (!entry) return write_unknown_key(out, {}, database, key.key, key.payload);
+    write_key(out, {}, static_cast<std::uint64_t>(database), key, **entry);
+  };
+  write_line(line, key.key);
 }
 
 void JsonOutput::add_function(Bytes code) {
-  add_line(fmt::format("{{\"library\":{}}}", json_text(code)));
+  write_line(json::object({{"library", json::bytes(code)}}));
 }
 
 void JsonOutput::end_snapshot(const StreamPosition& at) {
-  add_line(fmt::format("{{\"snapshot\":\"end\",\"offset\":{}}}", at.at.offset));
+  write_line(json::object({{"snapshot", "end"}, {"offset", at.at.offset}}));
 }
 
 void JsonOutput::add(const Change& change) {
-  add_line(json_line(change), writer_->wants_keys() ? first_key(change) : Bytes());
+  write_line([&](json::Writer& out) { write_change(out, change); },
+             writer_->wants_keys() ? first_key(change) : Bytes());
 }
 
 void JsonOutput::add_line(Bytes line, Bytes key) {
   lines_.text += line;
+  end_line(key);
+}
+
+void JsonOutput::write_line(const json::Item& line, Bytes key) {
+  json::append(lines_.text, line);
+  end_line(key);
+}
+
+void JsonOutput::end_line(Bytes key) {
   lines_.text += '\n';
   if (!writer_->wants_keys()) return;
   lines_.keys += key;

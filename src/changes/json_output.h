@@ -20,6 +20,7 @@
 
 #include "changes/lines.h"
 #include "changes/output.h"
+#include "json/writer.h"
 
 namespace banyan::changes {
 
@@ -49,6 +50,8 @@ class JsonOutput final : public Output {
     Result<> outcome;
   };
 
+  void write_line(const json::Item& line, Bytes key = {});
+  void end_line(Bytes key);
   Result<> write(Batch& batch);
   void try_to_send(const std::shared_ptr<Batch>& batch, Task done);
 
@@ -61,7 +64,5 @@ class JsonOutput final : public Output {
 };
 
 std::string json_line(const Change& change);
-// A key as snapshots have it. Empty: nothing is left of it.
-std::string json_line(std::int64_t database, const persist::RdbKey& key);
 
 }  // namespace banyan::changes

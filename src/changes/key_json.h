@@ -9,20 +9,25 @@
 // Failure      What the loader of values reports.
 #pragma once
 
-#include <string>
+#include <cstdint>
 
 #include "data/persist/owned_entry.h"
 #include "data/persist/rdb_parser.h"
 #include "data/store/entry.h"
+#include "json/writer.h"
 
 namespace banyan::changes {
 
-// One key of an RDB stream: as an entry, and as one line of the above. The entry is null, and the
-// line empty, if nothing is left of the key.
+// Loads one key of an RDB stream. The entry is null if nothing is left of the key.
 Result<persist::OwnedEntry> load_entry(const persist::RdbKey& key);
-Result<std::string> json_key(std::uint64_t database, const persist::RdbKey& key);
-std::string json_text(Bytes text);
-std::string json_hex(Bytes bytes);                  // {"hex":"ff00"}
-std::string json_value(const store::Entry& entry);  // for tests
+
+// Writes the object shown above, with `first` in front of its members. `entry` is what load_entry()
+// returned for `key`.
+void write_key(json::Writer& out, json::Members first, std::uint64_t database,
+               const persist::RdbKey& key, const store::Entry& entry);
+// The same for a key whose value cannot be loaded, such as that of a module. Its type is "unknown",
+// and its value is `stored` in hexadecimal.
+void write_unknown_key(json::Writer& out, json::Members first, std::int64_t database, Bytes name,
+                       Bytes stored);
 
 }  // namespace banyan::changes

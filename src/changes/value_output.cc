@@ -1,7 +1,5 @@
 #include "changes/value_output.h"
 
-#include <fmt/core.h>
-
 #include <algorithm>
 
 #include "base/number.h"
@@ -13,23 +11,34 @@ namespace {
 
 constexpr std::size_t kPieceBytes = 1UL * 1024 * 1024, kPieceMax = 1000;
 
+void write_held(json::Writer& out, std::int64_t offset, const KeyIn<std::string>& key,
+                const ValueReader::Held& held) {
+  if (held.dump.empty())
+    return out.object({{"offset", offset},
+                       {"db", key.database},
+                       {"key", json::bytes(key.key)},
+                       {"type", "none"},
+                       {"value", nullptr}});
+  const auto write_unknown = [&](Bytes stored) {
+    write_unknown_key(out, {{"offset", offset}}, key.database, key.key, stored);
+  };
+  const auto value = persist::parse_dump(held.dump, false);
+  if (!value) return write_unknown(held.dump);
+  const persist::RdbKey dumped{.key = key.key,
+                               .type = value->type,
+                               .meta = {.expires_at = held.expires_at},
+                               .payload = value->payload};
+  const Result<persist::OwnedEntry> entry = load_entry(dumped);
+  if (!entry) return write_unknown(dumped.payload);
+  if (*entry == nullptr) return write_unknown(held.dump);
+  write_key(out, {{"offset", offset}}, static_cast<std::uint64_t>(key.database), dumped, **entry);
+}
+
 }  // namespace
 
 std::string value_line(std::int64_t offset, const KeyIn<std::string>& key,
                        const ValueReader::Held& held) {
-  std::string line;
-  if (const auto value = persist::parse_dump(held.dump, false))
-    line = json_line(key.database, {.key = key.key,
-                                    .type = value->type,
-                                    .meta = {.expires_at = held.expires_at},
-                                    .payload = value->payload});
-  if (line.empty()) {
-    const bool is_gone = held.dump.empty();
-    line = fmt::format("{{\"db\":{},\"key\":{},\"type\":\"{}\",\"value\":{}}}", key.database,
-                       json_text(key.key), is_gone ? "none" : "unknown",
-                       is_gone ? "null" : json_hex(held.dump));
-  }
-  return fmt::format("{{\"offset\":{},{}", offset, Bytes(line).substr(1));
+  return json::write([&](json::Writer& out) { write_held(out, offset, key, held); });
 }
 
 // ---- What is added.

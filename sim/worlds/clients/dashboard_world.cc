@@ -5,7 +5,8 @@
 #include <set>
 
 #include "base/number.h"
-#include "programs/dashboard/core/json.h"
+#include "json/reader.h"
+#include "json/reply.h"
 #include "programs/dashboard/core/poller.h"
 #include "programs/dashboard/slots/slot_moves.h"
 #include "resp/request_writer.h"
@@ -231,7 +232,7 @@ class Scenario {
   }
   std::string address_of(std::uint32_t group) const { return name_of(servers_.origins.at(group)); }
   SlotMap stored() const {
-    return *topology::parse_slot_map(read_json(truth_.records.at("slot-map"))->text);
+    return *topology::parse_slot_map(json::read(truth_.records.at("slot-map"))->text);
   }
 
   std::string describe_dashboards() {
@@ -242,7 +243,9 @@ class Scenario {
       text += fmt::format("--- dashboard, leads: {}; {}\n{}\n", node->store.leads(),
                           node->maps.trouble(), node->maps.map().text());
       for (const std::uint32_t group : {0U, 1U})
-        text += json_value(node->moves.run(address_of(group), {"MAP", "GETSLOTMIGRATIONS"})) + "\n";
+        text += json::write(
+                    json::reply(node->moves.run(address_of(group), {"MAP", "GETSLOTMIGRATIONS"}))) +
+                "\n";
     }
     return text;
   }

@@ -4,7 +4,6 @@
 #include <filesystem>
 #include <fstream>
 
-#include "changes/key_json.h"
 #include "data/persist/rdb_encoder.h"
 #include "data/persist/rdb_file.h"
 #include "os/kernel_files.h"
@@ -226,9 +225,6 @@ TEST_F(CheckTest, what_no_server_of_ours_loads_is_named) {
 }
 
 TEST_F(CheckTest, texts_in_json_lose_nothing) {
-  EXPECT_EQ(changes::json_text("a\"\\\n\xc3\xa4"), "\"a\\\"\\\\\\u000a\xc3\xa4\"");
-  EXPECT_EQ(changes::json_text("\xc3"), "{\"hex\":\"c3\"}");
-  EXPECT_EQ(changes::json_text("\xed\xa0\x80"), "{\"hex\":\"eda080\"}");
   ASSERT_TRUE(print_rdb_as_json(console, path("a.1.base.rdb")));
   EXPECT_EQ(
       said,

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <array>
 
-#include "programs/dashboard/core/json.h"
+#include "json/reader.h"
 
 namespace banyan::dashboard {
 namespace {
@@ -35,7 +35,10 @@ bool has_type(const Value& value, Field::Type type) {
 }
 
 Result<Value> read_body(Bytes text, std::span<const Field> fields) {
-  TRY_IN(Value body, read_json(text.empty() ? "{}" : text), "the body");
+  Value body = Value::of_items(Value::Kind::map, {});
+  if (!text.empty()) {
+    TRY_IN(body, json::read(text), "the body");
+  }
   if (body.kind != Value::Kind::map) return fail("the body must be an object");
   for (std::size_t i = 0; i < body.items.size(); i += 2) {
     const auto field = std::ranges::find_if(
@@ -77,25 +80,31 @@ std::int64_t Call::number(Bytes name, std::int64_t otherwise) const {
   return value == nullptr ? otherwise : value->integer;
 }
 
-void Call::reply(std::string json) const {
-  answer({.body = std::move(json), .type = "application/json"});
+void Call::reply(json::Members members) const { reply_document(json::write_object(members)); }
+
+void Call::reply_document(std::string document, Status status) const {
+  answer({.status = status, .body = std::move(document), .type = "application/json"});
 }
 
-void Call::refuse(Status status, Bytes why) const {
-  answer({.status = status,
-          .body = fmt::format("{{\"error\":{}}}\n", json_text(why)),
-          .type = "application/json"});
+void Call::refuse(Status status, Bytes why, json::Members more) const {
+  const auto refusal = [&](json::Writer& out) {
+    out.begin_object();
+    out.member("error", why);
+    out.members(more);
+    out.end_object();
+  };
+  reply_document(json::write(refusal) + '\n', status);
 }
 
 void Call::finish(const Result<>& kept) const {
-  if (kept) return reply("{}");
+  if (kept) return reply({});
   const bool is_known = kept.error().code() != Errc::timed_out;
   refuse(Status::unavailable, is_known ? "this cannot be recorded: " + kept.error().describe()
                                        : "It is not known whether this was recorded; it may still "
                                          "begin: see Activity.");
 }
 
-bool Call::record(Bytes action, const std::string& more) const {
+bool Call::record(Bytes action, json::Members more) const {
   const Result<> written = desk.audit.write(user.name, from, action, more);
   if (!written)
     refuse(Status::unavailable, "the audit log cannot be written: " + written.error().describe());

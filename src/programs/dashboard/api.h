@@ -14,6 +14,7 @@
 #include <string>
 
 #include "http/server.h"
+#include "json/writer.h"
 #include "programs/dashboard/access.h"
 #include "programs/dashboard/desk.h"
 
@@ -30,11 +31,15 @@ struct Call {
   std::string text(Bytes name) const;         // empty: not given
   std::int64_t number(Bytes name, std::int64_t otherwise) const;
 
-  void reply(std::string json) const;
-  void refuse(http::Status status, Bytes why) const;
+  // Answers with an object of these members.
+  void reply(json::Members members) const;
+  // Answers with a document that is already written.
+  void reply_document(std::string document, http::Status status = http::Status::ok) const;
+  // Answers with an object that has `why` as its member "error", followed by `more`.
+  void refuse(http::Status status, Bytes why, json::Members more = {}) const;
   void finish(const Result<>& kept) const;  // in the Store, or not
   // Writes into the audit log. False: that failed, and the call is answered.
-  bool record(Bytes action, const std::string& more) const;
+  bool record(Bytes action, json::Members more) const;
 };
 
 struct Field {

@@ -5,12 +5,13 @@
 #include <array>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <span>
 
+#include "json/reply.h"
 #include "programs/dashboard/api.h"
 #include "programs/dashboard/core/csv.h"
 #include "programs/dashboard/core/element.h"
-#include "programs/dashboard/core/json.h"
 
 namespace banyan::dashboard {
 namespace {
@@ -23,6 +24,7 @@ constexpr std::size_t kChildrenShown = 200;
 constexpr std::size_t kEntryWordsMax = 2000, kExportBytesMax = std::size_t{16} << 20U;
 constexpr Bytes kTooMuch = "an export has at most 16 MB";
 constexpr Bytes kMoves = "The slot of this key moves. Try again.";
+constexpr Bytes kChanged = "It has changed meanwhile.";
 
 // Sends the command to the home of the key in the call's body; `show` makes the answer.
 void ask_home(const Call& call, client::Words words,
@@ -50,34 +52,37 @@ void ask_home(const Call& call, client::Words words,
                         });
 }
 
-// Value, length, version. Where a value is cut, the end of a character may be missing.
-std::string write_element(std::span<const Value> parts) {
+// Writes an object that has `first`, followed by the three `parts` of an element: its value, length
+// and version. Where a value is cut, the end of a character may be missing.
+void write_element(json::Writer& out, json::Members first, std::span<const Value> parts) {
   const bool is_cut = parts[0].text.size() < static_cast<std::size_t>(parts[1].integer);
-  return fmt::format(R"("value":{},"length":{},"is_cut":{},"version":{})",
-                     is_cut ? json_text(parts[0].text) : json_value(parts[0]), parts[1].integer,
-                     is_cut, json_text(parts[2].text));
+  const auto value = [&](json::Writer& to) {
+    is_cut ? to.value(parts[0].text) : json::write_reply(to, parts[0]);
+  };
+  out.begin_object();
+  out.members(first);
+  out.members({{"value", value},
+               {"length", parts[1].integer},
+               {"is_cut", is_cut},
+               {"version", parts[2].text}});
+  out.end_object();
+}
+
+void write_row(json::Writer& out, const Value& row) {
+  write_element(out, {{"name", json::reply(row.items[0])}}, std::span(row.items).subspan(1));
 }
 
 void read_key(const Call& call) {
   ask_home(call, read_elements(call.text("key"), call.text("from")),
            [](const Call& asked, const Value& reply) {
-             const auto write_row = [](const Value& row) {
-               return fmt::format(R"({{"name":{},{}}})", json_value(row.items[0]),
-                                  write_element(std::span(row.items).subspan(1)));
-             };
              const std::vector<Value>& parts = reply.items;
-             asked.reply(fmt::format(R"({{"type":{},"ttl_ms":{},"size":{},"next":{},"elements":{},)"
-                                     R"("version":{}}})",
-                                     json_text(parts[0].text), parts[1].integer, parts[2].integer,
-                                     json_text(parts[3].text), json_list(parts[4].items, write_row),
-                                     json_text(parts[5].text)));
+             asked.reply({{"type", parts[0].text},
+                          {"ttl_ms", parts[1].integer},
+                          {"size", parts[2].integer},
+                          {"next", parts[3].text},
+                          {"elements", json::list(parts[4].items, write_row)},
+                          {"version", parts[5].text}});
            });
-}
-
-void refuse_change(const Call& call, const std::string& more) {
-  call.answer({.status = Status::conflict,
-               .body = fmt::format(R"({{"error":"It has changed meanwhile."{}}})", more),
-               .type = "application/json"});
 }
 
 void edit(const Call& call) {
@@ -100,35 +105,42 @@ void edit(const Call& call) {
         "'fields' has up to 1000 fields and their values, for a new entry of a stream");
   if (std::ranges::find(kTypes, change.type) == kTypes.end())
     return call.refuse(Status::bad_request, "values of this type cannot be edited here");
-  if (!call.record("edit", fmt::format(R"("key":{},"type":{})", json_bytes(change.key),
-                                       json_text(change.type))))
-    return;
+  if (!call.record("edit", {{"key", json::bytes(change.key)}, {"type", change.type}})) return;
   ask_home(call, change_element(change), [](const Call& asked, const Value& reply) {
-    if (reply.kind == Value::Kind::integer) return asked.reply("{}");
+    if (reply.kind == Value::Kind::integer) return asked.reply({});
     if (reply.items.empty())
-      return refuse_change(asked, fmt::format(R"(,"type":{})", json_text(reply.text)));
-    refuse_change(asked, "," + write_element(reply.items));
+      return asked.refuse(Status::conflict, kChanged, {{"type", reply.text}});
+    const auto refusal = [&](json::Writer& out) {
+      write_element(out, {{"error", kChanged}}, reply.items);
+    };
+    asked.reply_document(json::write(refusal), Status::conflict);
   });
 }
 
 void refuse_unless_done(const Call& call, const Value& reply) {
-  if (reply.integer == 0) return refuse_change(call, "");
-  call.reply("{}");
+  if (reply.integer == 0) return call.refuse(Status::conflict, kChanged);
+  call.reply({});
+}
+
+void write_pending_entry(json::Writer& out, const Value& entry) {
+  out.object({{"id", json::reply(entry.items[0])},
+              {"consumer", json::reply(entry.items[1])},
+              {"idle_ms", entry.items[2].integer},
+              {"deliveries", entry.items[3].integer}});
+}
+
+void write_consumer_group(json::Writer& out, const Value& group) {
+  const std::vector<Value>& parts = group.items;
+  out.object({{"name", json::reply(parts[0])},
+              {"consumers", parts[1].integer},
+              {"pending", parts[2].integer},
+              {"lag", json::reply(parts[3])},
+              {"oldest", json::list(parts[4].items, write_pending_entry)}});
 }
 
 void show_consumers(const Call& call) {
   ask_home(call, read_consumer_groups(call.text("key")), [](const Call& asked, const Value& reply) {
-    const auto write_entry = [](const Value& entry) {
-      return fmt::format(R"({{"id":{},"consumer":{},"idle_ms":{},"deliveries":{}}})",
-                         json_value(entry.items[0]), json_value(entry.items[1]),
-                         entry.items[2].integer, entry.items[3].integer);
-    };
-    asked.reply(json_list(reply.items, [&](const Value& group) {
-      const std::vector<Value>& parts = group.items;
-      return fmt::format(R"({{"name":{},"consumers":{},"pending":{},"lag":{},"oldest":{}}})",
-                         json_value(parts[0]), parts[1].integer, parts[2].integer,
-                         json_value(parts[3]), json_list(parts[4].items, write_entry));
-    }));
+    asked.reply_document(json::write(json::list(reply.items, write_consumer_group)));
   });
 }
 
@@ -138,9 +150,9 @@ void settle_entry(const Call& call, Bytes action) {
                       .consumer = call.text("consumer")};
   if (call.find("to") != nullptr && call.text("to").empty())
     return call.refuse(Status::bad_request, "'to' must name a consumer");
-  if (call.record(action, fmt::format(R"("key":{},"consumer_group":{},"id":{})",
-                                      json_bytes(call.text("key")), json_bytes(entry.group),
-                                      json_text(entry.id))))
+  if (call.record(action, {{"key", json::bytes(call.text("key"))},
+                           {"consumer_group", json::bytes(entry.group)},
+                           {"id", entry.id}}))
     ask_home(call, settle_pending(call.text("key"), entry, call.text("to")), refuse_unless_done);
 }
 
@@ -148,7 +160,7 @@ void change_whole(const Call& call, const std::string& order) {
   const std::int64_t ttl_ms = call.number("ttl_ms", -1);
   if (ttl_ms < -1 || ttl_ms == 0)
     return call.refuse(Status::bad_request, "'ttl_ms' must be positive, or -1 for none");
-  if (!call.record(order, fmt::format(R"("key":{})", json_bytes(call.text("key"))))) return;
+  if (!call.record(order, {{"key", json::bytes(call.text("key"))}})) return;
   const SeenKey seen{.key = call.text("key"),
                      .type = call.text("type"),
                      .size = call.number("size", 0),
@@ -168,48 +180,53 @@ void show_tree(const Call& call) {
     children.emplace_back(child.bytes, child.keys, name);
   std::ranges::sort(children, std::greater());
   children.resize(std::min(children.size(), kChildrenShown));
-  const auto write_bytes = [](std::int64_t bytes) {
-    return bytes == 0 ? "null" : std::to_string(bytes);
+  const auto if_measured = [](std::int64_t bytes) {
+    return bytes == 0 ? std::nullopt : std::optional(bytes);
   };
-  const auto write_child = [&](const auto& child) {
+  const auto write_child = [&](json::Writer& out, const auto& child) {
     const auto& [bytes, keys, name] = child;
-    return fmt::format(R"({{"prefix":{},"keys":{},"bytes":{}}})",
-                       json_bytes(prefix + std::string(name)), keys, write_bytes(bytes));
+    out.object({{"prefix", json::bytes(prefix + std::string(name))},
+                {"keys", keys},
+                {"bytes", if_measured(bytes)}});
   };
-  const auto write_big = [](const auto& key) {
-    return fmt::format(R"({{"name":{},"bytes":{}}})", json_bytes(key.second), key.first);
+  const auto write_big = [](json::Writer& out, const auto& key) {
+    out.object({{"name", json::bytes(key.second)}, {"bytes", key.first}});
   };
-  const std::vector biggest(census.tree().biggest().rbegin(), census.tree().biggest().rend());
-  call.reply(fmt::format(
-      R"({{"started":{},"is_running":{},"percent":{},"error":{},"keys":{},"bytes":{},)"
-      R"("prefixes":{},"names":{},"biggest":{}}})",
-      walk == nullptr ? 0 : walk->started, walk != nullptr && walk->is_running(),
-      walk == nullptr ? 0 : walk->percent(), json_text(walk == nullptr ? "" : walk->error),
-      branch.keys, write_bytes(branch.bytes), json_list(children, write_child),
-      json_list(branch.names, json_bytes), prefix.empty() ? json_list(biggest, write_big) : "[]"));
+  std::vector biggest(census.tree().biggest().rbegin(), census.tree().biggest().rend());
+  if (!prefix.empty()) biggest.clear();
+  call.reply({{"started", walk == nullptr ? 0 : walk->started},
+              {"is_running", walk != nullptr && walk->is_running()},
+              {"percent", walk == nullptr ? 0 : walk->percent()},
+              {"error", walk == nullptr ? "" : walk->error},
+              {"keys", branch.keys},
+              {"bytes", if_measured(branch.bytes)},
+              {"prefixes", json::list(children, write_child)},
+              {"names", json::list_of_bytes(branch.names)},
+              {"biggest", json::list(biggest, write_big)}});
 }
 
 void start_count(const Call& call) {
   call.desk.census.start(call.number("memory", 0) != 0);
-  call.reply("{}");
+  call.reply({});
 }
 
 void search_keys(const Call& call) {
-  call.reply(fmt::format(R"({{"search":{}}})", call.desk.searches.start(call.text("pattern"))));
+  call.reply({{"search", call.desk.searches.start(call.text("pattern"))}});
 }
 
 void show_found(const Call& call) {
   const Search* search =
       call.desk.searches.find(static_cast<std::uint64_t>(call.number("search", 0)));
   if (search == nullptr) return call.refuse(Status::conflict, "this search is forgotten");
-  call.reply(fmt::format(R"({{"is_running":{},"percent":{},"error":{},"names":{}}})",
-                         search->walk->is_running(), search->walk->percent(),
-                         json_text(search->walk->error), json_list(search->names, json_bytes)));
+  call.reply({{"is_running", search->walk->is_running()},
+              {"percent", search->walk->percent()},
+              {"error", search->walk->error},
+              {"names", json::list_of_bytes(search->names)}});
 }
 
 void stop_search(const Call& call) {
   call.desk.searches.stop(static_cast<std::uint64_t>(call.number("search", 0)));
-  call.reply("{}");
+  call.reply({});
 }
 
 // ---- Exports.
@@ -224,7 +241,7 @@ void export_tree(const Call& call) {
   const KeyWalks::Walk* walk = call.desk.census.walk();
   if (walk == nullptr || walk->is_running() || !walk->error.empty())
     return call.refuse(Status::conflict, "there is no complete count of the keys");
-  if (!call.record("export", R"("of":"prefixes")")) return;
+  if (!call.record("export", {{"of", "prefixes"}})) return;
   std::string table = "prefix,keys,bytes\r\n";
   std::vector<std::pair<std::string, const KeyTree::Branch*>> left = {
       {"", call.desk.census.tree().find("")}};
@@ -244,7 +261,7 @@ void export_found(const Call& call) {
   const Search* search =
       call.desk.searches.find(static_cast<std::uint64_t>(call.number("search", 0)));
   if (search == nullptr) return call.refuse(Status::conflict, "this search is forgotten");
-  if (!call.record("export", R"("of":"search","pattern":)" + json_bytes(search->walk->pattern)))
+  if (!call.record("export", {{"of", "search"}, {"pattern", json::bytes(search->walk->pattern)}}))
     return;
   std::string table = "key\r\n";
   for (const std::string& name : search->names) table += csv_cell(name) + "\r\n";
@@ -278,7 +295,7 @@ void export_pages(const Call& call, const std::string& from,
 }
 
 void export_key(const Call& call) {
-  if (call.record("export", R"("key":)" + json_bytes(call.text("key"))))
+  if (call.record("export", {{"key", json::bytes(call.text("key"))}}))
     export_pages(call, "", std::make_shared<std::string>());
 }
 

@@ -1,11 +1,9 @@
 // Servers that join or leave: replicas, nodes of a cluster, groups that share keys by a SlotMap.
-#include <fmt/format.h>
 
 #include <functional>
 
 #include "client/url.h"
 #include "programs/dashboard/api.h"
-#include "programs/dashboard/core/json.h"
 
 namespace banyan::dashboard {
 namespace {
@@ -68,7 +66,7 @@ bool has_map(const Call& call) {
 slots::MapKeeper::OnTold answerer_of(const Call& call) {
   return [call](const Result<std::uint64_t>& version) {
     if (!version) return call.refuse(http::Status::conflict, version.error().describe());
-    call.reply("{}");
+    call.reply({});
   };
 }
 
@@ -77,7 +75,7 @@ void add_if_unused(const Call& call, const client::Origin& group, const std::str
   ask_facts(call, primary, [call, group, primary](const Facts& facts) {
     if (const Result<> unused = check_unused(call.desk.board.survey(), primary, facts); !unused)
       return call.refuse(http::Status::conflict, unused.error().describe());
-    if (call.record("add group", "\"group\":" + json_text(name_of(group))))
+    if (call.record("add group", {{"group", name_of(group)}}))
       call.desk.maps->add_group(group, answerer_of(call));
   });
 }
@@ -104,7 +102,7 @@ void add_group(const Call& call) {
 }
 
 void remove_group(const Call& call) {
-  if (has_map(call) && call.record("remove group", "\"group\":" + json_text(call.text("group"))))
+  if (has_map(call) && call.record("remove group", {{"group", call.text("group")}}))
     call.desk.maps->remove_group(call.text("group"), answerer_of(call));
 }
 

@@ -8,9 +8,9 @@
 #include <map>
 
 #include "client/command_facts.h"
+#include "json/reply.h"
 #include "programs/dashboard/api.h"
 #include "programs/dashboard/core/element.h"
-#include "programs/dashboard/core/json.h"
 
 namespace banyan::dashboard {
 namespace {
@@ -23,7 +23,7 @@ constexpr std::size_t kClientsShown = 1000;
 
 // Sends the command to the node in the call's body; `write` makes JSON of the reply.
 void ask_node(const Call& call, const client::Words& words,
-              std::function<std::string(const Value& reply)> write) {
+              std::function<void(json::Writer& out, const Value& reply)> write) {
   const std::string address = call.text("node");
   if (!call.desk.board.survey().nodes().contains(address))
     return call.refuse(Status::conflict, "there is no node " + address);
@@ -33,50 +33,53 @@ void ask_node(const Call& call, const client::Words& words,
         if (!replies) return call.refuse(Status::bad_gateway, replies.error().describe());
         const Value& reply = (*replies)[0];
         if (reply.is_error()) return call.refuse(Status::bad_gateway, reply.text);
-        call.reply(write(reply));
+        call.reply_document(json::write([&](json::Writer& out) { write(out, reply); }));
       });
+}
+
+void write_slow_entry(json::Writer& out, const Value& entry) {
+  const bool has_client = entry.items.size() > 4;  // since Redis 4
+  out.object({{"time", entry.items[1].integer * 1000},
+              {"us", entry.items[2].integer},
+              {"words", json::reply(entry.items[3])},
+              {"client", json::bytes(has_client ? entry.items[4].text : "")}});
 }
 
 void show_slow(const Call& call) {
-  ask_node(call, {"SLOWLOG", "GET", "128"}, [](const Value& reply) {
-    return json_list(reply.items, [](const Value& entry) {
-      const bool has_client = entry.items.size() > 4;  // since Redis 4
-      return fmt::format(R"({{"time":{},"us":{},"words":{},"client":{}}})",
-                         entry.items[1].integer * 1000, entry.items[2].integer,
-                         json_value(entry.items[3]),
-                         has_client ? json_value(entry.items[4]) : "\"\"");
-    });
+  ask_node(call, {"SLOWLOG", "GET", "128"}, [](json::Writer& out, const Value& reply) {
+    out.value(json::list(reply.items, write_slow_entry));
   });
+}
+
+void write_command_stats(json::Writer& out, const CommandStats& stats) {
+  out.object(
+      {{"name", stats.name}, {"calls", stats.calls}, {"us", stats.us}, {"p99_us", stats.p99_us}});
 }
 
 void show_latency(const Call& call) {
-  ask_node(call, {"INFO", "commandstats", "latencystats"}, [](const Value& reply) {
-    return json_list(read_command_stats(reply.text), [](const CommandStats& each) {
-      return fmt::format(R"({{"name":{},"calls":{},"us":{},"p99_us":{}}})", json_text(each.name),
-                         each.calls, each.us, each.p99_us);
-    });
-  });
+  ask_node(call, {"INFO", "commandstats", "latencystats"},
+           [](json::Writer& out, const Value& reply) {
+             out.value(json::list(read_command_stats(reply.text), write_command_stats));
+           });
+}
+
+// `line` is one line of CLIENT LIST.
+void write_client(json::Writer& out, Bytes line) {
+  out.begin_object();
+  while (!line.empty()) {
+    Bytes value = take_until(line, ' ');
+    const Bytes name = take_until(value, '=');
+    out.member(name, value);
+  }
+  out.end_object();
 }
 
 void show_clients(const Call& call) {
-  ask_node(call, {"CLIENT", "LIST"}, [](const Value& reply) {
-    std::vector<std::string> clients;
-    Bytes text = reply.text;
-    while (!text.empty() && clients.size() < kClientsShown) {
-      std::vector<std::pair<Bytes, Bytes>> fields;
-      Bytes line = take_until(text, '\n');
-      while (!line.empty()) {
-        Bytes value = take_until(line, ' ');
-        const Bytes name = take_until(value, '=');
-        fields.emplace_back(name, value);
-      }
-      if (fields.empty()) continue;
-      const std::string members = json_list(fields, [](const auto& field) {
-        return fmt::format("{}:{}", json_text(field.first), json_text(field.second));
-      });
-      clients.push_back(fmt::format("{{{}}}", Bytes(members).substr(1, members.size() - 2)));
-    }
-    return json_list(clients, std::identity());
+  ask_node(call, {"CLIENT", "LIST"}, [](json::Writer& out, const Value& reply) {
+    std::vector<Bytes> lines;
+    for (Bytes text = reply.text; !text.empty() && lines.size() < kClientsShown;)
+      if (const Bytes line = take_until(text, '\n'); !line.empty()) lines.push_back(line);
+    out.value(json::list(lines, write_client));
   });
 }
 
@@ -98,12 +101,19 @@ bool is_own(Bytes name) {
   return name.find("-announce-") != Bytes::npos || std::ranges::find(kOwn, name) != std::end(kOwn);
 }
 
-std::string write_setting(Bytes name, const std::vector<std::string>& values) {
+// The values of each setting, in the order of the nodes.
+using ValuesBySetting = std::map<std::string, std::vector<std::string>>;
+
+// Writes nothing for a setting that is the same on all nodes, or that is expected to differ.
+void write_if_different(json::Writer& out, const ValuesBySetting::value_type& setting) {
+  const auto& [name, values] = setting;
+  if (is_own(name) || std::ranges::adjacent_find(values, std::not_equal_to()) == values.end())
+    return;
   const bool is_secret = name.find("pass") != Bytes::npos || name.find("auth") != Bytes::npos;
-  return fmt::format(R"({{"name":{},"values":{}}})", json_text(name),
-                     json_list(values, [&](const std::string& value) {
-                       return is_secret && !value.empty() ? "\"(secret)\"" : json_text(value);
-                     }));
+  const auto write_value = [is_secret](json::Writer& to, Bytes value) {
+    to.value(is_secret && !value.empty() ? "(secret)" : value);
+  };
+  out.object({{"name", name}, {"values", json::list(values, write_value)}});
 }
 
 void compare_settings(const Call& call) {
@@ -117,7 +127,7 @@ void compare_settings(const Call& call) {
   std::vector<Order> orders;
   for (const std::string& address : nodes) orders.push_back({address, {"CONFIG", "GET", "*"}});
   call.desk.caller.call_each(orders, false, [call, nodes](const std::vector<Value>& replies) {
-    std::map<std::string, std::vector<std::string>> all;
+    ValuesBySetting all;
     std::vector<std::string> errors;
     for (std::size_t node = 0; node < replies.size(); ++node) {
       const std::vector<Value>& items = replies[node].items;
@@ -127,13 +137,8 @@ void compare_settings(const Call& call) {
         all[items[i].text][node] = items[i + 1].text;
       }
     }
-    std::vector<std::string> settings;
-    for (const auto& [name, values] : all)
-      if (!is_own(name) && std::ranges::adjacent_find(values, std::not_equal_to()) != values.end())
-        settings.push_back(write_setting(name, values));
-    call.reply(fmt::format(R"({{"nodes":{},"settings":{},"errors":{}}})",
-                           json_list(nodes, json_text), json_list(settings, std::identity()),
-                           json_list(errors, json_text)));
+    call.reply(
+        {{"nodes", nodes}, {"settings", json::list(all, write_if_different)}, {"errors", errors}});
   });
 }
 
@@ -171,10 +176,8 @@ bool is_allowed(const Call& call, const client::CommandFacts& facts, Role role) 
   const char* const why = weight == 1            ? "changes data"
                           : facts.name == "keys" ? "keeps the server from its clients"
                                                  : "may change the server or all of its data";
-  call.answer({.status = Status::conflict,
-               .body = fmt::format(R"({{"error":"This command {}.","needs":"{}"}})", why,
-                                   kWeights.at(weight)),
-               .type = "application/json"});
+  call.refuse(Status::conflict, fmt::format("This command {}.", why),
+              {{"needs", kWeights.at(weight)}});
   return false;
 }
 
@@ -203,6 +206,17 @@ Result<> check_slots(const Call& call, const client::CommandFacts& facts,
   return {};
 }
 
+// Writes the command and its first key to the audit log. False: the call is answered.
+bool record_command(const Call& call, const client::CommandFacts& facts,
+                    std::span<const Bytes> words) {
+  const std::string node = call.text("node");
+  const std::size_t key = find_first_key(facts, words);
+  if (key == 0 || key >= words.size())
+    return call.record("command", {{"node", node}, {"command", facts.name}});
+  return call.record("command",
+                     {{"node", node}, {"command", facts.name}, {"key", json::bytes(words[key])}});
+}
+
 void run_command(const Call& call) {
   client::Words words;
   for (const Value& word : call.find("words")->items) words.push_back(word.text);
@@ -218,14 +232,9 @@ void run_command(const Call& call) {
   if (!is_allowed(call, *facts, role)) return;
   if (const Result<> placed = check_slots(call, *facts, views); !placed)
     return call.refuse(Status::conflict, placed.error().describe());
-  const std::size_t key = find_first_key(*facts, views);
-  const std::string what =
-      fmt::format(R"("node":{},"command":{}{}{})", json_text(call.text("node")),
-                  json_text(facts->name), key == 0 || key >= views.size() ? "" : R"(,"key":)",
-                  key == 0 || key >= views.size() ? "" : json_bytes(views[key]));
-  if (!facts->is_readonly && !call.record("command", what)) return;
-  ask_node(call, words, [](const Value& reply) {
-    return fmt::format(R"({{"reply":{}}})", json_text(resp::to_text(reply)));
+  if (!facts->is_readonly && !record_command(call, *facts, views)) return;
+  ask_node(call, words, [](json::Writer& out, const Value& reply) {
+    out.object({{"reply", resp::to_text(reply)}});
   });
 }
 
@@ -237,14 +246,16 @@ constexpr Field kCommand[] = {
 
 constexpr Route kNodeRoutes[] = {
     {"POST", "/api/node/load", Role::look, "Its load of the last hour.", kNode,
-     [](const Call& call) { call.reply(call.desk.board.history().write(call.text("node"))); }},
+     [](const Call& call) {
+       call.reply_document(call.desk.board.history().write(call.text("node")));
+     }},
     {"POST", "/api/node/slow", Role::read, "SLOWLOG GET.", kNode, show_slow},
     {"POST", "/api/node/latency", Role::look, "What each command took since the start.", kNode,
      show_latency},
     {"POST", "/api/node/clients", Role::look, "CLIENT LIST, at most 1000.", kNode, show_clients},
     {"POST", "/api/node/commands", Role::look, "The names of its commands.", kNode,
      [](const Call& call) {
-       ask_node(call, {"COMMAND", "LIST"}, json_value);
+       ask_node(call, {"COMMAND", "LIST"}, json::write_reply);
      }},
     {"POST", "/api/node/settings", Role::look, "Settings that differ in the group of a node.",
      kNode, compare_settings},

@@ -1,18 +1,23 @@
 // Operations on servers, and the jobs that they become.
-#include <fmt/format.h>
 
 #include "programs/dashboard/api.h"
-#include "programs/dashboard/core/json.h"
 
 namespace banyan::dashboard {
 namespace {
 
 using Type = Field::Type;
 
-std::string write_plan(const Plan& plan) {
-  return fmt::format(R"("title":{},"effects":{},"commands":{},"plan":{})", json_text(plan.title),
-                     json_list(plan.effects, json_text), json_list(plan.commands(), json_text),
-                     json_text(plan.id()));
+// Returns an object that has `first`, followed by the members that describe the plan.
+std::string write_preview(json::Members first, const Plan& plan) {
+  return json::write([&](json::Writer& out) {
+    out.begin_object();
+    out.members(first);
+    out.members({{"title", plan.title},
+                 {"effects", plan.effects},
+                 {"commands", plan.commands()},
+                 {"plan", plan.id()}});
+    out.end_object();
+  });
 }
 
 constexpr Field kPromotion[] = {{"node", Type::text, true, "The address of a replica."},
@@ -34,7 +39,7 @@ void back_up(const Call& call) {
 void steer(const Call& call, Bytes action,
            Result<> (Jobs::*steer_job)(std::uint64_t number, Jobs::OnKept on_kept)) {
   const std::int64_t number = call.number("job", 0);
-  if (!call.record(action, fmt::format(R"("job":{})", number))) return;
+  if (!call.record(action, {{"job", number}})) return;
   const Result<> done = (call.desk.jobs.*steer_job)(
       static_cast<std::uint64_t>(number), [call](const Result<>& kept) { call.finish(kept); });
   if (!done) call.refuse(http::Status::conflict, done.error().describe());
@@ -51,7 +56,7 @@ constexpr Route kOperationRoutes[] = {
      Role::look,
      "The operations that run or have ended.",
      {},
-     [](const Call& call) { call.reply(call.desk.jobs.list()); }},
+     [](const Call& call) { call.reply_document(call.desk.jobs.list()); }},
     {"POST", "/api/jobs/pause", Role::operate, "Pauses an operation after its step.", kJob,
      [](const Call& call) { steer(call, "pause", &Jobs::pause); }, Answerer::leader},
     {"POST", "/api/jobs/continue", Role::operate, "Continues an operation that pauses.", kJob,
@@ -71,19 +76,16 @@ constexpr Route kOperationRoutes[] = {
 void show_or_start(const Call& call, Bytes action, Result<Plan> plan) {
   if (!plan) return call.refuse(http::Status::conflict, plan.error().describe());
   const bool is_confirmed = call.find("plan") != nullptr;
-  if (!is_confirmed) return call.reply(fmt::format("{{{}}}", write_plan(*plan)));
+  if (!is_confirmed) return call.reply_document(write_preview({}, *plan));
   if (call.text("plan") != plan->id())
-    return call.answer(
-        {.status = http::Status::conflict,
-         .body = fmt::format(R"({{"error":"The servers have changed: this is the new plan.",{}}})",
-                             write_plan(*plan)),
-         .type = "application/json"});
-  if (!call.record(action, fmt::format(R"("commands":{})", json_list(plan->commands(), json_text))))
-    return;
+    return call.reply_document(
+        write_preview({{"error", "The servers have changed: this is the new plan."}}, *plan),
+        http::Status::conflict);
+  if (!call.record(action, {{"commands", plan->commands()}})) return;
   call.desk.jobs.start(*std::move(plan), call.user.name,
                        [call](const Result<std::uint64_t>& number) {
                          if (!number) return call.finish(std::unexpected(number.error()));
-                         call.reply(fmt::format(R"({{"job":{}}})", *number));
+                         call.reply({{"job", *number}});
                        });
 }
 

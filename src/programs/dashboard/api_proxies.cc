@@ -1,7 +1,6 @@
 // The proxies of the deployment, for clients that look for one.
 #include "programs/dashboard/api.h"
 #include "programs/dashboard/core/answers.h"
-#include "programs/dashboard/core/json.h"
 
 namespace banyan::dashboard {
 namespace {
@@ -12,7 +11,7 @@ void change(const Call& call, Bytes action, std::optional<std::string> record) {
   const std::string proxy = call.text("proxy");
   if (!parse_address(proxy) || proxy.find_first_of(" \r\n") != std::string::npos)
     return call.refuse(http::Status::bad_request, proxy + ": expected HOST:PORT");
-  if (!call.record(action, "\"proxy\":" + json_text(proxy))) return;
+  if (!call.record(action, {{"proxy", proxy}})) return;
   call.desk.store.write({Store::Change{Proxies::record_of(proxy), std::move(record)}},
                         [call](const Result<>& done) { call.finish(done); });
 }
@@ -23,9 +22,9 @@ constexpr Route kProxyRoutes[] = {
      Role::look,
      "The proxies that run, and those that are silent.",
      {},
-     [](const Call& call) { call.reply(call.desk.proxies.list()); }},
+     [](const Call& call) { call.reply_document(call.desk.proxies.list()); }},
     {"POST", "/api/proxies/add", Role::operate, "Makes a proxy known.", kProxy,
-     [](const Call& call) { change(call, "add proxy", "{}"); }, Answerer::leader},
+     [](const Call& call) { change(call, "add proxy", json::write_object({})); }, Answerer::leader},
     {"POST", "/api/proxies/remove", Role::operate, "Forgets a proxy that was added.", kProxy,
      [](const Call& call) { change(call, "remove proxy", std::nullopt); }, Answerer::leader},
 };

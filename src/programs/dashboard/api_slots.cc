@@ -1,11 +1,9 @@
 // Slots of a cluster: what each costs, and moves.
-#include <fmt/format.h>
 
 #include <algorithm>
-#include <functional>
+#include <optional>
 
 #include "programs/dashboard/api.h"
-#include "programs/dashboard/core/json.h"
 
 namespace banyan::dashboard {
 namespace {
@@ -36,37 +34,36 @@ std::vector<Order> questions_for(const Survey& survey) {
 void write_counted(const Call& call, const std::string& why) {
   const Census& census = call.desk.census;
   const bool is_counted = census.walk() != nullptr && !census.walk()->is_running();
-  std::vector<std::string> slots, errors;
+  std::vector<std::string> metrics, errors;
+  std::vector<std::vector<std::int64_t>> slots;
   for (std::size_t slot = 0; is_counted && slot < census.keys_by_slot().size(); ++slot)
     if (const std::int64_t keys = census.keys_by_slot()[slot])
-      slots.push_back(fmt::format("[{},{}]", slot, keys));
+      slots.push_back({static_cast<std::int64_t>(slot), keys});
+  if (is_counted) metrics.emplace_back("key-count");
   if (!is_counted) errors.push_back(why + "; count the keys, under Data");
-  call.reply(fmt::format(R"({{"metrics":{},"slots":{},"errors":{}}})",
-                         is_counted ? R"(["key-count"])" : "[]", json_list(slots, std::identity()),
-                         json_list(errors, json_text)));
+  call.reply({{"metrics", metrics}, {"slots", slots}, {"errors", errors}});
 }
 
 // Each server tells the slots that it owns; those without keys are left out.
 void write_load(const std::vector<Value>& replies, const Call& call) {
-  std::vector<std::string> metrics, slots, errors;
+  std::vector<std::string> metrics, errors;
+  std::vector<std::vector<std::int64_t>> slots;
   for (const Value& reply : replies) {
     if (reply.is_error() && std::ranges::find(errors, reply.text) == errors.end())
       errors.push_back(reply.text);
     for (const Value& slot : reply.items) {
       if (slot.items.size() < 2) continue;
       const std::vector<Value>& figures = slot.items[1].items;
-      std::string line = std::to_string(slot.items[0].integer);
+      std::vector<std::int64_t> row = {slot.items[0].integer};
       for (std::size_t i = 0; i + 1 < figures.size(); i += 2) {
         if (metrics.size() == i / 2) metrics.push_back(figures[i].text);
-        line += fmt::format(",{}", figures[i + 1].integer);
+        row.push_back(figures[i + 1].integer);
       }
-      if (figures.size() > 1 && figures[1].integer != 0) slots.push_back(fmt::format("[{}]", line));
+      if (figures.size() > 1 && figures[1].integer != 0) slots.push_back(std::move(row));
     }
   }
   if (metrics.empty() && !errors.empty()) return write_counted(call, errors[0]);
-  call.reply(fmt::format(R"({{"metrics":{},"slots":{},"errors":{}}})",
-                         json_list(metrics, json_text), json_list(slots, std::identity()),
-                         json_list(errors, json_text)));
+  call.reply({{"metrics", metrics}, {"slots", slots}, {"errors", errors}});
 }
 
 void show_load(const Call& call) {
@@ -81,9 +78,8 @@ void show_map(const Call& call) {
   const auto* const maps = call.desk.maps.get();
   if (maps == nullptr)
     return call.refuse(http::Status::conflict, "no map gives slots to groups here: see --slots");
-  call.reply(fmt::format(R"({{"map":{},"trouble":{}}})",
-                         maps->map().version == 0 ? "null" : json_text(maps->map().text()),
-                         json_text(maps->trouble())));
+  call.reply({{"map", maps->map().version == 0 ? std::nullopt : std::optional(maps->map().text())},
+              {"trouble", maps->trouble()}});
 }
 
 constexpr Field kMove[] = {{"slots", Type::text, true, "As in 0-99, 200."},

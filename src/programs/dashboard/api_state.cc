@@ -2,7 +2,6 @@
 #include <fmt/format.h>
 
 #include "programs/dashboard/api.h"
-#include "programs/dashboard/core/json.h"
 
 namespace banyan::dashboard {
 namespace {
@@ -15,15 +14,14 @@ void show_events(const Call& call) {
 }
 
 void show_user(const Call& call) {
-  call.reply(fmt::format(R"({{"name":{},"role":"{}"}})", json_text(call.user.name),
-                         name_of(call.user.role)));
+  call.reply({{"name", call.user.name}, {"role", name_of(call.user.role)}});
 }
 
 void show_store(const Call& call) {
   const Store& store = call.desk.store;
-  call.reply(fmt::format(R"({{"leads":{},"leader":{},"trouble":{}}})", store.leads(),
-                         json_text(store.leads() ? call.desk.page : store.leader()),
-                         json_text(store.trouble())));
+  call.reply({{"leads", store.leads()},
+              {"leader", store.leads() ? call.desk.page : store.leader()},
+              {"trouble", store.trouble()}});
 }
 
 constexpr Route kStateRoutes[] = {
@@ -32,19 +30,19 @@ constexpr Route kStateRoutes[] = {
      Role::look,
      "This description.",
      {},
-     [](const Call& call) { call.reply(describe_api()); }},
+     [](const Call& call) { call.reply_document(describe_api()); }},
     {"GET",
      "/api/deployment",
      Role::look,
      "What the page shows: groups, nodes and problems.",
      {},
-     [](const Call& call) { call.reply(call.desk.board.deployment()); }},
+     [](const Call& call) { call.reply_document(call.desk.board.deployment()); }},
     {"GET",
      "/api/activity",
      Role::look,
      "What has happened.",
      {},
-     [](const Call& call) { call.reply(call.desk.board.activity()); }},
+     [](const Call& call) { call.reply_document(call.desk.board.activity()); }},
     {"GET",
      "/api/events",
      Role::look,
@@ -62,7 +60,7 @@ constexpr Route kStateRoutes[] = {
      Role::look,
      "The load of the last hour, of all nodes together.",
      {},
-     [](const Call& call) { call.reply(call.desk.board.history().write("")); }},
+     [](const Call& call) { call.reply_document(call.desk.board.history().write("")); }},
     {"GET", "/api/user", Role::look, "The user of this request, and its role.", {}, show_user},
 };
 

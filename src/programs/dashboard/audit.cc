@@ -2,8 +2,6 @@
 
 #include <fmt/chrono.h>
 
-#include "programs/dashboard/core/json.h"
-
 namespace banyan::dashboard {
 
 Result<Audit> Audit::open(Env& env, const std::string& path) {
@@ -14,12 +12,16 @@ Result<Audit> Audit::open(Env& env, const std::string& path) {
   return audit;
 }
 
-Result<> Audit::write(Bytes user, Bytes from, Bytes action, const std::string& more) {
-  const std::string line =
-      fmt::format(R"({{"time":"{:%FT%TZ}","user":{},"from":{},"action":{}{}{}}})"
-                  "\n",
-                  fmt::gmtime(static_cast<std::time_t>(env_->unix_ms() / 1000)), json_text(user),
-                  json_text(from), json_text(action), more.empty() ? "" : ",", more);
+Result<> Audit::write(Bytes user, Bytes from, Bytes action, json::Members more) {
+  const std::string time =
+      fmt::format("{:%FT%TZ}", fmt::gmtime(static_cast<std::time_t>(env_->unix_ms() / 1000)));
+  std::string line = json::write([&](json::Writer& out) {
+    out.begin_object();
+    out.members({{"time", time}, {"user", user}, {"from", from}, {"action", action}});
+    out.members(more);
+    out.end_object();
+  });
+  line += '\n';
   if (file_ != nullptr) return file_->write_all(line);
   env_->write_log_line(line);
   return {};

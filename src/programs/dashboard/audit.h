@@ -10,6 +10,7 @@
 #include <string>
 
 #include "base/env.h"
+#include "json/writer.h"
 
 namespace banyan::dashboard {
 
@@ -18,8 +19,8 @@ class Audit {
   // `path`: empty for standard output.
   static Result<Audit> open(Env& env, const std::string& path);
 
-  // `more`: members of the object, as JSON; may be empty.
-  Result<> write(Bytes user, Bytes from, Bytes action, const std::string& more);
+  // `more`: further members of the object; may be empty.
+  Result<> write(Bytes user, Bytes from, Bytes action, json::Members more);
 
  private:
   explicit Audit(Env& env) : env_(&env) {}

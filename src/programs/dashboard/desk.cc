@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include "programs/dashboard/core/json.h"
-
 namespace banyan::dashboard {
 
 Desk::Desk(Env& of, const client::Deployment& servers, Audit& log, Store& kept_in, std::string at,
@@ -30,10 +28,10 @@ Desk::Desk(Env& of, const client::Deployment& servers, Audit& log, Store& kept_i
                 },
             .on_end =
                 [this](const Jobs::Job& job) {
-                  (void)audit.write(
-                      job.user, "", "job ended",
-                      fmt::format(R"("job":{},"state":"{}","text":{})", job.number,
-                                  name_of(job.progress.state), json_text(job.progress.text)));
+                  (void)audit.write(job.user, "", "job ended",
+                                    {{"job", job.number},
+                                     {"state", name_of(job.progress.state)},
+                                     {"text", job.progress.text}});
                 },
             .keep = [this](const Jobs::Job& job,
                            Store::OnDone on_kept) { keeper.keep_job(job, std::move(on_kept)); }}),

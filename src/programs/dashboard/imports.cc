@@ -5,14 +5,15 @@
 #include <algorithm>
 #include <map>
 
+#include "json/reader.h"
 #include "programs/dashboard/core/answers.h"
-#include "programs/dashboard/core/json.h"
 #include "proxy_settings/nutcracker_file.h"
 #include "topology/placement.h"
 
 namespace banyan::dashboard {
 namespace {
 
+using json::member;
 using resp::Value;
 
 // What a dump tells, wherever it stands there: the records of Codis's store have names of their
@@ -44,9 +45,9 @@ struct CodisDump {
 };
 
 Result<Import> read_codis(Bytes text) {
-  TRY(const Value json, read_json(trim(text)));
+  TRY(const Value document, json::read(text));
   CodisDump dump;
-  dump.read(json);
+  dump.read(document);
   if (!dump.trouble.empty()) return fail(dump.trouble);
   if (dump.slots.size() != topology::Placement::kCodisSlots)
     return fail(

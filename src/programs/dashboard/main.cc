@@ -50,7 +50,7 @@ Result<int> serve(CommandLine told) {
   // What the servers protect by a password is not given away to all users of this machine.
   Access access(std::move(users), told.servers.login.password.empty() ? Role::operate : Role::look,
                 [&audit](const std::string& user, const std::string& from) {
-                  (void)audit.write(user, from, "locked out", "");
+                  (void)audit.write(user, from, "locked out", {});
                 });
   Loop& loop = env.main_loop();
   TRY(const std::unique_ptr<Store> store, open_store(env, told.store, told.announce));

@@ -1,69 +1,101 @@
 // The description of the API in OpenAPI 3, made from its routes.
 #include <fmt/format.h>
 
-#include <functional>
-#include <map>
-
+#include "json/writer.h"
 #include "programs/dashboard/api.h"
-#include "programs/dashboard/core/json.h"
 
 namespace banyan::dashboard {
 namespace {
 
-const char* schema_of(Field::Type type) {
+using json::array;
+using json::object;
+
+void write_type(json::Writer& out, Field::Type type) {
+  constexpr Bytes kBytesSchema = "#/components/schemas/Bytes";
   switch (type) {
     case Field::Type::text:
-      return R"("$ref":"#/components/schemas/Bytes")";
+      return out.object({{"$ref", kBytesSchema}});
     case Field::Type::number:
-      return R"("type":"integer")";
+      return out.object({{"type", "integer"}});
     case Field::Type::texts:
-      return R"("type":"array","items":{"$ref":"#/components/schemas/Bytes"})";
+      return out.object({{"type", "array"}, {"items", object({{"$ref", kBytesSchema}})}});
   }
-  return "";
 }
 
-std::string write_body(std::span<const Field> fields) {
-  std::vector<std::string> properties, needed;
+void write_properties(json::Writer& out, std::span<const Field> fields) {
+  out.begin_object();
   for (const Field& field : fields) {
-    properties.push_back(fmt::format(R"({}:{{"description":{},"allOf":[{{{}}}]}})",
-                                     json_text(field.name), json_text(field.summary),
-                                     schema_of(field.type)));
-    if (field.is_needed) needed.push_back(json_text(field.name));
+    const auto type = [&](json::Writer& to) { write_type(to, field.type); };
+    out.member(field.name, object({{"description", field.summary}, {"allOf", array({type})}}));
   }
-  const std::string members = json_list(properties, std::identity());
-  return fmt::format(
-      R"("requestBody":{{"required":true,"content":{{"application/json":{{"schema":)"
-      R"({{"type":"object","additionalProperties":false,"properties":{{{}}}{}}}}}}}}},)",
-      Bytes(members).substr(1, members.size() - 2),
-      needed.empty() ? "" : R"(,"required":)" + json_list(needed, std::identity()));
+  out.end_object();
 }
 
-std::string write_route(const Route& route) {
-  const bool is_post = Bytes(route.method) == "POST";
-  return fmt::format(R"("{}":{{"summary":{},"description":"Needs the role {}.",{}"responses":)"
-                     R"({{"200":{{"description":"Done."}},)"
-                     R"("default":{{"$ref":"#/components/responses/Error"}}}}}})",
-                     is_post ? "post" : "get", json_text(route.summary), name_of(route.role),
-                     is_post ? write_body(route.fields) : "");
+void write_body_schema(json::Writer& out, std::span<const Field> fields) {
+  std::vector<Bytes> needed;
+  for (const Field& field : fields)
+    if (field.is_needed) needed.emplace_back(field.name);
+  out.begin_object();
+  out.members({{"type", "object"},
+               {"additionalProperties", false},
+               {"properties", [&](json::Writer& to) { write_properties(to, fields); }}});
+  if (!needed.empty()) out.member("required", needed);
+  out.end_object();
+}
+
+// The member "content" of a request or a response.
+json::Fragment content_with(const json::Item& schema) {
+  return json::Fragment(object({{"application/json", object({{"schema", schema}})}}));
+}
+
+void write_operation(json::Writer& out, const Route& route) {
+  out.begin_object();
+  out.member("summary", route.summary);
+  out.member("description", fmt::format("Needs the role {}.", name_of(route.role)));
+  if (Bytes(route.method) == "POST") {
+    const auto schema = [&](json::Writer& to) { write_body_schema(to, route.fields); };
+    out.member("requestBody", object({{"required", true}, {"content", content_with(schema)}}));
+  }
+  out.member("responses",
+             object({{"200", object({{"description", "Done."}})},
+                     {"default", object({{"$ref", "#/components/responses/Error"}})}}));
+  out.end_object();
+}
+
+void write_paths(json::Writer& out) {
+  out.begin_object();
+  for (const std::span<const Route> table : route_tables())
+    for (const Route& route : table) {
+      const auto operation = [&](json::Writer& to) { write_operation(to, route); };
+      out.member(route.path, object({{lower(route.method), operation}}));
+    }
+  out.end_object();
+}
+
+void write_components(json::Writer& out) {
+  const json::Fragment login(object({{"type", "http"}, {"scheme", "basic"}}));
+  const json::Fragment text(object({{"type", "string"}}));
+  const json::Fragment hex(object(
+      {{"type", "object"}, {"required", array({"hex"})}, {"properties", object({{"hex", text}})}}));
+  const json::Fragment bytes(
+      object({{"description", "A text, or bytes that are none."}, {"oneOf", array({text, hex})}}));
+  const json::Fragment refusal(
+      object({{"type", "object"}, {"properties", object({{"error", text}})}}));
+  const json::Fragment error(
+      object({{"description", "What is wrong."}, {"content", content_with(refusal)}}));
+  out.object({{"securitySchemes", object({{"login", login}})},
+              {"schemas", object({{"Bytes", bytes}})},
+              {"responses", object({{"Error", error}})}});
 }
 
 }  // namespace
 
 std::string describe_api() {
-  std::string paths;
-  for (const std::span<const Route> table : route_tables())
-    for (const Route& route : table)
-      paths += fmt::format("{}{}:{{{}}}", paths.empty() ? "" : ",", json_text(route.path),
-                           write_route(route));
-  return R"({"openapi":"3.0.3","info":{"title":"banyan-dashboard","version":"1"},)"
-         R"("security":[{"login":[]}],"paths":{)" +
-         paths +
-         R"(},"components":{"securitySchemes":{"login":{"type":"http","scheme":"basic"}},)"
-         R"("schemas":{"Bytes":{"description":"A text, or bytes that are none.",)"
-         R"("oneOf":[{"type":"string"},{"type":"object","required":["hex"],)"
-         R"("properties":{"hex":{"type":"string"}}}]}},)"
-         R"("responses":{"Error":{"description":"What is wrong.","content":{"application/json":)"
-         R"({"schema":{"type":"object","properties":{"error":{"type":"string"}}}}}}}}})";
+  return json::write_object({{"openapi", "3.0.3"},
+                             {"info", object({{"title", "banyan-dashboard"}, {"version", "1"}})},
+                             {"security", array({object({{"login", array({})}})})},
+                             {"paths", &write_paths},
+                             {"components", &write_components}});
 }
 
 }  // namespace banyan::dashboard

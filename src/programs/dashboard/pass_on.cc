@@ -2,7 +2,6 @@
 
 #include "programs/dashboard/api.h"
 #include "programs/dashboard/core/answers.h"
-#include "programs/dashboard/core/json.h"
 
 namespace banyan::dashboard {
 namespace {
@@ -48,7 +47,7 @@ void try_to_pass(Passing passing) {
     return wait_for_leader(std::move(passing), describe_vacancy(call.desk));
   const Bytes path = passing.route->path;
   if (std::exchange(passing.recorded, leader) != leader &&
-      !call.record("pass on", fmt::format(R"("path":"{}","to":{})", path, json_text(leader))))
+      !call.record("pass on", {{"path", path}, {"to", leader}}))
     return;
   const http::Question question{.to = *to,
                                 .target = fmt::format("{}?{}", path, kPassed),

@@ -2,8 +2,6 @@
 
 #include <gtest/gtest.h>
 
-#include "programs/dashboard/core/json.h"
-
 namespace banyan::dashboard {
 namespace {
 
@@ -51,13 +49,6 @@ TEST(DashboardAnswers, have_addresses) {
   EXPECT_EQ(parse_address("a:1")->port, 1);
   for (const char* wrong : {"", ":1", "a", "a:", "a:65536", "a:x"})
     EXPECT_FALSE(parse_address(wrong)) << wrong;
-}
-
-TEST(DashboardJson, is_valid_whatever_the_bytes) {
-  EXPECT_EQ(json_text("a\"\\\n<é€😀>"), "\"a\\\"\\\\\\u000a<é€😀>\"");
-  for (const char* wrong : {"\xff", "\x80", "\xc0\x80", "\xed\xa0\x80", "\xe0\x80\x80"})
-    EXPECT_TRUE(json_text(wrong).starts_with("\"\\ufffd")) << wrong;
-  EXPECT_EQ(json_text("\xe2\x82"), "\"\\ufffd\\ufffd\"");
 }
 
 }  // namespace

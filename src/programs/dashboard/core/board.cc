@@ -2,9 +2,7 @@
 
 #include <fmt/format.h>
 
-#include <functional>
-
-#include "programs/dashboard/core/json.h"
+#include <optional>
 
 namespace banyan::dashboard {
 namespace {
@@ -34,43 +32,51 @@ const char* role_of(const Node& node) {
 }
 
 // What was never heard is null, never 0.
-std::string write_node(const std::string& address, const Node& node) {
+void write_node(json::Writer& out, const std::string& address, const Node& node) {
   const Facts& facts = node.facts;
   const auto figure = [&](std::int64_t value) {
-    return node.heard == 0 ? std::string("null") : std::to_string(value);
+    return node.heard == 0 ? std::nullopt : std::optional(value);
   };
-  return fmt::format(
-      R"({{"address":{},"role":"{}","state":"{}","since":{},"error":{},"primary":{},)"
-      R"("linked":{},"loading":{},"behind_bytes":{},"memory_bytes":{},"memory_max_bytes":{},)"
-      R"("requests_per_s":{},"clients":{},"keys":{},"version":{},"zone":{},"started":{}}})",
-      json_text(address), role_of(node), name_of(node.state), node.since, json_text(node.error),
-      json_text(facts.primary), facts.is_linked, facts.is_loading,
-      facts.is_replica && node.behind ? std::to_string(*node.behind) : "null", figure(facts.memory),
-      figure(facts.memory_max), figure(facts.requests), figure(facts.clients), figure(facts.keys),
-      json_text(facts.version), json_text(facts.zone),
-      // To the minute, since two clocks never agree on the second.
-      figure((node.heard / 1000 - facts.uptime_s) / 60 * 60'000));
+  out.object({{"address", address},
+              {"role", role_of(node)},
+              {"state", name_of(node.state)},
+              {"since", node.since},
+              {"error", node.error},
+              {"primary", facts.primary},
+              {"linked", facts.is_linked},
+              {"loading", facts.is_loading},
+              {"behind_bytes", facts.is_replica ? node.behind : std::nullopt},
+              {"memory_bytes", figure(facts.memory)},
+              {"memory_max_bytes", figure(facts.memory_max)},
+              {"requests_per_s", figure(facts.requests)},
+              {"clients", figure(facts.clients)},
+              {"keys", figure(facts.keys)},
+              {"version", facts.version},
+              {"zone", facts.zone},
+              // To the minute, since two clocks never agree on the second.
+              {"started", figure((node.heard / 1000 - facts.uptime_s) / 60 * 60'000)}});
 }
 
-std::string write_group(const Group& group, const Activity::Lead& lead) {
-  const auto write_range = [](const auto& range) {
-    return fmt::format("[{},{}]", range.first, range.second);
+void write_group(json::Writer& out, const Group& group, const Activity::Lead& lead) {
+  const auto write_range = [](json::Writer& to, const auto& range) {
+    to.array({range.first, range.second});
   };
-  return fmt::format(R"({{"name":{},"primary":{},"changed":{},"former":{},"silent_ms":{},)"
-                     R"("nodes":{},"slots":{}}})",
-                     json_text(group.name), json_text(group.primary), lead.changed,
-                     json_text(lead.former), lead.silent, json_list(group.nodes, json_text),
-                     json_list(group.slots, write_range));
+  out.object({{"name", group.name},
+              {"primary", group.primary},
+              {"changed", lead.changed},
+              {"former", lead.former},
+              {"silent_ms", lead.silent},
+              {"nodes", group.nodes},
+              {"slots", json::list(group.slots, write_range)}});
 }
 
-std::string write_entry(const Activity::Entry& entry) {
-  return fmt::format(R"({{"number":{},"time":{},"text":{}}})", entry.number, entry.time,
-                     json_text(entry.text));
+void write_entry(json::Writer& out, const Activity::Entry& entry) {
+  out.object({{"number", entry.number}, {"time", entry.time}, {"text", entry.text}});
 }
 
 // Memory and keys are those of the primaries, which have each key once. Of a node that cannot be
 // reached, its last values count, unless others miss it, too.
-std::string write_totals(const Survey& survey) {
+void write_totals(json::Writer& out, const Survey& survey) {
   std::int64_t requests = 0, clients = 0, memory = 0, memory_max = 0, keys = 0;
   bool has_limit = true, is_known = false;
   for (const auto& [address, node] : survey.nodes()) {
@@ -85,11 +91,13 @@ std::string write_totals(const Survey& survey) {
     keys += node.facts.keys;
   }
   const auto figure = [&](std::int64_t value) {
-    return is_known ? std::to_string(value) : std::string("null");
+    return is_known ? std::optional(value) : std::nullopt;
   };
-  return fmt::format(
-      R"({{"requests_per_s":{},"clients":{},"memory_bytes":{},"memory_max_bytes":{},"keys":{}}})",
-      figure(requests), figure(clients), figure(memory), has_limit ? memory_max : 0, figure(keys));
+  out.object({{"requests_per_s", figure(requests)},
+              {"clients", figure(clients)},
+              {"memory_bytes", figure(memory)},
+              {"memory_max_bytes", has_limit ? memory_max : 0},
+              {"keys", figure(keys)}});
 }
 
 std::string event(const char* name, const std::string& data) {
@@ -98,25 +106,43 @@ std::string event(const char* name, const std::string& data) {
 
 }  // namespace
 
-std::string Board::write_summary(const Verdict& verdict, UnixMs now) {
+std::string Board::Summary::write(json::Members more) const {
+  return json::write([&](json::Writer& out) {
+    out.begin_object();
+    out.members({{"kind", kind},
+                 {"slots", slots},
+                 {"level", level},
+                 {"headline", headline},
+                 {"problems", problems},
+                 {"totals", totals},
+                 {"groups", groups}});
+    out.members(more);
+    out.end_object();
+  });
+}
+
+Board::Summary Board::summarize(const Verdict& verdict, UnixMs now) {
   std::map<std::string, UnixMs> problems;
   for (const Problem& each : verdict.problems) {
     const auto before = problems_.find(each.text);
     problems[each.text] = before == problems_.end() ? now : before->second;
   }
   problems_ = std::move(problems);
-  const auto write_problem = [this](const Problem& each) {
-    return fmt::format(R"({{"level":"{}","text":{},"since":{}}})", name_of(each.level),
-                       json_text(each.text), problems_.at(each.text));
+  const auto write_problem = [this](json::Writer& out, const Problem& each) {
+    out.object(
+        {{"level", name_of(each.level)}, {"text", each.text}, {"since", problems_.at(each.text)}});
+  };
+  const auto write_numbered_group = [this](json::Writer& out, const auto& entry) {
+    write_group(out, entry.second, activity_.lead_of(entry.first));
   };
   constexpr const char* kKinds[] = {"servers", "sentinels", "cluster"};
-  return fmt::format(
-      R"("kind":"{}","slots":{},"level":"{}","headline":{},"problems":{},"totals":{},"groups":{})",
-      kKinds[static_cast<std::size_t>(survey_.kind())], survey_.slots(), name_of(verdict.level),
-      json_text(verdict.headline), json_list(verdict.problems, write_problem),
-      write_totals(survey_), json_list(survey_.groups(), [this](const auto& entry) {
-        return write_group(entry.second, activity_.lead_of(entry.first));
-      }));
+  return {.kind = kKinds[static_cast<std::size_t>(survey_.kind())],
+          .slots = survey_.slots(),
+          .level = name_of(verdict.level),
+          .headline = verdict.headline,
+          .problems = json::Fragment(json::list(verdict.problems, write_problem)),
+          .totals = json::Fragment([this](json::Writer& out) { write_totals(out, survey_); }),
+          .groups = json::Fragment(json::list(survey_.groups(), write_numbered_group))};
 }
 
 std::string Board::refresh(UnixMs now) {
@@ -126,14 +152,16 @@ std::string Board::refresh(UnixMs now) {
   const std::size_t news = activity_.look(survey_, now);
   const auto& entries = activity_.entries();
   for (std::size_t i = entries.size() - news; i < entries.size(); ++i)
-    events += event("activity", write_entry(entries[i]));
+    events +=
+        event("activity", json::write([&](json::Writer& out) { write_entry(out, entries[i]); }));
 
-  std::vector<std::string> changed, gone;
-  for (const auto& [address, node] : survey_.nodes()) {
-    std::string text = write_node(address, node);
-    std::string& before = nodes_[address];
-    if (text == before) continue;
-    before = std::move(text);
+  std::vector<json::Fragment> changed;
+  std::vector<std::string> gone;
+  for (const auto& entry : survey_.nodes()) {
+    json::Fragment node([&](json::Writer& out) { write_node(out, entry.first, entry.second); });
+    json::Fragment& before = nodes_[entry.first];
+    if (node == before) continue;
+    before = std::move(node);
     changed.push_back(before);
   }
   std::erase_if(nodes_, [&](const auto& entry) {
@@ -141,20 +169,20 @@ std::string Board::refresh(UnixMs now) {
     gone.push_back(entry.first);
     return true;
   });
-  std::string summary = write_summary(judge(survey_), now);
+  Summary summary = summarize(judge(survey_), now);
   if (summary == summary_ && changed.empty() && gone.empty()) return events;
   summary_ = std::move(summary);
-  return events + event("change", fmt::format(R"({{{},"nodes":{},"gone":{}}})", summary_,
-                                              json_list(changed, std::identity()),
-                                              json_list(gone, json_text)));
+  return events + event("change", summary_.write({{"nodes", changed}, {"gone", gone}}));
 }
 
 std::string Board::deployment() const {
-  return fmt::format(R"({{{},"nodes":{}}})", summary_,
-                     json_list(nodes_, [](const auto& entry) { return entry.second; }));
+  const auto write_known = [](json::Writer& out, const auto& entry) { out.value(entry.second); };
+  return summary_.write({{"nodes", json::list(nodes_, write_known)}});
 }
 
-std::string Board::activity() const { return json_list(activity_.entries(), write_entry); }
+std::string Board::activity() const {
+  return json::write(json::list(activity_.entries(), write_entry));
+}
 
 std::string Board::whole() const {
   return event("whole", deployment()) + event("history", activity());

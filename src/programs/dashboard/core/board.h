@@ -10,6 +10,7 @@
 #include <map>
 #include <string>
 
+#include "json/writer.h"
 #include "programs/dashboard/core/activity.h"
 #include "programs/dashboard/core/history.h"
 #include "programs/dashboard/core/survey.h"
@@ -35,14 +36,26 @@ class Board {
   std::string whole() const;
 
  private:
-  std::string write_summary(const Verdict& verdict, UnixMs now);
+  // What the page shows besides the nodes, as it was at the last refresh().
+  struct Summary {
+    std::string kind;
+    std::int64_t slots = 0;
+    std::string level, headline;
+    json::Fragment problems, totals, groups;
+
+    // Writes an object that has the members of the summary, followed by `more`.
+    std::string write(json::Members more) const;
+    bool operator==(const Summary&) const = default;
+  };
+
+  Summary summarize(const Verdict& verdict, UnixMs now);
 
   Survey survey_;
   Activity activity_;
   History history_;
   std::map<std::string, UnixMs> problems_;  // since when
-  std::string summary_;                     // members of the object, without braces
-  std::map<std::string, std::string> nodes_;
+  Summary summary_;
+  std::map<std::string, json::Fragment> nodes_;
 };
 
 }  // namespace banyan::dashboard

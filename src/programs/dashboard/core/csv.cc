@@ -2,13 +2,13 @@
 
 #include <fmt/format.h>
 
-#include "programs/dashboard/core/json.h"
+#include "json/utf8.h"
 
 namespace banyan::dashboard {
 
 std::string csv_cell(Bytes bytes) {
   std::string cell = "\"";
-  if (json_bytes(bytes).starts_with('{')) {
+  if (!json::is_utf8(bytes)) {
     cell += "hex:";
     for (const char each : bytes) cell += fmt::format("{:02x}", static_cast<unsigned char>(each));
     return cell + '"';

@@ -1,10 +1,8 @@
 #include "programs/dashboard/core/history.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 
-#include "programs/dashboard/core/json.h"
+#include "json/writer.h"
 
 namespace banyan::dashboard {
 
@@ -56,12 +54,15 @@ std::string History::write(const std::string& address) const {
   static const std::deque<Sample> nothing;
   const auto found = samples_.find(address);
   const std::deque<Sample>& its = found == samples_.end() ? nothing : found->second;
-  std::string json = fmt::format(R"({{"end":{},"interval_ms":{})", last_, kInterval);
-  for (std::size_t i = 0; i < kMeasures; ++i)
-    json += fmt::format(",\"{}\":{}", kNames[i], json_list(its, [i](const Sample& sample) {
-                          return sample[i] == kUnknown ? "null" : std::to_string(sample[i]);
-                        }));
-  return json + "}";
+  return json::write([&](json::Writer& out) {
+    out.begin_object();
+    out.members({{"end", last_}, {"interval_ms", kInterval}});
+    for (std::size_t i = 0; i < kMeasures; ++i)
+      out.member(kNames[i], json::list(its, [i](json::Writer& to, const Sample& sample) {
+                   sample[i] == kUnknown ? to.value(nullptr) : to.value(sample[i]);
+                 }));
+    out.end_object();
+  });
 }
 
 }  // namespace banyan::dashboard

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <array>
 
-#include "programs/dashboard/core/json.h"
+#include "json/writer.h"
 
 namespace banyan::dashboard {
 
@@ -190,17 +190,19 @@ Result<Plan> Jobs::plan_undo(std::uint64_t number) {
 }
 
 std::string Jobs::list() const {
-  return json_list(jobs_, [](const Job& job) {
-    const bool will_pause = job.is_paused && job.progress.state == State::running;
-    return fmt::format(
-        R"({{"number":{},"title":{},"user":{},"started":{},"ended":{},"state":"{}","text":{},)"
-        R"("percent":{},"actions":{}}})",
-        job.number, json_text(job.plan.title), json_text(job.user), job.started, job.ended,
-        name_of(job.progress.state),
-        json_text(job.progress.text + (will_pause ? " It pauses after this step." : "")),
-        job.progress.percent < 0 ? "null" : std::to_string(job.progress.percent),
-        json_list(job.actions(), json_text));
-  });
+  return json::write(json::list(jobs_, [](json::Writer& out, const Job& job) {
+    const Progress& progress = job.progress;
+    const bool will_pause = job.is_paused && progress.state == State::running;
+    out.object({{"number", job.number},
+                {"title", job.plan.title},
+                {"user", job.user},
+                {"started", job.started},
+                {"ended", job.ended},
+                {"state", name_of(progress.state)},
+                {"text", progress.text + (will_pause ? " It pauses after this step." : "")},
+                {"percent", progress.percent < 0 ? std::nullopt : std::optional(progress.percent)},
+                {"actions", job.actions()}});
+  }));
 }
 
 }  // namespace banyan::dashboard

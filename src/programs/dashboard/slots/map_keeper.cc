@@ -4,7 +4,8 @@
 #include <memory>
 
 #include "client/slot_leases.h"
-#include "programs/dashboard/core/json.h"
+#include "json/reader.h"
+#include "json/writer.h"
 
 namespace banyan::dashboard::slots {
 
@@ -93,7 +94,7 @@ void MapKeeper::read() {
   const auto found = store_.records().find(kRecord);
   if (found == store_.records().end() || found->second == record_) return;
   record_ = found->second;
-  const Result<resp::Value> text = read_json(record_);
+  const Result<resp::Value> text = json::read(record_);
   Result<SlotMap> map = text ? topology::parse_slot_map(text->text) : std::unexpected(text.error());
   if (map && map->slots() != slots_) map = fail("it has another number of slots than --slots says");
   trouble_ = map ? "" : "the map in the store: " + map.error().describe();
@@ -298,7 +299,7 @@ void MapKeeper::store_next() {
   SlotMap next = map_;
   ++next.version;
   changes_.front().edit(next);
-  std::string record = json_text(next.text());
+  std::string record = json::write(next.text());
   store_.write({Store::Change{kRecord, record}},
                [this, next = std::move(next), record](const Result<>& done) mutable {
                  is_storing_ = false;

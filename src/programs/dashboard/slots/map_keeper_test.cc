@@ -4,8 +4,8 @@
 #include <gtest/gtest.h>
 
 #include "client/url.h"
+#include "json/writer.h"
 #include "net/kernel_env.h"
-#include "programs/dashboard/core/json.h"
 
 namespace banyan::dashboard::slots {
 namespace {
@@ -33,7 +33,7 @@ struct DashboardMapKeeper : testing::Test {
                         .groups = {{"g1", "redis://a:1"}, {"g2", "redis://b:1"}},
                         .owners = std::vector<std::uint32_t>(1024),
                         .closed = std::vector<bool>(1024)};
-    store.shown["slot-map"] = json_text(first.text());
+    store.shown["slot-map"] = json::write(first.text());
     maps.read();
   }
   void move_slot(std::uint32_t slot) {

@@ -6,7 +6,7 @@
 #include <algorithm>
 
 #include "base/number.h"
-#include "programs/dashboard/core/json.h"
+#include "json/reader.h"
 
 namespace banyan::dashboard {
 
@@ -16,9 +16,9 @@ void Etcd::call(const char* method, std::string body, Duration patience, OnReply
   const std::size_t asked = current_;
   auto judge = [this, asked,
                 on_reply = std::move(on_reply)](Result<http::Response> answer) mutable {
-    Result<Value> reply = answer ? read_json(trim(answer->body)) : std::unexpected(answer.error());
+    Result<Value> reply = answer ? json::read(trim(answer->body)) : std::unexpected(answer.error());
     if (answer && reply && answer->status != http::Status::ok)
-      reply = fail(Errc::io, member(*reply, "error").text);
+      reply = fail(Errc::io, json::member(*reply, "error").text);
     if (reply) return on_reply(std::move(reply));
     if (current_ == asked) current_ = (asked + 1) % servers_.size();
     on_reply(std::unexpected(
@@ -49,7 +49,7 @@ std::string from_base64(Bytes text) {
 }
 
 std::int64_t number(const Value& object, Bytes name) {
-  const Value& value = member(object, name);
+  const Value& value = json::member(object, name);
   return value.text.empty() ? value.integer : parse_int(value.text).value_or(0);
 }
 

@@ -34,9 +34,7 @@ class Etcd {
 std::string to_base64(Bytes bytes);
 std::string from_base64(Bytes text);
 
-// A member of an object; a null if it has none. Numbers are texts in etcd's JSON, and 0 is left
-// out.
-const resp::Value& member(const resp::Value& object, Bytes name);
+// Returns a numeric member of an object. In etcd's JSON numbers are texts, and 0 is left out.
 std::int64_t number(const resp::Value& object, Bytes name);
 
 }  // namespace banyan::dashboard

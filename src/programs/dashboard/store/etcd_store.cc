@@ -1,30 +1,38 @@
 #include "programs/dashboard/store/etcd_store.h"
 
-#include <fmt/format.h>
-#include <fmt/ranges.h>
-
 #include <utility>
 
+#include "json/reader.h"
+#include "json/writer.h"
 #include "programs/dashboard/store/file_store.h"
 
 namespace banyan::dashboard {
 namespace {
 
+using json::member;
 using resp::Value;
 
 constexpr Bytes kLeaderKey = "leader";
 
-std::string put(const std::string& key, Bytes value, std::int64_t lease) {
-  return fmt::format(R"({{"request_put":{{"key":"{}","value":"{}","lease":"{}"}}}})", key,
-                     to_base64(value), lease);
+void write_put(json::Writer& out, const std::string& key, Bytes value, std::int64_t lease) {
+  out.object({{"request_put", json::object({{"key", key},
+                                            {"value", to_base64(value)},
+                                            {"lease", std::to_string(lease)}})}});
 }
 
-// `revision`: of the last change of the key; 0: there is no such key.
-std::string transaction(const std::string& key, std::int64_t revision,
-                        const std::vector<std::string>& requests) {
-  return fmt::format(R"({{"compare":[{{"key":"{}","target":"MOD","result":"EQUAL",)"
-                     R"("mod_revision":"{}"}}],"success":[{}]}})",
-                     key, revision, fmt::join(requests, ","));
+void write_delete(json::Writer& out, const std::string& key) {
+  out.object({{"request_delete_range", json::object({{"key", key}})}});
+}
+
+// `revision`: of the last change of the key; 0: there is no such key. `requests` is an array.
+std::string transaction(const std::string& key, std::int64_t revision, const json::Item& requests) {
+  const auto comparison = [&](json::Writer& out) {
+    out.object({{"key", key},
+                {"target", "MOD"},
+                {"result", "EQUAL"},
+                {"mod_revision", std::to_string(revision)}});
+  };
+  return json::write_object({{"compare", json::array({comparison})}, {"success", requests}});
 }
 
 }  // namespace
@@ -42,8 +50,9 @@ void EtcdStore::look() {
   has_written_ = false;
   const std::string end = to_base64(prefix_.substr(0, prefix_.size() - 1) + char{'/' + 1});
   etcd_.call("kv/range",
-             fmt::format(R"({{"key":"{}","range_end":"{}","min_mod_revision":"{}"}})", key(""), end,
-                         revision_ + 1),
+             json::write_object({{"key", key("")},
+                                 {"range_end", end},
+                                 {"min_mod_revision", std::to_string(revision_ + 1)}}),
              kPatience, [this](const Result<Value>& reply) {
                trouble_ = reply ? "" : reply.error().describe();
                const bool is_whole = !reply || (!has_written_ && merge(*reply));
@@ -98,27 +107,28 @@ void EtcdStore::keep_lease() {
   if (asked - renewed_ < kRenewal) return;
   renewed_ = asked;
   const bool is_new = lease_ == 0;
-  etcd_.call(is_new ? "lease/grant" : "lease/keepalive",
-             fmt::format(R"({{"ID":"{}","TTL":"{}"}})", lease_, kLeaseSeconds), kPatience,
-             [this, asked, is_new](const Result<Value>& reply) {
-               if (!reply) return;
-               const Value& lease = is_new ? *reply : member(*reply, "result");
-               const std::int64_t seconds = number(lease, "TTL");
-               // Others may have thought that it does not lead: it begins anew, with the next
-               // look().
-               const bool has_lapsed = fence_ != 0 && !leads();
-               lease_ = seconds == 0 ? 0 : number(lease, "ID");
-               lease_end_ = asked + std::chrono::seconds(seconds);
-               if (has_lapsed) fence_ = 0;
-               if (has_lapsed && std::exchange(was_leading_, false)) on_change();
-             });
+  etcd_.call(
+      is_new ? "lease/grant" : "lease/keepalive",
+      json::write_object({{"ID", std::to_string(lease_)}, {"TTL", std::to_string(kLeaseSeconds)}}),
+      kPatience, [this, asked, is_new](const Result<Value>& reply) {
+        if (!reply) return;
+        const Value& lease = is_new ? *reply : member(*reply, "result");
+        const std::int64_t seconds = number(lease, "TTL");
+        // Others may have thought that it does not lead: it begins anew, with the next
+        // look().
+        const bool has_lapsed = fence_ != 0 && !leads();
+        lease_ = seconds == 0 ? 0 : number(lease, "ID");
+        lease_end_ = asked + std::chrono::seconds(seconds);
+        if (has_lapsed) fence_ = 0;
+        if (has_lapsed && std::exchange(was_leading_, false)) on_change();
+      });
 }
 
 // The next look() finds out whether it has worked.
 void EtcdStore::take_key() {
   if (lease_ == 0) return;
-  etcd_.call("kv/txn",
-             transaction(key(kLeaderKey), holder_.revision, {put(key(kLeaderKey), page_, lease_)}),
+  const auto put = [this](json::Writer& out) { write_put(out, key(kLeaderKey), page_, lease_); };
+  etcd_.call("kv/txn", transaction(key(kLeaderKey), holder_.revision, json::array({put})),
              kPatience, [](const Result<Value>&) {});
 }
 
@@ -134,11 +144,11 @@ void EtcdStore::send_next() {
     });
     return;
   }
-  std::vector<std::string> requests;
-  for (const Store::Change& change : writes_.front().changes)
-    requests.push_back(change.record ? put(key(change.name), *change.record, 0)
-                                     : fmt::format(R"({{"request_delete_range":{{"key":"{}"}}}})",
-                                                   key(change.name)));
+  const auto requests =
+      json::list(writes_.front().changes, [this](json::Writer& out, const Change& change) {
+        if (!change.record) return write_delete(out, key(change.name));
+        write_put(out, key(change.name), *change.record, 0);
+      });
   etcd_.call("kv/txn", transaction(key(kLeaderKey), fence_, requests), kPatience,
              [this](const Result<Value>& reply) {
                if (!reply) {

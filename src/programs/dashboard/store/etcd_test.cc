@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "programs/dashboard/core/json.h"
+#include "json/reader.h"
 #include "programs/dashboard/store/open_store.h"
 
 namespace banyan::dashboard {
@@ -19,10 +19,10 @@ TEST(Etcd, has_keys_and_values_in_base64) {
 }
 
 TEST(Etcd, leaves_out_what_is_zero_and_writes_numbers_as_texts) {
-  const resp::Value reply = *read_json(R"({"header":{"revision":"12"},"succeeded":true})");
-  EXPECT_EQ(number(member(reply, "header"), "revision"), 12);
+  const resp::Value reply = *json::read(R"({"header":{"revision":"12"},"succeeded":true})");
+  EXPECT_EQ(number(json::member(reply, "header"), "revision"), 12);
   EXPECT_EQ(number(reply, "succeeded"), 1);
-  EXPECT_EQ(number(member(reply, "result"), "TTL"), 0);
+  EXPECT_EQ(number(json::member(reply, "result"), "TTL"), 0);
 }
 
 TEST(Etcd, is_named_by_a_url) {

@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/text_file.h"
-#include "programs/dashboard/core/json.h"
+#include "json/reader.h"
 
 namespace banyan::dashboard {
 namespace {
@@ -44,7 +44,7 @@ Result<Records> read_records(Bytes text) {
     is_whole = line == kLastLine;
     if (number == 1 || is_whole) continue;
     const Bytes record = line.substr(std::min(blank + 1, line.size()));
-    if (const auto value = read_json(record); !value)
+    if (const auto value = json::read(record); !value)
       return fail(fmt::format("line {} is damaged: {}", number, value.error().describe()));
     records[std::string(line.substr(0, blank))] = record;
   }

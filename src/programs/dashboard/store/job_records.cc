@@ -6,35 +6,35 @@
 #include <algorithm>
 
 #include "base/number.h"
-#include "programs/dashboard/core/json.h"
+#include "json/reader.h"
+#include "json/writer.h"
 
 namespace banyan::dashboard {
 namespace {
 
+using json::member;
 using resp::Value;
 
 constexpr Bytes kJobs = "jobs/";
 
-std::string write_words(const std::vector<std::string>& words) {
-  return json_list(words, json_text);
-}
-
 // The address, then the command.
-std::string write_orders(const std::vector<Order>& orders) {
-  return json_list(orders, [](const Order& order) {
-    std::vector<std::string> words = {order.address};
-    words.insert(words.end(), order.words.begin(), order.words.end());
-    return write_words(words);
-  });
+void write_order(json::Writer& out, const Order& order) {
+  out.begin_array();
+  out.value(order.address);
+  for (const std::string& word : order.words) out.value(word);
+  out.end_array();
 }
 
-std::string write_moves(const std::vector<SlotMove>& moves) {
-  return json_list(moves, [](const SlotMove& move) {
-    std::vector<std::string> ranges;
-    for (const auto& [first, last] : move.slots)
-      ranges.push_back(fmt::format("{}-{}", first, last));
-    return write_words({move.from, move.to, fmt::format("{}", fmt::join(ranges, ","))});
-  });
+// The slots are one text, in the notation of read_slots().
+void write_move(json::Writer& out, const SlotMove& move) {
+  std::vector<std::string> ranges;
+  for (const auto& [first, last] : move.slots) ranges.push_back(fmt::format("{}-{}", first, last));
+  out.array({move.from, move.to, fmt::format("{}", fmt::join(ranges, ","))});
+}
+
+void write_step(json::Writer& out, const Step& step) {
+  out.object({{"orders", json::list(step.orders, write_order)},
+              {"moves", json::list(step.moves, write_move)}});
 }
 
 std::vector<std::string> read_words(const Value& value) {
@@ -108,25 +108,30 @@ std::string job_name(std::uint64_t number) { return fmt::format("{}{}", kJobs, n
 std::string plan_name(std::uint64_t number) { return fmt::format("plans/{}", number); }
 
 std::string write_plan(const Plan& plan) {
-  const auto write_step = [](const Step& step) {
-    return fmt::format(R"({{"orders":{},"moves":{}}})", write_orders(step.orders),
-                       write_moves(step.moves));
+  const auto promotion = [&](json::Writer& out) {
+    plan.promotion ? out.array({plan.promotion->from, plan.promotion->to}) : out.value(nullptr);
   };
-  return fmt::format(
-      R"({{"title":{},"steps":{},"promotion":{},"newcomer":{},"questions":{},"withdrawal":{},)"
-      R"("patience_ms":{},"leaver":{},"backup":{}}})",
-      json_text(plan.title), json_list(plan.steps, write_step),
-      plan.promotion ? write_words({plan.promotion->from, plan.promotion->to}) : "null",
-      json_text(plan.newcomer), write_orders(plan.questions), write_orders(plan.withdrawal),
-      plan.patience / 1ms, json_text(plan.leaver), plan.is_backup);
+  return json::write_object({{"title", plan.title},
+                             {"steps", json::list(plan.steps, write_step)},
+                             {"promotion", promotion},
+                             {"newcomer", plan.newcomer},
+                             {"questions", json::list(plan.questions, write_order)},
+                             {"withdrawal", json::list(plan.withdrawal, write_order)},
+                             {"patience_ms", plan.patience / 1ms},
+                             {"leaver", plan.leaver},
+                             {"backup", plan.is_backup}});
 }
 
 std::string write_job(const Jobs::Job& job) {
-  return fmt::format(
-      R"({{"user":{},"started":{},"ended":{},"step":{},"state":"{}","text":{},"percent":{},)"
-      R"("paused":{},"withdrawn":{}}})",
-      json_text(job.user), job.started, job.ended, job.step, name_of(job.progress.state),
-      json_text(job.progress.text), job.progress.percent, job.is_paused, job.is_withdrawn);
+  return json::write_object({{"user", job.user},
+                             {"started", job.started},
+                             {"ended", job.ended},
+                             {"step", job.step},
+                             {"state", name_of(job.progress.state)},
+                             {"text", job.progress.text},
+                             {"percent", job.progress.percent},
+                             {"paused", job.is_paused},
+                             {"withdrawn", job.is_withdrawn}});
 }
 
 std::deque<Jobs::Job> read_jobs(const Records& records) {
@@ -136,7 +141,7 @@ std::deque<Jobs::Job> read_jobs(const Records& records) {
     const auto number = parse_unsigned(Bytes(each->first).substr(kJobs.size()));
     const auto plan = records.find(plan_name(number.value_or(0)));
     if (!number || plan == records.end()) continue;
-    const Result<Value> its = read_json(each->second), planned = read_json(plan->second);
+    const Result<Value> its = json::read(each->second), planned = json::read(plan->second);
     if (!its || !planned) continue;
     Jobs::Job job{.number = *number,
                   .plan = read_plan(*planned),

@@ -6,7 +6,8 @@
 #include <cstdlib>
 #include <utility>
 
-#include "programs/dashboard/core/json.h"
+#include "json/reader.h"
+#include "json/writer.h"
 #include "programs/dashboard/store/job_records.h"
 
 namespace banyan::dashboard {
@@ -34,10 +35,10 @@ bool is_among(const std::deque<Activity::Entry>& entries, const Activity::Entry&
 std::deque<Activity::Entry> read_activity(const Records& records) {
   std::deque<Activity::Entry> entries;
   for (const auto& each : find_entries(records))
-    if (const auto record = read_json(each->second))
+    if (const auto record = json::read(each->second))
       entries.push_back({.number = 0,
-                         .time = member(*record, "time").integer,
-                         .text = member(*record, "text").text});
+                         .time = json::member(*record, "time").integer,
+                         .text = json::member(*record, "text").text});
   return entries;
 }
 
@@ -83,9 +84,8 @@ void Keeper::keep_activity() {
   std::vector<Store::Change> changes;
   for (const Activity::Entry& entry : activity_.entries())
     if (entry.number > kept_)
-      changes.push_back(
-          {fmt::format("{}{}-{}", kActivity, entry.time, entry.number),
-           fmt::format(R"({{"time":{},"text":{}}})", entry.time, json_text(entry.text))});
+      changes.push_back({fmt::format("{}{}-{}", kActivity, entry.time, entry.number),
+                         json::write_object({{"time", entry.time}, {"text", entry.text}})});
   if (changes.empty()) return;
   kept_ = activity_.entries().back().number;
   const auto stored = find_entries(store_.records());

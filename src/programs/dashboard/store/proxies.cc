@@ -1,10 +1,8 @@
 #include "programs/dashboard/store/proxies.h"
 
-#include <fmt/format.h>
-
 #include <set>
 
-#include "programs/dashboard/core/json.h"
+#include "json/writer.h"
 
 namespace banyan::dashboard {
 
@@ -47,8 +45,7 @@ std::vector<std::string> Proxies::running() const {
 std::string Proxies::list() const {
   std::vector<std::string> running, silent;
   for (const auto& [address, state] : proxies_) (state.runs ? running : silent).push_back(address);
-  return fmt::format(R"({{"running":{},"silent":{}}})", json_list(running, json_text),
-                     json_list(silent, json_text));
+  return json::write_object({{"running", running}, {"silent", silent}});
 }
 
 }  // namespace banyan::dashboard

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "programs/dashboard/core/json.h"
+#include "json/writer.h"
 #include "programs/dashboard/store/file_store.h"
 
 namespace banyan::dashboard {
@@ -18,7 +18,7 @@ constexpr Bytes kPrefix = "proxy-";          // of the nodes for proxies
 constexpr auto kIgnored = [](const Result<Reply>&) {};
 
 std::string proxy_record(const std::string& address) {
-  return "{\"addr\":" + json_text(address) + ",\"state\":\"online\"}";
+  return json::write_object({{"addr", address}, {"state", "online"}});
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/version.h"
+#include "json/writer.h"
 
 namespace banyan::proxy {
 namespace {
@@ -54,27 +55,25 @@ Traffic sum_of(const std::vector<Traffic>& servers) {
   return sum;
 }
 
-// `"name":`, with what JSON wants escaped.
-void append_name(std::string& out, Bytes name) {
-  out += '"';
-  for (const char c : name) {
-    if (c == '"' || c == '\\') out += '\\';
-    if (c >= 0 && c < ' ') {
-      out += fmt::format("\\u{:04x}", static_cast<int>(c));
-    } else {
-      out += c;
-    }
-  }
-  out += "\":";
+template <class T, std::size_t n>
+void write_figures(json::Writer& out, const T& from, const Figure<T> (&figures)[n]) {
+  for (const Figure<T>& figure : figures) out.member(figure.name, from.*figure.value);
 }
 
-template <class T, std::size_t n>
-void append_figures(std::string& out, const T& from, const Figure<T> (&figures)[n]) {
-  for (const Figure<T>& figure : figures) {
-    if (out.back() != '{') out += ", ";
-    append_name(out, figure.name);
-    out += std::to_string(from.*figure.value);
-  }
+void write_server_figures(json::Writer& out, const Traffic& server) {
+  out.begin_object();
+  write_figures(out, server, kServerFigures);
+  out.end_object();
+}
+
+void write_pool_figures(json::Writer& out, const Pool& pool, const PoolCounters& counters) {
+  out.begin_object();
+  write_figures(out, counters, kPoolFigures);
+  write_figures(out, sum_of(counters.servers), kSummedFigures);
+  const std::vector<std::string> names = server_names(pool);
+  for (std::size_t i = 0; i < names.size(); ++i)
+    out.member(names[i], [&](json::Writer& to) { write_server_figures(to, counters.servers[i]); });
+  out.end_object();
 }
 
 template <class T, std::size_t n>
@@ -115,34 +114,28 @@ std::vector<std::string> server_names(const Pool& pool) {
 
 std::string write_statistics(const Settings& settings, const Counters& sum,
                              const ProcessFacts& facts) {
-  std::string out = R"({"service":"nutcracker", )";  // for which tools look
-  append_name(out, "source");
-  out += fmt::format(R"("{}", "version":"{}", "uptime":{}, "timestamp":{}, )", facts.host,
-                     kBanyanVersion, facts.uptime_s, facts.now / 1000);
   std::int64_t ever = sum.clients_ever, now = 0;
   for (const PoolCounters& pool : sum.pools) {
     const Traffic servers = sum_of(pool.servers);
     ever += servers.connects;
     now += pool.client_connections + servers.connections;
   }
-  out += fmt::format(R"("total_connections":{}, "curr_connections":{})", ever, now);
+  std::string text;
+  json::Writer out(text, json::Layout::twemproxy);
+  out.begin_object();
+  out.members({{"service", "nutcracker"},  // for which tools look
+               {"source", facts.host},
+               {"version", kBanyanVersion},
+               {"uptime", facts.uptime_s},
+               {"timestamp", facts.now / 1000},
+               {"total_connections", ever},
+               {"curr_connections", now}});
   for (std::size_t i = 0; i < settings.pools.size(); ++i) {
-    out += ", ";
-    append_name(out, settings.pools[i].name);
-    out += " {";
-    append_figures(out, sum.pools[i], kPoolFigures);
-    append_figures(out, sum_of(sum.pools[i].servers), kSummedFigures);
-    const std::vector<std::string> names = server_names(settings.pools[i]);
-    for (std::size_t j = 0; j < names.size(); ++j) {
-      out += ", ";
-      append_name(out, names[j]);
-      out += " {";
-      append_figures(out, sum.pools[i].servers[j], kServerFigures);
-      out += '}';
-    }
-    out += '}';
+    const Pool& pool = settings.pools[i];
+    out.member(pool.name, [&](json::Writer& to) { write_pool_figures(to, pool, sum.pools[i]); });
   }
-  return out + "}\n";
+  out.end_object();
+  return text + '\n';
 }
 
 std::string describe_statistics() {
