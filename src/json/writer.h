@@ -16,9 +16,9 @@
 //              one value to the Writer that it is given.
 //              *Text* is meant for people: each byte that is not UTF-8 becomes U+FFFD. *Bytes* are
 //              data and lose nothing: if they are not UTF-8, they are written as {"hex":"00ff"}.
-// Invariants   The output is one well-formed JSON value in valid UTF-8, whatever the data is. A call
-//              that would break the nesting fails a CHECK. Members keep the order of the calls.
-//              Control characters are written as \u00XX, so a compact document is a single line.
+// Invariants   The output is one well-formed JSON value in valid UTF-8, whatever the data is. A
+//              call that would break the nesting fails a CHECK. Members keep the order of the
+//              calls. Control characters are written as \u00XX, so a compact document is one line.
 // Lifetimes    Item, Member and the results of bytes(), list(), object() and array() refer to their
 //              arguments, as a string_view does. Use them in the expression that creates them.
 // Threads      None; a Writer belongs to one thread.
