@@ -2,6 +2,7 @@
 
 #include <dlfcn.h>
 #include <fmt/core.h>
+#include <librdkafka/rdkafka.h>
 
 #include <array>
 #include <cerrno>
@@ -9,28 +10,14 @@
 namespace banyan::relay {
 namespace {
 
-constexpr int kProducer = 0, kConfigurationOk = 0, kCopyPayload = 2, kPollMs = 100,
-              kLastFlushMs = 5000;
-constexpr std::int32_t kAnyPartition = -1;
+constexpr int kPollMs = 100, kLastFlushMs = 5000;
 
 }  // namespace
 
-// What is used of its interface, which is the same in all versions 1 and 2.
+// The functions of librdkafka that the writer uses. Their types come from the library's header, and
+// their addresses from dlsym(), because the relay is not linked with the library.
 class KafkaWriter::Library {
  public:
-  struct Message {
-    int error;
-    void* topic;
-    std::int32_t partition;
-    void* payload;
-    std::size_t size;
-    void* key;
-    std::size_t key_size;
-    std::int64_t offset;
-    void* own;
-  };
-  using OnDelivery = void (*)(void* producer, const Message* message, void* own);
-
   Result<> load() {
     void* const library = ::dlopen("librdkafka.so.1", RTLD_NOW | RTLD_LOCAL);
     if (library == nullptr)
@@ -50,24 +37,23 @@ class KafkaWriter::Library {
     return has_all ? Result<>() : fail("this librdkafka lacks functions that a relay needs");
   }
 
-  void* (*new_configuration)() = nullptr;
-  int (*set)(void*, const char* name, const char* value, char* error, std::size_t room) = nullptr;
-  void (*set_on_delivery)(void* configuration, OnDelivery) = nullptr;
-  void* (*make)(int type, void* configuration, char* error, std::size_t room) = nullptr;
-  void (*destroy)(void* producer) = nullptr;
-  void* (*new_topic)(void* producer, const char* name, void* configuration) = nullptr;
-  void (*destroy_topic)(void* topic) = nullptr;
-  int (*produce)(void* topic, std::int32_t partition, int flags, void* payload, std::size_t size,
-                 const void* key, std::size_t key_size, void* own) = nullptr;
-  int (*poll)(void* producer, int timeout_ms) = nullptr;
-  int (*flush)(void* producer, int timeout_ms) = nullptr;
-  const char* (*describe)(int error) = nullptr;
+  decltype(&rd_kafka_conf_new) new_configuration = nullptr;
+  decltype(&rd_kafka_conf_set) set = nullptr;
+  decltype(&rd_kafka_conf_set_dr_msg_cb) set_on_delivery = nullptr;
+  decltype(&rd_kafka_new) make = nullptr;
+  decltype(&rd_kafka_destroy) destroy = nullptr;
+  decltype(&rd_kafka_topic_new) new_topic = nullptr;
+  decltype(&rd_kafka_topic_destroy) destroy_topic = nullptr;
+  decltype(&rd_kafka_produce) produce = nullptr;
+  decltype(&rd_kafka_poll) poll = nullptr;
+  decltype(&rd_kafka_flush) flush = nullptr;
+  decltype(&rd_kafka_err2str) describe = nullptr;
 };
 
 // Of the lines of one write().
 struct KafkaWriter::Delivery {
   std::size_t missing = 0;
-  int error = 0;
+  rd_kafka_resp_err_t error = RD_KAFKA_RESP_ERR_NO_ERROR;
 };
 
 KafkaWriter::KafkaWriter(KafkaSettings settings) : settings_(std::move(settings)) {}
@@ -82,21 +68,23 @@ KafkaWriter::~KafkaWriter() {
 Result<> KafkaWriter::open() {
   library_ = std::make_unique<Library>();
   TRY_DO(library_->load());
-  void* const configuration = library_->new_configuration();
+  rd_kafka_conf_t* const configuration = library_->new_configuration();
   TRY_DO(set_properties(configuration));
-  library_->set_on_delivery(configuration, [](void*, const Library::Message* message, void*) {
-    auto& delivery = *static_cast<Delivery*>(message->own);
-    --delivery.missing;
-    if (message->error != 0) delivery.error = message->error;
-  });
+  library_->set_on_delivery(configuration,
+                            [](rd_kafka_t*, const rd_kafka_message_t* message, void*) {
+                              auto& delivery = *static_cast<Delivery*>(message->_private);
+                              --delivery.missing;
+                              if (message->err != RD_KAFKA_RESP_ERR_NO_ERROR)
+                                delivery.error = message->err;
+                            });
   std::array<char, 512> error{};
-  producer_ = library_->make(kProducer, configuration, error.data(), error.size());
+  producer_ = library_->make(RD_KAFKA_PRODUCER, configuration, error.data(), error.size());
   if (producer_ == nullptr) return fail(error.data());
   topic_ = library_->new_topic(producer_, settings_.topic.c_str(), nullptr);
   return topic_ == nullptr ? fail("Kafka takes no topic " + settings_.topic) : Result<>();
 }
 
-Result<> KafkaWriter::set_properties(void* configuration) {
+Result<> KafkaWriter::set_properties(rd_kafka_conf_t* configuration) {
   // Idempotence keeps the order of messages that have to be sent again.
   std::vector<std::string> all = {"bootstrap.servers=" + settings_.brokers,
                                   "enable.idempotence=true", "message.timeout.ms=30000",
@@ -107,7 +95,7 @@ Result<> KafkaWriter::set_properties(void* configuration) {
     if (end == std::string::npos) return fail("--kafka " + property + ": expected NAME=VALUE");
     std::array<char, 512> error{};
     if (library_->set(configuration, property.substr(0, end).c_str(), &property[end + 1],
-                      error.data(), error.size()) != kConfigurationOk)
+                      error.data(), error.size()) != RD_KAFKA_CONF_OK)
       return fail(error.data());
   }
   return {};
@@ -122,20 +110,20 @@ Result<> KafkaWriter::write(const changes::Lines& lines) {
     const Bytes line = Bytes(lines.text).substr(begin.line, end.line - begin.line - 1);
     const Bytes key = Bytes(lines.keys).substr(begin.key, end.key - begin.key);
     outcome = produce(line, key, delivery);
-    if (!outcome || delivery.error != 0) break;
+    if (!outcome || delivery.error != RD_KAFKA_RESP_ERR_NO_ERROR) break;
     begin = end;
   }
   while (delivery.missing > 0) library_->poll(producer_, kPollMs);
-  if (!outcome || delivery.error == 0) return outcome;
+  if (!outcome || delivery.error == RD_KAFKA_RESP_ERR_NO_ERROR) return outcome;
   return fail(Errc::io, library_->describe(delivery.error));
 }
 
 Result<> KafkaWriter::produce(Bytes line, Bytes key, Delivery& delivery) {
   while (true) {
     ++delivery.missing;
-    const int refused =
-        library_->produce(topic_, kAnyPartition, kCopyPayload, const_cast<char*>(line.data()),
-                          line.size(), key.empty() ? nullptr : key.data(), key.size(), &delivery);
+    const int refused = library_->produce(
+        topic_, RD_KAFKA_PARTITION_UA, RD_KAFKA_MSG_F_COPY, const_cast<char*>(line.data()),
+        line.size(), key.empty() ? nullptr : key.data(), key.size(), &delivery);
     if (refused == 0) return {};
     --delivery.missing;
     if (errno != ENOBUFS)

@@ -9,7 +9,13 @@
 #include <memory>
 #include <vector>
 
+#include "base/bytes.h"
 #include "changes/lines.h"
+
+// The opaque types of <librdkafka/rdkafka.h>, which only kafka_writer.cc includes.
+struct rd_kafka_s;
+struct rd_kafka_conf_s;
+struct rd_kafka_topic_s;
 
 namespace banyan::relay {
 
@@ -34,13 +40,13 @@ class KafkaWriter final : public changes::LineWriter {
   class Library;
   struct Delivery;
 
-  Result<> set_properties(void* configuration);
+  Result<> set_properties(rd_kafka_conf_s* configuration);
   Result<> produce(Bytes line, Bytes key, Delivery& delivery);
 
   const KafkaSettings settings_;
   std::unique_ptr<Library> library_;
-  void* producer_ = nullptr;
-  void* topic_ = nullptr;
+  rd_kafka_s* producer_ = nullptr;
+  rd_kafka_topic_s* topic_ = nullptr;
 };
 
 }  // namespace banyan::relay
