@@ -4,6 +4,8 @@
 
 #include <fmt/core.h>
 
+#include "base/http_client.h"
+
 namespace banyan {
 
 std::string Address::to_string() const {
@@ -15,6 +17,10 @@ std::string Address::to_string() const {
 bool Address::is_loopback() const {
   return !path.empty() || host.starts_with("127.") || host == "::1" ||
          host.starts_with("::ffff:127.");
+}
+
+Result<std::unique_ptr<HttpClient>> Env::make_http_client(Loop&) {
+  return fail("this program has no HTTP client");
 }
 
 std::string directory_of(const std::string& path) {

@@ -193,6 +193,7 @@ struct SystemFacts {
 };
 
 struct TlsOptions;  // base/tls_options.h
+class HttpClient;   // base/http_client.h
 
 enum class Signal : std::uint8_t { terminate, interrupt, hang_up, user1 };
 
@@ -209,6 +210,9 @@ class Env {
   virtual Files& files() = 0;
   // For new connections; open ones keep what they have. On failure nothing changes.
   virtual Result<> set_tls(const TlsOptions&) { return fail("TLS is not available"); }
+  // Makes a client for HTTP requests on `loop`, which must be a loop of this Env. This fails unless
+  // the program has plugged an implementation in.
+  virtual Result<std::unique_ptr<HttpClient>> make_http_client(Loop& loop);
   virtual UnixMs unix_ms() = 0;  // any thread; not cached
   // The same in microseconds, as finely as the world has them. For TIME.
   virtual std::int64_t unix_us() { return unix_ms() * 1000; }

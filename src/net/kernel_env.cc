@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "base/check.h"
+#include "base/http_client.h"
 #include "os/long_slices.h"
 #include "os/process.h"
 
@@ -51,6 +52,11 @@ Result<> KernelEnv::set_tls(const TlsOptions& options) {
   loop.post([] { os::ask_for_long_slices(); });
   tls_.handshakes = std::make_unique<TlsHandshakes>(loop);
   return {};
+}
+
+Result<std::unique_ptr<HttpClient>> KernelEnv::make_http_client(Loop& loop) {
+  if (http_client_factory_ == nullptr) return Env::make_http_client(loop);
+  return http_client_factory_(static_cast<PollingLoop&>(loop));
 }
 
 UnixMs KernelEnv::unix_ms() { return os::unix_ms_now(); }

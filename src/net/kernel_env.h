@@ -44,6 +44,11 @@ class KernelEnv final : public Env, public HostServices, private Source {
   Result<> set_client_tls(const TlsOptions& options, PeerName server) {
     return tls_.context.configure_client(options, std::move(server));
   }
+  // Plugs in an implementation of HttpClient, so that only the programs that call this link it.
+  // Call it before any worker is started.
+  using HttpClientFactory = Result<std::unique_ptr<HttpClient>> (*)(PollingLoop& loop);
+  void set_http_client_factory(HttpClientFactory factory) { http_client_factory_ = factory; }
+  Result<std::unique_ptr<HttpClient>> make_http_client(Loop& loop) override;
   UnixMs unix_ms() override;
   std::int64_t unix_us() override;
   void fill_random(std::span<char> to) override;
@@ -81,6 +86,7 @@ class KernelEnv final : public Env, public HostServices, private Source {
   os::LogWriter log_;
   os::ProcessTitle title_;
   Tls tls_;
+  HttpClientFactory http_client_factory_ = nullptr;
   EpollLoop main_loop_;
   std::vector<std::unique_ptr<Worker>> workers_;
   os::SignalWatch signals_;

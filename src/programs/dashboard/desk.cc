@@ -5,12 +5,12 @@
 namespace banyan::dashboard {
 
 Desk::Desk(Env& of, const client::Deployment& servers, Audit& log, Store& kept_in, std::string at,
-           std::vector<std::string> given_proxies)
+           std::vector<std::string> given_proxies, std::unique_ptr<HttpClient> http_client)
     : env(of),
       audit(log),
       store(kept_in),
       page(std::move(at)),
-      http(env.main_loop()),
+      http(std::move(http_client)),
       board(servers),
       caller(env.main_loop(), servers,
              [this](const std::string& address) {

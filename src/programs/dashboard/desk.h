@@ -6,7 +6,7 @@
 #include <functional>
 #include <string>
 
-#include "http/client.h"
+#include "base/http_client.h"
 #include "programs/dashboard/audit.h"
 #include "programs/dashboard/core/board.h"
 #include "programs/dashboard/core/census.h"
@@ -21,13 +21,13 @@ namespace banyan::dashboard {
 struct Desk {
   // `page`: where other dashboards reach this one.
   Desk(Env& env, const client::Deployment& servers, Audit& audit, Store& store, std::string page,
-       std::vector<std::string> proxies);
+       std::vector<std::string> proxies, std::unique_ptr<HttpClient> http);
 
   Env& env;
   Audit& audit;
   Store& store;
   const std::string page;
-  http::Client http;
+  const std::unique_ptr<HttpClient> http;
   Board board;
   Caller caller;
   Jobs jobs;

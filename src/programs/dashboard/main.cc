@@ -7,6 +7,7 @@
 #include "base/options_file.h"
 #include "base/text_file.h"
 #include "base/version.h"
+#include "curl/client.h"
 #include "net/kernel_env.h"
 #include "os/daemon.h"
 #include "os/kernel_files.h"
@@ -44,6 +45,7 @@ Result<std::vector<std::uint32_t>> import_servers(Files& files, CommandLine& tol
 
 Result<int> serve(CommandLine told) {
   net::KernelEnv env;
+  env.set_http_client_factory(curl::make_client);
   TRY(std::vector<std::uint32_t> owners, import_servers(env.files(), told));
   TRY(std::vector<User> users, find_users(env.files(), told));
   TRY(Audit audit, Audit::open(env, told.audit_file));
@@ -54,7 +56,8 @@ Result<int> serve(CommandLine told) {
                 });
   Loop& loop = env.main_loop();
   TRY(const std::unique_ptr<Store> store, open_store(env, told.store, told.announce));
-  Desk desk(env, told.servers, audit, *store, told.announce, told.proxies);
+  TRY(std::unique_ptr<HttpClient> http, env.make_http_client(loop));
+  Desk desk(env, told.servers, audit, *store, told.announce, told.proxies, std::move(http));
   if (desk.maps != nullptr) desk.maps->first_owners = std::move(owners);
   Pages pages(desk, access);
   desk.send = [&](const std::string& events) { pages.send_events(events); };

@@ -1,5 +1,6 @@
 #include <fmt/format.h>
 
+#include "http/json_post.h"
 #include "programs/dashboard/api.h"
 #include "programs/dashboard/core/answers.h"
 
@@ -16,6 +17,13 @@ std::string describe_vacancy(const Desk& desk) {
   if (desk.store.leader() == desk.page)  // its own key, from before a restart, or that of a twin
     text += ". If that lasts, another one announces the same address, " + desk.page;
   return text;
+}
+
+http::Response response_for_browser(HttpResponse of_leader) {
+  http::Response response{.status = static_cast<http::Status>(of_leader.status),
+                          .body = std::move(of_leader.body)};
+  if (const auto type = of_leader.find_header("Content-Type")) response.type = *type;
+  return response;
 }
 
 struct Passing {
@@ -49,21 +57,19 @@ void try_to_pass(Passing passing) {
   if (std::exchange(passing.recorded, leader) != leader &&
       !call.record("pass on", {{"path", path}, {"to", leader}}))
     return;
-  const http::Question question{.to = *to,
-                                .target = fmt::format("{}?{}", path, kPassed),
-                                .body = passing.body,
-                                .headers = passing.login};
-  call.desk.http.ask(
-      question, kPatience,
-      [passing = std::move(passing), leader, trouble](Result<http::Response> answer) mutable {
-        if (answer) return passing.call.answer(*std::move(answer));
-        const std::string why =
-            fmt::format("the leading dashboard, {}, does not answer: {}", leader,
-                        trouble.empty() ? answer.error().describe() : trouble);
-        if (answer.error().code() == Errc::closed)  // it was not sent
-          return wait_for_leader(std::move(passing), why);
-        passing.call.refuse(http::Status::unavailable, why);
-      });
+  HttpRequest request =
+      http::json_post(*to, fmt::format("{}?{}", path, kPassed), passing.body, kPatience);
+  if (!passing.login.empty()) request.headers.push_back({"Authorization", passing.login});
+  call.desk.http->send(std::move(request), [passing = std::move(passing), leader,
+                                            trouble](Result<HttpResponse> answer) mutable {
+    if (answer) return passing.call.answer(response_for_browser(*std::move(answer)));
+    const std::string why =
+        fmt::format("the leading dashboard, {}, does not answer: {}", leader,
+                    trouble.empty() ? HttpClient::cause_of(answer.error()).describe() : trouble);
+    if (answer.error().code() == Errc::closed)  // it was not sent
+      return wait_for_leader(std::move(passing), why);
+    passing.call.refuse(http::Status::unavailable, why);
+  });
 }
 
 }  // namespace
@@ -72,9 +78,7 @@ void pass_on(const Call& call, const Route& route, const http::Request& request)
   try_to_pass({.call = call,
                .route = &route,
                .body = std::string(request.body),
-               .login = request.authorization.empty()
-                            ? std::string()
-                            : fmt::format("Authorization: {}\r\n", request.authorization),
+               .login = std::string(request.authorization),
                .was_passed = request.query == kPassed,
                .deadline = call.desk.env.main_loop().now() + kVacancyMax});
 }

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "base/number.h"
+#include "http/json_post.h"
 #include "json/reader.h"
 
 namespace banyan::dashboard {
@@ -14,19 +15,19 @@ using resp::Value;
 
 void Etcd::call(const char* method, std::string body, Duration patience, OnReply on_reply) {
   const std::size_t asked = current_;
-  auto judge = [this, asked,
-                on_reply = std::move(on_reply)](Result<http::Response> answer) mutable {
-    Result<Value> reply = answer ? json::read(trim(answer->body)) : std::unexpected(answer.error());
-    if (answer && reply && answer->status != http::Status::ok)
+  auto judge = [this, asked, on_reply = std::move(on_reply)](Result<HttpResponse> answer) mutable {
+    Result<Value> reply = answer ? json::read(trim(answer->body))
+                                 : std::unexpected(HttpClient::cause_of(answer.error()));
+    if (answer && reply && answer->status != 200)
       reply = fail(Errc::io, json::member(*reply, "error").text);
     if (reply) return on_reply(std::move(reply));
     if (current_ == asked) current_ = (asked + 1) % servers_.size();
     on_reply(std::unexpected(
         std::move(reply).error().in(fmt::format("etcd {}", servers_[asked].to_string()))));
   };
-  client_.ask(
-      {.to = servers_[asked], .target = fmt::format("/v3/{}", method), .body = std::move(body)},
-      patience, std::move(judge));
+  client_->send(
+      http::json_post(servers_[asked], fmt::format("/v3/{}", method), std::move(body), patience),
+      std::move(judge));
 }
 
 std::string to_base64(Bytes bytes) {

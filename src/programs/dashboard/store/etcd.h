@@ -2,14 +2,15 @@
 //
 // How it works  One server is asked until it fails; then the next one.
 // Threads       The loop's.
-// Failure       As http::Client has it: Errc::closed: nothing was sent; else the call may have been
+// Failure       As HttpClient has it: Errc::closed: nothing was sent; else the call may have been
 //               carried out. The text names the server.
 #pragma once
 
 #include <string>
 #include <vector>
 
-#include "http/client.h"
+#include "base/env.h"
+#include "base/http_client.h"
 #include "resp/value.h"
 
 namespace banyan::dashboard {
@@ -19,7 +20,8 @@ class Etcd {
   using OnReply = std::move_only_function<void(Result<resp::Value> reply)>;
 
   // Requires: `servers` is not empty.
-  Etcd(Loop& loop, std::vector<Address> servers) : servers_(std::move(servers)), client_(loop) {}
+  Etcd(std::unique_ptr<HttpClient> client, std::vector<Address> servers)
+      : servers_(std::move(servers)), client_(std::move(client)) {}
 
   // `method`: "kv/range"; `body`: its JSON.
   void call(const char* method, std::string body, Duration patience, OnReply on_reply);
@@ -27,7 +29,7 @@ class Etcd {
  private:
   const std::vector<Address> servers_;
   std::size_t current_ = 0;
-  http::Client client_;
+  const std::unique_ptr<HttpClient> client_;
 };
 
 // Keys and values travel in base64.

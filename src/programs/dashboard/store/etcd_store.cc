@@ -37,9 +37,12 @@ std::string transaction(const std::string& key, std::int64_t revision, const jso
 
 }  // namespace
 
-EtcdStore::EtcdStore(Loop& loop, std::vector<Address> servers, const std::string& prefix,
-                     std::string page)
-    : loop_(loop), etcd_(loop, std::move(servers)), prefix_(prefix + "/"), page_(std::move(page)) {
+EtcdStore::EtcdStore(Loop& loop, std::unique_ptr<HttpClient> http, std::vector<Address> servers,
+                     const std::string& prefix, std::string page)
+    : loop_(loop),
+      etcd_(std::move(http), std::move(servers)),
+      prefix_(prefix + "/"),
+      page_(std::move(page)) {
   look();
 }
 

@@ -27,7 +27,8 @@ class EtcdStore final : public Store {
   static constexpr std::int64_t kLeaseSeconds = 2;  // etcd grants no less as it is set up
 
   // `page`: where the other dashboards reach this one.
-  EtcdStore(Loop& loop, std::vector<Address> servers, const std::string& prefix, std::string page);
+  EtcdStore(Loop& loop, std::unique_ptr<HttpClient> http, std::vector<Address> servers,
+            const std::string& prefix, std::string page);
   ~EtcdStore() override;
 
   bool leads() const override { return fence_ != 0 && loop_.now() < lease_end_; }

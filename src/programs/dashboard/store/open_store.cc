@@ -49,8 +49,9 @@ Result<std::unique_ptr<Store>> open_store(Env& env, const std::string& place,
   }
   if (place.starts_with(kEtcd)) {
     TRY(StorePlace etcd, parse_store_url(place, ":2379"));
-    return std::make_unique<EtcdStore>(env.main_loop(), std::move(etcd.servers), "/" + etcd.name,
-                                       page);
+    TRY(std::unique_ptr<HttpClient> http, env.make_http_client(env.main_loop()));
+    return std::make_unique<EtcdStore>(env.main_loop(), std::move(http), std::move(etcd.servers),
+                                       "/" + etcd.name, page);
   }
   TRY_IN(std::unique_ptr<Store> file, FileStore::open(env, place), place);
   return file;
