@@ -1,7 +1,8 @@
-# How much work the compiler spends on each folder. docs/decisions/0029-a-faster-build.md has the measurements.
+# How much work the compiler spends on each folder.
+# docs/decisions/0018-files-of-a-folder-are-compiled-together.md has the measurements.
 
 # Code in these folders does not run for ordinary requests, so the release build optimises it less (-O1).
-set(cold_folders config options http protocols/sentinel protocols/migration protocols/storage
+set(cold_folders config options http curl protocols/sentinel protocols/migration protocols/storage
   node/admin node/sentinel node/migration proxy_settings
   programs/server programs/proxy programs/dashboard programs/dashboard/core programs/dashboard/store
   programs/banyan programs/banyan/doctor programs/banyan/takeover)

@@ -15,7 +15,7 @@
 
 #include "base/result.h"
 #include "base/time.h"
-#include "client/connection.h"
+#include "client/transport/connection.h"
 
 namespace banyan::client {
 

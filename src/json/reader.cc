@@ -1,5 +1,5 @@
 // This is the only file that includes the JSON library
-// (docs/decisions/0030-json-is-parsed-by-a-library-and-written-directly.md). It uses the library's
+// (docs/decisions/0029-json-is-parsed-by-a-library-and-written-directly.md). It uses the library's
 // event interface, which reports errors to a callback and does not throw.
 #include "json/reader.h"
 

@@ -4,7 +4,7 @@
 // Failure   has_failed(): it was refused, closed, or silent for some seconds with a question open.
 #pragma once
 
-#include "client/connection.h"
+#include "client/transport/connection.h"
 #include "node/node.h"
 
 namespace banyan::node {

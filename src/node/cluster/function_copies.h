@@ -8,7 +8,7 @@
 
 #include <list>
 
-#include "client/connection.h"
+#include "client/transport/connection.h"
 #include "node/cluster/slot_migration/membership.h"
 
 namespace banyan::node {

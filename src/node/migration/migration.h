@@ -10,7 +10,7 @@
 #include <map>
 #include <optional>
 
-#include "client/connection.h"
+#include "client/transport/connection.h"
 #include "node/clients/deferred.h"
 #include "node/node.h"
 #include "protocols/migration/key_migration.h"

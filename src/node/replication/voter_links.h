@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-#include "client/connection.h"
+#include "client/transport/connection.h"
 #include "node/node.h"
 
 namespace banyan::node {

@@ -11,7 +11,7 @@
 #include <map>
 #include <memory>
 
-#include "client/connection.h"
+#include "client/transport/connection.h"
 #include "protocols/sentinel/types.h"
 
 namespace banyan::node {

@@ -9,7 +9,7 @@
 
 #include <deque>
 
-#include "client/connection.h"
+#include "client/transport/connection.h"
 #include "data/log/reader.h"
 #include "node/cluster/slot_migration/digest_walk.h"
 #include "node/cluster/slot_migration/slot_filter.h"

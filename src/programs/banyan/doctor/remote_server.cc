@@ -4,7 +4,7 @@
 #include <future>
 
 #include "base/number.h"
-#include "client/connection.h"
+#include "client/transport/connection.h"
 
 namespace banyan::doctor {
 

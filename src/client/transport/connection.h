@@ -19,7 +19,7 @@
 
 #include "base/env.h"
 #include "base/touch.h"
-#include "client/send_queue.h"
+#include "client/transport/send_queue.h"
 #include "resp/reply_cutter.h"
 #include "resp/reply_parser.h"
 

@@ -1,6 +1,6 @@
 // Tests of the client connection, against a server that sends what the test says, in the simulated
 // network.
-#include "client/connection.h"
+#include "client/transport/connection.h"
 
 #include <gtest/gtest.h>
 
