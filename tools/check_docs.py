@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Checks the documentation against the tree: every path, heading, test and ./dev command that
-README.md and docs/ name exists, no page is too long, docs/ARCHITECTURE.md has every folder of src/
-on its map once, and no file speaks of the machine it was written on."""
+README.md and docs/ name exists, docs/ARCHITECTURE.md has every folder of src/ on its map once, and
+no file speaks of the machine it was written on."""
 import argparse
 import importlib.machinery
 import importlib.util
@@ -21,8 +21,6 @@ MACHINE = [
 PATH = re.compile(r"(?<![\w/.<>-])([\w.<>*-]+(?:/[\w.<>*{},-]+)+/?)")
 TEST = re.compile(r"`(\w+\.[a-z0-9]+(?:_[a-z0-9]+){2,})`")
 UNIT_TEST = re.compile(r"^TEST(?:_F|_P)?\(\s*(\w+),\s*(\w+)", re.MULTILINE)
-PAGE_LINES = 260
-GENERATED = {"commands.md", "settings.md"}  # these may be longer
 HEADING_LINK = re.compile(r"\]\(([^)#\s]*)#([^)\s]+)\)")
 COMMAND = re.compile(r"(?<![\w/.])\./dev ([a-z]+)\b")
 
@@ -82,8 +80,6 @@ def check_page(root: Path, page: Path, commands: set[str], tests: set[str]) -> l
     text, name = page.read_text(), page.relative_to(root)
     folders = {path.name for path in (root / "src").iterdir() if path.is_dir()}
     errors = check_headings(page, name)
-    if page.name not in GENERATED and (lines := text.count("\n")) > PAGE_LINES:
-        errors.append(f"{name}: {lines} lines, the limit is {PAGE_LINES}: split it by topic")
     for path in sorted(spoken_paths(text)):
         first = path.split("/")[0]
         link = f"]({path}" in text

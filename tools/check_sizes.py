@@ -1,6 +1,8 @@
 #!/usr/bin/env python3
-"""Checks sizes: files, headers, functions, classes, columns, folders. What tools/sizes.txt lists
-may be as large as it says there; it may shrink, never grow."""
+"""Checks sizes: source files, functions, classes, columns, folders. A finding is a prompt to look
+whether the thing has more than one job, never a reason to compress it. What has one job and is
+large all the same is listed in tools/sizes.txt, with its size. Headers may have any length, since
+they carry the contracts, and tests do not count towards their folder."""
 import argparse
 import ast
 import statistics
@@ -13,8 +15,8 @@ import cpp_text
 ROOT = Path(__file__).resolve().parents[1]
 FOLDERS = ["src", "sim", "tests", "fuzz", "bench", "tools", "web/src"]
 SUFFIXES = {".cc", ".h", ".py", ".ts", ".tsx"}
-FILE_LINES, HEADER_LINES, FUNCTION_LINES, COLUMNS, FOLDER_LINES = 500, 250, 70, 100, 8000
-CLASS_METHODS = 40  # public ones
+FILE_LINES, FUNCTION_LINES, COLUMNS, FOLDER_LINES = 500, 70, 100, 8000
+PUBLIC_METHODS, ALL_METHODS = 40, 60  # of a class
 MEDIAN_LINES, P90_LINES = 150, 400
 GENERATED = ("// Generated", "# Generated")  # the first line of generated files, which are exempt
 
@@ -51,6 +53,7 @@ class Sizes:
                     length = self.check_file(path)
                     if length and top == "src":
                         lengths.append(length)
+                    if length and top == "src" and not path.stem.endswith("_test"):
                         folder = str(path.parent.relative_to(self.root))
                         folders[folder] = folders.get(folder, 0) + length
         if (self.root / "dev").exists():
@@ -67,20 +70,30 @@ class Sizes:
         if text.startswith(GENERATED):
             return 0
         lines = text.splitlines()
-        most = HEADER_LINES if path.suffix == ".h" else FILE_LINES
-        self.limit(f"file {name}", len(lines), most)
+        if path.suffix != ".h":
+            self.limit(f"file {name}", len(lines), FILE_LINES)
         for number, line in enumerate(lines, 1):
             if len(line) > COLUMNS:
                 self.errors.append(f"{name}:{number}: {len(line)} columns, the limit is {COLUMNS}")
         found = python_functions(text) if path.suffix in (".py", "") else []
         if path.suffix in (".cc", ".h"):
             found = cpp_text.functions(text)
-            for name_of_class, methods in cpp_text.public_methods(text).items():
-                self.limit(f"class {name}:{name_of_class}", methods, CLASS_METHODS,
-                           "public methods")
+            for name_of_class, counts in cpp_text.methods(text).items():
+                self.check_class(path, name_of_class, *counts)
         for function, first, last in found:
             self.limit(f"function {name}:{function}", last - first + 1, FUNCTION_LINES)
         return len(lines)
+
+    def check_class(self, path: Path, name: str, public: int, every: int) -> None:
+        """A class is judged as a whole, however many files define its methods."""
+        key = f"{path.relative_to(self.root)}:{name}"
+        self.limit(f"class {key}", public, PUBLIC_METHODS, "public methods")
+        if every > ALL_METHODS:
+            files = [source for source in path.parent.glob("*.cc")
+                     if any(function.startswith(f"{name}::")
+                            for function, _, _ in cpp_text.functions(source.read_text()))]
+            self.limit(f"whole class {key}", every, ALL_METHODS,
+                       f"methods in {len({path, *files})} files")
 
     def check_distribution(self, lengths: list[int]) -> None:
         if len(lengths) < 10:

@@ -146,21 +146,22 @@ def _statements(body: str) -> list[str]:
 _METHOD = re.compile(r"(?!friend\b|using\b|static_assert\b|,)[^=(]*(?:\w\s*|\boperator.*?)\(")
 
 
-def public_methods(text: str) -> dict[str, int]:
-    """How many public functions each class declares, deleted ones apart."""
+def methods(text: str) -> dict[str, tuple[int, int]]:
+    """How many functions each class declares, deleted ones apart: the public ones, and all."""
     code = strip_preprocessor(strip(text))
     counts = {}
-    opened = r"\b(class|struct)\s+(?:alignas\([^()]*\)\s*)?(\w+)[^;{}()=]*\{"
+    opened = r"\b(class|struct)\s+(?:alignas\([^()]*\)\s*)?([\w:]*\w)[^;{}()=]*\{"
     for match in re.finditer(opened, code):
         access = "public" if match.group(1) == "struct" else "private"
-        count = 0
+        public = every = 0
         for statement in _statements(code[match.end():_matching_brace(code, match.end() - 1)]):
             if statement in ("public", "protected", "private"):
                 access = statement
             plain = statement
             while (less := re.sub(r"<[^<>]*>", "", plain)) != plain:
                 plain = less
-            is_method = _METHOD.match(plain)
-            count += access == "public" and is_method is not None and "= delete" not in plain
-        counts[match.group(2)] = count
+            if _METHOD.match(plain) and "= delete" not in plain:
+                every += 1
+                public += access == "public"
+        counts[match.group(2)] = (public, every)
     return counts

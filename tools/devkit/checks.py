@@ -8,7 +8,7 @@ from pathlib import Path
 
 from . import builds, changes, lint, pages
 from .common import CPUS, ROOT, DevError, Tally, run, say, tracked_files, verdict
-from .schedule import Job, Schedule, total_of
+from .schedule import Job, Lane, Schedule, total_of
 
 CLANG_FORMAT = "clang-format-16"
 
@@ -76,7 +76,8 @@ def run_check(name: str) -> Tally:
 
 def check_jobs(names: list[str], changed: list[str] | None, after: tuple[str, ...]) -> list[Job]:
     """`changed`: the files for clang-tidy; None for all. `after` builds what writes the pages."""
-    jobs = [Job(f"check:{name}", partial(run_check, name), after=after if name == "pages" else ())
+    jobs = [Job(f"check:{name}", partial(run_check, name), after=after if name == "pages" else (),
+                lane=Lane.waiting if name == "tools" else Lane.computing)
             for name in names if name != "tidy"]
     if "tidy" in names:
         jobs += lint.tidy_jobs(None if changed is None else lint.cpp_files(changed))

@@ -55,13 +55,16 @@ class Graph:
     def files(self, program: str) -> set[Path]:
         return set().union(*map(files_of, self.units(program)))
 
+    def own_units(self, program: str) -> list[Path]:
+        """What is compiled into the program itself, and not into a library."""
+        return [Path(self.inputs[name][0]) for name in self.inputs[f"bin/{program}"]
+                if name.endswith(".o")]
+
     def own_folders(self, program: str) -> set[Path]:
-        """The folders of the files that are compiled into the program itself, not into a library.
-        For a program of unit tests, these are the folders that it tests."""
-        objects = [name for name in self.inputs[f"bin/{program}"] if name.endswith(".o")]
-        units = [Path(self.inputs[name][0]) for name in objects]
-        return {source.parent for unit in units for source in (unit, *included(unit))
-                if source.suffix == ".cc" and not source.is_relative_to(BUILD)}
+        """The folders of these units. For a program of unit tests, the folders that it tests."""
+        return {source.parent for unit in self.own_units(program)
+                for source in (unit, *included(unit))
+                if source.suffix == ".cc" and "batches" not in source.parts}
 
     def programs(self) -> list[str]:
         return sorted(name.removeprefix("bin/") for name in self.inputs if name.startswith("bin/"))

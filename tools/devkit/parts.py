@@ -116,11 +116,19 @@ def run_unit(kind: str, program: str, wanted: str) -> Tally:
     return tally
 
 
+def uses_the_kernel(program: str) -> bool:
+    """Whether these unit tests have real sockets, files or clocks, and therefore deadlines."""
+    files = set().union(*map(graph.files_of, graph.load().own_units(program)))
+    return any(path.parent in (ROOT / "src/os", ROOT / "src/net", ROOT / "src/library")
+               for path in files)
+
+
 def unit_part(kind: str, program: str) -> Part:
     name = f"{kind}:{program.removesuffix('_test')}"
 
     def jobs(size: Size, needs: Builds) -> list[Job]:
         return [Job(name, partial(run_unit, kind, program, size.filter),
+                    lane=Lane.waiting if uses_the_kernel(program) else Lane.computing,
                     after=needs.need(UNIT_PRESETS[kind], "tests", [program]),
                     guess_s=len(graph.load().units(program)))]
     return Part(name, jobs, program)
@@ -131,7 +139,7 @@ def fuzz_part(target: str) -> Part:
 
     def jobs(_: Size, needs: Builds) -> list[Job]:
         return [Job(name, lambda: verdict(name, programs.fuzz_briefly(target) == 0),
-                    after=needs.need("fuzz", "targets", [program]))]
+                    lane=Lane.waiting, after=needs.need("fuzz", "targets", [program]))]
     return Part(name, jobs, program)
 
 

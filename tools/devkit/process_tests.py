@@ -70,4 +70,4 @@ def run_test(test: ProcessTest, env: dict[str, str]) -> Tally:
 def job_of(test: ProcessTest, part: str, env: dict[str, str], after: tuple[str, ...] = ()) -> Job:
     """A test that has not been measured yet is taken for a long one if it has a long limit."""
     return Job(test.title, partial(run_test, test, env), part, Lane.waiting, after,
-               guess_s=test.limit_s / 20)
+               cpus=0.5, guess_s=test.limit_s / 20)

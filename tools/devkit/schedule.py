@@ -1,9 +1,10 @@
 """Runs the jobs of a test run side by side, each as soon as what it needs is done.
 
-There are two lanes. Jobs that only *compute* (builds, linters, unit tests, simulations) run at the
-lowest priority, one for each processor. Jobs that drive servers mostly *wait*, and have deadlines:
-they run at normal priority, as many at once as the processors can serve, judged by the processor
-time that each took the last time. The first lane thus uses the time that the second leaves.
+There are two lanes. Jobs that only *compute* (builds, linters, most unit tests, simulations) run at
+the lowest priority, one for each processor. Jobs with real sockets and clocks mostly *wait*, and
+have deadlines: they run at normal priority, as many at once as the processors can serve, judged by
+the processor time that each took the last time. The first lane thus uses the time that the second
+leaves.
 Within a lane, a job that others need starts first, and then the slowest.
 """
 import os
@@ -17,8 +18,7 @@ from enum import Enum
 from .common import CPUS, DevError, Stopwatch, Tally, end_children, failure, say
 from .durations import Duration
 
-UNKNOWN_SHARE = 0.5  # of a processor, for a waiting job that has not run before
-LEAST_SHARE = 0.15   # every test is busy while it starts its servers
+LEAST_SHARE = 0.15  # of a processor: every test is busy while it starts its servers
 
 
 class Lane(Enum):
@@ -34,7 +34,7 @@ class Job:
     part: str = ""               # of ./dev test --list; its own name, if empty
     lane: Lane = Lane.computing
     after: tuple[str, ...] = ()  # the jobs that must have succeeded; they stand before it
-    cpus: int = 1                # that a computing job keeps busy
+    cpus: float = 1              # that it keeps busy; for a waiting job, until that is measured
     guess_s: float = 0           # how long it takes, until that has been measured
 
     def __post_init__(self) -> None:
@@ -73,7 +73,7 @@ class Schedule:
             return self.cpus / self.waiting_max
         last = self.known.get(job.name)
         if not last or not last.cpu_seconds:
-            return UNKNOWN_SHARE
+            return min(job.cpus, self.cpus)
         return min(max(last.cpu_seconds / last.seconds, LEAST_SHARE), 1.0)
 
     def run(self) -> list[Outcome]:

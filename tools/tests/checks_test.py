@@ -52,6 +52,14 @@ class LayersTest(Tree):
         self.assertIn("src/data/store/a.cc: data/store/ may not include dispatch/a.h",
                       self.errors())
 
+    def test_no_program_includes_another(self):
+        self.write("src/programs/proxy/core/a.h")
+        self.write("src/programs/proxy/main.cc", '#include "programs/proxy/core/a.h"\n')
+        self.assertEqual(self.errors(), "")
+        self.write("src/programs/relay/a.cc", '#include "programs/proxy/core/a.h"\n')
+        self.assertIn("programs/relay/ may not include programs/proxy/core/a.h: it belongs to the "
+                      "program proxy", self.errors())
+
     def test_subfolders_are_layers_of_their_own(self):
         self.write("src/node/cluster/a.h")
         self.write("src/node/storage/a.cc", '#include "node/cluster/a.h"\n')
@@ -146,16 +154,32 @@ class SizesTest(Tree):
 
     def test_oversized_things_are_found(self):
         self.write("src/a/f.cc", self.LONG + "// " + "x" * 100 + "\n")
-        self.write("src/a/h.h", "//\n" * 251)
+        self.write("src/a/h.h", "//\n" * 1000)
         self.write("src/b/long.cc", "//\n" * 501)
         self.write("src/b/wide.h", "class W : B {\n public:\n" + "  int f(A a = {}) { g(); }\n" * 41
                    + "  W(const W&) = delete;\n  F<void()> x;\n private:\n  void g();\n};\n")
         errors = self.errors()
         self.assertIn("function src/a/f.cc:f: 82 lines, the limit is 70", errors)
         self.assertIn("src/a/f.cc:83: 103 columns", errors)
-        self.assertIn("file src/a/h.h: 251 lines", errors)
+        self.assertNotIn("src/a/h.h", errors)
         self.assertIn("file src/b/long.cc: 501 lines", errors)
         self.assertIn("class src/b/wide.h:W: 41 public methods, the limit is 40", errors)
+
+    def test_a_class_is_judged_as_a_whole(self):
+        self.write("src/a/big.h", "class Big {\n public:\n  void f();\n private:\n"
+                   + "  void g();\n" * 60 + "};\n")
+        for name in ("one", "two"):
+            self.write(f"src/a/{name}.cc", "void Big::g() {}\n")
+        self.write("src/a/other.cc", "void g() { Big::f(); }\n")
+        self.assertEqual(self.errors(),
+                         "whole class src/a/big.h:Big: 61 methods in 3 files, the limit is 60")
+
+    def test_tests_do_not_count_towards_their_folder(self):
+        self.write("src/a/a.h", "//\n" * 8000)
+        self.write("src/a/a_test.cc", "//\n" * 100)
+        self.assertEqual(self.errors(), "")
+        self.write("src/a/a.cc", "//\n")
+        self.assertEqual(self.errors(), "folder src/a: 8001 lines, the limit is 8000")
 
     def test_the_ratchet_only_turns_one_way(self):
         self.write("src/a/f.cc", self.LONG)
@@ -194,14 +218,13 @@ class DocsTest(Tree):
                           "docs/page.md: there is no ./dev fly",
                           "docs/page.md: there is no test A.that_it_is_not"])
 
-    def test_wrong_headings_and_long_pages_are_found(self):
+    def test_wrong_headings_are_found_in_pages_of_any_length(self):
         self.write("docs/other.md", "# Other\n\n## What it's for\n")
         page = self.write("docs/page.md", "[a](other.md#what-its-for), [b](other.md#why), [c](#x)\n"
                           + "text\n" * 260)
         self.assertEqual(check_docs.check_page(self.root, page, set(), set()),
                          ["docs/page.md: other.md has no heading #why",
-                          "docs/page.md: page.md has no heading #x",
-                          "docs/page.md: 261 lines, the limit is 260: split it by topic"])
+                          "docs/page.md: page.md has no heading #x"])
 
     def test_the_map_has_every_folder_once(self):
         self.write("src/resp/a.cc")

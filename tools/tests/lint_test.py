@@ -1,94 +1,67 @@
-"""What ./dev check gives to clang-tidy: new and changed files, unless they are known to be fine."""
-import subprocess
-import sys
-import tempfile
-import unittest
+"""What clang-tidy gets: every wanted file, unless it is known to be fine."""
 from pathlib import Path
 from unittest import mock
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+from repository import Repository
 
 from devkit import lint
+from devkit.common import DevError
 
-AUTHOR = ["-c", "user.name=test", "-c", "user.email=test@example.org"]
 
-
-class LintTest(unittest.TestCase):
-    """A small repository in the place of this one."""
-
+class LintTest(Repository):
     def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.root = Path(folder.name)
-        patches = [mock.patch.object(lint, "ROOT", self.root),
-                   mock.patch.object(lint, "CACHE", self.root / "cache")]
-        for patch in patches:
-            patch.start()
-            self.addCleanup(patch.stop)
-        lint.included.cache_clear()
-        lint.digest.cache_clear()
-        self.git("init", "-q", "-b", "main")
+        super().setUp()
+        self.enterContext(mock.patch.object(lint, "MARKS", self.root / "cache"))
+        self.addCleanup(lint.digest.cache_clear)
         self.write(".clang-tidy", "Checks: '*'\n")
+        self.units = []
+        self.enterContext(mock.patch.object(lint, "units", lambda: self.units))
+        self.enterContext(mock.patch.object(lint, "run", self.clang_tidy))
+        self.read = []
 
-    def git(self, *words: str) -> None:
-        subprocess.run(["git", *AUTHOR, *words], cwd=self.root, check=True)
+    def clang_tidy(self, words, **_):
+        self.read.append(Path(words[words.index("--") - 1]).read_text())
+        return int("bad" in self.read[-1])
 
-    def write(self, name: str, text: str = "") -> Path:
-        path = self.root / name
-        path.parent.mkdir(parents=True, exist_ok=True)
-        path.write_text(text)
-        return path
+    def batch(self, *names):
+        text = "".join(f'#include "src/{name}.cc"\n' for name in names)
+        self.units.append(lint.Unit(self.write(f"build/batches/{names[0]}.cc", text), ()))
+        return [self.write(f"src/{name}.cc", f"int {name};\n") for name in names]
 
-    def commit(self, *names: str) -> None:
-        for name in names:
-            self.write(name, f"// {name}\n")
-        self.git("add", ".")
-        self.git("commit", "-qm", "test")
+    def is_fine(self, files):
+        return not any([job.run().failed for job in lint.tidy_jobs(files)])
 
-    def changed(self) -> list[str]:
-        return [str(path.relative_to(self.root)) for path in lint.changed_files()]
-
-    def test_a_branch_has_changed_what_main_lacks_the_newest_first(self):
-        self.commit("src/old.cc")
-        self.git("switch", "-qc", "branch")
-        self.commit("src/first.cc", "src/page.md")
-        self.commit("src/second.h")
-        self.write("src/new.cc")
-        self.assertEqual(self.changed(), ["src/new.cc", "src/second.h", "src/first.cc"])
-
-    def test_on_main_the_last_commits_count(self):
-        for number in range(lint.COMMITS + 2):
-            self.commit(f"src/{number}.cc")
-        self.assertEqual(self.changed(), [f"src/{number}.cc"
-                                          for number in range(lint.COMMITS + 1, 1, -1)])
-
-    def test_a_clone_of_one_commit_has_nothing_new(self):
-        self.commit("src/only.cc")
-        self.assertEqual(self.changed(), [])
-
-    def test_a_batch_is_read_again_when_a_header_has_changed(self):
-        batch = self.write("build/batch.cc", '#include "src/a.cc"\n')
-        self.write("src/a.cc", '#include "a.h"\n')
+    def test_a_file_is_read_again_when_a_header_has_changed(self):
+        source = self.write("src/a.cc", '#include "a.h"\n')
         header = self.write("src/a.h", "int a;\n")
-        before = lint.mark(batch)
-        self.assertEqual(lint.mark(batch), before)
+        before = lint.mark(source)
+        self.assertEqual(lint.mark(source), before)
         header.write_text("int b;\n")
         lint.digest.cache_clear()
-        self.assertNotEqual(lint.mark(batch), before)
+        self.assertNotEqual(lint.mark(source), before)
 
-    def test_a_batch_that_was_fine_is_not_read_again(self):
-        good, bad = self.write("build/good.cc"), self.write("build/bad.cc", "x")
-        with mock.patch.object(lint, "run", side_effect=lambda words, **_: words[-1] == bad) as run:
-            self.assertFalse(lint.tidy([good, bad]))
-            self.assertTrue(lint.tidy([good]))
-            self.assertEqual(run.call_count, 2)
+    def test_a_file_that_was_fine_is_not_read_again(self):
+        good, bad = self.batch("good"), self.batch("bad")
+        self.assertFalse(self.is_fine(good + bad))
+        self.assertTrue(self.is_fine(good))
+        self.assertEqual(len(self.read), 2)
+        self.assertFalse(self.is_fine(bad))
 
-    def test_no_batch_begins_after_the_time_limit(self):
-        with mock.patch.object(lint, "run") as run, mock.patch.object(lint, "say") as say:
-            self.assertTrue(lint.tidy([self.write("build/late.cc")], limit_s=-1))
-        run.assert_not_called()
-        self.assertIn("1 of 1 batches are left", say.call_args.args[0])
+    def test_every_wanted_file_is_read_and_no_other(self):
+        files = [self.batch(f"a{number}", f"b{number}")[1] for number in range(50)]
+        self.assertTrue(self.is_fine(files))
+        self.assertEqual(self.read, [f'#include "src/b{number}.cc"\n' for number in range(50)])
 
+    def test_a_header_is_read_through_a_source_that_includes_it(self):
+        header = self.write("src/only.h")
+        self.batch("a", "b")[1].write_text('#include "only.h"\n')
+        self.assertTrue(self.is_fine([header]))
+        self.assertEqual(self.read, ['#include "src/b.cc"\n'])
 
-if __name__ == "__main__":
-    unittest.main()
+    def test_a_file_that_cannot_be_read_does_not_pass(self):
+        self.batch("a")
+        with self.assertRaisesRegex(DevError, "cannot read src/lost.h"):
+            lint.tidy_jobs([self.write("src/lost.h")])
+
+    def test_without_changed_files_there_is_nothing_to_pass(self):
+        self.assertEqual(lint.tidy_jobs([]), [])

@@ -3,6 +3,7 @@ import contextlib
 import io
 import json
 import os
+import socket
 import subprocess
 import sys
 import tempfile
@@ -12,8 +13,9 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tools"))
 
-from devkit import suite
-from devkit.common import Tally, run_part
+from devkit import parts
+from devkit.common import Tally, run_counted
+from devkit.schedule import Job, run_job
 
 TESTS = '''
 import subprocess
@@ -38,7 +40,28 @@ def test_hangs(nodes):
         child.kill()
         child.wait()
 
-test_hangs.limit_s = 1
+test_hangs.limit_s = 5
+'''
+
+OWN_NETWORK = '''
+import os, socket
+from lib.own_network import on_the_machines_network
+
+def test_takes_a_port_that_is_taken_outside(nodes):
+    address = ("127.0.0.1", int(os.environ["PORT"]))
+    with socket.create_server(address):
+        socket.create_connection(address).close()
+    with on_the_machines_network():
+        socket.create_connection(address).close()
+'''
+
+WITH_PEER = '''
+from lib import peers
+from lib.nodes import Skip
+
+@peers.needs("valkey")
+def test_peer(nodes):
+    raise Skip("it does not start")
 '''
 
 
@@ -56,7 +79,7 @@ class RunnerTest(unittest.TestCase):
         self.assertEqual(tally["failures"], ["some_test.test_fails", "some_test.test_hangs"])
         self.assertIn("one is not two", done.stdout)
         self.assertIn("skip  some_test.test_is_skipped: not today", done.stdout)
-        self.assertIn("no end after 1 s", done.stdout)
+        self.assertIn("no end after 5 s", done.stdout)
         with self.assertRaises(ProcessLookupError):
             os.kill(left_behind, 0)
 
@@ -67,13 +90,51 @@ class RunnerTest(unittest.TestCase):
         with tempfile.NamedTemporaryFile("w", suffix=".json") as report:
             json.dump({"testsuites": [{"name": "Some", "testsuite": cases}]}, report)
             report.flush()
-            tally = suite.read_gtest(Path(report.name), "asan:")
+            tally = parts.read_gtest(Path(report.name), "asan:")
         self.assertEqual(tally, Tally(1, 1, 1, ["asan:Some.c"]))
 
     def test_a_part_that_breaks_counts_as_failed(self):
         with contextlib.redirect_stdout(io.StringIO()):
-            tally = run_part("broken", lambda: 1 // 0)
+            tally = run_job(Job("broken", lambda: 1 // 0)).tally
         self.assertEqual(tally, Tally(failed=1, failures=["broken"]))
+
+    def test_a_runner_that_counts_nothing_has_not_passed(self):
+        self.assertEqual(run_counted(["true"], "silent", 60).failures, ["silent (exit code 0)"])
+
+    def test_the_same_test_in_two_builds_is_one_distinct_test(self):
+        total = Tally(passed=1, tests={"A.b": 1})
+        total.add(Tally(passed=2, tests={"A.b": 3, "A.c": 2}))
+        self.assertEqual((total.passed, total.tests), (3, {"A.b": 3, "A.c": 2}))
+
+    def run_file(self, text, **env):
+        with tempfile.TemporaryDirectory() as name:
+            (Path(name) / "some_test.py").write_text(text)
+            return subprocess.run([sys.executable, ROOT / "tests/run.py", f"{name}/some_test.py"],
+                                  capture_output=True, text=True, env=os.environ | env).stdout
+
+    def test_each_test_has_a_network_of_its_own(self):
+        if subprocess.run(["unshare", "--net", "true"], capture_output=True).returncode != 0:
+            self.skipTest("network namespaces need privileges")
+        with socket.create_server(("127.0.0.1", 0)) as taken:
+            said = self.run_file(OWN_NETWORK, PORT=str(taken.getsockname()[1]))
+        self.assertIn("1 passed, 0 failed", said)
+
+    def test_a_test_with_peers_is_skipped_only_without_micromamba(self):
+        with tempfile.TemporaryDirectory() as name:
+            env = {"PATH": name, "XDG_CACHE_HOME": name}
+            said = self.run_file(WITH_PEER, **env)
+            self.assertIn("skip  some_test.test_peer: it needs valkey-server=9.1: put micromamba "
+                          "on the PATH and run ./dev setup\n0 passed, 0 failed, 1 skipped", said)
+            micromamba = Path(name) / "micromamba"
+            micromamba.write_text("#!/bin/sh\necho no network; exit 1\n")
+            micromamba.chmod(0o755)
+            said = self.run_file(WITH_PEER, **env)
+            self.assertIn("micromamba could not install valkey-server=9.1", said)
+            self.assertIn("0 passed, 1 failed", said)
+            micromamba.write_text('#!/bin/sh\n/bin/mkdir "$5"\n')
+            said = self.run_file(WITH_PEER, **env)
+            self.assertIn("It must not be skipped", said)
+            self.assertIn("0 passed, 1 failed", said)
 
 
 if __name__ == "__main__":
