@@ -2,7 +2,8 @@
 # cmake/package.cmake makes Debian packages of it.
 include(GNUInstallDirs)
 
-# A program that comes later joins by its name here; `banyan NAME` runs it as soon as it is installed.
+# A new program joins by its name here, and by its table of options in banyan-render-manual below. `banyan NAME` runs it as
+# soon as it is installed.
 set(programs banyan banyan-server banyan-check banyan-proxy banyan-dashboard banyan-relay)
 foreach(program ${programs})
   if(TARGET ${program})
@@ -33,7 +34,7 @@ function(banyan_page file folder source)
   endif()
   set(inputs ${source})
   foreach(word ${ARGN})
-    if(EXISTS ${word} OR TARGET ${word})
+    if(EXISTS ${word})
       list(APPEND inputs ${word})
     endif()
   endforeach()
@@ -43,17 +44,20 @@ function(banyan_page file folder source)
   install(FILES ${page} DESTINATION ${folder} COMPONENT programs)
 endfunction()
 
+# The man pages of the programs and the completion are made from their tables of options (src/options/table.h).
+add_executable(banyan-render-manual tools/render_manual/main.cc tools/render_manual/completion.cc)
+target_link_libraries(banyan-render-manual
+  banyan_front banyan_config banyan_check banyan_proxy_program banyan_dashboard_program banyan_relay)
+
 set(manual ${PROJECT_SOURCE_DIR}/packaging/man)
-foreach(program banyan banyan-server banyan-sentinel banyan-check)
-  banyan_page(${program}.1.gz ${CMAKE_INSTALL_MANDIR}/man1 ${manual}/${program}.1)
+foreach(program ${programs})
+  banyan_page(${program}.1.gz ${CMAKE_INSTALL_MANDIR}/man1 banyan-render-manual ${program} ${manual}/${program}.1)
 endforeach()
-foreach(program banyan-proxy banyan-relay banyan-dashboard)
-  banyan_page(${program}.1.gz ${CMAKE_INSTALL_MANDIR}/man1 ${manual}/with-options ${manual}/${program}.1 ${program})
-endforeach()
+banyan_page(banyan-sentinel.1.gz ${CMAKE_INSTALL_MANDIR}/man1 ${manual}/banyan-sentinel.1)
 banyan_page(banyan.conf.5.gz ${CMAKE_INSTALL_MANDIR}/man5 banyan-render-docs man-settings)
 banyan_page(banyan-commands.7.gz ${CMAKE_INSTALL_MANDIR}/man7 banyan-render-docs man-commands)
 foreach(program ${programs} banyan-sentinel)  # bash looks for a file with the program's name
-  banyan_page(${program} ${CMAKE_INSTALL_DATADIR}/bash-completion/completions banyan-render-docs completion)
+  banyan_page(${program} ${CMAKE_INSTALL_DATADIR}/bash-completion/completions banyan-render-manual completion)
 endforeach()
 get_property(pages GLOBAL PROPERTY banyan_pages)
 add_custom_target(banyan-installed ALL DEPENDS ${pages} ${installed})

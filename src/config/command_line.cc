@@ -3,8 +3,13 @@
 #include <fmt/format.h>
 #include <algorithm>
 
+#include "base/check.h"
+#include "base/version.h"
 #include "config/include_paths.h"
+#include "config/server_options.h"
 #include "config/words.h"
+#include "options/parse.h"
+#include "options/passwords.h"
 
 namespace banyan::config {
 namespace {
@@ -15,82 +20,127 @@ bool names_sentinel(Bytes program) {
   return program.find("-sentinel") != Bytes::npos;
 }
 
-// Turns the arguments after the file into lines.
-class OptionLines {
- public:
-  explicit OptionLines(std::span<const std::string> arguments) : arguments_(arguments) {}
+// Adds a line to the configuration text. The name is copied as it is, because it may include the
+// values: "--port 6380".
+Result<> add_setting(CommandLine& told, Bytes name, options::Words values) {
+  if (!told.options.empty()) told.options += '\n';
+  if (!name.empty()) told.options.append(name.substr(2)).append(" ");
+  for (const std::string& value : values) told.options += in_quotes(value) + ' ';
+  return {};
+}
 
-  // An argument that starts with -- is an option's name only when the option before it has got a
-  // value; so a value may start with -- too, if it is the first one.
-  void add(std::size_t i) {
-    const std::string& argument = arguments_[i];
-    if (!has_value_ || !argument.starts_with("--")) {
-      text_ += in_quotes(argument) + ' ';
-      has_value_ = true;
-      return;
-    }
-    if (!text_.empty()) text_ += '\n';
-    text_ += argument.substr(2) + ' ';
-    const auto words = split_words(argument);
-    has_value_ = !words || words->size() != 1;  // "--port 6380" in one argument
-    if (!has_value_) add_missing_value(i);
+options::Setter add_given_setting(CommandLine& told) {
+  return
+      [&told](const options::Given& given) { return add_setting(told, given.name, given.values); };
+}
+
+options::Section sentinel_options(CommandLine& told) {
+  return {.title = "Sentinel",
+          .options = {{.name = "--sentinel",
+                       .help = "Run as a Sentinel. This is the same as calling the program by the "
+                               "name banyan-sentinel.",
+                       .set = add_given_setting(told)}}};
+}
+
+options::Section source_options(CommandLine& told) {
+  return {.title = "Settings",
+          .options = {
+              {.value = "FILE.conf",
+               .help = "The configuration file, such as /etc/redis.conf. It must be the first "
+                       "argument.",
+               .set = options::store(told.config_file)},
+              {.name = options::kAnySetting,
+               .more = "VALUE",
+               .help = "Any setting of redis.conf, with its values. The first value may begin with "
+                       "dashes.",
+               .set = add_given_setting(told)},
+              {.name = "--save",
+               .help = "Without a value, turn automatic snapshots off.",
+               .set =
+                   [&told](const options::Given& given) {
+                     const std::string no_snapshots;
+                     return add_setting(told, given.name, {&no_snapshots, 1});
+                   }},
+              {.name = "-",
+               .help = "Read settings from standard input. It must be the first or the last "
+                       "argument.",
+               .set = options::assign(told.read_stdin, true)},
+          }};
+}
+
+options::Program declare_server(CommandLine& told) {
+  using Mode = CommandLine::Mode;
+  return {
+      .name = "banyan-server",
+      .alias = "banyan-sentinel",
+      .summary = "in-memory data store that speaks Redis's protocols",
+      .version = fmt::format("{} redis={} bits={}", options::version_of("server"), kRedisVersion,
+                             sizeof(void*) * 8),
+      .forms = {"banyan-server [FILE.conf] [--SETTING VALUE...]... [-]",
+                "banyan-server FILE.conf --sentinel [--SETTING VALUE...]...",
+                "banyan-sentinel FILE.conf [--SETTING VALUE...]..."},
+      .description =
+          "banyan-server runs one node. It reads the configuration file first, then standard "
+          "input if it is asked to, and then the settings on the command line. The man page "
+          "banyan.conf(5) describes all settings, and banyan-commands(7) describes the commands "
+          "that clients can send.\n"
+          "banyan-sentinel watches a primary and its replicas together with other Sentinels, and "
+          "replaces the primary when it fails. It records what it learns in its configuration "
+          "file.",
+      .table = {source_options(told),
+                sentinel_options(told),
+                {.title = "Options that must be the first argument",
+                 .options = {options::help_option(options::assign(told.mode, Mode::help)),
+                             options::version_option(options::assign(told.mode, Mode::version)),
+                             {.name = "--check-system",
+                              .help = "Report that this server has no system checks, and exit "
+                                      "with status 1. Use banyan doctor instead.",
+                              .set = options::assign(told.mode, Mode::check_system),
+                              .takes_rest = true}}}},
+      .examples = {"banyan-server /etc/redis.conf --port 6380 --loglevel verbose"}};
+}
+
+// Returns the position in `line` of the first word after which a password may follow. The word
+// need not be the first, since a name is taken for a value when the value before it is missing.
+std::size_t find_sensitive_word(Bytes line) {
+  const std::string text = lower(line);
+  if (text.starts_with("user ")) return 0;
+  std::size_t first = text.find("pass");  // also in Sentinel's lines and in misspelt names
+  for (const std::span<const Setting> group : all_settings())
+    for (const Setting& setting : group)
+      if (setting.has(Flag::sensitive)) first = std::min(first, text.find(setting.name));
+  return first;
+}
+
+// An error quotes the line of `lines` that is wrong. This removes any password from the quotation.
+Error without_password(const Error& error, Bytes lines) {
+  std::string text(error.text());
+  while (!lines.empty()) {
+    const std::size_t end = std::min(lines.find('\n'), lines.size());
+    const Bytes line = trim(lines.substr(0, end));
+    lines.remove_prefix(std::min(end + 1, lines.size()));
+    const std::size_t cut = line.find_first_of(" \t=", find_sensitive_word(line));
+    const std::size_t quoted = text.find(fmt::format("'{}'\n", line));
+    if (cut != Bytes::npos && quoted != std::string::npos)
+      text.replace(quoted + 1 + cut + 1, line.size() - cut - 1, options::kHidden);
   }
-
-  std::string take() { return std::move(text_); }
-
- private:
-  // `--save` and `--sentinel` may stand without a value before another option, and last.
-  void add_missing_value(std::size_t i) {
-    const bool is_last = i + 1 == arguments_.size();
-    const bool is_save = equals_ignoring_case(arguments_[i], "--save");
-    const bool is_sentinel = equals_ignoring_case(arguments_[i], "--sentinel");
-    if (!is_save && !is_sentinel) return;
-    if (!is_last && !arguments_[i + 1].starts_with("--")) return;
-    if (is_save) text_ += "\"\"";
-    has_value_ = true;
-  }
-
-  std::span<const std::string> arguments_;
-  std::string text_;
-  bool has_value_ = true;  // the option before this argument has a value, or there is none
-};
-
-CommandLine::Mode mode_of(const std::string& argument) {
-  if (argument == "-v" || argument == "--version") return CommandLine::Mode::version;
-  if (argument == "-h" || argument == "--help") return CommandLine::Mode::help;
-  if (argument == "--check-system") return CommandLine::Mode::check_system;
-  return CommandLine::Mode::serve;
+  return {error.code(), std::move(text)};
 }
 
 }  // namespace
 
-CommandLine parse_command_line(std::span<const std::string> arguments) {
-  CommandLine result;
-  if (arguments.empty()) return result;
-  result.program = arguments[0];
-  result.sentinel =
-      names_sentinel(arguments[0]) || std::ranges::find(arguments, "--sentinel") != arguments.end();
-  arguments = arguments.subspan(1);
-  if (arguments.empty()) return result;
-  result.mode = mode_of(arguments[0]);
-  if (result.mode != CommandLine::Mode::serve) return result;
+options::Program describe_program() { return options::describe(declare_server); }
 
-  const bool has_file = !arguments[0].starts_with('-');
-  if (has_file) {
-    result.config_file = arguments[0];
-    arguments = arguments.subspan(1);
-  }
-  OptionLines options(arguments);
-  for (std::size_t i = 0; i < arguments.size(); ++i) {
-    const bool is_first = i == 0 && !has_file;
-    if (arguments[i] == "-" && (is_first || i + 1 == arguments.size())) {
-      result.read_stdin = true;
-    } else {
-      options.add(i);
-    }
-  }
-  result.options = options.take();
-  return result;
+CommandLine parse_command_line(std::span<const std::string> arguments) {
+  CommandLine told;
+  if (arguments.empty()) return told;
+  told.program = arguments[0];
+  // As in Redis, the option counts wherever it is, even as the value of a setting.
+  told.sentinel =
+      names_sentinel(told.program) || options::mentions(sentinel_options(told), arguments);
+  const Result<> read = options::parse_like_redis(declare_server(told).table, arguments.subspan(1));
+  CHECK(read.has_value());  // the table has an entry for every word, and no setter can fail
+  return told;
 }
 
 Result<Loaded> load(Files& files, const CommandLine& command_line, ReadStdin read_stdin) {
@@ -109,7 +159,8 @@ Result<Loaded> load(Files& files, const CommandLine& command_line, ReadStdin rea
     TRY(const std::string text, read_stdin());
     TRY_DO(reader.read_text(text, "standard input"));
   }
-  TRY_DO(reader.read_text(command_line.options, "the command line"));
+  if (const Result<> read = reader.read_text(command_line.options, "the command line"); !read)
+    return std::unexpected(without_password(read.error(), command_line.options));
   TRY_DO(reader.finish(loaded.warnings));
   loaded.places = reader.places();
   return loaded;

@@ -136,6 +136,21 @@ TEST_F(CommandLineTest, errors_count_the_lines_of_the_options) {
       << empty;
 }
 
+TEST_F(CommandLineTest, errors_do_not_show_passwords) {
+  EXPECT_EQ(error({"--requirepass", "my", "secret"}),
+            at_command_line("requirepass ***", "wrong number of arguments"));
+  for (const std::vector<std::string>& arguments :
+       std::vector<std::vector<std::string>>{{"--requirepass=secret"},
+                                             {"--requirepas", "secret"},
+                                             {"--masterauth 'secret"},
+                                             {"--port", "--masterauth", "secret"},
+                                             {"--user", "me", ">secret", "#"},
+                                             {"--sentinel", "auth-pass", "m", "secret"}}) {
+    EXPECT_NE(error(arguments).find("***'\n"), std::string::npos) << error(arguments);
+    EXPECT_EQ(error(arguments).find("secret"), std::string::npos) << error(arguments);
+  }
+}
+
 TEST_F(CommandLineTest, modes_are_recognised_as_first_argument) {
   using Mode = CommandLine::Mode;
   const auto mode = [](const std::string& argument) {

@@ -1,5 +1,5 @@
 // banyan-render-docs: prints what is made of the tables of commands and settings: pages of docs/,
-// man pages, the completion of bash, and the tables of the client library and the proxy.
+// man pages, and the tables of the client library and the proxy.
 #include <cstdio>
 #include <string_view>
 #include <vector>
@@ -7,7 +7,6 @@
 #include "client_table.h"
 #include "commands/docs.h"
 #include "commands/keys/families.h"
-#include "config/completion.h"
 #include "config/docs.h"
 #include "dispatch/families.h"
 #include "man_page.h"
@@ -41,7 +40,6 @@ std::string page_named(std::string_view name) {
   if (name == "client") return render_client_table(commands::Registry(with_sentinel()));
   if (name == "proxy") return render_proxy_table(commands::Registry(all_families()));
   if (name == "settings") return config::render_settings_md();
-  if (name == "completion") return config::render_completion();
   if (name == "man-settings")
     return to_man_page(config::render_settings_md(),
                        {.name = "banyan.conf",
@@ -67,8 +65,7 @@ int main(int argc, char** argv) {
   const std::string text = page_named(argc == 2 ? argv[1] : "");
   if (text.empty()) {
     std::fputs(
-        "usage: banyan-render-docs commands|settings|client|proxy|man-commands|man-settings|"
-        "completion\n",
+        "usage: banyan-render-docs commands|settings|client|proxy|man-commands|man-settings\n",
         stderr);
     return 1;
   }

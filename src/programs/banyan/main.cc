@@ -7,49 +7,66 @@
 #include <string>
 #include <vector>
 
-#include "base/version.h"
 #include "net/kernel_env.h"
+#include "options/passwords.h"
 #include "os/kernel_files.h"
 #include "os/process.h"
+#include "programs/banyan/command_line.h"
 #include "programs/banyan/doctor/doctor.h"
 #include "programs/banyan/programs.h"
 #include "programs/banyan/takeover/takeover.h"
 
 namespace {
 
-// Returns only if it fails.
-int run(const std::string& path, int argc, char** argv) {
-  std::vector<char*> words{const_cast<char*>(path.c_str())};
-  words.insert(words.end(), argv + 2, argv + argc);
-  words.push_back(nullptr);
-  ::execv(path.c_str(), words.data());
-  fmt::print(stderr, "banyan: cannot run {}: {}\n", path, std::strerror(errno));
+using namespace banyan;
+
+// Replaces this process by the program whose short name is the first word. Returns only if it
+// fails.
+int run_program(Files& files, const std::string& folder, std::vector<std::string> words) {
+  const auto path = front::find_program(files, folder, words[0]);
+  if (!path) {
+    fmt::print(stderr, "banyan: {}\n",
+               options::without_passwords(front::explain_absence(folder, words[0]), words));
+    return 2;
+  }
+  words[0] = *path;
+  std::vector<char*> pointers;
+  for (std::string& word : words) pointers.push_back(word.data());
+  pointers.push_back(nullptr);
+  ::execv(path->c_str(), pointers.data());
+  fmt::print(stderr, "banyan: cannot run {}: {}\n", *path, std::strerror(errno));
   return 1;
 }
 
 }  // namespace
 
 int main(int argc, char** argv) {
-  using namespace banyan;
-  const std::string command = argc > 1 ? argv[1] : "help";
-  const std::vector<std::string> words(argv + std::min(argc, 2), argv + argc);
+  using Command = front::CommandLine::Command;
+  const std::vector<std::string> words(argv + std::min(argc, 1), argv + argc);
+  const Result<front::CommandLine> told = front::parse_command_line(words);
+  if (!told) {
+    fmt::print(stderr, "{}", options::refusal("banyan", told.error(), words));
+    return 2;
+  }
   const std::string folder = directory_of(os::system_facts().executable);
   os::KernelFiles files;
-  if (command == "doctor" || command == "takeover") {
-    net::KernelEnv env;
-    return command == "doctor" ? doctor::run_doctor(env, words)
-                               : takeover::run_takeover(env, words);
+  switch (told->command) {
+    case Command::help:
+      fmt::print("{}", front::overview(files, folder));
+      return 0;
+    case Command::version:
+      fmt::print("{}\n", front::describe_program().version);
+      return 0;
+    case Command::doctor: {
+      net::KernelEnv env;
+      return doctor::run_doctor(env, told->arguments);
+    }
+    case Command::takeover: {
+      net::KernelEnv env;
+      return takeover::run_takeover(env, told->arguments);
+    }
+    case Command::program:
+      return run_program(files, folder, told->arguments);
   }
-  if (command == "-v" || command == "--version") {
-    fmt::print("Banyan {}, compatible with Redis {}\n", kBanyanVersion, kRedisVersion);
-    return 0;
-  }
-  if (command == "help" || command == "-h" || command == "--help") {
-    fmt::print("{}", front::overview(files, folder));
-    return 0;
-  }
-  if (const auto program = front::find_program(files, folder, command))
-    return run(*program, argc, argv);
-  fmt::print(stderr, "banyan: {}\n", front::explain_absence(folder, command));
-  return 2;
+  return 1;
 }

@@ -4,6 +4,9 @@
 
 #include <algorithm>
 
+#include "options/render.h"
+#include "programs/banyan/command_line.h"
+
 namespace banyan::front {
 
 namespace {
@@ -38,18 +41,18 @@ std::string explain_absence(const std::string& folder, Bytes name) {
 }
 
 std::string overview(Files& files, const std::string& folder) {
-  std::string text =
-      "Usage: banyan COMMAND ...\n\n"
-      "  doctor      say what is wrong with this machine and its servers, and what mends it\n"
-      "  takeover    put Banyan in the place of a running Redis, with its data\n";
-  for (const std::string& program : files.list(folder).value_or(std::vector<std::string>{})) {
+  const std::vector<std::string> names = files.list(folder).value_or(std::vector<std::string>{});
+  options::Section installed = {.title = "Installed programs", .options = {}};
+  for (const std::string& program : names) {
     if (!program.starts_with(kPrefix)) continue;
     const Bytes name = Bytes(program).substr(kPrefix.size());
     const auto* known = std::ranges::find(kKnown, name, &Known::name);
-    const Bytes what = known == std::end(kKnown) ? "" : known->what;
-    text += fmt::format("  {:<11} {}\n", name, what);
+    installed.options.push_back(
+        {.name = name, .help = known == std::end(kKnown) ? "" : known->what});
   }
-  return text + "\nbanyan COMMAND --help tells more; banyan --version, the version.\n";
+  options::Program program = describe_program();
+  program.table.insert(program.table.begin() + 1, std::move(installed));  // after the commands
+  return options::render_help(program);
 }
 
 }  // namespace banyan::front

@@ -8,6 +8,7 @@
 #include <string>
 
 #include "base/result.h"
+#include "options/table.h"
 
 namespace banyan::check {
 
@@ -22,6 +23,10 @@ struct Arguments {
   std::optional<std::int64_t> until;        // aof: a copy, in the directory `to`
   std::string to;
 };
+
+// Returns the declaration from which the help text and the man page are made. `program` is the name
+// by which the program was called.
+options::Program describe_program(Bytes program = "banyan-check");
 
 // arguments[0] is the name of the program. The error is what to print.
 Result<Arguments> parse_arguments(std::span<const std::string> arguments);

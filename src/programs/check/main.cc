@@ -6,7 +6,6 @@
 #include <string>
 #include <vector>
 
-#include "base/version.h"
 #include "data/persist/rdb_encoder.h"
 #include "os/kernel_files.h"
 #include "programs/check/aof_check.h"
@@ -42,7 +41,7 @@ Result<> check_rdb(const check::Console& console, const Arguments& arguments) {
 Result<> run(const check::Console& console, const Arguments& arguments) {
   switch (arguments.what) {
     case Arguments::What::version:
-      console.say("{} {}", arguments.program, kRedisVersion);
+      console.say("{}", check::describe_program(arguments.program).version);
       return {};
     case Arguments::What::rdb:
       return check_rdb(console, arguments);

@@ -6,43 +6,11 @@
 
 #include "base/number.h"
 #include "client/url.h"
+#include "options/parse.h"
 #include "programs/dashboard/core/answers.h"
 #include "programs/dashboard/store/open_store.h"
 
 namespace banyan::dashboard {
-
-const char* const kUsage =
-    "Usage: banyan-dashboard [OPTION...] URL...\n"
-    "       banyan-dashboard FILE [options]   in each line an option, without its dashes\n"
-    "       banyan-dashboard -v | --version\n"
-    "       banyan-dashboard -h | --help\n"
-    "\n"
-    "Serves a web page about running servers. The URL names some of them; the others are found:\n"
-    "  redis://host[:port]                    a server, a Sentinel or a node of a cluster\n"
-    "  redis+sentinel://s1[:port],s2/group    the group that these Sentinels watch\n"
-    "  redis+cluster://node1[:port],node2     a cluster\n"
-    "Several URLs of one kind are shown together.\n"
-    "\n"
-    "  --listen HOST:PORT      where the page is (127.0.0.1:8080)\n"
-    "  --password-file FILE    its first line is the password of the user admin; needed for\n"
-    "                          addresses that other machines reach\n"
-    "  --users-file FILE       in its place: a line 'NAME ROLE PASSWORD' for each user; the roles\n"
-    "                          are look, read, edit and operate\n"
-    "  --audit-file FILE       who changed what, as lines of JSON (standard output)\n"
-    "  --store FILE            where operations and activity are kept (dashboard-PORT.state)\n"
-    "  --store etcd://HOST[:PORT],HOST/NAME\n"
-    "                          the same in etcd 3, for several dashboards of one deployment\n"
-    "  --store zookeeper://HOST[:PORT],HOST/NAME\n"
-    "                          the same in ZooKeeper\n"
-    "  --announce HOST:PORT    where these reach this one (the address of --listen)\n"
-    "  --slots N               the URLs are groups without cluster mode that share the keys by\n"
-    "                          1024 or 16384 slots, behind `banyan-proxy --slots N`\n"
-    "  --import FILE           nutcracker.yml, or a dump of Codis's configuration: it names the\n"
-    "                          servers; a URL beside it gives user and password\n"
-    "  --proxies HOST:PORT,... proxies that clients may look for\n"
-    "  --servers URL...        the URLs, for a FILE\n"
-    "\n"
-    "Example: banyan-dashboard redis+cluster://10.0.0.1,10.0.0.2\n";
 
 namespace {
 
@@ -110,41 +78,123 @@ Result<> check_access(const CommandLine& told) {
   return {};
 }
 
-}  // namespace
-
-Result<CommandLine> parse_command_line(const std::vector<std::string>& arguments) {
+// What the options set. The texts are interpreted when all options are known, so that only the last
+// occurrence of an option counts.
+struct Variables {
   CommandLine told;
   std::string listen, proxies, slots;
   std::vector<std::string> urls;
-  const std::pair<const char*, std::string*> options[] = {{"--listen", &listen},
-                                                          {"--password-file", &told.password_file},
-                                                          {"--users-file", &told.users_file},
-                                                          {"--audit-file", &told.audit_file},
-                                                          {"--store", &told.store},
-                                                          {"--announce", &told.announce},
-                                                          {"--slots", &slots},
-                                                          {"--import", &told.import_file},
-                                                          {"--proxies", &proxies}};
-  for (std::size_t i = 0; i < arguments.size(); ++i) {
-    const std::string& word = arguments[i];
-    if (word == "-h" || word == "--help") return CommandLine{.mode = CommandLine::Mode::help};
-    if (word == "-v" || word == "--version") return CommandLine{.mode = CommandLine::Mode::version};
-    if (word == "--servers") continue;  // their URLs come
-    if (!word.starts_with('-')) {
-      urls.push_back(word);
-      continue;
-    }
-    const auto* const option =
-        std::ranges::find(options, word, &std::pair<const char*, std::string*>::first);
-    if (option == std::end(options)) return fail(fmt::format("unknown argument '{}'", word));
-    if (++i == arguments.size()) return fail(word + " needs a value");
-    *option->second = arguments[i];
-  }
-  if (!slots.empty() && slots != "1024" && slots != "16384")
+};
+
+options::Section server_options(Variables& into) {
+  return {.title = "The servers",
+          .options = {
+              {.more = "URL",
+               .help = "Some of the servers, as described above.",
+               .set = options::append(into.urls)},
+              {.name = "--servers",
+               .more = "URL",
+               .help = "The same URLs, as an option for use in a settings file.",
+               .set = options::append(into.urls)},
+              {.name = "--slots",
+               .value = "N",
+               .help = "The URLs name groups without cluster mode that share the keys by 1024 or "
+                       "16384 slots, and that clients reach through banyan-proxy --slots N.",
+               .set = options::store(into.slots)},
+              {.name = "--import",
+               .value = "FILE",
+               .help = "Take the servers from a nutcracker.yml, or from a dump of the "
+                       "configuration of Codis. If a URL is given too, it supplies the user and "
+                       "the password.",
+               .set = options::store(into.told.import_file)},
+              {.name = "--proxies",
+               .value = "HOST:PORT,...",
+               .help = "The proxies that clients may look for.",
+               .set = options::store(into.proxies)},
+          }};
+}
+
+options::Section page_options(Variables& into) {
+  CommandLine& told = into.told;
+  return {.title = "The page and its users",
+          .options = {
+              {.name = "--listen",
+               .value = "HOST:PORT",
+               .help = "The address of the page. The default is 127.0.0.1:8080. An address that "
+                       "other machines can reach requires --password-file or --users-file.",
+               .set = options::store(into.listen)},
+              {.name = "--password-file",
+               .value = "FILE",
+               .help = "A file whose first line is the password of the user admin.",
+               .set = options::store(told.password_file)},
+              {.name = "--users-file",
+               .value = "FILE",
+               .help = "Instead of --password-file, a file with a line NAME ROLE PASSWORD for each "
+                       "user. The roles are look, read, edit and operate.",
+               .set = options::store(told.users_file)},
+              {.name = "--audit-file",
+               .value = "FILE",
+               .help = "The file that records who changed what, as lines of JSON. The default is "
+                       "standard output.",
+               .set = options::store(told.audit_file)},
+          }};
+}
+
+options::Section store_options(CommandLine& told) {
+  return {.title = "Records",
+          .options = {
+              {.name = "--store",
+               .value = "PLACE",
+               .help = "Where operations and activity are kept. The default is the file "
+                       "dashboard-PORT.state. PLACE is a file or, for several dashboards of one "
+                       "deployment, the URL of etcd 3 or of ZooKeeper:\n"
+                       "  etcd://HOST[:PORT],HOST/NAME\n"
+                       "  zookeeper://HOST[:PORT],HOST/NAME",
+               .set = options::store(told.store)},
+              {.name = "--announce",
+               .value = "HOST:PORT",
+               .help = "The address at which the other dashboards reach this one. The default is "
+                       "the address of --listen.",
+               .set = options::store(told.announce)},
+          }};
+}
+
+options::Program declare_dashboard(Variables& into) {
+  return {
+      .name = "banyan-dashboard",
+      .summary = "a web page about running servers",
+      .version = options::version_of("dashboard"),
+      .forms = {"banyan-dashboard [OPTION...] URL...", "banyan-dashboard FILE [OPTION...]"},
+      .description =
+          "The dashboard serves a web page about running servers. The page shows whether clients "
+          "are served, which machine must not fail, what is wrong, and what has happened.\n"
+          "A URL names some of the servers, and the dashboard finds the others. Several URLs of "
+          "the same kind are shown together.\n"
+          "  redis://host[:port]                   a server, a Sentinel or a cluster node\n"
+          "  redis+sentinel://s1[:port],s2/group   the group that these Sentinels watch\n"
+          "  redis+cluster://node1[:port],node2    a cluster\n"
+          "FILE is a settings file such as /etc/banyan/dashboard.conf. Each of its lines is an "
+          "option without the leading dashes.",
+      .table = {server_options(into), page_options(into), store_options(into.told),
+                options::general_options(into.told.request)},
+      .examples = {"banyan-dashboard redis+cluster://10.0.0.1,10.0.0.2",
+                   "banyan-dashboard redis+sentinel://10.0.0.1,10.0.0.2/mymaster"}};
+}
+
+}  // namespace
+
+options::Program describe_program() { return options::describe(declare_dashboard); }
+
+Result<CommandLine> parse_command_line(const std::vector<std::string>& arguments) {
+  Variables given;
+  TRY_DO(options::parse(declare_dashboard(given).table, arguments));
+  CommandLine& told = given.told;
+  if (told.request != options::Request::run) return told;
+  if (!given.slots.empty() && given.slots != "1024" && given.slots != "16384")
     return fail("--slots: expected 1024, as Codis has them, or 16384");
-  for (const std::string& url : urls)
-    TRY_DO(add_url(told.servers, url, static_cast<std::uint32_t>(parse_int(slots).value_or(0))));
-  TRY_DO(read_addresses(told, listen, proxies));
+  const auto slots = static_cast<std::uint32_t>(parse_int(given.slots).value_or(0));
+  for (const std::string& url : given.urls) TRY_DO(add_url(told.servers, url, slots));
+  TRY_DO(read_addresses(told, given.listen, given.proxies));
   TRY_DO(check_access(told));
   TRY_DO(choose_store(told));
   return told;

@@ -8,12 +8,12 @@
 #include <vector>
 
 #include "client/router.h"
+#include "options/table.h"
 
 namespace banyan::dashboard {
 
 struct CommandLine {
-  enum class Mode : std::uint8_t { serve, help, version };
-  Mode mode = Mode::serve;
+  options::Request request = options::Request::run;
   Address listen = {.host = "127.0.0.1", .port = 8080, .path = {}};
   std::string password_file = {}, users_file = {}, audit_file = {};
   std::string store = {};     // a file, or the URL of an etcd
@@ -23,7 +23,8 @@ struct CommandLine {
   client::Deployment servers = {};  // with one origin
 };
 
-extern const char* const kUsage;
+// Returns the declaration from which the help text and the man page are made.
+options::Program describe_program();
 
 // Without the program's name.
 Result<CommandLine> parse_command_line(const std::vector<std::string>& arguments);

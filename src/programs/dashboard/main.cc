@@ -4,11 +4,12 @@
 
 #include <cstdio>
 
-#include "base/options_file.h"
 #include "base/text_file.h"
-#include "base/version.h"
 #include "curl/client.h"
 #include "net/kernel_env.h"
+#include "options/options_file.h"
+#include "options/passwords.h"
+#include "options/render.h"
 #include "os/daemon.h"
 #include "os/kernel_files.h"
 #include "programs/dashboard/command_line.h"
@@ -85,20 +86,17 @@ Result<int> serve(CommandLine told) {
 int main(int argc, char** argv) {
   using namespace banyan;
   os::KernelFiles files;
-  const auto words = with_options_file(files, {argv + 1, argv + argc});
+  const std::vector<std::string> arguments(argv + 1, argv + argc);
+  const auto words = options::with_options_file(files, arguments);
   const Result<dashboard::CommandLine> told =
       words ? dashboard::parse_command_line(*words) : std::unexpected(words.error());
   if (!told) {
-    fmt::print(stderr, "banyan-dashboard: {}; --help describes the arguments\n",
-               told.error().describe());
+    fmt::print(stderr, "{}",
+               options::refusal("banyan-dashboard", told.error(), words.value_or(arguments)));
     return 2;
   }
-  if (told->mode == dashboard::CommandLine::Mode::help) {
-    fmt::print("{}", dashboard::kUsage);
-    return 0;
-  }
-  if (told->mode == dashboard::CommandLine::Mode::version) {
-    fmt::print("Banyan dashboard v={}\n", kBanyanVersion);
+  if (told->request != options::Request::run) {
+    fmt::print("{}", options::answer(dashboard::describe_program(), told->request));
     return 0;
   }
   const Result<int> code = dashboard::serve(*told);

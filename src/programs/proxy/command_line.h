@@ -8,17 +8,23 @@
 #include <vector>
 
 #include "base/result.h"
+#include "options/table.h"
 #include "proxy_settings/settings.h"
 
 namespace banyan::proxy {
 
 struct CommandLine {
-  enum class Mode : std::uint8_t { serve, help, version };
-  Mode mode = Mode::serve;
+  options::Request request = options::Request::run;
   Settings settings = {};
 };
 
-extern const char* const kUsage;
+// Returns the declaration from which the help text and the man page are made. It has the options of
+// all forms of the command line.
+options::Program describe_program();
+
+// Returns whether the arguments are for parse_nutcracker_options() and not for
+// parse_command_line(). Both take the arguments that take_operation() has left.
+bool are_for_nutcracker(const std::vector<std::string>& arguments);
 
 // Without the program's name.
 Result<CommandLine> parse_command_line(const std::vector<std::string>& arguments);

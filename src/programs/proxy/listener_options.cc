@@ -7,22 +7,106 @@
 
 #include "base/number.h"
 #include "client/url.h"
+#include "programs/proxy/operation_options.h"
 #include "topology/placement.h"
 
 namespace banyan::proxy {
 
 namespace {
 
-constexpr std::int64_t kLagMsLargest = 86'400'000;
+using options::Given;
 
-Result<> set_reads(Pool& pool, const std::string& way) {
-  TRY_IN(pool.reads, parse_reads(way), "--reads");
+constexpr std::int64_t kWorkersMax = 256, kMillisecondsMax = 86'400'000;
+
+// A Twemproxy without names for its servers finds the keys in the same places.
+std::string name_of(const client::Origin& origin) {
+  if (!origin.sentinel_group.empty()) return origin.sentinel_group;
+  const Address& address = origin.servers[0];
+  if (!address.path.empty()) return address.path;
+  constexpr std::uint16_t kUnnamedPort = 11211;
+  return address.port == kUnnamedPort ? address.host
+                                      : fmt::format("{}:{}", address.host, address.port);
+}
+
+Result<topology::Placement> parse_ring(const std::string& text,
+                                       const std::vector<client::Origin>& origins) {
+  const std::size_t colon = text.find(':');
+  const std::string way = text.substr(0, colon);
+  const auto hash = colon == std::string::npos ? topology::Hash::fnv1a_64
+                                               : topology::find_hash(text.substr(colon + 1));
+  topology::Members members;
+  for (const client::Origin& origin : origins) members.push_back({.name = name_of(origin)});
+  if (hash && way == "ketama") return topology::Placement::ketama(*hash, members);
+  if (hash && way == "modula") return topology::Placement::modula(*hash, members);
+  if (colon == std::string::npos && way == "rendezvous")
+    return topology::Placement::rendezvous(members);
+  if (colon == std::string::npos && way == "jedis") return topology::Placement::jedis(members);
+  return fail(fmt::format("--ring {}: no such way or hash", text));
+}
+
+Result<> place_on_ring(client::Deployment& servers, const std::string& ring) {
+  TRY(topology::Placement placement, parse_ring(ring, servers.origins));
+  servers.placement = std::make_shared<const topology::Placement>(std::move(placement));
+  return {};
+}
+
+// ADDRESS URL...
+Result<> add_pool(std::vector<Pool>& pools, const Given& given) {
+  Pool& pool = pools.emplace_back(Pool{.name = given.value()});
+  TRY(pool.listen, parse_address(given));
+  TRY(pool.servers, client::parse_url(given.values[1]));
+  for (const std::string& url : given.values.subspan(2)) {
+    TRY(client::Deployment more, client::parse_url(url));
+    if (more.is_cluster || pool.servers.is_cluster)
+      return fail("a cluster cannot be part of a ring: " + name_of(more.origins[0]));
+    if (!client::have_same_login(more, pool.servers))
+      return fail(fmt::format(
+          "{}: all URLs of a ring need the same user, password and database, and TLS or none",
+          name_of(more.origins[0])));
+    pool.servers.origins.push_back(std::move(more.origins[0]));
+  }
+  return pool.servers.origins.size() > 1 ? place_on_ring(pool.servers, "ketama") : Result<>();
+}
+
+// Returns the setter of an option that belongs to the --listen before it.
+options::Setter for_last_pool(std::vector<Pool>& pools, Result<> (*set)(Pool&, const Given&)) {
+  return [&pools, set](const Given& given) -> Result<> {
+    if (pools.empty()) return fail(fmt::format("{} belongs behind a --listen", given.name));
+    return set(pools.back(), given);
+  };
+}
+
+Result<> set_ring(Pool& pool, const Given& given) {
+  if (pool.servers.origins.size() < 2)
+    return fail("--ring belongs behind a --listen with several URLs");
+  if (pool.servers.has_prefixes()) return fail("--ring belongs before --prefix");
+  return place_on_ring(pool.servers, given.value());
+}
+
+Result<> set_password(Pool& pool, const Given& given) {
+  pool.password = given.value();
+  return {};
+}
+
+Result<> set_tls_listen(Pool& pool, const Given& given) {
+  TRY(pool.tls_listen, parse_address(given));
+  return {};
+}
+
+Result<> set_own_writes(Pool& pool, const Given& /*given*/) {
+  pool.reads_own_writes = true;
+  return {};
+}
+
+Result<> set_reads(Pool& pool, const Given& given) {
+  TRY_IN(pool.reads, parse_reads(given.value()), given.name);
   pool.servers.lag_max = pool.reads == client::ReadFrom::primary ? 0us : kDefaultLagMax;
   return {};
 }
 
 // USER,USER...
-Result<> set_readers(Pool& pool, const std::string& text) {
+Result<> set_readers(Pool& pool, const Given& given) {
+  const std::string& text = given.value();
   if (pool.reads == client::ReadFrom::primary)
     return fail("--reads-for belongs behind --reads replica, prefer-replica or nearest");
   for (const auto name : std::views::split(text, ','))
@@ -32,16 +116,16 @@ Result<> set_readers(Pool& pool, const std::string& text) {
   return {};
 }
 
-Result<> set_zone(Pool& pool, const std::string& name) {
-  pool.servers.zone = name;
+Result<> set_zone(Pool& pool, const Given& given) {
+  pool.servers.zone = given.value();
   return {};
 }
 
-Result<> set_slots(Pool& pool, const std::string& text) {
+Result<> set_slots(Pool& pool, const Given& given) {
   client::Deployment& servers = pool.servers;
-  const auto slots = parse_unsigned(text);
+  const auto slots = parse_unsigned(given.value());
   if (slots != topology::Placement::kCodisSlots && slots != topology::Placement::kClusterSlots)
-    return fail(fmt::format("--slots {}: expected 1024, as Codis has them, or 16384", text));
+    return given.refuse("expected 1024, as Codis has them, or 16384");
   if (servers.is_cluster || servers.has_prefixes() || servers.login.database != 0)
     return fail("--slots: not with a cluster, with --prefix, or with a database other than 0");
   servers.slots = static_cast<std::uint32_t>(*slots);
@@ -49,37 +133,37 @@ Result<> set_slots(Pool& pool, const std::string& text) {
   return {};
 }
 
-Result<> set_lag(Pool& pool, const std::string& text) {
-  const auto ms = parse_int(text);
-  if (!ms || *ms < 0 || *ms > kLagMsLargest)
-    return fail(fmt::format("--max-lag {}: expected a number from 0 to {}", text, kLagMsLargest));
+Result<> set_lag(Pool& pool, const Given& given) {
+  TRY(const std::int64_t ms, given.number(0, kMillisecondsMax));
   if (pool.reads == client::ReadFrom::primary)
     return fail("--max-lag belongs behind --reads replica, prefer-replica or nearest");
-  pool.servers.lag_max = *ms * 1ms;
+  pool.servers.lag_max = ms * 1ms;
   return {};
 }
 
 // ADDRESS,ADDRESS...
-Result<> set_order(Pool& pool, const std::string& text) {
-  TRY_IN(const client::Deployment named, client::parse_url("redis://" + text), "--prefer");
+Result<> set_order(Pool& pool, const Given& given) {
+  TRY_IN(const client::Deployment named, client::parse_url("redis://" + given.value()), given.name);
   pool.servers.order = named.origins[0].servers;
   return {};
 }
 
 // KEYS:BYTES
-Result<> set_hot(Pool& pool, const std::string& text) {
+Result<> set_hot(Pool& pool, const Given& given) {
+  const std::string& text = given.value();
   const std::size_t colon = text.find(':');
   const auto keys = parse_unsigned(Bytes(text).substr(0, colon));
   const auto bytes =
       colon == text.npos ? std::nullopt : parse_memory(Bytes(text).substr(colon + 1));
   if (!keys || *keys == 0 || !bytes || *bytes <= 0)
-    return fail(fmt::format("--hot-keys {}: expected KEYS:BYTES, such as 100:10mb", text));
+    return given.refuse("expected KEYS:BYTES, such as 100:10mb");
   pool.hot = {.keys = *keys, .bytes = static_cast<std::size_t>(*bytes)};
   return {};
 }
 
 // The servers of a pool share what a connection begins with.
-Result<> add_prefix(Pool& pool, const std::string& prefix, const std::string& url) {
+Result<> add_prefix(Pool& pool, const Given& given) {
+  const std::string &prefix = given.values[0], &url = given.values[1];
   client::Deployment& servers = pool.servers;
   TRY_IN(client::Deployment more, client::parse_url(url), "--prefix " + prefix);
   if (prefix.empty()) return fail("--prefix: it is empty; the URL of --listen has the other keys");
@@ -99,33 +183,6 @@ Result<> add_prefix(Pool& pool, const std::string& prefix, const std::string& ur
   return {};
 }
 
-}  // namespace
-
-Result<std::size_t> take_listener_option(Pool& pool, std::span<const std::string> words) {
-  const std::string& option = words[0];
-  if (option == "--read-own-writes") {
-    pool.reads_own_writes = true;
-    return 1;
-  }
-  if (option == "--prefix") {
-    if (words.size() < 3) return fail("--prefix needs a prefix and a URL");
-    TRY_DO(add_prefix(pool, words[1], words[2]));
-    return 3;
-  }
-  using Set = Result<> (*)(Pool&, const std::string&);
-  static constexpr std::pair<std::string_view, Set> kWithValue[] = {
-      {"--hot-keys", set_hot}, {"--max-lag", set_lag},       {"--prefer", set_order},
-      {"--reads", set_reads},  {"--reads-for", set_readers}, {"--slots", set_slots},
-      {"--zone", set_zone}};
-  for (const auto& [name, set] : kWithValue) {
-    if (name != option) continue;
-    if (words.size() < 2) return fail(option + " needs a value");
-    TRY_DO(set(pool, words[1]));
-    return 2;
-  }
-  return 0;
-}
-
 Result<> complete_listener(Pool& pool) {
   client::Deployment& servers = pool.servers;
   servers.login.asks_for_zone = !servers.zone.empty();
@@ -141,6 +198,118 @@ Result<> complete_listener(Pool& pool) {
   if (servers.lag_max == 0us)
     return fail("--read-own-writes needs a --max-lag: only then the replicas are watched");
   return {};
+}
+
+}  // namespace
+
+options::Section basic_options(Listeners& listeners) {
+  std::vector<Pool>& pools = listeners.settings.pools;
+  const auto set_timeout = [&listeners](const Given& given) -> Result<> {
+    TRY(const std::int64_t ms, given.number(0, kMillisecondsMax));
+    listeners.timeout = ms * 1ms;
+    return {};
+  };
+  return {.title = "Listeners",
+          .options = {
+              {.name = "--listen",
+               .value = "ADDRESS URL",
+               .more = "URL",
+               .help = "Accept clients at ADDRESS, and pass their requests to these servers. "
+                       "Several URLs form a ring, in which each server or group holds a part of "
+                       "the keys. The option may be repeated.",
+               .set = [&pools](const Given& given) { return add_pool(pools, given); },
+               .needs = "an address and a URL"},
+              {.name = "--ring",
+               .value = "WAY[:HASH]",
+               .help = "How the ring of the preceding --listen distributes keys: ketama (the "
+                       "default), modula, rendezvous or jedis. The first two take one of "
+                       "Twemproxy's hashes, by default fnv1a_64.",
+               .set = for_last_pool(pools, set_ring)},
+              {.name = "--password",
+               .value = "WORD",
+               .help = "The password that clients of the preceding --listen must send with AUTH.",
+               .set = for_last_pool(pools, set_password),
+               .is_secret = true},
+              {.name = "--workers",
+               .value = "N",
+               .help = "The number of threads that serve clients. The default is 1.",
+               .set = options::store_number(listeners.settings.workers, 1, kWorkersMax)},
+              {.name = "--timeout",
+               .value = "MS",
+               .help = "How many milliseconds a request may take. The default is 10000, and 0 "
+                       "means no limit.",
+               .set = set_timeout},
+          }};
+}
+
+options::Section pool_options(std::vector<Pool>& pools) {
+  return {.title = "Further options of the preceding --listen",
+          .options = {
+              {.name = "--tls-listen",
+               .value = "ADDRESS",
+               .help = "Also accept clients that use TLS, at this address.",
+               .set = for_last_pool(pools, set_tls_listen)},
+              {.name = "--slots",
+               .value = "N",
+               .help = "The groups share the keys by 1024 or 16384 slots, which banyan-dashboard "
+                       "assigns. The URL of any one group is enough.",
+               .set = for_last_pool(pools, set_slots)},
+              {.name = "--prefix",
+               .value = "TEXT URL",
+               .help = "Keys that begin with TEXT are on these servers. If several prefixes match, "
+                       "the longest one counts.",
+               .set = for_last_pool(pools, add_prefix),
+               .needs = "a prefix and a URL"},
+          }};
+}
+
+options::Section read_options(std::vector<Pool>& pools) {
+  return {.title = "Where the reads of the preceding --listen go",
+          .options = {
+              {.name = "--reads",
+               .value = "WAY",
+               .help = "Which servers answer reads: primary, replica, prefer-replica or nearest. "
+                       "With prefer-replica, the primary answers while no replica is suitable. "
+                       "With nearest, any server may answer, and those in the zone of the proxy "
+                       "come first.",
+               .set = for_last_pool(pools, set_reads)},
+              {.name = "--reads-for",
+               .value = "USER,...",
+               .help = "Apply --reads only to these users. All others read from the primary.",
+               .set = for_last_pool(pools, set_readers)},
+              {.name = "--max-lag",
+               .value = "MS",
+               .help = "How many milliseconds old the data of a replica may be. The default is "
+                       "1000, and 0 allows any age.",
+               .set = for_last_pool(pools, set_lag)},
+              {.name = "--read-own-writes",
+               .help = "Let each client see its own writes: it reads from the primary until a "
+                       "replica has them.",
+               .set = for_last_pool(pools, set_own_writes)},
+              {.name = "--zone",
+               .value = "NAME",
+               .help = "The zone of this proxy, which is the availability-zone of the servers near "
+                       "it.",
+               .set = for_last_pool(pools, set_zone)},
+              {.name = "--prefer",
+               .value = "ADDRESS,...",
+               .help = "Replicas, in the order in which the proxy prefers them for reads.",
+               .set = for_last_pool(pools, set_order)},
+              {.name = "--hot-keys",
+               .value = "KEYS:BYTES",
+               .help = "Answer GET for up to this many hot keys from the memory of the proxy, for "
+                       "example 100:10mb.",
+               .set = for_last_pool(pools, set_hot)},
+          }};
+}
+
+Result<Settings> complete_listeners(Listeners listeners) {
+  if (listeners.settings.pools.empty()) return fail("at least one --listen is needed");
+  for (Pool& pool : listeners.settings.pools) {
+    pool.timeout = listeners.timeout;
+    TRY_DO(complete_listener(pool));
+  }
+  return std::move(listeners.settings);
 }
 
 }  // namespace banyan::proxy

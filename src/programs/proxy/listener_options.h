@@ -1,20 +1,30 @@
-// Options that say where the requests of one listener go.
+// The options that say where the proxy listens, and where the requests of each listener go. Each
+// --listen adds a pool to the settings, and most other options here belong to the --listen before
+// them.
 //
 // Threads   Pure functions.
 // Failure   What is wrong, for the user.
 #pragma once
 
-#include <span>
-#include <string>
+#include <vector>
 
+#include "options/table.h"
 #include "proxy_settings/settings.h"
 
 namespace banyan::proxy {
 
-// Takes the option that `words` begin with, and returns how many words it has; 0: it is another
-// one.
-Result<std::size_t> take_listener_option(Pool& pool, std::span<const std::string> words);
-// When the pool has all its options: also whether they fit each other.
-Result<> complete_listener(Pool& pool);
+// What the options set.
+struct Listeners {
+  Settings settings;
+  Duration timeout = 10s;  // for all pools, wherever the option stands
+};
+
+// A command line with one of these options is not meant for nutcracker.
+options::Section basic_options(Listeners& listeners);
+options::Section pool_options(std::vector<Pool>& pools);
+options::Section read_options(std::vector<Pool>& pools);
+
+// Returns the settings after all options have been read, if the options fit each other.
+Result<Settings> complete_listeners(Listeners listeners);
 
 }  // namespace banyan::proxy

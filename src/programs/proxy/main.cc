@@ -3,15 +3,15 @@
 
 #include <cstdio>
 
-#include "base/options_file.h"
-#include "base/version.h"
 #include "net/kernel_env.h"
+#include "options/options_file.h"
+#include "options/passwords.h"
+#include "options/render.h"
 #include "os/daemon.h"
 #include "os/kernel_files.h"
 #include "programs/proxy/command_line.h"
 #include "programs/proxy/core/proxy.h"
 #include "programs/proxy/core/status_pages.h"
-#include "programs/proxy/nutcracker_options.h"
 #include "programs/proxy/nutcracker_service.h"
 #include "programs/proxy/operation_options.h"
 #include "programs/proxy/succession.h"
@@ -24,27 +24,21 @@ int main(int argc, char** argv) {
   (void)os::raise_descriptor_limit(kDescriptors);
   os::reserve_descriptors(kDescriptorsReserved);
   os::KernelFiles files;
-  auto words = with_options_file(files, {argv + 1, argv + argc});
-  if (!words) {
-    fmt::print(stderr, "banyan-proxy: {}\n", words.error().describe());
-    return 2;
-  }
-  Result<proxy::Operation> operation = proxy::take_operation(*words);
+  const std::vector<std::string> arguments(argv + 1, argv + argc);
+  auto words = options::with_options_file(files, arguments);
+  const Result<proxy::Operation> operation =
+      words ? proxy::take_operation(*words) : std::unexpected(words.error());
   if (operation && proxy::are_for_nutcracker(*words))
-    return proxy::run_as_nutcracker({argv + 1, argv + argc}, *words, *operation);
+    return proxy::run_as_nutcracker(arguments, *words, *operation);
   Result<proxy::CommandLine> told =
       operation ? proxy::parse_command_line(*words) : std::unexpected(operation.error());
   if (!told) {
-    fmt::print(stderr, "banyan-proxy: {}; --help describes the arguments\n",
-               told.error().describe());
+    fmt::print(stderr, "{}",
+               options::refusal("banyan-proxy", told.error(), words.value_or(arguments)));
     return 2;
   }
-  if (told->mode == proxy::CommandLine::Mode::help) {
-    fmt::print("{}", proxy::kUsage);
-    return 0;
-  }
-  if (told->mode == proxy::CommandLine::Mode::version) {
-    fmt::print("Banyan proxy v={}\n", kBanyanVersion);
+  if (told->request != options::Request::run) {
+    fmt::print("{}", options::answer(proxy::describe_program(), told->request));
     return 0;
   }
   told->settings.operation = *operation;
@@ -53,7 +47,7 @@ int main(int argc, char** argv) {
   proxy::Proxy proxy(env, told->settings);
   proxy::StatusPages pages(env, proxy);
   proxy::Succession succession(
-      env, proxy, {argv + 1, argv + argc}, std::move(predecessor),
+      env, proxy, arguments, std::move(predecessor),
       [](const std::string& text) { fmt::print(stderr, "banyan-proxy: {}\n", text); });
   succession.inherit();
   for (const Signal signal : {Signal::terminate, Signal::interrupt})

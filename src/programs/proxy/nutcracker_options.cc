@@ -1,113 +1,101 @@
 #include "programs/proxy/nutcracker_options.h"
 
-#include <fmt/core.h>
-#include <getopt.h>
-
 #include <algorithm>
 
-#include "base/number.h"
+#include "options/parse.h"
 
 namespace banyan::proxy {
 namespace {
 
-using Options = NutcrackerOptions;
+using Mode = NutcrackerOptions::Mode;
 
-constexpr option kLongOptions[] = {{"help", no_argument, nullptr, 'h'},
-                                   {"version", no_argument, nullptr, 'V'},
-                                   {"test-conf", no_argument, nullptr, 't'},
-                                   {"daemonize", no_argument, nullptr, 'd'},
-                                   {"describe-stats", no_argument, nullptr, 'D'},
-                                   {"verbose", required_argument, nullptr, 'v'},
-                                   {"output", required_argument, nullptr, 'o'},
-                                   {"conf-file", required_argument, nullptr, 'c'},
-                                   {"stats-port", required_argument, nullptr, 's'},
-                                   {"stats-interval", required_argument, nullptr, 'i'},
-                                   {"stats-addr", required_argument, nullptr, 'a'},
-                                   {"pid-file", required_argument, nullptr, 'p'},
-                                   {"mbuf-size", required_argument, nullptr, 'm'},
-                                   {nullptr, 0, nullptr, 0}};
-
-Result<int> parse_number(int letter, Bytes text, int least, int most) {
-  const auto number = parse_int(text);
-  if (!number || *number < least || *number > most)
-    return fail(fmt::format("-{} {}: a number from {} to {} is needed", static_cast<char>(letter),
-                            text, least, most));
-  return static_cast<int>(*number);
+options::Setter store_log_level(int& level) {
+  return [&level](const options::Given& given) -> Result<> {
+    TRY(const std::int64_t number, given.number(0, INT32_MAX));
+    level = std::min(static_cast<int>(number), kLogLevelMax);
+    return {};
+  };
 }
 
-Result<> take_option(Options& options, int letter, Bytes value) {
-  switch (letter) {
-    case 'h':
-      options.mode = Options::Mode::help;
-      return {};
-    case 'V':
-      options.mode = Options::Mode::version;
-      return {};
-    case 't':
-      options.mode = Options::Mode::test;
-      return {};
-    case 'D':
-      options.mode = Options::Mode::describe;
-      return {};
-    case 'd':
-      options.is_daemon = true;
-      return {};
-    case 'o':
-      options.log_file = value;
-      return {};
-    case 'c':
-      options.file = value;
-      return {};
-    case 'a':
-      options.statistics.host = value;
-      return {};
-    case 'p':
-      options.pid_file = value;
-      return {};
-    case 'v': {
-      TRY(options.log_level, parse_number(letter, value, 0, INT32_MAX));
-      options.log_level = std::min(options.log_level, kLogLevelMax);
-      return {};
-    }
-    case 's': {
-      TRY(const int port, parse_number(letter, value, 1, UINT16_MAX));
-      options.statistics.port = static_cast<std::uint16_t>(port);
-      return {};
-    }
-    default:  // -i and -m: how often statistics are gathered, and in what pieces memory is taken
-      TRY_DO(parse_number(letter, value, 1, INT32_MAX));
-      return {};
-  }
+Result<> check_and_ignore(const options::Given& given) {
+  TRY_DO(given.number(1, INT32_MAX));
+  return {};
+}
+
+options::Option nutcracker_version_option(Mode& mode) {
+  options::Option option = options::version_option(options::assign(mode, Mode::version));
+  option.short_name = "-V";
+  return option;
 }
 
 }  // namespace
 
-bool are_for_nutcracker(const std::vector<std::string>& arguments) {
-  constexpr Bytes kOthers[] = {"--listen", "--ring", "--workers", "--timeout", "--password"};
-  if (arguments.empty() || arguments == std::vector<std::string>{"-v"}) return false;
-  return std::ranges::find_first_of(arguments, kOthers) == arguments.end();
+options::Section nutcracker_options(NutcrackerOptions& into) {
+  return {.title = "In the place of nutcracker (Twemproxy)",
+          .options = {
+              {.name = "--conf-file",
+               .short_name = "-c",
+               .value = "FILE",
+               .help = "The configuration file, which is read again when it changes. The default "
+                       "is /etc/nutcracker/nutcracker.yml.",
+               .set = options::store(into.file)},
+              {.name = "--test-conf",
+               .short_name = "-t",
+               .help = "Check the configuration file and exit.",
+               .set = options::assign(into.mode, Mode::test)},
+              {.name = "--stats-addr",
+               .short_name = "-a",
+               .value = "HOST",
+               .help = "The address at which statistics are served. The default is 0.0.0.0.",
+               .set = options::store(into.statistics.host)},
+              {.name = "--stats-port",
+               .short_name = "-s",
+               .value = "PORT",
+               .help = "The port at which statistics are served. The default is 22222.",
+               .set = options::store_number(into.statistics.port, 1, UINT16_MAX)},
+              {.name = "--describe-stats",
+               .short_name = "-D",
+               .help = "Print a description of the statistics and exit.",
+               .set = options::assign(into.mode, Mode::describe)},
+              {.name = "--output",
+               .short_name = "-o",
+               .value = "FILE",
+               .help = "The log file. The default is standard output.",
+               .set = options::store(into.log_file)},
+              {.name = "--verbose",
+               .short_name = "-v",
+               .value = "LEVEL",
+               .help = "The log level, from 0 to 11. The default is 5.",
+               .set = store_log_level(into.log_level)},
+              {.name = "--daemonize",
+               .short_name = "-d",
+               .help = "Run in the background.",
+               .set = options::assign(into.is_daemon, true)},
+              {.name = "--pid-file",
+               .short_name = "-p",
+               .value = "FILE",
+               .help = "The file for the process id of a proxy in the background. The default is "
+                       "/run/nutcracker/nutcracker.pid.",
+               .set = options::store(into.pid_file)},
+              {.name = "--stats-interval",
+               .short_name = "-i",
+               .value = "MS",
+               .help = "This option is accepted, but has no effect.",
+               .set = check_and_ignore},
+              {.name = "--mbuf-size",
+               .short_name = "-m",
+               .value = "BYTES",
+               .help = "This option is accepted, but has no effect.",
+               .set = check_and_ignore},
+              options::help_option(options::assign(into.mode, Mode::help)),
+              nutcracker_version_option(into.mode),
+          }};
 }
 
-Result<Options> parse_nutcracker_options(std::vector<std::string> arguments) {
-  arguments.insert(arguments.begin(), "banyan-proxy");
-  std::vector<char*> words;
-  for (std::string& argument : arguments) words.push_back(argument.data());
-  words.push_back(nullptr);
-  const int count = static_cast<int>(arguments.size());
-  Options options;
-  optind = 0;  // begins anew
-  opterr = 0;
-  while (true) {
-    const int at = std::max(optind, 1);
-    const int letter =
-        ::getopt_long(count, words.data(), ":hVtdDv:o:c:s:i:a:p:m:", kLongOptions, nullptr);
-    if (letter == -1) break;
-    if (letter == ':') return fail(fmt::format("{} needs a value", words[at]));
-    if (letter == '?') return fail(fmt::format("unknown option '{}'", words[at]));
-    TRY_DO(take_option(options, letter, optarg == nullptr ? "" : optarg));
-  }
-  if (optind < count) return fail(fmt::format("unknown argument '{}'", words[optind]));
-  return options;
+Result<NutcrackerOptions> parse_nutcracker_options(const std::vector<std::string>& arguments) {
+  NutcrackerOptions told;
+  TRY_DO(options::parse_like_getopt({nutcracker_options(told)}, arguments));
+  return told;
 }
 
 }  // namespace banyan::proxy

@@ -1,6 +1,6 @@
 // The options of nutcracker (Twemproxy), for calls that were written for it.
 //
-// Threads   Only one at a time, as getopt() is.
+// Threads   Pure functions.
 // Failure   What is wrong, for the user.
 #pragma once
 
@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/env.h"
+#include "options/table.h"
 
 namespace banyan::proxy {
 
@@ -24,8 +25,8 @@ struct NutcrackerOptions {
 
 constexpr int kLogLevelMax = 11;
 
-// Whether the arguments are for this, and not for parse_command_line().
-bool are_for_nutcracker(const std::vector<std::string>& arguments);
-Result<NutcrackerOptions> parse_nutcracker_options(std::vector<std::string> arguments);
+// Returns the table of these options.
+options::Section nutcracker_options(NutcrackerOptions& into);
+Result<NutcrackerOptions> parse_nutcracker_options(const std::vector<std::string>& arguments);
 
 }  // namespace banyan::proxy

@@ -2,21 +2,23 @@
 
 #include <gtest/gtest.h>
 
+#include "programs/proxy/command_line.h"
+
 namespace banyan::proxy {
 namespace {
 
 using Mode = NutcrackerOptions::Mode;
 
-NutcrackerOptions parsed(std::vector<std::string> arguments) {
+NutcrackerOptions parsed(const std::vector<std::string>& arguments) {
   EXPECT_TRUE(are_for_nutcracker(arguments));
-  const auto options = parse_nutcracker_options(std::move(arguments));
+  const auto options = parse_nutcracker_options(arguments);
   if (options) return *options;
   ADD_FAILURE() << options.error().describe();
   return {};
 }
 
-std::string refusal(std::vector<std::string> arguments) {
-  const auto options = parse_nutcracker_options(std::move(arguments));
+std::string refusal(const std::vector<std::string>& arguments) {
+  const auto options = parse_nutcracker_options(arguments);
   return options ? "none" : std::string(options.error().describe());
 }
 

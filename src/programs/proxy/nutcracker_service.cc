@@ -7,6 +7,8 @@
 
 #include "base/version.h"
 #include "net/kernel_env.h"
+#include "options/passwords.h"
+#include "options/render.h"
 #include "os/daemon.h"
 #include "os/log_level.h"
 #include "programs/proxy/command_line.h"
@@ -147,20 +149,20 @@ int test_file(const NutcrackerOptions& options, const Result<Settings>& settings
 int run_as_nutcracker(const std::vector<std::string>& command,
                       const std::vector<std::string>& arguments, const Operation& operation) {
   using Mode = NutcrackerOptions::Mode;
-  const Result<NutcrackerOptions> options =
+  const Result<NutcrackerOptions> told =
       operation.tls == TlsOptions()
           ? parse_nutcracker_options(arguments)
           : fail("TLS needs --listen: Twemproxy's file has no place for it");
-  if (!options) {
-    fmt::print(stderr, "banyan-proxy: {}\n{}", options.error().describe(), kUsage);
+  if (!told) {
+    fmt::print(stderr, "{}", options::refusal("banyan-proxy", told.error(), arguments));
     return 1;
   }
-  switch (options->mode) {
+  switch (told->mode) {
     case Mode::help:
-      fmt::print("{}", kUsage);
+      fmt::print("{}", options::render_help(describe_program()));
       return 0;
     case Mode::version:
-      fmt::print("Banyan proxy v={}\n", kBanyanVersion);
+      fmt::print("{}\n", describe_program().version);
       return 0;
     case Mode::describe:
       fmt::print("{}", describe_statistics());
@@ -170,17 +172,17 @@ int run_as_nutcracker(const std::vector<std::string>& command,
       break;
   }
   os::KernelFiles files;
-  Result<Settings> settings = read_settings(files, options->file);
-  if (!settings || options->mode == Mode::test) return test_file(*options, settings);
+  Result<Settings> settings = read_settings(files, told->file);
+  if (!settings || told->mode == Mode::test) return test_file(*told, settings);
   // Before there are threads. A successor begins where its predecessor is.
   Succession::Link predecessor = Succession::find_predecessor();
-  const bool detaches = options->is_daemon && !predecessor;
+  const bool detaches = told->is_daemon && !predecessor;
   if (const Result<> detached = detaches ? os::detach() : Result<>(); !detached) {
     fmt::print(stderr, "banyan-proxy: {}\n", detached.error().describe());
     return 1;
   }
   settings->operation = operation;
-  return Service(*options, *settings, command, std::move(predecessor)).run();
+  return Service(*told, *settings, command, std::move(predecessor)).run();
 }
 
 }  // namespace banyan::proxy

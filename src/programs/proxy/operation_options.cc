@@ -1,115 +1,130 @@
 #include "programs/proxy/operation_options.h"
 
-#include <fmt/core.h>
-
+#include <algorithm>
 #include <array>
 
 #include "base/number.h"
+#include "options/parse.h"
 
 namespace banyan::proxy {
 
 namespace {
 
-struct Option {
-  Bytes name;
-  Result<> (*set)(Operation& operation, const std::string& value);
-};
+using options::Given;
 
-Result<> set_metrics(Operation& operation, const std::string& value) {
-  TRY(operation.metrics, parse_address("--metrics", value));
-  return {};
+options::Setter store_address(std::optional<Address>& address) {
+  return [&address](const Given& given) -> Result<> {
+    TRY(address, parse_address(given));
+    return {};
+  };
 }
 
-Result<std::size_t> parse_bytes(Bytes option, const std::string& value) {
-  const auto bytes = parse_memory(value);
-  if (bytes && *bytes > 0) return static_cast<std::size_t>(*bytes);
-  return fail(fmt::format("{} {}: expected a number, as 1000 or 16mb", option, value));
+options::Setter store_amount(std::size_t& amount) {
+  return [&amount](const Given& given) -> Result<> {
+    const auto number = parse_memory(given.value());
+    if (!number || *number <= 0) return given.refuse("expected a number, as 1000 or 16mb");
+    amount = static_cast<std::size_t>(*number);
+    return {};
+  };
 }
 
-Result<> set_clients_max(Operation& operation, const std::string& value) {
-  TRY(operation.clients_max, parse_bytes("--max-clients", value));
-  return {};
+options::Setter append_limit(std::vector<Limit>& limits) {
+  return [&limits](const Given& given) -> Result<> {
+    TRY_IN(Limit limit, parse_limit(given.value()), given.name);
+    limits.push_back(std::move(limit));
+    return {};
+  };
 }
 
-Result<> set_reply_max(Operation& operation, const std::string& value) {
-  TRY(operation.reply_max, parse_bytes("--max-reply", value));
-  return {};
+options::Setter store_threshold(std::optional<Duration>& threshold) {
+  return [&threshold](const Given& given) -> Result<> {
+    const auto us = parse_int(given.value());
+    if (!us) return given.refuse("expected microseconds");
+    if (*us >= 0) threshold = Duration(*us);  // negative: off, as for Redis
+    return {};
+  };
 }
 
-Result<> add_limit(Operation& operation, const std::string& value) {
-  TRY_IN(Limit limit, parse_limit(value), "--limit");
-  operation.limits.push_back(std::move(limit));
-  return {};
+options::Setter store_peer_certificate(PeerCertificate& demand) {
+  return [&demand](const Given& given) -> Result<> {
+    constexpr std::array<Bytes, 3> kWays = {"no", "optional", "yes"};  // in the order of the enum
+    const auto way = std::ranges::find(kWays, given.value());
+    if (way == kWays.end()) return given.refuse("expected yes, optional or no");
+    demand = static_cast<PeerCertificate>(way - kWays.begin());
+    return {};
+  };
 }
-
-Result<> set_slower_than(Operation& operation, const std::string& value) {
-  const auto us = parse_int(value);
-  if (!us) return fail(fmt::format("--slowlog-slower-than {}: expected microseconds", value));
-  if (*us >= 0) operation.slower_than = Duration(*us);  // negative: off, as for Redis
-  return {};
-}
-
-Result<> set_acl_file(Operation& operation, const std::string& value) {
-  operation.acl_file = value;
-  return {};
-}
-
-Result<> set_tls_clients(Operation& operation, const std::string& value) {
-  constexpr std::array<Bytes, 3> kWays = {"no", "optional", "yes"};  // as PeerCertificate has them
-  const auto way = std::ranges::find(kWays, value);
-  if (way == kWays.end())
-    return fail(fmt::format("--tls-auth-clients {}: expected yes, optional or no", value));
-  operation.tls.clients = static_cast<PeerCertificate>(way - kWays.begin());
-  return {};
-}
-
-template <std::string TlsOptions::*file>
-Result<> set_tls_file(Operation& operation, const std::string& value) {
-  operation.tls.*file = value;
-  return {};
-}
-
-constexpr Option kOptions[] = {
-    {"--acl-file", set_acl_file},
-    {"--limit", add_limit},
-    {"--max-clients", set_clients_max},
-    {"--max-reply", set_reply_max},
-    {"--metrics", set_metrics},
-    {"--slowlog-slower-than", set_slower_than},
-    {"--tls-auth-clients", set_tls_clients},
-    {"--tls-ca-cert-file", set_tls_file<&TlsOptions::ca_certificate_file>},
-    {"--tls-cert-file", set_tls_file<&TlsOptions::certificate_file>},
-    {"--tls-key-file", set_tls_file<&TlsOptions::key_file>},
-};
 
 }  // namespace
 
-Result<Address> parse_address(Bytes option, const std::string& text) {
-  if (text.starts_with('/')) return Address{.host = {}, .path = text};
-  const std::size_t colon = text.rfind(':');
-  const auto port = parse_unsigned(colon == std::string::npos ? text : text.substr(colon + 1));
-  if (!port || *port > UINT16_MAX)
-    return fail(fmt::format("{} {}: expected PORT, HOST:PORT or /path", option, text));
-  std::string host = colon == std::string::npos ? "127.0.0.1" : text.substr(0, colon);
-  if (host.size() > 2 && host.front() == '[' && host.back() == ']')
-    host = host.substr(1, host.size() - 2);
-  return Address{.host = std::move(host), .port = static_cast<std::uint16_t>(*port), .path = {}};
+options::Section operation_options(Operation& operation) {
+  return {.title = "Operation (all but the TLS options also work with -c)",
+          .options = {
+              {.name = "--metrics",
+               .value = "ADDRESS",
+               .help = "Serve /metrics (for Prometheus), /health and /alive over HTTP at this "
+                       "address.",
+               .set = store_address(operation.metrics)},
+              {.name = "--acl-file",
+               .value = "FILE",
+               .help = "The users of the proxy, in the format of an ACL file of Redis. The servers "
+                       "do not know these users.",
+               .set = options::store(operation.acl_file)},
+              {.name = "--max-clients",
+               .value = "N",
+               .help = "The largest number of clients that may be connected at once.",
+               .set = store_amount(operation.clients_max)},
+              {.name = "--max-reply",
+               .value = "BYTES",
+               .help = "The largest size of the reply to one request.",
+               .set = store_amount(operation.reply_max)},
+              {.name = "--limit",
+               .value = "SUBJECT=AMOUNT/s",
+               .help = "Limit the rate of requests (1000/s) or of bytes (5mb/s). SUBJECT is user, "
+                       "user:NAME, address, address:IP or key:PREFIX. The option may be repeated.",
+               .set = append_limit(operation.limits)},
+              {.name = "--slowlog-slower-than",
+               .value = "US",
+               .help = "Record requests that take longer than this many microseconds, for SLOWLOG "
+                       "to show. The slow log is off without this option.",
+               .set = store_threshold(operation.slower_than)},
+              {.name = "--tls-cert-file",
+               .value = "FILE",
+               .help = "The certificate of the proxy. The TLS options mean the same as the "
+                       "server's settings of the same names, and also apply to connections to "
+                       "servers.",
+               .set = options::store(operation.tls.certificate_file)},
+              {.name = "--tls-key-file",
+               .value = "FILE",
+               .help = "The private key of that certificate.",
+               .set = options::store(operation.tls.key_file)},
+              {.name = "--tls-ca-cert-file",
+               .value = "FILE",
+               .help = "The certificates of the authorities that the proxy trusts.",
+               .set = options::store(operation.tls.ca_certificate_file)},
+              {.name = "--tls-auth-clients",
+               .value = "yes|optional|no",
+               .help = "Whether clients must present a certificate.",
+               .set = store_peer_certificate(operation.tls.clients)},
+          }};
 }
 
 Result<Operation> take_operation(std::vector<std::string>& arguments) {
   Operation operation;
-  std::vector<std::string> others;
-  for (std::size_t i = 0; i < arguments.size(); ++i) {
-    const auto option = std::ranges::find(kOptions, arguments[i], &Option::name);
-    if (option == std::end(kOptions)) {
-      others.push_back(std::move(arguments[i]));
-      continue;
-    }
-    if (i + 1 == arguments.size()) return fail(arguments[i] + " needs a value");
-    TRY_DO(option->set(operation, arguments[++i]));
-  }
-  arguments = std::move(others);
+  TRY(arguments, options::extract(operation_options(operation), arguments));
   return operation;
+}
+
+Result<Address> parse_address(const Given& given) {
+  const std::string& text = given.value();
+  if (text.starts_with('/')) return Address{.host = {}, .path = text};
+  const std::size_t colon = text.rfind(':');
+  const auto port = parse_unsigned(colon == std::string::npos ? text : text.substr(colon + 1));
+  if (!port || *port > UINT16_MAX) return given.refuse("expected PORT, HOST:PORT or /path");
+  std::string host = colon == std::string::npos ? "127.0.0.1" : text.substr(0, colon);
+  if (host.size() > 2 && host.front() == '[' && host.back() == ']')
+    host = host.substr(1, host.size() - 2);
+  return Address{.host = std::move(host), .port = static_cast<std::uint16_t>(*port), .path = {}};
 }
 
 }  // namespace banyan::proxy

@@ -7,14 +7,18 @@
 #include <string>
 #include <vector>
 
+#include "options/table.h"
 #include "proxy_settings/operation.h"
 
 namespace banyan::proxy {
 
+// Returns the table of these options.
+options::Section operation_options(Operation& operation);
+
 // Takes these options, with their values, out of `arguments`.
 Result<Operation> take_operation(std::vector<std::string>& arguments);
 
-// PORT (of 127.0.0.1), HOST:PORT or /path/to/socket; `option` is for the error.
-Result<Address> parse_address(Bytes option, const std::string& text);
+// Parses the first value of an option: PORT (of 127.0.0.1), HOST:PORT or /path/to/socket.
+Result<Address> parse_address(const options::Given& given);
 
 }  // namespace banyan::proxy

@@ -4,32 +4,9 @@
 
 #include "base/number.h"
 #include "client/url.h"
+#include "options/parse.h"
 
 namespace banyan::relay {
-
-const char* const kUsage =
-    "Usage: banyan-relay SOURCE FILE [options]   every change as a line of JSON; - is the output\n"
-    "       banyan-relay SOURCE URL [options]    every change to another Redis, or to Kafka\n"
-    "       banyan-relay FILE.conf [options]     in each line an option, without its dashes\n"
-    "       banyan-relay -v | --version\n"
-    "       banyan-relay -h | --help\n"
-    "\n"
-    "SOURCE and URL name a server, or a group with its Sentinels:\n"
-    "  redis://[user:password@]host[:port]\n"
-    "  redis+sentinel://s1[:port],s2/group\n"
-    "  kafka://broker1[:port],broker2/topic   for URL alone\n"
-    "\n"
-    "  --source SOURCE, --target FILE|URL   the two, for a FILE.conf\n"
-    "  --values          what changed keys hold, instead of the commands; not for another Redis\n"
-    "  --key PATTERN     only keys like this (user:*); it may be repeated\n"
-    "  --database N      only this one; it may be repeated\n"
-    "  --position FILE   where it notes how far it is (FILE.position; a Redis notes it itself)\n"
-    "  --name NAME       of this relay, if several have one target (1)\n"
-    "  --flush           empty the target before all data come\n"
-    "  --kafka NAME=VALUE   a property of librdkafka; it may be repeated\n"
-    "  --tls-ca-cert-file, --tls-cert-file, --tls-key-file FILE   for rediss://\n"
-    "\n"
-    "Example: banyan-relay redis://10.0.0.1 /var/spool/changes.json --key 'user:*'\n";
 
 namespace {
 
@@ -38,31 +15,6 @@ Result<client::Deployment> parse_server(const std::string& url) {
   if (servers.is_cluster)
     return fail(url + ": a relay follows one primary; start one for each of the cluster's");
   return servers;
-}
-
-Result<> take_option(const std::string& option, const std::string& value, CommandLine& out) {
-  if (option == "--key") {
-    out.filter.keys.push_back(value);
-  } else if (option == "--database") {
-    const auto number = parse_unsigned(value);
-    if (!number || *number > INT32_MAX) return fail("--database " + value + ": expected a number");
-    out.filter.databases.insert(static_cast<std::int64_t>(*number));
-  } else if (option == "--position") {
-    out.position_file = value;
-  } else if (option == "--name") {
-    out.name = value;
-  } else if (option == "--kafka") {
-    out.kafka.properties.push_back(value);
-  } else if (option == "--tls-ca-cert-file") {
-    out.tls.ca_certificate_file = value;
-  } else if (option == "--tls-cert-file") {
-    out.tls.certificate_file = value;
-  } else if (option == "--tls-key-file") {
-    out.tls.key_file = value;
-  } else {
-    return fail(fmt::format("unknown argument '{}'", option));
-  }
-  return {};
 }
 
 constexpr Bytes kKafka = "kafka://";
@@ -84,36 +36,144 @@ Result<> take_end(const std::string& end, CommandLine& out) {
   return {};
 }
 
+// What the options set. The source and the target are interpreted when all options are known.
+struct Variables {
+  CommandLine told;
+  std::string source, target;
+};
+
+Result<> take_operand(Variables& into, const std::string& word) {
+  if (!into.target.empty()) return fail(fmt::format("unknown argument '{}'", word));
+  (into.source.empty() ? into.source : into.target) = word;
+  return {};
+}
+
+Result<> add_database(changes::Filter& filter, const options::Given& given) {
+  const auto number = parse_unsigned(given.value());
+  if (!number || *number > INT32_MAX) return given.refuse("expected a number");
+  filter.databases.insert(static_cast<std::int64_t>(*number));
+  return {};
+}
+
+options::Section end_options(Variables& into) {
+  return {
+      .title = "Source and target",
+      .options = {
+          {.value = "SOURCE TARGET",
+           .help = "The server whose changes are passed on, and the place where they go. Both "
+                   "are described above.",
+           .set =
+               [&into](const options::Given& given) { return take_operand(into, given.value()); },
+           .allows_dash = true},
+          {.name = "--source",
+           .value = "SOURCE",
+           .help = "The source, as an option for use in a settings file.",
+           .set = options::store(into.source)},
+          {.name = "--target",
+           .value = "TARGET",
+           .help = "The target, as an option for use in a settings file.",
+           .set = options::store(into.target)},
+      }};
+}
+
+options::Section output_options(CommandLine& told) {
+  return {
+      .title = "What is passed on",
+      .options = {
+          {.name = "--values",
+           .help = "Write the contents of changed keys instead of the commands that changed "
+                   "them. This is not possible if the target is another Redis.",
+           .set = options::assign(told.gives_values, true)},
+          {.name = "--key",
+           .value = "PATTERN",
+           .help = "Pass on only the keys that match this pattern, such as user:*. The option "
+                   "may be repeated.",
+           .set = options::append(told.filter.keys)},
+          {.name = "--database",
+           .value = "N",
+           .help = "Pass on only the changes of this database. The option may be repeated.",
+           .set =
+               [&told](const options::Given& given) { return add_database(told.filter, given); }},
+          {.name = "--position",
+           .value = "FILE",
+           .help = "The file in which the relay records how far it has come. If the target is "
+                   "a file, the default is TARGET.position. If the target is a Redis, the "
+                   "position is recorded there.",
+           .set = options::store(told.position_file)},
+          {.name = "--name",
+           .value = "NAME",
+           .help = "The name of this relay, which tells it from other relays with the same "
+                   "target. The default is 1.",
+           .set = options::store(told.name)},
+          {.name = "--flush",
+           .help = "Empty the target before a full copy of the data arrives.",
+           .set = options::assign(told.empties_target, true)},
+          {.name = "--kafka",
+           .value = "NAME=VALUE",
+           .help = "Set a property of librdkafka. The option may be repeated.",
+           .set = options::append(told.kafka.properties)},
+      }};
+}
+
+options::Section tls_options(TlsOptions& tls) {
+  return {.title = "TLS, for URLs that begin with rediss://",
+          .options = {
+              {.name = "--tls-ca-cert-file",
+               .value = "FILE",
+               .help = "The certificates of the authorities that the relay trusts.",
+               .set = options::store(tls.ca_certificate_file)},
+              {.name = "--tls-cert-file",
+               .value = "FILE",
+               .help = "The certificate that the relay presents to servers.",
+               .set = options::store(tls.certificate_file)},
+              {.name = "--tls-key-file",
+               .value = "FILE",
+               .help = "The private key of that certificate.",
+               .set = options::store(tls.key_file)},
+          }};
+}
+
+options::Program declare_relay(Variables& into) {
+  return {
+      .name = "banyan-relay",
+      .summary = "pass every change of a Redis on",
+      .version = options::version_of("relay"),
+      .forms = {"banyan-relay SOURCE TARGET [OPTION...]", "banyan-relay FILE.conf [OPTION...]"},
+      .description =
+          "The relay follows a primary of Banyan or Redis and passes every change on. It "
+          "continues where it stopped after a restart, a broken connection or a failover. "
+          "/usr/share/doc/banyan/relay.md describes its guarantees.\n"
+          "SOURCE is the URL of a server, or of a group and its Sentinels:\n"
+          "  redis://[user:password@]host[:port]\n"
+          "  redis+sentinel://s1[:port],s2/group\n"
+          "TARGET is a file or a pipe, which gets each change as a line of JSON; - stands for "
+          "standard output. It may also be another Redis, with a URL like that of the source, or "
+          "a topic of Kafka:\n"
+          "  kafka://broker1[:port],broker2/topic\n"
+          "FILE.conf is a settings file such as /etc/banyan/relay.conf. Each of its lines is an "
+          "option without the leading dashes.",
+      .table = {end_options(into), output_options(into.told), tls_options(into.told.tls),
+                options::general_options(into.told.request)},
+      .examples = {"banyan-relay redis://10.0.0.1 /var/spool/changes.json --key 'user:*'",
+                   "banyan-relay redis+sentinel://10.0.0.1,10.0.0.2/mymaster "
+                   "redis://backup.example --flush"}};
+}
+
 }  // namespace
 
+options::Program describe_program() { return options::describe(declare_relay); }
+
 Result<CommandLine> parse_command_line(const std::vector<std::string>& arguments) {
-  CommandLine out;
-  std::string source, target;
-  for (std::size_t i = 0; i < arguments.size(); ++i) {
-    const std::string& word = arguments[i];
-    if (word == "-h" || word == "--help") return CommandLine{.mode = CommandLine::Mode::help};
-    if (word == "-v" || word == "--version") return CommandLine{.mode = CommandLine::Mode::version};
-    if (word == "--flush") {
-      out.empties_target = true;
-    } else if (word == "--values") {
-      out.gives_values = true;
-    } else if (!word.starts_with("--")) {
-      if (!target.empty()) return fail(fmt::format("unknown argument '{}'", word));
-      (source.empty() ? source : target) = word;
-    } else if (i + 1 == arguments.size()) {
-      return fail(word + " needs a value");
-    } else if (word == "--source" || word == "--target") {
-      (word == "--source" ? source : target) = arguments[++i];
-    } else {
-      TRY_DO(take_option(word, arguments[++i], out));
-    }
-  }
-  if (source.empty() || target.empty())
+  Variables given;
+  TRY_DO(options::parse(declare_relay(given).table, arguments));
+  CommandLine& told = given.told;
+  if (told.request != options::Request::run) return told;
+  if (given.source.empty() || given.target.empty())
     return fail("expected a source, and a target for its changes");
-  TRY(out.source, parse_server(source));
-  TRY_DO(take_end(target, out));
-  if (out.gives_values && out.target) return fail("--values is for files, pipes and Kafka");
-  return out;
+  TRY(told.source, parse_server(given.source));
+  TRY_DO(take_end(given.target, told));
+  if (told.gives_values && told.target) return fail("--values is for files, pipes and Kafka");
+  return told;
 }
 
 }  // namespace banyan::relay

@@ -11,13 +11,13 @@
 #include "base/tls_options.h"
 #include "changes/filter.h"
 #include "client/router.h"
+#include "options/table.h"
 #include "programs/relay/kafka_writer.h"
 
 namespace banyan::relay {
 
 struct CommandLine {
-  enum class Mode : std::uint8_t { serve, help, version };
-  Mode mode = Mode::serve;
+  options::Request request = options::Request::run;
   client::Deployment source = {};
   std::string file = {};                          // "-" is standard output
   std::optional<client::Deployment> target = {};  // a Redis in its place
@@ -29,7 +29,8 @@ struct CommandLine {
   TlsOptions tls = {};
 };
 
-extern const char* const kUsage;
+// Returns the declaration from which the help text and the man page are made.
+options::Program describe_program();
 
 // Without the program's name.
 Result<CommandLine> parse_command_line(const std::vector<std::string>& arguments);

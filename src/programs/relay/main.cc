@@ -3,13 +3,14 @@
 
 #include <cstdio>
 
-#include "base/options_file.h"
-#include "base/version.h"
 #include "changes/file_writer.h"
 #include "changes/json_output.h"
 #include "changes/redis_output.h"
 #include "changes/value_output.h"
 #include "net/kernel_env.h"
+#include "options/options_file.h"
+#include "options/passwords.h"
+#include "options/render.h"
 #include "os/daemon.h"
 #include "os/kernel_files.h"
 #include "programs/relay/command_line.h"
@@ -46,20 +47,17 @@ std::unique_ptr<banyan::changes::Output> make_output(const CommandLine& told, ba
 int main(int argc, char** argv) {
   using namespace banyan;
   os::KernelFiles files;
-  const auto words = with_options_file(files, {argv + 1, argv + argc});
+  const std::vector<std::string> arguments(argv + 1, argv + argc);
+  const auto words = options::with_options_file(files, arguments);
   const Result<CommandLine> told =
       words ? relay::parse_command_line(*words) : std::unexpected(words.error());
   if (!told) {
-    say(told.error().describe());
-    say("--help describes the arguments");
+    fmt::print(stderr, "{}",
+               options::refusal("banyan-relay", told.error(), words.value_or(arguments)));
     return 2;
   }
-  if (told->mode == CommandLine::Mode::help) {
-    fmt::print("{}", relay::kUsage);
-    return 0;
-  }
-  if (told->mode == CommandLine::Mode::version) {
-    fmt::print("Banyan relay v={}\n", kBanyanVersion);
+  if (told->request != options::Request::run) {
+    fmt::print("{}", options::answer(relay::describe_program(), told->request));
     return 0;
   }
   net::KernelEnv env;

@@ -5,9 +5,10 @@
 #include <string>
 #include <vector>
 
-#include "base/version.h"
 #include "config/command_line.h"
+#include "config/server_options.h"
 #include "net/kernel_env.h"
+#include "options/render.h"
 #include "os/daemon.h"
 #include "os/kernel_files.h"
 #include "programs/server/service.h"
@@ -28,15 +29,6 @@ banyan::Result<std::string> read_stdin() {
   return text;
 }
 
-constexpr const char* kUsage =
-    "Usage: banyan-server [/path/to/redis.conf] [--<setting> <value> ...] [-]\n"
-    "       banyan-server /path/to/sentinel.conf --sentinel\n"
-    "       banyan-server -v | --version\n"
-    "       banyan-server -h | --help\n"
-    "\n"
-    "The settings are those of redis.conf; - stands for settings on standard input.\n"
-    "Example: banyan-server /etc/redis.conf --port 6380 --loglevel verbose\n";
-
 // Handles invocations that only print something: prints it, and returns the exit status; nullopt:
 // start the server.
 std::optional<int> answer_only(banyan::config::CommandLine::Mode mode) {
@@ -45,11 +37,10 @@ std::optional<int> answer_only(banyan::config::CommandLine::Mode mode) {
     case Mode::serve:
       return std::nullopt;
     case Mode::version:
-      fmt::print("Banyan server v={} redis={} bits={}\n", banyan::kBanyanVersion,
-                 banyan::kRedisVersion, sizeof(void*) * 8);
+      fmt::print("{}\n", banyan::config::describe_program().version);
       return 0;
     case Mode::help:
-      fmt::print("{}", kUsage);
+      fmt::print("{}", banyan::options::render_help(banyan::config::describe_program()));
       return 0;
     case Mode::check_system:
       fmt::print(stderr, "--check-system: this server knows no such checks.\n");

@@ -8,6 +8,9 @@
 
 #include "base/number.h"
 #include "config/include_paths.h"
+#include "options/parse.h"
+#include "options/passwords.h"
+#include "options/render.h"
 #include "programs/banyan/doctor/advice.h"
 #include "programs/banyan/doctor/target.h"
 
@@ -15,13 +18,6 @@ namespace banyan::doctor {
 
 namespace {
 
-constexpr const char* kUsage =
-    "Usage: banyan doctor [HOST:PORT | HOST PORT | FILE.conf] ...\n"
-    "\n"
-    "Looks at this machine and at running servers and Sentinels, and says what is wrong and which\n"
-    "line mends it. Without arguments it looks at those of /etc/banyan. $REDISCLI_AUTH is the\n"
-    "password of servers that are named by their address.\n"
-    "The exit status is 0 if nothing is wrong, and 1 otherwise.\n";
 constexpr const char* kFilesOfPackage = "/etc/banyan/*.conf";
 constexpr std::size_t kFilesMax = 1000;
 constexpr Bytes kNoServers[] = {"proxy", "relay", "dashboard"};  // programs with options there
@@ -192,15 +188,51 @@ void join_addresses(std::vector<std::string>& words) {
   }
 }
 
+struct Arguments {
+  std::vector<std::string> servers;
+  bool wants_help = false;
+};
+
+options::Program declare_doctor(Arguments& into) {
+  return {
+      .name = "banyan doctor",
+      .summary = "say what is wrong with this machine and its servers, and what mends it",
+      .forms = {"banyan doctor [SERVER...]"},
+      .description =
+          "This command examines this machine and running servers and Sentinels. It reports each "
+          "problem together with the line that corrects it.\n"
+          "The exit status is 0 if nothing is wrong, 1 if something is wrong, and 2 if the "
+          "arguments are invalid.",
+      .table = {{.title = "Arguments",
+                 .options = {
+                     {.more = "SERVER",
+                      .help = "A server or Sentinel, written as HOST:PORT, HOST PORT or FILE.conf. "
+                              "The default is all servers that have a file in /etc/banyan. The "
+                              "environment variable REDISCLI_AUTH supplies the password of servers "
+                              "that are named by their address.",
+                      .set = options::append(into.servers),
+                      .takes_rest = true},
+                     options::help_option(options::assign(into.wants_help, true)),
+                 }}}};
+}
+
 }  // namespace
 
+options::Program describe_program() { return options::describe(declare_doctor); }
+
 int run_doctor(Env& env, std::span<const std::string> words) {
-  std::vector<std::string> wanted(words.begin(), words.end());
-  if (!wanted.empty() && wanted.front().starts_with("-")) {
-    const bool is_asked = wanted.front() == "-h" || wanted.front() == "--help";
-    fmt::print(is_asked ? stdout : stderr, "{}", kUsage);
-    return is_asked ? kNothingWrong : kMisused;
+  Arguments arguments;
+  const options::Program program = declare_doctor(arguments);
+  if (const Result<> read = options::parse(program.table, words); !read) {
+    fmt::print(stderr, "{}\n\n{}", options::without_passwords(read.error().text(), words),
+               options::render_help(program));
+    return kMisused;
   }
+  if (arguments.wants_help) {
+    fmt::print("{}", options::render_help(program));
+    return kNothingWrong;
+  }
+  std::vector<std::string>& wanted = arguments.servers;
   join_addresses(wanted);
   if (wanted.empty()) {
     wanted = config::expand_pattern(env.files(), kFilesOfPackage, kFilesMax);
@@ -215,7 +247,7 @@ int run_doctor(Env& env, std::span<const std::string> words) {
   for (const std::string& word : wanted) {
     const Result<Target> target = target_of(env.files(), word);
     if (!target) {
-      fmt::print(stderr, "{}\n", target.error().text());
+      fmt::print(stderr, "{}\n", options::without_passwords(target.error().text(), words));
       is_misused = true;
       continue;
     }

@@ -1,41 +1,63 @@
 #include "programs/banyan/takeover/options.h"
 
-namespace banyan::takeover {
+#include <fmt/core.h>
 
-const char* const kUsage =
-    "Usage: banyan takeover [--back] REDIS.conf [--to FILE.conf] [--data FOLDER] [--yes]\n"
-    "\n"
-    "Puts Banyan in the place of the Redis that runs here with REDIS.conf: with its settings, its\n"
-    "data and its port. Redis goes on as a replica, and --back puts it in its place again.\n"
-    "Without --yes it only says what it would do.\n"
-    "\n"
-    "  --to FILE.conf   the configuration to write (/etc/banyan/banyan.conf)\n"
-    "  --data FOLDER    where Banyan keeps its data (/var/lib/banyan)\n";
+#include "options/parse.h"
+
+namespace banyan::takeover {
+namespace {
+
+options::Program declare_takeover(Options& into) {
+  const auto set_redis_file = [&into](const options::Given& given) -> Result<> {
+    if (!into.redis_file.empty()) return fail(fmt::format("unknown argument '{}'", given.value()));
+    into.redis_file = given.value();
+    return {};
+  };
+  options::Option help = options::help_option(options::assign(into.wants_help, true));
+  help.takes_rest = false;  // wrong arguments after it are refused all the same
+  return {
+      .name = "banyan takeover",
+      .summary = "put Banyan in the place of a running Redis, with its data",
+      .forms = {"banyan takeover [--back] REDIS.conf [--to FILE.conf] [--data FOLDER] [--yes]"},
+      .description =
+          "This command puts Banyan in the place of a Redis that runs on this machine, with the "
+          "same settings, data and port. Redis continues as a replica, so that it can take its "
+          "place again without losing a write. If any step fails, Redis serves as before.",
+      .table = {{.title = "Options",
+                 .options = {
+                     {.value = "REDIS.conf",
+                      .help = "The configuration file with which Redis runs.",
+                      .set = set_redis_file},
+                     {.name = "--yes",
+                      .help = "Carry the plan out. Without this option, the plan is printed and "
+                              "nothing is changed.",
+                      .set = options::assign(into.is_certain, true)},
+                     {.name = "--back",
+                      .help = "Put Redis in its place again.",
+                      .set = options::assign(into.goes_back, true)},
+                     {.name = "--to",
+                      .value = "FILE.conf",
+                      .help = "The configuration file to write for Banyan. The default is "
+                              "/etc/banyan/banyan.conf.",
+                      .set = options::store(into.file)},
+                     {.name = "--data",
+                      .value = "FOLDER",
+                      .help = "Where Banyan keeps its data. The default is /var/lib/banyan.",
+                      .set = options::store(into.directory)},
+                     help,
+                 }}}};
+}
+
+}  // namespace
+
+options::Program describe_program() { return options::describe(declare_takeover); }
 
 Result<Options> parse_options(std::span<const std::string> words) {
-  Options options;
-  for (std::size_t i = 0; i < words.size(); ++i) {
-    const std::string& word = words[i];
-    const bool has_value = i + 1 < words.size();
-    if (word == "--yes") {
-      options.is_certain = true;
-    } else if (word == "--back") {
-      options.goes_back = true;
-    } else if (word == "-h" || word == "--help") {
-      options.wants_help = true;
-    } else if (word == "--to" && has_value) {
-      options.file = words[++i];
-    } else if (word == "--data" && has_value) {
-      options.directory = words[++i];
-    } else if (word.starts_with('-') || !options.redis_file.empty()) {
-      return fail("'" + word + "' is not understood here.\n\n" + kUsage);
-    } else {
-      options.redis_file = word;
-    }
-  }
-  if (options.redis_file.empty() && !options.wants_help)
-    return fail("Which Redis? Name its configuration file.\n\n" + std::string(kUsage));
-  return options;
+  Options told;
+  TRY_DO(options::parse(declare_takeover(told).table, words));
+  if (told.redis_file.empty() && !told.wants_help)
+    return fail("Which Redis? Name its configuration file.");
+  return told;
 }
 
 }  // namespace banyan::takeover

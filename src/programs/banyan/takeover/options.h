@@ -7,6 +7,7 @@
 #include <string>
 
 #include "base/result.h"
+#include "options/table.h"
 
 namespace banyan::takeover {
 
@@ -19,7 +20,8 @@ struct Options {
   bool wants_help = false;
 };
 
-extern const char* const kUsage;
+// Returns the declaration from which the help text and the man page are made.
+options::Program describe_program();
 
 Result<Options> parse_options(std::span<const std::string> words);
 

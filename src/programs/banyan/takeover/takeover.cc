@@ -5,6 +5,8 @@
 #include <optional>
 
 #include "base/text_file.h"
+#include "options/passwords.h"
+#include "options/render.h"
 #include "programs/banyan/doctor/target.h"
 #include "programs/banyan/takeover/configuration.h"
 #include "programs/banyan/takeover/exchange.h"
@@ -240,13 +242,18 @@ Result<> Takeover::go_back() {
 }  // namespace
 
 int run_takeover(Env& env, std::span<const std::string> words) {
-  Result<Options> options = parse_options(words);
-  if (!options || options->wants_help) {
-    fmt::print(options ? stdout : stderr, "{}\n", options ? kUsage : options.error().text());
-    return options ? 0 : 2;
+  Result<Options> told = parse_options(words);
+  if (!told) {
+    fmt::print(stderr, "{}\n\n{}", options::without_passwords(told.error().text(), words),
+               options::render_help(describe_program()));
+    return 2;
   }
-  const bool goes_back = options->goes_back;
-  Takeover takeover(env, env.start_worker("connections"), *std::move(options));
+  if (told->wants_help) {
+    fmt::print("{}", options::render_help(describe_program()));
+    return 0;
+  }
+  const bool goes_back = told->goes_back;
+  Takeover takeover(env, env.start_worker("connections"), *std::move(told));
   const Result<> done = goes_back ? takeover.go_back() : takeover.go();
   if (done) return 0;
   fmt::print(stderr, "{}\n", done.error().text());

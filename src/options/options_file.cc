@@ -1,11 +1,11 @@
-#include "base/options_file.h"
+#include "options/options_file.h"
 
 #include <fmt/core.h>
 
 #include "base/quoted_words.h"
 #include "base/text_file.h"
 
-namespace banyan {
+namespace banyan::options {
 
 Result<std::vector<std::string>> with_options_file(Files& files,
                                                    std::vector<std::string> arguments) {
@@ -31,4 +31,4 @@ Result<std::vector<std::string>> with_options_file(Files& files,
   return all;
 }
 
-}  // namespace banyan
+}  // namespace banyan::options

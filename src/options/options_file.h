@@ -14,11 +14,11 @@
 
 #include "base/env.h"
 
-namespace banyan {
+namespace banyan::options {
 
 // Arguments whose first word is a file, neither an option nor a URL: with what the file says in its
 // place. Others: as they are.
 Result<std::vector<std::string>> with_options_file(Files& files,
                                                    std::vector<std::string> arguments);
 
-}  // namespace banyan
+}  // namespace banyan::options
