@@ -140,12 +140,12 @@ TEST_F(CommandLineTest, errors_do_not_show_passwords) {
   EXPECT_EQ(error({"--requirepass", "my", "secret"}),
             at_command_line("requirepass ***", "wrong number of arguments"));
   for (const std::vector<std::string>& arguments :
-       std::vector<std::vector<std::string>>{{"--requirepass=secret"},
-                                             {"--requirepas", "secret"},
+       std::vector<std::vector<std::string>>{{"--requirepass=secret", "x"},
+                                             {"--require-pass", "secret"},
                                              {"--masterauth 'secret"},
                                              {"--port", "--masterauth", "secret"},
-                                             {"--user", "me", ">secret", "#"},
-                                             {"--sentinel", "auth-pass", "m", "secret"}}) {
+                                             {"--user me '>secret"},
+                                             {"--sentinel auth-pass m 'secret"}}) {
     EXPECT_NE(error(arguments).find("***'\n"), std::string::npos) << error(arguments);
     EXPECT_EQ(error(arguments).find("secret"), std::string::npos) << error(arguments);
   }

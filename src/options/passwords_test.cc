@@ -12,6 +12,11 @@ TEST(Passwords, the_login_of_a_url_is_hidden) {
   EXPECT_EQ(shown_as("me:pet@host"), "***@host");
 }
 
+TEST(Passwords, a_url_may_be_quoted_without_its_port) {
+  const std::string word = "redis://me:pet@host:1";
+  EXPECT_EQ(without_passwords("[redis://me:pet@host]:1", {&word, 1}), "[redis://***@host]:1");
+}
+
 TEST(Passwords, values_after_an_equals_sign_are_hidden) {
   EXPECT_EQ(shown_as("--pasword=pet"), "--pasword=***");
   EXPECT_EQ(shown_as("--source=redis://me:pet@host"), "--source=***");

@@ -101,6 +101,7 @@ int main(int argc, char** argv) {
   }
   const Result<int> code = dashboard::serve(*told);
   if (code) return *code;
-  fmt::print(stderr, "banyan-dashboard: {}\n", code.error().describe());
+  fmt::print(stderr, "banyan-dashboard: {}\n",
+             options::without_passwords(code.error().describe(), *words));
   return 1;
 }

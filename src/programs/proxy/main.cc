@@ -60,7 +60,8 @@ int main(int argc, char** argv) {
   if (started) started = proxy.start();
   if (started && operation->metrics) started = pages.start(*operation->metrics);
   if (!started) {
-    fmt::print(stderr, "banyan-proxy: {}\n", started.error().describe());
+    fmt::print(stderr, "banyan-proxy: {}\n",
+               options::without_passwords(started.error().describe(), *words));
     return 1;
   }
   succession.begin();

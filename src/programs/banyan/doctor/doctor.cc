@@ -24,7 +24,8 @@ constexpr Bytes kNoServers[] = {"proxy", "relay", "dashboard"};  // programs wit
 
 class Visit {
  public:
-  Visit(Env& env, Loop& loop) : env_(env), loop_(loop), machine_(look_at_machine(env.files())) {}
+  Visit(Env& env, Loop& loop, options::Words words)
+      : env_(env), loop_(loop), words_(words), machine_(look_at_machine(env.files())) {}
 
   void look_at(const Target& target);
   void look_at_machine_alone() {
@@ -33,13 +34,15 @@ class Visit {
   bool has_found() const { return !told_.empty(); }
 
  private:
+  // A URL with a password may have been given in the place of an address.
+  void print(Bytes text) const { fmt::print("{}", options::without_passwords(text, words_)); }
   template <class Advise>
   void tell(Advise advise) {
     Advices found;
     advise(found);
     for (const Advice& each : found)
       if (told_.insert(each.problem).second)
-        fmt::print("  {}\n      {}\n", each.problem, each.remedy);
+        print(fmt::format("  {}\n      {}\n", each.problem, each.remedy));
   }
   void tell_of_silence(const Target& target, const Error& why);
   void look_at_server(const Target& target, RemoteServer& server, Node node);
@@ -48,6 +51,7 @@ class Visit {
 
   Env& env_;
   Loop& loop_;
+  const options::Words words_;  // of the command line
   const Machine machine_;
   std::set<std::string> told_;  // several servers may suffer from the same
 };
@@ -97,7 +101,7 @@ void Visit::look_at(const Target& target) {
   const Result<Fields> info =
       prepared ? server.info() : Result<Fields>(std::unexpected(prepared.error()));
   if (!info && waits_for_use) return;
-  fmt::print("{}{}\n", server.name(), info ? ": " + summary(*info) : "");
+  print(fmt::format("{}{}\n", server.name(), info ? ": " + summary(*info) : ""));
   if (!info) return tell_of_silence(target, info.error());
   Node node{.address = target.access.address,
             .file = target.loaded.config_file,
@@ -242,7 +246,7 @@ int run_doctor(Env& env, std::span<const std::string> words) {
     });
   }
   if (wanted.empty()) wanted = {"127.0.0.1:6379"};
-  Visit visit(env, env.start_worker("connections"));
+  Visit visit(env, env.start_worker("connections"), words);
   bool is_misused = false;  // the others may have troubles all the same
   for (const std::string& word : wanted) {
     const Result<Target> target = target_of(env.files(), word);
