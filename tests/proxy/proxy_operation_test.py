@@ -8,7 +8,7 @@ from pathlib import Path
 from lib.nodes import ROOT, Nodes
 from lib.ports import free_ports
 from lib.prometheus import fetch, metrics
-from lib.proxy import Proxy, start_proxy, url_of
+from lib.proxy import Proxy, proxy_path, start_proxy, url_of
 from lib.resp import Client, ReplyError
 from lib.tls import Certificates
 from lib.twemproxy import start_ours
@@ -303,3 +303,13 @@ def test_the_check_of_a_virtual_address_asks_the_workers_alone(nodes: Nodes):
     wait_until(lambda: passes("--metrics", "127.0.0.1", port), "the page counts")
     proxy.pause()
     wait_until(lambda: not passes("--metrics", "127.0.0.1", port), "a frozen proxy fails")
+
+
+def test_a_port_that_is_taken_ends_a_proxy_with_many_workers_with_an_error(nodes: Nodes):
+    server, file = nodes.banyan(), nodes.folder / "pools.yml"
+    file.write_text(f"workers: 8\na:\n  listen: {server.address}\n  redis: true\n"
+                    f"  servers:\n   - {server.address}:1\n")
+    for words in (["--listen", server.address, url_of(server), "--workers", "8"], ["-c", file]):
+        for _ in range(30):  # whether the workers have begun by then is a matter of chance
+            done = subprocess.run([proxy_path(), *words], capture_output=True, text=True)
+            assert done.returncode == 1 and "in use" in done.stdout + done.stderr, done

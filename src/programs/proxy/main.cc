@@ -62,7 +62,8 @@ int main(int argc, char** argv) {
   if (!started) {
     fmt::print(stderr, "banyan-proxy: {}\n",
                options::without_passwords(started.error().describe(), *words));
-    return 1;
+    env.stop(1);
+    return env.run();  // ends the workers' threads before the proxy is destroyed
   }
   succession.begin();
   return env.run();

@@ -53,7 +53,8 @@ class Service {
       log(kError, fmt::format("cannot start: {}", started.error().describe()));
       if (!options_.log_file.empty() && !options_.is_daemon)
         fmt::print(stderr, "banyan-proxy: {}\n", started.error().describe());
-      return 1;
+      env_.stop(1);
+      return env_.run();  // ends the workers' threads before the proxy is destroyed
     }
     const int code = env_.run();
     if (options_.is_daemon && !succession_.has_successor())
