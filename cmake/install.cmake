@@ -45,9 +45,9 @@ function(banyan_page file folder source)
 endfunction()
 
 # The man pages of the programs and the completion are made from their tables of options (src/options/table.h).
-add_executable(banyan-render-manual tools/render_manual/main.cc tools/render_manual/completion.cc)
-target_link_libraries(banyan-render-manual
-  banyan_front banyan_config banyan_check banyan_proxy_program banyan_dashboard_program banyan_relay)
+file(GLOB renderer CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/tools/render_manual/*.cc)
+banyan_program(banyan-render-manual front ${renderer})
+target_link_libraries(banyan-render-manual banyan_config banyan_check banyan_proxy_program banyan_dashboard_program banyan_relay)
 
 set(manual ${PROJECT_SOURCE_DIR}/packaging/man)
 foreach(program ${programs})

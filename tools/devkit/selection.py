@@ -157,8 +157,9 @@ def affected(candidates: list[Part], change: Change) -> Selection:
     """For --changed: what the change can affect, of the builds `checked` and `asan`."""
     impact = Impact(change)
     reached = {name for name in graph.load().programs()
-               if name.startswith("banyan") and name not in ("banyan-sim", "banyan-render-docs")
-               and impact.reaches(name)}
+               if name.startswith("banyan") and name != "banyan-sim" and impact.reaches(name)}
+    if "banyan-server" in reached:
+        reached.discard("banyan-render-docs")  # it links the server, for its tables
     tests = {test.title for test in parts.all_process_tests()
              if affects_test(impact, test, reached)}
     slow = (*ONLY_IN_ALL, "tsan:", "transcripts-tsan", "fuzz:", "build:")
