@@ -80,7 +80,7 @@ void Channels::on_complete() {
     return true;
   });
   for (const Waiting& waiting : confirmed) {
-    if (waiting.pending->session != nullptr) set_hearing(*waiting.client, waiting.added, true);
+    if (waiting.pending->is_awaited()) set_hearing(*waiting.client, waiting.added, true);
     waiting.pending->on_reply(waiting.reply);
   }
 }
@@ -92,7 +92,7 @@ void Channels::on_refused(const Channel& channel, const std::string& error) {
   clients_.erase(found);
   for (ChannelClient* client : std::views::keys(clients)) {
     const auto waiting = std::ranges::find_if(waiting_, [client](const Waiting& each) {
-      return each.client == client && each.pending->session != nullptr;
+      return each.client == client && each.pending->is_awaited();
     });
     if (waiting == waiting_.end()) {  // it had the channel, and lost the right to it
       client->end_later();
@@ -118,7 +118,7 @@ void Channels::tidy_up() {
   for (const auto& [place, subscriber] : subscribers_)
     if (!subscriber->error().empty()) reason = ": " + subscriber->error();
   for (const Waiting& waiting : late) {
-    if (waiting.pending->session != nullptr) waiting.client->end_later();
+    if (waiting.pending->is_awaited()) waiting.client->end_later();
     waiting.pending->on_failure({Error(Errc::err, "no subscription in time" + reason), false});
   }
 }

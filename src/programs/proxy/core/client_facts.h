@@ -3,6 +3,7 @@
 // Threads   None; a value.
 #pragma once
 
+#include <algorithm>
 #include <string>
 
 #include "base/bytes.h"
@@ -17,6 +18,8 @@ struct ClientFacts {
   std::string timed_address = {};  // set where requests are timed
 };
 
-bool is_client_name(Bytes name);
+inline bool is_client_name(Bytes name) {
+  return std::ranges::all_of(name, [](char c) { return c >= '!' && c <= '~'; });
+}
 
 }  // namespace banyan::proxy

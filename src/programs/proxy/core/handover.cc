@@ -3,6 +3,8 @@
 
 #include "base/number.h"
 #include "programs/proxy/core/proxy.h"
+#include "programs/proxy/core/session.h"
+#include "programs/proxy/core/session_handover.h"
 
 namespace banyan::proxy {
 namespace {
@@ -19,10 +21,10 @@ void Proxy::hand_over(OnLeaving on_leaving, Task on_end) {
     Task on_end;
     std::size_t left;  // workers with clients
   };
-  const auto ending = std::make_shared<Ending>(
-      Ending{std::move(on_leaving), std::move(on_end), common_.workers.size()});
+  const auto ending =
+      std::make_shared<Ending>(Ending{std::move(on_leaving), std::move(on_end), workers_.size()});
   Loop& main = common_.env.main_loop();
-  for (const auto& worker : common_.workers)
+  for (const auto& worker : workers_)
     worker->loop().post([&worker = *worker, &main, ending] {
       worker.hand_over({.client =
                             [&main, ending](std::string state, std::unique_ptr<Stream> stream) {
@@ -50,7 +52,7 @@ void Proxy::resume(Bytes state, std::unique_ptr<Stream> stream) {
   const auto pool = std::ranges::find(settings_->pools, words[0], &Pool::name);
   if (pool == settings_->pools.end()) return;
   const auto id = static_cast<std::uint64_t>(parse_int(words[1]).value_or(0));
-  Worker& worker = *common_.workers[id % common_.workers.size()];
+  Worker& worker = *workers_[id % workers_.size()];
   common_.meters->count_client();
   worker.loop().post([&worker, id,
                       number = static_cast<std::size_t>(pool - settings_->pools.begin()),
@@ -63,28 +65,31 @@ void Proxy::resume(Bytes state, std::unique_ptr<Stream> stream) {
 void Worker::hand_over(const Leaving& leaving) {
   if (sessions_.empty()) return leaving.end();
   if (keeps_clients_) {
-    loop_.call_after(kNextLookAtKept, [this, leaving] { hand_over(leaving); });
+    loop().call_after(kNextLookAtKept, [this, leaving] { hand_over(leaving); });
     return;
   }
   for (const auto& pool : pools_) pool->hold_up(true);
   int idle = kIdlePerLook;
   for (const auto& session : sessions_)
-    if (session->may_leave() && (session->has_to_wait() || idle-- > 0)) {
-      std::string state = session->describe_for_successor();
-      leaving.client(std::move(state), session->leave());
+    if (Client& client = session->client();
+        may_leave(client) && (client.input().is_paused() || idle-- > 0)) {
+      std::string state = describe_for_successor(client);
+      leaving.client(std::move(state), client.leave());
     }
-  loop_.call_after(kNextLook, [this, leaving] { hand_over(leaving); });
+  loop().call_after(kNextLook, [this, leaving] { hand_over(leaving); });
 }
 
 void Proxy::end_hand_over() {
-  for (const auto& worker : common_.workers)
+  for (const auto& worker : workers_)
     worker->loop().post([&worker = *worker] { worker.end_hand_over(); });
 }
 
 void Worker::end_hand_over() {
   keeps_clients_ = true;
   for (const auto& session : sessions_)
-    if (!session->is_encrypted()) session->close();
+    if (Client& client = session->client();
+        client.connection().is_open() && !client.connection().stream().is_encrypted())
+      client.close();
   for (const auto& pool : pools_) pool->hold_up(false);
 }
 
@@ -94,7 +99,7 @@ void Worker::resume(std::size_t pool, std::unique_ptr<Stream> stream, std::uint6
   std::vector<Bytes> words;
   resp::RequestParser parser;
   (void)parser.parse(state, {.authenticated = true}, words);  // Proxy::resume() has tried it
-  sessions_.back()->resume(words);
+  resume_from_predecessor(sessions_.back()->client(), words);
 }
 
 }  // namespace banyan::proxy

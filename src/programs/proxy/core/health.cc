@@ -10,18 +10,18 @@ namespace {
 // One look at everything. Destroys itself when all its questions have ended.
 class Examination {
  public:
-  Examination(Worker& main, std::function<void(const Health&)> on_known)
+  Examination(WorkerContext& main, std::function<void(const Health&)> on_known)
       : main_(main), on_known_(std::move(on_known)) {}
 
   void begin() {
-    for (const auto& pool : main_.pools()) ask(*pool);
+    for (const auto& pool : main_.contents().pools()) ask(*pool);
     // A worker that hangs may answer after the report, or never.
     const auto finish = [this, is_open = std::make_shared<bool>(true)](bool have_answered) {
       if (!std::exchange(*is_open, false)) return;
       do_workers_answer_ = have_answered;
       conclude();
     };
-    main_.ask_all([](Worker&) { return std::string(); },
+    main_.ask_all([](WorkerContext&) { return std::string(); },
                   [finish](std::span<const std::string>) { finish(true); });
     main_.loop().call_after(Health::kPatience, [finish] { finish(false); });
   }
@@ -76,7 +76,7 @@ class Examination {
     on_known_(health);
   }
 
-  Worker& main_;
+  WorkerContext& main_;
   const std::function<void(const Health&)> on_known_;
   std::list<Pool> pools_;
   std::list<Question> questions_;
@@ -86,7 +86,7 @@ class Examination {
 
 }  // namespace
 
-void check_health(Worker& main, std::function<void(const Health&)> on_known) {
+void check_health(WorkerContext& main, std::function<void(const Health&)> on_known) {
   (new Examination(main, std::move(on_known)))->begin();
 }
 

@@ -12,7 +12,7 @@
 #include <memory>
 #include <string>
 
-#include "programs/proxy/core/worker.h"
+#include "programs/proxy/core/worker_context.h"
 
 namespace banyan::proxy {
 
@@ -24,6 +24,6 @@ struct Health {
 };
 
 // `on_known` is called once. Requires: `main` is the worker of the main loop.
-void check_health(Worker& main, std::function<void(const Health&)> on_known);
+void check_health(WorkerContext& main, std::function<void(const Health&)> on_known);
 
 }  // namespace banyan::proxy

@@ -17,8 +17,8 @@
 
 namespace banyan::proxy {
 
-class Session;
 class PendingReplies;
+class ReplyQueue;
 
 // Where requests are timed, or limits are set.
 struct Watched {
@@ -33,15 +33,17 @@ class alignas(64) PendingReply final : public client::Answer {
 
   void on_reply(Bytes reply) override;
   void on_failure(const client::Failure& failure) override;
+  // Returns false if the client has gone. The reply must still be answered.
+  bool is_awaited() const { return queue != nullptr; }
 
   PendingReplies& owner;
-  Session* session = nullptr;  // null: it has gone
+  ReplyQueue* queue = nullptr;  // null when the client has gone
   PendingReply* next = nullptr;
   std::size_t request_bytes = 0;
   client::Router::Ticket ticket;
   bool is_settled = false;
   bool is_silent = false;            // the client wants none
-  bool is_write = false;             // see Session::follow_write()
+  bool is_write = false;             // see ReplyQueue::mark_as_write()
   bool is_watched = false;           // `watched` is in use
   std::string bytes;                 // when it is settled
   std::unique_ptr<Watched> watched;  // made when it is needed, and kept
@@ -66,7 +68,7 @@ class PendingReplies {
     }
     if (std::exchange(reply.is_watched, false)) [[unlikely]]
       *reply.watched = {};
-    reply.session = nullptr;
+    reply.queue = nullptr;
     reply.is_settled = reply.is_silent = reply.is_write = false;
     reply.ticket = {};
     reply.next = free_;

@@ -20,7 +20,7 @@ Proxy::Proxy(Env& env, Settings settings)
                                                  settings_->operation.clients_max)} {}
 
 Proxy::~Proxy() {
-  common_.workers.clear();  // their clients use the rest of it until they have gone
+  workers_.clear();  // their clients use the rest of it until they have gone
 }
 
 Result<> Proxy::start() {
@@ -32,11 +32,11 @@ Result<> Proxy::start() {
   for (unsigned i = 0; i < settings_->workers; ++i) {
     Loop& loop =
         i == 0 ? common_.env.main_loop() : common_.env.start_worker(fmt::format("worker-{}", i));
-    common_.workers.push_back(
+    workers_.push_back(
         std::make_unique<Worker>(common_, settings_, loop, random_seed(common_.env)));
+    common_.workers.push_back(&workers_.back()->context());
   }
-  for (const auto& worker : common_.workers)
-    worker->loop().post([&worker = *worker] { worker.start(); });
+  for (const auto& worker : workers_) worker->loop().post([&worker = *worker] { worker.start(); });
   for (std::size_t i = 0; i < settings_->pools.size(); ++i) {
     TRY(std::unique_ptr<Door> door, open_door(settings_->pools[i]));
     door->pool = i;
@@ -71,7 +71,7 @@ void Proxy::accept(const Door& door, std::unique_ptr<Stream> stream) {
   stream->set_no_delay(true);
   if (door.keeps_alive) stream->set_keep_alive(kKeepAlive);
   const std::uint64_t id = ++last_client_;
-  Worker& worker = *common_.workers[id % common_.workers.size()];
+  Worker& worker = *workers_[id % workers_.size()];
   worker.loop().post([&worker, pool = door.pool, id, stream = std::move(stream)]() mutable {
     worker.accept(pool, std::move(stream), id);
   });
@@ -93,7 +93,7 @@ Result<Reload> Proxy::change(Settings settings) {
   }
   doors_ = std::move(opened);
   settings_ = next;
-  for (const auto& worker : common_.workers)
+  for (const auto& worker : workers_)
     worker->loop().post([&worker = *worker, next, plan] { worker.change(next, plan); });
   return plan;
 }
@@ -106,10 +106,10 @@ void Proxy::count(OnCounters on_counters) {
     OnCounters on_counters;
   };
   auto sum = std::make_shared<Sum>(
-      Sum{settings_, Counters(*settings_), common_.workers.size(), std::move(on_counters)});
+      Sum{settings_, Counters(*settings_), workers_.size(), std::move(on_counters)});
   sum->counters.clients_ever = static_cast<std::int64_t>(last_client_);
   // Changes come to a worker in the order of this thread: its pools are those of `settings`.
-  for (const auto& worker : common_.workers)
+  for (const auto& worker : workers_)
     worker->loop().post([this, &worker = *worker, sum]() mutable {
       Counters counters(*sum->settings);
       worker.add_counters(counters);

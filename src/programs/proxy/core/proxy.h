@@ -33,7 +33,7 @@ class Proxy {
   using OnCounters = std::move_only_function<void(const Settings&, const Counters&)>;
   void count(OnCounters on_counters);
   std::chrono::seconds uptime() const;
-  Worker& main_worker() { return *common_.workers[0]; }  // after start()
+  WorkerContext& main_worker() { return *common_.workers[0]; }  // after start()
 
   // ---- To and from another process (handover.cc).
   // Each client leaves when it has nothing under way; `on_end`: the last one has.
@@ -63,7 +63,8 @@ class Proxy {
 
   Worker::SharedSettings settings_;
   Common common_;
-  Doors doors_;  // one for each pool
+  std::vector<std::unique_ptr<Worker>> workers_;  // in the order of Common::workers
+  Doors doors_;                                   // one for each pool
   std::uint64_t last_client_ = 0;
 };
 

@@ -1,4 +1,5 @@
-// PROXY: what only a proxy can tell.
+#include "programs/proxy/core/proxy_command.h"
+
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -35,19 +36,20 @@ std::string hottest(std::span<const HotKeys::Rates> workers, std::size_t count) 
 
 }  // namespace
 
-void Session::proxy(const Request& request) {
-  const Words words = request.words;
+void run_proxy(const Call& call) {
+  const Words words = call.words();
   if (words.size() == 2 && equals_ignoring_case(words[1], "help")) {
-    return reply_help(kProxyHelp);
+    return call.reply_help(kProxyHelp);
   }
   if (!equals_ignoring_case(words[1], "hotkeys") || words.size() > 3)
-    return reply_error(fmt::format(
+    return call.reply_error(fmt::format(
         "ERR unknown subcommand or wrong number of arguments for '{}'. Try PROXY HELP.", words[1]));
   const auto count = words.size() == 3 ? parse_int(words[2]) : 10;
-  if (!count || *count < 1) return reply_error("ERR count should be greater than 0");
-  PendingReply& pending = begin(0);
+  if (!count || *count < 1) return call.reply_error("ERR count should be greater than 0");
+  PendingReply& pending = call.client.replies().begin();
   ask_workers<HotKeys::Rates>(
-      worker_, [](Worker& worker) { return worker.hot_keys().rates(worker.loop().now()); },
+      call.client.worker(),
+      [](WorkerContext& worker) { return worker.hot_keys().rates(worker.loop().now()); },
       [&pending, count](const std::vector<HotKeys::Rates>& rates) {
         pending.on_reply(hottest(rates, static_cast<std::size_t>(*count)));
       });

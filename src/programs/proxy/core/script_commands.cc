@@ -1,16 +1,18 @@
-// EVAL, EVALSHA, SCRIPT LOAD.
+#include "programs/proxy/core/script_commands.h"
+
 #include <memory>
 
-#include "programs/proxy/core/worker.h"
+#include "programs/proxy/core/forwarding.h"
 #include "resp/request_writer.h"
 
 namespace banyan::proxy {
+namespace {
 
 // EVALSHA, which gives a server the script if it lacks it.
-class Session::ScriptCall final : public client::Answer {
+class ScriptCall final : public client::Answer {
  public:
-  ScriptCall(PendingReply& pending, Worker& worker, Backend& backend, client::Command command,
-             std::string digest)
+  ScriptCall(PendingReply& pending, WorkerContext& worker, Backend& backend,
+             client::Command command, std::string digest)
       : pending_(pending),
         worker_(worker),
         backend_(backend),
@@ -45,41 +47,47 @@ class Session::ScriptCall final : public client::Answer {
 
  private:
   PendingReply& pending_;
-  Worker& worker_;
+  WorkerContext& worker_;
   Backend& backend_;
   const client::Command command_;
   const std::string digest_;
   bool is_loading_ = false, was_loaded_ = false;
 };
 
+}  // namespace
+
 // Until a server is known to have the script, later requests wait: they must not overtake it.
-void Session::evalsha(const Request& request) {
+void run_evalsha(const Call& call) {
+  Client& client = call.client;
+  const Request& request = call.request;
+  Backend& backend = client.login().backend();
   // Without its keys, or with keys in several places, it goes nowhere.
-  if (request.words.size() < 3 || !find_place(backend_->router, *request.facts, request.words))
-    return forward(request);
-  client::Command command = client::make_command(backend_->router, request.words, options(request));
+  if (request.words.size() < 3 || !find_place(backend.router, *request.facts, request.words))
+    return forward(client, request);
+  client::Command command =
+      client::make_command(backend.router, request.words, call_options(client, request));
   std::string digest = lower(request.words[1]);
-  is_alone_ = !backend_->scripts.contains(digest);
-  PendingReply& pending = begin_call(request, request.raw.size());
-  follow_write(pending, request.facts);
-  auto call = std::make_unique<ScriptCall>(pending, worker_, *backend_, std::move(command),
-                                           std::move(digest));
-  call.release()->start();
+  PendingReply& pending = begin_server_call(client, request, request.raw.size());
+  if (!backend.scripts.contains(digest)) client.replies().hold_up_later_requests();
+  follow_write(client, pending, request.facts);
+  auto script_call = std::make_unique<ScriptCall>(pending, client.worker(), backend,
+                                                  std::move(command), std::move(digest));
+  script_call.release()->start();
 }
 
-void Session::eval(const Request& request) {
-  if (request.words.size() > 1) worker_.remember_script(request.words[1]);
-  forward(request);
+void run_eval(const Call& call) {
+  if (call.words().size() > 1) call.client.worker().remember_script(call.words()[1]);
+  forward(call.client, call.request);
 }
 
-void Session::script(const Request& request) {
-  if (request.words.size() == 3 && equals_ignoring_case(request.words[1], "load"))
-    worker_.remember_script(request.words[2]);
-  if (equals_ignoring_case(request.words[1], "flush")) {
-    worker_.forget_scripts();
-    backend_->scripts.clear();
+void run_script(const Call& call) {
+  if (call.words().size() == 3 && equals_ignoring_case(call.words()[1], "load"))
+    call.client.worker().remember_script(call.words()[2]);
+  if (equals_ignoring_case(call.words()[1], "flush")) {
+    call.client.worker().forget_scripts();
+    call.client.login().backend().scripts.clear();
   }
-  forward(request);
+  forward(call.client, call.request);
 }
 
 }  // namespace banyan::proxy

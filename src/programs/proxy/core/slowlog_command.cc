@@ -1,4 +1,5 @@
-// SLOWLOG: what took long, of all workers.
+#include "programs/proxy/core/slowlog_command.h"
+
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -19,10 +20,6 @@ constexpr const char* kSlowlogHelp[] = {
     "LEN, RESET, HELP",
     "    Count the entries, drop them, print this help.",
 };
-
-void append_bulk(std::string& out, Bytes text) {
-  out += fmt::format("${}\r\n{}\r\n", text.size(), text);
-}
 
 // Clients know entries of six elements, and no others: so the split is a word more.
 void append_entry(std::string& out, const SlowEntry& entry) {
@@ -46,29 +43,30 @@ Entries newest_of(std::vector<Entries> parts, std::size_t count) {
 
 }  // namespace
 
-void Session::slowlog(const Request& request) {
-  const Words words = request.words;
+void run_slowlog(const Call& call) {
+  const Words words = call.words();
   const std::string verb = lower(words[1]);
   if (verb == "help" && words.size() == 2) {
-    return reply_help(kSlowlogHelp);
+    return call.reply_help(kSlowlogHelp);
   }
   const bool gets = verb == "get";
   if (!gets && verb != "len" && verb != "reset")
-    return reply_error(fmt::format("ERR unknown subcommand '{}'. Try SLOWLOG HELP.", words[1]));
+    return call.reply_error(
+        fmt::format("ERR unknown subcommand '{}'. Try SLOWLOG HELP.", words[1]));
   if (words.size() > (gets ? 3U : 2U))
-    return reply_error(fmt::format(
+    return call.reply_error(fmt::format(
         "ERR unknown subcommand or wrong number of arguments for '{}'. Try SLOWLOG HELP.", verb));
   std::int64_t count = 10;
   if (words.size() == 3) {
     const auto given = parse_int(words[2]);
     if (!given || *given < -1)
-      return reply_error("ERR count should be greater than or equal to -1");
+      return call.reply_error("ERR count should be greater than or equal to -1");
     count = *given;  // -1: as many as there are
   }
-  PendingReply& pending = begin(0);
+  PendingReply& pending = call.client.replies().begin();
   ask_workers<Entries>(
-      worker_,
-      [clears = verb == "reset"](Worker& worker) -> Entries {
+      call.client.worker(),
+      [clears = verb == "reset"](WorkerContext& worker) -> Entries {
         if (worker.timing() == nullptr) return {};
         SlowLog& log = worker.timing()->slow_log();
         if (clears) log.clear();

@@ -35,7 +35,7 @@ void StatusPages::answer(const http::Request& request, http::Server::Answer answ
     });
   if (request.path == "/alive")
     return proxy_.main_worker().ask_all(
-        [](Worker&) { return std::string(); },
+        [](WorkerContext&) { return std::string(); },
         [answer = std::move(answer)](std::span<const std::string>) { answer({.body = "OK\n"}); });
   answer(
       {.status = http::Status::not_found, .body = "The pages are /metrics, /health and /alive.\n"});

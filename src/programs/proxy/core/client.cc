@@ -1,0 +1,82 @@
+#include "programs/proxy/core/client.h"
+
+#include <utility>
+
+#include "base/check.h"
+
+namespace banyan::proxy {
+
+Client::Client(WorkerContext& worker, Backends& pool, Session& session,
+               std::unique_ptr<Stream> stream, std::uint64_t id)
+    : connection_(worker, session, std::move(stream), id),
+      login_(pool, connection_),
+      replies_(connection_, input_, login_),
+      tracking_(replies_) {
+  ++pool.counters.usage.clients;
+}
+
+Client::~Client() { close(); }
+
+Subscriptions& Client::subscriptions() {
+  if (subscriptions_ == nullptr)
+    subscriptions_ = std::make_unique<Subscriptions>(connection_, login_, replies_);
+  return *subscriptions_;
+}
+
+const std::set<Channels::Channel>& Client::channels() const {
+  static const std::set<Channels::Channel> kNone;
+  return subscriptions_ == nullptr ? kNone : subscriptions_->channels();
+}
+
+void Client::unsubscribe_all() {
+  if (is_subscriber()) subscriptions_->clear();
+}
+
+void Client::enter(const Access& access) {
+  const Access& current = login_.access();
+  if (transaction_.is_watching()) {
+    if (access == current) return;
+    transaction_.lose_watch(login_.router());
+  }
+  if (access.user != current.user || access.password != current.password) unsubscribe_all();
+  login_.switch_to(access, tracking_);
+}
+
+std::set<Channels::Channel> Client::leave_servers() {
+  std::set<Channels::Channel> left = channels();
+  unsubscribe_all();
+  return left;
+}
+
+void Client::join_servers(std::int64_t database_before,
+                          const std::set<Channels::Channel>& channels) {
+  CHECK(!is_subscriber());
+  if (!connection_.is_open()) return;
+  login_.follow_default_database(database_before);
+  for (const Channels::Channel& channel : channels) subscriptions().add(channel);
+  follow_pool();
+}
+
+void Client::follow_pool() {
+  if (connection_.is_open() && login_.backend().is_replaced && replies_.is_empty() &&
+      !transaction_.is_in_multi() && !transaction_.is_watching())
+    enter(login_.access());
+}
+
+void Client::close() {
+  if (!connection_.is_open()) return;
+  worker().common().meters->on_client_gone();
+  unsubscribe_all();
+  // A WATCH that is under way closes the watch itself when it finds that the client has gone.
+  if (!transaction_.is_watch_unconfirmed()) transaction_.forget_watch(login_.router());
+  connection_.close();
+  replies_.abandon();
+}
+
+std::unique_ptr<Stream> Client::leave() {
+  CHECK(replies_.is_empty() && transaction_.is_idle());
+  unsubscribe_all();
+  return connection_.detach();
+}
+
+}  // namespace banyan::proxy

@@ -1,0 +1,100 @@
+// Connection: the byte stream to one client, the output that has not been written yet, and the
+// session's entry in the worker's agenda.
+//
+// Vocabulary   A connection is *ending* when it accepts no more requests and is to be closed after
+//              its last reply. It is *overdue* when too much is held for a client that does not
+//              read; it is then closed at the end of the turn, without its remaining output.
+// Invariants   A connection without output holds no buffer. It is closed or detached at most once,
+//              and either of the two retires its session.
+// Threads      Only the worker's thread uses it.
+// Failure      Errors of the stream are returned to the caller, which decides whether to close it.
+#pragma once
+
+#include <memory>
+#include <span>
+#include <string>
+
+#include "base/env.h"
+#include "programs/proxy/core/client_facts.h"
+#include "programs/proxy/core/worker_context.h"
+
+namespace banyan::proxy {
+
+class Connection {
+ public:
+  enum class Written : std::uint8_t { all, partly, failed };
+
+  // The most that a client that does not read may make the proxy hold, in requests or in replies.
+  static constexpr std::size_t kUntakenMax = 256UL * 1024 * 1024;
+
+  Connection(WorkerContext& worker, Session& session, std::unique_ptr<Stream> stream,
+             std::uint64_t id);
+  Connection(const Connection&) = delete;
+  Connection& operator=(const Connection&) = delete;
+
+  WorkerContext& worker() const { return worker_; }
+  void attach(StreamHandler& handler) { stream_->attach(worker_.loop(), handler); }
+  void close();
+  // Ends the connection for this process, and returns the stream, which stays open.
+  std::unique_ptr<Stream> detach();
+  bool is_open() const { return stream_ != nullptr; }
+  // Requires an open connection.
+  const Stream& stream() const;
+  // These two return an empty text when the connection is closed.
+  std::string address() const;
+  std::string local_address() const;
+  ClientFacts& facts() { return facts_; }
+  const ClientFacts& facts() const { return facts_; }
+
+  // ---- Input.
+  IoResult read(std::span<char> room) { return stream_->read(room.data(), room.size()); }
+  // Determines whether the handler is told about new input.
+  void listen(bool on);
+  bool is_listening() const { return is_listening_; }
+  // Has the session process its held input at the end of the turn.
+  void schedule() { worker_.agenda().schedule(entry_); }
+
+  // ---- Output.
+  // Has the session write its output at the end of the turn.
+  void expect_to_send() { worker_.agenda().expect_to_send(entry_); }
+  void append(Bytes bytes) {
+    expect_to_send();
+    if (is_overdue_) return;
+    if (output_.capacity() < kSmallestBuffer) output_ = worker_.take_buffer();
+    output_ += bytes;
+  }
+  std::size_t unsent() const { return output_.size() - sent_; }
+  // Writes as much as the stream accepts. Unless the caller closes the connection, it then calls
+  // wait_until_writable() after Written::partly, and clear_output() otherwise.
+  Written write_output();
+  void wait_until_writable() { stream_->watch_writable(true); }
+  void clear_output();
+  // Returns true while the client does not read fast enough.
+  bool is_output_full() const { return is_output_full_; }
+
+  // ---- The end.
+  // The connection is closed when a later write leaves no reply outstanding.
+  void end_after_replies() { is_ending_ = true; }
+  // The same, but the connection is also closed in this turn if no reply is outstanding.
+  void end_later();
+  bool is_ending() const { return is_ending_; }
+  void mark_overdue();
+  bool is_overdue() const { return is_overdue_; }
+
+ private:
+  // A string with a smaller capacity has no memory of its own.
+  static constexpr std::size_t kSmallestBuffer = 16;
+
+  WorkerContext& worker_;
+  std::unique_ptr<Stream> stream_;  // null when the connection has ended
+  Agenda::Entry entry_;
+  std::string output_;
+  std::size_t sent_ = 0;  // how much of output_ has been written
+  bool is_listening_ = true;
+  bool is_output_full_ = false;
+  bool is_ending_ = false;
+  bool is_overdue_ = false;
+  ClientFacts facts_;
+};
+
+}  // namespace banyan::proxy

@@ -1,0 +1,109 @@
+#include "programs/proxy/core/dispatcher.h"
+
+#include <fmt/core.h>
+
+#include <utility>
+
+#include "programs/proxy/core/acl_commands.h"
+#include "programs/proxy/core/blocking_commands.h"
+#include "programs/proxy/core/call.h"
+#include "programs/proxy/core/own_commands.h"
+#include "programs/proxy/core/transaction_commands.h"
+
+namespace banyan::proxy {
+namespace {
+
+// Checks the user's rights and the limits. Returns false after replying with the refusal.
+bool admit(const Call& call) {
+  Client& client = call.client;
+  Guard* const guard = client.login().guard();
+  if (guard == nullptr || !client.login().is_logged_in()) return true;
+  const std::string refusal = guard->check(call.words(), call.request.facts,
+                                           call.request.raw.size(), client.worker().loop().now());
+  if (refusal.empty()) return true;
+  if (client.transaction().is_in_multi()) client.transaction().queued().refuse();
+  call.reply_error(refusal);
+  return false;
+}
+
+// Returns the text of an error if the client's state forbids the command, or an empty text.
+std::string find_obstacle(const Call& call, const OwnCommand* own) {
+  if (!call.client.login().is_logged_in() && (own == nullptr || !own->is_for_all))
+    return "NOAUTH Authentication required.";
+  if (call.client.is_in_subscriber_mode() && (own == nullptr || !own->is_for_subscribers))
+    return fmt::format(
+        "ERR Can't execute '{}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are "
+        "allowed in this context",
+        call.request.facts == nullptr ? lower(call.words()[0]) : call.request.facts->name);
+  return {};
+}
+
+// Returns true if a command of the proxy may be sent to a server as part of a transaction. The
+// others would show or end the connections that all clients share, or reach an arbitrary server.
+bool means_the_same_at_servers(Bytes name, const WorkerContext& worker) {
+  return name.starts_with("eval") || name == "script" || name == "echo" || name == "ping" ||
+         name == "info" || (name == "acl" && worker.users() == nullptr);
+}
+
+bool changes_access(Words words) {
+  return words.size() > 1 && equals_ignoring_case(words[0], "client") &&
+         (equals_ignoring_case(words[1], "tracking") ||
+          equals_ignoring_case(words[1], "durability"));
+}
+
+// Returns false if the request is postponed.
+bool dispatch_own(const Call& call, const OwnCommand& own) {
+  const Words words = call.words();
+  const bool is_alone = own.is_alone ||
+                        (call.client.transaction().is_watching() && own.ends_transaction) ||
+                        changes_access(words);
+  if (is_alone && !call.client.replies().is_empty()) return false;
+  if (words.size() < own.least || words.size() > own.most)
+    call.reply_arity(words[0]);
+  else
+    run_if_permitted(own.run, call);
+  return true;
+}
+
+// Handles any request that the Guard has admitted. Returns false if the request is postponed.
+bool dispatch_admitted(const Call& call) {
+  Client& client = call.client;
+  const Request& request = call.request;
+  const OwnCommand* const own = find_own_command(request.words[0]);
+  if (const std::string obstacle = find_obstacle(call, own); !obstacle.empty()) {
+    call.reply_error(obstacle);
+    return true;
+  }
+  if (client.transaction().is_in_multi() && (own == nullptr || !own->ends_transaction)) {
+    queue_command(call, own == nullptr || means_the_same_at_servers(own->name, client.worker()));
+    return true;
+  }
+  if (own != nullptr) return dispatch_own(call, *own);
+  if (request.facts == nullptr || !client::will_block(*request.facts, request.words)) {
+    forward(client, request);
+    return true;
+  }
+  if (!client.replies().is_empty()) return false;
+  forward_blocking(client, request);
+  return true;
+}
+
+}  // namespace
+
+bool Dispatcher::run_with_checks(Client& client, const Request& request) {
+  const Call call{client, request};
+  if (!std::exchange(is_postponed_, false) && !admit(call)) return true;
+  if (may_forward(client, request)) {
+    forward(client, request);
+  } else if (!dispatch_admitted(call)) {
+    is_postponed_ = true;
+    return false;
+  }
+  // CLIENT CACHING applies to one command or one transaction.
+  if (client.tracking().caching() != client::Caching::as_usual &&
+      !client.transaction().is_in_multi() && !equals_ignoring_case(request.words[0], "client"))
+    client.tracking().set_caching(client::Caching::as_usual);
+  return true;
+}
+
+}  // namespace banyan::proxy

@@ -1,0 +1,67 @@
+#include "programs/proxy/core/forwarding.h"
+
+#include <algorithm>
+
+namespace banyan::proxy {
+namespace {
+
+// A hot value must not be older than the client's own writes, or than its WATCH.
+bool answer_from_memory(Client& client, HotValues& hot, const Request& request) {
+  ReplyQueue& replies = client.replies();
+  if (replies.has_pending_writes() || client.transaction().is_watching()) return false;
+  const Bytes reply = hot.find(request.words, replies.written_at());
+  if (reply.empty()) return false;
+  replies.settle(begin_server_call(client, request, request.raw.size()), reply);
+  return true;
+}
+
+}  // namespace
+
+void forward(Client& client, const Request& request) {
+  Backend& backend = client.login().backend();
+  if (backend.hot != nullptr && answer_from_memory(client, *backend.hot, request)) return;
+  PendingReply& reply = begin_server_call(client, request, request.raw.size());
+  follow_write(client, reply, request.facts);
+  client::run_command(backend.router, request.facts, request.words, call_options(client, request),
+                      reply);
+}
+
+Duration request_timeout(const Login& login) {
+  const Duration timeout = login.pool().pool().timeout;
+  return timeout > 0us ? timeout : kForever;
+}
+
+client::CallOptions call_options(Client& client, const Request& request) {
+  const Login& login = client.login();
+  const ReplyQueue& replies = client.replies();
+  const Pool& pool = login.pool().pool();
+  const bool is_reader = pool.readers.empty() || std::ranges::count(pool.readers, login.user()) > 0;
+  return {.timeout = request_timeout(login),
+          .from = is_reader ? pool.reads : client::ReadFrom::primary,
+          .as_of = !pool.reads_own_writes         ? Instant()
+                   : replies.has_pending_writes() ? Instant::max()
+                                                  : replies.written_at(),
+          .caching = client.tracking().caching(),
+          .sender = client.id(),
+          .encoded = request.raw};
+}
+
+PendingReply& begin_server_call(Client& client, const Request& request, std::size_t request_bytes) {
+  WorkerContext& worker = client.worker();
+  if (worker.hot_keys().is_due()) [[unlikely]] {
+    worker.hot_keys().sample(request.words, worker.loop().now());
+    if (const auto& hot = client.login().backend().hot) hot->want(request.words);
+  }
+  return client.replies().begin_observed(request, request_bytes);
+}
+
+void follow_write(Client& client, PendingReply& reply, const client::CommandFacts* facts) {
+  const Pool& pool = client.login().pool().pool();
+  // This also applies while the client's backend has no hot values, because the client may return
+  // to one that has them.
+  const bool follows = pool.reads_own_writes || pool.hot.keys > 0;
+  if (follows && (facts == nullptr || !facts->is_readonly)) [[unlikely]]
+    client.replies().mark_as_write(reply);
+}
+
+}  // namespace banyan::proxy

@@ -1,0 +1,29 @@
+// Functions that send a client's request to the servers, and that other commands use to do so.
+//
+// Invariants   Where the pool reads its own writes or keeps hot values, a client never reads a value
+//              that is older than its own last write.
+// Threads      Only the worker's thread calls them.
+// Failure      Errors of the servers, and failures to reach them, become the reply to the request.
+#pragma once
+
+#include "client/run_command.h"
+#include "programs/proxy/core/client.h"
+#include "programs/proxy/core/request.h"
+
+namespace banyan::proxy {
+
+// The timeout of a request that has none.
+constexpr Duration kForever = std::chrono::hours(24 * 365);
+
+// Sends a request that does not block, or answers it from the hot values.
+void forward(Client& client, const Request& request);
+
+Duration request_timeout(const Login& login);
+client::CallOptions call_options(Client& client, const Request& request);
+// Reserves the reply to a request for a server, and counts the request for the hot keys.
+PendingReply& begin_server_call(Client& client, const Request& request, std::size_t request_bytes);
+// Unless `facts` describe a read-only command, the client reads from the primary until `reply` has
+// arrived and a replica has the write.
+void follow_write(Client& client, PendingReply& reply, const client::CommandFacts* facts);
+
+}  // namespace banyan::proxy

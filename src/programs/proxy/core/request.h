@@ -1,0 +1,23 @@
+// Request: one parsed request of a client.
+//
+// Invariants   A request has at least one word. It owns nothing: its words are valid only until the
+//              function that received it returns.
+// Threads      It is a value.
+#pragma once
+
+#include <span>
+
+#include "base/bytes.h"
+#include "client/command_facts.h"
+
+namespace banyan::proxy {
+
+using Words = std::span<const Bytes>;
+
+struct Request {
+  Words words;
+  Bytes raw;                          // the bytes as they arrived; empty for an inline request
+  const client::CommandFacts* facts;  // null for a command that the proxy does not know
+};
+
+}  // namespace banyan::proxy

@@ -1,0 +1,110 @@
+// WorkerContext: what a worker provides to its sessions: the event loop, the agenda, reusable
+// buffers, the users, the known scripts, and a way to ask the other workers.
+//
+// How it works  The Worker owns the sessions, and the sessions use only this class. The few
+//               commands that look at other clients or pools do so through WorkerContents.
+// Invariants    It outlives all sessions of its worker.
+// Threads       It is created and destroyed while no loop runs. Otherwise only the worker's thread
+//               uses it, except that any thread may post a task to loop().
+#pragma once
+
+#include <array>
+#include <functional>
+#include <memory>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "base/env.h"
+#include "programs/proxy/core/agenda.h"
+#include "programs/proxy/core/backends.h"
+#include "programs/proxy/core/hot_keys.h"
+#include "programs/proxy/core/meters.h"
+#include "programs/proxy/core/pending_reply.h"
+#include "programs/proxy/core/scripts.h"
+#include "programs/proxy/core/timing.h"
+#include "programs/proxy/core/user_file.h"
+
+namespace banyan::proxy {
+
+class Client;
+class WorkerContext;
+
+// What all workers share, unchanged while they run.
+struct Common {
+  Env& env;
+  std::vector<WorkerContext*> workers;
+  std::string run_id;
+  Instant started{};
+  Operation operation = {};
+  std::unique_ptr<Meters> meters = {};
+  std::unique_ptr<UserFile> user_file = {};  // null: the servers know the users
+  SharedUsers users = {};                    // as the file had them at the start
+};
+
+// The clients and pools of a worker. Clients that were closed in this turn are still included.
+class WorkerContents {
+ public:
+  virtual std::size_t count_clients() const = 0;
+  // `visit` may close clients.
+  virtual void for_each_client(const std::function<void(Client&)>& visit) = 0;
+  virtual const std::vector<std::unique_ptr<Backends>>& pools() const = 0;
+
+ protected:
+  ~WorkerContents() = default;
+};
+
+class WorkerContext {
+ public:
+  // The new worker is the next one in `common.workers`, which will hold `worker_count` workers.
+  WorkerContext(const Common& common, Loop& loop, WorkerContents& contents, unsigned worker_count,
+                std::uint64_t seed);
+  WorkerContext(const WorkerContext&) = delete;
+  WorkerContext& operator=(const WorkerContext&) = delete;
+
+  Loop& loop() { return loop_; }
+  const Common& common() const { return common_; }
+  WorkerContents& contents() { return contents_; }
+  Agenda& agenda() { return agenda_; }
+  PendingReplies& pending() { return pending_; }
+  HotKeys& hot_keys() { return hot_keys_; }
+  // Returns null unless requests are timed.
+  Timing* timing() { return timing_.get(); }
+
+  // Returns null unless the proxy has a file of users.
+  const SharedUsers& users() const { return users_; }
+  void set_users(SharedUsers users) { users_ = std::move(users); }
+
+  // All sessions read and parse into the same memory, one session at a time.
+  std::span<char> read_buffer() { return read_buffer_; }
+  std::vector<Bytes>& words() { return words_; }
+  // A session that has sent all its output gives its buffer back, for use by other sessions.
+  std::string take_buffer();
+  void give_back_buffer(std::string buffer);
+
+  const Scripts& scripts() const { return scripts_; }
+  // These two also apply to the other workers, a little later.
+  void remember_script(Bytes text);
+  void forget_scripts();
+
+  // Runs `ask` for every worker on that worker's thread, and then `on_answers` on this thread.
+  using Ask = std::function<std::string(WorkerContext&)>;
+  using OnAnswers = std::function<void(std::span<const std::string>)>;
+  void ask_all(const Ask& ask, OnAnswers on_answers);
+
+ private:
+  const Common& common_;
+  Loop& loop_;
+  WorkerContents& contents_;
+  Agenda agenda_;
+  PendingReplies pending_;
+  HotKeys hot_keys_;
+  std::unique_ptr<Timing> timing_;
+  SharedUsers users_;
+  Scripts scripts_;
+  std::vector<std::string> buffers_;
+  std::vector<Bytes> words_;
+  std::array<char, 64 * 1024> read_buffer_;
+};
+
+}  // namespace banyan::proxy
