@@ -1,7 +1,7 @@
 // Functions that send a client's request to the servers, and that other commands use to do so.
 //
-// Invariants   Where the pool reads its own writes or keeps hot values, a client never reads a value
-//              that is older than its own last write.
+// Invariants   Where the pool reads its own writes or keeps hot values, a client never reads a
+//              value that is older than its own last write.
 // Threads      Only the worker's thread calls them.
 // Failure      Errors of the servers, and failures to reach them, become the reply to the request.
 #pragma once

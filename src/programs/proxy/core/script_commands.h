@@ -1,7 +1,7 @@
 // EVAL, EVALSHA and SCRIPT. The proxy remembers the text of each script that it forwards
 // (scripts.h), and loads it into a server that answers an EVALSHA with NOSCRIPT.
 //
-// Invariants   No later request overtakes an EVALSHA whose script the servers are not known to have.
+// Invariants   No later request overtakes an EVALSHA whose script a server may lack.
 // Threads      Only the worker's thread calls these functions.
 // Failure      The client gets NOSCRIPT if the proxy does not know the script either. Commands
 //              inside MULTI do not come here, so their scripts are not remembered or loaded.

@@ -2,8 +2,8 @@
 // (transaction.h), and EXEC sends them to one server in one piece.
 //
 // Threads      Only the worker's thread calls these functions.
-// Failure      EXEC replies with null, as if a watched key had changed, when the watch has been lost
-//              or the slot of the watched keys has moved.
+// Failure      EXEC replies with null, as if a watched key had changed, when the watch has been
+//              lost or the slot of the watched keys has moved.
 #pragma once
 
 #include "programs/proxy/core/call.h"
