@@ -7,7 +7,9 @@
 # A file that opens a namespace (`using namespace`) or defines an alias `State` changes the meaning of what follows it. Such
 # a file is compiled only with files that open the same, and after all others.
 option(BANYAN_BATCHES "Compile several files as one" ON)
-set(own_names kTable kSubcommands kFlags kAdmin kGrow kRead kReads kReadsAndUpdates In Model Scenario)
+set(own_names kTable kSubcommands kFlags kAdmin kGrow kRead kReads kReadsAndUpdates In
+  Scenario kTrouble kHealing kPlayLimit)
+set(own_names_of_tests Model)
 
 # banyan_batches(RESULT files...): the units to compile in the place of these files.
 function(banyan_batches result)
@@ -48,11 +50,15 @@ function(banyan_write_batch written first)
   foreach(file ${first} ${ARGN})
     file(RELATIVE_PATH path ${CMAKE_SOURCE_DIR} ${file})
     get_filename_component(stem ${file} NAME_WE)
-    foreach(name ${own_names})
+    set(names ${own_names})
+    if(stem MATCHES "_test$")
+      list(APPEND names ${own_names_of_tests})
+    endif()
+    foreach(name ${names})
       string(APPEND text "#define ${name} ${name}_of_${stem}\n")
     endforeach()
     string(APPEND text "#include \"${path}\"\n")
-    foreach(name ${own_names})
+    foreach(name ${names})
       string(APPEND text "#undef ${name}\n")
     endforeach()
   endforeach()

@@ -12,7 +12,7 @@
 namespace banyan::sim {
 namespace {
 
-constexpr std::size_t kNodes = 3, kClients = 4;
+constexpr std::size_t kVoters = 3, kClients = 4;
 constexpr int kKeys = 4;
 constexpr Duration kTrouble = 20s, kHealing = 120s;
 
@@ -66,7 +66,7 @@ class RegisterClient {
  private:
   void leave() {
     began_ = world_.now();
-    client_.connect(world_.nodes()[rng_.below(kNodes)], ServerNode::kPort);
+    client_.connect(world_.nodes()[rng_.below(kVoters)], ServerNode::kPort);
   }
 
   void ask() { send(int(rng_.below(kKeys)), rng_.chance(share_of_reads_)); }
@@ -124,7 +124,7 @@ class Scenario {
                 .orders_per_s = rng_.chance(0.5) ? rng_.unit() : 0,
                 .deaths_per_s = rng_.chance(0.5) ? 0.3 : 5},
         world_(rng_.next(), {.faults = draw_quorum_faults(rng_, habits_), .trace = trace}) {
-    for (std::size_t i = 1; i <= kNodes; ++i)
+    for (std::size_t i = 1; i <= kVoters; ++i)
       world_.add_node(fmt::format("node{}", i), [this, i](Env& env) { return start(env, i); });
     for (std::size_t i = 1; i <= kClients; ++i)  // the last one only reads: no write holds it up
       clients_.push_back(std::make_unique<RegisterClient>(
@@ -185,8 +185,8 @@ class Scenario {
     if (find_leader() != nullptr) led_at_ = world_.now();
     const bool is_needed = world_.now() - led_at_ > 3s && rng_.chance(seconds);
     if (!is_needed && (is_healed_ || !rng_.chance(habits_.orders_per_s * seconds))) return;
-    const NodeId node = world_.nodes()[rng_.below(kNodes)];
-    const NodeId other = world_.nodes()[rng_.below(kNodes)];
+    const NodeId node = world_.nodes()[rng_.below(kVoters)];
+    const NodeId other = world_.nodes()[rng_.below(kVoters)];
     std::optional<replication::Address> primary;
     if (!is_needed && other != node && rng_.chance(0.3))
       primary = replication::Address{ip_of(other), ServerNode::kPort};
@@ -196,7 +196,7 @@ class Scenario {
 
   // Makes it harder for the voters to agree that this one leads.
   void interfere(NodeId candidate) {
-    const NodeId other = world_.nodes()[rng_.below(kNodes)];
+    const NodeId other = world_.nodes()[rng_.below(kVoters)];
     const Duration delay = draw_up_to(rng_, 30ms);
     server::Server* const leader = find_leader();
     switch (rng_.below(5)) {
@@ -271,7 +271,7 @@ class Scenario {
   }
 
   void lose_memory() {
-    const NodeId node = world_.nodes()[rng_.below(kNodes)];
+    const NodeId node = world_.nodes()[rng_.below(kVoters)];
     if (!world_.is_up(node) || !are_complete(node)) return;
     world_.crash(node, rng_.chance(0.5) ? CrashKind::power_cut : CrashKind::kill);
     world_.after(Duration(rng_.between(0, 3'000'000)), [this, node] { world_.restart(node); });

@@ -12,7 +12,6 @@
 namespace banyan::sim {
 
 using namespace sentinel;
-using Kind = resp::Value::Kind;
 
 SentinelHost::SentinelHost(Scheduler& scheduler, Wires& wires, Rng& rng, HostId host,
                            Configuration first, Ear ear)
@@ -156,7 +155,8 @@ void SentinelHost::on_words(WireId wire, const Words& words) {
                       .epoch = quorum::parse_epoch(words[4]).value(),
                       .candidate = words[5] == "*" ? "" : words[5]});
   }
-  reply(wire, number, resp::Value::of_text(Kind::simple, name == "ping" ? "PONG" : "OK"));
+  reply(wire, number,
+        resp::Value::of_text(resp::Value::Kind::simple, name == "ping" ? "PONG" : "OK"));
   if (name == "publish") tell(HelloHeard{words[2]});
 }
 
@@ -164,9 +164,10 @@ void SentinelHost::answer(const Answer& action) {
   const bool has_vote = !action.vote.leader.empty();
   reply(questions_[action.question], action.question,
         resp::Value::of_items(
-            Kind::array,
+            resp::Value::Kind::array,
             {resp::Value::of_integer(action.is_down),
-             resp::Value::of_text(Kind::bulk, has_vote ? Bytes(action.vote.leader) : Bytes("*")),
+             resp::Value::of_text(resp::Value::Kind::bulk,
+                                  has_vote ? Bytes(action.vote.leader) : Bytes("*")),
              resp::Value::of_integer(static_cast<std::int64_t>(number(action.vote.epoch)))}));
   questions_.erase(action.question);
 }

@@ -21,7 +21,7 @@ void reply_selector(resp::ReplyWriter& reply, const users::Selector& selector) {
   reply.bulk(selector.describe_channels());
 }
 
-std::string_view name_of(users::DenialReason reason) {
+std::string_view denial_name(users::DenialReason reason) {
   switch (reason) {
     case users::DenialReason::authentication:
       return "auth";
@@ -35,7 +35,7 @@ std::string_view name_of(users::DenialReason reason) {
   return "unknown";
 }
 
-std::string_view name_of(users::DenialContext context) {
+std::string_view denial_name(users::DenialContext context) {
   switch (context) {
     case users::DenialContext::top_level:
       return "toplevel";
@@ -58,8 +58,8 @@ void reply_entry(resp::ReplyWriter& reply, const users::DenialEntry& entry, Unix
   };
   reply.map(10);
   number("count", static_cast<std::int64_t>(entry.count));
-  text("reason", name_of(entry.reason));
-  text("context", name_of(entry.context));
+  text("reason", denial_name(entry.reason));
+  text("context", denial_name(entry.context));
   text("object", entry.object);
   text("username", entry.user);
   reply.bulk("age-seconds");

@@ -31,7 +31,7 @@ Result<ClientType> parse_type(Bytes word) {
 }
 
 // A connected peer: exactly one of the three pointers is set.
-struct Peer {
+struct ConnectedPeer {
   ClientType type;
   const Session* session;
   Connection* client = nullptr;
@@ -44,14 +44,14 @@ struct Peer {
   }
 };
 
-Peer peer_of(Connection& client) {
+ConnectedPeer peer_of(Connection& client) {
   const auto type = client.is_subscribed() ? ClientType::pubsub : ClientType::normal;
   return {.type = type, .session = &client.session(), .client = &client};
 }
 
 // All links to replicas and primaries.
-std::vector<Peer> all_links(Node& node) {
-  std::vector<Peer> all;
+std::vector<ConnectedPeer> all_links(Node& node) {
+  std::vector<ConnectedPeer> all;
   for (const auto& [id, feed] : node.replication().replicas().all())
     all.push_back({ClientType::replica, &feed->session(), nullptr, feed.get()});
   const Upstream& upstream = node.replication().upstream();
@@ -62,12 +62,12 @@ std::vector<Peer> all_links(Node& node) {
 }
 
 // The oldest first.
-std::vector<Peer> all_peers(Node& node) {
-  std::vector<Peer> all = all_links(node);
+std::vector<ConnectedPeer> all_peers(Node& node) {
+  std::vector<ConnectedPeer> all = all_links(node);
   for (const auto& worker : node.workers())
     for (const auto& [id, client] : worker->connections())
       if (!client->is_closing()) all.push_back(peer_of(*client));
-  std::ranges::sort(all, {}, [](const Peer& peer) { return peer.session->id; });
+  std::ranges::sort(all, {}, [](const ConnectedPeer& peer) { return peer.session->id; });
   return all;
 }
 
@@ -80,10 +80,10 @@ Connection* find_client(Node& node, std::uint64_t id) {
 }
 
 // One or none.
-std::vector<Peer> peers_with(Node& node, std::uint64_t id) {
+std::vector<ConnectedPeer> peers_with(Node& node, std::uint64_t id) {
   if (Connection* client = find_client(node, id)) return {peer_of(*client)};
-  std::vector<Peer> links = all_links(node);
-  std::erase_if(links, [id](const Peer& link) { return link.session->id != id; });
+  std::vector<ConnectedPeer> links = all_links(node);
+  std::erase_if(links, [id](const ConnectedPeer& link) { return link.session->id != id; });
   return links;
 }
 
@@ -99,7 +99,7 @@ class Describer {
     const bool is_self = &client == self_.connection;
     text_ += describe_client(client, now_, is_self ? argument_bytes_ : 0) + '\n';
   }
-  void add(const Peer& peer) {
+  void add(const ConnectedPeer& peer) {
     if (peer.client != nullptr) return add(*peer.client);
     text_ += peer.replica != nullptr ? peer.replica->describe(now_) : peer.primary->describe(now_);
     text_ += '\n';
@@ -121,7 +121,7 @@ struct KillFilter {
   std::int64_t age_seconds_min = 0;
   bool skips_self = true;
 
-  bool matches(const Peer& peer, Instant now) const {
+  bool matches(const ConnectedPeer& peer, Instant now) const {
     const Session& session = *peer.session;
     if (id != 0 && session.id != id) return false;
     if (address && session.peer != *address) return false;
@@ -183,7 +183,7 @@ Result<KillFilter> parse_filter(const Call& call) {
 }
 
 // Kills the links to our replicas and our primary, which belong to the main worker.
-void kill_link(Node& node, const dispatch::Dispatcher& by, const Peer& link) {
+void kill_link(Node& node, const dispatch::Dispatcher& by, const ConnectedPeer& link) {
   if (link.primary != nullptr && by.worker() == 0)
     return node.replication().kill_link();  // whatever comes next in a transaction finds it gone
   node.env().main_loop().post([&node, feed = link.replica == nullptr ? 0 : link.replica->id()] {
@@ -194,7 +194,7 @@ void kill_link(Node& node, const dispatch::Dispatcher& by, const Peer& link) {
   });
 }
 
-void kill(Node& node, dispatch::Dispatcher& by, const Peer& peer) {
+void kill(Node& node, dispatch::Dispatcher& by, const ConnectedPeer& peer) {
   peer.client != nullptr ? kill_client(by, *peer.client) : kill_link(node, by, peer);
 }
 
@@ -203,7 +203,7 @@ void kill(Node& node, dispatch::Dispatcher& by, const Peer& peer) {
 bool close_clients(Node& node, dispatch::Dispatcher& by, std::uint64_t self,
                    const IsMeant& is_meant) {
   bool is_self_meant = false;
-  for (const Peer& peer : all_peers(node)) {
+  for (const ConnectedPeer& peer : all_peers(node)) {
     if (!is_meant(*peer.session)) continue;
     if (peer.session->id == self) {
       is_self_meant = true;
@@ -217,7 +217,7 @@ bool close_clients(Node& node, dispatch::Dispatcher& by, std::uint64_t self,
 std::string list_clients(Node& node) {
   const Instant now = node.main_worker().loop().now();
   std::string text;
-  for (const Peer& peer : all_peers(node)) {
+  for (const ConnectedPeer& peer : all_peers(node)) {
     if (peer.client != nullptr) {
       text += describe_client(*peer.client, now);
     } else {
@@ -245,15 +245,15 @@ Result<> client_list(Call& call) {
       const auto id = parse_int(call.arg(i));
       if (!id) return fail("Invalid client ID");
       if (*id <= 0) continue;
-      for (const Peer& peer : peers_with(node, static_cast<std::uint64_t>(*id)))
+      for (const ConnectedPeer& peer : peers_with(node, static_cast<std::uint64_t>(*id)))
         describer.add(peer);
     }
   } else if (call.size() == 4 && call.is(2, "type")) {
     TRY(const ClientType type, parse_type(call.arg(3)));
-    for (const Peer& peer : all_peers(node))
+    for (const ConnectedPeer& peer : all_peers(node))
       if (peer.type == type) describer.add(peer);
   } else if (call.size() == 2) {
-    for (const Peer& peer : all_peers(node)) describer.add(peer);
+    for (const ConnectedPeer& peer : all_peers(node)) describer.add(peer);
   } else {
     return fail(Errc::syntax);
   }
@@ -267,7 +267,7 @@ Result<> client_kill(Call& call) {
   const Instant now = self->connection->worker().loop().now();
   std::int64_t killed = 0;
   Node& node = node_of(call);
-  for (const Peer& peer : filter.id != 0 ? peers_with(node, filter.id) : all_peers(node)) {
+  for (const ConnectedPeer& peer : filter.id != 0 ? peers_with(node, filter.id) : all_peers(node)) {
     const bool is_self = peer.client == self->connection;
     if ((is_self && filter.skips_self) || !filter.matches(peer, now)) continue;
     ++killed;

@@ -149,7 +149,6 @@ int test_file(const NutcrackerOptions& options, const Result<Settings>& settings
 
 int run_as_nutcracker(const std::vector<std::string>& command,
                       const std::vector<std::string>& arguments, const Operation& operation) {
-  using Mode = NutcrackerOptions::Mode;
   const Result<NutcrackerOptions> told =
       operation.tls == TlsOptions()
           ? parse_nutcracker_options(arguments)
@@ -159,22 +158,22 @@ int run_as_nutcracker(const std::vector<std::string>& command,
     return 1;
   }
   switch (told->mode) {
-    case Mode::help:
+    case NutcrackerOptions::Mode::help:
       fmt::print("{}", options::render_help(describe_program()));
       return 0;
-    case Mode::version:
+    case NutcrackerOptions::Mode::version:
       fmt::print("{}\n", describe_program().version);
       return 0;
-    case Mode::describe:
+    case NutcrackerOptions::Mode::describe:
       fmt::print("{}", describe_statistics());
       return 0;
-    case Mode::test:
-    case Mode::serve:
+    case NutcrackerOptions::Mode::test:
+    case NutcrackerOptions::Mode::serve:
       break;
   }
   os::KernelFiles files;
   Result<Settings> settings = read_settings(files, told->file);
-  if (!settings || told->mode == Mode::test) return test_file(*told, settings);
+  if (!settings || told->mode == NutcrackerOptions::Mode::test) return test_file(*told, settings);
   // Before there are threads. A successor begins where its predecessor is.
   Succession::Link predecessor = Succession::find_predecessor();
   const bool detaches = told->is_daemon && !predecessor;

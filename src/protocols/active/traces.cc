@@ -143,21 +143,20 @@ void Traces::add(const Section& section, const Progress& known) {
 }
 
 void Traces::add(const Edit& edit, Record record, Slot slot) {
-  using Action = Edit::Action;
-  if (edit.action == Action::none || edit.action == Action::repair) return;
+  if (edit.action == Edit::Action::none || edit.action == Edit::Action::repair) return;
   const auto [traces, is_new] = slots_.try_emplace(slot, SlotTraces{.since = record.dot.time});
   if (is_new) bytes_ += traces->second.memory_bytes();
   record.key = trace_hash(edit.key, record.owner);
-  const bool adds = edit.action == Action::change &&
+  const bool adds = edit.action == Edit::Action::change &&
                     (edit.change == Change::sum || edit.change == Change::real_sum);
   const bool is_early = record.dot.time <= traces->second.since + kEarlyTime;
-  record.kind = edit.action == Action::remove_key                              ? Kind::remove_key
-                : edit.action == Action::deadline || edit.type == Type::stream ? Kind::touch
-                : edit.action == Action::remove                                ? Kind::remove
-                : edit.replaces                                                ? Kind::replace
-                : !adds                                                        ? Kind::put
-                : is_early                                                     ? Kind::early_sum
-                                                                               : Kind::sum;
+  record.kind = edit.action == Edit::Action::remove_key ? Kind::remove_key
+                : edit.action == Edit::Action::deadline || edit.type == Type::stream ? Kind::touch
+                : edit.action == Edit::Action::remove                                ? Kind::remove
+                : edit.replaces                                                      ? Kind::replace
+                : !adds                                                              ? Kind::put
+                : is_early ? Kind::early_sum
+                           : Kind::sum;
   record.amount = edit.amount;
   record.is_real = adds && edit.change == Change::real_sum;
   if (record.kind <= Kind::touch) return add(record, slot);

@@ -10,10 +10,6 @@ using namespace link;
 using State = ReplicaLink::State;
 
 namespace {
-void say(Level level, std::string text, Actions& out) {
-  out.emplace_back(LogLine{level, std::move(text)});
-}
-
 void say_loading(Actions& out) {
   say(Level::notice, "MASTER <-> REPLICA sync: Loading DB in memory", out);
 }

@@ -139,6 +139,10 @@ using Action = std::variant<LogLine, Connect, Disconnect, SendCommand, SendNewli
                             BeginSnapshot, LoadSnapshot, AbortSnapshot, AdoptSnapshot, AdoptId,
                             ResumeStream, BecomePrimary, HandOverMoved, HistoryRefused>;
 using Actions = std::vector<Action>;
+
+inline void say(Level level, std::string text, Actions& out) {
+  out.emplace_back(LogLine{level, std::move(text)});
+}
 }  // namespace link
 
 class ReplicaLink {

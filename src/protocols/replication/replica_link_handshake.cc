@@ -14,10 +14,6 @@ using namespace link;
 using State = ReplicaLink::State;
 
 namespace {
-void say(Level level, std::string text, Actions& out) {
-  out.emplace_back(LogLine{level, std::move(text)});
-}
-
 // Parses " <id> <offset>", once or more; returns none if the format is different.
 std::vector<Position> parse_positions(Bytes text) {
   std::vector<Position> all;

@@ -13,7 +13,7 @@ using http::Exposition;
 using Type = http::MetricType;
 
 template <class T>
-struct Figure {
+struct Metric {
   Bytes metric;  // behind "banyan_proxy_"
   Bytes field;   // of INFO
   Type type;
@@ -21,7 +21,7 @@ struct Figure {
   std::int64_t (*value)(const T&);
 };
 
-constexpr Figure<PoolCounters> kPoolFigures[] = {
+constexpr Metric<PoolCounters> kPoolMetrics[] = {
     {"clients", "proxy_clients", Type::gauge, "Clients that are connected.",
      [](const PoolCounters& pool) { return pool.client_connections; }},
     {"clients_total", "total_connections_received", Type::counter, "Clients that have connected.",
@@ -32,7 +32,7 @@ constexpr Figure<PoolCounters> kPoolFigures[] = {
      [](const PoolCounters& pool) { return pool.usage.errors; }},
 };
 
-constexpr Figure<Traffic> kServerFigures[] = {
+constexpr Metric<Traffic> kServerMetrics[] = {
     {"server_connections", "connections", Type::gauge, "Connections to the server.",
      [](const Traffic& server) { return server.connections; }},
     {"server_connects_total", "connects", Type::counter, "Connections that were made.",
@@ -96,12 +96,12 @@ std::string metrics_page(const Settings& settings, const Counters& sum, const Pr
                          std::chrono::seconds uptime) {
   Exposition page;
   add_process(page, process, uptime);
-  for (const auto& figure : kPoolFigures) {
+  for (const auto& figure : kPoolMetrics) {
     page.begin(fmt::format("banyan_proxy_{}", figure.metric), figure.type, figure.help);
     for (std::size_t i = 0; i < settings.pools.size(); ++i)
       page.add({{"pool", settings.pools[i].name}}, static_cast<double>(figure.value(sum.pools[i])));
   }
-  for (const auto& figure : kServerFigures) {
+  for (const auto& figure : kServerMetrics) {
     page.begin(fmt::format("banyan_proxy_{}", figure.metric), figure.type, figure.help);
     for (std::size_t i = 0; i < settings.pools.size(); ++i) {
       const std::vector<std::string> names = server_names(settings.pools[i]);
@@ -121,12 +121,12 @@ std::string metrics_page(const Settings& settings, const Counters& sum, const Pr
 
 std::vector<InfoSection> info_sections(const Pool& pool, const PoolCounters& sum) {
   std::string stats, servers;
-  for (const auto& figure : kPoolFigures)
+  for (const auto& figure : kPoolMetrics)
     stats += fmt::format("{}:{}\r\n", figure.field, figure.value(sum));
   const std::vector<std::string> names = server_names(pool);
   for (std::size_t i = 0; i < names.size(); ++i) {
     servers += fmt::format("server{}:name={}", i, names[i]);
-    for (const auto& figure : kServerFigures)
+    for (const auto& figure : kServerMetrics)
       servers += fmt::format(",{}={}", figure.field, figure.value(sum.servers[i]));
     servers += "\r\n";
   }

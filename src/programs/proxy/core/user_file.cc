@@ -18,7 +18,6 @@ namespace banyan::commands::for_rights {
 namespace banyan::proxy {
 namespace {
 
-using commands::Found;
 using commands::Registry;
 
 constexpr std::array<commands::Family, 1> kFamilies = {commands::for_rights::kCommands};
@@ -45,7 +44,7 @@ Result<SharedUsers> UserFile::read() const {
 std::string find_denial(const users::User& user, const Registry& registry,
                         std::span<const Bytes> words) {
   if (!user.is_limited) return {};
-  const Found found = registry.resolve(words);
+  const commands::Found found = registry.resolve(words);
   // Of a module's command, nothing is known.
   if (found.spec == nullptr)
     return fmt::format("NOPERM User {} has no permissions to run the '{}' command", user.name,
