@@ -3,6 +3,7 @@
 against a reference server, and through banyan-proxy. Each file gets a new server.
 Format: docs/testing/transcripts.md."""
 import argparse
+import os
 import re
 import subprocess
 import sys
@@ -319,12 +320,15 @@ def main() -> int:
     arguments.add_argument("--jobs", type=int, default=max(4, CPUS))
     arguments.add_argument("--tally", type=Path, help="leave the counts in this file")
     options = arguments.parse_args()
+    os.environ["BANYAN_SERVER"] = options.server = str(Path(options.server).resolve())
     own_network.enter()
     files = options.files or sorted((TESTS / "commands").glob("*.test"))
     prefix = options.rewrite or options.target or ""
     targets = [each for each in all_targets(options.server) if each.name.startswith(prefix)]
     runs = [Run(path, target, bool(options.rewrite)) for path in files for target in targets
             if options.filter in path.name and not (target.behind and ".cluster" in path.name)]
+    if prefix and not targets:
+        sys.exit(f"there is no target {prefix}: its program is not built or not installed")
     if not runs:
         say(f"skip  transcripts: {len(files)} files, {len(targets)} targets {prefix}")
     total = Tally() if runs else Tally(skipped=1)
