@@ -9,6 +9,8 @@
 // Threads   As for any read.
 #pragma once
 
+#include <cstdint>
+
 namespace banyan {
 
 inline void touch(const void* at) { (void)*static_cast<const volatile char*>(at); }
@@ -16,6 +18,11 @@ inline void touch(const void* at) { (void)*static_cast<const volatile char*>(at)
 inline void prefetch_line(const void* at) {
   __builtin_prefetch(at);
   asm volatile("");  // an effect
+}
+
+// The line `offset` bytes after `at`. `at` may be null, to which a pointer's + must not be applied.
+inline void prefetch_line(const void* at, std::uintptr_t offset) {
+  prefetch_line(reinterpret_cast<const void*>(reinterpret_cast<std::uintptr_t>(at) + offset));
 }
 
 }  // namespace banyan

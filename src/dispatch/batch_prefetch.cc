@@ -55,7 +55,7 @@ void Batch::prefetch_entries(unsigned database) {
   });
   // A small entry's value is in the next cache line as often as not.
   for (const store::Table::Candidate& candidate : candidates_)
-    prefetch_line(reinterpret_cast<const char*>(candidate.entry) + 47);
+    prefetch_line(candidate.entry, 47);
 }
 
 void Batch::prefetch_members(unsigned database) {
