@@ -1,17 +1,53 @@
-// How many seeds a unit test tries of a simulated world or a model: half as many where a sanitizer
-// makes each of them ten times as slow. The same test runs without sanitizers, too.
+// The seeds that a unit test tries of a simulated world or a model.
+//
+//   const Seeds seeds = seeds_for_test(300);
+//   for (const std::uint64_t seed : seeds) ...
+//
+// Without sanitizers these are all seeds from 1 to the count, and under a sanitizer the first half.
+// A short run of ./dev test sets BANYAN_SEED_SHARE to "3/10", for example, and then gets the fourth
+// tenth of all seeds, at least one. Its commit chooses the share.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
+#include <cstdio>
+#include <cstdlib>
+
+#include "base/check.h"
 
 namespace banyan {
 
-constexpr std::uint64_t seeds_for_test(std::uint64_t count) {
+struct Seeds {
+  struct Iterator {
+    std::uint64_t seed;
+    std::uint64_t operator*() const { return seed; }
+    void operator++() { ++seed; }
+    bool operator==(const Iterator&) const = default;
+  };
+  Iterator begin() const { return {first}; }
+  Iterator end() const { return {first + count}; }
+
+  std::uint64_t first, count;
+  // False for a share. What a test expects of all its seeds together, such as one failover in each
+  // on average, need not hold for a few of them.
+  bool is_whole;
+};
+
+constexpr std::uint64_t half_under_sanitizers(std::uint64_t count) {
 #if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
   return count / 2;
 #else
   return count;
 #endif
+}
+
+inline Seeds seeds_for_test(std::uint64_t count) {
+  const char* const text = std::getenv("BANYAN_SEED_SHARE");
+  if (text == nullptr) return {1, std::max<std::uint64_t>(half_under_sanitizers(count), 1), true};
+  unsigned share = 0, shares = 0;
+  CHECK(std::sscanf(text, "%u/%u", &share, &shares) == 2 && share < shares);
+  const std::uint64_t before = count * share / shares, last = count * (share + 1) / shares;
+  return {before + 1, std::max<std::uint64_t>(last - before, 1), false};
 }
 
 }  // namespace banyan

@@ -5,9 +5,9 @@ from dataclasses import dataclass
 from .common import DevError, git
 
 UPSTREAMS = ("@{upstream}", "origin/main", "main")
-# Where git cannot tell which commits are new, those of the last hours are, and at least the last
-# few. Continuous integration is in that position when it checks out a commit that was just pushed.
-RECENT_HOURS, RECENT_COMMITS = 12, 10
+# Where git cannot tell which commits are new, the last few are, and all before them back to a pause
+# in the work. Continuous integration is in that position when its commit has just been pushed.
+RECENT_COMMITS, PAUSE_HOURS = 10, 3
 
 
 @dataclass(frozen=True)
@@ -29,9 +29,10 @@ def last_pushed() -> str | None:
 
 def before_recent_commits() -> str:
     commits = [line.split() for line in git("log", "--first-parent", "--format=%H %ct", "-n5000")]
-    oldest = int(commits[0][1]) - RECENT_HOURS * 3600
-    older = (name for name, time in commits[RECENT_COMMITS:] if int(time) < oldest)
-    return next(older, commits[-1][0])
+    paused = (at for at in range(1, len(commits))
+              if int(commits[at - 1][1]) - int(commits[at][1]) > PAUSE_HOURS * 3600)
+    last = len(commits) - 1
+    return commits[min(max(next(paused, last), RECENT_COMMITS), last)][0]
 
 
 def since(commit: str) -> Change:

@@ -26,7 +26,12 @@ SANITIZER_OPTIONS = {
 PROGRAMS = ["banyan-installed", "banyan-history", "banyan-places", "banyan-client-driver",
             "banyan-voting-model", pages.RENDERER]
 DIFFERENTIAL_ROUNDS, ROUND_COMMANDS = 7500, 400  # as tests/differential.py has them
-SHARES = 5  # a short run takes one of so many parts of the seeds
+SHARES = 10  # a short run takes one of so many parts of the seeds
+
+
+@cache
+def share() -> int:
+    return changes.number_of_commit() % SHARES
 
 
 @dataclass(frozen=True)
@@ -45,8 +50,11 @@ class Size:
         """Of the seeds from 1 to count."""
         if self.is_full:
             return range(1, count + 1)
-        share = changes.number_of_commit() % SHARES
-        return range(count * share // SHARES + 1, count * (share + 1) // SHARES + 1)
+        return range(count * share() // SHARES + 1, count * (share() + 1) // SHARES + 1)
+
+    def environment(self) -> dict[str, str]:
+        """For unit tests: src/base/seeds_for_test.h reads it."""
+        return {} if self.is_full else {"BANYAN_SEED_SHARE": f"{share()}/{SHARES}"}
 
 
 @dataclass
@@ -102,12 +110,13 @@ def read_gtest(report: Path, prefix: str) -> Tally:
     return tally
 
 
-def run_unit(kind: str, program: str, wanted: str) -> Tally:
+def run_unit(kind: str, program: str, size: Size) -> Tally:
     with tempfile.TemporaryDirectory(prefix="banyan-unit-") as folder:
         report = Path(folder) / "report.json"
         words = [*sanitizer_prefix(), BUILD / UNIT_PRESETS[kind] / "bin" / program,
-                 f"--gtest_output=json:{report}", "--gtest_brief=1", f"--gtest_filter=*{wanted}*"]
-        ended = watch(words, UNIT_LIMIT_S, os.environ | SANITIZER_OPTIONS)
+                 f"--gtest_output=json:{report}", "--gtest_brief=1",
+                 f"--gtest_filter=*{size.filter}*"]
+        ended = watch(words, UNIT_LIMIT_S, os.environ | SANITIZER_OPTIONS | size.environment())
         tally = read_gtest(report, f"{kind}:") if report.exists() else Tally()
     if ended.code != 0 and not tally.failed:
         tally.add(failure(f"{kind}:{program} (exit code {ended.code})"))
@@ -127,7 +136,7 @@ def unit_part(kind: str, program: str) -> Part:
     name = f"{kind}:{program.removesuffix('_test')}"
 
     def jobs(size: Size, needs: Builds) -> list[Job]:
-        return [Job(name, partial(run_unit, kind, program, size.filter),
+        return [Job(name, partial(run_unit, kind, program, size),
                     lane=Lane.waiting if uses_the_kernel(program) else Lane.computing,
                     after=needs.need(UNIT_PRESETS[kind], "tests", [program]),
                     guess_s=len(graph.load().units(program)))]

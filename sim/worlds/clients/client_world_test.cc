@@ -9,7 +9,8 @@ namespace {
 
 TEST(ClientWorld, holds_and_the_same_seed_gives_the_same_events) {
   ClientReport all;
-  for (std::uint64_t seed = 1; seed <= seeds_for_test(12); ++seed) {
+  const Seeds seeds = seeds_for_test(12);
+  for (const std::uint64_t seed : seeds) {
     const auto first = run_client_world(seed), second = run_client_world(seed);
     ASSERT_TRUE(first && second) << "dev sim client --seed " << seed << ": "
                                  << first.error().describe();
@@ -19,6 +20,7 @@ TEST(ClientWorld, holds_and_the_same_seed_gives_the_same_events) {
     all.failed_perhaps_run += first->failed_perhaps_run;
     all.changes += first->changes;
   }
+  if (!seeds.is_whole) return;
   EXPECT_GT(all.answered, 1000U);
   EXPECT_GT(all.failed_unrun, 0U);
   EXPECT_GT(all.failed_perhaps_run, 0U);

@@ -9,7 +9,8 @@ namespace {
 
 TEST(ProxyWorld, holds_and_the_same_seed_gives_the_same_events) {
   ProxyReport all;
-  for (std::uint64_t seed = 1; seed <= seeds_for_test(12); ++seed) {
+  const Seeds seeds = seeds_for_test(12);
+  for (const std::uint64_t seed : seeds) {
     const auto first = run_proxy_world(seed), second = run_proxy_world(seed);
     ASSERT_TRUE(first && second) << "dev sim proxy --seed " << seed << ": "
                                  << first.error().describe();
@@ -18,6 +19,7 @@ TEST(ProxyWorld, holds_and_the_same_seed_gives_the_same_events) {
     all.refused += first->refused;
     all.changes += first->changes;
   }
+  if (!seeds.is_whole) return;
   EXPECT_GT(all.answered, 1000U);
   EXPECT_GT(all.refused, 0U);
   EXPECT_GT(all.changes, 10U);

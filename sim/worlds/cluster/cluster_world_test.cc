@@ -13,14 +13,15 @@ namespace {
 // would hold trivially.
 TEST(ClusterWorld, holds_and_the_same_seed_gives_the_same_events) {
   std::uint64_t wins = 0;
-  constexpr std::uint64_t kSeeds = seeds_for_test(10);
-  for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
+  const Seeds seeds = seeds_for_test(10);
+  for (const std::uint64_t seed : seeds) {
     const auto first = run_cluster_world(seed), second = run_cluster_world(seed);
     ASSERT_TRUE(first && second) << "dev sim cluster --seed " << seed;
     EXPECT_EQ(first->event_hash, second->event_hash) << "seed " << seed;
     wins += first->wins;
   }
-  EXPECT_GT(wins, kSeeds);
+  if (!seeds.is_whole) return;
+  EXPECT_GT(wins, seeds.count);
 }
 
 TEST(ClusterCrowd, replaces_ten_primaries_at_once_and_says_less_than_redis) {

@@ -11,7 +11,7 @@ namespace {
 // trivially.
 TEST(KeyMigrationWorld, holds_and_the_same_seed_gives_the_same_events) {
   KeyMigrationReport all;
-  for (std::uint64_t seed = 1; seed <= seeds_for_test(10); ++seed) {
+  for (std::uint64_t seed = 1; seed <= half_under_sanitizers(10); ++seed) {
     const auto first = run_key_migration_world(seed), second = run_key_migration_world(seed);
     ASSERT_TRUE(first && second) << "dev sim key_migration --seed " << seed;
     EXPECT_EQ(first->event_hash, second->event_hash) << "seed " << seed;
@@ -26,7 +26,7 @@ TEST(KeyMigrationWorld, holds_and_the_same_seed_gives_the_same_events) {
 
 TEST(SlotMigrationWorld, holds_and_the_same_seed_gives_the_same_events) {
   SlotMigrationReport all;
-  for (std::uint64_t seed = 1; seed <= seeds_for_test(10); ++seed) {
+  for (std::uint64_t seed = 1; seed <= half_under_sanitizers(10); ++seed) {
     const auto first = run_slot_migration_world(seed), second = run_slot_migration_world(seed);
     ASSERT_TRUE(first && second) << "dev sim slot_migration --seed " << seed;
     EXPECT_EQ(first->event_hash, second->event_hash) << "seed " << seed;

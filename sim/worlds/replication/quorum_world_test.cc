@@ -10,16 +10,17 @@ namespace {
 
 TEST(QuorumWorld, holds_and_the_same_seed_gives_the_same_events) {
   std::uint64_t acknowledged = 0, epochs = 0;
-  constexpr std::uint64_t kSeeds = seeds_for_test(10);
-  for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
+  const Seeds seeds = seeds_for_test(10);
+  for (const std::uint64_t seed : seeds) {
     const auto first = run_quorum_world(seed), second = run_quorum_world(seed);
     ASSERT_TRUE(first && second) << "dev sim quorum --seed " << seed;
     EXPECT_EQ(first->event_hash, second->event_hash) << "seed " << seed;
     acknowledged += first->acknowledged;
     epochs += first->epochs;
   }
-  EXPECT_GT(acknowledged, 100 * kSeeds);
-  EXPECT_GT(epochs, kSeeds);
+  if (!seeds.is_whole) return;
+  EXPECT_GT(acknowledged, 100 * seeds.count);
+  EXPECT_GT(epochs, seeds.count);
 }
 
 TEST(QuorumRegisters, find_what_was_lost_or_outdated) {

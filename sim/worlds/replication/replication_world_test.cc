@@ -30,8 +30,8 @@ TEST(ReplicationWorld, holds_for_the_seeds_that_once_failed) {
 // would hold too.
 TEST(ReplicationWorld, holds_and_the_same_seed_gives_the_same_events) {
   std::uint64_t acknowledged = 0, compared = 0;
-  constexpr std::uint64_t kSeeds = seeds_for_test(10);
-  for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
+  const Seeds seeds = seeds_for_test(10);
+  for (const std::uint64_t seed : seeds) {
     const auto first = run_replication_world(seed), second = run_replication_world(seed);
     ASSERT_TRUE(first && second) << "dev sim replication --seed " << seed;
     EXPECT_EQ(first->event_hash, second->event_hash) << "seed " << seed;
@@ -39,8 +39,9 @@ TEST(ReplicationWorld, holds_and_the_same_seed_gives_the_same_events) {
     acknowledged += first->acknowledged;
     compared += first->contents_compared;
   }
-  EXPECT_GT(acknowledged, 100 * kSeeds);
-  EXPECT_GT(compared, 50 * kSeeds);
+  if (!seeds.is_whole) return;
+  EXPECT_GT(acknowledged, 100 * seeds.count);
+  EXPECT_GT(compared, 50 * seeds.count);
 }
 
 }  // namespace

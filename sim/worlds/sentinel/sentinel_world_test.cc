@@ -11,14 +11,15 @@ namespace {
 // would hold trivially.
 TEST(SentinelWorld, holds_and_the_same_seed_gives_the_same_events) {
   std::uint64_t promotions = 0;
-  constexpr std::uint64_t kSeeds = seeds_for_test(20);
-  for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
+  const Seeds seeds = seeds_for_test(20);
+  for (const std::uint64_t seed : seeds) {
     const auto first = run_sentinel_world(seed), second = run_sentinel_world(seed);
     ASSERT_TRUE(first && second) << "dev sim sentinel --seed " << seed;
     EXPECT_EQ(first->event_hash, second->event_hash) << "seed " << seed;
     promotions += first->promotions;
   }
-  EXPECT_GT(promotions, kSeeds);
+  if (!seeds.is_whole) return;
+  EXPECT_GT(promotions, seeds.count);
 }
 
 }  // namespace

@@ -12,13 +12,13 @@ namespace {
 // fails, would hold too.
 TEST(DiskWorld, holds_and_the_same_seed_gives_the_same_events) {
   if (!kYields) GTEST_SKIP() << "with NDEBUG no worker gives way";
-  constexpr std::uint64_t kSeeds = seeds_for_test(10);
+  const Seeds seeds = seeds_for_test(10);
   std::uint64_t acknowledged = 0;
   unsigned power_cuts = 0, cut_commits = 0, recoveries = 0, failed_rewrites = 0;
-  for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
+  for (const std::uint64_t seed : seeds) {
     const auto first = run_disk_world(seed);
     ASSERT_TRUE(first) << "dev sim disk --seed " << seed << "\n" << first.error().describe();
-    if (seed <= 2) {
+    if (seed <= seeds.first + 1) {
       EXPECT_EQ(run_disk_world(seed)->event_hash, first->event_hash);
     }
     acknowledged += first->acknowledged;
@@ -27,11 +27,12 @@ TEST(DiskWorld, holds_and_the_same_seed_gives_the_same_events) {
     recoveries += first->recoveries;
     failed_rewrites += first->failed_rewrites;
   }
-  EXPECT_GT(acknowledged, 500 * kSeeds);
-  EXPECT_GE(power_cuts, 10 * kSeeds);
-  EXPECT_GE(cut_commits, kSeeds);
-  EXPECT_GE(recoveries, kSeeds / 2);
-  EXPECT_GE(failed_rewrites, kSeeds);
+  if (!seeds.is_whole) return;
+  EXPECT_GT(acknowledged, 500 * seeds.count);
+  EXPECT_GE(power_cuts, 10 * seeds.count);
+  EXPECT_GE(cut_commits, seeds.count);
+  EXPECT_GE(recoveries, seeds.count / 2);
+  EXPECT_GE(failed_rewrites, seeds.count);
 }
 
 }  // namespace

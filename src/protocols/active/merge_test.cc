@@ -247,25 +247,26 @@ std::string disagreement(TestSites& sites, std::uint64_t seed, unsigned family, 
 }
 
 TEST(Merge, sites_agree_whatever_they_wrote) {
-  const std::uint64_t seeds = seeds_for_test(std::getenv("BANYAN_SOAK") ? 300 : 4);
+  const Seeds seeds = seeds_for_test(std::getenv("BANYAN_SOAK") ? 300 : 4);
   for (const unsigned count : {2U, 3U}) {
     TestSites sites(count);
     for (unsigned family = 0; family < kTestFamilies; ++family) {
       std::string story;
       for (int steps = 4; steps <= 60 && story.empty(); steps += 2)
-        for (std::uint64_t seed = 1; seed <= seeds && story.empty(); ++seed)
-          story =
-              disagreement(sites, seed * 100 + static_cast<std::uint64_t>(steps), family, steps);
+        for (const std::uint64_t seed : seeds)
+          if (story.empty())
+            story =
+                disagreement(sites, seed * 100 + static_cast<std::uint64_t>(steps), family, steps);
       EXPECT_TRUE(story.empty()) << count << " sites:\n" << story;
     }
   }
 }
 
 TEST(Merge, sites_agree_when_one_returns_to_a_long_history) {
-  const std::uint64_t seeds = seeds_for_test(std::getenv("BANYAN_SOAK") ? 100 : 1);
+  const Seeds seeds = seeds_for_test(std::getenv("BANYAN_SOAK") ? 100 : 1);
   TestSites sites(3);
   for (unsigned family = 0; family < kTestFamilies; ++family)
-    for (std::uint64_t seed = 1; seed <= seeds; ++seed)
+    for (const std::uint64_t seed : seeds)
       for (const int steps : {100, 200, 1500})
         ASSERT_EQ(disagreement(sites, seed, family, steps, 80), "");
 }

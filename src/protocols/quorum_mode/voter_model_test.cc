@@ -422,7 +422,7 @@ TEST(VoterModel, what_was_certain_is_never_lost) {
   const Bounds bounds{.epochs = setting("BANYAN_MODEL_EPOCHS", 2),
                       .writes = int(setting("BANYAN_MODEL_WRITES", 1)),
                       .crashes = int(setting("BANYAN_MODEL_CRASHES", 1)),
-                      .states = setting("BANYAN_MODEL_STATES", seeds_for_test(20'000))};
+                      .states = setting("BANYAN_MODEL_STATES", half_under_sanitizers(20'000))};
   const Outcome result = explore(running_group(), bounds);
   EXPECT_EQ(result.failure, "");
   std::cout << result.states << " states, complete: " << result.is_complete << "\n";
@@ -430,8 +430,8 @@ TEST(VoterModel, what_was_certain_is_never_lost) {
 
 TEST(VoterModel, what_was_certain_is_not_lost_in_long_stories) {
   const Bounds bounds{.epochs = 8, .writes = 8, .crashes = 3};
-  const std::uint64_t walks = setting("BANYAN_MODEL_WALKS", seeds_for_test(2'000));
-  for (std::uint64_t seed = 1; seed <= walks; ++seed) {
+  const std::uint64_t walks = setting("BANYAN_MODEL_WALKS", 0);
+  for (const std::uint64_t seed : walks > 0 ? Seeds{1, walks, true} : seeds_for_test(2'000)) {
     Rng rng(seed);
     ASSERT_EQ(walk(running_group(), bounds, rng), "") << "seed " << seed;
   }

@@ -172,8 +172,8 @@ struct LeaseWorld {
 
 TEST(LeadershipModel, no_primary_acknowledges_writes_while_another_may_be_elected) {
   std::uint64_t led = 0;
-  constexpr std::uint64_t kSeeds = seeds_for_test(300);
-  for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
+  const Seeds seeds = seeds_for_test(300);
+  for (const std::uint64_t seed : seeds) {
     SCOPED_TRACE(testing::Message() << "seed " << seed);
     LeaseWorld world(seed);
     for (int i = 0; i < 20'000; ++i) {
@@ -182,7 +182,8 @@ TEST(LeadershipModel, no_primary_acknowledges_writes_while_another_may_be_electe
       ASSERT_FALSE(world.leads() && world.may_another_be_elected());
     }
   }
-  EXPECT_GT(led, 3000 * kSeeds) << "they hardly ever had a primary";
+  if (!seeds.is_whole) return;
+  EXPECT_GT(led, 3000 * seeds.count) << "they hardly ever had a primary";
 }
 
 }  // namespace

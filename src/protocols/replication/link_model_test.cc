@@ -114,8 +114,8 @@ void World::run_for(Duration duration) {
 
 TEST(LinkModel, equal_positions_mean_equal_content_and_all_get_in_step_after_trouble) {
   std::uint64_t full_syncs = 0, partial_syncs = 0, snapshots_adopted = 0;
-  constexpr std::uint64_t kSeeds = seeds_for_test(1000);
-  for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
+  const Seeds seeds = seeds_for_test(1000);
+  for (const std::uint64_t seed : seeds) {
     SCOPED_TRACE(testing::Message() << "seed " << seed);
     World world(seed);
     world.run_for(60s);
@@ -139,9 +139,10 @@ TEST(LinkModel, equal_positions_mean_equal_content_and_all_get_in_step_after_tro
     partial_syncs += world.partial_syncs;
     snapshots_adopted += world.snapshots_adopted;
   }
+  if (!seeds.is_whole) return;
   // The seeds must have produced the interesting cases.
-  EXPECT_GT(partial_syncs, kSeeds);
-  EXPECT_GT(snapshots_adopted, kSeeds);
+  EXPECT_GT(partial_syncs, seeds.count);
+  EXPECT_GT(snapshots_adopted, seeds.count);
   EXPECT_GT(full_syncs, snapshots_adopted);
 }
 
