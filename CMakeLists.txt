@@ -37,7 +37,15 @@ find_path(RDKAFKA_INCLUDE librdkafka/rdkafka.h REQUIRED)
 find_path(LUAJIT_INCLUDE lua.hpp PATH_SUFFIXES luajit-2.1 REQUIRED)
 find_library(LUAJIT luajit-5.1 REQUIRED)
 
-add_compile_options(-Wall -Wextra -Wshadow -Wconversion -Wswitch-enum -Werror -fno-omit-frame-pointer)
+add_compile_options(-pipe -fno-omit-frame-pointer)
+if(CMAKE_BUILD_TYPE STREQUAL "Release")
+  # The builds of the tests look for warnings and check format strings. Users need not wait for that again.
+  add_compile_definitions(FMT_CONSTEVAL=)
+  # Nothing uses type information at run time, and the processor reorders instructions by itself.
+  add_compile_options(-fno-rtti "$<$<CXX_COMPILER_ID:GNU>:-fno-schedule-insns2;-fno-ipa-icf>")
+else()
+  add_compile_options(-Wall -Wextra -Wshadow -Wconversion -Wswitch-enum -Werror)
+endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # A tenth of the compiler's time went into collecting its garbage.
   add_compile_options(--param=ggc-min-expand=100 --param=ggc-min-heapsize=600000)
@@ -124,14 +132,15 @@ banyan_folder(protocols/sentinel quorum resp config base)
 banyan_folder(protocols/cluster quorum resp config base)
 banyan_folder(protocols/storage log config base)
 target_link_libraries(banyan_cluster PUBLIC lzf)
-banyan_folder(node dispatch keys replication quorum_mode active migration sentinel cluster storage persist log http transport resp config base
-  BATCHES ". clients log storage" "replication active cluster cluster/slot_migration" "admin sentinel migration")
+# The node and the program around it are one library, because they share the headers that take longest to read.
+banyan_folder(node dispatch keys replication quorum_mode active migration sentinel cluster storage persist log http transport
+  resp config net os base
+  BATCHES ". clients log replication active storage" "admin sentinel migration cluster cluster/slot_migration ../programs/server")
 target_link_libraries(banyan_node PUBLIC OpenSSL::Crypto)
 banyan_folder(changes client replication persist json resp base)
 banyan_folder(proxy_settings client base)
 target_link_libraries(banyan_proxy_settings PUBLIC yaml-cpp)
 
-banyan_folder(programs/server node net os base)
 banyan_folder(programs/proxy/core AS proxy proxy_settings users commands client json resp http config base)
 target_link_libraries(banyan_proxy PUBLIC OpenSSL::Crypto)
 banyan_folder(programs/proxy AS proxy_program proxy client net os options base)
@@ -150,7 +159,7 @@ banyan_folder(programs/banyan/takeover doctor client net config os options base)
 banyan_folder(programs/banyan AS front takeover doctor os options base)
 
 set(programs ${CMAKE_SOURCE_DIR}/src/programs)
-banyan_program(banyan-server server ${programs}/server/main.cc)
+banyan_program(banyan-server node ${programs}/server/main.cc)
 set_target_properties(banyan-server PROPERTIES ENABLE_EXPORTS ON)  # names for the report of a crash
 banyan_second_name(banyan-server banyan-sentinel)
 banyan_program(banyan-proxy proxy_program ${programs}/proxy/main.cc)
@@ -163,7 +172,7 @@ banyan_program(banyan front ${programs}/banyan/main.cc)
 
 # For ./dev docs, the packages and the tests.
 file(GLOB renderer CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/tools/render_docs/*.cc)
-banyan_program(banyan-render-docs server ${renderer})
+banyan_program(banyan-render-docs node ${renderer})
 banyan_program(banyan-places topology ${CMAKE_SOURCE_DIR}/tools/places/main.cc)
 add_executable(banyan-client-driver tests/client/driver.cc)
 target_link_libraries(banyan-client-driver banyan_library)
@@ -184,6 +193,5 @@ if(BANYAN_TESTS)  # what tests use from above their folder
   foreach(folder commands collections users scripts dispatch)
     target_link_libraries(${folder}_test banyan_keys)
   endforeach()
-  target_link_libraries(node_test banyan_sim banyan_server)
-  target_link_libraries(server_test banyan_sim)
+  target_link_libraries(node_test banyan_sim)
 endif()

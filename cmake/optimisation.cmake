@@ -2,14 +2,14 @@
 # docs/decisions/0018-files-of-a-folder-are-compiled-together.md has the measurements.
 
 # Code in these folders does not run for ordinary requests, so the release build optimises it less (-O1).
-set(cold_folders config options http curl protocols/sentinel protocols/migration protocols/storage
-  node/admin node/sentinel node/migration proxy_settings
-  programs/server programs/proxy programs/dashboard programs/dashboard/core programs/dashboard/store
-  programs/banyan programs/banyan/doctor programs/banyan/takeover)
+set(cold_folders config options http curl protocols/sentinel protocols/cluster protocols/migration protocols/storage
+  node/admin  # with the folders that share its unit: Sentinel, Cluster, MIGRATE and the server program
+  proxy_settings programs/proxy programs/dashboard programs/dashboard/core
+  programs/dashboard/store programs/banyan programs/banyan/doctor programs/banyan/takeover)
 
 # The build with ASan and UBSan is not optimised, except for these folders: their inner loops are where random tests spend
 # their time.
-set(inner_folders base data/encodings data/sketches data/store data/log resp)
+set(inner_folders base data/encodings data/sketches data/store data/log resp sim/kernel)
 
 # Errors are values, so everything is compiled without exceptions, which spares the compiler a fifth of its time. These
 # folders are different: an error in Lua unwinds the stack through the C++ functions that a script has called, yaml-cpp

@@ -1,12 +1,13 @@
-# Headers of others that most of our files include are parsed once for each build, not once for each unit. None of ours
-# belongs here, because a change to it would rebuild everything. A file still includes what it uses: the presets `lint` and
-# `fuzz` do without parsed headers.
+# Headers of others that most of our files include are parsed once for each build, not once for each unit. No header with
+# code of ours belongs here, because a change to it would rebuild everything. A file still includes what it uses: the presets
+# `lint` and `fuzz` do without parsed headers.
 
 # banyan_parse_headers(name headers...)
 function(banyan_parse_headers name)
   file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/${name}.cc CONTENT "")
   add_library(${name} OBJECT EXCLUDE_FROM_ALL ${CMAKE_BINARY_DIR}/${name}.cc)
   target_link_libraries(${name} PRIVATE fmt::fmt Threads::Threads)
+  target_include_directories(${name} PRIVATE ${CMAKE_SOURCE_DIR}/src)
   target_precompile_headers(${name} PRIVATE ${ARGN})
   if(CCACHE AND NOT CMAKE_DISABLE_PRECOMPILE_HEADERS)
     banyan_tell_ccache(${name} ${ARGN})
@@ -20,7 +21,7 @@ function(banyan_tell_ccache name)
   list(TRANSFORM lines PREPEND "#include ")
   list(JOIN lines "\n" text)
   file(WRITE ${CMAKE_BINARY_DIR}/${name}.h "${text}\n")
-  execute_process(COMMAND ${CMAKE_CXX_COMPILER} ${CMAKE_CXX23_STANDARD_COMPILE_OPTION} -x c++ -E -P
+  execute_process(COMMAND ${CMAKE_CXX_COMPILER} ${CMAKE_CXX23_STANDARD_COMPILE_OPTION} -x c++ -E -P -I${CMAKE_SOURCE_DIR}/src
     ${CMAKE_BINARY_DIR}/${name}.h OUTPUT_VARIABLE said COMMAND_ERROR_IS_FATAL ANY)
   string(SHA256 sum "${said}")
   if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
@@ -52,12 +53,13 @@ function(banyan_use_test_headers name)
   target_precompile_headers(${name} REUSE_FROM banyan_test_headers)
 endfunction()
 
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS src/base/compiled_format.h)  # for its sum
 if(BANYAN_FUZZ)
   set(CMAKE_DISABLE_PRECOMPILE_HEADERS ON)
 endif()
 set(common <algorithm> <array> <atomic> <bit> <chrono> <cmath> <cstdint> <cstring> <deque> <expected> <functional>
   <limits> <list> <map> <memory> <mutex> <optional> <set> <span> <string> <string_view> <unordered_map> <utility> <variant>
-  <vector> <fmt/core.h>)
+  <vector> <base/compiled_format.h>)
 banyan_parse_headers(banyan_headers ${common})
 target_compile_options(banyan_headers PRIVATE -fno-exceptions)
 banyan_parse_headers(banyan_unwinding_headers ${common})

@@ -14,6 +14,7 @@ endfunction()
 
 banyan_files(sources kernel_tests ${here}/kernel)
 banyan_batches(units ${sources})
+banyan_optimise(sim/kernel ${units})
 banyan_sim_library(banyan_sim ${units})
 target_link_libraries(banyan_sim PUBLIC banyan_base)
 
@@ -33,7 +34,7 @@ foreach(batch "worlds;worlds/server;worlds/replication;worlds/active" worlds/sen
   list(APPEND world_tests ${tests})
 endforeach()
 banyan_sim_library(banyan_worlds ${worlds})
-target_link_libraries(banyan_worlds PUBLIC banyan_sim banyan_history banyan_server banyan_sentinel banyan_cluster banyan_migration
+target_link_libraries(banyan_worlds PUBLIC banyan_sim banyan_history banyan_node banyan_sentinel banyan_cluster banyan_migration
   banyan_proxy banyan_dashboard_slots)
 
 banyan_program(banyan-sim worlds ${here}/main.cc)

@@ -60,6 +60,12 @@ Canonical canonical(Errc code) {
 
 }  // namespace
 
+Error::Error(Errc code, std::string text) : code_(code), text_(new std::string(std::move(text))) {}
+
+void Error::DeleteText::operator()(const std::string* text) const { delete text; }
+
+Error::Text Error::copy(const Text& text) { return Text(text ? new std::string(*text) : nullptr); }
+
 std::string_view Error::text() const { return text_ ? *text_ : canonical(code_).text; }
 
 std::string Error::reply_line() const {
@@ -82,5 +88,15 @@ Error Error::in(std::string_view prefix) && {
   joined += text();
   return Error(code_, std::move(joined));
 }
+
+std::unexpected<Error> fail(std::string text) { return fail(Errc::err, std::move(text)); }
+
+std::unexpected<Error> fail(const char* text) { return fail(Errc::err, text); }
+
+std::unexpected<Error> fail(Errc code, std::string text) {
+  return std::unexpected<Error>(Error(code, std::move(text)));
+}
+
+std::unexpected<Error> fail(Errc code, const char* text) { return fail(code, std::string(text)); }
 
 }  // namespace banyan

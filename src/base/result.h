@@ -46,8 +46,7 @@ enum class Errc : std::uint8_t {
 class Error {
  public:
   Error(Errc code) : code_(code) {}  // NOLINT(google-explicit-constructor): a code is an error
-  Error(Errc code, std::string text)
-      : code_(code), text_(std::make_unique<std::string>(std::move(text))) {}
+  [[gnu::cold]] Error(Errc code, std::string text);
   Error(const Error& other) : code_(other.code_), text_(copy(other.text_)) {}
   Error(Error&&) noexcept = default;
   Error& operator=(const Error& other) {
@@ -69,22 +68,25 @@ class Error {
   Error in(std::string_view prefix) &&;
 
  private:
-  static std::unique_ptr<std::string> copy(const std::unique_ptr<std::string>& text) {
-    return text ? std::make_unique<std::string>(*text) : nullptr;
-  }
+  // Texts are made and freed out of line. Otherwise each of the thousands of places that pass an
+  // error on would get a copy of that code, for the compiler to optimise.
+  struct DeleteText {
+    [[gnu::cold]] void operator()(const std::string* text) const;
+  };
+  using Text = std::unique_ptr<const std::string, DeleteText>;
+  static Text copy(const Text& text);
+
   Errc code_;
-  std::unique_ptr<std::string> text_;
+  Text text_;
 };
 static_assert(sizeof(Error) == 16);
 
 // "ERR <text>".
-inline std::unexpected<Error> fail(std::string text) {
-  return std::unexpected<Error>(Error(Errc::err, std::move(text)));
-}
+[[gnu::cold]] std::unexpected<Error> fail(std::string text);
+[[gnu::cold]] std::unexpected<Error> fail(const char* text);
 inline std::unexpected<Error> fail(Errc code) { return std::unexpected<Error>(Error(code)); }
-inline std::unexpected<Error> fail(Errc code, std::string text) {
-  return std::unexpected<Error>(Error(code, std::move(text)));
-}
+[[gnu::cold]] std::unexpected<Error> fail(Errc code, std::string text);
+[[gnu::cold]] std::unexpected<Error> fail(Errc code, const char* text);
 
 template <class T = void>
 class [[nodiscard]] Result : public std::expected<T, Error> {

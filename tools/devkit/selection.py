@@ -10,6 +10,7 @@ from .parts import Part
 from .process_tests import ProcessTest
 
 ONLY_IN_ALL = ("unit:", "release-", "asan-", "mutants", "proofs")
+NODE = ROOT / "src/node"
 BUILD_FILES = ("CMakeLists.txt", "CMakePresets.json", ".cmake")
 # Everything sends commands, so the graph would take every test for a change to one family of them.
 # These areas are the ones that test the commands themselves.
@@ -51,7 +52,8 @@ class Impact:
     def has_changed_folder_of(self, program: str) -> bool:
         """Whether a source has changed in a folder that this program of unit tests is about."""
         folders = graph.load().own_folders(program)
-        return any(folder_name(path) in map(folder_name, folders) or path.parent in folders
+        is_of_node = any(folder.is_relative_to(NODE) for folder in folders)  # with all subfolders
+        return any(path.parent in folders or is_of_node and path.is_relative_to(NODE)
                    for path in self.sources)
 
     def is_in_command_families(self) -> bool:
@@ -59,12 +61,6 @@ class Impact:
         reaching = self.sources & graph.load().files("banyan-server")
         return bool(reaching) and not self.changes_build and \
             all(path.parent.parent == ROOT / "src/commands" for path in reaching)
-
-
-def folder_name(path: Path) -> str:
-    """The folder of src to which a file or folder belongs. The subfolders of node are one."""
-    folder = path.parent if path.suffix else path
-    return "node" if folder.is_relative_to(ROOT / "src/node") else str(folder)
 
 
 def has_threads(folder: Path) -> bool:

@@ -16,7 +16,7 @@ from .selection import Selection
 SLOWEST_TOLD = 10
 # Names under which parts are known, too.
 SECOND_NAMES = {"voting": "quorum_mode", "service": "proxy_program", "site": "dashboard_program",
-                "program": "relay"}
+                "program": "relay", "server": "node"}
 
 
 def read_options(name: str, words: list[str]) -> argparse.Namespace:

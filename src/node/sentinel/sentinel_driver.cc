@@ -7,8 +7,6 @@
 
 namespace banyan::node {
 
-using namespace sentinel;
-
 namespace {
 
 constexpr int kNotStarted = 99;  // what Redis says of a script that it cannot run
@@ -19,10 +17,11 @@ Instant SentinelDriver::now() const { return node_.main_worker().loop().now(); }
 
 Result<> SentinelDriver::start() {
   config::Config& config = node_.config();
-  TRY(Configuration configuration, read_lines(config.settings().sentinel));
+  TRY(sentinel::Configuration configuration, sentinel::read_lines(config.settings().sentinel));
   TRY_DO(check_scripts(config.settings().sentinel));
   if (configuration.run_id.empty()) configuration.run_id = random_hex(node_.env(), 40);
-  sentinel_ = std::make_unique<Sentinel>(configuration, random_seed(node_.env()), now(), sign_);
+  sentinel_ =
+      std::make_unique<sentinel::Sentinel>(configuration, random_seed(node_.env()), now(), sign_);
   sentinel_->serve_at(node_.replication_port(), config.settings().security.password);
 
   if (config.file().empty())
@@ -35,27 +34,29 @@ Result<> SentinelDriver::start() {
   node_.logger().notice("Running mode=sentinel, port={}.", node_.listening_port());
   node_.logger().warning("Sentinel ID is {}", configuration.run_id);
   links_ = std::make_unique<SentinelLinks>(node_.main_worker().loop(),
-                                           [this](const Event& event) { tell(event); });
-  run([](Sentinel& core, Instant now, Actions& out) { core.introduce_groups(now, out); });
+                                           [this](const sentinel::Event& event) { tell(event); });
+  run([](sentinel::Sentinel& core, Instant now, sentinel::Actions& out) {
+    core.introduce_groups(now, out);
+  });
   tick();
   return {};
 }
 
 void SentinelDriver::tick() {
-  node_.main_worker().loop().call_after(Sentinel::kTick, [this] { tick(); });
-  run([](Sentinel& core, Instant now, Actions& out) { core.tick(now, out); });
+  node_.main_worker().loop().call_after(sentinel::Sentinel::kTick, [this] { tick(); });
+  run([](sentinel::Sentinel& core, Instant now, sentinel::Actions& out) { core.tick(now, out); });
 }
 
 void SentinelDriver::tick_soon() {
   if (ticks_soon_ || !sentinel_->is_urgent()) return;
   ticks_soon_ = true;
-  node_.main_worker().loop().call_after(Sentinel::kUrgentTick, [this] {
+  node_.main_worker().loop().call_after(sentinel::Sentinel::kUrgentTick, [this] {
     ticks_soon_ = false;
-    run([](Sentinel& core, Instant now, Actions& out) { core.tick(now, out); });
+    run([](sentinel::Sentinel& core, Instant now, sentinel::Actions& out) { core.tick(now, out); });
   });
 }
 
-void SentinelDriver::end_run(const Actions& actions) {
+void SentinelDriver::end_run(const sentinel::Actions& actions) {
   carry_out(actions);
   std::vector<Asking> settled;
   std::erase_if(asking_, [&](Asking& each) {
@@ -71,26 +72,26 @@ void SentinelDriver::when_settled(std::string group, Task on_settled) {
   asking_.push_back({std::move(group), now(), std::move(on_settled)});
 }
 
-void SentinelDriver::carry_out(const Actions& actions) {
+void SentinelDriver::carry_out(const sentinel::Actions& actions) {
   CHECK(links_ != nullptr);
-  for (const Action& action : actions) {
+  for (const sentinel::Action& action : actions) {
     std::visit(overloaded{
-                   [&](const Connect& a) {
+                   [&](const sentinel::Connect& a) {
                      const bool with_tls = node_.settings().tls.replication;
                      links_->connect(a, node_.connect_options(with_tls));
                    },
-                   [&](const Disconnect& a) { links_->disconnect(a.link); },
-                   [&](const Send& a) { links_->send(a); },
-                   [&](const Persist& a) { store(a.number); },
-                   [&](const Answer& a) {
+                   [&](const sentinel::Disconnect& a) { links_->disconnect(a.link); },
+                   [&](const sentinel::Send& a) { links_->send(a); },
+                   [&](const sentinel::Persist& a) { store(a.number); },
+                   [&](const sentinel::Answer& a) {
                      const auto question = questions_.extract(a.question);
                      if (!question.empty()) question.mapped()(a);
                    },
-                   [&](const Announce& a) { announce(a); },
+                   [&](const sentinel::Announce& a) { announce(a); },
                    [&](const LogLine& a) { node_.logger().write(a); },
-                   [&](const Resolve& a) { resolve(a); },
-                   [&](const RunProgram& a) { start(a); },
-                   [&](const KillProgram& a) {
+                   [&](const sentinel::Resolve& a) { resolve(a); },
+                   [&](const sentinel::RunProgram& a) { start(a); },
+                   [&](const sentinel::KillProgram& a) {
                      const auto found = programs_.find(a.number);
                      if (found != programs_.end()) services_.kill_program(found->second);
                    },
@@ -102,15 +103,15 @@ void SentinelDriver::carry_out(const Actions& actions) {
   }
 }
 
-bool SentinelDriver::must_crash(const Action& action) const {
-  const auto* const event = std::get_if<Announce>(&action);
+bool SentinelDriver::must_crash(const sentinel::Action& action) const {
+  const auto* const event = std::get_if<sentinel::Announce>(&action);
   return event && ((crash_ == Crash::after_election && event->name == "+elected-leader") ||
                    (crash_ == Crash::after_promotion && event->name == "+promoted-slave"));
 }
 
-void SentinelDriver::announce(const Announce& event) {
+void SentinelDriver::announce(const sentinel::Announce& event) {
   node_.logger().write(event.level, event.name + ' ' + event.text);
-  if (event.level == Level::debug) return;
+  if (event.level == sentinel::Level::debug) return;
   Worker& worker = node_.main_worker();
   const Worker::Inside inside(worker);
   worker.dispatcher().change({}, [&] {
@@ -121,39 +122,39 @@ void SentinelDriver::announce(const Announce& event) {
 
 Result<> SentinelDriver::check_scripts(std::span<const config::RawLine> lines) const {
   for (const config::RawLine& line : lines)
-    if (line.words.size() == 3 && is_script_option(line.words[0]) && !line.words[2].empty() &&
-        !services_.is_program(line.words[2]))
+    if (line.words.size() == 3 && sentinel::is_script_option(line.words[0]) &&
+        !line.words[2].empty() && !services_.is_program(line.words[2]))
       return fail(fmt::format("{}: the script {} seems non existing or non executable",
                               line.place(), line.words[2]));
   return {};
 }
 
-void SentinelDriver::resolve(const Resolve& action) {
+void SentinelDriver::resolve(const sentinel::Resolve& action) {
   services_.resolve(action.host, [this, host = action.host](std::vector<std::string> ips) {
-    tell(Resolved{host, std::move(ips)});
+    tell(sentinel::Resolved{host, std::move(ips)});
   });
 }
 
-void SentinelDriver::start(const RunProgram& action) {
+void SentinelDriver::start(const sentinel::RunProgram& action) {
   const auto process =
       services_.run_program(action.words, [this, number = action.number](const ProgramEnd& end) {
         programs_.erase(number);
-        tell(ProgramEnded{number, end.exit_code, end.signal});
+        tell(sentinel::ProgramEnded{number, end.exit_code, end.signal});
       });
   if (!process) {
     node_.logger().warning("{}", process.error().describe());
-    return tell(ProgramEnded{action.number, kNotStarted, 0});
+    return tell(sentinel::ProgramEnded{action.number, kNotStarted, 0});
   }
   CHECK(*process > 0);
   programs_[action.number] = *process;
-  tell(ProgramStarted{action.number, *process});
+  tell(sentinel::ProgramStarted{action.number, *process});
 }
 
 void SentinelDriver::when_stored(OnStored on_stored) {
   // Before the write starts, because it may complete at once.
   const auto number = sentinel_->self().promises.last() + 1;
   storing_.emplace(number, std::move(on_stored));
-  run([](Sentinel& core, Instant now, Actions& out) { core.save(now, out); });
+  run([](sentinel::Sentinel& core, Instant now, sentinel::Actions& out) { core.save(now, out); });
 }
 
 void SentinelDriver::store(quorum::Promises::Number number) {
@@ -179,12 +180,12 @@ void SentinelDriver::store(quorum::Promises::Number number) {
         std::vector<OnStored> waiting;
         for (auto each = storing_.begin(); each != end; each = storing_.erase(each))
           waiting.push_back(std::move(each->second));
-        tell(Stored{number, work->result.has_value()});
+        tell(sentinel::Stored{number, work->result.has_value()});
         for (OnStored& on_stored : waiting) on_stored(work->result);
       });
 }
 
-void SentinelDriver::ask(Asked event, OnAnswer on_answer) {
+void SentinelDriver::ask(sentinel::Asked event, OnAnswer on_answer) {
   event.question = ++last_question_;
   CHECK(questions_.emplace(event.question, std::move(on_answer)).second);
   tell(event);

@@ -10,7 +10,7 @@ namespace banyan::node {
 
 namespace {
 constexpr std::size_t kLoadSliceBytes = 256 * 1024;
-constexpr Duration kRetryPause = 5s;  // after a save that failed
+constexpr Duration kSaveRetryPause = 5s;  // after a save that failed
 }  // namespace
 
 Persistence::Persistence(Node& node)
@@ -171,7 +171,7 @@ void Persistence::tick() {
   const Snapshots& snapshots = node_.snapshots();
   if (snapshots.is_running() || is_loading()) return;
   const Instant now = node_.main_worker().loop().now();
-  if (!snapshots.stats().last_ok && now - snapshots.stats().last_attempt < kRetryPause) return;
+  if (!snapshots.stats().last_ok && now - snapshots.stats().last_attempt < kSaveRetryPause) return;
   if (node_.policy().save_failed) {
     node_.logger().notice("Writes are refused until a save succeeds. Saving...");
     return (void)node_.snapshots().start_file({});

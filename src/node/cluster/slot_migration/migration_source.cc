@@ -7,7 +7,7 @@
 
 namespace banyan::node {
 
-using namespace cluster::slot_migration;
+namespace moving = cluster::slot_migration;
 
 namespace {
 
@@ -32,8 +32,7 @@ MigrationSource::~MigrationSource() { worker_.loop().cancel(timer_); }
 
 // Each timer makes a turn of the loop, which ends with step().
 void MigrationSource::wake_later() {
-  timer_ = worker_.loop().call_after(cluster::slot_migration::MigrationSource::kTick,
-                                     [this] { wake_later(); });
+  timer_ = worker_.loop().call_after(moving::MigrationSource::kTick, [this] { wake_later(); });
 }
 
 MigrationSource::Attempt::Attempt(MigrationSource& source, const cluster::Address& to)
@@ -48,19 +47,20 @@ MigrationSource::Attempt::Attempt(MigrationSource& source, const cluster::Addres
   if (!s.primary_user.empty()) words.emplace_back(s.primary_user);
   words.emplace_back(s.primary_password);
   connection.send(words, [this](const resp::Value& reply) {
-    if (reply.is_error()) tell(Refused{reply.text});
+    if (reply.is_error()) tell(moving::Refused{reply.text});
   });
 }
 
-void MigrationSource::Attempt::tell(const Event& event) {
+void MigrationSource::Attempt::tell(const moving::Event& event) {
   if (owner.attempt_.get() == this) owner.tell(event);
 }
 
-void MigrationSource::tell(const Event& event) {
+void MigrationSource::tell(const moving::Event& event) {
   const Worker::Inside inside(worker_);
-  Actions actions;
-  core_.on(event, cluster::slot_migration::look(member_.state(), migration_),
-           count_replicas(member_.state(), migration_.target), worker_.loop().now(), actions);
+  moving::Actions actions;
+  core_.on(event, moving::look(member_.state(), migration_),
+           moving::count_replicas(member_.state(), migration_.target), worker_.loop().now(),
+           actions);
   carry_out(actions);
 }
 
@@ -69,15 +69,14 @@ bool MigrationSource::step() {
   bool more = attempt_ && attempt_->stream && attempt_->stream->step();
   if (attempt_ && attempt_->digest) more = attempt_->digest->step(kWalkSlice) || more;
   report_copy();
-  Actions actions;
-  core_.tick(look(), cluster::slot_migration::look(member_.state(), migration_),
-             worker_.loop().now(), actions);
+  moving::Actions actions;
+  core_.tick(look(), moving::look(member_.state(), migration_), worker_.loop().now(), actions);
   carry_out(actions);
   return more;
 }
 
 void MigrationSource::cancel() {
-  Actions actions;
+  moving::Actions actions;
   core_.cancel(actions);
   carry_out(actions);
 }
@@ -85,13 +84,13 @@ void MigrationSource::cancel() {
 void MigrationSource::report_copy() {
   if (!attempt_ || !attempt_->stream) return;
   const SlotStream& stream = *attempt_->stream;
-  if (!stream.result()) return tell(CopyFailed{stream.result().error().describe()});
-  if (stream.is_copied() && !std::exchange(attempt_->is_copy_told, true)) tell(Copied{});
+  if (!stream.result()) return tell(moving::CopyFailed{stream.result().error().describe()});
+  if (stream.is_copied() && !std::exchange(attempt_->is_copy_told, true)) tell(moving::Copied{});
 }
 
-Progress MigrationSource::look() {
-  Progress progress{.unsent_max = node_.settings().cluster.migration_unsent_max_bytes,
-                    .collected_max = node_.settings().limits.replica_output.hard_bytes};
+moving::Progress MigrationSource::look() {
+  moving::Progress progress{.unsent_max = node_.settings().cluster.migration_unsent_max_bytes,
+                            .collected_max = node_.settings().limits.replica_output.hard_bytes};
   if (!attempt_) return progress;
   const client::Connection& connection = attempt_->connection;
   progress.is_blocked = connection.unsent() > 0;
@@ -109,33 +108,35 @@ Progress MigrationSource::look() {
   return progress;
 }
 
-void MigrationSource::carry_out(const Actions& actions) {
-  for (const Action& action : actions)
-    std::visit(overloaded{
-                   [&](const Connect& a) { attempt_ = std::make_unique<Attempt>(*this, a.to); },
-                   [&](const Ask& a) { ask(a); },
-                   [&](const Copy&) { copy(); },
-                   [&](const SendWrites&) { attempt_->stream->send_writes(); },
-                   [&](const TakeDigest&) { take_digest(); },
-                   [&](const PauseWriters& a) { pause_writers(a.length); },
-                   [&](const Grant&) { grant(); },
-                   [&](const Stop&) { stop(); },
-                   [&](const LogLine& a) { node_.logger().write(a); },
-               },
-               action);
+void MigrationSource::carry_out(const moving::Actions& actions) {
+  for (const moving::Action& action : actions)
+    std::visit(
+        overloaded{
+            [&](const moving::Connect& a) { attempt_ = std::make_unique<Attempt>(*this, a.to); },
+            [&](const moving::Ask& a) { ask(a); },
+            [&](const moving::Copy&) { copy(); },
+            [&](const moving::SendWrites&) { attempt_->stream->send_writes(); },
+            [&](const moving::TakeDigest&) { take_digest(); },
+            [&](const moving::PauseWriters& a) { pause_writers(a.length); },
+            [&](const moving::Grant&) { grant(); },
+            [&](const moving::Stop&) { stop(); },
+            [&](const LogLine& a) { node_.logger().write(a); },
+        },
+        action);
 }
 
-void MigrationSource::ask(const Ask& action) {
+void MigrationSource::ask(const moving::Ask& action) {
   if (attempt_->stream) attempt_->stream->flush_writes();
   if (paused_at_ && node_.active_site().is_on() && !std::exchange(attempt_->has_sent_site, true))
     attempt_->connection.send({"CLUSTER", "SYNCSLOTS", "SITE",
                                node_.active_site().export_slots(site_slots(migration_.slots))},
                               [attempt = attempt_.get()](const resp::Value& reply) {
-                                if (reply.is_error()) attempt->tell(Refused{reply.text});
+                                if (reply.is_error()) attempt->tell(moving::Refused{reply.text});
                               });
-  attempt_->connection.send(
-      std::vector<Bytes>(action.words.begin(), action.words.end()),
-      [attempt = attempt_.get()](resp::Value reply) { attempt->tell(Replied{std::move(reply)}); });
+  attempt_->connection.send(std::vector<Bytes>(action.words.begin(), action.words.end()),
+                            [attempt = attempt_.get()](resp::Value reply) {
+                              attempt->tell(moving::Replied{std::move(reply)});
+                            });
   attempt_->connection.flush();
 }
 
@@ -148,9 +149,10 @@ void MigrationSource::send_functions() {
 
 void MigrationSource::copy() {
   send_functions();
-  attempt_->stream.emplace(
-      node_, abandoned_, attempt_->connection, migration_.slots,
-      [attempt = attempt_.get()](const std::string& error) { attempt->tell(Refused{error}); });
+  attempt_->stream.emplace(node_, abandoned_, attempt_->connection, migration_.slots,
+                           [attempt = attempt_.get()](const std::string& error) {
+                             attempt->tell(moving::Refused{error});
+                           });
   migration_.started = worker_.loop().unix_ms();
   migration_.keys = attempt_->stream->keys();
 }
@@ -160,7 +162,7 @@ void MigrationSource::take_digest() {
     attempt_->digest.emplace(
         worker_, abandoned_, node_.keyspace(), migration_.slots,
         [attempt = attempt_.get()](const Result<std::string>& digest) {
-          attempt->tell(Digested{digest ? *digest : digest.error().describe()});
+          attempt->tell(moving::Digested{digest ? *digest : digest.error().describe()});
         });
     attempt_->stream->mark();
   });
@@ -183,7 +185,7 @@ void MigrationSource::grant() {
       member_.run([&](cluster::Cluster& core, cluster::Time now, cluster::Actions& out) {
         return core.grant(migration_.slots, migration_.target, now, out);
       });
-  tell(Granted{granted ? "" : granted.error().describe()});
+  tell(moving::Granted{granted ? "" : granted.error().describe()});
 }
 
 void MigrationSource::stop() {
