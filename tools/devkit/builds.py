@@ -51,7 +51,8 @@ def job(preset: str, group: str, targets: list[str]) -> Job:
 def reconfigure_if_stale(preset: str) -> None:
     """New or vanished source files change the list of tests: let ninja redo the configuration."""
     configure(preset)
-    if run(["ninja", "-C", f"build/{preset}", "build.ninja"], quiet=True) != 0:
+    if run(["flock", f"build/{preset}/{LOCK}", "ninja", "-C", f"build/{preset}", "build.ninja"],
+           quiet=True) != 0:
         raise DevError(f"configuring {preset} failed")
 
 

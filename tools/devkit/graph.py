@@ -25,9 +25,9 @@ def included(path: Path) -> tuple[Path, ...]:
     return tuple(each for each in found if each)
 
 
-def files_of(unit: Path) -> set[Path]:
-    """The unit, its sources and all their headers."""
-    files, waiting = {unit}, [unit]
+def files_of(*units: Path) -> set[Path]:
+    """The units, their sources and all their headers."""
+    files, waiting = set(units), list(units)
     while waiting:
         new = set(included(waiting.pop())) - files
         files |= new
@@ -35,8 +35,28 @@ def files_of(unit: Path) -> set[Path]:
     return files
 
 
+@cache
+def sources_in(folder: Path, stem: str) -> frozenset[Path]:
+    return frozenset(path for path in folder.glob(f"{stem}.cc") if not path.stem.endswith("_test"))
+
+
+@cache
+def folders_used_by(source: Path) -> set[Path]:
+    """The folders whose headers the source includes, those that their sources include, and so on.
+    A folder of sim counts with the sources of the included headers only."""
+    files, waiting = {source}, [source]
+    while waiting:
+        path = waiting.pop()
+        is_library = str(path).startswith(f"{ROOT}/src/")
+        new = {*included(path), *sources_in(path.parent, "*" if is_library else path.stem)}
+        waiting += new - files
+        files |= new
+    return {path.parent for path in files}
+
+
 class Graph:
     def __init__(self, build_file: Path) -> None:
+        self.known_files: dict[str, set[Path]] = {}
         self.inputs: dict[str, list[str]] = {}
         for line in build_file.read_text().splitlines():
             if rule := RULE.match(line.replace("$ ", "\0")):
@@ -53,7 +73,9 @@ class Graph:
         return {Path(name) for name in seen if name.endswith(".cc")}
 
     def files(self, program: str) -> set[Path]:
-        return set().union(*map(files_of, self.units(program)))
+        if program not in self.known_files:
+            self.known_files[program] = files_of(*self.units(program))
+        return self.known_files[program]
 
     def own_units(self, program: str) -> list[Path]:
         """What is compiled into the program itself, and not into a library."""

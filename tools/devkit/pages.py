@@ -5,16 +5,17 @@ import subprocess
 from . import builds
 from .common import BUILD, ROOT, DevError, say
 
-RENDERER, PRESET = "banyan-render-docs", "checked"
+RENDERER = "banyan-render-docs"
+PRESET = "checked"  # of the check, since the tests need that build anyway
 PAGES = {"commands": ROOT / "docs/commands.md", "settings": ROOT / "docs/settings.md",
          "client": ROOT / "src/client/command_table.inc",
          "proxy": ROOT / "src/programs/proxy/core/command_table.inc"}
 
 
-def render() -> dict[str, str]:
+def render(preset: str) -> dict[str, str]:
     texts = {}
     for name in PAGES:
-        done = subprocess.run([BUILD / PRESET / "bin" / RENDERER, name], capture_output=True,
+        done = subprocess.run([BUILD / preset / "bin" / RENDERER, name], capture_output=True,
                               text=True)
         if done.returncode != 0:
             raise DevError(f"{RENDERER} {name} failed: {done.stderr.strip()}")
@@ -24,7 +25,7 @@ def render() -> dict[str, str]:
 
 def stale() -> list[str]:
     """The pages that are not what the tables say now."""
-    return [str(PAGES[name].relative_to(ROOT)) for name, text in render().items()
+    return [str(PAGES[name].relative_to(ROOT)) for name, text in render(PRESET).items()
             if not PAGES[name].exists() or PAGES[name].read_text() != text]
 
 
@@ -36,8 +37,8 @@ def are_fresh() -> bool:
 
 
 def docs_command(_: list[str]) -> int:
-    builds.build(PRESET, [RENDERER])
-    for name, text in render().items():
+    builds.build("release", [RENDERER])
+    for name, text in render("release").items():
         PAGES[name].write_text(text)
         say(f"wrote {PAGES[name].relative_to(ROOT)}")
     return 0

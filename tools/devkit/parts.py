@@ -34,6 +34,10 @@ def share() -> int:
     return changes.number_of_commit() % SHARES
 
 
+def share_of(count: int, number: int) -> range:
+    return range(count * number // SHARES + 1, count * (number + 1) // SHARES + 1)
+
+
 @dataclass(frozen=True)
 class Size:
     is_full: bool = False     # all seeds; otherwise the share that the commit chooses
@@ -41,16 +45,18 @@ class Size:
     filter: str = ""
     rewrite: str | None = None
     process_tests: set[str] | None = None  # by their titles; None: all
+    worlds: set[str] | None = None
+
+    def takes_world(self, world: str) -> bool:
+        return self.worlds is None or world in self.worlds
 
     def takes(self, test: ProcessTest) -> bool:
         return self.filter in test.title and (self.process_tests is None
                                               or test.title in self.process_tests)
 
-    def share_of(self, count: int) -> range:
+    def seeds_of(self, count: int) -> range:
         """Of the seeds from 1 to count."""
-        if self.is_full:
-            return range(1, count + 1)
-        return range(count * share() // SHARES + 1, count * (share() + 1) // SHARES + 1)
+        return range(1, count + 1) if self.is_full else share_of(count, share())
 
     def environment(self) -> dict[str, str]:
         """For unit tests: src/base/seeds_for_test.h reads it."""
@@ -110,12 +116,19 @@ def read_gtest(report: Path, prefix: str) -> Tally:
     return tally
 
 
+def gtest_filter(program: str, size: Size) -> str:
+    """The tests of the world key_migration are called KeyMigration..."""
+    left_out = [f"{world.title().replace('_', '')}*" for world in worlds()
+                if program == "sim_test" and not size.takes_world(world)]
+    return f"*{size.filter}*" + (f"-{':'.join(left_out)}" if left_out else "")
+
+
 def run_unit(kind: str, program: str, size: Size) -> Tally:
     with tempfile.TemporaryDirectory(prefix="banyan-unit-") as folder:
         report = Path(folder) / "report.json"
         words = [*sanitizer_prefix(), BUILD / UNIT_PRESETS[kind] / "bin" / program,
                  f"--gtest_output=json:{report}", "--gtest_brief=1",
-                 f"--gtest_filter=*{size.filter}*"]
+                 f"--gtest_filter={gtest_filter(program, size)}"]
         ended = watch(words, UNIT_LIMIT_S, os.environ | SANITIZER_OPTIONS | size.environment())
         tally = read_gtest(report, f"{kind}:") if report.exists() else Tally()
     if ended.code != 0 and not tally.failed:
@@ -127,7 +140,7 @@ def run_unit(kind: str, program: str, size: Size) -> Tally:
 
 def uses_the_kernel(program: str) -> bool:
     """Whether these unit tests have real sockets, files or clocks, and therefore deadlines."""
-    files = set().union(*map(graph.files_of, graph.load().own_units(program)))
+    files = graph.files_of(*graph.load().own_units(program))
     return any(path.parent in (ROOT / "src/os", ROOT / "src/net", ROOT / "src/library")
                for path in files)
 
@@ -196,7 +209,7 @@ def all_process_tests() -> list[ProcessTest]:
 
 def differential_part(name: str, preset: str, rounds: int) -> Part:
     def jobs(size: Size, needs: Builds) -> list[Job]:
-        seeds = size.share_of(rounds)
+        seeds = size.seeds_of(rounds)
         words = ["tests/differential.py", "--server", server(preset), "--seed", seeds.start,
                  "--commands", len(seeds) * ROUND_COMMANDS]
         return [runner_job(f"{name}, {len(seeds)} rounds", name, words,
@@ -219,9 +232,9 @@ def run_world(world: str, seeds: str) -> Tally:
 def sim_jobs(size: Size, needs: Builds) -> list[Job]:
     jobs = []
     for world in worlds():
-        share = size.share_of(programs.FEWER_SEEDS.get(world, programs.SIM_SEEDS))
-        seeds = size.seeds or f"{share[0]}..{share[-1]}"
-        if size.filter in world:
+        its = size.seeds_of(programs.FEWER_SEEDS.get(world, programs.SIM_SEEDS))
+        seeds = size.seeds or f"{its[0]}..{its[-1]}"
+        if size.filter in world and size.takes_world(world):
             jobs.append(Job(f"sim {world}", partial(run_world, world, seeds), "sim",
                             after=needs.need("checked", "sim", ["banyan-sim"]), guess_s=30))
     return jobs

@@ -1,6 +1,7 @@
 """Which parts and tests a run of ./dev test takes, and what it says about the others."""
 import tomllib
 from dataclasses import dataclass, field
+from functools import cached_property
 from pathlib import Path
 
 from . import graph, parts
@@ -27,6 +28,7 @@ DATA = {"web/": {"dashboard"}, "packaging/": {"packages", "proxy"}, "dev": {"pro
 class Selection:
     parts: list[Part] = field(default_factory=list)
     process_tests: set[str] | None = None  # by their titles; None: all
+    worlds: set[str] | None = None
     not_run: list[str] = field(default_factory=list)  # sentences for the report
 
 
@@ -37,6 +39,7 @@ class Impact:
         self.names = change.files
         self.files = {ROOT / name for name in change.files}
         self.sources = {path for path in self.files if path.suffix in (".cc", ".h", ".inc")}
+        self.data = {path for path in self.files - self.sources if path.suffix != ".py"}
         self.changes_build = any(name.endswith(BUILD_FILES) for name in self.names)
 
     def has(self, *prefixes: str) -> bool:
@@ -47,7 +50,16 @@ class Impact:
             return True
         inside = graph.load().files(program) if self.sources else set()
         gone = {path.parent for path in self.sources if not path.exists()}
-        return bool(inside & self.sources or gone & {path.parent for path in inside})
+        return bool(inside & self.sources or gone and gone & {path.parent for path in inside})
+
+    def reaches_world(self, world: str) -> bool:
+        """All worlds are in one program, so this goes by the folders that each of them uses."""
+        if self.changes_build or self.has("sim/"):
+            return True
+        if self.is_in_command_families:
+            return False
+        used = graph.folders_used_by(next(ROOT.glob(f"sim/worlds/**/{world}_world.cc")))
+        return any(path.parent in used for path in self.sources if not path.stem.endswith("_test"))
 
     def has_changed_folder_of(self, program: str) -> bool:
         """Whether a source has changed in a folder that this program of unit tests is about."""
@@ -56,6 +68,7 @@ class Impact:
         return any(path.parent in folders or is_of_node and path.is_relative_to(NODE)
                    for path in self.sources)
 
+    @cached_property
     def is_in_command_families(self) -> bool:
         """Whether all that reaches the server lies in subfolders of src/commands."""
         reaching = self.sources & graph.load().files("banyan-server")
@@ -68,12 +81,16 @@ def has_threads(folder: Path) -> bool:
     return any(folder.is_relative_to(ROOT / "src" / name) for name in kinds["threads"])
 
 
+def is_threaded(part: Part) -> bool:
+    """Whether TSan has something to see in these unit tests."""
+    return any(map(has_threads, graph.load().own_folders(part.program)))
+
+
 def is_due(part: Part, impact: Impact) -> bool | None:
     """Whether the usual run takes a part that depends on the change; None for any other part."""
     kind, _, name = part.name.partition(":")
     if kind == "tsan":
-        return any(map(has_threads, graph.load().own_folders(part.program))) and \
-            impact.has_changed_folder_of(part.program)
+        return is_threaded(part) and impact.has_changed_folder_of(part.program)
     if kind == "transcripts-tsan":
         inside = impact.sources & graph.load().files("banyan-server") if impact.sources else set()
         return any(has_threads(path.parent) for path in inside)
@@ -109,15 +126,14 @@ def summary(left: list[Part]) -> str:
 
 def affects_test(impact: Impact, test: ProcessTest, reached: set[str]) -> bool:
     """`reached`: the programs that the change reaches."""
-    if impact.files & set(map(Path, test.modules)) or impact.has("tests/run.py"):
+    if any(str(path) in test.modules for path in impact.files) or impact.has("tests/run.py"):
         return True
     if any(impact.has(prefix) and test.area in areas for prefix, areas in DATA.items()):
         return True
-    others = [path.name for path in impact.files - impact.sources if path.suffix != ".py"]
-    if any(name in Path(test.path).read_text() for name in others):
+    if any(path.name in Path(test.path).read_text() for path in impact.data):
         return True
     if "banyan-server" in reached and (test.area in FAMILY_AREAS or
-                                       not impact.is_in_command_families()):
+                                       not impact.is_in_command_families):
         return True
     others_reached = reached - {"banyan-server"}
     return bool(others_reached & set(test.programs) or others_reached and
@@ -126,19 +142,16 @@ def affects_test(impact: Impact, test: ProcessTest, reached: set[str]) -> bool:
 
 def affects_part(impact: Impact, part: Part, reached: set[str]) -> bool:
     kind = part.name.partition(":")[0]
+    if part.name in ("sim", "asan:sim"):
+        return any(map(impact.reaches_world, parts.worlds()))
     if kind == "asan":
-        if impact.is_in_command_families() and part.program == "sim_test":
-            return impact.has("sim/")
-        return impact.reaches(part.program) or part.program == "sim_test" and impact.has("sim/")
+        return impact.reaches(part.program)
     if kind.startswith("transcripts"):
         return "banyan-server" in reached or impact.has("tests/commands/", "tests/lib/",
                                                         "tests/transcripts.py") or \
             kind == "transcripts" and "banyan-proxy" in reached
     if kind == "differential":
         return "banyan-server" in reached or impact.has("tests/lib/", "tests/differential.py")
-    if part.name == "sim":
-        return impact.has("sim/") if impact.is_in_command_families() else \
-            impact.reaches("banyan-sim")
     if part.name in ("check:flake8", "check:mypy", "check:tools"):
         return impact.has("tools/", "dev", ".") or any(p.suffix == ".py" for p in impact.files)
     if part.name == "check:pages":
@@ -160,11 +173,12 @@ def affected(candidates: list[Part], change: Change) -> Selection:
              if affects_test(impact, test, reached)}
     slow = (*ONLY_IN_ALL, "tsan:", "transcripts-tsan", "fuzz:", "build:")
     chosen = Selection([part for part in candidates if not part.name.startswith(slow)
-                        and affects_part(impact, part, reached)], tests)
+                        and affects_part(impact, part, reached)],
+                       tests, set(filter(impact.reaches_world, parts.worlds())))
     if due := [part for part in candidates if part.name.startswith(slow) and is_due(part, impact)]:
         chosen.not_run.append(f"{summary(due)}, which need builds of their own (./dev test runs "
                               "them)")
-    if impact.is_in_command_families():
+    if impact.is_in_command_families:
         chosen.not_run.append("the simulations and the tests of other areas, which only use the "
                               "changed commands (./dev test runs them)")
     return chosen

@@ -5,6 +5,7 @@ among them: "N passed, M failed, K skipped (D distinct tests)".
 """
 import argparse
 import os
+import signal
 import time
 
 from . import changes, durations, packages, parts, programs, selection
@@ -39,15 +40,16 @@ def read_options(name: str, words: list[str]) -> argparse.Namespace:
 
 
 def is_named(part: Part, names: list[str], takes_all: bool) -> bool:
-    """The repetitions of a part with another build, the mutants and the proofs take long: a word
-    that only happens to be in their names does not choose them."""
+    """What only --all runs takes long, so a word that happens to be in its name does not choose
+    it. The unit tests without sanitizers are the exception."""
+    is_extra = not selection.is_threaded(part) if part.name.startswith("tsan:") else \
+        not part.program and part.name.startswith(selection.ONLY_IN_ALL)
+
     def matches(name: str) -> bool:
         kind, colon, rest = name.partition(":")
         if part.name == kind + colon + SECOND_NAMES.get(rest, rest):
             return True
-        if not takes_all and not part.program and part.name.startswith(selection.ONLY_IN_ALL):
-            return False
-        return name in part.name
+        return name in part.name and (takes_all or not is_extra)
     return any(map(matches, names))
 
 
@@ -71,7 +73,7 @@ def select(options: argparse.Namespace) -> Selection:
 
 def jobs_of(chosen: Selection, options: argparse.Namespace) -> list[Job]:
     size = Size(options.all or bool(options.names), options.seeds, options.filter, options.rewrite,
-                chosen.process_tests)
+                chosen.process_tests, chosen.worlds)
     needs, jobs = parts.Builds(), []
     for part in chosen.parts:
         its = part.jobs(size, needs)
@@ -112,6 +114,7 @@ def report_durations(outcomes: list[Outcome], total: Tally) -> None:
 def test_command(words: list[str]) -> int:
     options = read_options("test", words)
     watch = Stopwatch()
+    signal.signal(signal.SIGTERM, signal.default_int_handler)  # so that the tests are ended too
     try:
         packages.install_for_tests()
         chosen = select(options)

@@ -1,4 +1,5 @@
 """The checks find what they are for, and nothing where there is nothing."""
+import re
 import subprocess
 import sys
 import tempfile
@@ -14,6 +15,7 @@ import check_headers
 import check_layers
 import check_sizes
 import cpp_text
+from devkit import graph, parts
 from devkit.common import Tally
 
 RULES = tomllib.loads((TOOLS / "layers.toml").read_text())
@@ -258,6 +260,12 @@ class MutantsTest(unittest.TestCase):
                 tried = subprocess.run(["git", "apply", "--check", patch], cwd=TOOLS.parent,
                                        capture_output=True, text=True)
                 self.assertEqual(tried.returncode, 0, tried.stderr)
+
+    def test_each_mutant_names_a_world_or_a_program_that_exists(self):
+        known = {"World": parts.worlds(), "Test": graph.load().programs()}
+        for patch in sorted((TOOLS.parent / "sim/mutants").glob("*.patch")):
+            kind, name = re.search(r"^(World|Test): (\S+)$", patch.read_text(), re.M).groups()
+            self.assertIn(name, known[kind], patch.name)
 
 
 if __name__ == "__main__":

@@ -1,0 +1,78 @@
+"""What each size of ./dev test takes after a change, with the real graph of this repository."""
+import sys
+import unittest
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+
+from devkit import parts, selection
+from devkit.changes import Change
+
+
+class SelectionTest(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.parts = parts.all_parts([])
+        cls.area_of = {test.title: test.area for test in parts.all_process_tests()}
+
+    def choose(self, choice, *files):
+        chosen = choice(self.parts, Change(list(files), "abc"))
+        return chosen, {part.name for part in chosen.parts}
+
+    def areas(self, chosen):
+        return {self.area_of[title] for title in chosen.process_tests}
+
+    def test_the_usual_run_has_every_test_and_says_what_it_leaves_out(self):
+        chosen, names = self.choose(selection.usual)
+        self.assertEqual((chosen.process_tests, chosen.worlds), (None, None))
+        self.assertLessEqual({part.name for part in self.parts if part.name.startswith("asan:")} |
+                             {"transcripts", "transcripts-asan", "processes", "interop", "sim",
+                              "differential"}, names)
+        self.assertEqual([name for name in names if "tsan" in name or "fuzz" in name], [])
+        self.assertRegex(chosen.not_run[0], r"check:tidy.* of tsan:\*.* of fuzz:\*")
+
+    def test_tsan_fuzzing_and_the_linter_follow_the_change(self):
+        _, names = self.choose(selection.usual, "src/data/log/log.cc")
+        self.assertEqual({name for name in names if "tsan" in name},
+                         {"tsan:log", "transcripts-tsan"})
+        self.assertLessEqual({"check:tidy", "build:release", "fuzz:aof_parser"}, names)
+        self.assertNotIn("fuzz:http_request", names)
+        self.assertIn("tsan:node", self.choose(selection.usual, "src/node/log/log_history.h")[1])
+
+    def test_a_change_in_the_proxy_takes_what_runs_the_proxy(self):
+        chosen, names = self.choose(selection.affected, "src/programs/proxy/core/guard.cc")
+        self.assertLessEqual({"asan:proxy", "asan:proxy_program", "transcripts", "sim"}, names)
+        self.assertFalse({"asan:node", "differential", "transcripts-asan"} & names)
+        self.assertIn("proxy", chosen.worlds)
+        self.assertNotIn("cluster", chosen.worlds)
+        self.assertLessEqual({"proxy", "dashboard", "client"}, self.areas(chosen))
+        self.assertFalse({"storage", "cluster", "relay"} & self.areas(chosen))
+        self.assertIn("fuzz:proxy_conversation", chosen.not_run[0])
+
+    def test_a_change_in_a_family_of_commands_takes_the_tests_of_commands(self):
+        chosen, names = self.choose(selection.affected, "src/commands/collections/hash.cc")
+        self.assertLessEqual({"asan:collections", "transcripts-asan", "differential"}, names)
+        self.assertNotIn("asan:encodings", names)
+        self.assertEqual(self.areas(chosen), selection.FAMILY_AREAS)
+        self.assertIn("only use the changed commands", chosen.not_run[-1])
+
+    def test_a_header_or_a_deleted_file_of_the_server_takes_every_area(self):
+        for file in ("src/data/store/keyspace.h", "src/node/storage/gone.cc", "CMakeLists.txt"):
+            chosen, names = self.choose(selection.affected, file)
+            self.assertEqual(chosen.process_tests, set(self.area_of), file)
+            self.assertLessEqual({"asan:node", "sim", "differential"}, names)
+            self.assertLessEqual({"replication", "disk"}, chosen.worlds)
+
+    def test_a_changed_module_takes_the_tests_that_import_it(self):
+        chosen, names = self.choose(selection.affected, "tests/lib/kafka.py")
+        self.assertEqual(self.areas(chosen), {"relay"})
+        self.assertFalse([name for name in names if name.startswith("asan:")])
+
+    def test_a_unit_test_takes_only_its_program(self):
+        chosen, names = self.choose(selection.affected, "src/resp/bulk_run_test.cc")
+        self.assertEqual([name for name in names if name.startswith("asan:")], ["asan:resp"])
+        self.assertEqual((chosen.process_tests, chosen.worlds), (set(), set()))
+
+    def test_the_shares_of_the_seeds_make_up_all_of_them(self):
+        seeds = [seed for share in range(parts.SHARES) for seed in parts.share_of(25, share)]
+        self.assertEqual(seeds, list(range(1, 26)))
