@@ -54,8 +54,7 @@ void Batch::prefetch_entries(unsigned database) {
         candidates_[k] = keyspace_.prefetch_chained_entry(database, keys_[k], announced);
   });
   // A small entry's value is in the next cache line as often as not.
-  for (const store::Table::Candidate& candidate : candidates_)
-    prefetch_line(candidate.entry, 47);
+  for (const store::Table::Candidate& candidate : candidates_) prefetch_line(candidate.entry, 47);
 }
 
 void Batch::prefetch_members(unsigned database) {
