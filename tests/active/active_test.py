@@ -204,8 +204,11 @@ def cut_with_little_memory(nodes: Nodes, backlog: str) -> None:
         for _ in range(20):
             client.pipeline([("SET", "hot", "x" * 4100)] * 250 + [("INCR", "count")] * 1000)
     sites.mend()
+    # Both sites have written the same, so their data are equal before the merge, too.
+    wait_until(lambda: b"20000" not in {node.call("GET", "count") for node in sites.nodes},
+               "the merge has begun on both sites", 60)
     sites.wait_equal()
-    assert fra.call("DBSIZE") == 102 and fra.call("GET", "count") == b"40000"
+    assert (fra.call("DBSIZE"), fra.call("GET", "count")) == (102, b"40000")
 
 
 def test_the_journal_evicts_nothing(nodes: Nodes):

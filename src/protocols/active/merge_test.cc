@@ -263,12 +263,13 @@ TEST(Merge, sites_agree_whatever_they_wrote) {
 }
 
 TEST(Merge, sites_agree_when_one_returns_to_a_long_history) {
-  const Seeds seeds = seeds_for_test(std::getenv("BANYAN_SOAK") ? 100 : 1);
+  const std::uint64_t seeds = std::getenv("BANYAN_SOAK") ? 100 : 1;  // for each family
   TestSites sites(3);
-  for (unsigned family = 0; family < kTestFamilies; ++family)
-    for (const std::uint64_t seed : seeds)
-      for (const int steps : {100, 200, 1500})
-        ASSERT_EQ(disagreement(sites, seed, family, steps, 80), "");
+  for (const std::uint64_t number : seeds_for_test(seeds * kTestFamilies)) {
+    const auto family = static_cast<unsigned>((number - 1) / seeds);
+    for (const int steps : {100, 200, 1500})
+      ASSERT_EQ(disagreement(sites, (number - 1) % seeds + 1, family, steps, 80), "");
+  }
 }
 
 // ---- Keys with many writes.
