@@ -45,7 +45,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   CHECK(as_text && (as_text->text == input) == json::is_utf8(input));
 
   const auto first = json::read(input);
-  if (!first) return 0;
+  if (!first || !json::is_utf8(input)) return 0;  // raw bytes in a name are written as U+FFFD
   const auto second = json::read(json::write([&](json::Writer& out) { write_tree(out, *first); }));
   CHECK(second && is_same(*first, *second));
   return 0;

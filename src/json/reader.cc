@@ -13,6 +13,8 @@
 #include <utility>
 #include <vector>
 
+#include "json/utf8.h"
+
 namespace banyan::json {
 namespace {
 
@@ -69,9 +71,42 @@ std::string cause_of(const nlohmann::json::exception& error, const std::string& 
   return cause;
 }
 
+// The library refuses strings that are not UTF-8, but scripts do send keys as raw bytes. In such a
+// document each byte above 127 is therefore replaced by one of the last private characters of
+// Unicode (U+10FF80 to U+10FFFF) before it is parsed, and restored in the parsed strings.
+constexpr Bytes kDisguise = "\xf4\x8f";
+
+std::string disguise_bytes(Bytes text) {
+  std::string disguised;
+  for (const char each : text) {
+    const auto byte = static_cast<unsigned char>(each);
+    if (byte < 0x80) {
+      disguised += each;
+      continue;
+    }
+    disguised += kDisguise;
+    disguised += static_cast<char>(0xbc | byte >> 6);
+    disguised += static_cast<char>(0x80 | (byte & 0x3f));
+  }
+  return disguised;
+}
+
+std::string restore_bytes(Bytes text) {
+  std::string restored;
+  while (!text.empty()) {
+    const bool is_disguised =
+        text.size() >= 4 && text.starts_with(kDisguise) && (text[2] & 0x3e) == 0x3e;
+    restored += is_disguised ? static_cast<char>((text[2] & 3) << 6 | (text[3] & 0x3f)) : text[0];
+    text.remove_prefix(is_disguised ? 4 : 1);
+  }
+  return restored;
+}
+
 // Builds the tree from the parser's events. A handler stops the parser by returning false.
 class TreeBuilder final : public nlohmann::json::json_sax_t {
  public:
+  explicit TreeBuilder(bool is_disguised) : is_disguised_(is_disguised) {}
+
   Result<Value> build(Bytes text) && {
     const CountingIterator begin{text.data(), &taken_}, end{text.data() + text.size(), &taken_};
     // The library takes a zero byte for the end of the input, and ignores what follows it.
@@ -94,7 +129,9 @@ class TreeBuilder final : public nlohmann::json::json_sax_t {
     return add(Value::of_integer(static_cast<std::int64_t>(value)));
   }
   bool number_float(double value, const std::string&) override { return add_real(value); }
-  bool string(std::string& text) override { return add(Value::of_text(Value::Kind::bulk, text)); }
+  bool string(std::string& text) override {
+    return add(Value::of_text(Value::Kind::bulk, is_disguised_ ? restore_bytes(text) : text));
+  }
   bool key(std::string& name) override { return string(name); }
   bool binary(binary_t&) override { return refuse("unexpected binary value"); }
 
@@ -151,6 +188,7 @@ class TreeBuilder final : public nlohmann::json::json_sax_t {
     return closed;
   }
 
+  const bool is_disguised_;
   std::vector<Value> open_;  // the arrays and objects that are not closed yet, outermost first
   Value root_;
   std::size_t taken_ = 0;
@@ -159,7 +197,12 @@ class TreeBuilder final : public nlohmann::json::json_sax_t {
 
 }  // namespace
 
-Result<Value> read(Bytes text) { return TreeBuilder().build(text); }
+Result<Value> read(Bytes text) {
+  Result<Value> value = TreeBuilder(false).build(text);
+  if (value || is_utf8(text)) return value;
+  Result<Value> of_bytes = TreeBuilder(true).build(disguise_bytes(text));
+  return of_bytes ? std::move(of_bytes) : std::move(value);  // the first has the true position
+}
 
 const Value& member(const Value& object, Bytes name) {
   static const Value nothing;

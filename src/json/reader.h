@@ -4,7 +4,8 @@
 //              the document. A string becomes a bulk string. A number becomes an integer if it is
 //              written as one and fits into 64 bits with a sign, and a real number otherwise.
 //              An object whose only member is "hex", such as {"hex":"00ff"}, becomes a bulk string
-//              of those bytes; this is the inverse of Writer::bytes().
+//              of those bytes; this is the inverse of Writer::bytes(). A string may also contain
+//              bytes that are not UTF-8, which are taken as they are.
 // Invariants   No value is inside more than kDepthMax arrays and objects, so code that walks the
 //              tree may be recursive. The caller limits the size of the document.
 // Threads      None; pure functions.

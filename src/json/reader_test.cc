@@ -54,6 +54,7 @@ TEST(JsonReader, keeps_the_order_of_members_and_finds_the_first_of_a_name) {
 
 TEST(JsonReader, decodes_hex_only_if_it_is_the_only_member) {
   EXPECT_EQ(read(R"({"hex":"41fF"})")->text, "A\xff");
+  EXPECT_EQ(read("\"\xfe:\x80\xc3\xa4\\u00e4\"")->text, "\xfe:\x80\xc3\xa4\xc3\xa4") << "raw bytes";
   EXPECT_EQ(read(R"({"hex":"41","more":1})")->kind, resp::Value::Kind::map);
   for (const Bytes text : {R"({"hex":"-1"})", R"({"hex":"+1"})", R"({"hex":"1 "})"})
     EXPECT_FALSE(read(text).has_value()) << text;
@@ -73,7 +74,7 @@ TEST(JsonReader, limits_the_depth) {
 TEST(JsonReader, names_the_cause_and_the_position_of_an_error) {
   EXPECT_EQ(again("[1 2]"), "invalid JSON at byte 4: unexpected number literal; expected ']'");
   EXPECT_EQ(again("\"secret"), "invalid JSON at byte 8: invalid string: missing closing quote");
-  EXPECT_EQ(again("\"\xff\""), "invalid JSON at byte 2: invalid string: ill-formed UTF-8 byte");
+  EXPECT_EQ(again("\"\xff"), "invalid JSON at byte 2: invalid string: ill-formed UTF-8 byte");
   EXPECT_EQ(again("1e999"), "invalid JSON at byte 5: the number is too large");
   EXPECT_EQ(again(R"([{"hex":"0"}])"),
             "invalid JSON at byte 12: 'hex' must have two hexadecimal digits for each byte");

@@ -24,8 +24,8 @@ Subscriptions& Client::subscriptions() {
 }
 
 const std::set<Channels::Channel>& Client::channels() const {
-  static const std::set<Channels::Channel> kNone;
-  return subscriptions_ == nullptr ? kNone : subscriptions_->channels();
+  static const std::set<Channels::Channel> none;
+  return subscriptions_ == nullptr ? none : subscriptions_->channels();
 }
 
 void Client::unsubscribe_all() {
