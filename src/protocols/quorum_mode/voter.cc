@@ -204,6 +204,7 @@ void Voter::handle(const Answered& event, const Data& data, Instant now, Actions
   if (state_ == State::asking && event.answer.promised == promise_) {
     votes_[event.voter] = event.answer;
     decide(data, now, out);
+    // NOLINTNEXTLINE(bugprone-branch-clone): it asks again for two different reasons
   } else if (state_ == State::fetching && event.voter == source_ && event.answer.rank < wanted_) {
     ask(data, now, out);  // it has restarted with less
   } else if (state_ == State::leading) {
