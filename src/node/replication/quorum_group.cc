@@ -4,6 +4,7 @@
 
 #include <limits>
 
+#include "base/check.h"
 #include "base/overloaded.h"
 #include "base/text_file.h"
 #include "node/clients/all_workers.h"
@@ -47,6 +48,7 @@ QuorumGroup::QuorumGroup(Node& node, QuorumOwner& owner, Replicas& replicas)
       }) {}
 
 Result<> QuorumGroup::begin(std::uint64_t data_epoch, bool has_data) {
+  CHECK(!is_on());  // A second core would not know the promises that are on their way to the disk.
   Files& files = node_.env().files();
   quorum_mode::VoterFile stored;
   if (files.exists(kFile)) {
@@ -136,6 +138,7 @@ void QuorumGroup::carry_out() {
     carry_out(action);
   }
   is_busy_ = false;
+  DCHECK(is_storing_ || clients_.empty());  // Only the disk can delay the answer to a question.
   publish();
 }
 
@@ -182,6 +185,7 @@ void QuorumGroup::store() {
       },
       [this, work, is_complete] {
         const Worker::Inside inside(node_.main_worker());
+        CHECK(is_storing_);  // Nothing behind a Persist has been carried out meanwhile.
         if (work->result) {
           is_complete_ = is_complete;
           is_storing_ = false;
@@ -214,6 +218,9 @@ void QuorumGroup::ask(const DeferredReply& client, quorum_mode::Event question) 
 void QuorumGroup::reply(const quorum_mode::Reply& action) {
   const auto found = clients_.find(action.token);
   CHECK(found != clients_.end());
+  // The file gets the promise of the core, which has to include the one that is told here.
+  CHECK(action.answer.promised == core_->promise() ||
+        action.answer.promised.epoch < core_->promise().epoch);
   quorum_mode::Answer now = action.answer;
   now.rank = data().rank;  // since the question came, it may have taken more
   answer(found->second, [now, id = node_.run_id()](resp::ReplyWriter& reply) {
@@ -280,6 +287,7 @@ const std::string* QuorumGroup::voter_of(const replication::ReplicaFeed& replica
 
 void QuorumGroup::on_confirmed(const replication::ReplicaFeed& replica) {
   if (!is_on() || !leads()) return;
+  DCHECK(replica.acked() <= node_.log().next().bytes());
   if (const std::string* voter = voter_of(replica))
     tell(quorum_mode::Confirmed{*voter, replica.acked()});
 }
@@ -331,6 +339,8 @@ void QuorumGroup::on_follow() {
 }
 
 void QuorumGroup::begin_leading(quorum_mode::Epoch epoch) {
+  CHECK(epoch <= core_->promise().epoch);
+  DCHECK(is_busy_ && !is_storing_ && !acts_itself_);
   acts_itself_ = true;
   owner_.lead_epoch(number(epoch));
   acts_itself_ = false;

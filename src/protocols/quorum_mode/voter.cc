@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "base/check.h"
+
 namespace banyan::quorum_mode {
 
 using State = Voter::State;
@@ -75,7 +77,23 @@ Answer Voter::answer(const Data& data) const {
 }
 
 void Voter::on(const Event& event, const Data& data, Instant now, Actions& out) {
+#ifndef NDEBUG
+  const Promise promised = promise_;
+  const std::int64_t was_certain = certain_;
+  const auto earlier_actions = std::ssize(out);
+#endif
   std::visit([&](const auto& e) { handle(e, data, now, out); }, event);
+  // An epoch is promised to one candidate, and every new promise goes to the disk.
+  DCHECK(promise_ == promised || promise_.epoch > promised.epoch);
+  DCHECK(promise_ == promised ||
+         std::any_of(out.begin() + earlier_actions, out.end(),
+                     [](const Action& action) { return std::holds_alternative<Persist>(action); }));
+  // Only the beginning of a leadership, which has no marker yet, takes the certain offset back.
+  DCHECK(certain_ >= was_certain || !marker_end_);
+  DCHECK(state_ == State::leading || !marker_end_);
+  DCHECK(state_ != State::leading || marker_end_ || certain_ == 0);
+  DCHECK(state_ != State::leading || is_sure_);
+  DCHECK(state_ == State::asking || state_ == State::fetching || votes_.empty());
 }
 
 void Voter::tick(const Data& data, Instant now, Actions& out) {
@@ -250,6 +268,8 @@ bool Voter::may_start(Instant now) const {
 }
 
 void Voter::decide(const Data& data, Instant now, Actions& out) {
+  CHECK(state_ == State::asking);
+  DCHECK(std::ranges::all_of(votes_, [&](const auto& v) { return v.second.promised == promise_; }));
   const auto sure = std::ranges::count_if(votes_, [](const auto& v) { return v.second.is_sure; });
   const bool has_all =
       votes_.size() >= majority() && std::ranges::all_of(voters_, [&](const std::string& voter) {
@@ -279,6 +299,8 @@ void Voter::handle(const DataChanged&, const Data& data, Instant now, Actions& o
 }
 
 void Voter::lead(Instant now, Actions& out) {
+  CHECK(state_ == State::asking || state_ == State::fetching);
+  CHECK(!marker_end_);  // The marker of an earlier epoch must not make anything certain.
   state_ = State::leading;
   is_sure_ = true;
   complete_from_.reset();
@@ -346,6 +368,10 @@ bool Voter::has_promised(const Peer& peer) const {
 }
 
 void Voter::find_certain(const Data& data, Instant now) {
+  DCHECK(state_ == State::leading);
+  DCHECK(std::ranges::all_of(peers_, [&](const auto& peer) {
+    return std::ranges::find(voters_, peer.first) != voters_.end();
+  }));
   if (!marker_end_) return;
   std::vector<std::int64_t> confirmed{data.rank.offset};
   for (const auto& [voter, peer] : peers_)
