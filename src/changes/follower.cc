@@ -194,6 +194,8 @@ void Follower::consume(Bytes input) {
 // ---- The snapshot.
 
 void Follower::handle(const link::BeginSnapshot& action) {
+  CHECK(rdb_ == nullptr && !payload_);
+  DCHECK(stream_.empty() && !in_block_);
   snapshot_number_ = action.number;
   if (action.mark.empty()) {
     payload_.emplace(action.length);
@@ -207,6 +209,7 @@ void Follower::handle(const link::BeginSnapshot& action) {
   sink_.on_snapshot_begin();
   // Should this snapshot fail, the stream cannot go on behind what the sink had before it.
   link_.on(link::OldDataDropped{}, loop_.now(), actions_);
+  CHECK(!link_.position());
 }
 
 void Follower::receive_snapshot(Bytes& input) {
@@ -224,6 +227,7 @@ void Follower::receive_snapshot(Bytes& input) {
 }
 
 void Follower::handle(const link::LoadSnapshot& action) {
+  CHECK(rdb_ != nullptr && !payload_ && action.number == snapshot_number_);
   const Result<> whole = rdb_->finish();
   link_.on(link::SnapshotLoaded{action.number, whole ? "" : whole.error().describe()}, loop_.now(),
            actions_);
@@ -259,6 +263,7 @@ Result<> Follower::on_function(Bytes code) {
 // ---- The stream.
 
 void Follower::receive_stream(Bytes input) {
+  DCHECK(rdb_ == nullptr);
   on(link::StreamBytes{});
   stream_ += input;
   const std::int64_t before = offset_;
@@ -276,10 +281,13 @@ void Follower::receive_stream(Bytes input) {
   }
   stream_.erase(0, at);
   if (offset_ != before) on(link::StreamApplied{offset_});
+  // After a broken link, the stream goes on exactly behind the last change that the sink has got.
+  DCHECK(!link_.position() || link_.position()->offset == offset_);
   if (std::exchange(wants_ack_, false)) on(link::AckRequested{});
 }
 
 void Follower::take(std::span<const Bytes> words, std::size_t size) {
+  DCHECK(in_block_ || (block_.empty() && block_bytes_ == 0 && database_ == offset_database_));
   const auto is = [&](Bytes name) {
     return !words.empty() && equals_ignoring_case(words[0], name);
   };

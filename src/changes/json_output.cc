@@ -1,5 +1,6 @@
 #include "changes/json_output.h"
 
+#include "base/check.h"
 #include "base/text_file.h"
 #include "changes/key_json.h"
 #include "client/command_facts.h"
@@ -18,6 +19,7 @@ void write_command(json::Writer& out, const Command& command) {
 }
 
 void write_change(json::Writer& out, const Change& change) {
+  DCHECK(change.is_transaction ? !change.commands.empty() : change.commands.size() == 1);
   out.begin_object();
   out.member("offset", change.offset);
   if (change.is_transaction) {
@@ -98,6 +100,7 @@ void JsonOutput::add(const Change& change) {
 }
 
 void JsonOutput::add_line(Bytes line, Bytes key) {
+  DCHECK(!line.contains('\n'));
   lines_.text += line;
   end_line(key);
 }
@@ -117,6 +120,10 @@ void JsonOutput::end_line(Bytes key) {
 // ---- Writing.
 
 void JsonOutput::send(const std::optional<StreamPosition>& position, bool noted, Task done) {
+  // A position is noted only behind whole lines, and the writer knows of each of them.
+  CHECK(lines_.text.empty() || lines_.text.back() == '\n');
+  CHECK(!writer_->wants_keys() ||
+        lines_.text.size() == (lines_.ends.empty() ? 0 : lines_.ends.back().line));
   auto batch = std::make_shared<Batch>();
   batch->lines = std::exchange(lines_, {});
   if (noted && !position_path_.empty()) batch->position = position;

@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 
+#include "base/check.h"
 #include "changes/key_json.h"
 #include "data/persist/dump.h"
 #include "data/persist/value_commands.h"
@@ -81,6 +82,7 @@ void RedisOutput::add(const Change& change) {
 // ---- Sending.
 
 void RedisOutput::send(const std::optional<StreamPosition>& position, bool, Task done) {
+  CHECK(!found_ && !done_);  // The batch that is on its way would be lost.
   done_ = std::move(done);
   position_ = position;
   leaving_ = std::exchange(batch_, {});
@@ -90,6 +92,9 @@ void RedisOutput::send(const std::optional<StreamPosition>& position, bool, Task
 }
 
 void RedisOutput::send_batch() {
+  CHECK(done_);  // A batch that has been reported as delivered must not run again.
+  DCHECK(leaving_.count == resp::count_commands(leaving_.commands));
+  DCHECK(leaving_.database == home());  // The key that is watched next is in that database.
   std::string bytes = resp::encode_command({"MULTI"});
   bytes += leaving_.commands;
   resp::append_command(bytes, {"EXEC"});

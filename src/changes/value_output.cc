@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/check.h"
 #include "base/number.h"
 #include "changes/key_json.h"
 #include "data/persist/dump.h"
@@ -74,12 +75,15 @@ void ValueOutput::add_key_change(std::int64_t offset, const KeyIn<Bytes>& key) {
     places_.emplace(KeyIn<Bytes>{kept.database, kept.key}, std::prev(waiting_.end()));
     waiting_bytes_ += sizeof(Waiting) + key.key.size();
   }
+  DCHECK(waiting_.back().offset <= offset);
   waiting_.back().offset = offset;
 }
 
 // ---- What leaves.
 
 void ValueOutput::send(const std::optional<StreamPosition>& position, bool noted, Task done) {
+  CHECK(leaving_.empty());  // The changes that are on their way would be lost.
+  DCHECK(waiting_.empty() == (waiting_bytes_ == 0) && places_.size() <= waiting_.size());
   position_ = position;
   is_noted_ = noted;
   done_ = std::move(done);
@@ -98,6 +102,7 @@ void ValueOutput::go_on() {
   if (!keys.empty())
     return reader_.read(std::move(keys), [this](const auto& values) { on_values(values); });
   pass_commands();
+  CHECK(leaving_.empty());  // The position must not be ahead of the lines.
   lines_->send(position_, is_noted_, std::move(done_));
 }
 

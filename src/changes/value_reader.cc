@@ -1,5 +1,6 @@
 #include "changes/value_reader.h"
 
+#include "base/check.h"
 #include "resp/reply_parser.h"
 #include "resp/request_writer.h"
 
@@ -11,6 +12,7 @@ constexpr Duration kSilenceMax = 10s;
 }  // namespace
 
 void ValueReader::read(std::vector<KeyIn<std::string>> keys, Done done) {
+  CHECK(!done_ && !keys.empty());
   keys_ = std::move(keys);
   done_ = std::move(done);
   timer_ = loop_.call_after(kRetryPause, [this] { look(); });

@@ -7,6 +7,8 @@
 #include <array>
 #include <cerrno>
 
+#include "base/check.h"
+
 namespace banyan::relay {
 namespace {
 
@@ -107,6 +109,7 @@ Result<> KafkaWriter::write(const changes::Lines& lines) {
   Result<> outcome;
   changes::Lines::End begin{0, 0};
   for (const changes::Lines::End& end : lines.ends) {
+    DCHECK(end.line > begin.line && lines.text[end.line - 1] == '\n');
     const Bytes line = Bytes(lines.text).substr(begin.line, end.line - begin.line - 1);
     const Bytes key = Bytes(lines.keys).substr(begin.key, end.key - begin.key);
     outcome = produce(line, key, delivery);

@@ -2,6 +2,7 @@
 
 #include <vector>
 
+#include "base/check.h"
 #include "resp/request_writer.h"
 
 namespace banyan::relay {
@@ -83,17 +84,21 @@ void Relay::on_snapshot_begin() {
 }
 
 void Relay::on_key(std::int64_t database, const persist::RdbKey& key, int version) {
+  DCHECK(!follower_->position());  // A restart must not go on inside of a snapshot.
   if (filter_.wants_key(database, key.key)) output_->add_key(database, key, version);
 }
 
 void Relay::on_function(Bytes code) { output_->add_function(code); }
 
 void Relay::on_snapshot_end(const changes::StreamPosition& at) {
+  CHECK(follower_->position() == at);
   log_("the snapshot is complete");
   output_->end_snapshot(at);
 }
 
 void Relay::on_change(const changes::Change& change) {
+  // The position, which may be noted, passes a change only after the output has got it.
+  DCHECK(!follower_->position() || follower_->position()->at.offset < change.offset);
   std::vector<changes::Command> wanted;
   for (const changes::Command& command : change.commands)
     if (filter_.wants(command)) wanted.push_back(command);
@@ -126,7 +131,10 @@ void Relay::send() {
     noted_ = position;
     noted_at_ = loop_.now();
   }
-  output_->send(position, must_note, [this] { is_sending_ = false; });
+  output_->send(position, must_note, [this] {
+    CHECK(is_sending_);
+    is_sending_ = false;
+  });
 }
 
 // ---- The log.
