@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "base/check.h"
+
 namespace banyan::dashboard {
 namespace {
 
@@ -14,6 +16,8 @@ std::string length_text(UnixMs length) {
 }  // namespace
 
 void Activity::add(UnixMs time, std::string text) {
+  DCHECK(entries_.size() <= kEntriesMax &&
+         (entries_.empty() || entries_.back().number == last_number_));
   if (entries_.size() == kEntriesMax) entries_.pop_front();
   entries_.push_back({.number = ++last_number_, .time = time, .text = std::move(text)});
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "programs/dashboard/core/answers.h"
 #include "resp/request_writer.h"
 
@@ -22,6 +23,7 @@ class Caller::Line final : private client::Link::Owner, private client::RawReque
 
   bool is_idle() const { return on_replies_ == nullptr; }
   void ask(const std::vector<client::Words>& commands, OnReplies on_replies) {
+    DCHECK(is_idle() && unsent_.empty());
     on_replies_ = std::move(on_replies);
     count_ = commands.size();
     for (const client::Words& words : commands)

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 
+#include "base/check.h"
 #include "json/writer.h"
 
 namespace banyan::dashboard {
@@ -138,6 +139,7 @@ void Jobs::judge(Job& job, const std::vector<resp::Value>& replies, Duration int
 }
 
 void Jobs::update(Job& job, Progress progress, OnKept on_kept) {
+  DCHECK(job.ended == 0);  // A job ends once.
   job.progress = std::move(progress);
   if (job.progress.state != State::running && job.progress.state != State::paused) {
     job.ended = loop_.unix_ms();

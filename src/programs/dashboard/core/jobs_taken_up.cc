@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "programs/dashboard/core/interruption.h"
 #include "programs/dashboard/core/jobs.h"
 
@@ -12,6 +13,7 @@ bool Jobs::has(std::uint64_t number) const {
 }
 
 void Jobs::follow(std::deque<Job> jobs) {
+  DCHECK(std::ranges::is_sorted(jobs, {}, &Job::number));
   jobs_ = std::move(jobs);
   if (!jobs_.empty()) last_number_ = jobs_.back().number;
   listener_.on_change(list());

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <memory>
 
+#include "base/check.h"
 #include "client/slot_leases.h"
 #include "json/reader.h"
 #include "json/writer.h"
@@ -105,6 +106,7 @@ void MapKeeper::read() {
 
 void MapKeeper::adopt(SlotMap map) {
   if (map.version <= map_.version) return;
+  CHECK(map.slots() == slots_ && map.closed.size() == slots_);
   map_ = std::move(map);
   is_closed_ = !map_.closed_slots().empty();
   adopted_ = loop_.now();
@@ -229,6 +231,7 @@ void MapKeeper::open_all() {
 }
 
 void MapKeeper::keep_closed_slots() {
+  DCHECK(is_closed_ && !map_.closed_slots().empty());
   next_verdict_ = Instant::max();
   settle(map_.version, map_.owners[map_.closed_slots().at(0).first],
          [this, version = map_.version](const Result<std::uint64_t>&) {
@@ -289,6 +292,7 @@ bool MapKeeper::has_later(const std::string& server, const std::string& text) {
 }
 
 void MapKeeper::store_next() {
+  CHECK(!is_storing_ && !changes_.empty());  // Two writes at once would give one version two maps.
   read();
   if (is_closed_) {
     for (Change& change : std::exchange(changes_, {}))
@@ -299,9 +303,12 @@ void MapKeeper::store_next() {
   SlotMap next = map_;
   ++next.version;
   changes_.front().edit(next);
+  // Each slot has one owner, which is a group of the map.
+  DCHECK(next.slots() == slots_ && std::ranges::max(next.owners) < next.groups.size());
   std::string record = json::write(next.text());
   store_.write({Store::Change{kRecord, record}},
                [this, next = std::move(next), record](const Result<>& done) mutable {
+                 CHECK(is_storing_ && !changes_.empty());
                  is_storing_ = false;
                  Change change = std::move(changes_.front());
                  changes_.pop_front();

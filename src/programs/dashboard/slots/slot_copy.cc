@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/check.h"
 #include "changes/changed_keys.h"
 #include "programs/dashboard/core/slot_ranges.h"
 #include "topology/slot_map.h"
@@ -109,6 +110,7 @@ void SlotCopy::on_change(const changes::Change& change) {
   for (const changes::Command& command : change.commands)
     if (wants(command)) wanted.push_back(command);
   if (!wanted.empty()) {
+    DCHECK(is_whole_ || !follower_.position());
     changes::Change passed = change;
     passed.commands = wanted;
     output_.add(passed);
@@ -126,6 +128,7 @@ void SlotCopy::send() {
   if (output_.size() > 0) {
     is_sending_ = true;
     output_.send(follower_.position(), false, [this, has_question = comparison_.take_question()] {
+      CHECK(is_sending_);
       is_sending_ = false;
       if (has_question) comparison_.on_delivered();
       send();

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/check.h"
 #include "base/number.h"
 #include "base/overloaded.h"
 #include "programs/dashboard/core/answers.h"
@@ -203,6 +204,7 @@ void SlotMoves::carry_out(const Actions& actions) {
 
 // A new attempt. First it ends what a dashboard that was replaced may still send to the target.
 void SlotMoves::clear() {
+  CHECK(copy_ == nullptr && !maps_.is_moving);  // The last attempt has been stopped.
   const Move& move = moves_.front();
   *ended_sweep_ = true;
   ended_attempt_ = std::make_shared<bool>(false);
@@ -247,6 +249,8 @@ void SlotMoves::clear() {
 }
 
 void SlotMoves::publish(MapChange change) {
+  // Slots are neither closed nor given away before the whole snapshot has been passed on.
+  CHECK(change == MapChange::begin || (copy_ != nullptr && copy_->is_whole()));
   const Move& move = moves_.front();
   maps_.is_moving = true;
   const std::uint32_t to = number_of(move.to);
@@ -271,6 +275,8 @@ void SlotMoves::publish(MapChange change) {
 }
 
 void SlotMoves::copy() {
+  CHECK(copy_ == nullptr && maps_.is_moving);
+  CHECK(*ended_sweep_);  // A sweep would delete the keys that arrive.
   const auto tell = teller();
   copy_ = std::make_unique<SlotCopy>(
       env_, values_,
@@ -369,6 +375,7 @@ void SlotMoves::stop() {
 // ---- What is left behind.
 
 void SlotMoves::sweep_source() {
+  CHECK(copy_ == nullptr && !maps_.is_moving);
   if (!*ended_sweep_ || !store_.leads() || maps_.map().version == 0 || maps_.is_changing() ||
       loop_.now() < next_sweep_)
     return;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/check.h"
 #include "base/number.h"
 #include "base/overloaded.h"
 #include "client/slot_leases.h"
@@ -27,14 +28,21 @@ void SlotTransfer::on(const Event& event, Instant now, Actions& out) {
   if (stage_ == Stage::resting || end_ != End::none) return;
   std::visit(overloaded{
                  [&](const Arrived&) {
+                   CHECK(stage_ == Stage::clearing);
                    end_ = End::success;
                    out.push_back(Stop{});
                  },
-                 [&](const Cleared&) { publish(Stage::marking, MapChange::begin, out); },
+                 [&](const Cleared&) {
+                   CHECK(stage_ == Stage::clearing);
+                   publish(Stage::marking, MapChange::begin, out);
+                 },
                  [&](const Copied&) {
                    if (stage_ == Stage::copying) publish(Stage::hurrying, MapChange::hurry, out);
                  },
                  [&](const Published& e) {
+                   DCHECK(stage_ == Stage::marking || stage_ == Stage::hurrying ||
+                          stage_ == Stage::closing || stage_ == Stage::switching);
+                   DCHECK(version_ == 0);
                    if (stage_ == Stage::marking) {
                      stage_ = Stage::copying;
                      out.push_back(Copy{});
@@ -48,16 +56,22 @@ void SlotTransfer::on(const Event& event, Instant now, Actions& out) {
                  },
                  [&](const Clients& e) { on_clients(e, now, out); },
                  [&](const Drained&) {
+                   CHECK(stage_ == Stage::draining);
                    stage_ = Stage::confirming;
                    out.push_back(Confirm{});
                  },
-                 [&](const Confirmed&) { publish(Stage::switching, MapChange::move, out); },
+                 [&](const Confirmed&) {
+                   CHECK(stage_ == Stage::confirming);
+                   publish(Stage::switching, MapChange::move, out);
+                 },
                  [&](const Failed& e) { fail(e, out); },
              },
              event);
 }
 
 void SlotTransfer::on_clients(const Clients& event, Instant now, Actions& out) {
+  // What clients told before the present map was published says nothing about that map.
+  CHECK(is_asking_ && (stage_ == Stage::hurrying || stage_ == Stage::closing));
   is_asking_ = false;
   bool have_all = true;
   for (const auto& [name, text] : event.told) {

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/check.h"
 #include "json/reader.h"
 #include "json/writer.h"
 #include "programs/dashboard/store/file_store.h"
@@ -169,6 +170,7 @@ void EtcdStore::send_next() {
 }
 
 void EtcdStore::end_write(Result<> done) {
+  CHECK(!writes_.empty());
   if (!done) fence_min_ = std::max(fence_min_, std::exchange(fence_, 0) + 1);
   OnDone on_done = std::move(writes_.front().on_done);
   writes_.pop_front();

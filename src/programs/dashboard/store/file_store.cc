@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "base/check.h"
 #include "base/text_file.h"
 #include "json/reader.h"
 
@@ -15,6 +16,9 @@ constexpr Bytes kFirstLine = "banyan-dashboard 1", kLastLine = "end";
 void make_changes(const std::vector<Store::Change>& changes, Records& records) {
   for (const Store::Change& change : changes) {
     if (change.record) {
+      // The file has one line for each record, and a blank ends its name.
+      DCHECK(change.name.find_first_of(" \n") == std::string::npos &&
+             !change.record->contains('\n'));
       records[change.name] = *change.record;
     } else {
       records.erase(change.name);

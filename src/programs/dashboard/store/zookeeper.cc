@@ -3,6 +3,8 @@
 #include <array>
 #include <utility>
 
+#include "base/check.h"
+
 namespace banyan::dashboard {
 namespace {
 
@@ -60,6 +62,8 @@ ZooKeeper::~ZooKeeper() { loop_.cancel(timer_); }
 // ---- The session.
 
 void ZooKeeper::connect() {
+  // Replies are matched by their order, so no request may be left from the last connection.
+  CHECK(!is_open_ && waiting_.empty() && output_.empty());
   greeted_ = heard_ = loop_.now();
   stream_ = loop_.connect(servers_[current_], *this);
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "json/writer.h"
 #include "programs/dashboard/store/file_store.h"
 
@@ -159,6 +160,7 @@ void ZooKeeperStore::send_next() {
 }
 
 void ZooKeeperStore::end_write(Result<> done) {
+  CHECK(!writes_.empty());
   if (!done) {
     is_fenced_ = false;
     version_ = -1;
