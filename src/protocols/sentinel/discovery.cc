@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/check.h"
 #include "protocols/sentinel/failover.h"
 
 namespace banyan::sentinel {
@@ -50,6 +51,10 @@ Peer* find_or_add(Group& group, const Hello& hello, Step& step) {
   forget_others_there(group, hello, step);
   if (has_moved)
     forget(group, std::ranges::find(group.sentinels, hello.run_id, &Peer::run_id), step);
+  // A Sentinel that is listed twice would have two votes.
+  DCHECK(std::ranges::none_of(group.sentinels, [&](const Peer& other) {
+    return other.run_id == hello.run_id || other.address == hello.sentinel;
+  }));
   Peer& peer = group.sentinels.emplace_back(step.self.next_peer(), Peer::Kind::sentinel,
                                             hello.sentinel, step.now);
   peer.run_id = hello.run_id;
@@ -76,6 +81,7 @@ void follow_sentinel(Group& group, const Hello& hello, Step& step) {
 }
 
 void on_hello(Group& group, Hello hello, Step& step) {
+  DCHECK(hello.run_id != step.self.run_id);  // As a peer of our own, we would have two votes.
   Peer* sender = find_or_add(group, hello, step);
   if (!sender) return;
   sender->hello_at = step.now;

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/check.h"
 #include "protocols/quorum/rounds.h"
 #include "protocols/sentinel/lease.h"
 
@@ -38,6 +39,7 @@ Duration time_to_lead(const Group& group, const Step& step) {
 }
 
 void start_round(Group& group, Step& step) {
+  DCHECK(group.failover.state == Failover::State::wait_start);
   Failover& failover = group.failover;
   step.see_epoch(quorum::next(step.self.current_epoch), group);
   failover.epoch = step.self.current_epoch;

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/check.h"
 #include "protocols/sentinel/comeback.h"
 #include "protocols/sentinel/election.h"
 #include "protocols/sentinel/lease.h"
@@ -21,7 +22,27 @@ constexpr Duration kRepeatPause = 1s;   // before the order to the chosen replic
 constexpr Duration kHandoverMax = 5s;   // for which the primary may hold up its writers
 constexpr Duration kAttemptPause = 5s;  // behind an attempt that failed
 
+[[maybe_unused]] bool may_enter(State from, State to) {
+  switch (to) {
+    case State::none:
+      return from != State::none;
+    case State::wait_start:
+      return from == State::none || from == State::send_no_one;
+    case State::select_replica:
+      return from == State::wait_start || from == State::send_no_one ||
+             from == State::wait_promotion;
+    case State::send_no_one:
+      return from == State::select_replica || from == State::wait_promotion;
+    case State::wait_promotion:
+      return from == State::send_no_one;
+    case State::reconfigure_replicas:
+      return from == State::wait_promotion;
+  }
+  return false;
+}
+
 void enter(Group& group, State state, Step& step) {
+  DCHECK(may_enter(group.failover.state, state));
   group.failover.state = state;
   group.failover.since = step.now;
 }
@@ -90,6 +111,7 @@ void select(Group& group, Step& step) {
     group.failover.lacked_replica = true;
     return abort(group, "-failover-abort-no-good-slave", step);
   }
+  DCHECK(chosen->commands.is_up() && chosen->info && chosen->info->priority != 0);
   group.failover.promoted = chosen->id;
   group.failover.looked_at.reset();
   step.announce(Level::warning, "+selected-slave", group, *chosen);
@@ -121,6 +143,8 @@ void send_no_one(Group& group, Peer& chosen, Step& step) {
     return;
   }
   if (!is_gone_for_good(group, step)) return;
+  // With a later vote for another Sentinel, two of us could promote a replica each.
+  CHECK(group.ballot.last().epoch == group.failover.epoch);
   if (group.failover.order.is_coordinated) {
     if (!group.primary.commands.is_up())
       return abort(group, "-failover-abort-master-unreachable", step);
@@ -223,6 +247,7 @@ void move_replica(Group& group, Peer& replica, const Address& to, const char* ev
 }
 
 void reconfigure(Group& group, const Peer& chosen, Step& step) {
+  DCHECK(&chosen == &group.leader() && group.config_epoch >= group.failover.epoch);
   using Move = Peer::Move;
   const Address to = chosen.address;
   // If the old primary still runs, it accepts writes that will be lost: make it a replica as soon
@@ -266,6 +291,7 @@ void reconfigure(Group& group, const Peer& chosen, Step& step) {
 void start_failover_if_needed(Group& group, Step& step) {
   Failover& failover = group.failover;
   if (!group.agreed_down_since || failover.state != State::none) return;
+  DCHECK(group.primary.is_down());
   if (step.now < *group.agreed_down_since + turn(group, step)) return;
   // It may have been restarted while we asked the other Sentinels.
   if (is_down_early(group, step) && group.primary.commands.refused_at() <= *group.agreed_down_since)
@@ -289,6 +315,7 @@ void start_failover_if_needed(Group& group, Step& step) {
 }
 
 void start_failover(Group& group, const Order& order, Step& step) {
+  CHECK(group.failover.state == State::none);  // A replica may have been promoted already.
   group.failover = {
       .started = step.now, .not_before = step.now + time_to_lead(group, step), .order = order};
   enter(group, State::wait_start, step);
@@ -299,6 +326,7 @@ void start_failover(Group& group, const Order& order, Step& step) {
 }
 
 void advance_failover(Group& group, Step& step) {
+  DCHECK(!step.self.is_tilted);
   for (State before = State::none; before != group.failover.state;) {
     if (keeps_its_primary(group, step)) return;
     before = group.failover.state;
@@ -338,6 +366,7 @@ void on_handover(Group& group, const resp::Value& reply, Step& step) {
 
 void switch_primary(Group& group, const Address& to, Step& step) {
   const Address from = group.primary.address;
+  CHECK(to != from);
   step.announce_text(Level::warning, "+switch-master", group,
                      fmt::format("{} {} {}", group.settings.name, to_string(step.self.told(from)),
                                  to_string(step.self.told(to))));

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/check.h"
 #include "protocols/sentinel/hello.h"
 
 namespace banyan::sentinel {
@@ -224,6 +225,7 @@ void on_ping_reply(Group& group, Peer& peer, const resp::Value& reply, Step& ste
 }
 
 void on_info(Group& group, Peer& peer, Bytes text, Step& step) {
+  DCHECK(peer.is_data());
   Info info = parse_info(text);
   info.primary = step.ours(group, info.primary);
   note_dropped_writes(group, peer, info, step);
@@ -252,6 +254,8 @@ std::string command_name(const Group& group, const Peer& peer, const std::string
 // One transaction: a server that executed only a part would forget its new role, or keep clients
 // that do not know it.
 void send_replicaof(const Group& group, Peer& peer, const Address* primary, Step& step) {
+  DCHECK(peer.is_data() && peer.commands.is_up());
+  CHECK(primary == nullptr || *primary != peer.address);  // No server is told to follow itself.
   const auto send = [&](const char* name, std::vector<std::string> rest) {
     rest.insert(rest.begin(), command_name(group, peer, name));
     peer.commands.send(CommandLink::Request::other, std::move(rest), step.out);

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "base/check.h"
 #include "protocols/sentinel/election.h"
 #include "protocols/sentinel/lease.h"
 #include "protocols/sentinel/selection.h"
@@ -111,6 +112,7 @@ void ask_others(Group& group, bool at_once, Step& step) {
 }
 
 void on_opinion(Group& group, Peer& sentinel, const resp::Value& reply, Step& step) {
+  DCHECK(sentinel.kind == Peer::Kind::sentinel);
   using Kind = resp::Value::Kind;
   const auto& items = reply.items;
   if (items.size() != 3 || items[0].kind != Kind::integer || !items[1].is_text() ||

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "base/check.h"
+
 namespace banyan::sentinel {
 namespace {
 
@@ -28,6 +30,7 @@ std::list<Script>::iterator Scripts::find(std::uint64_t number) {
 }
 
 void Scripts::tick(const Periods& periods, AwakeInstant now, Actions& out) {
+  DCHECK(running() <= kRunningMax && scripts_.size() <= kQueueMax);
   std::size_t free = kRunningMax - running();
   for (Script& script : scripts_) {
     if (script.is_running) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/check.h"
 #include "protocols/sentinel/comeback.h"
 #include "protocols/sentinel/discovery.h"
 #include "protocols/sentinel/election.h"
@@ -16,6 +17,27 @@ namespace banyan::sentinel {
 namespace {
 
 constexpr Duration kDeaf = 1s;  // after such a gap, what others said is forgotten
+
+// These hold between any two steps.
+void check_invariants([[maybe_unused]] const Group& group, [[maybe_unused]] const Step& step) {
+#ifndef NDEBUG
+  const Failover& failover = group.failover;
+  CHECK(group.ballot.last().epoch <= step.self.current_epoch);
+  if (failover.state == Failover::State::none) {
+    CHECK(failover.promoted == 0);
+  } else {
+    // A failover lasts only while our last vote is for ourselves, in an epoch that is new.
+    CHECK((group.ballot.last() == quorum::Vote{failover.epoch, step.self.run_id}));
+    CHECK(failover.epoch > step.self.covered_at_start);
+  }
+  CHECK(group.primary.kind == Peer::Kind::primary);
+  for (const Peer& replica : group.replicas)
+    CHECK(replica.kind == Peer::Kind::replica && replica.address != group.primary.address);
+  // We are never bound to a server that we have turned against.
+  const Lease& lease = group.lease;
+  CHECK(lease.holder != lease.against || step.now >= std::min(lease.until, lease.turned_until));
+#endif
+}
 
 }  // namespace
 
@@ -117,6 +139,7 @@ void Sentinel::decide(Group& group, Step& step) {
 }
 
 void Sentinel::end_step(Step& step) {
+  for (const Group& group : groups_) check_invariants(group, step);
   const auto number = self_.promises.take_write(step.now);
   if (!number) return;
   self_.reserve.on_write();
