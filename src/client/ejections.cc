@@ -1,6 +1,9 @@
 #include "client/ejections.h"
 
 #include <algorithm>
+#include <utility>
+
+#include "base/check.h"
 
 namespace banyan::client {
 namespace {
@@ -23,6 +26,7 @@ bool Ejections::on_failure(std::size_t member, Instant now) {
   }
   is_ejected_[member] = true;
   ++count_;
+  DCHECK(count_ < members_.size() && std::cmp_equal(count_, std::ranges::count(is_ejected_, true)));
   failed.test_at = now + rule_.pause;
   return true;
 }

@@ -56,6 +56,7 @@ Link::~Link() {
 }
 
 void Link::send(Request& request) {
+  DCHECK(!request.is_parked && (request.link == nullptr || request.link == this));
   request.link = this;
   ++live;
   if (!is_open_) {
@@ -133,6 +134,7 @@ void Link::on_greeted(const std::string& name, const resp::Value& reply) {
 }
 
 void Link::open() {
+  DCHECK(!was_open_ && live == waiting_.size());
   loop_.cancel(std::exchange(deadline_, TimerId::none));
   is_open_ = was_open_ = true;
   std::vector<Request*> waiting;

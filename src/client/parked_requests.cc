@@ -45,6 +45,7 @@ void ParkedRequests::take_due(const std::function<void(Request&)>& proceed) {
   parked.swap(requests_);
   // They may have been refused in another order.
   std::ranges::sort(parked, {}, &Request::number);
+  DCHECK(std::ranges::adjacent_find(parked) == parked.end());
   const Instant now = loop_.now();
   for (Request* request : parked) {
     CHECK(request->is_parked);

@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "base/check.h"
 #include "client/refusal.h"
@@ -152,6 +153,9 @@ Server* RequestDispatcher::find_server(Request& request) {
 
 // A null `link` stands for the shared connection of the server.
 void RequestDispatcher::hand_over(Request& request, Server& server, Link* link) {
+  DCHECK(request.only == nullptr || request.only == &server);
+  // A rejected request is reported as one that has not run.
+  DCHECK(!std::as_const(request).delay().verdict);
   request.server = &server;
   request.reads_replica = request.command.from != ReadFrom::primary && deployment_.is_cluster &&
                           server.group != nullptr && server.group->primary != &server;
@@ -183,6 +187,7 @@ void RequestDispatcher::reject_parked(const Server& from, const std::string& rea
 // ---- From a server.
 
 void RequestDispatcher::on_replies(Request& request, Bytes replies) {
+  DCHECK(request.number != 0 && request.link != nullptr && !request.is_parked);
   Server& server = *request.server;
   Link* const link = std::exchange(request.link, nullptr);
   if (request.only == nullptr) {
@@ -191,6 +196,7 @@ void RequestDispatcher::on_replies(Request& request, Bytes replies) {
     ring_.on_reply(origin);
   }
   if (request.answer == nullptr) return release(request);  // it was given up
+  DCHECK(link->live > 0);
   --link->live;
   const bool is_untracked = request.command.caching == Caching::yes && request.target != nullptr;
   request.target = nullptr;
@@ -256,6 +262,7 @@ bool RequestDispatcher::redirect(Request& request, const Server& from, Bytes err
 
 void RequestDispatcher::settle(Link::Lost lost, const Error& cause) {
   Request& request = *lost.request;
+  DCHECK(request.number != 0 && request.link == nullptr && !request.is_parked);
   if (request.answer == nullptr) return release(request);
   request.target = nullptr;
   request.delay().last_error = name_of(*request.server) + ": " + cause.describe();
@@ -323,6 +330,7 @@ bool RequestDispatcher::give_up(Request& request) {
   if (request.link == nullptr) return false;  // it is parked, and released there
   Server& server = *request.server;
   Link& link = *request.link;
+  DCHECK(link.live > 0 && !request.is_parked);
   const bool was_sent = !link.withdraw(request);
   if (was_sent) --link.live;
   if (request.command.blocks)
@@ -337,7 +345,10 @@ bool RequestDispatcher::give_up(Request& request) {
 }
 
 void RequestDispatcher::forget_retired(Server& server) {
-  for (const Link::Lost& each : server.drop_forgotten()) release(*each.request);
+  for (const Link::Lost& each : server.drop_forgotten()) {
+    DCHECK(each.request->answer == nullptr);  // Its Answer would never be called.
+    release(*each.request);
+  }
 }
 
 void RequestDispatcher::close_session(SessionId id, bool is_clean) {

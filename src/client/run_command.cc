@@ -111,6 +111,7 @@ class Parts {
   }
 
   void on_part() {
+    DCHECK(unfinished_ > 0 && unfinished_ <= parts_.size());
     if (--unfinished_ > 0) return;
     if (is_learning_ && !parts_[0].failure) {
       is_learning_ = false;

@@ -51,6 +51,7 @@ Link& Server::lease() {
 void Server::give_back(Link& link, bool is_clean) {
   const auto found = find_link(leased_, &link);
   CHECK(found != leased_.end());
+  DCHECK(link.live == 0);  // Its next user would get the reply to another request.
   std::unique_ptr<Link> returned = std::move(*found);
   leased_.erase(found);
   if (is_clean && returned->is_open() && idle_.size() < kIdleMax)

@@ -123,6 +123,7 @@ void Connection::take(Bytes input, std::string& held) {
     const Bytes reply = input.substr(next, *size);
     const bool is_push = reply[0] == '>' || requests_.empty();
     if (!is_push && requests_.front().raw != nullptr) {
+      DCHECK(requests_.front().replies > 0 && awaited_ >= requests_.front().replies);
       next += *size;
       --awaited_;
       if (--requests_.front().replies > 0) continue;

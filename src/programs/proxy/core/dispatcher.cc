@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "base/check.h"
 #include "programs/proxy/core/acl_commands.h"
 #include "programs/proxy/core/blocking_commands.h"
 #include "programs/proxy/core/call.h"
@@ -96,6 +97,7 @@ bool Dispatcher::run_with_checks(Client& client, const Request& request) {
   if (may_forward(client, request)) {
     forward(client, request);
   } else if (!dispatch_admitted(call)) {
+    DCHECK(!client.replies().is_empty());  // Only a reply wakes the input again.
     is_postponed_ = true;
     return false;
   }

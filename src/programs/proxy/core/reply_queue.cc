@@ -8,6 +8,7 @@ namespace banyan::proxy {
 
 // These two are defined here so that the compiler can inline ReplyQueue::settle() into them.
 void PendingReply::on_reply(Bytes reply) {
+  DCHECK(!is_settled && (queue != nullptr || next == nullptr));  // It is answered once.
   if (queue == nullptr) return owner.give_back(*this);
   queue->settle(*this, reply);
 }
@@ -42,6 +43,7 @@ void ReplyQueue::mark_as_write(PendingReply& reply) {
   CHECK(reply.queue == this && !reply.is_write);
   reply.is_write = true;
   ++pending_writes_;
+  DCHECK(pending_writes_ <= count_);
 }
 
 void ReplyQueue::note_write_answered() { written_at_ = connection_.worker().loop().now() + 1us; }
@@ -60,6 +62,8 @@ void ReplyQueue::unblock(Bytes encoded) {
 
 void ReplyQueue::settle(PendingReply& reply, Bytes bytes) {
   DCHECK(reply.queue == this && !reply.is_settled);
+  // A known reply waits only behind one that is still owed.
+  DCHECK(first_ != nullptr && !first_->is_settled && last_->next == nullptr);
   prefetch_line(reply.next);  // it is looked at below
   if (reply.is_write) [[unlikely]] {
     CHECK(pending_writes_ > 0);
@@ -78,6 +82,7 @@ void ReplyQueue::settle(PendingReply& reply, Bytes bytes) {
   if (!reply.is_silent) push(bytes);
   release_first();
   while (first_ != nullptr && first_->is_settled) {
+    DCHECK(settled_bytes_ >= first_->bytes.size());
     settled_bytes_ -= first_->bytes.size();
     if (!first_->is_silent) push(first_->bytes);
     release_first();
@@ -115,6 +120,7 @@ void ReplyQueue::abandon() {
 
 void ReplyQueue::release_first() {
   PendingReply& reply = *first_;
+  DCHECK(reply.queue == this && count_ > 0 && request_bytes_ >= reply.request_bytes);
   first_ = reply.next;
   --count_;
   request_bytes_ -= reply.request_bytes;

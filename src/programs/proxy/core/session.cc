@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "base/check.h"
 #include "client/command_facts.h"
 #include "programs/proxy/core/reply_text.h"
 #include "programs/proxy/core/session_handover.h"
@@ -124,6 +125,7 @@ void Session::run_requests(Bytes& bytes) {
       return connection.end_after_replies();
     }
     const std::size_t parsed = input.parsed_bytes();
+    DCHECK(parsed > 0 && parsed <= bytes.size());
     if (!words.empty()) {
       const Request request{.words = words,
                             .raw = bytes[0] == '*' ? bytes.substr(0, parsed) : Bytes(),
