@@ -11,6 +11,20 @@ set(own_names kTable kSubcommands kFlags kAdmin kGrow kRead kReads kReadsAndUpda
   Scenario kTrouble kHealing kPlayLimit)
 set(own_names_of_tests Model)
 
+# The release build goes further and compiles each of these lists of folders as one unit, with the options of the first folder,
+# because neighbours instantiate the same templates. The builds for tests do not, so that an edit recompiles little.
+set(joined_folders
+  "base resp os net"
+  "config options"
+  "data/encodings data/sketches data/values data/store data/log data/persist"
+  "commands users"
+  "commands/strings commands/streams commands/collections commands/filters commands/keys protocols/active"
+  "dispatch scripts scripts/libraries"
+  "protocols/cluster protocols/sentinel protocols/migration protocols/storage")
+if(NOT BANYAN_BATCHES OR NOT CMAKE_BUILD_TYPE STREQUAL "Release")
+  set(joined_folders "")
+endif()
+
 # banyan_batches(RESULT files...): the units to compile in the place of these files.
 function(banyan_batches result)
   if(NOT BANYAN_BATCHES)

@@ -62,7 +62,9 @@ set(common <algorithm> <array> <atomic> <bit> <chrono> <cmath> <cstdint> <cstrin
   <vector> <base/compiled_format.h>)
 banyan_parse_headers(banyan_headers ${common})
 target_compile_options(banyan_headers PRIVATE -fno-exceptions)
-banyan_parse_headers(banyan_unwinding_headers ${common})
+if(NOT CMAKE_BUILD_TYPE STREQUAL "Release")  # there, the server has one such unit
+  banyan_parse_headers(banyan_unwinding_headers ${common})
+endif()
 if(BANYAN_TESTS)
   banyan_parse_headers(banyan_test_headers ${common} <gtest/gtest.h>)
   target_link_libraries(banyan_test_headers PRIVATE GTest::gtest)

@@ -7,7 +7,7 @@ namespace banyan::scripts {
 namespace {
 
 bool begins_name(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_'; }
-bool is_digit(char c) { return c >= '0' && c <= '9'; }
+bool is_numeral(char c) { return c >= '0' && c <= '9'; }
 
 class Reader {
  public:
@@ -57,9 +57,9 @@ class Reader {
         return true;
       }
     }
-    if (begins_name(first) || is_digit(first)) {
+    if (begins_name(first) || is_numeral(first)) {
       const auto* const end = std::ranges::find_if_not(
-          rest_, [](char c) { return begins_name(c) || is_digit(c) || c == '.'; });
+          rest_, [](char c) { return begins_name(c) || is_numeral(c) || c == '.'; });
       auto size = static_cast<std::size_t>(end - rest_.begin());
       if (begins_name(first)) size = std::min(rest_.find('.'), size);
       add(begins_name(first) ? Token::Kind::name : Token::Kind::number, size);
