@@ -46,6 +46,7 @@ class Size:
     rewrite: str | None = None
     process_tests: set[str] | None = None  # by their titles; None: all
     worlds: set[str] | None = None
+    targets: set[str] | None = None  # of transcripts
 
     def takes_world(self, world: str) -> bool:
         return self.worlds is None or world in self.worlds
@@ -68,7 +69,8 @@ class Builds:
     """Collects what the jobs need built. A group is built by one run of ninja, and the groups in
     the order of ORDER: first the one for which the longest work waits."""
     groups: dict[tuple[str, str], set[str]] = field(default_factory=dict)
-    ORDER = ["checked programs", "release programs", "asan server", "asan tests", "checked sim"]
+    ORDER = ["checked programs", "release programs", "asan server", "asan tests", "checked sim",
+             "checked tests"]
 
     def need(self, preset: str, group: str, targets: Iterable[str]) -> tuple[str, ...]:
         self.groups.setdefault((preset, group), set()).update(targets)
@@ -116,10 +118,11 @@ def read_gtest(report: Path, prefix: str) -> Tally:
     return tally
 
 
-def gtest_filter(program: str, size: Size) -> str:
+def gtest_filter(kind: str, program: str, size: Size) -> str:
     """The tests of the world key_migration are called KeyMigration..."""
-    left_out = [f"{world.title().replace('_', '')}*" for world in worlds()
-                if program == "sim_test" and not size.takes_world(world)]
+    its_share = worlds() if size.is_full or kind != "asan" else worlds()[share()::SHARES]
+    left_out = [f"{world.title().replace('_', '')}*" for world in worlds() if program == "sim_test"
+                and not (size.takes_world(world) and world in its_share)]
     return f"*{size.filter}*" + (f"-{':'.join(left_out)}" if left_out else "")
 
 
@@ -128,7 +131,7 @@ def run_unit(kind: str, program: str, size: Size) -> Tally:
         report = Path(folder) / "report.json"
         words = [*sanitizer_prefix(), BUILD / UNIT_PRESETS[kind] / "bin" / program,
                  f"--gtest_output=json:{report}", "--gtest_brief=1",
-                 f"--gtest_filter={gtest_filter(program, size)}"]
+                 f"--gtest_filter={gtest_filter(kind, program, size)}"]
         ended = watch(words, UNIT_LIMIT_S, os.environ | SANITIZER_OPTIONS | size.environment())
         tally = read_gtest(report, f"{kind}:") if report.exists() else Tally()
     if ended.code != 0 and not tally.failed:
@@ -186,7 +189,8 @@ def transcript_part(name: str, preset: str, targets: list[str]) -> Part:
             return [runner_job(name, name, [*words, "--rewrite", size.rewrite],
                                needs_server(preset, needs), Lane.waiting)]
         return [runner_job(f"{name} on {target}", name, [*words, "--target", target],
-                           needs_server(preset, needs), Lane.waiting) for target in targets]
+                           needs_server(preset, needs), Lane.waiting)
+                for target in targets if size.targets is None or target in size.targets]
     return Part(name, jobs)
 
 

@@ -9,11 +9,14 @@ from functools import partial
 from pathlib import Path
 
 from . import peers
-from .common import ROOT, DevError, Stopwatch, Tally, failure, watch
+from .common import CACHE, ROOT, DevError, Stopwatch, Tally, failure, watch
 from .schedule import Job, Lane
 
 RUNNER = ROOT / "tests/run.py"
 SKIPPED = 75  # the exit code of a test that cannot run here
+# Each test is a new interpreter. Compiling our libraries anew would be half of a short test's time.
+PYTHON = {"PYTHONUNBUFFERED": "1", "PYTHONDONTWRITEBYTECODE": "",
+          "PYTHONPYCACHEPREFIX": str(CACHE / "python")}
 
 
 @dataclass(frozen=True)
@@ -54,7 +57,7 @@ def run_test(test: ProcessTest, env: dict[str, str]) -> Tally:
             peers.install(peer)
     stopwatch = Stopwatch()
     ended = watch([sys.executable, RUNNER, "--one", f"{test.path}::{test.name}"],
-                  test.limit_s, os.environ | env | {"PYTHONUNBUFFERED": "1"})
+                  test.limit_s, os.environ | env | PYTHON)
     if ended.code == SKIPPED and not test.peers:
         return Tally(skipped=1, remarks=[ended.output.strip()])
     if ended.code == SKIPPED:

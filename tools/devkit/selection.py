@@ -11,17 +11,25 @@ from .parts import Part
 from .process_tests import ProcessTest
 
 ONLY_IN_ALL = ("unit:", "release-", "asan-", "mutants", "proofs")
+# The tests of the simulated worlds run whole servers, ten times slower under ASan. All of them run
+# without it, and under ASan only the worlds of the commit's share.
+WORLD_TESTS = "unit:sim"
 NODE = ROOT / "src/node"
+TRANSCRIPT_FILES = ("tests/commands/", "tests/lib/", "tests/transcripts.py")
 BUILD_FILES = ("CMakeLists.txt", "CMakePresets.json", ".cmake")
 # Everything sends commands, so the graph would take every test for a change to one family of them.
 # These areas are the ones that test the commands themselves.
 FAMILY_AREAS = {"data", "scripts"}
-# These areas start any program through ./dev, `banyan` or the installation.
+# These areas start programs through ./dev, `banyan` or the installation, where no graph sees it.
+# They run when any program has changed, but for those of SHORT_NAMES only if the name of the test
+# says so, or if it is about ALL_PROGRAMS.
 INDIRECT_AREAS = {"programs", "packages"}
+SHORT_NAMES = {"banyan-proxy": "prox"}
+ALL_PROGRAMS = {"manual_test", "dependencies_test", "install_test"}
 # Files that tests read or run, but that are neither compiled nor imported.
 DATA = {"web/": {"dashboard"}, "packaging/": {"packages", "proxy"}, "dev": {"programs"},
         "tools/devkit/": {"programs"}, "tools/install": {"programs"},
-        "tests/clients/": {"interop", "proxy", "active"}}
+        "tests/clients/": {"interop", "proxy", "chaos"}, "tests/chaos/": {"chaos", "quorum"}}
 
 
 @dataclass
@@ -29,6 +37,7 @@ class Selection:
     parts: list[Part] = field(default_factory=list)
     process_tests: set[str] | None = None  # by their titles; None: all
     worlds: set[str] | None = None
+    targets: set[str] | None = None  # of transcripts
     not_run: list[str] = field(default_factory=list)  # sentences for the report
 
 
@@ -105,7 +114,8 @@ def is_due(part: Part, impact: Impact) -> bool | None:
 def usual(candidates: list[Part], change: Change) -> Selection:
     """Every test once, and the costly checks for what has changed."""
     impact = Impact(change)
-    candidates = [part for part in candidates if not part.name.startswith(ONLY_IN_ALL)]
+    candidates = [part for part in candidates if part.name == WORLD_TESTS or
+                  not part.name.startswith(ONLY_IN_ALL)]
     left = [part for part in candidates if is_due(part, impact) is False]
     chosen = Selection([part for part in candidates if part not in left])
     if left:
@@ -136,19 +146,26 @@ def affects_test(impact: Impact, test: ProcessTest, reached: set[str]) -> bool:
                                        not impact.is_in_command_families):
         return True
     others_reached = reached - {"banyan-server"}
-    return bool(others_reached & set(test.programs) or others_reached and
-                test.area in INDIRECT_AREAS)
+    return bool(others_reached & set(test.programs)) or test.area in INDIRECT_AREAS and \
+        any(may_start(test, program) for program in others_reached)
+
+
+def may_start(test: ProcessTest, program: str) -> bool:
+    if Path(test.path).stem in ALL_PROGRAMS:
+        return True
+    return program != "banyan-render-manual" and SHORT_NAMES.get(program, "") in test.name
 
 
 def affects_part(impact: Impact, part: Part, reached: set[str]) -> bool:
     kind = part.name.partition(":")[0]
-    if part.name in ("sim", "asan:sim"):
+    if part.name == "asan:sim":
+        return impact.changes_build or impact.has("sim/")
+    if part.name in ("sim", WORLD_TESTS):
         return any(map(impact.reaches_world, parts.worlds()))
     if kind == "asan":
         return impact.reaches(part.program)
     if kind.startswith("transcripts"):
-        return "banyan-server" in reached or impact.has("tests/commands/", "tests/lib/",
-                                                        "tests/transcripts.py") or \
+        return "banyan-server" in reached or impact.has(*TRANSCRIPT_FILES) or \
             kind == "transcripts" and "banyan-proxy" in reached
     if kind == "differential":
         return "banyan-server" in reached or impact.has("tests/lib/", "tests/differential.py")
@@ -172,9 +189,12 @@ def affected(candidates: list[Part], change: Change) -> Selection:
     tests = {test.title for test in parts.all_process_tests()
              if affects_test(impact, test, reached)}
     slow = (*ONLY_IN_ALL, "tsan:", "transcripts-tsan", "fuzz:", "build:")
-    chosen = Selection([part for part in candidates if not part.name.startswith(slow)
+    chosen = Selection([part for part in candidates
+                        if (part.name == WORLD_TESTS or not part.name.startswith(slow))
                         and affects_part(impact, part, reached)],
                        tests, set(filter(impact.reaches_world, parts.worlds())))
+    if not impact.has(*TRANSCRIPT_FILES):  # then the replies of Redis cannot have changed
+        chosen.targets = {"proxy", "banyan"} if "banyan-server" in reached else {"proxy"}
     if due := [part for part in candidates if part.name.startswith(slow) and is_due(part, impact)]:
         chosen.not_run.append(f"{summary(due)}, which need builds of their own (./dev test runs "
                               "them)")

@@ -73,7 +73,7 @@ def select(options: argparse.Namespace) -> Selection:
 
 def jobs_of(chosen: Selection, options: argparse.Namespace) -> list[Job]:
     size = Size(options.all or bool(options.names), options.seeds, options.filter, options.rewrite,
-                chosen.process_tests, chosen.worlds)
+                chosen.process_tests, chosen.worlds, chosen.targets)
     needs, jobs = parts.Builds(), []
     for part in chosen.parts:
         its = part.jobs(size, needs)

@@ -42,6 +42,7 @@ class SelectionTest(unittest.TestCase):
     def test_a_change_in_the_proxy_takes_what_runs_the_proxy(self):
         chosen, names = self.choose(selection.affected, "src/programs/proxy/core/guard.cc")
         self.assertLessEqual({"asan:proxy", "asan:proxy_program", "transcripts", "sim"}, names)
+        self.assertEqual(chosen.targets, {"proxy"})
         self.assertFalse({"asan:node", "differential", "transcripts-asan"} & names)
         self.assertIn("proxy", chosen.worlds)
         self.assertNotIn("cluster", chosen.worlds)
