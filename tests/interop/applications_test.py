@@ -47,22 +47,22 @@ def test_sidekiq_runs_jobs(nodes: Nodes):
 
 
 def test_scripts_of_ioredis_run(nodes: Nodes):
-    check(nodes, ["node", node_scripts(nodes) / "ioredis_scripts.mjs"])
+    check(nodes, ["node", node_scripts(nodes.folder) / "ioredis_scripts.mjs"])
 
 
 def test_bullmq_runs_jobs(nodes: Nodes):
-    check(nodes, ["node", node_scripts(nodes) / "bullmq_jobs.mjs"])
+    check(nodes, ["node", node_scripts(nodes.folder) / "bullmq_jobs.mjs"])
 
 
 def test_bullmq_goes_on_after_a_failover(nodes: Nodes):
-    check_clients(nodes, [["node", node_scripts(nodes) / "bullmq_sentinels.mjs"]], threads=4)
+    check_clients(nodes, [["node", node_scripts(nodes.folder) / "bullmq_sentinels.mjs"]], threads=4)
 
 
 def test_applications_go_on_after_a_failover(nodes: Nodes):
     """Locks, a limiter, and the jobs of RQ and Sidekiq."""
     skip_without("python3-rq", PYTHON, "-c", "import redis, rq")
     skip_without("ruby-sidekiq", RUBY, "-e", "require 'sidekiq'")
-    check_clients(nodes, [["node", node_scripts(nodes) / "ioredis_scripts_sentinels.mjs"],
+    check_clients(nodes, [["node", node_scripts(nodes.folder) / "ioredis_scripts_sentinels.mjs"],
                           [PYTHON, SCRIPTS / "redis_py_lock_sentinels.py"],
                           [PYTHON, SCRIPTS / "rq_sentinels.py"],
                           [RUBY, SCRIPTS / "sidekiq_sentinels.rb"]], threads=4)

@@ -1,20 +1,16 @@
 """Client libraries of others, through a failover that Sentinels make, and in a cluster."""
-import fcntl
-import shutil
 import subprocess
 from contextlib import contextmanager
 from pathlib import Path
 
 from devkit.group import Group
 from lib.cluster import make_cluster
-from lib.nodes import ROOT, Nodes, Skip, server_path
-from lib.own_network import on_the_machines_network
+from lib.javascript import SCRIPTS, node_scripts
+from lib.nodes import Nodes, Skip, server_path
 from lib.ports import free_ports
 from lib.wait import wait_until
 from cluster.slot_migration_test import move, wait_over
 
-SCRIPTS = ROOT / "tests/clients"
-MODULES = ROOT / "build/clients"
 PYTHON = "/usr/bin/python3"  # with the packages of Debian
 WRITES = 50
 
@@ -57,22 +53,6 @@ def wait_on(scripts: list[Script], more: int) -> None:
             raise AssertionError(f"{late}\n{script.errors()}") from None
 
 
-def node_scripts(nodes: Nodes) -> Path:
-    """Where our scripts are, with exact versions of what their package.json names."""
-    if not shutil.which("npm"):
-        raise Skip("npm is not installed")
-    MODULES.mkdir(parents=True, exist_ok=True)
-    with open(MODULES / "lock", "w") as lock, on_the_machines_network():
-        fcntl.flock(lock, fcntl.LOCK_EX)  # another test may want them too
-        shutil.copy(SCRIPTS / "package.json", MODULES)
-        done = subprocess.run(["npm", "install", "--no-package-lock", "--no-audit", "--no-fund"],
-                              cwd=MODULES, capture_output=True, text=True)
-    assert done.returncode == 0, done.stderr[-2000:]
-    scripts = shutil.copytree(SCRIPTS, nodes.folder / "scripts")
-    (scripts / "node_modules").symlink_to(MODULES / "node_modules")
-    return scripts
-
-
 def check_clients(nodes: Nodes, commands: list[list], threads: int = 1) -> None:
     """All of them write, the primary dies and comes back, all of them write again."""
     if not server_path().exists():
@@ -101,13 +81,13 @@ def test_redis_py_follows_a_failover(nodes: Nodes):
 
 
 def test_clients_of_node_follow_a_failover(nodes: Nodes):
-    scripts = node_scripts(nodes)
+    scripts = node_scripts(nodes.folder)
     check_clients(nodes, [["node", scripts / "ioredis.mjs"], ["node", scripts / "node_redis.mjs"]])
 
 
 def test_clients_of_node_follow_a_cluster(nodes: Nodes):
     """Slots up to 3000 move, and a primary dies."""
-    folder = node_scripts(nodes)
+    folder = node_scripts(nodes.folder)
     primaries, replicas = make_cluster(nodes, cluster_node_timeout=2000)
     commands = [["node", folder / f"{name}_cluster.mjs"] for name in ("ioredis", "node_redis")]
     ports = [node.port for node in primaries + replicas]

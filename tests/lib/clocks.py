@@ -68,15 +68,21 @@ int timerfd_settime(int timer, int flags, const struct itimerspec* wanted, struc
 """
 
 
+def compile_clock(folder: Path) -> Path:
+    """The library that servers preload. Any number of clocks can use it."""
+    source, library = folder / "clock.c", folder / "clock.so"
+    source.write_text(SOURCE)
+    try:
+        subprocess.run(["gcc", "-O1", "-shared", "-fPIC", "-o", library, source], check=True)
+    except FileNotFoundError as error:
+        raise Skip("there is no gcc") from error
+    return library
+
+
 class WrongClock:
-    def __init__(self, folder: Path):
+    def __init__(self, folder: Path, library: Path | None = None):
         """It runs right until it is told otherwise."""
-        source, library, path = (folder / name for name in ("clock.c", "clock.so", "clock"))
-        source.write_text(SOURCE)
-        try:
-            subprocess.run(["gcc", "-O1", "-shared", "-fPIC", "-o", library, source], check=True)
-        except FileNotFoundError as error:
-            raise Skip("there is no gcc") from error
+        library, path = library or compile_clock(folder), folder / "clock"
         path.write_bytes(bytes(COUNT.size + LINES * LINE.size))
         with path.open("r+b") as file:
             self.file = mmap.mmap(file.fileno(), 0)

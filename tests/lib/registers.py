@@ -8,12 +8,12 @@ other one was present for the last time: then there is no order."""
 import random
 import threading
 import time
-from collections.abc import Callable
 from dataclasses import dataclass, field
 
 from .resp import Client, ReplyError
 
 NEVER = float("inf")
+KEYS = 8
 
 
 @dataclass
@@ -97,44 +97,17 @@ def read_leader(client: Client, key: str) -> int:
     return int(reply[0] or 0)
 
 
-class RegisterClient(threading.Thread):
-    """Reads and writes where the last answer came from, else somewhere else. `connect` makes a
-    connection to a server of its choice."""
-
-    def __init__(self, connect: Callable[[random.Random], Client], registers: Registers, seed: int,
-                 keys: int = 8, pause_s: float = 0.0):
-        super().__init__(daemon=True)
-        self.connect, self.registers = connect, registers
-        self.keys, self.pause_s = keys, pause_s
-        self.chance = random.Random(seed)
-        self.is_over = False
-        self.done = 0
-        self.start()
-
-    def run(self) -> None:
-        client = None
-        while not self.is_over:
-            try:
-                client = client or self.connect(self.chance)
-                self.ask(client)
-                self.done += 1
-                time.sleep(self.pause_s * 2 * self.chance.random())
-            except (OSError, ReplyError):
-                if client is not None:
-                    client.close()
-                client = None
-                time.sleep(0.01)
-
-    def ask(self, client: Client) -> None:
-        key = f"k{self.chance.randrange(self.keys)}"
-        if self.chance.random() < 0.4:
-            began = time.monotonic()
-            self.registers.read(key, read_leader(client, key), began)
-            return
-        write = self.registers.begin(key)
-        try:
-            client.call("SET", key, write.value)
-            write.acknowledged = time.monotonic()
-        except ReplyError as error:
-            write.is_refused = not str(error).startswith("UNCERTAIN")
-            raise
+def use_register(client: Client, registers: Registers, chance: random.Random) -> None:
+    """One read or write, which is recorded. An error is recorded too, and raised."""
+    key = f"register{chance.randrange(KEYS)}"
+    if chance.random() < 0.4:
+        began = time.monotonic()
+        registers.read(key, read_leader(client, key), began)
+        return
+    write = registers.begin(key)
+    try:
+        client.call("SET", key, write.value)
+        write.acknowledged = time.monotonic()
+    except ReplyError as error:
+        write.is_refused = not str(error).startswith("UNCERTAIN")
+        raise

@@ -1,6 +1,7 @@
 """Certificates for servers and clients under test, made by the openssl command."""
 import ssl
 import subprocess
+from collections.abc import Sequence
 from pathlib import Path
 
 
@@ -13,10 +14,12 @@ class Certificates:
         self._write("authority", f"authority {folder.name}")
         self.make("server", "server")
 
-    def make(self, name: str, common_name: str, uri: str = "https://none") -> None:
-        """Files of that name are replaced."""
+    def make(self, name: str, common_name: str, uri: str = "https://none",
+             hosts: Sequence[str] = ()) -> None:
+        """Files of that name are replaced. Hosts are written as DNS:name or IP:address."""
+        names = ",".join([f"URI:{uri}", *hosts])
         self._write(name, common_name, "-CA", self.path("authority.crt"),
-                    "-CAkey", self.path("authority.key"), "-addext", f"subjectAltName=URI:{uri}")
+                    "-CAkey", self.path("authority.key"), "-addext", f"subjectAltName={names}")
 
     def path(self, file: str) -> str:
         return str(self.folder / file)

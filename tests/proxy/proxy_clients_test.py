@@ -19,7 +19,7 @@ def check_silence(scripts: list[Script], event: str) -> None:
 
 
 def test_clients_of_node_use_a_proxy_like_one_server(nodes: Nodes):
-    folder = node_scripts(nodes)
+    folder = node_scripts(nodes.folder)
     primaries, _ = make_cluster(nodes)
     proxy = start_proxy(nodes, "redis+cluster://" + ",".join(node.address for node in primaries))
     last = proxy.pid

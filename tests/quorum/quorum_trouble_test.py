@@ -3,15 +3,17 @@ was told is taken back, and no read is outdated. ./dev history quorum goes on fo
 import random
 from itertools import permutations
 
+from chaos.chaos_test import carry_out
+from chaos.draw import SELECTIONS, Draw, allowed_rows
 from sentinel.lease_test import Group
 from lib.nodes import Nodes
 from lib.registers import NEVER, Read, Write, find_disorder
-from quorum.quorum_history import judge
 
 
 def test_nothing_confirmed_is_lost_in_trouble(nodes: Nodes):
-    wrong = judge(nodes, random.randrange(1 << 30), seconds=20, requests_per_s=2000)
-    assert not wrong, wrong[:30]
+    draw = Draw(random.randrange(1 << 30), allowed_rows(SELECTIONS["quorum"].split()), rate=600)
+    findings = carry_out(nodes, draw.plan())
+    assert not [each for each in findings if each.ends_trial], findings
 
 
 test_nothing_confirmed_is_lost_in_trouble.limit_s = 400

@@ -1,6 +1,7 @@
 """./dev sim, mutants, differential, fuzz and bench: building and running what tries things at
 random, and benchmarks."""
 import argparse
+import os
 import subprocess
 import sys
 import tempfile
@@ -11,6 +12,8 @@ from .common import BUILD, CPUS, ROOT, DevError, run, say
 
 SIM_SEEDS = 200  # of each world, in ./dev test --all
 FEWER_SEEDS = {"dashboard": 25}  # in its place
+CHAOS_PROGRAMS = ["banyan", "banyan-server", "banyan-proxy", "banyan-dashboard", "banyan-relay",
+                  "banyan-client-driver"]
 
 
 def parser(name: str, about: str) -> argparse.ArgumentParser:
@@ -63,12 +66,18 @@ def differential_command(words: list[str]) -> int:
                 BUILD / "checked/bin/banyan-server", *words])
 
 
+def chaos_command(words: list[str]) -> int:
+    if not any(word.partition("=")[0] in ("--bin", "--list", "--help", "-h") for word in words):
+        builds.build("checked", CHAOS_PROGRAMS)
+    sys.stdout.flush()
+    # It takes the place of this process, so that it gets our signals and keeps our directory.
+    os.execv(sys.executable, [sys.executable, "-B", str(ROOT / "tests/chaos/main.py"), *words])
+
+
 def history_command(words: list[str]) -> int:
+    if words[:1] in (["quorum"], ["sites"]):
+        return chaos_command(words)
     builds.build("release", ["banyan-server", "banyan-history"])
-    if words[:1] == ["quorum"]:
-        return run([sys.executable, ROOT / "tests/quorum/quorum_history.py", *words[1:]])
-    if words[:1] == ["sites"]:
-        return run([sys.executable, ROOT / "tests/active/active_history.py", *words[1:]])
     return run([sys.executable, ROOT / "tests/history.py", *words])
 
 

@@ -1,0 +1,100 @@
+"""A few short seeds of ./dev chaos, and the proof that its checks notice a broken product."""
+import subprocess
+import sys
+
+from chaos import known, sandbox
+from chaos.draw import Draw, allowed_rows
+from chaos.plan import Event, Plan
+from chaos.programs import Programs
+from lib.nodes import ROOT, Nodes, Skip, server_path
+
+PLAIN = ("one-site banyan-only 1-thread no-memory-limit default-backlog plain-text no-passwords "
+         "addresses own-group-names no-relay short-timeouts direct commands lists").split()
+
+
+def carry_out(nodes: Nodes, plan: Plan, folder=None):
+    """Returns the findings. The timeline is printed, and shows if the test fails."""
+    if obstacle := sandbox.obstacle():
+        raise Skip(obstacle)
+    result = sandbox.run(plan, Programs(folder or server_path().parent), nodes.folder / "trial")
+    print((nodes.folder / "trial/timeline.txt").read_text()[-12000:])
+    assert not result.error, result.error
+    assert result.writes > 50 or result.findings
+    return result.findings
+
+
+def holds(nodes: Nodes, seed: int, only: str, *programs: str):
+    """`programs` tell ./dev test --changed what the deployment has besides servers."""
+    assert all(server_path().with_name(name).exists() for name in programs)
+    allowed = allowed_rows(f"{only} banyan-only short-timeouts no-memory-limit plain-text".split())
+    plan = Draw(seed, allowed, rounds=2).plan()
+    failures = known.read(known.FILE)
+    new = [each for each in carry_out(nodes, plan) if not known.name_of(failures, plan, each)]
+    assert not new, new
+
+
+def test_a_group_with_leases_keeps_its_promises(nodes: Nodes):
+    holds(nodes, 1, "leases one-site aof-always library relay-to-server lists hashes sets kill "
+                    "freeze as-it-was a-primary a-relay", "banyan-relay", "banyan-client-driver")
+
+
+def test_a_cluster_keeps_its_promises(nodes: Nodes):
+    holds(nodes, 1, "cluster one-site aof-always direct no-relay power-loss move-slots as-it-was "
+                    "a-primary")
+
+
+def test_sharded_groups_keep_their_promises(nodes: Nodes):
+    holds(nodes, 1, "sharded aof-always no-relay lists counters streams failover move-slots",
+          "banyan-proxy", "banyan-dashboard")
+
+
+def test_three_sites_keep_their_promises(nodes: Nodes):
+    holds(nodes, 1, "servers three-sites aof-everysec default-backlog no-passwords "
+                    "no-relay direct stock-clients commands conflicting-writes counters lists kill "
+                    "cut as-it-was")
+
+
+def broken_programs(nodes: Nodes, settings: str):
+    """Ours, but every data server is started with these settings."""
+    folder = nodes.folder / "bin"
+    folder.mkdir()
+    for program in set(server_path().parent.iterdir()) - {server_path()}:
+        (folder / program.name).symlink_to(program)
+    script = folder / "banyan-server"
+    script.write_text(f'#!/bin/sh\n[ "$2" = --sentinel ] || set -- "$@" {settings}\n'
+                      f'exec {server_path()} "$@"\n')
+    script.chmod(0o755)
+    return folder
+
+
+def test_voters_that_do_not_wait_for_their_disks_are_found_out(nodes: Nodes):
+    plan = Plan(("quorum", "aof-always", *PLAIN),
+                ((Event(("power-loss", "all-nodes", "as-it-was")),),))
+    findings = carry_out(nodes, plan, broken_programs(nodes, "--appendfsync no"))
+    assert "safety/lost" in [each.kind for each in findings], findings
+
+
+def test_a_group_that_never_fails_over_is_found_out(nodes: Nodes):
+    plan = Plan(("sentinel", "aof-always", *PLAIN),
+                ((Event(("kill", "a-primary", "as-it-was"), is_lasting=True),),))
+    findings = carry_out(nodes, plan, broken_programs(nodes, "--replica-priority 0"))
+    assert "recovery/no-failover" in [each.kind for each in findings], findings
+
+
+def test_a_failure_leaves_what_is_needed_to_repeat_it(nodes: Nodes):
+    if obstacle := sandbox.obstacle():
+        raise Skip(obstacle)
+    folder = broken_programs(nodes, "--no-such-setting 1")
+    done = subprocess.run([sys.executable, ROOT / "tests/chaos/main.py", "--bin", folder, "--seed",
+                           "7", "--trials", "1", "--only", ",".join(PLAIN), "--record",
+                           nodes.folder], capture_output=True, text=True)
+    assert done.returncode == 1 and "recovery/start" in done.stdout, done
+    kept = nodes.folder / "7/1"
+    allowed = allowed_rows(PLAIN) - Programs(folder).lacking().keys()
+    assert Plan.load(kept / "plan.json") == Draw(7, allowed).plan()
+    assert "FOUND recovery/start" in (kept / "timeline.txt").read_text()
+    assert list((kept / "logs").iterdir())
+
+
+for test in [value for name, value in list(globals().items()) if name.startswith("test_")]:
+    test.limit_s = 400

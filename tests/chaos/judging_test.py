@@ -1,0 +1,123 @@
+"""The parts of ./dev chaos that decide without running a program."""
+import itertools
+import random
+
+from chaos import known, promises, setups
+from chaos.data import DATA, Marks
+from chaos.draw import TABLES, Draw, allowed_rows
+from chaos.findings import Finding
+from chaos.ledger import Account, Allowance, Outcome, Write
+from chaos.plan import Event, Plan
+from chaos.shrink import shrink
+from lib.nodes import Nodes
+
+ACKNOWLEDGED, REFUSED, UNKNOWN = Outcome.acknowledged, Outcome.refused, Outcome.unknown
+
+
+def account_with(data, *writes):
+    """Each write is its mark, when it began, and its outcome. It takes a tenth of a second."""
+    account = Account("key", "tag", DATA.rows[data])
+    account.writes = [Write(mark, began, began + 0.1, outcome) for mark, began, outcome in writes]
+    return account
+
+
+def test_only_acknowledged_writes_outside_the_window_must_stay(nodes: Nodes):
+    account = account_with("lists", ("a", 1, ACKNOWLEDGED), ("b", 5, ACKNOWLEDGED),
+                           ("c", 6, UNKNOWN), ("d", 7, REFUSED), ("e", 9, ACKNOWLEDGED))
+    failover = Allowance(window=(4, 8))
+    assert not account.lost(Marks("ae"), failover)
+    assert "lacks 1 acknowledged writes (b)" in account.lost(Marks("ae"), Allowance())
+    assert "(a)" in account.lost(Marks("be"), failover)
+    assert "(e)" in account.lost(Marks("ab"), failover)
+    assert not account.lost(Marks(), Allowance(is_all_lost=True))
+    account.settle(Marks("abe"))
+    assert "1 of them were on all copies" in account.lost(Marks("ae"), failover)
+
+
+def test_a_write_may_show_as_often_as_it_may_have_run(nodes: Nodes):
+    account = account_with("lists", ("a", 1, ACKNOWLEDGED), ("b", 2, UNKNOWN), ("c", 3, REFUSED))
+    assert not account.repeated(Marks("ab"), Allowance())
+    assert "twice (a)" in account.repeated(Marks("aab"), Allowance())
+    assert "refused or gone (c)" in account.repeated(Marks("ac"), Allowance())
+    account.settle(Marks("a"))
+    assert not account.repeated(Marks("ab"), Allowance()), "an unanswered write may arrive late"
+    counter = account_with("counters", ("n", 1, ACKNOWLEDGED), ("n", 2, ACKNOWLEDGED),
+                           ("n", 3, UNKNOWN))
+    assert [bool(counter.lost(Marks(n=count), Allowance()) or
+                 counter.repeated(Marks(n=count), Allowance())) for count in (1, 2, 3, 4)] == \
+        [True, False, False, True]
+
+
+def test_a_key_may_expire_only_if_a_renewal_was_late(nodes: Nodes):
+    in_time = account_with("renewed-expiry", *((mark, at, ACKNOWLEDGED)
+                                               for at, mark in enumerate("abcde")))
+    assert in_time.lost(Marks("de"), Allowance())
+    late = account_with("renewed-expiry", ("a", 0, ACKNOWLEDGED), ("b", 1, UNKNOWN),
+                        ("c", 4, ACKNOWLEDGED), ("d", 5, ACKNOWLEDGED))
+    assert not late.lost(Marks("cd"), Allowance())
+    assert late.lost(Marks("c"), Allowance())
+
+
+def test_the_plans_of_a_seed_are_valid_and_cover_every_pair(nodes: Nodes):
+    draw = Draw(1, allowed_rows([]))
+    assert {row for pair in draw.possible for row in pair} == \
+        {row for table in TABLES for row in table.rows}, "every row can be drawn"
+    assert ("power-loss", "quorum-cluster") in draw.possible
+    assert ("sharded", "tls") not in draw.possible
+    covered = set()
+    for plan in itertools.islice(draw, 1000):
+        covered |= draw.pairs_of(plan.setup, plan.rounds)
+        for event in itertools.chain(*plan.rounds):
+            rows = {*plan.setup, *event.rows}
+            assert draw.choices.complete(set(), sorted(rows), random.Random(0)) == rows, plan
+        if covered >= draw.possible:
+            break
+    assert covered == draw.possible, sorted(covered ^ draw.possible)[:20]
+
+
+def test_only_limits_the_tables_that_it_names(nodes: Nodes):
+    only = allowed_rows(["quorum", "kill", "failover"])
+    plans = list(itertools.islice(Draw(5, only), 20))
+    assert plans == list(itertools.islice(Draw(5, only), 20))
+    assert all(plan.has("quorum") for plan in plans)
+    assert {event.rows[0] for plan in plans for event in itertools.chain(*plan.rounds)} == \
+        {"kill", "failover"}
+    assert Draw(5, allowed_rows(["no-faults"])).plan().events() == 0
+    for words, cause in ((["quorom"], "no row quorom"), (["sharded", "tls"], "no deployment has"),
+                         (["sentinel", "move-slots"], "move-slots")):
+        try:
+            Draw(5, allowed_rows(words), wanted=words)
+            assert False, words
+        except ValueError as error:
+            assert cause in str(error)
+
+
+def test_a_failure_is_shrunk_to_the_events_that_cause_it(nodes: Nodes):
+    a, b, c, d, e = (Event((name,)) for name in "abcde")
+    plan = Plan((), ((a, b), (c,), (d, e), (c,)))
+
+    def fails(shorter):
+        events = list(itertools.chain(*shorter.rounds))
+        return b in events and e in events
+    assert shrink(plan, 3, fails).rounds == ((b,), (e,))
+
+
+def test_the_manual_has_a_promise_for_every_deployment(nodes: Nodes):
+    for layout in setups.LAYOUTS.rows:
+        assert promises.promise_for(Plan((layout,), ())).served_s > 0
+    quorum = promises.promise_for(Plan(("quorum",), ()))
+    assert quorum.loss is promises.Loss.nothing and quorum.has_failover
+    assert promises.promise_for(Plan(("quorum", "two-sites"), ())).whole_s > quorum.whole_s
+
+
+def test_a_known_failure_excuses_only_its_own_circumstances(nodes: Nodes):
+    rows = {row for table in TABLES for row in table.rows}
+    for failure in known.read(known.FILE):
+        assert set(itertools.chain(*failure.rows)) <= rows, failure
+    (nodes.folder / "known").write_text("#\nsome_case; safety/lost; cluster kill|cut; of lists\n")
+    failures = known.read(nodes.folder / "known")
+    plan = Plan(("cluster",), ((Event(("kill",)),), (Event(("freeze",)),)))
+    assert [known.name_of(failures, plan, Finding(*each)) for each in (
+        ("safety/lost", "of lists", 1), ("safety/lost", "of lists", 2),
+        ("safety/lost", "of sets", 1), ("safety/repeated", "of lists", 1))] == \
+        ["some_case", None, None, None]

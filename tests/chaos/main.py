@@ -1,0 +1,149 @@
+#!/usr/bin/env python3
+"""Draws deployments, workloads and events from one seed, runs them with real programs in network
+namespaces, and checks the promises of docs/promises.md. docs/testing/chaos.md explains the tool."""
+import argparse
+import contextlib
+import itertools
+import os
+import signal
+import sys
+import textwrap
+import time
+from pathlib import Path
+
+TESTS = Path(__file__).resolve().parents[1]
+sys.path[:1] = [str(TESTS), str(TESTS.parent / "tools")]
+
+from chaos import known, sandbox
+from chaos.campaign import Campaign
+from chaos.draw import NO_FAULTS, SELECTIONS, TABLES, Draw, allowed_rows
+from chaos.plan import Plan
+from chaos.programs import Programs
+
+NEEDED = ("banyan", "banyan-server", "banyan-proxy", "banyan-dashboard", "banyan-relay")
+
+
+def positive(text: str) -> float:
+    if not 0 < float(text) < float("inf"):
+        raise argparse.ArgumentTypeError(f"{text} is not a positive number")
+    return float(text)
+
+
+def count(text: str) -> int:
+    return int(positive(str(int(text))))
+
+
+def read_options(words: list[str]) -> argparse.Namespace:
+    parser = argparse.ArgumentParser(prog="./dev chaos", description=__doc__)
+    add = parser.add_argument
+    add("--seed", type=int, default=int(time.time()), help="the default is the time")
+    add("--minutes", type=positive, help="for how long new trials begin (5)")
+    add("--trials", type=count, help="end after so many deployments")
+    add("--only", action="append", default=[], metavar="WORDS",
+        help=f"rows, separated by commas, to which their tables are limited; or {NO_FAULTS}")
+    add("--bin", type=Path, default=TESTS.parent / "build/checked/bin", metavar="DIR",
+        help="the programs to test; the default is this checkout, with assertions on")
+    add("--previous", type=Path, metavar="DIR", help="the programs of an earlier version")
+    add("--replay", type=Path, metavar="FILE", help="run this plan, which a failed trial has left")
+    add("--rounds", type=count, default=3, help="of events, for each deployment (3)")
+    add("--rate", type=positive, default=40, help="requests per second of each client (40)")
+    add("--jobs", type=count, default=2 * len(os.sched_getaffinity(0)),
+        help="trials at once (two for each processor)")
+    add("--record", type=Path, default=TESTS.parent / "build/chaos", metavar="DIR",
+        help="where failed trials are kept (build/chaos)")
+    add("--known", type=Path, default=known.FILE, metavar="FILE",
+        help="the list of known failures; with /dev/null every failure counts")
+    add("--no-shrink", action="store_true", help="do not look for shorter plans that fail")
+    add("--list", action="store_true", help="print the tables and stop")
+    if words[:1] and words[0] in SELECTIONS:
+        words = ["--only", SELECTIONS[words[0]], "--rounds", "20", *words[1:]]
+    return parser.parse_args(words)
+
+
+def list_rows() -> None:
+    for table in TABLES:
+        print(textwrap.fill(table.names(), 100, initial_indent=f"{table.name + ':':<17}",
+                            subsequent_indent=" " * 17, break_on_hyphens=False))
+
+
+def programs_of(options: argparse.Namespace) -> Programs:
+    programs = Programs(options.bin.resolve(), options.previous and options.previous.resolve())
+    needed = [*map(programs.own, NEEDED), *([programs.previous / "banyan-server"]
+                                            if programs.previous else [])]
+    for path in needed:
+        if not os.access(path, os.X_OK):
+            raise ValueError(f"there is no program {path}")
+    if obstacle := sandbox.obstacle():
+        raise ValueError(obstacle)
+    return programs
+
+
+def require_rows(names: list[str], programs: Programs) -> None:
+    allowed_rows(names)
+    for row, need in programs.lacking().items():
+        if row in names:
+            raise ValueError(f"the row {row} needs {need}")
+
+
+def read_plan(path: Path) -> Plan:
+    try:
+        return Plan.load(path / "plan.json" if path.is_dir() else path)
+    except (ValueError, KeyError, TypeError) as error:
+        raise ValueError(f"{path} is not a plan: {error!r}") from error
+
+
+def new_folder(parent: Path, name: str) -> Path:
+    """What an earlier run has left under the same name stays."""
+    parent.mkdir(parents=True, exist_ok=True)
+    for number in itertools.count(1):
+        folder = parent / (name if number == 1 else f"{name}-{number}")
+        with contextlib.suppress(FileExistsError):
+            folder.mkdir()
+            break
+    return folder
+
+
+def run(options: argparse.Namespace) -> int:
+    only = " ".join(options.only).replace(",", " ").split()
+    allowed, failures = allowed_rows(only), known.read(options.known)
+    programs = programs_of(options)
+    require_rows(only, programs)
+    folder = new_folder(options.record.resolve(), "replay" if options.replay else str(options.seed))
+    campaign = Campaign(programs, folder, failures, not options.no_shrink and not options.replay)
+    minutes = options.minutes or (float("inf") if options.trials or options.replay else 5)
+    end = time.monotonic() + minutes * 60
+    if options.replay:
+        plan = read_plan(options.replay)
+        require_rows([*plan.setup, *(row for events in plan.rounds for event in events
+                                     for row in event.rows)], programs)
+        campaign.run([plan] * (options.trials or 1), options.jobs, end)
+    else:
+        draw = Draw(options.seed, allowed - programs.lacking().keys(), options.rounds, options.rate,
+                    only)
+        print(f"seed {options.seed}; failed trials are kept in {folder}", flush=True)
+        for row in sorted(allowed & programs.lacking().keys()):
+            print(f"not run: the row {row}, which needs {programs.lacking()[row]}", flush=True)
+        campaign.run(itertools.islice(draw, options.trials), options.jobs, end)
+        campaign.report_pairs(draw)
+    campaign.report()
+    return 1 if campaign.new else 0
+
+
+def main(words: list[str]) -> int:
+    options = read_options(words)
+    if options.list:
+        list_rows()
+        return 0
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
+    try:
+        return run(options)
+    except (ValueError, OSError) as error:
+        print(f"chaos: {error}", file=sys.stderr)
+        return 2
+    except KeyboardInterrupt:
+        print("chaos: interrupted; the trials that were under way are not judged", file=sys.stderr)
+        return 130
+
+
+if __name__ == "__main__":
+    sys.exit(main(sys.argv[1:]))

@@ -1,0 +1,230 @@
+"""The table of operations. Each follows the steps of the manual, and none may lose a write."""
+import signal
+import time
+from collections.abc import Callable
+from dataclasses import dataclass
+from functools import partial
+from pathlib import Path
+
+from . import assembly, configuration, copies, setups, shards
+from .deployment import Group, any_group
+from .faults import FAULTS, terminate
+from .member import Member
+from .operating import Operator
+from .patience import TooLate, insist, require
+from .rows import Row, Table
+from .story import Blow
+
+HANDOVER_S = 6  # after which a failover that has not happened is ordered again
+
+
+def order_failover(operator: Operator, group: Group) -> None:
+    deployment, site = operator.deployment, operator.site
+    replicas = [each for each in group.replicas() if each.is_up and not each.is_follower]
+    require(replicas, f"{group.name} has no replica that could lead")
+    successor = operator.chance.choice(replicas)
+    if deployment.is_sharded:
+        shards.run_job(operator, "promote", {"node": operator.shown_address(successor)})
+    elif deployment.is_cluster:
+        successor.call("CLUSTER", "FAILOVER")
+    else:
+        sentinel = operator.chance.choice([each for each in site.sentinels if each.is_banyan])
+        sentinel.call("SENTINEL", "FAILOVER", group.name, "COORDINATED")
+
+
+def fail_over(operator: Operator, group: Group | None = None) -> None:
+    chosen = group or any_group(operator.site, operator.chance)
+    old = operator.insist(chosen.primary)
+    operator.note(f"{old} is to hand over its role")
+
+    def require_successor() -> None:
+        require(chosen.primary() is not old, f"{old} still leads")
+
+    def attempt() -> None:
+        if chosen.primary() is old:
+            order_failover(operator, chosen)
+            try:
+                insist(require_successor, HANDOVER_S)
+            except TooLate:
+                require_successor()
+    operator.insist(attempt)
+    if not operator.site.sentinels and not operator.deployment.is_cluster:
+        for member in chosen.servers:  # nobody else writes the new roles to their files
+            operator.insist(partial(member.call, "CONFIG", "REWRITE"))
+
+
+def upgrade(operator: Operator, member: Member) -> None:
+    deployment = operator.deployment
+    operator.note(f"{member} is restarted with the new program")
+    blow = Blow("sigterm", [member], [member], is_graceful=True,
+                forgetful=[member] * deployment.plan.has("no-persistence"))
+    if member.leads():  # a site that is one server has nobody to hand over to
+        operator.story.blows.append(blow)
+    terminate(deployment, [member])
+    blow.struck = time.monotonic()
+    if not member.is_follower or member.is_banyan:
+        member.program = deployment.programs.own("banyan-server")
+    member.start()
+    operator.wait_whole()
+
+
+def replace_proxy(operator: Operator, proxy: Member) -> None:
+    """SIGUSR1 starts its successor, which becomes our child when the old process ends."""
+    operator.note(f"{proxy} is replaced")
+
+    def successor() -> int:
+        found = [int(place.parent.name) for place in Path("/proc").glob("[0-9]*/cwd")
+                 if place.parent.name != str(proxy.pid) and place.resolve() == proxy.folder]
+        require(found, f"{proxy} starts no successor")
+        return found[0]
+    with proxy.lock:
+        proxy.signal(signal.SIGUSR1)
+        pid = operator.insist(successor)
+        operator.insist(lambda: require(proxy.collect() is not None, f"{proxy} does not end"))
+        proxy.pid = pid
+
+
+def upgrade_all(operator: Operator) -> None:
+    """One group and one Sentinel of the first site, replicas first, and its proxy."""
+    site, group = operator.site, operator.site.groups[0]
+    primary = group.primary()
+    for member in [*group.replicas(), *site.sentinels[-1:]]:
+        upgrade(operator, member)
+    if operator.deployment.layout.servers > 1:
+        fail_over(operator, group)
+        operator.wait_whole()
+    upgrade(operator, primary)
+    if site.proxy:
+        replace_proxy(operator, site.proxy)
+
+
+def tell_voters(operator: Operator, group: Group, members: list[Member]) -> None:
+    voters = [each for each in members if not each.is_follower]
+    operator.set_on(voters, "repl-voters", configuration.voters(operator.deployment, group))
+
+
+def add_node(operator: Operator) -> Group:
+    """A replica, which in quorum mode is a voter too."""
+    deployment, site = operator.deployment, operator.site
+    group = any_group(site, operator.chance)
+    primary, others = operator.insist(group.primary), list(group.servers)
+    member = deployment.new_server(site, group, primary)
+    operator.note(f"{member} joins {group.name}")
+    assembly.start_all([member], operator.time_left)
+    if deployment.is_cluster:
+        assembly.replicate(member, group, operator.time_left)
+    elif operator.story.blows:
+        operator.insist(partial(follow_primary, operator, member, group))
+    if deployment.is_quorum:
+        tell_voters(operator, group, others)
+    return group
+
+
+def follow_primary(operator: Operator, member: Member, group: Group) -> None:
+    """Sentinels know only the replicas that a primary has shown them. If the primary is replaced
+    before that, the operator has to name its successor."""
+    require(operator.story.healed < float("inf"), "the fault goes on")
+    primary = group.primary()
+    if primary is not member and not primary.is_at(member.info("replication")["master_host"]):
+        member.call("REPLICAOF", operator.deployment.host_of(primary), primary.port)
+        member.call("CONFIG", "REWRITE")
+    for sentinel in operator.site.sentinels:
+        known = sentinel.call("SENTINEL", "REPLICAS", group.name)
+        require(primary is member or any(member.is_at(each[3]) for each in known),
+                f"{sentinel} does not learn of {member}")
+
+
+def remove_node(operator: Operator) -> None:
+    """Of a group that has one more than it began with, now if not earlier."""
+    deployment, site = operator.deployment, operator.site
+    grown = [group for group in site.groups
+             if sum(not each.is_follower for each in group.servers) > deployment.layout.servers]
+    group = grown[0] if grown else add_node(operator)
+    operator.wait_whole()
+    member = operator.chance.choice([each for each in group.replicas() if not each.is_follower])
+    operator.note(f"{member} leaves {group.name}")
+    ids = [assembly.node_id(member)] if deployment.is_cluster else []
+    group.servers.remove(member)
+    if deployment.is_quorum:
+        tell_voters(operator, group, [*group.servers, member])
+    terminate(deployment, [member])
+    operator.forget(ids)
+    for place, each in enumerate(group.servers):
+        each.machine = (site.groups.index(group) + place) % 3
+    for sentinel in site.sentinels:
+        sentinel.call("SENTINEL", "RESET", group.name)
+        operator.wait_whole()
+
+
+def tell_sites(operator: Operator) -> None:
+    deployment = operator.deployment
+    for site in deployment.sites:
+        operator.set_on([each for each in site.servers() if each.is_banyan], "active-peer",
+                        configuration.peers(deployment, site))
+
+
+def add_site(operator: Operator) -> None:
+    deployment = operator.deployment
+    if len(deployment.sites) == 3:
+        remove_site(operator)
+    site = deployment.new_site()
+    operator.note(f"the site {site.name} joins")
+    assembly.start_site(deployment, site, operator.time_left)
+    tell_sites(operator)
+
+
+def remove_site(operator: Operator) -> None:
+    deployment = operator.deployment
+    if len(deployment.sites) == 2:
+        add_site(operator)
+        operator.wait_whole()
+    site = deployment.sites[-1]
+    operator.note(f"the site {site.name} leaves")
+    operator.workload.dismiss(site)
+    for group in site.groups:
+        operator.insist(partial(copies.require_sent, group))
+    deployment.sites.remove(site)
+    terminate(deployment, site.members())
+    for other in deployment.sites:
+        for group in other.groups:
+            operator.insist(lambda: group.primary().call("ACTIVE", "FORGET", site.name))
+    tell_sites(operator)
+
+
+def change_password(operator: Operator) -> None:
+    """The nodes accept both passwords until all of them use the new one."""
+    deployment, old = operator.deployment, operator.deployment.node_password
+    new = deployment.node_password = old + "+"
+    for member in deployment.servers():
+        member.call("ACL", "SETUSER", configuration.NODE_USER, f">{new}")
+    operator.set_on(deployment.servers(), "masterauth", new)
+    for site in deployment.sites:
+        for sentinel in site.sentinels:
+            for group in site.groups:
+                sentinel.call("SENTINEL", "SET", group.name, "auth-pass", new)
+    for member in deployment.servers():
+        member.call("ACL", "SETUSER", configuration.NODE_USER, f"<{old}")
+        member.call("CONFIG", "REWRITE")
+
+
+@dataclass(frozen=True)
+class Operation(Row):
+    run: Callable[[Operator], object] = fail_over
+
+
+ALONE = FAULTS.names()  # an operator would not go on with these while something is broken
+SHARDS = f"{setups.CLUSTERS} {setups.SHARDED}"
+OPERATIONS = Table("operation", [
+    Operation("failover", excludes="servers", weight=2),
+    Operation("rolling-upgrade", excludes=ALONE, run=upgrade_all),
+    Operation("add-node", excludes="servers", run=add_node, weight=1.5),
+    Operation("remove-node", excludes=f"servers {ALONE}", run=remove_node, weight=0.7),
+    Operation("move-slots", (SHARDS,), run=shards.move_slots, weight=4),
+    Operation("move-slots-by-keys", (setups.CLUSTERS,), f"{ALONE} {setups.SITES}",
+              run=partial(shards.move_slots, by_keys=True), weight=2),
+    Operation("add-shard", (SHARDS,), ALONE, run=shards.add_shard),
+    Operation("remove-shard", (SHARDS,), ALONE, run=shards.remove_shard),
+    Operation("add-site", (setups.SITES,), ALONE, run=add_site),
+    Operation("remove-site", (setups.SITES,), ALONE, run=remove_site),
+    Operation("change-password", ("acl-users",), ALONE, run=change_password),
+], least=0)

@@ -1,0 +1,94 @@
+"""What has happened in a round, and which losses the promises allow for it."""
+import time
+from dataclasses import dataclass, field
+
+from . import setups
+from .deployment import Deployment
+from .ledger import Allowance
+from .member import Kind, Member
+from .promises import Loss, Promise
+
+LAST_MOMENT_S = 1.0  # how far a working replica may be behind its primary
+LEASE_S = 1.0
+
+
+@dataclass
+class Blow:
+    """One fault."""
+    name: str
+    members: list[Member]
+    primaries: list[Member]  # among them, when it began
+    is_graceful: bool = False
+    isolates: bool = False   # from its beginning on, no other node hears of these members
+    began: float = field(default_factory=time.monotonic)
+    struck: float = float("inf")  # when it had taken effect
+    forgetful: list[Member] = field(default_factory=list)  # they return with less than they had
+
+
+@dataclass
+class Story:
+    blows: list[Blow] = field(default_factory=list)
+    operations: list[str] = field(default_factory=list)
+    began: float = field(default_factory=time.monotonic)
+    healed: float = float("inf")   # when the last fault ended
+    settled: float = float("inf")  # when the deployment was whole again
+
+    def has(self, fault: str) -> bool:
+        return any(blow.name == fault for blow in self.blows)
+
+    def forgetful(self) -> set[Member]:
+        return {member for blow in self.blows for member in blow.forgetful}
+
+    def endangers_primary(self) -> bool:
+        """While several things happen, any server may have become a primary."""
+        is_crowded = len(self.blows) + len(self.operations) > 1
+        return any(blow.primaries or is_crowded and
+                   any(each.kind in (Kind.server, Kind.sentinel) for each in blow.members)
+                   for blow in self.blows)
+
+
+def loses_everything(deployment: Deployment, story: Story, promise: Promise) -> bool:
+    plan, forgetful = deployment.plan, story.forgetful()
+    if plan.has("no-persistence") and forgetful >= set(deployment.servers()):
+        return True
+    # Replicas copy a primary that returns with less, unless Banyan's failover prevents it. Without
+    # leases or voters, a second fault may keep it from doing so.
+    is_unguarded = not promise.has_failover or plan.has(*setups.OTHER_PRODUCTS.split()) or \
+        promise.loss is Loss.unreplicated and len(story.blows) > 1
+    return is_unguarded and len(deployment.sites) == 1 and \
+        any(forgetful.intersection(blow.primaries) for blow in story.blows)
+
+
+def window_of(deployment: Deployment, story: Story, promise: Promise) -> tuple[float, float] | None:
+    if not story.blows:
+        return None
+    first, forgetful = min(story.blows, key=lambda blow: blow.began), story.forgetful()
+    is_alone = len(story.blows) + len(story.operations) == 1
+    if any(forgetful.issuperset(each for each in group.servers if not each.is_follower)
+           for site in deployment.sites for group in site.groups):
+        if len(deployment.sites) == 1:
+            return story.began, story.settled  # the files are as old as the round
+        if promise.loss is Loss.unsaved:
+            return first.began - LAST_MOMENT_S, max(blow.struck for blow in story.blows
+                                                    if blow.forgetful)
+        return first.began - LAST_MOMENT_S, story.settled
+    if promise.loss in (Loss.nothing, Loss.unsaved) or not story.endangers_primary():
+        return None
+    if is_alone and first.is_graceful:
+        return first.began, story.settled
+    if is_alone and first.isolates and promise.loss is Loss.lease:
+        return first.began - LAST_MOMENT_S, first.struck + LEASE_S + LAST_MOMENT_S
+    return first.began - LAST_MOMENT_S, story.settled
+
+
+def allowance_for(deployment: Deployment, story: Story, promise: Promise) -> Allowance:
+    sites = len(deployment.sites)
+    has_copied = sites > 1 and bool(story.blows or story.operations) and \
+        (deployment.plan.has("small-backlog") or bool(story.forgetful()))
+    # Three sites are exact as long as all but one stay connected.
+    struck_sites = {deployment.site_of(member) for blow in story.blows for member in blow.members}
+    return Allowance(window_of(deployment, story, promise),
+                     is_all_lost=loses_everything(deployment, story, promise),
+                     may_repeat=has_copied and sites > 2 and
+                     (len(struck_sites) > 1 or story.has("one-way-cut")),
+                     has_copied_sites=has_copied, has_wrong_clock=story.has("wrong-clock"))
