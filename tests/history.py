@@ -36,7 +36,9 @@ def judge(node: Node, seconds: float, seed: int, troubles: str) -> str:
 
 
 def main() -> int:
-    arguments = argparse.ArgumentParser(prog="./dev history", description=__doc__)
+    arguments = argparse.ArgumentParser(prog="./dev history", description=__doc__,
+                                        epilog="./dev history quorum and ./dev history sites are "
+                                               "selections of ./dev chaos.")
     arguments.add_argument("--minutes", type=float, default=1)
     arguments.add_argument("--threads", type=int, default=4)
     arguments.add_argument("--seed", type=int, default=int(time.time()))

@@ -7,9 +7,16 @@ from lib.resp import ReplyError
 from . import configuration
 from .deployment import Deployment, Group, Site
 from .member import Command, Member
-from .patience import insist, require
+from .patience import TooLate, insist, require
+from .wholeness import last_words
 
 Limit = float | Callable[[], float]
+
+
+def require_running(member: Member) -> None:
+    if member.starts > 2:
+        raise TooLate(f"{member} keeps ending: {last_words(member)}")
+    member.info("server")
 
 
 def start_all(members: Iterable[Member], limit: Limit) -> None:
@@ -18,7 +25,7 @@ def start_all(members: Iterable[Member], limit: Limit) -> None:
         member.configure()
         member.start()
     for member in members:
-        insist(partial(member.info, "server"), limit, 0.02)
+        insist(partial(require_running, member), limit, 0.02)
 
 
 def node_id(member: Member) -> str:

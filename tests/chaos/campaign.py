@@ -12,11 +12,13 @@ from pathlib import Path
 from . import known, sandbox
 from .draw import Draw, Pair
 from .findings import Finding, Result
+from .load import Load
 from .plan import Plan
 from .programs import Programs
 from .shrink import shrink
 
-PAIRS_TOLD = 40  # all that were not covered are in a file
+BUSY = 0.6       # of the processors; while more is used, no further trial begins
+PAIRS_TOLD = 15  # all that were not covered are in a file
 
 
 @dataclass
@@ -28,6 +30,7 @@ class Campaign:
     began: float = field(default_factory=time.monotonic)
     counts: Counter[str] = field(default_factory=Counter)  # of trials, by their verdicts
     writes: int = 0
+    repeats: int = 0
     known_seen: Counter[str] = field(default_factory=Counter)
     new: list[str] = field(default_factory=list)
     shrunk: set[tuple[str, str]] = field(default_factory=set)  # the kinds, and the deployments
@@ -38,16 +41,24 @@ class Campaign:
         """No trial begins after `end`."""
         numbered: Iterator[tuple[int, Plan]] = enumerate(plans, 1)
 
+        door, load, running = threading.Lock(), Load(), set[int]()
+
         def work() -> None:
-            while time.monotonic() < end:
-                with self.lock:
+            while True:
+                with door:  # one trial begins at a time, when the processors have room for it
                     number, plan = next(numbered, (0, None))
-                if not plan:
-                    return
+                    while plan and running and time.monotonic() < end:
+                        time.sleep(1)
+                        if load.over(2) < BUSY:
+                            break
+                    if not plan or time.monotonic() > end:
+                        return
+                    running.add(number)
                 try:
                     self.try_plan(number, plan)
                 except Exception as error:
                     self.record(number, plan, Result(error=repr(error)), 0)
+                running.remove(number)
         workers = [threading.Thread(target=work, daemon=True) for _ in range(jobs)]
         for worker in workers:
             worker.start()
@@ -56,7 +67,7 @@ class Campaign:
 
     def try_plan(self, number: int, plan: Plan) -> None:
         folder, began = self.folder / str(number), time.monotonic()
-        result = sandbox.run(plan, self.programs, folder)
+        result = sandbox.run(plan, self.programs, folder, self.failures)
         new = self.record(number, plan, result, time.monotonic() - began)
         if not result.findings and not result.error:
             shutil.rmtree(folder)
@@ -73,11 +84,13 @@ class Campaign:
         lines = [f"{verdict:<5} {number} ({seconds:.0f} s) {plan}"]
         lines += [f"  {f'known as {name}, ' if name else ''}{each.kind} in round {each.round}: "
                   f"{each.text}" for each, name in zip(result.findings, names)]
+        lines += [f"  run again after this, on a busy machine: {text}" for text in result.excused]
         lines += [textwrap.indent(result.error, "  ")] * bool(result.error)
         with self.lock:
             print("\n".join(lines), flush=True)
             self.counts[verdict] += 1
             self.writes += result.writes
+            self.repeats += bool(result.excused)
             self.known_seen.update(set(filter(None, names)))
             self.played += [(plan, result.rounds)] * (not result.error)
             if new or result.error:
@@ -87,7 +100,7 @@ class Campaign:
 
     def shrink(self, plan: Plan, finding: Finding, folder: Path) -> None:
         def fails(shorter: Plan) -> bool:
-            result = sandbox.run(shorter, self.programs, folder / "attempt")
+            result = sandbox.run_once(shorter, self.programs, folder / "attempt")
             is_same = any(each.kind == finding.kind for each in result.findings)
             if is_same:
                 shutil.rmtree(folder / "shrunk", ignore_errors=True)
@@ -110,14 +123,18 @@ class Campaign:
             path = self.folder / "pairs-not-covered.txt"
             path.write_text("\n".join(missing) + "\n")
             told = ", ".join(itertools.islice(missing, PAIRS_TOLD))
-            more = f", and {len(missing) - PAIRS_TOLD} more in {path}" * (len(missing) > PAIRS_TOLD)
-            print(textwrap.fill(f"Not covered: {told}{more}", 100, break_on_hyphens=False))
+            print(textwrap.fill(f"Not covered: {told}", 100, break_on_hyphens=False))
+            if len(missing) > PAIRS_TOLD:
+                print(f"and {len(missing) - PAIRS_TOLD} more, which are in {path}")
 
     def report(self) -> None:
         for name, count in sorted(self.known_seen.items()):
             print(f"known failure, seen {count} time{'s' * (count > 1)}: {name}")
         for line in self.new:
             print(f"failed: {line}")
+        if self.repeats:
+            print(f"trials that failed on a machine that was too busy, and were run again: "
+                  f"{self.repeats}")
         hours, total = (time.monotonic() - self.began) / 3600, self.counts.total()
         print(f"{total} deployments in {hours * 60:.1f} minutes ({total / hours:.0f} an hour) with "
               f"{self.writes} acknowledged writes: {self.counts['ok']} held, "

@@ -16,7 +16,11 @@ def carry_out(nodes: Nodes, plan: Plan, folder=None):
     """Returns the findings. The timeline is printed, and shows if the test fails."""
     if obstacle := sandbox.obstacle():
         raise Skip(obstacle)
-    result = sandbox.run(plan, Programs(folder or server_path().parent), nodes.folder / "trial")
+    if folder:
+        result = sandbox.run_once(plan, Programs(folder), nodes.folder / "trial")
+    else:
+        result = sandbox.run(plan, Programs(server_path().parent), nodes.folder / "trial",
+                             known.read(known.FILE))
     print((nodes.folder / "trial/timeline.txt").read_text()[-12000:])
     assert not result.error, result.error
     assert result.writes > 50 or result.findings

@@ -32,6 +32,7 @@ LUA = ("local at=1 while at<=#ARGV do local last=at+ARGV[at] redis.call(unpack(A
 LUA_DIGEST = hashlib.sha1(LUA.encode()).hexdigest()
 FUNCTIONS = f"#!lua name=chaos\nredis.register_function('run', function(KEYS, ARGV) {LUA} end)"
 PAUSE_AFTER_ERROR_S = 0.05
+NOTE_EVERY_S = 5
 
 
 def outcome_of(error: Exception) -> Outcome:
@@ -55,6 +56,7 @@ class Client(threading.Thread):
         self.pause_s = 1 / self.deployment.plan.rate
         self.served: dict[Any, float] = dict.fromkeys(self.duties(), 0.0)  # when that request began
         self.last_error = ""
+        self.noted: dict[str, float] = {}  # when each error was last put into the timeline
         self.is_busy = threading.Lock()
         self.is_over = False
 
@@ -95,7 +97,8 @@ class Client(threading.Thread):
             return self.pause_s
         except TROUBLE as error:
             text = str(error) or type(error).__name__
-            if text != self.last_error:
+            if began > self.noted.get(text, 0) + NOTE_EVERY_S:
+                self.noted[text] = began
                 self.journal.note(f"{self.name}: {text[:200]}")
             self.last_error = text
             self.workload.errors.append((time.monotonic(), self, text))

@@ -9,7 +9,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-enum { kFiles = 255 };
+enum { kFiles = 16381 };
 struct state {
   volatile int64_t delay_us, is_hung;
   struct {

@@ -12,7 +12,7 @@ from lib.own_network import libc
 
 SLOW_SYNC_US = 300_000
 NUMBER, SYNCED = struct.Struct("q"), struct.Struct("qq")  # as in disk.c
-DELAY_AT, HUNG_AT, SYNCED_AT, FILES = 0, 8, 16, 255
+DELAY_AT, HUNG_AT, SYNCED_AT, FILES = 0, 8, 16, 16381
 
 
 def compile_library(folder: Path) -> Path:
@@ -22,12 +22,16 @@ def compile_library(folder: Path) -> Path:
     return library
 
 
+def mount_memory(folder: Path, size_mb: int) -> None:
+    if libc.mount(b"disk", bytes(folder), b"tmpfs", 0, f"size={size_mb}m".encode()) != 0:
+        raise RuntimeError(f"no file system could be mounted on {folder}")
+
+
 class Disk:
-    def __init__(self, folder: Path, size_mb: int = 300) -> None:
+    def __init__(self, folder: Path) -> None:
         self.folder, self.state_file = folder, folder.with_name(folder.name + ".disk")
         folder.mkdir()
-        if libc.mount(b"disk", bytes(folder), b"tmpfs", 0, f"size={size_mb}m".encode()) != 0:
-            raise RuntimeError(f"no file system could be mounted on {folder}")
+        mount_memory(folder, size_mb=300)
         self.state_file.write_bytes(bytes(SYNCED_AT + FILES * SYNCED.size))
         with self.state_file.open("r+b") as file:
             self.state = mmap.mmap(file.fileno(), 0)
@@ -78,5 +82,4 @@ class Disk:
         files before they give them their names."""
         for path, status, place in self.append_only_files():
             inode, size = SYNCED.unpack_from(self.state, place)
-            if inode == status.st_ino and size < status.st_size:
-                os.truncate(path, size)
+            os.truncate(path, min(size, status.st_size) if inode == status.st_ino else 0)

@@ -38,14 +38,34 @@ def rows_of(tables: list[Table[Row]], chosen: Iterable[str]) -> tuple[str, ...]:
     return tuple(name for table in tables for name in table.rows if name in chosen)
 
 
-def allowed_rows(only: list[str]) -> set[str]:
-    """A table of which `only` names rows keeps just these. Faults and operations count as one."""
+def allowed_rows(only: list[str], otherwise: Iterable[str] = ()) -> set[str]:
+    """A table of which `only` names rows keeps just these, and failing that those that `otherwise`
+    names. Faults and operations count as one table."""
     names = {name for table in TABLES for name in table.rows}
     if unknown := set(only) - names - {NO_FAULTS}:
         raise ValueError(f"there is no row {', '.join(sorted(unknown))}; --list shows the rows")
     groups = [set(table.rows) for table in [*SETUP, TARGETS, RETURNS]]
     groups.append({*FAULTS.rows, *OPERATIONS.rows, NO_FAULTS})
-    return {name for group in groups for name in group & set(only) or group} - {NO_FAULTS}
+    return {name for group in groups
+            for name in group & set(only) or group & set(otherwise) or group} - {NO_FAULTS}
+
+
+def check_plan(plan: Plan) -> None:
+    """Raises ValueError for a plan that could not have been drawn."""
+    choices = Choices(TABLES, allowed_rows([]))
+    events = [event for events in plan.rounds for event in events]
+    allowed_rows([*plan.setup, *(row for event in events for row in event.rows)])
+    for rows in [plan.setup, *(plan.setup + event.rows for event in events)]:
+        complete = choices.complete(set(), rows, random.Random(0))
+        if complete is None:
+            raise ValueError(f"these rows exclude each other: {' '.join(rows)}")
+        if lacking := complete - set(rows):
+            raise ValueError(f"it lacks rows, for example {' '.join(sorted(lacking))}")
+    if not plan.rate > 0 or not plan.rounds or not all(
+            event.delay_s >= 0 and event.length_s >= 0 and
+            len(rows_of([FAULTS, OPERATIONS], event.rows)) == 1 for event in events):
+        raise ValueError("it needs a positive rate and a round, and in each event one fault or "
+                         "operation and no negative time")
 
 
 class Draw:
@@ -60,6 +80,7 @@ class Draw:
         if idle := set(wanted) - {NO_FAULTS} - set(itertools.chain(*self.possible)):
             raise ValueError(f"no deployment has {', '.join(sorted(idle))} together with the other "
                              "rows that are named")
+        self.events = rows_of([FAULTS, OPERATIONS], set(itertools.chain(*self.possible)))
         self.planned: set[Pair] = set()
 
     def pairs_in(self, names: Iterable[str]) -> set[Pair]:
@@ -135,6 +156,9 @@ class Draw:
         pair = chance.choice(missing) if missing and chance.random() < 0.5 else ()
         chosen = self.choices.complete(set(), pair, chance)
         assert chosen
+        if self.events and self.add_one(chosen, self.events) == chosen and \
+                chosen.isdisjoint(self.events):  # no allowed event can happen to this deployment
+            chosen = self.add_one(set(), self.events)
         for table in (WAYS, WAYS, DATA, DATA):
             chosen = self.add_one(chosen, table.rows)
         names = rows_of(SETUP, chosen)

@@ -2,9 +2,16 @@
 import json
 import threading
 import time
+from collections.abc import Callable
 from dataclasses import asdict, dataclass, field
 from pathlib import Path
 
+KINDS = {f"{check}/{word}" for check, words in {
+    "safety": "lost repeated half copies-differ relay-differs home stranger order crash",
+    "recovery": "start no-failover unserved not-whole operation error redirection script",
+    "honesty": "health doctor dashboard false-alarm stale-read",
+    "bounds": "memory descriptors retries log refused-below-limit cache-emptied silent-error",
+}.items() for word in words.split()}
 # These kinds of findings leave the deployment in a state from which the next round can begin.
 PASSING = ("safety/home", "recovery/no-failover", "recovery/script", "recovery/redirection",
            "recovery/error")
@@ -27,7 +34,8 @@ class Result:
     findings: list[Finding] = field(default_factory=list)
     rounds: int = 0      # that have begun
     writes: int = 0      # that were acknowledged
-    stall_s: float = 0   # the longest time for which the machine did not run the trial
+    was_starved: bool = False  # the machine was too busy for the timeouts of the servers
+    excused: list[str] = field(default_factory=list)  # what such earlier attempts found
     error: str = ""      # of the tool itself; the trial then says nothing about the programs
 
     def save(self, path: Path) -> None:
@@ -47,6 +55,7 @@ class Journal:
         self.result = Result()
         self.began = time.monotonic()
         self.lock = threading.RLock()
+        self.circumstances: Callable[[], str] = str  # what may explain a failure to recover
 
     def note(self, text: str) -> None:
         now = time.time()  # as in the logs of the servers
@@ -56,6 +65,9 @@ class Journal:
 
     def find(self, kind: str, text: str) -> None:
         """Only the first finding of each kind in a round is kept."""
+        assert kind in KINDS, kind
+        if kind.startswith("recovery/"):
+            text += self.circumstances()
         with self.lock:
             found = self.result.findings
             if not any(each.kind == kind and each.round == self.result.rounds for each in found):

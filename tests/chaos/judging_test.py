@@ -1,10 +1,10 @@
 """The parts of ./dev chaos that decide without running a program."""
 import itertools
-import random
+from dataclasses import replace
 
 from chaos import known, promises, setups
 from chaos.data import DATA, Marks
-from chaos.draw import TABLES, Draw, allowed_rows
+from chaos.draw import TABLES, Draw, allowed_rows, check_plan
 from chaos.findings import Finding
 from chaos.ledger import Account, Allowance, Outcome, Write
 from chaos.plan import Event, Plan
@@ -67,9 +67,7 @@ def test_the_plans_of_a_seed_are_valid_and_cover_every_pair(nodes: Nodes):
     covered = set()
     for plan in itertools.islice(draw, 1000):
         covered |= draw.pairs_of(plan.setup, plan.rounds)
-        for event in itertools.chain(*plan.rounds):
-            rows = {*plan.setup, *event.rows}
-            assert draw.choices.complete(set(), sorted(rows), random.Random(0)) == rows, plan
+        check_plan(plan)
         if covered >= draw.possible:
             break
     assert covered == draw.possible, sorted(covered ^ draw.possible)[:20]
@@ -82,12 +80,27 @@ def test_only_limits_the_tables_that_it_names(nodes: Nodes):
     assert all(plan.has("quorum") for plan in plans)
     assert {event.rows[0] for plan in plans for event in itertools.chain(*plan.rounds)} == \
         {"kill", "failover"}
+    rare = Draw(5, allowed_rows(["kill", "stranger-at-old-address"]))
+    assert all(all(plan.rounds) for plan in itertools.islice(rare, 30))
+    assert allowed_rows(["cut"], otherwise=["kill", "quorum"]) == allowed_rows(["cut", "quorum"])
     assert Draw(5, allowed_rows(["no-faults"])).plan().events() == 0
     for words, cause in ((["quorom"], "no row quorom"), (["sharded", "tls"], "no deployment has"),
                          (["sentinel", "move-slots"], "move-slots")):
         try:
             Draw(5, allowed_rows(words), wanted=words)
             assert False, words
+        except ValueError as error:
+            assert cause in str(error)
+
+
+def test_a_plan_that_would_test_nothing_is_refused(nodes: Nodes):
+    plan = Draw(5, allowed_rows(["sentinel", "commands", "kill"])).plan()
+    for wrong, cause in (({"rate": 0}, "positive rate"), ({"setup": plan.setup[1:]}, "lacks rows"),
+                         ({"setup": (*plan.setup, "cluster")}, "exclude each other"),
+                         ({"rounds": ((Event(()),),)}, "one fault or operation")):
+        try:
+            check_plan(replace(plan, **wrong))
+            assert False, wrong
         except ValueError as error:
             assert cause in str(error)
 
@@ -111,9 +124,7 @@ def test_the_manual_has_a_promise_for_every_deployment(nodes: Nodes):
 
 
 def test_a_known_failure_excuses_only_its_own_circumstances(nodes: Nodes):
-    rows = {row for table in TABLES for row in table.rows}
-    for failure in known.read(known.FILE):
-        assert set(itertools.chain(*failure.rows)) <= rows, failure
+    known.read(known.FILE)  # it raises an error for a wrong line
     (nodes.folder / "known").write_text("#\nsome_case; safety/lost; cluster kill|cut; of lists\n")
     failures = known.read(nodes.folder / "known")
     plan = Plan(("cluster",), ((Event(("kill",)),), (Event(("freeze",)),)))

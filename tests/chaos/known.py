@@ -3,7 +3,8 @@ import re
 from dataclasses import dataclass
 from pathlib import Path
 
-from .findings import Finding
+from .draw import TABLES
+from .findings import KINDS, Finding
 from .plan import Plan
 
 FILE = Path(__file__).with_name("known_failures.txt")
@@ -23,15 +24,21 @@ class Known:
             and bool(self.pattern.search(finding.text))
 
 
+def parse(line: str) -> Known:
+    name, kinds, rows, pattern = (part.strip() for part in line.split(";", 3))
+    words = {*kinds.split(), *rows.replace("|", " ").split()}
+    if unknown := words - KINDS - {row for table in TABLES for row in table.rows}:
+        raise ValueError(f"there is no kind or row {', '.join(sorted(unknown))}")
+    return Known(name, tuple(kinds.split()), tuple(tuple(each.split("|")) for each in rows.split()),
+                 re.compile(pattern))
+
+
 def read(path: Path) -> list[Known]:
     found = []
     for number, line in enumerate(path.read_text().splitlines(), 1):
         if line.strip() and not line.startswith("#"):
             try:
-                name, kinds, rows, pattern = (part.strip() for part in line.split(";", 3))
-                found.append(Known(name, tuple(kinds.split()),
-                                   tuple(tuple(each.split("|")) for each in rows.split()),
-                                   re.compile(pattern)))
+                found.append(parse(line))
             except (ValueError, re.error) as error:
                 raise ValueError(f"{path}, line {number}: expected NAME; KINDS; ROWS; PATTERN "
                                  f"({error})") from error

@@ -9,6 +9,7 @@ import signal
 import sys
 import textwrap
 import time
+from collections.abc import Iterable, Sequence
 from pathlib import Path
 
 TESTS = Path(__file__).resolve().parents[1]
@@ -16,7 +17,7 @@ sys.path[:1] = [str(TESTS), str(TESTS.parent / "tools")]
 
 from chaos import known, sandbox
 from chaos.campaign import Campaign
-from chaos.draw import NO_FAULTS, SELECTIONS, TABLES, Draw, allowed_rows
+from chaos.draw import NO_FAULTS, SELECTIONS, TABLES, Draw, allowed_rows, check_plan
 from chaos.plan import Plan
 from chaos.programs import Programs
 
@@ -34,7 +35,9 @@ def count(text: str) -> int:
 
 
 def read_options(words: list[str]) -> argparse.Namespace:
-    parser = argparse.ArgumentParser(prog="./dev chaos", description=__doc__)
+    selected = words[0] if words[:1] and words[0] in SELECTIONS else ""
+    parser = argparse.ArgumentParser(
+        prog=f"./dev history {selected}" if selected else "./dev chaos", description=__doc__)
     add = parser.add_argument
     add("--seed", type=int, default=int(time.time()), help="the default is the time")
     add("--minutes", type=positive, help="for how long new trials begin (5)")
@@ -45,19 +48,20 @@ def read_options(words: list[str]) -> argparse.Namespace:
         help="the programs to test; the default is this checkout, with assertions on")
     add("--previous", type=Path, metavar="DIR", help="the programs of an earlier version")
     add("--replay", type=Path, metavar="FILE", help="run this plan, which a failed trial has left")
-    add("--rounds", type=count, default=3, help="of events, for each deployment (3)")
-    add("--rate", type=positive, default=40, help="requests per second of each client (40)")
-    add("--jobs", type=count, default=2 * len(os.sched_getaffinity(0)),
-        help="trials at once (two for each processor)")
+    add("--rounds", type=count, default=20 if selected else 3,
+        help="of events, for each deployment (%(default)s)")
+    add("--rate", type=positive, default=100 if selected else 40,
+        help="requests per second of each client (%(default)s)")
+    add("--jobs", type=count, default=3 * len(os.sched_getaffinity(0)),
+        help="the most trials at once (three for each processor)")
     add("--record", type=Path, default=TESTS.parent / "build/chaos", metavar="DIR",
         help="where failed trials are kept (build/chaos)")
     add("--known", type=Path, default=known.FILE, metavar="FILE",
         help="the list of known failures; with /dev/null every failure counts")
     add("--no-shrink", action="store_true", help="do not look for shorter plans that fail")
     add("--list", action="store_true", help="print the tables and stop")
-    if words[:1] and words[0] in SELECTIONS:
-        words = ["--only", SELECTIONS[words[0]], "--rounds", "20", *words[1:]]
-    return parser.parse_args(words)
+    parser.set_defaults(selection=SELECTIONS.get(selected, "").split())
+    return parser.parse_args(words[bool(selected):])
 
 
 def list_rows() -> None:
@@ -78,8 +82,7 @@ def programs_of(options: argparse.Namespace) -> Programs:
     return programs
 
 
-def require_rows(names: list[str], programs: Programs) -> None:
-    allowed_rows(names)
+def require_rows(names: Sequence[str], programs: Programs) -> None:
     for row, need in programs.lacking().items():
         if row in names:
             raise ValueError(f"the row {row} needs {need}")
@@ -87,9 +90,11 @@ def require_rows(names: list[str], programs: Programs) -> None:
 
 def read_plan(path: Path) -> Plan:
     try:
-        return Plan.load(path / "plan.json" if path.is_dir() else path)
+        plan = Plan.load(path / "plan.json" if path.is_dir() else path)
+        check_plan(plan)
+        return plan
     except (ValueError, KeyError, TypeError) as error:
-        raise ValueError(f"{path} is not a plan: {error!r}") from error
+        raise ValueError(f"{path} is not a valid plan: {error}") from error
 
 
 def new_folder(parent: Path, name: str) -> Path:
@@ -105,28 +110,33 @@ def new_folder(parent: Path, name: str) -> Path:
 
 def run(options: argparse.Namespace) -> int:
     only = " ".join(options.only).replace(",", " ").split()
-    allowed, failures = allowed_rows(only), known.read(options.known)
+    allowed, failures = allowed_rows(only, options.selection), known.read(options.known)
     programs = programs_of(options)
-    require_rows(only, programs)
-    folder = new_folder(options.record.resolve(), "replay" if options.replay else str(options.seed))
-    campaign = Campaign(programs, folder, failures, not options.no_shrink and not options.replay)
-    minutes = options.minutes or (float("inf") if options.trials or options.replay else 5)
-    end = time.monotonic() + minutes * 60
+    lacking = programs.lacking()
+    plans: Iterable[Plan]
     if options.replay:
         plan = read_plan(options.replay)
-        require_rows([*plan.setup, *(row for events in plan.rounds for event in events
-                                     for row in event.rows)], programs)
-        campaign.run([plan] * (options.trials or 1), options.jobs, end)
+        require_rows(plan.setup, programs)
+        plans = [plan] * (options.trials or 1)
     else:
-        draw = Draw(options.seed, allowed - programs.lacking().keys(), options.rounds, options.rate,
-                    only)
-        print(f"seed {options.seed}; failed trials are kept in {folder}", flush=True)
-        for row in sorted(allowed & programs.lacking().keys()):
-            print(f"not run: the row {row}, which needs {programs.lacking()[row]}", flush=True)
-        campaign.run(itertools.islice(draw, options.trials), options.jobs, end)
+        require_rows(only, programs)
+        draw = Draw(options.seed, allowed - lacking.keys(), options.rounds, options.rate, only)
+        plans = itertools.islice(draw, options.trials)
+    folder = new_folder(options.record.resolve(), "replay" if options.replay else str(options.seed))
+    if not options.replay:
+        print(f"seed {options.seed}")
+        for row in sorted(allowed & lacking.keys()):
+            print(f"not run: the row {row}, which needs {lacking[row]}")
+    print(f"failed trials are kept in {folder}", flush=True)
+    campaign = Campaign(programs, folder, failures, not options.no_shrink and not options.replay)
+    minutes = options.minutes or (float("inf") if options.trials or options.replay else 5)
+    campaign.run(plans, options.jobs, time.monotonic() + minutes * 60)
+    if not options.replay:
         campaign.report_pairs(draw)
     campaign.report()
-    return 1 if campaign.new else 0
+    with contextlib.suppress(OSError):
+        folder.rmdir()  # if it is empty
+    return 1 if campaign.new or not campaign.played else 0
 
 
 def main(words: list[str]) -> int:

@@ -40,7 +40,8 @@ class Operator:
     def time_left(self) -> float:
         if self.deployment.journal.is_over():
             return 0
-        return max(self.story.healed, self.step_began) + self.patience_s - time.monotonic()
+        patience_s = self.patience_s + self.story.tilt_s()
+        return max(self.story.healed, self.step_began) + patience_s - time.monotonic()
 
     def insist(self, attempt: Callable[[], T]) -> T:
         return insist(attempt, self.time_left)

@@ -60,6 +60,9 @@ class Sockets(Route):
     def connect(self, host: str) -> Client:
         raise NotImplementedError
 
+    def on_error(self, error: Exception) -> None:
+        pass
+
     def exchange(self, tag: str, talk: Callable[[Send], Any]) -> Any:
         """Gives `talk` a function that sends commands to the right server."""
         host = self.host_for(tag)
@@ -93,6 +96,7 @@ class Sockets(Route):
             raise ReplyError("EXECABORT a watched key has changed")
         for reply in replies:
             if isinstance(reply, ReplyError):
+                self.on_error(reply)
                 raise Partial(f"in a transaction: {reply}")
 
     def hear(self, channel: str) -> bytes | None:
@@ -125,6 +129,7 @@ class Direct(Sockets):
     def __init__(self, deployment: Deployment, site: Site, chance: random.Random) -> None:
         super().__init__(deployment, site, chance)
         self.owners: dict[str, str] = {}  # the host that served each tag
+        self.guides: list[Member] = []  # whom it asks for the way; the first, until that one fails
 
     def host_for(self, tag: str) -> str:
         if tag not in self.owners:
@@ -132,13 +137,22 @@ class Direct(Sockets):
         return self.owners[tag]
 
     def discover(self) -> str:
-        if self.deployment.is_cluster:
-            return self.chance.choice(self.site.servers()).host.address
-        group = self.site.groups[0]
+        known = self.site.sentinels or self.site.servers()
+        if set(self.guides) != set(known):
+            self.guides = self.chance.sample(known, len(known))
+        group, guide = self.site.groups[0], self.guides[0]
         if not self.site.sentinels:
-            return group.servers[0].host.address
-        sentinel = self.chance.choice(self.site.sentinels)
-        return sentinel.call("SENTINEL", "GET-MASTER-ADDR-BY-NAME", group.name)[0].decode()
+            return (guide if self.deployment.is_cluster else group.servers[0]).host.address
+        try:
+            return guide.call("SENTINEL", "GET-MASTER-ADDR-BY-NAME", group.name)[0].decode()
+        except TROUBLE:
+            self.close()
+            raise
+
+    def on_error(self, error: Exception) -> None:
+        """Most errors mean that the server may not be the right one any more."""
+        if not str(error).startswith(("NOSCRIPT", "HOMESITE", "OOM")):
+            self.close()
 
     def connect(self, host: str) -> Client:
         return connect(host, self.site.groups[0].servers[0].port, self.deployment.tls,
@@ -153,8 +167,7 @@ class Direct(Sockets):
             except TROUBLE as error:
                 word, *rest = str(error).split() or [""]
                 if word not in ("MOVED", "ASK"):
-                    if word not in ("NOSCRIPT", "HOMESITE", "OOM"):
-                        self.close()
+                    self.on_error(error)
                     raise
                 host = rest[1].rpartition(":")[0]
                 first = [("ASKING",)] if word == "ASK" else []
@@ -166,6 +179,7 @@ class Direct(Sockets):
     def close(self) -> None:
         super().close()
         self.owners.clear()
+        self.guides = self.guides[1:] + self.guides[:1]
 
 
 class ThroughProxy(Sockets):

@@ -8,15 +8,17 @@ from pathlib import Path
 from lib.javascript import node_scripts
 
 from .findings import Result
+from .known import Known, name_of
 from .plan import Plan
 from .programs import Programs
+from .setups import QUORUMS
 
 TESTS = Path(__file__).resolve().parents[1]
 # setpriv ends the namespaces if this process is killed.
 NAMESPACES = ["setpriv", "--pdeathsig", "KILL", "unshare", "--net", "--pid", "--fork",
               "--kill-child", "--mount-proc"]
+IN_QUORUM = ("safety/lost", "safety/repeated", "safety/half", "safety/order")
 ROUND_LIMIT_S = 400  # only to end what hangs; every wait of a trial has a shorter limit
-LONGEST_STALL_S = 0.8  # a machine that stalls for longer makes servers miss their timeouts
 
 
 def obstacle() -> str:
@@ -46,17 +48,22 @@ def run_once(plan: Plan, programs: Programs, folder: Path) -> Result:
         return Result(error=f"the trial did not end within {error.timeout:.0f} s")
     finally:
         shutil.rmtree(folder / "scripts", ignore_errors=True)
-        shutil.rmtree(folder / "work", ignore_errors=True)
-        (folder / "work.disk").unlink(missing_ok=True)
     if not (folder / "result.json").exists():
         return Result(error=f"the trial ended with {done.returncode}: {done.stderr[-2000:]}")
     return Result.load(folder / "result.json")
 
 
-def run(plan: Plan, programs: Programs, folder: Path) -> Result:
-    """Findings count only from a trial that the machine ran without stalling, or from the third."""
-    for _ in range(3):
+def run(plan: Plan, programs: Programs, folder: Path, failures: list[Known]) -> Result:
+    """A machine that is too busy makes deadlines pass and primaries change. A trial in which that
+    may have caused a new finding is run again, at most twice. Nothing excuses a crash, or lost and
+    repeated writes in quorum mode."""
+    excused: list[str] = []
+    while True:
         result = run_once(plan, programs, folder)
-        if not result.findings or result.stall_s <= LONGEST_STALL_S:
-            break
-    return result
+        result.excused = excused
+        new = [each for each in result.findings if not name_of(failures, plan, each)]
+        certain = ("safety/crash", *IN_QUORUM * plan.has(*QUORUMS.split()))
+        if not new or not result.was_starved or len(excused) == 2 or \
+                any(each.kind in certain for each in new):
+            return result
+        excused.append(f"{new[0].kind} in round {new[0].round}: {new[0].text}")

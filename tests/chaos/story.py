@@ -9,7 +9,7 @@ from .member import Kind, Member
 from .promises import Loss, Promise
 
 LAST_MOMENT_S = 1.0  # how far a working replica may be behind its primary
-LEASE_S = 1.0
+LEASE_S, TILT_S = 1.0, 30.0
 
 
 @dataclass
@@ -35,6 +35,12 @@ class Story:
 
     def has(self, fault: str) -> bool:
         return any(blow.name == fault for blow in self.blows)
+
+    def tilt_s(self) -> float:
+        """For how long Sentinels may refuse to act, because their time has jumped."""
+        return TILT_S * any(each.kind is Kind.sentinel for blow in self.blows
+                            for each in blow.members
+                            if blow.name in ("freeze", "wrong-clock", "hung-disk"))
 
     def forgetful(self) -> set[Member]:
         return {member for blow in self.blows for member in blow.forgetful}

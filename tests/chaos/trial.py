@@ -3,6 +3,7 @@
 In each round the clients work, the events happen, the deployment has to recover, and the clients
 pause while the data are checked. This process is the first of its PID namespace, so the kernel ends
 every program of the trial with it."""
+import os
 import sys
 import threading
 import time
@@ -18,10 +19,11 @@ from lib.nodes import end_of
 from . import assembly, copies, returns, safety, setups
 from .bounds import Bounds
 from .deployment import Deployment
-from .disk import Disk
+from .disk import mount_memory
 from .events import Events
 from .findings import Journal
 from .honesty import Honesty
+from .load import Load
 from .member import TROUBLE, Kind
 from .patience import TooLate, insist
 from .plan import Plan, Round
@@ -29,17 +31,18 @@ from .programs import Programs
 from .promises import promise_for
 from .routes import CIRCLES
 from .story import Story, allowance_for
-from .wholeness import last_words, require_whole
+from .wholeness import circumstances, last_words, require_whole
 from .workload import Workload
 
 T = TypeVar("T")
+WORK = Path("/dev/shm")  # in the trial's mount namespace, a new file system hides what is there
 CALM_S = 2.0   # for which the clients work before the events of a round
 LOOK_S = 0.5   # between two looks at health and bounds
 RESTART_S = 1.0  # after which a program that has ended by itself is started again
 REPORT_DELAY_S = 15  # that health, doctor and dashboard may take to see a recovery
 RELAY_DELAY_S = 15
-# A client of a proxy or the library never sees these, and no client is sent in circles.
-REDIRECTIONS = ("MOVED", "ASK")
+LONGEST_STALL_S, SATURATED = 0.9, 0.97  # beyond these, servers may miss their timeouts
+REDIRECTIONS = ("MOVED", "ASK")  # every route hides them from its client
 
 
 class Broken(Exception):
@@ -49,6 +52,7 @@ class Broken(Exception):
 class Trial:
     def __init__(self, deployment: Deployment, scripts: Path) -> None:
         self.deployment, self.plan, self.journal = deployment, deployment.plan, deployment.journal
+        self.journal.circumstances = partial(circumstances, deployment)
         self.promise = promise_for(self.plan)
         self.workload = Workload(deployment, scripts)
         self.honesty = Honesty(deployment, self.workload)
@@ -71,11 +75,14 @@ class Trial:
         """Starts programs again that have ended, as systemd would. It also notices when the machine
         is too busy to run the trial."""
         ended: dict[str, float] = {}
+        load = Load()
         while True:
             began = time.monotonic()
             time.sleep(0.1)
-            result = self.journal.result
-            result.stall_s = max(result.stall_s, time.monotonic() - began - 0.1)
+            if not self.journal.result.was_starved and (
+                    time.monotonic() - began > LONGEST_STALL_S or load.over(5) > SATURATED):
+                self.journal.result.was_starved = True
+                self.journal.note("the machine is too busy")
             for member in self.deployment.members():
                 if not member.lock.acquire(blocking=False):
                     continue
@@ -139,10 +146,10 @@ class Trial:
         workload, since = self.workload, time.monotonic()
         try:
             self.expect("recovery/unserved", "not all clients are served again",
-                        partial(workload.require_served, since), self.served_s)
+                        partial(workload.require_served, since), self.served_s + story.tilt_s())
             self.expect("recovery/not-whole", "the deployment is not whole again",
                         partial(require_whole, self.deployment),
-                        max(self.whole_s - (time.monotonic() - since), 1))
+                        max(self.whole_s + story.tilt_s() - (time.monotonic() - since), 1))
         finally:
             safety.check_strangers(self.deployment)
         story.settled = time.monotonic()
@@ -207,13 +214,15 @@ class Trial:
 
 def run(folder: Path, programs: Programs) -> None:
     """The folder has the plan. It gets the timeline, the logs and the result."""
+    if os.getpid() != 1:
+        sys.exit("a trial changes the network and the mounts, so only ./dev chaos may start it")
     journal = Journal(folder / "timeline.txt")
     try:
         plan = Plan.load(folder / "plan.json")
         journal.note(f"PLAN {plan}")
         (folder / "logs").mkdir()
-        work = Disk(folder / "work", size_mb=4000).folder
-        deployment = Deployment(plan, programs, journal, work, folder / "logs")
+        mount_memory(WORK, size_mb=4000)
+        deployment = Deployment(plan, programs, journal, WORK, folder / "logs")
         trial = Trial(deployment, folder / "scripts")
         trial.start()
         for events in plan.rounds:

@@ -100,7 +100,8 @@ class Churner(Client):
     def perform(self, duty: str) -> None:
         is_cache = self.deployment.plan.has("full-cache")
         self.pause_s = 0.1
-        numbers = self.chance.sample(range(BALLAST_KEYS * (3 if is_cache else 1)), 15)
+        numbers = self.chance.sample(range(BALLAST_KEYS * (3 if is_cache else 1)),
+                                     10 // len(self.deployment.sites) ** 2)
         self.route.atomic(duty, [("SET", f"ballast:{{{duty}}}:{number}", LARGE_VALUE,
                                   *("EX", 3600) * is_cache) for number in numbers])
 
@@ -152,7 +153,7 @@ class RegisterClient(Client):
                                          if not each.is_follower])
             client = connect(server.host.address, server.port, server.tls, server.login, 3)
         try:
-            use_register(client, self.workload.registers, self.chance)
+            self.journal.result.writes += use_register(client, self.workload.registers, self.chance)
         except TROUBLE:
             client.close()
             raise

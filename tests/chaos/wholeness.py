@@ -1,5 +1,6 @@
 """Whether a deployment is whole: every node has its role, and knows those of the others."""
 import re
+from contextlib import suppress
 from typing import Any
 
 from .deployment import Deployment, Group, Site
@@ -54,7 +55,8 @@ def require_sentinel(sentinel: Member, site: Site, group: Group, primary: Member
     require(state["flags"] == "master", f"{sentinel} has the flags {state['flags']} for {primary}")
     for question, members in (("REPLICAS", group.servers), ("SENTINELS", site.sentinels)):
         known = [fields(each) for each in sentinel.call("SENTINEL", question, group.name)]
-        working = [each["ip"] for each in known if not re.search("s_down|disconnected", each["flags"])]
+        working = [each["ip"] for each in known
+                   if not re.search("s_down|disconnected", each["flags"])]
         for member in set(members) - {primary, sentinel}:
             require(any(map(member.is_at, working)), f"{sentinel} misses {member}")
     require(sentinel.info("sentinel").get("sentinel_tilt") == "0", f"{sentinel} is in TILT mode")
@@ -94,6 +96,19 @@ def require_whole(deployment: Deployment) -> None:
             raise NotYet(f"{member} keeps ending: {last_words(member)}")
     for site in deployment.sites:
         require_site(deployment, site)
+
+
+def circumstances(deployment: Deployment) -> str:
+    """Causes that the symptom of a failure would not show."""
+    for site in deployment.sites:
+        others = [each for other in deployment.sites if other is not site
+                  for each in other.sentinels]
+        for sentinel in [each for each in site.sentinels if each.is_up and others]:
+            with suppress(*TROUBLE):
+                known = sentinel.call("SENTINEL", "SENTINELS", site.groups[0].name)
+                if any(other.is_at(fields(each)["ip"]) for each in known for other in others):
+                    return f" (in {site.name}, Sentinels know those of another site)"
+    return ""
 
 
 def last_words(member: Member) -> str:

@@ -99,7 +99,7 @@ class Workload:
             self.clients.append(Reader(self, site, "reading"))
             for way in WAYS.among(plan.setup):
                 self.clients += [kind(self, site, way.name if len(way.clients) == 1 else
-                                      f"{way.name} {kind.__name__.lower()} {number}")
+                                      f"{way.name} ({kind.__name__} {number})")
                                  for number, kind in enumerate(way.clients, 1)]
         if self.deployment.maxmemory:
             self.clients.append(Churner(self, self.deployment.sites[0], "memory-filling"))

@@ -97,13 +97,13 @@ def read_leader(client: Client, key: str) -> int:
     return int(reply[0] or 0)
 
 
-def use_register(client: Client, registers: Registers, chance: random.Random) -> None:
-    """One read or write, which is recorded. An error is recorded too, and raised."""
+def use_register(client: Client, registers: Registers, chance: random.Random) -> bool:
+    """One read or write, which is recorded; True for a write. An error is recorded and raised."""
     key = f"register{chance.randrange(KEYS)}"
     if chance.random() < 0.4:
         began = time.monotonic()
         registers.read(key, read_leader(client, key), began)
-        return
+        return False
     write = registers.begin(key)
     try:
         client.call("SET", key, write.value)
@@ -111,3 +111,4 @@ def use_register(client: Client, registers: Registers, chance: random.Random) ->
     except ReplyError as error:
         write.is_refused = not str(error).startswith("UNCERTAIN")
         raise
+    return True

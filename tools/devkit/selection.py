@@ -29,7 +29,8 @@ ALL_PROGRAMS = {"manual_test", "dependencies_test", "install_test"}
 # Files that tests read or run, but that are neither compiled nor imported.
 DATA = {"web/": {"dashboard"}, "packaging/": {"packages", "proxy"}, "dev": {"programs"},
         "tools/devkit/": {"programs"}, "tools/install": {"programs"},
-        "tests/clients/": {"interop", "proxy", "chaos"}, "tests/chaos/": {"chaos", "quorum"}}
+        "tests/clients/": {"interop", "proxy", "chaos"}, "tests/chaos/": {"chaos", "quorum"},
+        "docs/promises.md": {"chaos"}}
 
 
 @dataclass
