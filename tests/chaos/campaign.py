@@ -29,6 +29,7 @@ class Campaign:
     shrinks: bool = True
     began: float = field(default_factory=time.monotonic)
     counts: Counter[str] = field(default_factory=Counter)  # of trials, by their verdicts
+    is_interrupted: bool = False
     writes: int = 0
     repeats: int = 0
     known_seen: Counter[str] = field(default_factory=Counter)
@@ -38,9 +39,8 @@ class Campaign:
     lock: threading.Lock = field(default_factory=threading.Lock)
 
     def run(self, plans: Iterable[Plan], jobs: int, end: float) -> None:
-        """No trial begins after `end`."""
+        """No trial begins after `end`. An interrupt makes it return at once."""
         numbered: Iterator[tuple[int, Plan]] = enumerate(plans, 1)
-
         door, load, running = threading.Lock(), Load(), set[int]()
 
         def work() -> None:
@@ -51,7 +51,7 @@ class Campaign:
                         time.sleep(1)
                         if load.over(2) < BUSY:
                             break
-                    if not plan or time.monotonic() > end:
+                    if not plan or time.monotonic() > end or self.is_interrupted:
                         return
                     running.add(number)
                 try:
@@ -62,8 +62,12 @@ class Campaign:
         workers = [threading.Thread(target=work, daemon=True) for _ in range(jobs)]
         for worker in workers:
             worker.start()
-        for worker in workers:
-            worker.join()
+        try:
+            for worker in workers:
+                worker.join()
+        except KeyboardInterrupt:
+            with self.lock:
+                self.is_interrupted = True
 
     def try_plan(self, number: int, plan: Plan) -> None:
         folder, began = self.folder / str(number), time.monotonic()
@@ -87,6 +91,8 @@ class Campaign:
         lines += [f"  run again after this, on a busy machine: {text}" for text in result.excused]
         lines += [textwrap.indent(result.error, "  ")] * bool(result.error)
         with self.lock:
+            if self.is_interrupted:
+                return []
             print("\n".join(lines), flush=True)
             self.counts[verdict] += 1
             self.writes += result.writes

@@ -136,6 +136,8 @@ def run(options: argparse.Namespace) -> int:
     campaign.report()
     with contextlib.suppress(OSError):
         folder.rmdir()  # if it is empty
+    if campaign.is_interrupted:
+        raise KeyboardInterrupt
     return 1 if campaign.new or not campaign.played else 0
 
 

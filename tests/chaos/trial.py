@@ -152,9 +152,9 @@ class Trial:
                         max(self.whole_s + story.tilt_s() - (time.monotonic() - since), 1))
         finally:
             safety.check_strangers(self.deployment)
+        workload.is_ending = True
         story.settled = time.monotonic()
         self.journal.note(f"whole and serving after {story.settled - since:.1f} s")
-        workload.is_ending = True
         self.expect("recovery/unserved", "not all clients of the whole deployment are served",
                     partial(workload.require_served, story.settled), self.served_s)
         workload.pause()

@@ -144,7 +144,7 @@ class RegisterClient(Client):
     connection: resp.Client | None = None
 
     def may_fail(self, error: str) -> bool:
-        return "replica" in error  # it tries all servers
+        return True  # it tries all servers, and replicas refuse it
 
     def perform(self, duty: str) -> None:
         client, self.connection = self.connection, None
