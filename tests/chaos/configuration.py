@@ -134,6 +134,8 @@ def group_url(deployment: Deployment, site: Site, group: Group) -> str:
 def site_url(deployment: Deployment, site: Site) -> str:
     if deployment.is_cluster:
         return url(deployment, site.servers(), "+cluster")
+    if not site.sentinels and deployment.plan.has("proxy-with-replica-reads"):
+        return url(deployment, site.groups[0].servers)
     return group_url(deployment, site, site.groups[0])
 
 

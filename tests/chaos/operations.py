@@ -113,7 +113,7 @@ def add_node(operator: Operator) -> Group:
     assembly.start_all([member], operator.time_left)
     if deployment.is_cluster:
         assembly.replicate(member, group, operator.time_left)
-    elif operator.story.blows:
+    elif operator.story.blows or operator.story.healed == float("inf"):  # there is a fault
         operator.insist(partial(follow_primary, operator, member, group))
     if deployment.is_quorum:
         tell_voters(operator, group, others)

@@ -72,7 +72,7 @@ def window_of(deployment: Deployment, story: Story, promise: Promise) -> tuple[f
     is_alone = len(story.blows) + len(story.operations) == 1
     if any(forgetful.issuperset(each for each in group.servers if not each.is_follower)
            for site in deployment.sites for group in site.groups):
-        if len(deployment.sites) == 1:
+        if len(deployment.sites) == 1 or forgetful >= set(deployment.servers()):
             return story.began, story.settled  # the files are as old as the round
         if promise.loss is Loss.unsaved:
             return first.began - LAST_MOMENT_S, max(blow.struck for blow in story.blows

@@ -131,7 +131,10 @@ class Trial:
             if self.plan.has(*setups.MEMORY_LIMITS.split()):
                 self.workload.limit_memory()
         except (TooLate, *TROUBLE) as error:
-            self.journal.find("recovery/start", f"the deployment does not come up: {error}")
+            ending = [f"; {each} keeps ending: {last_words(each)}" for each in deployment.members()
+                      if each.starts > 1 and f"{each} keeps" not in str(error)]
+            self.journal.find("recovery/start",
+                              f"the deployment does not come up: {error}{''.join(ending[:1])}")
             raise Broken from error
         self.journal.note("the deployment is whole")
         self.honesty.learn_usual_advice()
