@@ -41,7 +41,7 @@ class Campaign:
     def run(self, plans: Iterable[Plan], jobs: int, end: float) -> None:
         """No trial begins after `end`. An interrupt makes it return at once."""
         numbered: Iterator[tuple[int, Plan]] = enumerate(plans, 1)
-        door, load, running = threading.Lock(), Load(), set[int]()
+        door, load, running = threading.Lock(), Load(counts_nice=False), set[int]()
 
         def work() -> None:
             while True:

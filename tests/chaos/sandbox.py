@@ -42,7 +42,7 @@ def run_once(plan: Plan, programs: Programs, folder: Path) -> Result:
     environment = os.environ | {"PYTHONPATH": f"{TESTS}:{TESTS.parent / 'tools'}"}
     try:
         done = subprocess.run(list(map(str, words)), env=environment, capture_output=True,
-                              text=True, stdin=subprocess.DEVNULL, start_new_session=True,
+                              text=True, stdin=subprocess.DEVNULL, process_group=0,
                               timeout=ROUND_LIMIT_S * (len(plan.rounds) + 1))
     except subprocess.TimeoutExpired as error:
         return Result(error=f"the trial did not end within {error.timeout:.0f} s")

@@ -75,7 +75,7 @@ class Trial:
         """Starts programs again that have ended, as systemd would. It also notices when the machine
         is too busy to run the trial."""
         ended: dict[str, float] = {}
-        load = Load()
+        load = Load(counts_nice=True)
         while True:
             began = time.monotonic()
             time.sleep(0.1)
