@@ -48,6 +48,7 @@ class Data(Row):
     stock: Callable[[str], list[Command]] = lambda key: []  # what the key holds at the start
     shows_repeats: bool = True   # False: a mark may be found although its write did not run
     is_merged_by_copies: bool = True  # False: when a site copies another, the later value stays
+    deletes: bool = False        # the mark of a write is that a member is gone
     is_renewed: bool = False     # each write is followed by PEXPIRE
 
 
@@ -68,7 +69,7 @@ TYPES = [
     Data("filters", excludes=setups.OTHER_PRODUCTS, read=read_filter, is_merged_by_copies=False,
          write=lambda key, mark: ("BF.INSERT", key, "CAPACITY", 5000, "ERROR", "0.0000000001",
                                   "ITEMS", mark)),
-    Data("deletions", write=lambda key, mark: ("SREM", key, mark), read=read_deleted,
+    Data("deletions", write=lambda key, mark: ("SREM", key, mark), read=read_deleted, deletes=True,
          stock=lambda key: [("SADD", key, "last", *range(DELETED_MEMBERS))], shows_repeats=False),
     Data("renewed-expiry", is_renewed=True, weight=2),
     Data("large-keys", weight=0.7,

@@ -39,8 +39,9 @@ def absent(scene: Scene) -> Iterator[None]:
     deployment, members = scene.deployment, scene.blow.members
     scene.blow.forgetful = [each for each in members
                             if each.kind is Kind.server and not keeps_data(scene, each)]
-    yield
     assert scene.comeback
+    scene.blow.is_emptying = scene.comeback.name == "empty" or deployment.plan.has("no-persistence")
+    yield
     for member in members:
         scene.comeback.prepare(deployment, member)
         deployment.network.plug(member.host)
@@ -145,7 +146,7 @@ def wrong_clock(scene: Scene, member: Member) -> Iterator[None]:
         member.clock.run_at(speed, offset_s)
     yield
     if member.clock:
-        member.clock.run_at(1.0)
+        member.clock.set_right()
 
 
 @contextmanager

@@ -33,6 +33,7 @@ class Allowance:
     is_all_lost: bool = False    # no copy was bound to survive
     may_repeat: bool = False
     has_copied_sites: bool = False
+    has_empty_site: bool = False  # until its copy arrives, it has nothing to delete
     has_wrong_clock: bool = False
 
     def binds(self, write: Write) -> bool:
@@ -79,6 +80,8 @@ class Account:
                 allowance.has_copied_sites and not self.data.is_merged_by_copies:
             return ""
         binding, kept = list(filter(allowance.binds, self.writes)), self.kept
+        if self.data.deletes and allowance.has_empty_site:
+            binding = []
         if self.data.is_renewed and (since := self.alive_since(binding)) > -float("inf"):
             binding, kept = [write for write in binding if write.began > since], Marks()
         missing = kept + Counter(write.mark for write in binding) - found

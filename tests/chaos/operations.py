@@ -57,7 +57,8 @@ def upgrade(operator: Operator, member: Member) -> None:
     deployment = operator.deployment
     operator.note(f"{member} is restarted with the new program")
     blow = Blow("sigterm", [member], [member], is_graceful=True,
-                forgetful=[member] * deployment.plan.has("no-persistence"))
+                is_emptying=deployment.plan.has("no-persistence"))
+    blow.forgetful = [member] * blow.is_emptying
     if member.leads():  # a site that is one server has nobody to hand over to
         operator.story.blows.append(blow)
     terminate(deployment, [member])
@@ -213,17 +214,19 @@ class Operation(Row):
 
 
 ALONE = FAULTS.names()  # an operator would not go on with these while something is broken
-SHARDS = f"{setups.CLUSTERS} {setups.SHARDED}"
+# The dashboard moves no slots to a group that evicts keys.
+SHARDS = (f"{setups.CLUSTERS} {setups.SHARDED}",
+          f"{setups.CLUSTERS} no-memory-limit near-maxmemory")
 OPERATIONS = Table("operation", [
     Operation("failover", excludes="servers", weight=2),
     Operation("rolling-upgrade", excludes=ALONE, run=upgrade_all),
     Operation("add-node", excludes="servers", run=add_node, weight=1.5),
     Operation("remove-node", excludes=f"servers {ALONE}", run=remove_node, weight=0.7),
-    Operation("move-slots", (SHARDS,), run=shards.move_slots, weight=4),
+    Operation("move-slots", SHARDS, run=shards.move_slots, weight=4),
     Operation("move-slots-by-keys", (setups.CLUSTERS,), f"{ALONE} {setups.SITES}",
               run=partial(shards.move_slots, by_keys=True), weight=2),
-    Operation("add-shard", (SHARDS,), ALONE, run=shards.add_shard),
-    Operation("remove-shard", (SHARDS,), ALONE, run=shards.remove_shard),
+    Operation("add-shard", SHARDS, ALONE, run=shards.add_shard),
+    Operation("remove-shard", SHARDS, ALONE, run=shards.remove_shard),
     Operation("add-site", (setups.SITES,), ALONE, run=add_site),
     Operation("remove-site", (setups.SITES,), ALONE, run=remove_site),
     Operation("change-password", ("acl-users",), ALONE, run=change_password),

@@ -101,8 +101,15 @@ def owner(operator: Operator, tag: str) -> Group:
     return site.owners.get(tag) or site.groups[operator.workload.tags.index(tag)]
 
 
+def movable_tag(operator: Operator) -> str:
+    """A shard that was added keeps its slots: without any, it would become a replica."""
+    tags = operator.workload.tags
+    movable = [tag for tag in tags if owner(operator, tag).resident_tag]
+    return operator.chance.choice(movable or tags)
+
+
 def move_slots(operator: Operator, by_keys: bool = False) -> None:
-    tag = operator.chance.choice(operator.workload.tags)
+    tag = movable_tag(operator)
     others = [group for group in operator.site.groups if group is not owner(operator, tag)]
     move(operator, tag, operator.chance.choice(others), by_keys)
 
@@ -128,7 +135,7 @@ def add_shard(operator: Operator) -> Group:
         url = re.sub("//.*@", "//", configuration.group_url(deployment, site, group))  # no login
         operator.insist(lambda: operator.api("groups/add", {"url": url}))
     assembly.start_relay(deployment, site, group)
-    move(operator, operator.chance.choice(operator.workload.tags), group)
+    move(operator, movable_tag(operator), group)
     return group
 
 

@@ -23,6 +23,7 @@ class Blow:
     began: float = field(default_factory=time.monotonic)
     struck: float = float("inf")  # when it had taken effect
     forgetful: list[Member] = field(default_factory=list)  # they return with less than they had
+    is_emptying: bool = False  # they return with nothing
 
 
 @dataclass
@@ -97,4 +98,5 @@ def allowance_for(deployment: Deployment, story: Story, promise: Promise) -> All
                      is_all_lost=loses_everything(deployment, story, promise),
                      may_repeat=has_copied and sites > 2 and
                      (len(struck_sites) > 1 or story.has("one-way-cut")),
+                     has_empty_site=sites > 1 and any(blow.is_emptying for blow in story.blows),
                      has_copied_sites=has_copied, has_wrong_clock=story.has("wrong-clock"))

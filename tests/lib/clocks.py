@@ -103,3 +103,9 @@ class WrongClock:
         begin = time.monotonic_ns() + 5_000_000
         self._add((begin, shown + int((begin - since) * old_speed), speed,
                    int(calendar_s * 1e9)))
+
+    def set_right(self) -> None:
+        """It runs at the right speed, and its calendar loses what it has gained meanwhile."""
+        self.run_at(1.0)
+        since, shown, _, _ = self.line
+        self.run_at(1.0, (since - shown) / 1e9)
