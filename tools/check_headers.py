@@ -1,15 +1,18 @@
 #!/usr/bin/env python3
 """Checks that every header can be included alone. Most are the first thing that their own source
-includes, so every build shows that they have what they need of ours; what they need of the standard
-library is told from their text, since builds have it parsed before (cmake/parsed_headers.cmake).
-The others are compiled. What compiled once, in any clone, ccache knows."""
+includes, or the first thing in such a header, so every build shows that they have what they need of
+ours. The others are compiled. What a header needs of the standard library is told from its text,
+since that library is parsed before, here as in the builds (cmake/parsed_headers.cmake). Only the
+public headers are compiled without it. What compiled once, in any clone, ccache knows."""
 import argparse
 import os
 import re
 import shutil
 import subprocess
 import sys
+from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
+from functools import partial
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[1]
@@ -17,6 +20,9 @@ FOLDERS = ["src", "sim", "fuzz", "bench"]
 FLAGS = ["-std=c++23", "-Wall", "-Wextra", "-Wshadow", "-Wconversion", "-Wswitch-enum", "-Werror",
          "-O0", "-isystem", "/usr/include/luajit-2.1"]
 CCACHE = ["ccache"] if shutil.which("ccache") else []
+CCACHE_SETTINGS = {"CCACHE_NOHASHDIR": "1", "CCACHE_DEPEND": "1", "CCACHE_PCH_EXTSUM": "1",
+                   "CCACHE_SLOPPINESS": "pch_defines,time_macros"}
+PUBLIC = "library/banyan/"
 # Of the standard library, by the header that has it. The other names are in headers that nearly
 # everything includes.
 NAMES = {
@@ -62,7 +68,26 @@ class Tree:
     def first_of_a_source(self) -> set[str]:
         found = [re.search(r'^#include "(.*)"|^#include <', path.read_text(), re.M)
                  for path in self.files("*.cc")]
-        return {first[1] for first in found if first}
+        names = {first[1] for first in found if first and first[1]}
+        waiting = list(names)
+        while waiting:
+            first = re.search(r'^#include "(.*)"', self.headers.get(waiting.pop(), ""), re.M)
+            if first and first[1] not in names:
+                names.add(first[1])
+                waiting.append(first[1])
+        return names
+
+    def parse_standard_headers(self) -> list[str]:
+        """Returns the options with which a compiler uses them."""
+        header = self.root / "build/headers/standard.h"
+        text = "".join(f"#include <{name}>\n" for name in NAMES) + f"// {FLAGS}\n"
+        known = header.with_suffix(".h.gch.sum")  # ccache reads it in place of the parsed headers
+        if not known.exists() or known.read_text() != text:
+            header.parent.mkdir(parents=True, exist_ok=True)
+            header.write_text(text)
+            subprocess.run(["g++", *FLAGS, "-x", "c++-header", header], check=True)
+            known.write_text(text)
+        return ["-include", str(header.relative_to(self.root))]
 
     def included(self, name: str, seen: set[str]) -> set[str]:
         """The standard headers that it includes itself, or by others of ours."""
@@ -81,17 +106,16 @@ class Tree:
         return "\n".join(f"{name} does not include <{header}>"
                          for header in sorted(needed - self.included(name, set())))
 
-    def compile_alone(self, name: str) -> str:
+    def compile_alone(self, name: str, parsed: Sequence[str] = ()) -> str:
         """The compiler's complaint, empty when there is none."""
         source = self.root / "build/headers" / f"{name}.cc"
         source.parent.mkdir(parents=True, exist_ok=True)
         source.write_text(f'#include "{name}"\n#include "{name}"\n')
-        done = subprocess.run([*CCACHE, "g++", *FLAGS, "-Isrc", "-I.", "-Isrc/library", "-c",
-                               source.relative_to(self.root),
+        done = subprocess.run([*CCACHE, "g++", *FLAGS, *(() if PUBLIC in name else parsed), "-Isrc",
+                               "-I.", "-Isrc/library", "-MD", "-c", source.relative_to(self.root),
                                "-o", source.with_suffix(".o").relative_to(self.root)],
                               capture_output=True, text=True, cwd=self.root,
-                              env=os.environ | {"CCACHE_BASEDIR": str(self.root),
-                                                "CCACHE_NOHASHDIR": "1"})
+                              env=os.environ | CCACHE_SETTINGS | {"CCACHE_BASEDIR": str(self.root)})
         return ("" if done.returncode == 0
                 else f"{name} does not compile alone:\n{done.stderr[:3000]}")
 
@@ -102,7 +126,8 @@ def main() -> int:
     tree = Tree(arguments.parse_args().root.resolve())
     errors = [tree.lacks(name) for name in tree.headers]
     with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
-        errors += pool.map(tree.compile_alone, tree.headers.keys() - tree.first_of_a_source())
+        errors += pool.map(partial(tree.compile_alone, parsed=tree.parse_standard_headers()),
+                           tree.headers.keys() - tree.first_of_a_source())
     errors = list(filter(None, errors))
     print("\n".join(errors) or f"headers: {len(tree.headers)} can be included alone")
     return 1 if errors else 0

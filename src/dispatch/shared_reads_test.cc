@@ -7,6 +7,7 @@
 #include <set>
 #include <thread>
 
+#include "base/seeds_for_test.h"
 #include "dispatch/node_for_test.h"
 
 namespace banyan::dispatch {
@@ -90,11 +91,11 @@ class SharedReadsStress : public testing::Test {
 
   // Runs `round(worker, its number, round)` on a thread for each worker.
   template <class Round>
-  void on_all(const Round& round) {
+  void on_all(const Round& round, int rounds = kRounds) {
     std::vector<std::thread> threads;
     for (unsigned number = 0; number < kWorkers; ++number) {
-      threads.emplace_back([this, &round, number] {
-        for (int i = 0; i < kRounds; ++i) round(node_.worker(number), number, i);
+      threads.emplace_back([this, &round, number, rounds] {
+        for (int i = 0; i < rounds; ++i) round(node_.worker(number), number, i);
       });
     }
     for (std::thread& thread : threads) thread.join();
@@ -137,7 +138,7 @@ TEST_F(SharedReadsStress, see_all_of_a_write_or_nothing) {
 
 // For the thread sanitizer: what all of these commands read is being changed, and expires.
 TEST_F(SharedReadsStress, change_nothing) {
-  on_all([](TestWorker& worker, unsigned number, int round) {
+  const auto read_all = [](TestWorker& worker, unsigned number, int round) {
     const std::uint64_t client = number + 1;
     const auto send = [&](const std::string& lines) {
       const std::string reply = worker.send(client, lines);
@@ -158,7 +159,9 @@ TEST_F(SharedReadsStress, change_nothing) {
     send("PFCOUNT" + many_keys('p'));
     send("TOUCH" + many_keys('w') + "\r\nEXISTS" + many_keys('w'));
     send("MGET" + many_keys('w') + "\r\nSORT_RO ids BY w* GET h*->f GET w*");
-  });
+  };
+  // The sets grow with each round, so the last rounds take nearly all the time.
+  on_all(read_all, seeds_for_test(1).is_whole ? kRounds : kRounds / 4);
 }
 
 }  // namespace

@@ -206,6 +206,8 @@ class HeadersTest(Tree):
         self.assertIn("a/bad.h does not compile alone", tree.compile_alone("a/bad.h"))
         self.assertEqual(tree.lacks("a/good.h") + tree.compile_alone("a/good.h"), "")
         self.assertEqual(tree.first_of_a_source(), {"a/bad.h"})
+        self.write("src/a/good.cc", '#include "a/good.h"\n')
+        self.assertEqual(tree.first_of_a_source(), {"a/bad.h", "a/good.h", "a/base.h"})
 
 
 class DocsTest(Tree):

@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 
+#include "base/seeds_for_test.h"
 #include "data/persist/rdb_test_support.h"
 #include "data/values/hash_value.h"
 
@@ -170,14 +171,15 @@ TEST_F(ValueHashTest, refuses_a_field_that_is_there_twice) {
 }
 
 TEST_F(ValueHashTest, refuses_what_is_cut_off_or_changed_or_takes_it_for_another_hash) {
-  Rng rng(4);
+  const Seeds changes = seeds_for_test(2000);
+  Rng rng(3 + changes.first);
   for (const UnixMs expiry : {UnixMs{-1}, UnixMs{5000}}) {
     for (const int fields : {3, 40, 520}) {
       const OwnedEntry entry = make(fields, expiry);
       const std::string bytes = saved(*entry);
       for (std::size_t size = 0; size < bytes.size(); size += 1 + size / 20)
         EXPECT_FALSE(load(rdb_type(*entry), Bytes(bytes).substr(0, size)));
-      for (int i = 0; i < 2000; ++i) {
+      for (std::uint64_t i = 0; i < changes.count; ++i) {
         std::string changed = bytes;
         changed[rng.below(changed.size())] = static_cast<char>(rng.below(256));
         RdbReader reader(changed);

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "base/rng.h"
+#include "base/seeds_for_test.h"
 
 namespace banyan::persist {
 namespace {
@@ -74,8 +75,9 @@ TEST(ValueStreamTest, bytes_that_are_cut_anywhere_are_refused) {
 
 TEST(ValueStreamTest, changed_bytes_load_or_are_refused_and_what_loads_can_be_written) {
   const std::string bytes = written(stream_with_groups(), Compression::off);
-  Rng rng(9);
-  for (int round = 0; round < 3000; ++round) {
+  const Seeds rounds = seeds_for_test(3000);
+  Rng rng(8 + rounds.first);
+  for (std::uint64_t round = 0; round < rounds.count; ++round) {
     std::string changed = bytes;
     for (std::uint64_t i = 0; i <= rng.below(3); ++i)
       changed[rng.below(changed.size())] = static_cast<char>(rng.next());

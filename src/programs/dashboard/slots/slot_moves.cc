@@ -8,6 +8,7 @@
 #include "base/number.h"
 #include "base/overloaded.h"
 #include "programs/dashboard/core/answers.h"
+#include "programs/dashboard/slots/key_sweep.h"
 
 namespace banyan::dashboard::slots {
 
