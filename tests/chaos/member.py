@@ -5,6 +5,7 @@ import ssl
 import subprocess
 import threading
 from collections.abc import Callable, Sequence
+from contextlib import nullcontext
 from dataclasses import dataclass, field
 from enum import Enum
 from pathlib import Path
@@ -147,7 +148,8 @@ class Member:
             kept.close()
             kept = None
         self.connections.starts = self.starts
-        client = kept or connect(self.host.address, self.port, self.tls, self.login, timeout_s)
+        with self.host.inside() if self.host.is_hidden else nullcontext():
+            client = kept or connect(self.host.address, self.port, self.tls, self.login, timeout_s)
         client.timeout_s = timeout_s
         try:
             result = action(client)

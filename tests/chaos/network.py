@@ -43,6 +43,7 @@ class Host:
     name: str
     number: int
     space: Space | None = None  # None while it has no power
+    is_hidden: bool = False
 
     @property
     def address(self) -> str:
@@ -115,6 +116,12 @@ class Network:
             old, host.number = host.number, next(self.unused)
             self.plug(host)
             return old
+
+    def hide(self, host: Host) -> None:
+        """The other hosts still reach it, but the switch, and so the clients, do not."""
+        host.is_hidden = True
+        with host.inside():
+            batch([neighbour(1, NOBODYS_CARD)])
 
     def publish(self) -> None:
         """In one write of a fixed length, so that no reader finds the file empty."""

@@ -71,6 +71,8 @@ def give_address_to_stranger(deployment: Deployment, member: Member) -> None:
     if member.kind is not Kind.server:
         return
     stranger = deployment.new_lone_server("stranger", number)
+    # A client that looked the address up a moment ago would write to it, and nothing can help that.
+    deployment.network.hide(stranger.host)
     stranger.configure()
     stranger.arguments += ["--cluster-enabled", "yes"] * deployment.is_cluster
     stranger.start()
