@@ -11,6 +11,7 @@ await goOn(async (number) => {
   await client.mset(values);
   const read = await client.mget(Object.keys(values));
   const piped = await client.pipeline().set(`d${number}`, number).get(`d${number}`).exec();
+  for (const [error] of piped) if (error) throw error; // a pipeline returns its errors
   const done = await client.multi().set(`{t}${number}`, number).incr(`{t}${number}`).exec();
   return [...read, piped[1][1], done[1][1] - 1];
 });
