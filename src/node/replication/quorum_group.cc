@@ -218,7 +218,7 @@ void QuorumGroup::ask(const DeferredReply& client, quorum_mode::Event question) 
 void QuorumGroup::reply(const quorum_mode::Reply& action) {
   const auto found = clients_.find(action.token);
   CHECK(found != clients_.end());
-  // The file gets the promise of the core, which has to include the one that is told here.
+  // Only the core's current promise is stored, so a reply must carry that promise or an older one.
   CHECK(action.answer.promised == core_->promise() ||
         action.answer.promised.epoch < core_->promise().epoch);
   quorum_mode::Answer now = action.answer;

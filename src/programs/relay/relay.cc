@@ -97,7 +97,7 @@ void Relay::on_snapshot_end(const changes::StreamPosition& at) {
 }
 
 void Relay::on_change(const changes::Change& change) {
-  // The position, which may be noted, passes a change only after the output has got it.
+  // The position may be saved at any time, so it must not be ahead of what the output has received.
   DCHECK(!follower_->position() || follower_->position()->at.offset < change.offset);
   std::vector<changes::Command> wanted;
   for (const changes::Command& command : change.commands)
