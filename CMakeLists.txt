@@ -26,8 +26,9 @@ find_program(CCACHE ccache)
 if(CCACHE)
   # Depend mode spares a second run of the preprocessor; ccache demands the sloppiness for cmake/parsed_headers.cmake.
   # What was compiled in one clone serves every other: paths count from the source folder.
+  # With huge pages for what they allocate, the compilers spend half as long in the kernel.
   set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_DEPEND=1 CCACHE_PCH_EXTSUM=1 CCACHE_SLOPPINESS=pch_defines,time_macros
-    CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1 ${CCACHE})
+    CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1 GLIBC_TUNABLES=glibc.malloc.hugetlb=1 ${CCACHE})
 endif()
 find_package(Threads REQUIRED)
 find_package(fmt REQUIRED)

@@ -77,7 +77,8 @@ def run_check(name: str) -> Tally:
 def check_jobs(names: list[str], changed: list[str] | None, after: tuple[str, ...]) -> list[Job]:
     """`changed`: the files for clang-tidy; None for all. `after` builds what writes the pages."""
     jobs = [Job(f"check:{name}", partial(run_check, name), after=after if name == "pages" else (),
-                lane=Lane.waiting if name == "tools" else Lane.computing)
+                lane=Lane.waiting if name == "tools" else Lane.computing,
+                guess_s=100 if name == "headers" else 10)
             for name in names if name != "tidy"]
     if "tidy" in names:
         jobs += lint.tidy_jobs(None if changed is None else lint.cpp_files(changed))

@@ -14,7 +14,7 @@ ONLY_IN_ALL = ("unit:", "release-", "asan-", "mutants", "proofs")
 # The tests of the simulated worlds run whole servers, ten times slower under ASan. All of them run
 # without it, and under ASan only the worlds of the commit's share.
 WORLD_TESTS = "unit:sim"
-NODE = ROOT / "src/node"
+NODE, COMMANDS = ROOT / "src/node", ROOT / "src/commands"
 TRANSCRIPT_FILES = ("tests/commands/", "tests/lib/", "tests/transcripts.py")
 BUILD_FILES = ("CMakeLists.txt", "CMakePresets.json", ".cmake")
 # Everything sends commands, so the graph would take every test for a change to one family of them.
@@ -83,7 +83,7 @@ class Impact:
         """Whether all that reaches the server lies in subfolders of src/commands."""
         reaching = self.sources & graph.load().files("banyan-server")
         return bool(reaching) and not self.changes_build and \
-            all(path.parent.parent == ROOT / "src/commands" for path in reaching)
+            all(path.parent.parent == COMMANDS for path in reaching)
 
 
 def has_threads(folder: Path) -> bool:
@@ -94,6 +94,10 @@ def has_threads(folder: Path) -> bool:
 def is_threaded(part: Part) -> bool:
     """Whether TSan has something to see in these unit tests."""
     return any(map(has_threads, graph.load().own_folders(part.program)))
+
+
+def is_about_commands(part: Part) -> bool:
+    return any(folder.is_relative_to(COMMANDS) for folder in graph.load().own_folders(part.program))
 
 
 def is_due(part: Part, impact: Impact) -> bool | None:
@@ -164,7 +168,9 @@ def affects_part(impact: Impact, part: Part, reached: set[str]) -> bool:
     if part.name in ("sim", WORLD_TESTS):
         return any(map(impact.reaches_world, parts.worlds()))
     if kind == "asan":
-        return impact.reaches(part.program)
+        return impact.reaches(part.program) and (
+            not impact.is_in_command_families or is_about_commands(part) or
+            impact.has_changed_folder_of(part.program))
     if kind.startswith("transcripts"):
         return "banyan-server" in reached or impact.has(*TRANSCRIPT_FILES) or \
             kind == "transcripts" and "banyan-proxy" in reached

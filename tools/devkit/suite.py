@@ -5,6 +5,7 @@ among them: "N passed, M failed, K skipped (D distinct tests)".
 """
 import argparse
 import os
+import re
 import signal
 import time
 
@@ -33,10 +34,16 @@ def read_options(name: str, words: list[str]) -> argparse.Namespace:
     options.add_argument("--filter", default="", help="only test cases with this in their name")
     options.add_argument("--rewrite", nargs="?", const="banyan-1", metavar="TARGET",
                          help="put replies into the transcripts: ./dev test transcripts --rewrite")
-    options.add_argument("--seeds", help="of each simulated world: 1..1000")
+    options.add_argument("--seeds", type=seed_range, help="of each simulated world: 1..1000")
     options.add_argument("--list", action="store_true", help="print the parts and stop")
     options.add_argument("--minutes", type=float, default=10, help="how long soak goes on")
     return options.parse_args(words)
+
+
+def seed_range(text: str) -> str:
+    if not re.fullmatch(r"\d+(\.\.\d+)?", text):
+        raise argparse.ArgumentTypeError(f"{text} is neither a number nor a range such as 1..1000")
+    return text
 
 
 def is_named(part: Part, names: list[str], takes_all: bool) -> bool:

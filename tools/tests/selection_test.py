@@ -53,7 +53,8 @@ class SelectionTest(unittest.TestCase):
     def test_a_change_in_a_family_of_commands_takes_the_tests_of_commands(self):
         chosen, names = self.choose(selection.affected, "src/commands/collections/hash.cc")
         self.assertLessEqual({"asan:collections", "transcripts-asan", "differential"}, names)
-        self.assertNotIn("asan:encodings", names)
+        self.assertIn("asan:keys", names)
+        self.assertFalse({"asan:encodings", "asan:active", "asan:node"} & names)
         self.assertEqual(self.areas(chosen), selection.FAMILY_AREAS)
         self.assertIn("only use the changed commands", chosen.not_run[-1])
 
