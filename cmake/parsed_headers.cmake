@@ -47,10 +47,15 @@ function(banyan_use_headers name)
   target_precompile_headers(${name} REUSE_FROM banyan_headers)
 endfunction()
 
-# banyan_use_test_headers(target): the same for a program of tests. Tests have exceptions, as GoogleTest has.
-function(banyan_use_test_headers name)
+# banyan_use_test_headers(target folder): the same for the tests of a folder. They have exceptions if the folder has.
+function(banyan_use_test_headers name folder)
   banyan_test_options(${name})
-  target_precompile_headers(${name} REUSE_FROM banyan_test_headers)
+  if(folder IN_LIST unwinding_folders)
+    target_precompile_headers(${name} REUSE_FROM banyan_unwinding_test_headers)
+  else()
+    target_compile_options(${name} PRIVATE -fno-exceptions)
+    target_precompile_headers(${name} REUSE_FROM banyan_test_headers)
+  endif()
 endfunction()
 
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS src/base/compiled_format.h)  # for its sum
@@ -66,7 +71,10 @@ if(NOT CMAKE_BUILD_TYPE STREQUAL "Release")  # there, the server has one such un
   banyan_parse_headers(banyan_unwinding_headers ${common})
 endif()
 if(BANYAN_TESTS)
-  banyan_parse_headers(banyan_test_headers ${common} <gtest/gtest.h>)
-  target_link_libraries(banyan_test_headers PRIVATE GTest::gtest)
-  banyan_test_options(banyan_test_headers)
+  foreach(name banyan_test_headers banyan_unwinding_test_headers)
+    banyan_parse_headers(${name} ${common} <gtest/gtest.h>)
+    target_link_libraries(${name} PRIVATE GTest::gtest)
+    banyan_test_options(${name})
+  endforeach()
+  target_compile_options(banyan_test_headers PRIVATE -fno-exceptions)
 endif()

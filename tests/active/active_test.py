@@ -208,7 +208,9 @@ def cut_with_little_memory(nodes: Nodes, backlog: str) -> None:
     wait_until(lambda: b"20000" not in {node.call("GET", "count") for node in sites.nodes},
                "the merge has begun on both sites", 60)
     sites.wait_equal()
-    assert (fra.call("DBSIZE"), fra.call("GET", "count")) == (102, b"40000")
+    found = fra.call("DBSIZE"), fra.call("GET", "count")
+    assert found == (102, b"40000"), (found, ams.info("stats")["evicted_keys"],
+                                      fra.info("stats")["evicted_keys"])
 
 
 def test_the_journal_evicts_nothing(nodes: Nodes):

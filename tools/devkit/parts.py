@@ -60,8 +60,13 @@ class Size:
         return range(1, count + 1) if self.is_full else share_of(count, share())
 
     def environment(self) -> dict[str, str]:
-        """For unit tests: src/base/seeds_for_test.h reads it."""
-        return {} if self.is_full else {"BANYAN_SEED_SHARE": f"{share()}/{SHARES}"}
+        """For unit tests; src/base/seeds_for_test.h reads the share. A fifth of
+        ASan's time goes into noting where each block was allocated, which only its report uses."""
+        if self.is_full:
+            return SANITIZER_OPTIONS
+        return SANITIZER_OPTIONS | {
+            "BANYAN_SEED_SHARE": f"{share()}/{SHARES}",
+            "ASAN_OPTIONS": SANITIZER_OPTIONS["ASAN_OPTIONS"] + ":malloc_context_size=2"}
 
 
 @dataclass
@@ -132,7 +137,7 @@ def run_unit(kind: str, program: str, size: Size) -> Tally:
         words = [*sanitizer_prefix(), BUILD / UNIT_PRESETS[kind] / "bin" / program,
                  f"--gtest_output=json:{report}", "--gtest_brief=1",
                  f"--gtest_filter={gtest_filter(kind, program, size)}"]
-        ended = watch(words, UNIT_LIMIT_S, os.environ | SANITIZER_OPTIONS | size.environment())
+        ended = watch(words, UNIT_LIMIT_S, os.environ | size.environment())
         tally = read_gtest(report, f"{kind}:") if report.exists() else Tally()
     if ended.code != 0 and not tally.failed:
         tally.add(failure(f"{kind}:{program} (exit code {ended.code})"))

@@ -111,6 +111,8 @@ def is_due(part: Part, impact: Impact) -> bool | None:
     if kind == "fuzz":
         return impact.reaches(part.program) or impact.has(f"fuzz/corpus/{name.split('_')[0]}",
                                                           f"fuzz/{name}.dict")
+    if part.name == "check:headers":
+        return bool(impact.sources) or impact.has("tools/check_headers.py")
     if part.name == "check:tidy":
         return any(path.suffix != ".inc" and path.exists() for path in impact.sources)
     return bool(impact.sources) or impact.changes_build if kind == "build" else None

@@ -35,7 +35,8 @@ class SelectionTest(unittest.TestCase):
         _, names = self.choose(selection.usual, "src/data/log/log.cc")
         self.assertEqual({name for name in names if "tsan" in name},
                          {"tsan:log", "transcripts-tsan"})
-        self.assertLessEqual({"check:tidy", "build:release", "fuzz:aof_parser"}, names)
+        self.assertLessEqual({"check:tidy", "check:headers", "build:release", "fuzz:aof_parser"},
+                             names)
         self.assertNotIn("fuzz:http_request", names)
         self.assertIn("tsan:node", self.choose(selection.usual, "src/node/log/log_history.h")[1])
 
