@@ -106,6 +106,11 @@ Address KernelStream::local() const {
   return local_address(socket_.get());
 }
 
+Duration KernelStream::unacknowledged_for() const {
+  if (!is_tcp() || state_ != State::connected || !socket_.is_open()) return {};
+  return net::unacknowledged_for(socket_.get());
+}
+
 void KernelStream::set_keep_alive(std::chrono::seconds interval) {
   keep_alive_ = interval;
   if (is_tcp() && socket_.is_open()) net::set_keep_alive(socket_.get(), interval);

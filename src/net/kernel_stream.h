@@ -44,6 +44,7 @@ class KernelStream final : public Stream, private Source {
   Address local() const override;
   Address peer() const override { return peer_.to_address(); }
   int descriptor() const override { return socket_.get(); }
+  Duration unacknowledged_for() const override;
   void set_keep_alive(std::chrono::seconds interval) override;
   void set_no_delay(bool on) override;
   void reset_on_close() override;

@@ -92,6 +92,15 @@ void set_keep_alive(int fd, std::chrono::seconds interval) {
   set_option(fd, IPPROTO_TCP, TCP_KEEPCNT, 3);
 }
 
+Duration unacknowledged_for(int fd) {
+  tcp_info info{};
+  socklen_t size = sizeof info;
+  if (::getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &size) != 0) return {};
+  // A peer that reads nothing closes its window. Then nothing is in flight, and it counts as alive.
+  if (info.tcpi_unacked == 0) return {};
+  return std::chrono::milliseconds(info.tcpi_last_ack_recv);
+}
+
 void set_reset_on_close(int fd) {
   const linger reset{.l_onoff = 1, .l_linger = 0};
   ::setsockopt(fd, SOL_SOCKET, SO_LINGER, &reset, sizeof reset);

@@ -50,6 +50,8 @@ Address local_address(int fd);
 
 void set_option(int fd, int level, int name, int value);
 void set_keep_alive(int fd, std::chrono::seconds interval);
+// See Stream::unacknowledged_for().
+Duration unacknowledged_for(int fd);
 // Makes close() send a reset instead of an orderly end.
 void set_reset_on_close(int fd);
 

@@ -44,6 +44,7 @@ class TlsStream final : public Stream, private StreamHandler {
   int descriptor() const override { return socket_.descriptor(); }
   bool is_encrypted() const override { return true; }
   CertifiedNames certified_names() const override;
+  Duration unacknowledged_for() const override { return socket_.unacknowledged_for(); }
   void set_keep_alive(std::chrono::seconds interval) override { socket_.set_keep_alive(interval); }
   void set_no_delay(bool on) override { socket_.set_no_delay(on); }
   void reset_on_close() override;

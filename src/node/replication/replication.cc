@@ -100,7 +100,8 @@ void Replication::on_turn() {
 
 // --- Roles.
 
-void Replication::follow(const std::optional<replication::Address>& primary, Bytes by) {
+void Replication::follow(const std::optional<replication::Address>& primary, Bytes by,
+                         replication::Order) {
   if (primary || !quorum_.is_on()) return change_primary(primary, by, false);
   node_.main_worker().alone([&] { node_.config().edit().replication.primary_host.clear(); });
   if (!by.empty()) node_.logger().notice("MASTER MODE wanted ({})", by);

@@ -46,7 +46,8 @@ class Replication final : private UpstreamOwner,
 
   // nullopt: become a primary. `by` is for the log: "user request from '...'", or empty. CONFIG
   // REWRITE will save it.
-  void follow(const std::optional<replication::Address>& primary, Bytes by);
+  void follow(const std::optional<replication::Address>& primary, Bytes by,
+              replication::Order order = replication::Order::failover);
   // A client has become a replica, by PSYNC or SYNC.
   void adopt(Connection::Handover client);
   // REPLCONF GETACK from a client: acknowledge to our own primary at once.

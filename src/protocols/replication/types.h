@@ -36,6 +36,14 @@ struct Address {
 // The progress of handing our role to the node at the other end of the link.
 enum class HandOver : std::uint8_t { no, wanted, asked, accepted, refused };
 
+// Who has told a node to follow its primary. This decides what the node gives its data up for
+// (lineage.h).
+enum class Order : std::uint8_t {
+  none,      // nobody since the node was last in step, or since it started
+  failover,  // a Sentinel, the cluster, or the node itself when it handed its role over
+  person,    // an administrator
+};
+
 using Level = LogLevel;
 
 // 40 letters and digits. (Ids are hexadecimal, but tools and tests in the field invent others.)
