@@ -50,7 +50,13 @@ enum class TlsClientUser : std::uint8_t { off, common_name, uri };
 enum class EndpointType : std::uint8_t { ip, hostname, unknown_endpoint };
 
 // What SIGTERM and SIGINT do; several at once. None of them is Redis's "default".
-enum class ShutdownOption : std::uint8_t { save = 1, nosave = 2, now = 4, force = 8 };
+enum class ShutdownOption : std::uint8_t {
+  save = 1,
+  nosave = 2,
+  now = 4,
+  force = 8,
+  failover = 16
+};
 struct ShutdownOptions {
   std::uint8_t bits = 0;
   bool has(ShutdownOption option) const { return (bits & static_cast<std::uint8_t>(option)) != 0; }

@@ -22,7 +22,12 @@ Result<> publish_to(Call& call, Topic topic) {
   return {};
 }
 
-Result<> publish(Call& call) { return publish_to(call, Topic::channel); }
+Result<> publish(Call& call) {
+  if (call.arg(1) == "__sentinel__:hello" && call.session.kind != SessionKind::internal)
+    dispatcher_of(call).shared().has_heard_sentinel = true;
+  return publish_to(call, Topic::channel);
+}
+
 Result<> spublish(Call& call) { return publish_to(call, Topic::shard_channel); }
 
 struct Verb {

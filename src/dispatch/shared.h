@@ -122,6 +122,8 @@ struct Shared {
   // Scripts that have run for so long that clients are told to come again. Any thread.
   std::atomic<unsigned> long_scripts = 0;
   std::atomic<bool> runs_long_function = false;  // the last of them is one
+  // Set when a Sentinel publishes its hello here; the node clears it. Any thread.
+  std::atomic<bool> has_heard_sentinel = false;
   // What takes as long is slow: that is told, and the clock is looked at behind it.
   std::atomic<Ticks> slow_ticks = std::numeric_limits<Ticks>::max();
   // By worker; complete before any of them runs.

@@ -36,7 +36,7 @@ class Group:
                        {**shared, **({"replicaof": [host, str(port)]} if at else {})})
             for at in range(3)]
         file = ["protected-mode no", f"sentinel monitor g {host} {port} 2",
-                f"sentinel down-after-milliseconds g {down_ms}",
+                f"sentinel down-after-milliseconds g {down_ms or 'default'}",
                 "sentinel failover-timeout g 20000",
                 *(f"sentinel known-replica g {each[0]} {each[1]}" for each in self.addresses[1:]),
                 *(f"sentinel {line}" for line in lines)]

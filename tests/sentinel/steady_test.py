@@ -19,13 +19,16 @@ SIGNS = ("+odown", "+try-failover", "+vote-for-leader", "+switch-master", "+fail
 
 
 class Group:
-    """Three servers and three Sentinels, which know the primary by its name."""
+    """Three servers and three Sentinels, which know the primary by its name. With leases and
+    without a timeout, the Sentinels also look for a machine that has vanished."""
 
-    def __init__(self, nodes: Nodes, machine: Machine):
+    def __init__(self, nodes: Nodes, machine: Machine, has_timeout: bool = True):
         machine.add_name("primary.test")
         self.machine = machine
+        self.down_after = DOWN_AFTER_S * 1000 if has_timeout else "default"
         settings = {"appendonly": "yes", "enable_debug_command": "yes",
-                    "repl_diskless_sync_delay": 0, "threads": 2}
+                    "repl_diskless_sync_delay": 0, "threads": 2,
+                    "primary_lease": 0 if has_timeout else 1000}
         self.data = [nodes.banyan(**settings) for _ in range(3)]
         for replica in self.data[1:]:
             replica.follow(self.data[0])
@@ -38,7 +41,7 @@ class Group:
         node.config = node.folder / "sentinel.conf"
         node.config.write_text(f"port {port}\nsentinel resolve-hostnames yes\n"
                                f"sentinel monitor g primary.test {self.data[0].port} 2\n"
-                               f"sentinel down-after-milliseconds g {DOWN_AFTER_S * 1000}\n")
+                               f"sentinel down-after-milliseconds g {self.down_after}\n")
         nodes.nodes.append(node)
         return node.start("--sentinel")
 
@@ -124,11 +127,10 @@ def sync_slowly(group: Group, _: random.Random) -> None:
 TROUBLES = [stand_still, starve, lose_packets, run_long, lose_names, sync_slowly]
 
 
-def test_a_slow_but_living_primary_keeps_its_role(nodes: Nodes):
-    group = Group(nodes, Machine(nodes.folder))
+def keeps_its_primary(group: Group, first: list) -> None:
     rng, end = random.Random(7), time.monotonic() + (SOAK_S if IS_SOAK else 0)
     with Writer(group.data[0], every_s=0.002) as writer:
-        for trouble in TROUBLES:
+        for trouble in first:
             trouble(group, rng)
             group.assert_same_primary(trouble.__name__)
         while time.monotonic() < end:
@@ -136,6 +138,15 @@ def test_a_slow_but_living_primary_keeps_its_role(nodes: Nodes):
             trouble(group, rng)
             group.assert_same_primary(trouble.__name__)
     assert writer.missing(group.data[0], writer.acknowledged) == []
+
+
+def test_a_slow_but_living_primary_keeps_its_role(nodes: Nodes):
+    keeps_its_primary(Group(nodes, Machine(nodes.folder)), TROUBLES)
+
+
+def test_a_slow_primary_is_not_taken_for_one_that_has_vanished(nodes: Nodes):
+    group = Group(nodes, Machine(nodes.folder), has_timeout=False)
+    keeps_its_primary(group, [stand_still, lose_packets])
 
 
 def test_slow_but_living_primaries_of_a_cluster_keep_their_roles(nodes: Nodes):
@@ -152,5 +163,6 @@ def test_slow_but_living_primaries_of_a_cluster_keep_their_roles(nodes: Nodes):
 
 
 for test in (test_a_slow_but_living_primary_keeps_its_role,
+             test_a_slow_primary_is_not_taken_for_one_that_has_vanished,
              test_slow_but_living_primaries_of_a_cluster_keep_their_roles):
     test.limit_s = SOAK_S + 300 if IS_SOAK else 150

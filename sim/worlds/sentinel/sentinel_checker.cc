@@ -64,6 +64,9 @@ void SentinelChecker::on_role_command(const SentinelHost& host, bool is_promotio
   ++promotions_;
   const std::string& leader = host.core().self().run_id;
   const Epoch epoch = host.group().failover.epoch;
+  const Peer* const chosen = host.group().promoted();
+  Epoch& last = promoted_in_[(chosen ? *chosen : host.group().primary).address.host];
+  last = std::max(last, epoch);
   const auto votes = std::ranges::count_if(votes_, [&](const auto& vote) {
     return vote.first.second == epoch && vote.second == leader;
   });
@@ -85,6 +88,10 @@ void SentinelChecker::on_announced(const SentinelHost& host, const Announce& eve
   }
   const bool is_repair = event.name == "+convert-to-slave" || event.name == "+fix-slave-config";
   if (!is_repair || group.ballot.last().epoch <= group.config_epoch) return;
+  // "slave 10.0.0.2:6379 ...": a former primary that no leader has chosen since may be converted.
+  const std::size_t from = event.text.find(' ') + 1;
+  const std::string server = event.text.substr(from, event.text.find(':') - from);
+  if (event.name == "+convert-to-slave" && promoted_in_[server] <= group.config_epoch) return;
   const auto voted = voted_at_.find(self);
   if (voted != voted_at_.end() &&
       scheduler_.now() - voted->second < group.settings.failover_timeout)

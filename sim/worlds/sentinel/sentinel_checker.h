@@ -6,7 +6,8 @@
 //   - One primary per configuration epoch, in all hellos ever sent.
 //   - Epochs that are sent never decrease, nor do those that one Sentinel tells its clients.
 //   - In TILT a Sentinel changes no roles, and reports no server as down.
-//   - Nothing is repaired for an old configuration while a Sentinel that we voted for may lead.
+//   - Nothing is repaired for an old configuration while a Sentinel that we voted for may lead,
+//     except a former primary that no leader has chosen.
 //
 // Vocabulary   A forced failover without a majority is *alone*: its epoch may not be unique, and is
 //              not checked.
@@ -57,6 +58,7 @@ class SentinelChecker {
   std::map<std::string, bool> is_forced_;                       // by candidate: its last attempt
   std::map<Epoch, std::string> leaders_;
   std::map<Epoch, sentinel::Address> primaries_;
+  std::map<std::string, Epoch> promoted_in_;  // by host: the last order to lead
   std::set<Epoch> alone_;
   std::map<std::string, std::pair<Epoch, Epoch>> told_epochs_;  // current, configuration
   std::map<HostId, Told> told_clients_;

@@ -23,16 +23,21 @@ HostId host_of(const sentinel::Address& address) {
 }
 
 DataNode::DataNode(Scheduler& scheduler, Wires& wires, Rng& rng, HostId host,
-                   std::optional<HostId> source, Duration lease)
-    : scheduler_(scheduler), wires_(wires), rng_(rng), host_(host), first_source_(source) {
+                   std::optional<HostId> source, Make make)
+    : scheduler_(scheduler),
+      wires_(wires),
+      rng_(rng),
+      host_(host),
+      first_source_(source),
+      is_ours_(make.is_ours) {
   wires.serve(host, *this);
-  leadership_.set_length(lease, scheduler.now());
-  start(true);
+  leadership_.set_length(make.lease, scheduler.now());
+  start(Start::blank);
 }
 
 bool DataNode::acknowledges() const {
-  return !source_ && wires_.is_awake(host_) &&
-         (!leadership_.is_on() || (!is_in_doubt() && scheduler_.now() < leadership_.until()));
+  return !source_ && wires_.is_awake(host_) && !is_in_doubt() &&
+         (!leadership_.is_on() || scheduler_.now() < leadership_.until());
 }
 
 bool DataNode::is_in_doubt() const {
@@ -40,19 +45,44 @@ bool DataNode::is_in_doubt() const {
   return leadership_.state() == State::asking || leadership_.state() == State::behind;
 }
 
-void DataNode::start(bool is_blank) {
+void DataNode::start(Start how) {
   wires_.start(host_);
   run_id_ = new_id();
-  if (is_blank) {
-    source_ = first_source_;
-    replid_ = new_id();
-    offset_ = 0;
+  started_at_ = scheduler_.now();
+  if (const auto member = std::exchange(absent_, std::nullopt)) {
+    data_ = member->data;
+    source_ = member->source;
   }
+  if (how == Start::stranger) absent_ = {data_, std::exchange(source_, std::nullopt)};
+  if (how == Start::stranger) data_ = {.replid = new_id(), .offset = 1, .marker = rng_.next()};
+  if (how == Start::from_snapshot) data_ = snapshot_;
+  if (how == Start::blank) data_ = {.replid = new_id()};
+  if (how == Start::blank) source_ = first_source_;
+  began_empty_ = data_.offset == 0;
+  safekeeping_ = {};
+  if (is_ours_) safekeeping_.start(leadership_.length() > 0s, started_at_);
   is_linked_ = false;
   linked_at_.reset();
-  if (!source_) replid_ = new_id();
+  if (!source_) begin_history(false);
   source_ ? leadership_.follow()
           : leadership_.lead(replication::Leadership::Cause::restart, scheduler_.now());
+}
+
+void DataNode::begin_history(bool is_promotion) {
+  const quorum::Lineage lineage = quorum::Lineage::of(data_.replid);
+  data_.previous_replid = std::exchange(data_.replid, new_id());
+  data_.previous_end = data_.offset;
+  if (is_ours_) data_.replid = (is_promotion ? lineage.promoted() : lineage).mark(data_.replid);
+}
+
+void DataNode::write_marker(std::uint64_t marker) {
+  data_.marker = marker;
+  data_.offset += kWritesPerMoment;
+}
+
+void DataNode::obey_operator(HostId source) {
+  follow(source);
+  safekeeping_.on_order(replication::Order::person);
 }
 
 void DataNode::stop() {
@@ -75,7 +105,7 @@ void DataNode::live(const All& all) {
   if (!source_) {
     std::vector<LogLine> ignored;
     leadership_.tick(scheduler_.now(), ignored);
-    if (acknowledges()) offset_ += rng_.between(0, kWritesPerMoment);
+    if (acknowledges()) data_.offset += rng_.between(0, kWritesPerMoment);
     return;
   }
   DataNode* from = nullptr;
@@ -84,14 +114,31 @@ void DataNode::live(const All& all) {
   const bool is_reachable = from && from != this && wires_.is_awake(from->host_) &&
                             wires_.is_whole(host_, from->host_) &&
                             (!from->source_ || from->is_linked_);
-  if (is_reachable && from->is_in_doubt() && offset_ > from->offset_)
+  if (is_reachable && from->is_in_doubt() && offset() > from->offset())
     from->leadership_.see_newer_data();
-  is_linked_ = is_reachable && !from->is_in_doubt();
+  is_linked_ = is_reachable && may_copy(*from);
   if (!is_linked_) return;
   linked_at_ = scheduler_.now();
-  const std::int64_t floor = replid_ == from->replid_ ? offset_ : 0;
-  replid_ = from->replid_;
-  offset_ = std::max(floor, from->offset_ - rng_.between(0, 20));
+  safekeeping_.on_in_step();
+  const std::int64_t floor = data_.replid == from->data_.replid ? offset() : 0;
+  data_ = from->data_;
+  data_.offset = std::max(floor, data_.offset - rng_.between(0, 20));
+}
+
+// The handshake.
+bool DataNode::may_copy(DataNode& from) {
+  const Instant now = scheduler_.now();
+  const Data& theirs = from.data_;
+  if (data_.replid == theirs.replid) return !from.is_in_doubt();
+  const quorum::Offer offer{theirs.replid, theirs.offset, theirs.previous_replid,
+                            theirs.previous_end};
+  safekeeping_.set_may_lead(priority != 0);
+  safekeeping_.set_last_write(offset() > 0 ? std::optional(offset()) : std::nullopt);
+  const auto claim = safekeeping_.claim(now);
+  if (claim && claim->outdoes(offer, from.began_empty_, data_.replid))
+    from.leadership_.hear_claim(offset() >= theirs.offset, now);
+  std::vector<LogLine> ignored;
+  return !from.is_in_doubt() && !safekeeping_.refuse(offer, data_.replid, now, ignored);
 }
 
 // Nothing is written meanwhile. A replica that does not come soon is waited for no longer.
@@ -101,7 +148,7 @@ void DataNode::hand_over(const All& all) {
     const bool is_ready = other->host_ == heir && other->source_ == host_ && other->is_linked_ &&
                           wires_.is_awake(heir) && wires_.is_whole(host_, heir);
     if (!is_ready || !acknowledges()) continue;
-    other->offset_ = offset_;
+    other->data_ = data_;
     other->follow(std::nullopt);
     other->leadership_.lead(replication::Leadership::Cause::handover, scheduler_.now());
     other->heir_until_ = other->leadership_.until();
@@ -162,6 +209,7 @@ resp::Value DataNode::hear_lease(const Words& words) {
 }
 
 resp::Value DataNode::publish(const Words& words) {
+  safekeeping_.on_watched(scheduler_.now());
   std::vector<resp::Value> items;
   for (const std::string& text : {std::string("message"), words[1], words[2]})
     items.push_back(resp::Value::of_text(Kind::bulk, text));
@@ -171,9 +219,11 @@ resp::Value DataNode::publish(const Words& words) {
 }
 
 void DataNode::follow(std::optional<HostId> source) {
+  if (source && (source != source_ || !is_linked_))
+    safekeeping_.on_order(replication::Order::failover);
   if (source == source_) return;
   ++role_changes;
-  if (!source) replid_ = new_id();
+  if (!source) begin_history(true);
   source_ = source;
   source_ ? leadership_.follow()
           : leadership_.lead(replication::Leadership::Cause::order, scheduler_.now());
@@ -183,21 +233,27 @@ void DataNode::follow(std::optional<HostId> source) {
 
 std::string DataNode::info() const {
   std::string text = fmt::format("# Server\r\nrun_id:{}\r\n# Replication\r\nmaster_replid:{}\r\n",
-                                 run_id_, replid_);
-  if (leadership_.length() > 0s) text += "banyan_version:1\r\n";
+                                 run_id_, data_.replid);
+  if (is_ours_)
+    text += fmt::format(
+        "banyan_version:1\r\nmaster_replid2:{}\r\nuptime_in_seconds:{}\r\n"
+        "primary_started_empty:{:d}\r\nprimary_is_behind:{:d}\r\n{}",
+        data_.previous_replid, (scheduler_.now() - started_at_) / 1s, began_empty_,
+        leadership_.state() == replication::Leadership::State::behind,
+        offset() > 0 ? "db0:keys=1\r\n" : "");
   if (source_) {
     const auto down = std::chrono::floor<std::chrono::seconds>(
         scheduler_.now() - linked_at_.value_or(scheduler_.now() + 1s));
     text += fmt::format(
         "role:slave\r\nmaster_host:{}\r\nmaster_port:6379\r\nmaster_link_status:{}\r\n"
         "slave_repl_offset:{}\r\nslave_priority:{}\r\nreplica_announced:1\r\n",
-        address_of(*source_).host, is_linked_ ? "up" : "down", offset_, priority);
+        address_of(*source_).host, is_linked_ ? "up" : "down", offset(), priority);
     if (!is_linked_) text += fmt::format("master_link_down_since_seconds:{}\r\n", down.count());
   } else {
-    text += fmt::format("role:master\r\nmaster_repl_offset:{}\r\n", offset_);
+    text += fmt::format("role:master\r\nmaster_repl_offset:{}\r\n", offset());
     for (std::size_t i = 0; i < replicas_.size(); ++i)
       text += fmt::format("slave{}:ip={},port=6379,state=online,offset={},lag=0\r\n", i,
-                          address_of(replicas_[i]).host, offset_);
+                          address_of(replicas_[i]).host, offset());
   }
   return text;
 }

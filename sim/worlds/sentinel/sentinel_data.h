@@ -3,8 +3,9 @@
 //
 // Vocabulary   The *source* is the server that it follows; none: it is a primary. Its data are a
 //              history (replid) and an offset in it. A *blank* start is that of a new container: no
-//              data, and its original role. It *acknowledges* if it would accept a write now. With
-//              leases, it behaves like a Banyan server.
+//              data, and its original role. It *acknowledges* if it would accept a write now. One
+//              of *ours* behaves like a Banyan server, any other like a Redis. The *marker* stands
+//              for one write, which the world follows through copies and restarts.
 // Threads      None.
 #pragma once
 
@@ -12,6 +13,7 @@
 #include <optional>
 
 #include "protocols/replication/leadership.h"
+#include "protocols/replication/safekeeping.h"
 #include "protocols/sentinel/types.h"
 #include "sim/worlds/sentinel/sentinel_wires.h"
 
@@ -21,12 +23,21 @@ class DataNode final : public Service {
  public:
   using All = std::vector<std::unique_ptr<DataNode>>;
 
-  // `lease`: its length; 0: none.
-  DataNode(Scheduler& scheduler, Wires& wires, Rng& rng, HostId host, std::optional<HostId> source,
-           Duration lease);
+  struct Make {
+    bool is_ours = false;
+    Duration lease{};  // 0: none
+  };
+  // `stranger`: the primary of another group gets the address. The next start is the member's.
+  enum class Start : std::uint8_t { as_it_was, blank, from_snapshot, stranger };
 
-  void start(bool is_blank);
+  DataNode(Scheduler& scheduler, Wires& wires, Rng& rng, HostId host, std::optional<HostId> source,
+           Make make);
+
+  void start(Start how);
   void stop();
+  void save() { snapshot_ = data_; }
+  void write_marker(std::uint64_t marker);
+  void obey_operator(HostId source);  // REPLICAOF
   // A moment of replication, or of writes.
   void live(const All& all);
 
@@ -35,7 +46,9 @@ class DataNode final : public Service {
 
   HostId host() const { return host_; }
   std::optional<HostId> source() const { return source_; }
-  std::int64_t offset() const { return offset_; }
+  std::int64_t offset() const { return data_.offset; }
+  std::uint64_t marker() const { return data_.marker; }
+  bool refuses_copy() const { return safekeeping_.refusal() != quorum::Shortfall::none; }
   bool is_linked() const { return is_linked_; }
   bool acknowledges() const;
   const replication::Leadership& leadership() const { return leadership_; }
@@ -45,6 +58,18 @@ class DataNode final : public Service {
   std::uint64_t role_changes = 0;  // that were ordered
 
  private:
+  struct Data {
+    std::string replid, previous_replid{};
+    std::int64_t offset = 0, previous_end = 0;
+    std::uint64_t marker = 0;
+  };
+  struct Absent {  // the member, while a stranger has its address
+    Data data;
+    std::optional<HostId> source;
+  };
+
+  void begin_history(bool is_promotion);
+  bool may_copy(DataNode& from);
   std::string info() const;
   resp::Value run(WireId wire, const Words& words);
   resp::Value publish(const Words& words);
@@ -61,8 +86,13 @@ class DataNode final : public Service {
   const std::optional<HostId> first_source_;
   std::optional<HostId> source_;
   std::optional<HostId> heir_;  // gets the role as soon as it has everything
-  std::string run_id_, replid_;
-  std::int64_t offset_ = 0;
+  const bool is_ours_;
+  std::string run_id_;
+  Data data_, snapshot_;
+  std::optional<Absent> absent_;
+  Instant started_at_{};
+  bool began_empty_ = false;
+  replication::Safekeeping safekeeping_;
   bool is_linked_ = false;
   replication::Leadership leadership_;
   Instant heir_until_{};

@@ -44,11 +44,22 @@ void SentinelHost::stop() {
 void SentinelHost::schedule_tick() {
   wires_.later(host_, Sentinel::kTick, [this] {
     schedule_tick();
+    report_acknowledgements();
+    if (!core_) return;
     Actions actions;
     core_->tick(scheduler_.now(), actions);
     carry_out(actions);
     tick_soon();
   });
+}
+
+void SentinelHost::report_acknowledgements() {
+  std::set<LinkId> stuck;
+  for (const auto& [link, wire] : links_)
+    if (wires_.is_unacknowledged(wire)) stuck.insert(link);
+  for (const LinkId link : std::exchange(stuck_, stuck))
+    if (!stuck.contains(link) && links_.contains(link)) tell(Unacknowledged{link, {}});
+  for (const LinkId link : stuck) tell(Unacknowledged{link, 1h});
 }
 
 void SentinelHost::tick_soon() {

@@ -59,6 +59,7 @@ class SentinelHost final : public Service {
   void reply(WireId wire, std::uint64_t number, resp::Value value);
   void schedule_tick();
   void tick_soon();
+  void report_acknowledgements();
 
   Scheduler& scheduler_;
   Wires& wires_;
@@ -72,6 +73,7 @@ class SentinelHost final : public Service {
   std::map<WireId, std::deque<Reply>> sessions_;
   std::map<std::uint64_t, WireId> questions_;
   std::uint64_t last_number_ = 0;
+  std::set<sentinel::LinkId> stuck_;  // at the last tick
   bool ticks_soon_ = false;
   Instant full_until_{};  // the disk
 };

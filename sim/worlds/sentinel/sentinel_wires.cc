@@ -79,6 +79,13 @@ void Wires::pump(WireId id, int to) {
                      [=, this] { pump(id, to); });
 }
 
+bool Wires::is_unacknowledged(WireId id) const {
+  const auto found = wires_.find(id);
+  if (found == wires_.end()) return false;
+  const Wire& wire = found->second;
+  return !is_whole(wire.host[0], wire.host[1]) && !(wire.tasks[0].empty() && wire.tasks[1].empty());
+}
+
 void Wires::on_closed(WireId id, int end) {
   const auto caller = wires_.at(id).caller;
   Service* service = host(wires_.at(id).host[1]).service;

@@ -11,12 +11,14 @@ namespace banyan::sim {
 namespace {
 
 using namespace sentinel;
+using Start = DataNode::Start;
 
 constexpr Duration kMoment = 50ms;
 constexpr Duration kCalm = 20s, kTrouble = 120s, kDeath = 3s;
 constexpr Duration kStable = 8s;
 constexpr Duration kTilted = 60s;  // a Sentinel in TILT does nothing for 30 s
 constexpr std::size_t kLinesKept = 200;
+constexpr std::uint64_t kMarker = 1;
 
 // Hosts 1 … d are servers of data, the rest Sentinels.
 class Scenario {
@@ -38,10 +40,14 @@ class Scenario {
                  .is_down_if_refused = rng_.chance(0.5)};
     if (rng_.chance(0.3)) settings_.preferred_primary = address_of(1);
     if (rng_.chance(0.7)) lease_ = std::chrono::milliseconds(rng_.between(300, 3000));
+    are_ours_ = lease_ > 0s || rng_.chance(0.7);
+    if (lease_ > 0s && settings_.is_down_if_refused && rng_.chance(0.5))
+      settings_.down_after = GroupSettings::kDownAfter;
     scheduler_.run_next(Instant(1000s));
     for (HostId host = 1; host <= data_count_; ++host)
-      data_.push_back(std::make_unique<DataNode>(
-          scheduler_, wires_, rng_, host, host == 1 ? std::nullopt : std::optional(1), lease_));
+      data_.push_back(std::make_unique<DataNode>(scheduler_, wires_, rng_, host,
+                                                 host == 1 ? std::nullopt : std::optional(1),
+                                                 DataNode::Make{are_ours_, lease_}));
     add_sentinels();
   }
 
@@ -53,8 +59,12 @@ class Scenario {
     go_on(kTrouble);
     is_troubled_ = false;
     heal();
+    has_operator_ = true;
     wait_for("the group has not recovered", 2 * settings_.failover_timeout + 20s);
+    has_operator_ = false;
     restart_primary_at_once();
+    if (are_ours_) rng_.chance(0.6) ? return_with_less() : give_address_to_stranger();
+    freeze_primary();
     const Duration outage = replace_dead_primary();
     if (checker_.failure().empty())
       return SentinelReport{scheduler_.hash(), checker_.promotions(), outage};
@@ -114,6 +124,7 @@ class Scenario {
       if (const std::string wrong = leases_.look(data_, sentinels_); !wrong.empty())
         checker_.fail(wrong);
     if (is_troubled_) trouble();
+    if (has_operator_) help_out();
     restart_stopped();
   }
 
@@ -177,7 +188,7 @@ class Scenario {
   void restart_stopped() {
     for (const auto& node : data_)
       if (!wires_.is_up(node->host()) && node->host() != dead_ && (!is_troubled_ || happens(0.3)))
-        node->start(rng_.chance(0.1));
+        node->start(rng_.chance(0.1) ? Start::blank : Start::as_it_was);
     for (const auto& host : sentinels_) {
       if (host->is_running() || !host->may_start() || (is_troubled_ && !happens(0.3))) continue;
       host->start();
@@ -221,13 +232,104 @@ class Scenario {
   void wait_for(const char* trouble, Duration limit) {
     for (const auto& host : sentinels_)
       if (host->is_running() && host->core().self().is_tilted) limit = std::max(limit, kTilted);
+    if (!settings_.has_own_timeout()) limit += settings_.down_after;
     const Instant end = scheduler_.now() + limit;
     Instant agreed_since = scheduler_.now();
     while (scheduler_.now() - agreed_since < kStable && checker_.failure().empty()) {
       moment();
       if (!agreed_primary()) agreed_since = scheduler_.now();
-      if (agreed_since > end) checker_.fail(trouble);
+      if (agreed_since > std::max(end, helped_at_ + limit)) checker_.fail(trouble);
     }
+  }
+
+  DataNode& data_node(HostId host) { return *data_[static_cast<std::size_t>(host - 1)]; }
+
+  // After several faults at once, a server may hold data that the primary lacks, and keep them. The
+  // operator then decides for the primary.
+  void help_out() {
+    if (!sentinels_.front()->is_running()) return;
+    const Group& group = sentinels_.front()->group();
+    const HostId primary = host_of(group.primary.address);
+    for (const Peer& peer : group.replicas) {
+      DataNode& node = data_node(host_of(peer.address));
+      Instant& since = stuck_since_[node.host()];
+      const bool is_stuck = node.refuses_copy() || peer.identity == Peer::Identity::stranger;
+      if (!is_stuck || !data_node(primary).acknowledges() || since == Instant{})
+        since = scheduler_.now();
+      if (scheduler_.now() - since < 10s) continue;
+      note(fmt::format("-- the operator makes {} follow {}", node.host(), primary));
+      node.obey_operator(primary);
+      helped_at_ = since = scheduler_.now();
+    }
+  }
+
+  // A write that all servers have. Returns the primary; 0 after a failure.
+  HostId write_everywhere() {
+    // TILT, and the pause after an attempt that failed, are over.
+    go_on(std::max<Duration>(Periods{}.tilt, 2 * settings_.failover_timeout));
+    wait_for("the group does not stay as it was agreed", kStable);
+    if (!checker_.failure().empty()) return 0;
+    const HostId primary = *agreed_primary();
+    data_node(primary).save();
+    data_node(primary).write_marker(kMarker);
+    go_on(1s);
+    return agreed_primary() == primary ? primary : 0;
+  }
+
+  void expect_marker() {
+    for (const auto& node : data_)
+      if (node->host() != dead_ && node->marker() != kMarker)
+        checker_.fail(fmt::format("{} has lost a write that all servers had", node->host()));
+  }
+
+  void lose_power(HostId host) {
+    for (HostId other = 1; other <= data_count_ + sentinel_count_; ++other) {
+      wires_.cut(host, other);
+      wires_.cut(other, host);
+    }
+    dead_ = host;
+    crash(host);
+  }
+
+  void return_with_less() {
+    const HostId primary = write_everywhere();
+    if (primary == 0) return;
+    lose_power(primary);
+    go_on(std::chrono::milliseconds(rng_.between(100, 4000)));
+    wires_.heal();
+    data_node(primary).start(rng_.chance(0.5) ? Start::blank : Start::from_snapshot);
+    dead_ = 0;
+    wait_for("the group does not recover when its primary returns with less", 30s);
+    expect_marker();
+  }
+
+  void give_address_to_stranger() {
+    const HostId primary = write_everywhere();
+    if (primary == 0) return;
+    dead_ = rng_.chance(0.5) ? primary : static_cast<HostId>(rng_.between(1, data_count_));
+    DataNode& node = data_node(dead_);
+    crash(dead_);
+    go_on(std::chrono::milliseconds(rng_.between(50, 1000)));
+    node.start(Start::stranger);
+    const std::uint64_t role_changes = node.role_changes;
+    go_on(20s);
+    wait_for("the group does not go on beside a stranger", 20s);
+    if (agreed_primary() == dead_) checker_.fail("a stranger is named as the primary");
+    if (node.role_changes != role_changes) checker_.fail("a stranger was given orders");
+    expect_marker();
+    crash(std::exchange(dead_, 0));
+    wait_for("a member does not get its place back from a stranger", 30s);
+  }
+
+  // Its machine goes on acknowledging, so only the timeout can replace it.
+  void freeze_primary() {
+    const auto primary = agreed_primary();
+    if (!primary || settings_.has_own_timeout() || settings_.preferred_primary.port != 0) return;
+    wires_.freeze(*primary, 20s);
+    go_on(20s);
+    wait_for("the group does not recover when its primary thaws", kStable);
+    if (checker_.failure().empty() && agreed_primary() != primary)
+      checker_.fail("a primary that was frozen for less than the timeout has lost its role");
   }
 
   // With leases, a restarted primary must first ask the Sentinels which server is the primary, and
@@ -238,7 +340,7 @@ class Scenario {
     dead_ = *primary;
     crash(dead_);
     go_on(100ms);
-    data_[static_cast<std::size_t>(dead_ - 1)]->start(false);  // with its data
+    data_[static_cast<std::size_t>(dead_ - 1)]->start(Start::as_it_was);
     dead_ = 0;
     wait_for("the group does not recover when its primary is restarted", kStable + 20s);
     if (checker_.failure().empty() && agreed_primary() != primary)
@@ -253,9 +355,11 @@ class Scenario {
     // They learn of it; TILT, and the pause after an attempt that failed, are over.
     go_on(std::max<Duration>(Periods{}.tilt, 2 * settings_.failover_timeout));
     dead_ = *old;
-    crash(dead_);
+    const bool has_timeout = settings_.has_own_timeout();
+    has_timeout ? crash(dead_) : lose_power(dead_);
     const Instant died = scheduler_.now();
-    const Instant limit = died + std::max(settings_.down_after, lease_) + kDeath;
+    const Instant limit =
+        died + std::max(has_timeout ? settings_.down_after : Duration{}, lease_) + kDeath;
     const auto promoted = [&]() -> DataNode* {
       for (const auto& node : data_)
         if (node->host() != dead_ && node->acknowledges()) return node.get();
@@ -274,6 +378,7 @@ class Scenario {
     if (promoted()->priority == 0) checker_.fail("a replica of priority 0 was promoted");
     wait_for("the replicas do not follow the new primary", settings_.failover_timeout + 20s);
     dead_ = 0;
+    wires_.heal();
     wait_for("the old primary does not become a replica", 30s);
     return outage;
   }
@@ -300,7 +405,9 @@ class Scenario {
   std::vector<std::unique_ptr<SentinelHost>> sentinels_;
   std::deque<std::string> lines_;
   HostId dead_ = 0;  // stays so
-  bool is_troubled_ = false;
+  bool is_troubled_ = false, are_ours_ = false, has_operator_ = false;
+  std::map<HostId, Instant> stuck_since_;
+  Instant helped_at_{};
   double crashes_per_s_ = 0, freezes_per_s_ = 0, cuts_per_s_ = 0, orders_per_s_ = 0;
 };
 

@@ -5,7 +5,11 @@
 //   trouble   crashes, cuts, freezes, slow and full disks, orders of administrators
 //   healed    within 2 × failover_timeout + 20 s all Sentinels agree, and all replicas follow the
 //             primary; later only if a Sentinel is in TILT
-//   a death   the primary dies for good: within down_after + 3 s the best replica takes its place
+//   a return  the primary loses power and returns with less, or a stranger gets a server's address:
+//             no write is lost that all servers had, and the stranger is left alone
+//   a freeze  of the primary, for less than the default timeout: no role changes
+//   a death   the primary dies for good: within down_after + 3 s the best replica takes its place.
+//             With the default timeout its machine vanishes, and the lease + 3 s are the limit
 //
 // Threads   None.
 #pragma once

@@ -10,9 +10,13 @@
 namespace banyan::node {
 
 void Shutdown::begin(const ShutdownRequest& request, std::move_only_function<void()> failed) {
-  if (node_.cluster_driver() == nullptr || request.now) return start(request, std::move(failed));
-  node_.cluster_driver()->leave(
-      [this, request, failed = std::move(failed)]() mutable { start(request, std::move(failed)); });
+  Task over = [this, request, failed = std::move(failed)]() mutable {
+    start(request, std::move(failed));
+  };
+  if (request.now) return over();
+  if (node_.cluster_driver() != nullptr) return node_.cluster_driver()->leave(std::move(over));
+  if (!request.hands_over || state_ != State::idle) return over();
+  departure_.begin(std::move(over));
 }
 
 void Shutdown::start(const ShutdownRequest& request, std::move_only_function<void()> failed) {
@@ -53,6 +57,7 @@ Duration Shutdown::left() const {
 }
 
 void Shutdown::tick() {
+  departure_.tick();
   if (!is_waiting()) return;
   if (!replicas_lag() || node_.main_worker().loop().now() >= deadline_) finish();
 }

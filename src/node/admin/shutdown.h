@@ -14,6 +14,7 @@
 #include "base/result.h"
 #include "base/time.h"
 #include "config/settings.h"
+#include "node/admin/departure.h"
 
 namespace banyan::node {
 
@@ -22,18 +23,19 @@ class Node;
 struct ShutdownRequest {
   enum class Save : std::uint8_t { by_settings, yes, no };
   Save save = Save::by_settings;
-  bool now = false;        // do not wait for replicas
-  bool force = false;      // stop even if saving fails
-  bool by_signal = false;  // see insist()
-  bool at_tick = false;    // wait for the next tick, even if no replica lags
+  bool now = false;         // do not wait for replicas
+  bool force = false;       // stop even if saving fails
+  bool hands_over = false;  // also under Sentinels
+  bool by_signal = false;   // see insist()
+  bool at_tick = false;     // wait for the next tick, even if no replica lags
 };
 
 class Shutdown {
  public:
-  explicit Shutdown(Node& node) : node_(node) {}
+  explicit Shutdown(Node& node) : node_(node), departure_(node) {}
 
-  // In a cluster, a replica takes over this node's slots first. `failed` is called if the shutdown
-  // is cancelled.
+  // A replica takes over first: in a cluster always, under Sentinels if the request says so.
+  // `failed` is called if the shutdown is cancelled.
   void begin(const ShutdownRequest& request, std::move_only_function<void()> failed);
   // The second Ctrl-C: ends the node at once, even if data are lost. False if no signal has asked
   // for a shutdown before.
@@ -59,6 +61,7 @@ class Shutdown {
   void go_on();
 
   Node& node_;
+  Departure departure_;
   ShutdownRequest request_;
   std::vector<std::move_only_function<void()>> failed_;
   State state_ = State::idle;

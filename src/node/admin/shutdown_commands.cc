@@ -25,6 +25,8 @@ Result<> shutdown(Call& call) {
       request.now = true;
     } else if (call.is(i, "force")) {
       request.force = true;
+    } else if (call.is(i, "failover")) {
+      request.hands_over = true;
     } else if (call.is(i, "abort")) {
       abort = true;
     } else {
@@ -63,7 +65,7 @@ constexpr CommandSpec kTable[] = {
      .arity = at_least(1),
      .flags = Flag::admin | Flag::no_script | Flag::loading | Flag::stale | Flag::no_multi |
               Flag::sentinel | Flag::allow_busy | Flag::ends_batch,
-     .syntax = "[NOSAVE|SAVE] [NOW] [FORCE] [ABORT]",
+     .syntax = "[NOSAVE|SAVE] [NOW] [FORCE] [ABORT] [FAILOVER]",
      .run = shutdown},
 };
 static_assert(valid(kTable));

@@ -24,8 +24,11 @@ replication::PrimaryClock::Settings LogHistory::clock_settings() const {
           .backlog_ttl = stays ? 0s : s.backlog_ttl};
 }
 
-log::ReplicationId LogHistory::fresh_id() {
+log::ReplicationId LogHistory::fresh_id(std::optional<quorum::Lineage> lineage) {
   std::string id = random_hex(node_.env(), log::ReplicationId::kDigits);
+  if (!lineage)
+    lineage = quorum::Lineage::of(history_.id.is_none() ? Bytes(id) : history_.id.text());
+  if (!node_.settings().replication.needs_quorum()) id = lineage->mark(id);
   if (epoch_ > 0) id = replication::with_epoch(std::move(id), epoch_);
   return *log::ReplicationId::parse(id);
 }
@@ -128,16 +131,19 @@ bool LogHistory::follow(const std::string& id) {
 }
 
 void LogHistory::promote(const std::optional<replication::Position>& position) {
+  const log::ReplicationId before =
+      log::ReplicationId::parse(std::exchange(predecessor_, {})).value_or(history_.id);
+  const quorum::Lineage lineage = quorum::Lineage::of(before.text()).promoted();
   if (position && log_.active()) {
     CHECK(position->offset == log_.next().bytes());
     const std::string old(history_.id.text());
-    history_.promote(fresh_id(), log_.next());
+    history_.promote(fresh_id(lineage), log_.next());
     log_.forget_database();
     node_.logger().notice(
         "Setting secondary replication ID to {}, valid up to offset: {}. New replication ID is {}",
         old, history_.previous_valid_up_to.number(), history_.id.text());
   } else {
-    history_.adopt(fresh_id());
+    history_.adopt(fresh_id(lineage));
   }
   on_change();
 }

@@ -14,6 +14,7 @@
 
 #include "data/log/history.h"
 #include "node/node.h"
+#include "protocols/quorum/lineage.h"
 #include "protocols/replication/primary_clock.h"
 #include "protocols/replication/psync.h"
 #include "protocols/replication/types.h"
@@ -62,6 +63,8 @@ class LogHistory {
   bool follow(const std::string& id);
   // Ids from now on name this epoch (protocols/quorum_mode).
   void set_epoch(std::uint64_t epoch) { epoch_ = epoch; }
+  // The next promotion begins a later term than that of the history `id`, in its group.
+  void succeed(const std::string& id) { predecessor_ = id; }
   // This node becomes a primary, and continues the log by itself. Alone on the node.
   void promote(const std::optional<replication::Position>& position);
   // Null unless this node belongs to one of several active sites.
@@ -79,7 +82,8 @@ class LogHistory {
   void still(bool on) { this->on(replication::primary_clock::StreamPaused{on}); }
 
  private:
-  log::ReplicationId fresh_id();
+  // A new id, in the group and the term of the present one unless `lineage` says otherwise.
+  log::ReplicationId fresh_id(std::optional<quorum::Lineage> lineage = std::nullopt);
   void carry_out(const replication::primary_clock::Actions& actions);
   void on_change();
   replication::PrimaryClock::Settings clock_settings() const;
@@ -88,6 +92,7 @@ class LogHistory {
   log::Log& log_;
   log::History history_;
   std::uint64_t epoch_ = 0;
+  std::string predecessor_;
   log::ReplicationId told_id_{};  // the last that a replica has heard
   HistoryObserver* observer_ = nullptr;
   bool stays_active_ = false;

@@ -53,6 +53,9 @@ std::string link_lines(Node& node, Instant now) {
       up ? seconds(now - link.last_io()) : -1, syncing ? 1 : 0,
       offset + (up ? figures.unfinished_bytes : 0), offset);
   if (syncing) out += sync_lines(link, now);
+  if (const quorum::Shortfall why = link.safekeeping().refusal(); why != quorum::Shortfall::none)
+    out += fmt::format("master_copy_refused:{}\r\n",
+                       why == quorum::Shortfall::writes ? "lacks_writes" : "other_group");
   if (!up)
     out += fmt::format("master_link_down_since_seconds:{}\r\n",
                        link.down_since() ? seconds(now - *link.down_since()) : -1);
@@ -87,6 +90,16 @@ std::string lease_lines(Node& node, Instant now) {
                      std::max<std::int64_t>((leadership.until() - now) / 1ms, 0));
 }
 
+// What Sentinels must know about a primary. The last two lines are absent unless they apply.
+std::string standing_lines(Replication& replication) {
+  if (replication.is_replica()) return "";
+  std::string out =
+      fmt::format("primary_started_empty:{:d}\r\n", replication.lease().began_empty());
+  if (replication.lease().is_behind()) out += "primary_is_behind:1\r\n";
+  if (replication.failover().is_wanted()) out += "primary_is_leaving:1\r\n";
+  return out;
+}
+
 }  // namespace
 
 std::string replication_info(Node& node) {
@@ -101,6 +114,7 @@ std::string replication_info(Node& node) {
   if (settings.min_replicas_to_write > 0 && settings.min_replicas_max_lag.count() > 0)
     out += fmt::format("min_slaves_good_slaves:{}\r\n", replication.replicas().count_good());
   out += feed_lines(node, now) + lease_lines(node, now) + replication.quorum().info();
+  out += standing_lines(node.replication());
   const bool active = figures.window.active;
   return out + fmt::format(
                    "replicas_waiting_psync:0\r\n"  // the same

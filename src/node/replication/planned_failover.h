@@ -37,6 +37,9 @@ class PlannedFailover {
   void tick();
 
   const replication::Failover& core() const { return failover_; }
+  // The primary is about to shut down, and asks its Sentinels for a failover. Alone on the node.
+  void set_wanted(bool is_wanted) { is_wanted_ = is_wanted; }
+  bool is_wanted() const { return is_wanted_; }
 
  private:
   void on(const replication::failover::Event& event);
@@ -46,7 +49,7 @@ class PlannedFailover {
   FailoverOwner& owner_;
   replication::Failover failover_;
   replication::failover::Actions actions_;
-  bool carrying_out_ = false;
+  bool carrying_out_ = false, is_wanted_ = false;
 };
 
 }  // namespace banyan::node

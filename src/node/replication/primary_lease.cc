@@ -26,6 +26,7 @@ dispatch::Standing standing_of(LeaseState state) {
 
 PrimaryLease::Answer PrimaryLease::hear(const std::string& sentinel, std::size_t voters,
                                         Instant stamp, Instant now) {
+  heard_at_ = now;
   if (node_.settings().replication.needs_quorum()) return {now, {}};
   const std::scoped_lock lock(mutex_);
   leadership_.hear(sentinel, voters, stamp, now);
@@ -53,10 +54,12 @@ void PrimaryLease::change(const Change& apply) {
   dispatch::Policy& policy = node_.policy();
   const dispatch::Standing standing = standing_of(leadership_.state());
   if (policy.standing == standing) return;
+  const bool was_behind = policy.standing == dispatch::Standing::behind;
   node_.main_worker().alone([&] {
     policy.standing = standing;
     policy.refresh();
   });
+  if (is_behind() || was_behind) node_.on_role();
 }
 
 void PrimaryLease::on_settings() {
@@ -72,14 +75,40 @@ void PrimaryLease::follow() {
   change([&](Instant) { leadership_.follow(); });
 }
 
-void PrimaryLease::insist() {
-  if (is_in_doubt()) lead(Cause::order);
+void PrimaryLease::restart(bool is_empty) {
+  began_empty_ = is_empty;
+  lead(Cause::restart);
 }
 
-// Compares only offsets, not histories: a primary that restarted empty, or from an older file, has
-// less data than its replicas.
-void PrimaryLease::hear_replica(const replication::PsyncRequest& request, std::int64_t own_next) {
-  if (request.first_wanted > own_next) change([&](Instant) { leadership_.see_newer_data(); });
+void PrimaryLease::insist() {
+  if (is_in_doubt()) return lead(Cause::order);
+  change([&](Instant) { leadership_.end_probation(); });
+}
+
+void PrimaryLease::hear_replica(const replication::PsyncRequest& request,
+                                const std::optional<replication::Claim>& claim,
+                                const replication::LogWindow& own) {
+  const quorum::Lineage theirs = quorum::Lineage::of(request.replid);
+  const bool is_stranger =
+      theirs.is_marked && !began_empty_ && theirs.group != quorum::Lineage::of(own.replid).group;
+  const bool is_longer = request.first_wanted >= own.next;
+  // While the Sentinels are asked, no write can be lost by stepping down, and offsets are enough.
+  const bool is_ahead = request.first_wanted > own.next && !is_stranger;
+  const quorum::Offer offer{own.replid, own.next - 1, own.second_next > 0 ? own.second_replid : "",
+                            own.second_next - 1};
+  const bool outdoes = claim && claim->outdoes(offer, began_empty_, request.replid);
+  if (!is_ahead && !outdoes) return;
+  change([&](Instant now) {
+    if (is_ahead) leadership_.see_newer_data();
+    if (outdoes) leadership_.hear_claim(is_longer, now);
+  });
+  if (is_behind()) better_history_ = request.replid;
+}
+
+bool PrimaryLease::has_sentinel() const {
+  constexpr Duration kSilenceMax = 3s;  // Sentinels ask at least once a second
+  const Instant heard = heard_at_;
+  return heard != Instant{} && node_.main_worker().loop().now() - heard < kSilenceMax;
 }
 
 void PrimaryLease::tick() {

@@ -6,12 +6,14 @@
 // Threads      hear(): any worker's, inside the gate; the rest the main worker's. INFO reads alone.
 #pragma once
 
+#include <atomic>
 #include <mutex>
 #include <string>
 
 #include "node/node.h"
 #include "protocols/replication/leadership.h"
 #include "protocols/replication/psync.h"
+#include "protocols/replication/safekeeping.h"
 
 namespace banyan::node {
 
@@ -31,10 +33,20 @@ class PrimaryLease {
   void on_settings();
   void lead(Cause cause);
   void follow();
-  // REPLICAOF NO ONE for a primary that does not serve clients: makes it serve.
+  // The node begins as a primary, with the data of its files or with none.
+  void restart(bool is_empty);
+  // REPLICAOF NO ONE for a primary: makes it serve, and no replica can make it step down any more.
   void insist();
-  // A replica wants to continue; `own_next` is the number of the byte after our data.
-  void hear_replica(const replication::PsyncRequest& request, std::int64_t own_next);
+  // A replica wants to continue, and `own` describes our log.
+  void hear_replica(const replication::PsyncRequest& request,
+                    const std::optional<replication::Claim>& claim,
+                    const replication::LogWindow& own);
+  bool is_behind() const { return leadership_.state() == replication::Leadership::State::behind; }
+  bool began_empty() const { return began_empty_; }
+  // The history of the last replica that was better than this node; empty: there was none.
+  const std::string& better_history() const { return better_history_; }
+  // Whether one of Banyan's Sentinels regards this node as the primary.
+  bool has_sentinel() const;
   // No replica may take data from this node.
   bool is_in_doubt() const { return node_.policy().standing != dispatch::Standing::leads; }
   void tick();
@@ -49,6 +61,9 @@ class PrimaryLease {
   Node& node_;
   std::mutex mutex_;  // of the core
   replication::Leadership leadership_;
+  std::atomic<Instant> heard_at_{};  // a Sentinel
+  bool began_empty_ = false;
+  std::string better_history_;
 };
 
 }  // namespace banyan::node

@@ -26,7 +26,8 @@ Replication::Replication(Node& node)
                 {.link = link_settings(), .loading = node.settings().persistence}),
       failover_(node, *this),
       dropped_(node),
-      lease_(node) {
+      lease_(node),
+      guardian_(node, upstream_.safekeeping()) {
   upstream_.loader_options.keep_expired = true;
   upstream_.loader_options.helpers = loading_helpers(node_);
   acknowledgements_.set_on_disk([this](log::Offset synced) {
@@ -69,16 +70,18 @@ Result<> Replication::start() {
   const config::Replication& s = node_.settings().replication;
   if (s.needs_quorum())
     TRY_DO(quorum_.begin(replication::epoch_of(history_.now().id.text()), has_restored_));
+  guardian_.start();
   if (!s.primary_host.empty()) {
-    follow(replication::Address{s.primary_host, s.primary_port}, "");
+    follow(replication::Address{s.primary_host, s.primary_port}, "", replication::Order::none);
   } else if (!quorum_.is_on()) {
     dropped_.on_lead();
-    lease_.lead(PrimaryLease::Cause::restart);
+    lease_.restart(!guardian_.has_keys());
   }
   return {};
 }
 
 void Replication::tick() {
+  guardian_.tick();
   upstream_.tick();
   judge_lag();
   lease_.tick();
@@ -101,7 +104,13 @@ void Replication::on_turn() {
 // --- Roles.
 
 void Replication::follow(const std::optional<replication::Address>& primary, Bytes by,
-                         replication::Order) {
+                         replication::Order order) {
+  // An order that changes nothing must not count for a snapshot that comes much later.
+  if (primary && (primary != upstream_.link().primary() || !is_link_up())) {
+    const bool has_refused = upstream_.safekeeping().refusal() != quorum::Shortfall::none;
+    if (order != replication::Order::none) upstream_.safekeeping().on_order(order);
+    if (has_refused && primary == upstream_.link().primary()) upstream_.on(link::PrimaryReady{});
+  }
   if (primary || !quorum_.is_on()) return change_primary(primary, by, false);
   node_.main_worker().alone([&] { node_.config().edit().replication.primary_host.clear(); });
   if (!by.empty()) node_.logger().notice("MASTER MODE wanted ({})", by);
@@ -132,6 +141,7 @@ void Replication::on_marker(std::uint64_t epoch) {
 }
 
 void Replication::hand_over_to(const replication::Address& target) {
+  upstream_.safekeeping().on_order(replication::Order::failover);
   change_primary(target, "", true);
 }
 
@@ -154,7 +164,7 @@ void Replication::change_primary(const std::optional<replication::Address>& prim
         "with. No operation performed.");
     return;
   }
-  if (!primary && !present) return lease_.insist();
+  if (!primary && !present) return insist();
   std::optional<replication::Position> own;
   upstream_.set_settings(link_settings());
   if (primary) become_replica(*primary, by, !present, hands_over, own);
@@ -171,6 +181,7 @@ void Replication::become_replica(const replication::Address& primary, Bytes by, 
     // No other worker may write after this.
     if (was_primary && !hands_over) history_.take_old_id();
     if (was_primary && node_.log().active()) own = history_.position();
+    if (was_primary) guardian_.on_new_data();
     node_.certain_replies().end();  // the voters' driver may still wait for the disk
     node_.policy().is_replica = true;
     node_.policy().primary = fmt::format("{}:{}", primary.host, primary.port);
@@ -206,6 +217,14 @@ void Replication::become_primary(const std::optional<replication::Position>& pos
   replicas_.close_all("this node was promoted");
   history_.on(primary_clock::RoleChanged{.is_primary = true});
   if (node_.log().active()) history_.on(primary_clock::BacklogCreated{});
+}
+
+// REPLICAOF NO ONE for a primary. If replicas have kept their data from it, it begins a later term
+// of their group, so that they copy it.
+void Replication::insist() {
+  if (quorum_.is_on() || !lease_.is_behind()) return lease_.insist();
+  history_.succeed(lease_.better_history());
+  become_primary(history_.position());
 }
 
 // PSYNC ... FAILOVER: our primary hands its role to us. The stream that it sent before comes first.
@@ -267,7 +286,9 @@ void Replication::answer(Feed& added, std::vector<std::string> words) {
   words.erase(words.begin());
   const Result<replication::PsyncRequest> request = replication::parse_psync(words);
   if (!request) return added.close(request.error().text());
-  lease_.hear_replica(*request, history_.window().next);
+  lease_.hear_replica(*request, guardian_.claim_of(added.core().profile(), *request),
+                      history_.window());
+  if (lease_.is_behind()) refusal = feed::Refusal::behind;
   history_.note_told();
   const replication::Verdict verdict = replication::judge(*request, history_.window());
   // The replica has newer data than we, and a full resync would delete them: it must wait until our
@@ -326,6 +347,7 @@ void Replication::adopt_snapshot(DataLoader& loader,
     loader.adopt_rest(node_);
     forget_own_keys();
     history_.begin(position);
+    guardian_.on_new_data();
   });
   coming_ids_.clear();
   if (position) quorum_.on_snapshot(replication::epoch_of(position->replid));

@@ -15,6 +15,7 @@
 #include "node/replication/arrivals.h"
 #include "node/replication/dropped_writes.h"
 #include "node/replication/full_syncs.h"
+#include "node/replication/guardian.h"
 #include "node/replication/planned_failover.h"
 #include "node/replication/primary_lease.h"
 #include "node/replication/quorum_group.h"
@@ -116,6 +117,7 @@ class Replication final : private UpstreamOwner,
                       bool hands_over);
   void become_replica(const replication::Address& primary, Bytes by, bool was_primary,
                       bool hands_over, std::optional<replication::Position>& own);
+  void insist();
   Result<> take_over(const std::vector<std::string>& words, const Connection::Handover& client);
   void answer(Feed& added, std::vector<std::string> words);
   void forget_own_keys();
@@ -133,6 +135,7 @@ class Replication final : private UpstreamOwner,
   PlannedFailover failover_;
   DroppedWrites dropped_;
   PrimaryLease lease_;
+  Guardian guardian_;
   bool has_restored_ = false;
   std::map<std::uint64_t, std::string> coming_ids_;  // by epoch: see adopt_id()
   SyncCounters counters_;

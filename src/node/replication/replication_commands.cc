@@ -28,13 +28,16 @@ Result<> replicaof(Call& call) {
   TRY(const DeferredReply client, defer_reply(call));
   const std::string user = describe_client(*static_cast<ClientSession&>(call.session).connection,
                                            client.worker->loop().now());
-  node.env().main_loop().post([&node, client, primary, user] {
+  // Sentinels of all makes name their connections so.
+  const auto order = call.session.name.starts_with("sentinel-") ? replication::Order::failover
+                                                                : replication::Order::person;
+  node.env().main_loop().post([&node, client, primary, user, order] {
     const Worker::Inside inside(node.main_worker());
     if (node.replication().failover().core().is_on())
       return answer_error(client, "ERR REPLICAOF not allowed while failing over.");
     node.main_worker().alone([&] {
       if (is_there(client))
-        node.replication().follow(primary, fmt::format("user request from '{}'", user));
+        node.replication().follow(primary, fmt::format("user request from '{}'", user), order);
     });
     answer(client, [](resp::ReplyWriter& reply) { reply.ok(); });
   });

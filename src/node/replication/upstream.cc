@@ -402,6 +402,8 @@ bool Upstream::apply_command(std::span<const Bytes> words, std::size_t size) {
     apply_now(words);
   }
   applied_ += static_cast<std::int64_t>(size);
+  if (!words.empty() && !is("PING") && !is("PUBLISH") && !is("SELECT") && !is("REPLCONF"))
+    safekeeping().set_last_write(applied_);
   if (log_.active())
     log_.finish({.database = static_cast<std::uint16_t>(session_.database),
                  .time = worker_.dispatcher().context().now},

@@ -70,6 +70,7 @@ class Upstream final : private StreamHandler {
   }
   void set_connect_options(ConnectOptions options) { connect_options_ = std::move(options); }
   const replication::ReplicaLink& link() const { return link_; }
+  replication::Safekeeping& safekeeping() { return link_.safekeeping(); }
   // True while a snapshot is loaded beside the data in use.
   bool is_loading() const { return loader_ != nullptr; }
   // How old the data are: since the primary sent the last mark that was applied (LogHistory), or,

@@ -44,6 +44,7 @@ Result<> SentinelDriver::start() {
 
 void SentinelDriver::tick() {
   node_.main_worker().loop().call_after(sentinel::Sentinel::kTick, [this] { tick(); });
+  for (const sentinel::Unacknowledged& report : links_->unacknowledged()) tell(report);
   run([](sentinel::Sentinel& core, Instant now, sentinel::Actions& out) { core.tick(now, out); });
 }
 

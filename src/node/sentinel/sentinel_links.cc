@@ -29,6 +29,14 @@ void SentinelLinks::send(const sentinel::Send& action) {
   link.connection.flush();
 }
 
+std::vector<sentinel::Unacknowledged> SentinelLinks::unacknowledged() {
+  std::vector<sentinel::Unacknowledged> all;
+  for (const auto& [id, link] : links_)
+    if (link->connection.is_open() && link->connection.awaited() > 0)
+      all.push_back({id, link->connection.stream()->unacknowledged_for()});
+  return all;
+}
+
 void SentinelLinks::close(sentinel::LinkId id, bool is_refused) {
   links_.erase(id);
   on_event_(sentinel::Closed{id, is_refused});

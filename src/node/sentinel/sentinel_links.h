@@ -10,6 +10,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <vector>
 
 #include "client/transport/connection.h"
 #include "protocols/sentinel/types.h"
@@ -24,6 +25,8 @@ class SentinelLinks {
   void connect(const sentinel::Connect& action, const ConnectOptions& options);
   void disconnect(sentinel::LinkId id) { links_.erase(id); }
   void send(const sentinel::Send& action);
+  // For the links that wait for a reply.
+  std::vector<sentinel::Unacknowledged> unacknowledged();
 
  private:
   struct Link final : client::ConnectionHandler {

@@ -320,7 +320,7 @@ void Server::handle_signals() {
     if (options.has(ShutdownOption::nosave)) request.save = ShutdownRequest::Save::no;
     request.now = options.has(ShutdownOption::now);
     request.force = options.has(ShutdownOption::force);
-    request.by_signal = true;
+    request.by_signal = request.hands_over = true;
     request.at_tick = ticks_paused_;
     shutdown_.begin(request, {});
   };

@@ -47,11 +47,14 @@ void Leadership::lead(Cause cause, Instant now) {
   heard_.clear();
   since_ = now;
   until_ = cause == Cause::handover ? now + length_ + kHandoverMore : now;
+  restarted_at_ = cause == Cause::restart ? std::optional(now) : std::nullopt;
+  state_ = State::off;
   if (length_ > Duration{}) state_ = cause == Cause::restart ? State::asking : State::leading;
 }
 
 void Leadership::follow() {
   is_primary_ = false;
+  restarted_at_.reset();
   state_ = State::off;
 }
 
@@ -83,6 +86,14 @@ void Leadership::see_newer_data() {
   if (state_ == State::asking) state_ = State::behind;
 }
 
+void Leadership::hear_claim(bool is_longer, Instant now) {
+  if (!restarted_at_) return;
+  const Duration age = state_ == State::asking ? Duration{} : now - *restarted_at_;
+  if (age >= kProbation || (age >= kYoung && !is_longer && state_ != State::behind)) return;
+  state_ = State::behind;
+  claimed_at_ = now;
+}
+
 void Leadership::report(Instant now, std::vector<LogLine>& out) {
   const bool holds = state_ == State::leading && now < until_;
   if (std::exchange(told_, state_) != state_) {
@@ -105,7 +116,15 @@ void Leadership::report(Instant now, std::vector<LogLine>& out) {
 
 void Leadership::tick(Instant now, std::vector<LogLine>& out) {
   std::erase_if(heard_, [&](const auto& entry) { return now - entry.second.at > kForgetAfter; });
-  if (state_ == State::asking && now < until_ && now - since_ >= kAskMin) state_ = State::leading;
+  if (state_ == State::asking && now < until_ && now - since_ >= kAskMin) {
+    state_ = State::leading;
+    if (restarted_at_) restarted_at_ = now;
+  }
+  if (state_ == State::behind && !is_on() && now - claimed_at_ >= kClaimLasts) {
+    state_ = State::off;
+    out.push_back(
+        {Level::warning, "No replica with newer data has taken over: this primary serves again."});
+  }
   report(now, out);
 }
 

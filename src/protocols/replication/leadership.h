@@ -1,8 +1,10 @@
-// Leadership: whether a primary may serve, in a group whose Sentinels give it *leases*.
+// Leadership: whether a primary may serve: after a restart, and in a group whose Sentinels give it
+// *leases*.
 //
 //   off      leases are switched off: everything is as in Redis
 //   asking   restarted: serves no clients before a majority of the Sentinels has answered
-//   behind   restarted, and a replica has newer data: waits for another node to be promoted
+//   behind   restarted, and a replica has newer data: waits for another node to be promoted.
+//            Without leases it serves again when no replica has said so for kClaimLasts.
 //   leading  writes are acknowledged as long as the lease lasts
 //
 // Vocabulary   A *stamp* is a time on our own clock. A Sentinel gets one with each of our answers,
@@ -17,6 +19,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -39,6 +42,13 @@ class Leadership {
   // Longer than a lease: until the Sentinels are free to give a new one, and have done so.
   static constexpr Duration kHandoverMore = 2s;
 
+  // For so long after a restart, any write that it lacks makes a primary step down. Later that
+  // would cost the writes that it has taken meanwhile, so the replica's history must be the longer
+  // one.
+  static constexpr Duration kYoung = 15s;
+  static constexpr Duration kProbation = 300s;  // after this it does not step down at all
+  static constexpr Duration kClaimLasts = 15s;
+
   // 0: no leases.
   void set_length(Duration length, Instant now);
   // The node is a primary.
@@ -49,10 +59,15 @@ class Leadership {
   void hear(const std::string& sentinel, std::size_t voters, Instant stamp, Instant now);
   // A replica wants to continue from an offset that our data do not reach.
   void see_newer_data();
+  // A replica that could be promoted has writes that we lack (Claim::outdoes). `is_longer`: its
+  // history is at least as long as ours.
+  void hear_claim(bool is_longer, Instant now);
+  // Somebody has confirmed that this node leads, whatever it has lost.
+  void end_probation() { restarted_at_.reset(); }
   void tick(Instant now, std::vector<LogLine>& out);
 
   State state() const { return state_; }
-  bool is_on() const { return state_ != State::off; }
+  bool is_on() const { return is_primary_ && length_ > Duration{}; }  // it needs leases
   Duration length() const { return length_; }
   Instant until() const { return until_; }  // of the lease
   // For how long a Sentinel that hears us now is bound. Zero while we serve no clients.
@@ -73,6 +88,8 @@ class Leadership {
   State state_ = State::off;
   Instant since_{};  // stamps of before are those of another life
   Instant until_{};
+  std::optional<Instant> restarted_at_;  // if it leads because of that; or when it began to serve
+  Instant claimed_at_{};
   State told_ = State::off;  // in the log
   bool told_lease_ = false;
   std::map<std::string, Heard> heard_;

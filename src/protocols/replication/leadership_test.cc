@@ -170,6 +170,37 @@ struct LeaseWorld {
   Instant frozen_until{};
 };
 
+TEST_F(LeadershipTest, without_leases_a_restarted_primary_steps_down_while_a_replica_claims) {
+  leadership.lead(Cause::restart, now);
+  leadership.hear_claim(false, now += 1s);
+  EXPECT_EQ(leadership.state(), State::behind);
+  EXPECT_FALSE(leadership.is_on());
+  for (int i = 0; i < 10; ++i) {
+    leadership.hear_claim(false, now += 10s);
+    leadership.tick(now, logs);
+  }
+  EXPECT_EQ(leadership.state(), State::behind);
+  leadership.tick(now + Leadership::kClaimLasts, logs);
+  EXPECT_EQ(leadership.state(), State::off);
+}
+
+TEST_F(LeadershipTest, a_late_claim_must_have_the_longer_history_and_a_very_late_one_is_void) {
+  leadership.lead(Cause::restart, now);
+  Leadership other = leadership;
+  leadership.hear_claim(false, now + Leadership::kYoung);
+  EXPECT_EQ(leadership.state(), State::off);
+  leadership.hear_claim(true, now + Leadership::kYoung);
+  EXPECT_EQ(leadership.state(), State::behind);
+  other.hear_claim(true, now + Leadership::kProbation);
+  EXPECT_EQ(other.state(), State::off);
+}
+
+TEST_F(LeadershipTest, no_claim_counts_against_a_primary_that_was_promoted) {
+  leadership.lead(Cause::order, now);
+  leadership.hear_claim(true, now);
+  EXPECT_EQ(leadership.state(), State::off);
+}
+
 TEST(LeadershipModel, no_primary_acknowledges_writes_while_another_may_be_elected) {
   std::uint64_t led = 0;
   const Seeds seeds = seeds_for_test(300);

@@ -66,6 +66,7 @@ void set_capa(Bytes value,
   if (equals_ignoring_case(value, "filters")) profile.capa_filters = true;
   if (equals_ignoring_case(value, "quorum")) profile.capa_quorum = true;
   if (equals_ignoring_case(value, "fetches")) profile.fetches = true;
+  if (const auto claim = Claim::parse(value)) profile.claim = claim;
 }
 
 // `words` starts with "ack". Invalid ones are ignored without a reply, which the replica would read

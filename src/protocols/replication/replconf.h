@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "protocols/replication/safekeeping.h"
 
 namespace banyan::replication {
 
@@ -34,6 +35,7 @@ struct ReplicaProfile {
   bool fetches = false;       // a voter that is to lead takes what we have more, though we do not
   bool capa_filters = false;  // ours only: knows keys of RedisBloom's types
   bool capa_quorum = false;   // ours only: it has repl-ack-mode quorum, and keeps its promises
+  std::optional<Claim> claim{};  // ours only
   bool rdb_only = false;
   SnapshotFilter filter;
 

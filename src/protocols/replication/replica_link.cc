@@ -356,6 +356,7 @@ void ReplicaLink::begin_streaming(Instant now, Actions& out) {
   state_ = State::streaming;
   last_io_ = now;
   down_since_.reset();
+  safekeeping_.on_in_step();
   out.emplace_back(ResumeStream{position_});
   send_ack(now, out);  // after a diskless transfer, the primary waits for it
 }

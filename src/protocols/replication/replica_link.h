@@ -30,6 +30,7 @@
 #include <vector>
 
 #include "base/time.h"
+#include "protocols/replication/safekeeping.h"
 #include "protocols/replication/types.h"
 
 namespace banyan::replication {
@@ -184,6 +185,9 @@ class ReplicaLink {
   // The new timeout applies at once, the rest from the next connection on.
   void set_settings(Settings settings) { settings_ = std::move(settings); }
 
+  Safekeeping& safekeeping() { return safekeeping_; }
+  const Safekeeping& safekeeping() const { return safekeeping_; }
+
   State state() const { return state_; }
   bool wants_lines() const;
   const std::optional<Address>& primary() const { return primary_; }
@@ -218,7 +222,7 @@ class ReplicaLink {
   void retry(Instant now, link::Actions& out);
   void on_ping_reply(const std::string& line, Instant now, link::Actions& out);
   State step_after(State step) const;
-  void send_step(State step, link::Actions& out) const;
+  void send_step(State step, Instant now, link::Actions& out) const;
   void take_step(State step, link::Actions& out);
   void on_psync_reply(const std::string& line, Instant now, link::Actions& out);
   bool has_new_history(Bytes line) const;
@@ -226,6 +230,7 @@ class ReplicaLink {
   bool is_outdated(Bytes replid, link::Actions& out) const;
   void on_continue(const std::string& line, Instant now, link::Actions& out);
   void on_full_resync(const std::string& line, Instant now, link::Actions& out);
+  bool keeps_its_data(const std::vector<Position>& theirs, Instant now, link::Actions& out);
   void on_snapshot_header(const std::string& line, Instant now, link::Actions& out);
   void begin_snapshot(std::int64_t length, std::string mark, link::Actions& out);
   void begin_streaming(Instant now, link::Actions& out);
@@ -235,6 +240,7 @@ class ReplicaLink {
 
   Settings settings_;
   Settings session_;  // what this attempt was started with: its replies must be matched to it
+  Safekeeping safekeeping_;
   State state_ = State::none;
   std::optional<Address> primary_;
   std::optional<Position> position_, incoming_;  // of our data; of the snapshot under way

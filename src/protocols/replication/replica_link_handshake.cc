@@ -93,7 +93,8 @@ void ReplicaLink::on_ping_reply(const std::string& line, Instant now, Actions& o
   say(Level::notice, "Master replied to PING, replication can continue...", out);
   // Send all commands at once, to save round trips: the replies arrive in order.
   const State first = step_after(State::ping_sent);
-  for (State step = first; step != State::psync_sent; step = step_after(step)) send_step(step, out);
+  for (State step = first; step != State::psync_sent; step = step_after(step))
+    send_step(step, now, out);
   take_step(first, out);
 }
 
@@ -126,7 +127,7 @@ State ReplicaLink::step_after(State step) const {
   return State::psync_sent;
 }
 
-void ReplicaLink::send_step(State step, Actions& out) const {
+void ReplicaLink::send_step(State step, Instant now, Actions& out) const {
   if (step == State::auth_sent) {
     SendCommand auth{{"AUTH"}};
     if (!session_.user.empty()) auth.words.push_back(session_.user);
@@ -142,6 +143,8 @@ void ReplicaLink::send_step(State step, Actions& out) const {
         {"REPLCONF", "capa", "eof", "capa", "psync2", "capa", "history", "capa", "filters"}};
     if (session_.acks_at_once) capa.words.insert(capa.words.end(), {"capa", "quorum"});
     if (session_.fetches_to > 0) capa.words.insert(capa.words.end(), {"capa", "fetches"});
+    if (const auto claim = safekeeping_.claim(now); claim && position_)
+      capa.words.insert(capa.words.end(), {"capa", claim->text()});
     out.emplace_back(std::move(capa));
   } else if (step == State::version_sent) {
     out.emplace_back(SendCommand{{"REPLCONF", "version", session_.version}});
@@ -215,6 +218,7 @@ void ReplicaLink::on_psync_reply(const std::string& line, Instant now, Actions& 
   }
   // SYNC would tell neither the epoch nor the offset.
   if (settings_.epoch_min > 0 || settings_.fetches_to > 0) return retry(now, out);
+  if (keeps_its_data({Position{}}, now, out)) return retry(now, out);
   say(Level::notice, "Retrying with SYNC...", out);
   incoming_.reset();
   state_ = State::awaiting_snapshot;
@@ -263,11 +267,23 @@ void ReplicaLink::on_full_resync(const std::string& line, Instant now, Actions& 
     say(Level::notice, "This voter no longer has the data that it told of.", out);
     return retry(now, out);
   }
+  if (keeps_its_data(theirs, now, out)) return retry(now, out);
   incoming_ = theirs.front();
   state_ = State::awaiting_snapshot;
   say(Level::notice,
       fmt::format("Full resync from master: {}:{}", incoming_->replid, incoming_->offset), out);
   if (position_) out.emplace_back(HistoryRefused{std::move(theirs)});
+}
+
+bool ReplicaLink::keeps_its_data(const std::vector<Position>& theirs, Instant now, Actions& out) {
+  if (!position_) return false;
+  quorum::Offer offer{theirs[0].replid, theirs[0].offset};
+  if (theirs.size() > 1) offer = {offer.replid, offer.end, theirs[1].replid, theirs[1].offset};
+  std::vector<LogLine> lines;
+  const auto pause = safekeeping_.refuse(offer, position_->replid, now, lines);
+  out.insert(out.end(), lines.begin(), lines.end());
+  if (pause) next_attempt_ = now + std::max(*pause, kRetryPause);
+  return pause.has_value();
 }
 
 void ReplicaLink::on_snapshot_header(const std::string& line, Instant now, Actions& out) {

@@ -37,7 +37,7 @@ struct Address {
 enum class HandOver : std::uint8_t { no, wanted, asked, accepted, refused };
 
 // Who has told a node to follow its primary. This decides what the node gives its data up for
-// (lineage.h).
+// (safekeeping.h).
 enum class Order : std::uint8_t {
   none,      // nobody since the node was last in step, or since it started
   failover,  // a Sentinel, the cluster, or the node itself when it handed its role over

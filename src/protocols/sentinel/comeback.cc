@@ -2,8 +2,10 @@
 
 #include <algorithm>
 
+#include "protocols/sentinel/identity.h"
 #include "protocols/sentinel/lease.h"
 #include "protocols/sentinel/monitoring.h"
+#include "protocols/sentinel/opinion.h"
 
 namespace banyan::sentinel {
 namespace {
@@ -56,7 +58,8 @@ bool is_gone_for_good(Group& group, Step& step) {
     const bool has_answered = std::min(link.answered_at(), primary.info_at) >= link.since();
     return has_answered || step.now - link.since() >= kReplyMax;
   }
-  const bool is_silent = link.silence(step.now) > group.settings.down_after;
+  const bool is_silent =
+      link.silence(step.now) > group.settings.down_after || has_vanished(group, primary);
   if (!is_silent && has_replica_again(group)) return false;
   std::optional<AwakeInstant>& looked_at = group.failover.looked_at;
   if (!looked_at) {
@@ -69,9 +72,11 @@ bool is_gone_for_good(Group& group, Step& step) {
 
 bool stop_old_primary(Group& group, Peer& old, const Address& to, Step& step) {
   const CommandLink& link = old.commands;
-  if (old.id != group.unaware || !link.is_up() || link.is_overloaded()) return false;
+  if (old.id != group.unaware || !link.is_up() || link.is_overloaded() ||
+      old.identity == Peer::Identity::stranger)
+    return false;
   const bool is_known = old.info && old.info_at >= link.since() && old.info_at > old.moved_at;
-  if (!is_known) {  // whether it follows
+  if (!is_known || !may_order(old)) {  // whether it follows
     if (!old.info_asked_at || step.now - *old.info_asked_at >= kOrderPause)
       ask_info(group, old, step);
     return false;
@@ -104,6 +109,7 @@ bool must_hurry(const Group& group, AwakeInstant now) {
   const Peer* const old = group.unaware == group.primary.id ? &group.primary
                           : replica != group.replicas.end() ? &*replica
                                                             : nullptr;
+  if (old && old->identity == Peer::Identity::stranger) return false;
   return old && (old->commands.is_up() || may_be_back_soon(*old, now));
 }
 

@@ -174,7 +174,7 @@ void write_group(const GroupConfiguration& group, std::vector<RawLine>& lines) {
   };
   const auto port = [](const Address& address) { return std::to_string(address.port); };
   add("monitor", {group.primary.host, port(group.primary), std::to_string(settings.quorum)});
-  add("down-after-milliseconds", {ms(settings.down_after)});
+  if (settings.has_own_timeout()) add("down-after-milliseconds", {ms(settings.down_after)});
   add("failover-timeout", {ms(settings.failover_timeout)});
   add("parallel-syncs", {std::to_string(settings.parallel_syncs)});
   if (settings.reboot_down_after > 0s)

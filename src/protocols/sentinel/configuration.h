@@ -13,9 +13,12 @@
 namespace banyan::sentinel {
 
 struct GroupSettings {
+  static constexpr Duration kDownAfter = 30s;
+
   std::string name;
   std::size_t quorum = 1;  // Sentinels that must agree that the primary is down
-  Duration down_after = 30s;
+  Duration down_after = kDownAfter;
+  bool is_default_chosen = false;  // an administrator has set down_after to kDownAfter
   Duration failover_timeout = 180s;
   int parallel_syncs = 1;
   Duration reboot_down_after{};     // 0: a primary that restarts and loads is never down for it
@@ -25,6 +28,8 @@ struct GroupSettings {
   std::string notification_script{}, client_reconfig_script{};
   std::string auth_user{}, auth_pass{};
   std::map<std::string, std::string> renamed_commands{};  // upper case → what the servers call it
+  // Such a timeout holds also when the primary's machine has vanished.
+  bool has_own_timeout() const { return is_default_chosen || down_after != kDownAfter; }
   bool operator==(const GroupSettings&) const = default;
 };
 

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "protocols/sentinel/comeback.h"
 #include "protocols/sentinel/election.h"
+#include "protocols/sentinel/identity.h"
 #include "protocols/sentinel/lease.h"
 #include "protocols/sentinel/monitoring.h"
 #include "protocols/sentinel/opinion.h"
@@ -137,7 +138,7 @@ void send_no_one(Group& group, Peer& chosen, Step& step) {
     group.failover.started = step.now;
     return start_round(group, step);
   }
-  if (!chosen.commands.is_up()) {
+  if (!may_order(chosen)) {
     if (step.now - group.failover.since > group.settings.failover_timeout)
       abort(group, "-failover-abort-slave-timeout", step);
     return;
@@ -146,7 +147,7 @@ void send_no_one(Group& group, Peer& chosen, Step& step) {
   // With a later vote for another Sentinel, two of us could promote a replica each.
   CHECK(group.ballot.last().epoch == group.failover.epoch);
   if (group.failover.order.is_coordinated) {
-    if (!group.primary.commands.is_up())
+    if (!group.primary.commands.is_up() || group.primary.identity == Peer::Identity::stranger)
       return abort(group, "-failover-abort-master-unreachable", step);
     const Address to = step.self.told(chosen.address);
     const auto limit = std::chrono::ceil<std::chrono::milliseconds>(handover_max(group));
@@ -218,10 +219,12 @@ void wait_for_promotion(Group& group, Peer& chosen, Step& step) {
   step.announce(Level::warning, "+failover-state-reconf-slaves", group);
   step.tell_clients(group, true, chosen.address);
   group.for_each_peer([](Peer& peer) { peer.hello_sent_at.reset(); });
-  watch(group, step);                       // which tells all of it
-  if (group.failover.order.is_coordinated)  // it got no order, so its file lacks its new role
-    chosen.commands.send(CommandLink::Request::other,
-                         {command_name(group, chosen, "CONFIG"), "REWRITE"}, step.out);
+  watch(group, step);  // which tells all of it
+  if (!group.failover.order.is_coordinated) return;
+  for (Peer* const peer : {&chosen, &group.primary})  // they got no order, so their files are old
+    if (may_order(*peer))
+      peer->commands.send(CommandLink::Request::other,
+                          {command_name(group, *peer, "CONFIG"), "REWRITE"}, step.out);
 }
 
 void note_progress(const Group& group, Peer& replica, const Address& to, Step& step) {
@@ -272,7 +275,7 @@ void reconfigure(Group& group, const Peer& chosen, Step& step) {
   });
   const bool is_late = step.now - group.failover.since > group.settings.failover_timeout;
   others([&](Peer& replica) {
-    if (replica.move != Move::none || !replica.commands.is_up()) return;
+    if (replica.move != Move::none || !may_order(replica)) return;
     if (!is_late && moving >= group.settings.parallel_syncs) return;
     move_replica(group, replica, to, is_late ? "+slave-reconf-sent-be" : "+slave-reconf-sent",
                  step);
@@ -294,7 +297,8 @@ void start_failover_if_needed(Group& group, Step& step) {
   DCHECK(group.primary.is_down());
   if (step.now < *group.agreed_down_since + turn(group, step)) return;
   // It may have been restarted while we asked the other Sentinels.
-  if (is_down_early(group, step) && group.primary.commands.refused_at() <= *group.agreed_down_since)
+  if (is_down_early(group, step) && has_ended(group, group.primary) &&
+      group.primary.commands.refused_at() <= *group.agreed_down_since)
     return;
   // The Sentinels that voted for us leave the next attempt to us, so it can start as soon as a
   // replica is suitable. If we voted for another Sentinel and that one is gone, we need not wait
@@ -385,6 +389,7 @@ void switch_primary(Group& group, const Address& to, Step& step) {
     peer.hello_sent_at.reset();
   });
   group.agreed_down_since.reset();
+  group.leaving_since.reset();
   group.opinions.forget_all();
   group.failover = {};
   step.self.promises.make();

@@ -27,6 +27,7 @@ namespace banyan::sentinel {
 struct Peer {
   enum class Kind : std::uint8_t { primary, replica, sentinel };
   enum class Move : std::uint8_t { none, sent, in_progress, done };  // to follow a new primary
+  enum class Identity : std::uint8_t { unknown, member, stranger };  // identity.h
 
   Peer(PeerId number, Kind what, Address where, AwakeInstant now)
       : id(number),
@@ -60,10 +61,15 @@ struct Peer {
   std::optional<Info> info{};
   std::string info_text{};
   AwakeInstant info_at{};
+  bool is_info_current = false;  // it came over the present connection
   std::optional<AwakeInstant> info_asked_at{};
-  AwakeInstant role_since;    // since when it reports the role that it reports
-  AwakeInstant source_since;  // since when it follows the primary that it follows
-  AwakeInstant linked_since;  // or not
+  AwakeInstant role_since;                // since when it reports the role that it reports
+  AwakeInstant source_since;              // since when it follows the primary that it follows
+  AwakeInstant linked_since;              // or not
+  Identity identity = Identity::unknown;  // of its present process
+  AwakeInstant met_at{};                  // that process
+  std::string member_replid{};            // of the last member that was there before
+  bool may_hang = false;                  // on its link to a primary that has restarted
   std::optional<AwakeInstant> rebooted_at{};
   bool is_script_ended = false;  // by us, since it counts as down
   bool is_behind = false;        // a primary that says so: a replica holds newer data
@@ -164,6 +170,7 @@ struct Group {
   // The last primary, if it could not be reached when it was replaced: it may still accept writes.
   PeerId unaware = 0;
   std::optional<AwakeInstant> given_back_at{};  // the last attempt to give the role back
+  std::optional<AwakeInstant> leaving_since{};  // the primary; until we have tried to replace it
 };
 
 // The state of this Sentinel that does not belong to a group.

@@ -43,7 +43,13 @@ struct Option {
 
 constexpr Option kOptions[] = {
     {"down-after-milliseconds", 1,
-     [](GroupSettings& g, Values v) { return set_duration(g.down_after, v[0], 1); }},
+     [](GroupSettings& g, Values v) -> Result<> {
+       const bool is_default = equals_ignoring_case(v[0], "default");
+       g.down_after = GroupSettings::kDownAfter;
+       if (!is_default) TRY_DO(set_duration(g.down_after, v[0], 1));
+       g.is_default_chosen = !is_default && g.down_after == GroupSettings::kDownAfter;
+       return {};
+     }},
     {"failover-timeout", 1,
      [](GroupSettings& g, Values v) { return set_duration(g.failover_timeout, v[0], 1); }},
     {"parallel-syncs", 1,

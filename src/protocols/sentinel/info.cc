@@ -40,11 +40,21 @@ bool is_numbered(Bytes name, Bytes what) {
          name[what.size()] <= '9';
 }
 
-void read_field(Bytes name, Bytes value, Info& info) {
-  const auto integer = [&](std::int64_t otherwise) { return parse_int(value).value_or(otherwise); };
+void read_identity(Bytes name, Bytes value, Info& info) {
   if (name == "run_id") info.run_id = value;
   if (name == "banyan_version") info.is_ours = true;
   if (name == "master_replid") info.replid = value;
+  if (name == "master_replid2") info.previous_replid = value;
+  if (name == "uptime_in_seconds")
+    info.uptime = std::chrono::seconds(
+        std::clamp<std::int64_t>(parse_int(value).value_or(0), 0, kSecondsMax));
+  if (name == "primary_started_empty") info.started_empty = value == "1";
+  if (name == "primary_is_behind") info.is_behind = value == "1";
+  if (name == "primary_is_leaving") info.is_leaving = value == "1";
+}
+
+void read_field(Bytes name, Bytes value, Info& info) {
+  const auto integer = [&](std::int64_t otherwise) { return parse_int(value).value_or(otherwise); };
   if (name == "dropped_writes") info.dropped_writes = integer(0);
   if (name == "dropped_writes_file") info.dropped_file = value;
   if (name == "quorum_state") info.has_quorum = true;
@@ -72,6 +82,7 @@ Info parse_info(Bytes text) {
   while (!text.empty()) {
     Bytes line = trim(take_until(text, '\n'));
     const Bytes name = take_until(line, ':');
+    read_identity(name, line, info);
     read_field(name, line, info);
   }
   return info;

@@ -15,6 +15,8 @@ struct Info {
   std::string run_id;
   bool is_ours = false;  // of the same make as this Sentinel
   std::string replid;    // of the history that its data belong to
+  std::string previous_replid;
+  Duration uptime{};
   bool is_replica = false;
   std::vector<Address> replicas;  // that a primary knows
   std::int64_t offset = 0;        // how much data it has
@@ -26,6 +28,10 @@ struct Info {
   // have them, and the last file with such writes.
   std::int64_t dropped_writes = 0;
   std::string dropped_file;
+  // Of a Banyan primary:
+  bool started_empty = false;
+  bool is_behind = false;   // it has restarted, and a replica has writes that it lacks
+  bool is_leaving = false;  // it wants to hand its role over and shut down
   // Of a replica:
   Address primary;
   bool is_link_up = false;

@@ -10,6 +10,7 @@ namespace {
 
 constexpr int kRenewals = 5;          // in the length of a lease
 constexpr Duration kQuestion = 1s;    // to a server that needs none or does not answer
+constexpr Duration kProbe = 200ms;    // to a leader of voters: only traffic shows that it vanished
 constexpr Duration kRelease = 100ms;  // to a holder that may not need its lease any more
 constexpr Duration kLengthMax = 10s;  // that a server may make us promise
 
@@ -24,6 +25,7 @@ bool may_give(Group& group, const Peer& peer, const Step& step) {
   const Lease& lease = group.lease;
   const bool is_free = step.now >= lease.until || lease.holder == peer.address;
   return &peer == &named_primary(group) && peer.stamp != 0 && is_free &&
+         peer.identity != Peer::Identity::stranger &&
          (step.now >= lease.turned_until || lease.against != peer.address) && !peer.is_down() &&
          peer.commands.silence(step.now) < lease.length && step.self.promises.kept(lease.promise);
 }
@@ -49,7 +51,7 @@ void send_if_due(Group& group, Peer& peer, Duration wanted, Step& step) {
   const Duration period = is_answered ? wanted : kQuestion;
   const bool is_due = !peer.lease_sent_at || step.now - *peer.lease_sent_at >= period;
   if (is_due && peer.info && peer.info->is_ours && peer.commands.is_up() &&
-      !peer.commands.is_overloaded())
+      !peer.commands.is_overloaded() && peer.identity != Peer::Identity::stranger)
     send(group, peer, step);
 }
 
@@ -58,7 +60,9 @@ void send_if_due(Group& group, Peer& peer, Duration wanted, Step& step) {
 void renew_lease(Group& group, Step& step) {
   Peer& primary = named_primary(group);
   const Duration length = group.lease.length;
-  send_if_due(group, primary, length > 0s ? length / kRenewals : kQuestion, step);
+  const bool has_quorum = primary.info && primary.info->has_quorum;
+  const Duration without_leases = has_quorum ? kProbe : kQuestion;
+  send_if_due(group, primary, length > 0s ? length / kRenewals : without_leases, step);
   if (step.now >= group.lease.until || !group.lease.holder) return;
   const Address& holder = *group.lease.holder;
   Peer* const last = group.primary.address == holder ? &group.primary : group.find_replica(holder);

@@ -42,6 +42,7 @@ void CommandLink::ping_if_due(std::string command, Duration period, AwakeInstant
 }
 
 std::optional<CommandLink::Request> CommandLink::take_request() {
+  vanishing_.end();
   if (pending_.empty()) return std::nullopt;
   const Request request = pending_.front();
   pending_.pop_front();
@@ -58,6 +59,7 @@ void CommandLink::on_ping_reply(bool is_alive, AwakeInstant now) {
 void CommandLink::on_connected(std::string local_host, AwakeInstant now) {
   Link::on_connected(std::move(local_host), now);
   refusals_.end();
+  vanishing_.end();
 }
 
 void CommandLink::on_closed(AwakeInstant now) {
@@ -72,6 +74,7 @@ void CommandLink::on_refused(AwakeInstant now) {
   on_closed(now);
   refusals_ = before;
   refusals_.add(now);
+  vanishing_.end();
 }
 
 void CommandLink::drop(AwakeInstant now, Actions& out) {

@@ -12,6 +12,7 @@
 #include <deque>
 
 #include "protocols/quorum/refusals.h"
+#include "protocols/quorum/vanishing.h"
 #include "protocols/sentinel/types.h"
 
 namespace banyan::sentinel {
@@ -64,6 +65,7 @@ class CommandLink : public Link {
   void on_ping_reply(bool is_alive, AwakeInstant now);
   void on_closed(AwakeInstant now);
   void on_refused(AwakeInstant now);
+  void on_unacknowledged(Duration length, AwakeInstant now) { vanishing_.report(length, now); }
   void on_connected(std::string local_host, AwakeInstant now);
   void drop(AwakeInstant now, Actions& out);
 
@@ -74,6 +76,7 @@ class CommandLink : public Link {
   // For how long every attempt to connect has been refused; 0: the last one was not, or is the
   // first.
   Duration refused_for() const { return refusals_.length(); }
+  bool has_vanished() const { return vanishing_.has_vanished(); }  // the peer's machine
   bool is_refused() const { return refusals_.is_on(); }
   AwakeInstant refused_at() const { return refusals_.last(); }
   AwakeInstant alive_at() const { return alive_at_; }  // the last answer that counts as life
@@ -88,6 +91,7 @@ class CommandLink : public Link {
   AwakeInstant answered_at_{};
   std::optional<AwakeInstant> pinged_at_;
   quorum::Refusals refusals_;
+  quorum::Vanishing vanishing_;
 };
 
 }  // namespace banyan::sentinel

@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "protocols/sentinel/hello.h"
+#include "protocols/sentinel/identity.h"
 
 namespace banyan::sentinel {
 namespace {
@@ -14,12 +15,16 @@ constexpr Duration kConnectMax = 3s;
 constexpr std::size_t kReplicasMax = 10'000;  // what INFO may make us remember
 // A refused connection is retried soon, to find out whether the process has ended or only restarts.
 constexpr Duration kRefusedPause = 20ms, kRefusedPauses = 30s;
+// TCP repeats ever more rarely, and the server may be back at another address.
+constexpr Duration kVanishedLinkMax = 4s;
 constexpr Duration kLostMax = 3s;  // since its last sign of life
 
 bool is_urgent(const Group& group, const Peer& peer) {
   const bool in_trouble = group.primary.is_down() || group.agreed_down_since ||
                           group.failover.state != Failover::State::none;
-  if (peer.kind == Peer::Kind::primary) return peer.info && peer.info->is_replica;
+  if (peer.identity != Peer::Identity::member) return true;
+  if (peer.kind == Peer::Kind::primary)
+    return peer.info && (peer.info->is_replica || peer.info->is_behind || peer.info->is_leaving);
   return in_trouble || (peer.info && (peer.info->link_down > 0s || !peer.info->is_link_up));
 }
 
@@ -31,6 +36,11 @@ void drop_stale_links(const Group& group, Peer& peer, Step& step) {
       link == &peer.messages ? peer.messages.drop(now, step.out)
                              : peer.commands.drop(now, step.out);
 
+  if (peer.commands.is_up() && peer.commands.has_vanished() &&
+      peer.commands.silence(now) > kVanishedLinkMax) {
+    peer.commands.drop(now, step.out);
+    peer.messages.drop(now, step.out);
+  }
   const Duration patience = group.settings.down_after / 2;
   const auto owed = peer.commands.owed_since();
   if (peer.commands.is_up() && now - peer.commands.since() > periods.link_reconnect_min && owed &&
@@ -82,14 +92,15 @@ void send_what_is_due(Group& group, Peer& peer, Step& step) {
     const Duration period =
         is_urgent(group, peer) ? std::min<Duration>(1s, periods.info) : periods.info;
     // After a reconnect, it may be another process with other data.
-    const bool is_old =
-        !peer.info || step.now - peer.info_at >= period || peer.info_at < peer.commands.since();
+    const bool is_old = !peer.is_info_current || step.now - peer.info_at >= period;
     const bool is_asked =
         peer.info_asked_at && step.now - *peer.info_asked_at < std::min<Duration>(1s, period);
     if (is_old && !is_asked) ask_info(group, peer, step);
   }
   peer.commands.ping_if_due(command_name(group, peer, "PING"),
                             std::min(periods.ping, group.settings.down_after), step.now, step.out);
+  if (peer.is_data() && (!peer.is_info_current || peer.identity == Peer::Identity::stranger))
+    return;
   // Before it is on disk: others must not send clients to a primary that was replaced, and an older
   // configuration, which a restart may bring back, has no effect.
   if (!peer.hello_sent_at || step.now - *peer.hello_sent_at >= periods.publish)
@@ -128,13 +139,37 @@ void note_dropped_writes(const Group& group, const Peer& peer, const Info& info,
                   fmt::format("{} {}", info.dropped_writes - before, info.dropped_file));
 }
 
-void note_run_id(const Group& group, Peer& peer, const Info& info, Step& step) {
+// If the machine had vanished, the replicas have not noticed that their links are dead.
+void suspect_links(Group& group, Step& step) {
+  for (Peer& replica : group.replicas) {
+    replica.may_hang = true;
+    if (replica.commands.is_up() && !replica.commands.is_overloaded())
+      ask_info(group, replica, step);
+  }
+}
+
+void note_run_id(Group& group, Peer& peer, const Info& info, Step& step) {
   if (info.run_id.empty() || info.run_id == peer.run_id) return;
   if (!peer.run_id.empty()) {
     peer.rebooted_at = step.now;
     step.announce(Level::notice, "+reboot", group, peer);
+    if (&peer == &group.primary) suspect_links(group, step);
   }
   peer.run_id = info.run_id;
+}
+
+// The replica believes in its link, but that leads to a process which no longer exists. A new link
+// brings it to the restarted primary, which then learns whether it has lost writes.
+void end_dead_link(const Group& group, Peer& replica, Step& step) {
+  const Peer& primary = group.primary;
+  if (&replica == &primary || !may_order(replica) || !std::exchange(replica.may_hang, false))
+    return;
+  const Info& info = *replica.info;
+  if (info.is_link_up && info.primary == primary.address && primary.info &&
+      info.replid != primary.info->replid)
+    replica.commands.send(CommandLink::Request::other,
+                          {command_name(group, replica, "CLIENT"), "KILL", "TYPE", "master"},
+                          step.out);
 }
 
 }  // namespace
@@ -151,7 +186,9 @@ void look_again(Peer& peer, Step& step) { connect(peer.commands, peer, Duration{
 void watch(Group& group, Step& step) {
   group.for_each_peer([&](Peer& peer) {
     drop_stale_links(group, peer, step);
-    step.self.names.ask_if_due(peer.address.host, peer.commands.is_up(), step.now, step.out);
+    const bool is_reached = peer.commands.is_up() && !peer.commands.has_vanished() &&
+                            (!peer.is_data() || peer.identity == Peer::Identity::member);
+    step.self.names.ask_if_due(peer.address.host, is_reached, step.now, step.out);
     connect(peer, step);
     send_what_is_due(group, peer, step);
   });
@@ -179,6 +216,7 @@ void on_connected(Group& group, Peer& peer, const Connected& event, Step& step) 
         fmt::format("sentinel-{}-{}", step.self.run_id.substr(0, 8),
                     is_commands ? "cmd" : "pubsub")});
   if (is_commands) {
+    peer.is_info_current = false;
     peer.info_asked_at.reset();
     peer.lease_sent_at.reset();
     peer.stamp = 0;  // of a clock that may have been another
@@ -219,7 +257,8 @@ void on_ping_reply(Group& group, Peer& peer, const resp::Value& reply, Step& ste
   // If a script runs so long that the server counts as down, it is killed, unless it has written
   // data.
   if (!text.starts_with("BUSY") || !peer.is_down() || !peer.is_data()) return;
-  if (std::exchange(peer.is_script_ended, true)) return;
+  if (peer.identity == Peer::Identity::stranger || std::exchange(peer.is_script_ended, true))
+    return;
   peer.commands.send(CommandLink::Request::other, {command_name(group, peer, "SCRIPT"), "KILL"},
                      step.out);
 }
@@ -229,12 +268,20 @@ void on_info(Group& group, Peer& peer, Bytes text, Step& step) {
   Info info = parse_info(text);
   info.primary = step.ours(group, info.primary);
   note_dropped_writes(group, peer, info, step);
+  note_process(peer, info, step);
   note_run_id(group, peer, info, step);
   note_role(group, peer, info, step);
+  if (&peer == &group.primary && info.is_leaving != (peer.info && peer.info->is_leaving))
+    group.leaving_since = info.is_leaving ? std::optional(step.now) : std::nullopt;
   peer.info = std::move(info);
   peer.info_text = text;
   peer.info_at = step.now;
-  if (peer.kind != Peer::Kind::primary || peer.info->is_replica) return;
+  peer.is_info_current = true;
+  judge_identities(group, step);
+  end_dead_link(group, peer, step);
+  if (peer.kind != Peer::Kind::primary || peer.info->is_replica ||
+      peer.identity == Peer::Identity::stranger)
+    return;
   for (Address& address : peer.info->replicas) {
     address = step.ours(group, address);
     add_replica(group, address, step);
@@ -254,7 +301,7 @@ std::string command_name(const Group& group, const Peer& peer, const std::string
 // One transaction: a server that executed only a part would forget its new role, or keep clients
 // that do not know it.
 void send_replicaof(const Group& group, Peer& peer, const Address* primary, Step& step) {
-  DCHECK(peer.is_data() && peer.commands.is_up());
+  CHECK(may_order(peer));
   CHECK(primary == nullptr || *primary != peer.address);  // No server is told to follow itself.
   const auto send = [&](const char* name, std::vector<std::string> rest) {
     rest.insert(rest.begin(), command_name(group, peer, name));

@@ -15,6 +15,14 @@ void Names::ask_if_due(const std::string& host, bool is_connected, AwakeInstant 
   out.push_back(Resolve{host});
 }
 
+void Names::ask_again(const std::string& host, AwakeInstant since, AwakeInstant now, Actions& out) {
+  const auto entry = known_.find(host);
+  if (entry == known_.end() || entry->second.is_asked || entry->second.asked_at >= since) return;
+  entry->second.asked_at = now;
+  entry->second.is_asked = true;
+  out.push_back(Resolve{host});
+}
+
 void Names::on(const Resolved& event) {
   const auto entry = known_.find(event.host);
   if (entry == known_.end()) return;
@@ -26,6 +34,7 @@ void Names::on(const Resolved& event) {
       !known.ips.empty() && std::ranges::find(event.ips, known.ips[0]) != event.ips.end();
   const std::string first = is_kept ? known.ips[0] : event.ips[0];
   known.ips = event.ips;
+  known.found_at = known.asked_at;
   std::swap(known.ips[0], *std::ranges::find(known.ips, first));
 }
 
@@ -46,6 +55,17 @@ void Names::on_reached(const std::string& host, const std::string& ip) {
   if (entry == known_.end()) return;
   const auto place = std::ranges::find(entry->second.ips, ip);
   if (place != entry->second.ips.end()) std::iter_swap(entry->second.ips.begin(), place);
+}
+
+bool Names::has_address(const std::string& host, const std::string& ip, AwakeInstant since) const {
+  const auto entry = known_.find(host);
+  return entry == known_.end() || (entry->second.found_at >= since && !has_left(host, ip));
+}
+
+bool Names::has_left(const std::string& host, const std::string& ip) const {
+  const auto entry = known_.find(host);
+  if (entry == known_.end() || entry->second.ips.empty()) return false;
+  return std::ranges::find(entry->second.ips, ip) == entry->second.ips.end();
 }
 
 bool Names::are_same(const Address& one, const Address& other) const {

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "protocols/sentinel/election.h"
+#include "protocols/sentinel/identity.h"
 #include "protocols/sentinel/lease.h"
 #include "protocols/sentinel/selection.h"
 
@@ -27,8 +28,9 @@ bool seems_down(const Group& group, const Peer& peer, const Step& step) {
   const Duration patience = group.settings.down_after;
   if (is_gone(group, peer)) return true;
   if (peer.kind == Peer::Kind::primary && is_bound_to(group, peer, step)) return false;
-  if (is_silent(group, peer, step)) return true;
-  if (peer.kind != Peer::Kind::primary) return false;
+  if (is_silent(group, peer, step) || has_vanished(group, peer)) return true;
+  if (peer.kind != Peer::Kind::primary) return peer.identity == Peer::Identity::stranger;
+  if (is_unfit(peer)) return true;
   if (successor_of(group) && peer.info_at - peer.role_since > std::max(patience, kHandedOverMin))
     return true;
   // The server reports that it is a replica, and no Sentinel has made it a primary again.
@@ -45,8 +47,17 @@ bool has_ended(const Group& group, const Peer& peer) {
   return group.settings.is_down_if_refused && peer.commands.refused_for() >= kRefusedMin;
 }
 
+// A primary that is only cut off looks the same, so something else must stop its writes.
+bool has_vanished(const Group& group, const Peer& peer) {
+  const auto& primary = group.primary.info;
+  const bool is_fenced = group.lease.length > 0s || (primary && primary->has_quorum);
+  return peer.commands.has_vanished() && is_fenced && group.settings.is_down_if_refused &&
+         !group.settings.has_own_timeout();
+}
+
 bool is_down_early(const Group& group, const Step& step) {
-  return is_gone(group, group.primary) && !is_silent(group, group.primary, step);
+  return (is_gone(group, group.primary) || has_vanished(group, group.primary)) &&
+         !is_silent(group, group.primary, step);
 }
 
 void judge_peers(Group& group, Step& step) {

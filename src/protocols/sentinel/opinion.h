@@ -15,10 +15,12 @@ inline constexpr int kFreshPeriods = 5;
 
 // The machine has refused connections for a moment: the peer's process has ended.
 bool has_ended(const Group& group, const Peer& peer);
+// The peer's machine acknowledges nothing, and in this group that is reason enough to call it down.
+bool has_vanished(const Group& group, const Peer& peer);
 // Judges every peer by its silence, and by what it reports about itself.
 void judge_peers(Group& group, Step& step);
 // The primary counts as down before it has been silent for down_after, because its process has
-// ended.
+// ended or its machine has vanished.
 bool is_down_early(const Group& group, const Step& step);
 // Counts the Sentinels that agree that the primary is down.
 void judge_agreement(Group& group, Step& step);

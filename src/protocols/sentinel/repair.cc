@@ -2,7 +2,9 @@
 
 #include <algorithm>
 
+#include "protocols/quorum/lineage.h"
 #include "protocols/sentinel/comeback.h"
+#include "protocols/sentinel/identity.h"
 #include "protocols/sentinel/monitoring.h"
 
 namespace banyan::sentinel {
@@ -13,7 +15,8 @@ constexpr Duration kFreshInfo = 1s;
 bool is_primary_well(const Group& group, const Step& step) {
   const Peer& primary = group.primary;
   return primary.info && !primary.info->is_replica && !primary.is_down() &&
-         !group.agreed_down_since && step.now - primary.info_at < 2 * step.self.periods.info;
+         !primary.info->is_loading && !is_unfit(primary) && !group.agreed_down_since &&
+         step.now - primary.info_at < 2 * step.self.periods.info;
 }
 
 // A leader has this long to announce its result. After a restart we do not know when we voted, only
@@ -22,6 +25,22 @@ bool may_others_lead(const Group& group, const Step& step) {
   if (group.ballot.last().epoch <= group.config_epoch || !group.voted_at) return false;
   const Duration length = 2 * group.settings.failover_timeout + step.self.periods.election_timeout;
   return step.now - *group.voted_at <= length;
+}
+
+// Every promotion begins a later term, so no leader can have promoted this server.
+bool is_former_primary(const Group& group, const Info& info) {
+  const auto its = quorum::Lineage::of(info.replid);
+  const auto present = quorum::Lineage::of(group.primary.info->replid);
+  return !info.is_replica && its.is_marked &&
+         (its.term == 0 || (its.group == present.group && its.term < present.term));
+}
+
+// After a restart: a leader announces a promotion at once, and all have had time to tell of one.
+bool have_all_spoken(const Group& group, Duration wait) {
+  return group.ballot.last().leader.empty() &&
+         std::ranges::all_of(group.sentinels, [&](const Peer& sentinel) {
+           return !sentinel.is_down() && sentinel.hello_at > *group.voted_at + wait;
+         });
 }
 
 // A replica that answers but counts as down waits for exactly this order: it is a former primary
@@ -46,7 +65,7 @@ bool is_with_majority(const Group& group, AwakeInstant since, Duration publish_p
 // A report that is seconds old may be outdated: ask the server again first.
 bool is_fresh(const Group& group, Peer& peer, Step& step) {
   if (step.now - peer.info_at <= kFreshInfo) return true;
-  if (!peer.info_asked_at || step.now - *peer.info_asked_at > kFreshInfo)
+  if (peer.commands.is_up() && (!peer.info_asked_at || step.now - *peer.info_asked_at > kFreshInfo))
     ask_info(group, peer, step);
   return false;
 }
@@ -54,17 +73,17 @@ bool is_fresh(const Group& group, Peer& peer, Step& step) {
 }  // namespace
 
 void repair_replicas(Group& group, Step& step) {
-  if (group.failover.state != Failover::State::none || !is_primary_well(group, step) ||
-      may_others_lead(group, step))
-    return;
+  if (group.failover.state != Failover::State::none || !is_primary_well(group, step)) return;
   // Wait long enough to receive a newer configuration.
   const Duration wait = 4 * step.self.periods.publish;
   if (!is_with_majority(group, step.now - wait, step.self.periods.publish)) return;
+  const bool is_in_doubt = may_others_lead(group, step) && !have_all_spoken(group, wait);
   for (Peer& replica : group.replicas) {
     const bool answers = replica.commands.is_up() &&
                          step.now - replica.commands.answered_at() <= 2 * step.self.periods.ping;
     if (!replica.info || !answers) continue;
     if (replica.is_same_process(group.primary)) continue;
+    if (is_in_doubt && !is_former_primary(group, *replica.info)) continue;
     if (stop_old_primary(group, replica, group.primary.address, step)) {
       step.announce(Level::notice, "+convert-to-slave", group, replica);
       continue;
@@ -73,7 +92,8 @@ void repair_replicas(Group& group, Step& step) {
     const bool is_wrong = !follows || replica.info->primary != group.primary.address;
     const AwakeInstant since = std::max({follows ? replica.source_since : replica.role_since,
                                          back_since(replica), replica.moved_at});
-    if (!is_wrong || step.now - since <= wait || replica.info_at <= since) continue;
+    if (!is_wrong || !may_order(replica) || step.now - since <= wait || replica.info_at <= since)
+      continue;
     const bool is_primary_known = is_fresh(group, group.primary, step);
     if (!is_fresh(group, replica, step) || !is_primary_known) continue;
     send_replicaof(group, replica, &group.primary.address, step);

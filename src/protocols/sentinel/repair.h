@@ -3,7 +3,8 @@
 //
 // Invariants   Nothing is repaired while a failover is in progress, led by us or by the Sentinel
 //              that we voted for, nor while we do not see our configured primary working: an old
-//              configuration must not undo a new one.
+//              configuration must not undo a new one. The exception is a former primary whose
+//              lineage shows that this failover has not promoted it.
 // Threads      None.
 #pragma once
 

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <tuple>
 
+#include "protocols/sentinel/identity.h"
+
 namespace banyan::sentinel {
 namespace {
 
@@ -18,7 +20,8 @@ Duration link_down_max(const Group& group, const Step& step) {
   const Peer& primary = group.primary;
   if (!primary.down_since) return base;
   const Duration known = base + (step.now - *primary.down_since);
-  if (primary.info && !primary.info->is_replica && !primary.is_behind) return known;
+  if (primary.info && !primary.info->is_replica && !primary.is_behind && !is_unfit(primary))
+    return known;
   Duration least = Duration::max();
   for (const Peer& replica : group.replicas)
     if (replica.info && replica.info->is_replica) least = std::min(least, replica.info->link_down);
@@ -32,7 +35,7 @@ bool holds_data(const Info& info) {
 bool is_suitable(const Group& group, const Peer& replica, Duration link_down, const Step& step) {
   const Periods& periods = step.self.periods;
   if (replica.is_down() || !replica.commands.is_up() || !replica.info ||
-      replica.is_same_process(group.primary))
+      replica.identity != Peer::Identity::member || replica.is_same_process(group.primary))
     return false;
   if (step.now - replica.commands.alive_at() > kPingsMissedMax * periods.ping) return false;
   const Duration info_age =
@@ -45,6 +48,8 @@ bool is_suitable(const Group& group, const Peer& replica, Duration link_down, co
 bool shares_history(const Group& group, const Peer& replica) {
   if (!group.primary.info || group.primary.info->replid.empty())
     return !group.settings.has_strict_history;
+  // The history that counts is then the one from before the restart.
+  if (is_unfit(group.primary)) return replica.info->replid != group.primary.info->replid;
   return replica.info->replid == group.primary.info->replid;
 }
 

@@ -7,6 +7,7 @@
 #include "protocols/sentinel/discovery.h"
 #include "protocols/sentinel/election.h"
 #include "protocols/sentinel/failover.h"
+#include "protocols/sentinel/identity.h"
 #include "protocols/sentinel/lease.h"
 #include "protocols/sentinel/monitoring.h"
 #include "protocols/sentinel/opinion.h"
@@ -127,6 +128,7 @@ AwakeInstant Sentinel::advance_clock(Instant now, Actions& out) {
 }
 
 void Sentinel::decide(Group& group, Step& step) {
+  judge_identities(group, step);
   judge_peers(group, step);
   judge_agreement(group, step);
   if (self_.is_tilted) return;
@@ -134,6 +136,7 @@ void Sentinel::decide(Group& group, Step& step) {
   advance_failover(group, step);
   ask_others(group, false, step);
   repair_replicas(group, step);
+  relieve_primary(group, step);
   give_role_back(group, step);
   forget_the_gone(group, step);
 }
@@ -158,6 +161,12 @@ void Sentinel::handle(const Closed& event, Step& step) {
   decide(*group, step);
 }
 
+void Sentinel::handle(const Unacknowledged& event, Step& step) {
+  Group* const group = find_group(event.link.peer);
+  if (!group || event.link.kind != LinkKind::commands) return;
+  group->find(event.link.peer)->commands.on_unacknowledged(event.length, step.now);
+}
+
 void Sentinel::handle(const Replied& event, Step& step) {
   Group* group = find_group(event.link.peer);
   if (!group) return;
@@ -167,6 +176,7 @@ void Sentinel::handle(const Replied& event, Step& step) {
     const auto& items = event.reply.items;
     if (items.size() != 3 || items[0].text != "message" || items[1].text != kHelloChannel) return;
     const std::string& text = items[2].text;
+    if (peer.identity == Peer::Identity::stranger) return;  // its Sentinels may use our names
     if (text == kRoleChanged) {
       if (peer.commands.is_up() && !peer.commands.is_overloaded()) ask_info(*group, peer, step);
       return;

@@ -91,6 +91,7 @@ class Sentinel {
 
   void handle(const Connected& event, Step& step);
   void handle(const Closed& event, Step& step);
+  void handle(const Unacknowledged& event, Step& step);
   void handle(const Replied& event, Step& step);
   void handle(const HelloHeard& event, Step& step);
   void handle(const Asked& event, Step& step);

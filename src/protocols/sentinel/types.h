@@ -77,6 +77,11 @@ struct Closed {  // or could not be connected
   LinkId link;
   bool is_refused = false;  // the machine answers, but refuses the connection
 };
+// At each tick, for each link that waits for a reply: what Stream::unacknowledged_for() says.
+struct Unacknowledged {
+  LinkId link;
+  Duration length{};
+};
 struct Replied {
   LinkId link;
   resp::Value reply;
@@ -110,8 +115,8 @@ struct ProgramEnded {  // or could not be started
   std::uint64_t number = 0;
   int exit_code = 0, signal = 0;
 };
-using Event = std::variant<Connected, Closed, Replied, HelloHeard, Asked, Stored, Resolved,
-                           ProgramStarted, ProgramEnded>;
+using Event = std::variant<Connected, Closed, Unacknowledged, Replied, HelloHeard, Asked, Stored,
+                           Resolved, ProgramStarted, ProgramEnded>;
 
 // ---- Actions.
 struct Connect {

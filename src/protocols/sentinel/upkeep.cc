@@ -52,6 +52,16 @@ void forget(Group& group, std::list<Peer>& peers, std::list<Peer>::iterator peer
 
 }  // namespace
 
+void relieve_primary(Group& group, Step& step) {
+  if (!group.leaving_since || group.failover.state != Failover::State::none ||
+      group.primary.is_down())
+    return;
+  const bool has_other_begun = group.voted_at && *group.voted_at >= *group.leaving_since;
+  if (!has_other_begun && step.now < *group.leaving_since + turn(group, step)) return;
+  group.leaving_since.reset();
+  if (!has_other_begun) start_failover(group, {.is_coordinated = true}, step);
+}
+
 void give_role_back(Group& group, Step& step) {
   const Address& owner = group.settings.preferred_primary;
   const Failover& failover = group.failover;

@@ -1,5 +1,6 @@
 // Upkeep: tasks that should need no administrator: the role of primary returns to the preferred
-// server, and servers that are gone for good are forgotten.
+// server, a primary that wants to shut down is replaced first, and servers that are gone for good
+// are forgotten.
 //
 // Invariants   The role returns only by a coordinated failover, when the preferred server has been
 //              in sync for Periods::stable, and after the pause between two failovers. Sentinels
@@ -15,6 +16,9 @@ namespace banyan::sentinel {
 
 inline constexpr Duration kGoneAfter = std::chrono::hours(1);
 
+// Starts one coordinated failover for a primary that says that it is leaving, unless another
+// Sentinel has.
+void relieve_primary(Group& group, Step& step);
 void give_role_back(Group& group, Step& step);
 // Also forgets replicas that are now known by another address.
 void forget_the_gone(Group& group, Step& step);

@@ -1,0 +1,93 @@
+#include "protocols/replication/safekeeping.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+namespace banyan::replication {
+
+using quorum::Shortfall;
+
+namespace {
+constexpr Bytes kKeeps = "keeps=", kKeepsOrdered = ",ordered";
+}  // namespace
+
+std::string Claim::text() const {
+  if (!last_write) return std::string(kKeeps) + "no";
+  return fmt::format("{}{}{}", kKeeps, *last_write, is_ordered ? kKeepsOrdered : "");
+}
+
+std::optional<Claim> Claim::parse(Bytes text) {
+  if (!text.starts_with(kKeeps)) return std::nullopt;
+  text.remove_prefix(kKeeps.size());
+  const bool ordered = text.ends_with(kKeepsOrdered);
+  if (ordered) text.remove_suffix(kKeepsOrdered.size());
+  return Claim{parse_offset(text), ordered};
+}
+
+// A replica that a failover has sent here may be a former primary, whose last writes never counted.
+bool Claim::outdoes(const quorum::Offer& own, bool began_empty, Bytes replid) const {
+  if (!last_write || (is_ordered && *last_write <= own.end)) return false;
+  switch (quorum::shortfall(own, replid, *last_write)) {
+    case Shortfall::none:
+      return false;
+    case Shortfall::writes:
+      return true;
+    case Shortfall::other_group:
+      return began_empty;
+  }
+  return false;
+}
+
+void Safekeeping::start(bool expects_sentinels, Instant now) {
+  started_at_ = now;
+  if (expects_sentinels) watched_at_ = now - kClaimsFor;
+}
+
+void Safekeeping::on_order(Order order) {
+  order_ = order;
+  refusal_ = Shortfall::none;
+  refusing_since_.reset();
+  logged_at_.reset();
+}
+
+void Safekeeping::on_in_step() {
+  was_in_step_ = true;
+  on_order(Order::none);
+}
+
+std::optional<Claim> Safekeeping::claim(Instant now) const {
+  if (!started_at_) return std::nullopt;
+  if (order_ == Order::person || !may_lead_ || !is_watched(now)) return Claim{};
+  return Claim{last_write_, order_ == Order::failover};
+}
+
+bool Safekeeping::is_guarded(Instant now) const {
+  if (!started_at_) return false;
+  if (!watched_at_) return !was_in_step_ && now - *started_at_ < kFoundWithin;
+  return now - std::max(*watched_at_, refusing_since_.value_or(now)) < kAbandonedAfter;
+}
+
+std::optional<Duration> Safekeeping::refuse(const quorum::Offer& offer, Bytes replid, Instant now,
+                                            std::vector<LogLine>& out) {
+  refusal_ = order_ == Order::none && last_write_ && is_guarded(now)
+                 ? quorum::shortfall(offer, replid, *last_write_)
+                 : Shortfall::none;
+  if (refusal_ == Shortfall::none) return std::nullopt;
+  if (!refusing_since_) refusing_since_ = now;
+  if (!logged_at_ || now - *logged_at_ >= kLogPause) {
+    logged_at_ = now;
+    out.push_back(
+        {Level::warning,
+         fmt::format("This replica keeps its data and does not copy its primary, which {}. Promote "
+                     "this replica, or repeat REPLICAOF (CLUSTER REPLICATE in a cluster) to "
+                     "replace its data all the same.",
+                     refusal_ == Shortfall::writes
+                         ? "lacks writes that this replica has"
+                         : "has started empty or belongs to another group")});
+  }
+  // Each attempt may cost the other server a snapshot.
+  return watched_at_ ? std::min((now - *refusing_since_) / 2, kPauseMax) : Duration{};
+}
+
+}  // namespace banyan::replication

@@ -1,0 +1,32 @@
+// Identity: decides whether the process at the address of a data server belongs to the group.
+//
+// An address that a server has left may go to any other server. A Sentinel that took that one for a
+// member would make it a replica, and so delete its data, or name it to clients as the primary.
+//
+// Vocabulary   A process is a *member* if it follows a member, or if its history has the lineage of
+//              a member's (quorum/lineage.h). It is a *stranger* if it has keys of another group or
+//              follows a primary of another group. What shows nothing either way, such as an empty
+//              server or a Redis, is a member as soon as a new lookup of its name has confirmed the
+//              address.
+// Invariants   A member stays one as long as its process lives. A stranger counts as down, and gets
+//              no order, lease or hello. The primary becomes a stranger only if a replica has the
+//              group's keys.
+// Threads      None.
+#pragma once
+
+#include "protocols/sentinel/group.h"
+
+namespace banyan::sentinel {
+
+// `info` is about to replace what is known of the peer.
+void note_process(Peer& peer, const Info& info, const Step& step);
+// Judges the processes that are not known to be members, and leaves addresses that their names no
+// longer have.
+void judge_identities(Group& group, Step& step);
+
+// The peer has said on its present connection which process it is, and that one is a member.
+bool may_order(const Peer& peer);
+// The primary answers, but it is a stranger, or it has lost writes that a replica still has.
+bool is_unfit(const Peer& primary);
+
+}  // namespace banyan::sentinel

@@ -1,0 +1,125 @@
+#include "protocols/sentinel/identity.h"
+
+#include "protocols/quorum/lineage.h"
+#include "protocols/sentinel/group_for_test.h"
+
+namespace banyan::sentinel {
+namespace {
+
+struct IdentityTest : GroupForTest {
+  static std::string history(char group, char random, std::uint32_t term = 0) {
+    return quorum::Lineage{std::string(12, group), term}.mark(std::string(40, random));
+  }
+  static constexpr const char* kKeys = "db0:keys=1\r\n";
+
+  void begin(bool have_lineage = true) {
+    for (auto& [host, server] : servers) {
+      server.run_id = host;
+      server.more = kKeys;
+      if (have_lineage) server.replid = history('a', '1', 1);
+    }
+    speak_for(20s);
+    run_for(300ms);
+  }
+  // Another process has the address, and it is a primary.
+  void replace(const std::string& host, std::string replid, std::string more) {
+    servers[host] = {.is_replica = false,
+                     .follows = "",
+                     .replid = std::move(replid),
+                     .run_id = "new",
+                     .more = std::move(more)};
+    commands.clear();
+    break_links(host);
+  }
+  void speak_for(Duration length) {
+    for (const Instant end = now + length; now < end; run_for(1s)) {
+      hear_hello("s1", 'a', group().config_epoch, group().current_primary().host);
+      hear_hello("s2", 'b', group().config_epoch, group().current_primary().host);
+    }
+  }
+};
+
+TEST_F(IdentityTest, a_stranger_in_a_replicas_place_gets_no_order_and_no_hello) {
+  begin();
+  replace("r2", history('b', '2'), kKeys);
+  speak_for(60s);
+  EXPECT_TRUE(heard("+stranger"));
+  EXPECT_FALSE(was_sent("r2", "SLAVEOF") || was_sent("r2", "PUBLISH"));
+  servers["r2"].is_replica = true;  // an administrator wants it
+  servers["r2"].follows = "p";
+  speak_for(3s);
+  EXPECT_TRUE(heard("-stranger"));
+}
+
+TEST_F(IdentityTest, a_stranger_in_the_primarys_place_is_replaced_and_left_alone) {
+  begin();
+  replace("p", history('b', '2', 9), kKeys);
+  speak_for(60s);
+  EXPECT_NE(group().primary.address.host, "p");
+  EXPECT_FALSE(was_sent("p", "SLAVEOF"));
+}
+
+TEST_F(IdentityTest, members_that_return_with_old_data_or_none_are_converted) {
+  begin();
+  replace("r1", history('a', '3'), kKeys);
+  replace("r2", history('c', '4'), std::string(kKeys) + "primary_started_empty:1\r\n");
+  speak_for(15s);
+  EXPECT_FALSE(heard("+stranger"));
+  EXPECT_TRUE(was_sent("r1", "SLAVEOF p") && was_sent("r2", "SLAVEOF p"));
+}
+
+TEST_F(IdentityTest, a_redis_is_no_member_before_its_name_has_confirmed_the_address) {
+  begin(false);
+  resolves = false;
+  replace("r2", id('2'), kKeys);
+  speak_for(30s);
+  EXPECT_FALSE(was_sent("r2", "SLAVEOF"));
+  resolves = true;
+  tell(Resolved{"r2", {"r2"}});
+  speak_for(15s);
+  EXPECT_TRUE(was_sent("r2", "SLAVEOF p"));
+}
+
+TEST_F(IdentityTest, a_primary_that_is_behind_gives_way_to_a_replica_that_has_not_copied_it) {
+  begin();
+  servers["r1"].replid = history('c', '2');
+  servers["r1"].offset = 900;
+  replace("p", history('c', '2'), "primary_is_behind:1\r\nprimary_started_empty:1\r\n");
+  speak_for(3s);
+  EXPECT_EQ(group().current_primary().host, "r2");
+  EXPECT_TRUE(was_sent("r2", "CLIENT KILL TYPE master")) << "its link led to the old process";
+}
+
+TEST_F(IdentityTest, a_primary_that_is_leaving_is_asked_to_hand_over_once) {
+  begin();
+  servers["p"].more += "primary_is_leaving:1\r\n";
+  speak_for(60s);
+  EXPECT_EQ(std::ranges::count_if(
+                commands, [](const auto& each) { return each.second.starts_with("FAILOVER TO"); }),
+            1);
+}
+
+struct VanishingTest : GroupForTest {
+  // Whether the primary counts as down after its kernel has been silent for two seconds.
+  bool is_down_soon(std::int64_t lease_ms, const char* timeout, Duration unacknowledged = 1h) {
+    for (auto& [host, server] : servers) server.lease_ms = lease_ms;
+    const GroupOption option{"down-after-milliseconds", {timeout}};
+    tell([&](Actions& out) { EXPECT_TRUE(core.set("g", std::span(&option, 1), now, out)); });
+    run_for(5s);
+    silent.insert("p");
+    for (int tick = 0; tick < 20; ++tick) {
+      tell(Unacknowledged{group().primary.commands.id(), unacknowledged});
+      run_for(100ms);
+    }
+    return heard("+odown");
+  }
+};
+
+TEST_F(VanishingTest, counts_with_leases) { EXPECT_TRUE(is_down_soon(1000, "default")); }
+TEST_F(VanishingTest, not_without_leases) { EXPECT_FALSE(is_down_soon(0, "default")); }
+TEST_F(VanishingTest, not_before_the_lease_ends) { EXPECT_FALSE(is_down_soon(5000, "default")); }
+TEST_F(VanishingTest, not_with_a_chosen_timeout) { EXPECT_FALSE(is_down_soon(1000, "30000")); }
+TEST_F(VanishingTest, not_for_a_frozen_process) { EXPECT_FALSE(is_down_soon(1000, "default", {})); }
+
+}  // namespace
+}  // namespace banyan::sentinel

@@ -1,0 +1,160 @@
+"""Machines that vanish, come back changed or shut down: no write that the group had is lost."""
+import shutil
+import time
+
+from lib.net import Network
+from lib.nodes import Node, Nodes, server_path
+from lib.wait import wait_until
+from sentinel.lease_test import SWITCH, Beside, Group, wait_promotion
+
+PATIENT = ("down-if-refused g no",)  # as if the machine had lost power: it refuses nothing
+NO_LEASES = {"primary-lease": 0}
+
+
+def fill(nodes: Nodes, group: Group, prefix: str) -> None:
+    group.call(0, "MSET", *(word for key in range(100) for word in (f"{prefix}{key}", key)))
+    nodes.wait_in_step(*group.data)
+
+
+def wait_watched(*servers: Node) -> None:
+    def hellos(server: Node) -> int:
+        return int(server.info("commandstats").get("cmdstat_publish", "calls=0,")
+                   .split(",")[0].removeprefix("calls="))
+    before = [hellos(server) for server in servers]
+    wait_until(lambda: all(hellos(server) > count + 3 for server, count in zip(servers, before)),
+               "the Sentinels speak to the servers")
+
+
+def refusal(replica: Node) -> str | None:
+    return replica.info("replication").get("master_copy_refused")
+
+
+def expect_everywhere(group: Group, key: str) -> None:
+    assert group.wait_whole() != 0
+    wait_until(lambda: all(node.call("GET", key) == b"99" for node in group.data), "all have it")
+
+
+def test_a_primary_that_returns_with_an_old_snapshot_is_replaced(nodes: Nodes):
+    group = Group(nodes, down_ms=60000, lines=PATIENT, **NO_LEASES)
+    fill(nodes, group, "saved")
+    group.call(0, "SAVE")
+    fill(nodes, group, "later")
+    wait_watched(*group.data)
+    group.data[0].kill()
+    group.data[0].launch()
+    wait_promotion(group, 1, 2)
+    expect_everywhere(group, "later99")
+
+
+def test_a_primary_that_returns_with_all_writes_keeps_its_role(nodes: Nodes):
+    """Its replicas have hellos of the Sentinels that its snapshot lacks. They are no writes."""
+    group = Group(nodes, down_ms=60000, lines=PATIENT, **NO_LEASES)
+    wait_until(lambda: all("state=online" in group.info(0).get(f"slave{at}", "") for at in (0, 1)),
+               "the replicas are online")
+    fill(nodes, group, "saved")
+    group.call(0, "SAVE")
+    wait_watched(*group.data)
+    group.data[0].kill()
+    group.data[0].start()
+    wait_until(lambda: group.info(0)["connected_slaves"] == "2", "the replicas are back")
+    assert group.wait_whole() == 0
+
+
+def test_replicas_that_cannot_lead_keep_their_data_until_a_person_decides(nodes: Nodes):
+    group = Group(nodes, down_ms=60000, lines=PATIENT, **NO_LEASES, **{"replica-priority": 0})
+    fill(nodes, group, "key")
+    wait_watched(*group.data)
+    primary, first, second = group.data
+    primary.kill()
+    primary.start()
+    wait_until(lambda: refusal(first) == refusal(second) == "other_group", "both refuse")
+    assert primary.call("SET", "new", 1) == "OK", "nobody could take its place"
+    assert "keeps its data" in first.log()
+    first.follow(primary)
+    assert (first.call("DBSIZE"), refusal(first)) == (1, None)
+    assert second.call("GET", "key99") == b"99"
+
+
+def test_a_person_can_insist_on_a_primary_that_has_stepped_down(nodes: Nodes):
+    group = Group(nodes, down_ms=60000, lines=PATIENT, **NO_LEASES)
+    fill(nodes, group, "key")
+    for sentinel in group.sentinels[1:]:  # the last one is no majority
+        sentinel.kill()
+    wait_watched(*group.data)
+    primary = group.data[0]
+    primary.kill()
+    primary.launch()
+    wait_until(lambda: primary.error_of("PING").startswith("STALE"), "it steps down")
+    assert primary.error_of("SET", "k", 1).startswith("LOADING")
+    assert primary.call("REPLICAOF", "NO", "ONE") == "OK"
+    assert primary.call("SET", "k", 1) == "OK"
+    wait_until(lambda: [node.call("KEYS", "*") for node in group.data] == [[b"k"]] * 3,
+               "the replicas copy it")
+
+
+def test_a_replica_without_sentinels_copies_an_empty_primary_as_in_redis(nodes: Nodes):
+    primary, replica = nodes.banyan(save=""), nodes.banyan(save="")
+    primary.call("SET", "k", 1)
+    replica.follow(primary)
+    primary.kill()
+    primary.start()
+    wait_until(lambda: replica.call("DBSIZE") == 0, "the replica is empty")
+    assert "keeps its data" not in replica.log()
+
+
+def test_a_stranger_at_the_primarys_address_is_neither_copied_nor_wiped(nodes: Nodes):
+    group = Group(nodes, down_ms=60000, lines=PATIENT, **NO_LEASES)
+    fill(nodes, group, "key")
+    wait_watched(*group.data)
+    other = nodes.banyan()
+    other.call("SET", "theirs", 1)
+    other.call("SAVE")
+    stranger = Node(server_path(), nodes.folder / "stranger", {}, group.data[0].port)
+    nodes.nodes.append(stranger)
+    shutil.copy(other.folder / "dump.rdb", stranger.folder)
+    group.data[0].kill()
+    stranger.start()
+    chosen, _ = wait_promotion(group, 1, 2)
+    wait_until(lambda: all("+switch-master" in each.log() for each in group.sentinels),
+               "the failover is over", SWITCH)
+    wait_watched(*group.data[1:])
+    assert [node.call("GET", "key99") for node in group.data[1:]] == [b"99"] * 2
+    assert stranger.call("ROLE")[0] == b"master"
+    assert stranger.call("KEYS", "*") == [b"theirs"]
+    stranger.kill()
+    group.data[0].launch()
+    assert group.wait_whole() == chosen
+
+
+def test_a_machine_that_vanishes_is_replaced_before_the_default_timeout(nodes: Nodes):
+    network = Network(3)
+    group = Group(nodes, network.machines, down_ms=0)
+    beside = Beside(group)
+    wait_until(lambda: len(beside.acknowledged) > 100, "it writes")
+    began = time.monotonic()
+    network.cut_off(network.machines[0])
+    chosen, promoted = wait_promotion(group, 1, 2)
+    wait_until(lambda: group.call(chosen, "SET", "k", "new") == "OK", "the new one takes writes")
+    assert promoted - began < 25, "the Sentinels waited for down-after-milliseconds"
+    beside.stop()
+    assert beside.last() < promoted, "both took writes"
+
+
+def test_sigterm_hands_the_role_over_and_loses_no_write(nodes: Nodes):
+    group = Group(nodes, down_ms=60000, lines=PATIENT)
+    wait_until(lambda: all(each.log().count("+sentinel ") == 2 for each in group.sentinels) and
+               all("state=online" in group.info(0).get(f"slave{at}", "") for at in (0, 1)),
+               "the group is complete")
+    beside = Beside(group)
+    wait_until(lambda: len(beside.acknowledged) > 100, "it writes")
+    assert group.data[0].stop() == 0
+    beside.stop()
+    assert "No replica has taken over" not in group.data[0].log()
+    chosen, _ = wait_promotion(group, 1, 2)
+    assert int(group.call(chosen, "GET", "beside")) >= len(beside.acknowledged)
+    wait_until(lambda: {group.named(at) for at in range(3)} == {group.addresses[chosen]},
+               "all Sentinels name the successor")
+
+
+for test in [value for name, value in list(globals().items()) if name.startswith("test_")]:
+    test.limit_s = 120
