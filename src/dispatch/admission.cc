@@ -51,6 +51,65 @@ Result<> admit_unless_led(Standing standing, const CommandSpec& spec, Flag flags
   return {};
 }
 
+// An error to PING starts the failure timeout of Sentinels, also of those of Redis. A primary that
+// no replica could replace gains nothing by that, and would lose the clients that only read.
+Result<> admit_with_silent_disk(const Policy& policy, const CommandSpec& spec, Flag flags) {
+  const bool is_refused = spec.name == "ping"
+                              ? policy.has_replicas.load(std::memory_order_relaxed)
+                              : policy.disk == Disk::hangs && has(flags, Flag::write);
+  if (is_refused) return std::unexpected(disk_is_silent());
+  return {};
+}
+
+Result<> admit_on_primary(const Policy& policy, const CommandSpec& spec, Flag flags) {
+  const bool writes = has(flags, Flag::write);
+  if (policy.save_failed && (writes || has(flags, Flag::needs_saves)))
+    return fail(Errc::custom,
+                "MISCONF Redis is configured to save RDB snapshots, but it's currently unable to "
+                "persist to disk. Commands that may modify the data set are disabled, because this "
+                "instance is configured to report errors during writes if RDB snapshotting fails "
+                "(stop-writes-on-bgsave-error option). Please check the Redis logs for details "
+                "about the RDB error.");
+  if (!policy.aof_error.empty() && (writes || has(flags, Flag::needs_saves)))
+    return fail(Errc::custom, "MISCONF Errors writing to the AOF file: " + policy.aof_error);
+  if (policy.disk != Disk::works) TRY_DO(admit_with_silent_disk(policy, spec, flags));
+  if (policy.lacks_good_replicas && writes)
+    return fail(Errc::custom, "NOREPLICAS Not enough good replicas to write.");
+  return {};
+}
+
+Result<> admit_on_replica(const Policy& policy, const Session& session, const Attempt& attempt,
+                          Flag flags) {
+  const bool writes = has(flags, Flag::write), reads = has(flags, Flag::readonly);
+  const ClientState* state = find_state(session);
+  if (state != nullptr && state->follows_redirects &&
+      (writes || (reads && !session.reads_replica && !attempt.is_scripted)))
+    return fail(Errc::custom, "REDIRECT " + policy.primary);
+  if (writes && policy.replica_read_only) return fail(Errc::read_only);
+  if (reads && attempt.now >= policy.fresh_until.load(std::memory_order_relaxed))
+    return fail(Errc::custom,
+                fmt::format("BEHIND {} is the primary; this replica lags by more than "
+                            "replica-max-lag",
+                            policy.primary));
+  if (!policy.link_is_up && !policy.serve_stale_data && !has(flags, Flag::stale))
+    return fail(Errc::custom,
+                "MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'.");
+  return {};
+}
+
+// Keys whose home is another site are written there.
+Result<> admit_at_home(const Policy& policy, const Session& session, const CommandSpec& spec,
+                       std::span<const store::Key> keys) {
+  if (session.kind != SessionKind::normal || !has(spec.flags, Flag::write)) return {};
+  for (const store::Key& key : keys)
+    for (const Home& home : policy.other_homes)
+      if (glob_match(home.pattern, key.text))
+        return fail(Errc::custom, home.site.empty() ? "SITELAG Another site exceeds active-max-lag"
+                                                    : fmt::format("HOMESITE {} is written at {}",
+                                                                  excerpt(key.text), home.site));
+  return {};
+}
+
 }  // namespace
 
 bool is_paused(const Policy& policy, const Session& session, const CommandSpec& spec) {
@@ -66,57 +125,27 @@ bool is_paused(const Policy& policy, const Session& session, const CommandSpec& 
   return false;
 }
 
-Result<> admit_without_lease(const Session& session, const CommandSpec& spec) {
-  if (!has(flags_of(session, spec), Flag::write)) return {};
-  return fail(Errc::custom,
-              "NOREPLICAS No majority of the Sentinels says that this primary still leads.");
-}
-
-Result<> admit_restricted(const Policy& policy, const Session& session, const CommandSpec& spec) {
+Result<> admit_by_policy(const Policy& policy, const Session& session, const Attempt& attempt) {
   // What a file or our primary says was admitted before.
   if (session.kind == SessionKind::internal || session.kind == SessionKind::primary) return {};
+  const CommandSpec& spec = attempt.spec;
   const Flag flags = flags_of(session, spec);
-  const bool writes = has(flags, Flag::write);
+  if (attempt.lease_is_over && has(flags, Flag::write))
+    return fail(Errc::custom,
+                "NOREPLICAS No majority of the Sentinels says that this primary still leads.");
+  if (!policy.restricted) return {};
   if (policy.loading && !has(flags, Flag::loading)) return fail(Errc::loading);
   if (policy.standing != Standing::leads) TRY_DO(admit_unless_led(policy.standing, spec, flags));
-  if (policy.save_failed && !policy.is_replica && (writes || has(flags, Flag::needs_saves)))
-    return fail(Errc::custom,
-                "MISCONF Redis is configured to save RDB snapshots, but it's currently unable to "
-                "persist to disk. Commands that may modify the data set are disabled, because this "
-                "instance is configured to report errors during writes if RDB snapshotting fails "
-                "(stop-writes-on-bgsave-error option). Please check the Redis logs for details "
-                "about the RDB error.");
-  if (!policy.aof_error.empty() && !policy.is_replica && (writes || has(flags, Flag::needs_saves)))
-    return fail(Errc::custom, "MISCONF Errors writing to the AOF file: " + policy.aof_error);
-  if (policy.lacks_good_replicas && !policy.is_replica && writes)
-    return fail(Errc::custom, "NOREPLICAS Not enough good replicas to write.");
-  if (!policy.is_replica) return {};
-  const ClientState* state = find_state(session);
-  if (state != nullptr && state->follows_redirects &&
-      (writes || (has(flags, Flag::readonly) && !session.reads_replica)))
-    return fail(Errc::custom, "REDIRECT " + policy.primary);
-  if (writes && policy.replica_read_only) return fail(Errc::read_only);
-  if (policy.lags && has(flags, Flag::readonly))
-    return fail(Errc::custom,
-                fmt::format("BEHIND {} is the primary; this replica lags by more than "
-                            "replica-max-lag",
-                            policy.primary));
-  if (!policy.link_is_up && !policy.serve_stale_data && !has(flags, Flag::stale))
-    return fail(Errc::custom,
-                "MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'.");
-  return {};
+  TRY_DO(policy.is_replica ? admit_on_replica(policy, session, attempt, flags)
+                           : admit_on_primary(policy, spec, flags));
+  if (policy.other_homes.empty()) return {};
+  return admit_at_home(policy, session, spec, attempt.keys);
 }
 
-Result<> admit_at_home(const Policy& policy, const Session& session, const CommandSpec& spec,
-                       std::span<const store::Key> keys) {
-  if (session.kind != SessionKind::normal || !has(spec.flags, Flag::write)) return {};
-  for (const store::Key& key : keys)
-    for (const Home& home : policy.other_homes)
-      if (glob_match(home.pattern, key.text))
-        return fail(Errc::custom, home.site.empty() ? "SITELAG Another site exceeds active-max-lag"
-                                                    : fmt::format("HOMESITE {} is written at {}",
-                                                                  excerpt(key.text), home.site));
-  return {};
+Error disk_is_silent() {
+  return {Errc::custom,
+          "MISCONF The disk of the append-only file does not answer, so writes cannot be "
+          "acknowledged. Check the device that holds 'dir'."};
 }
 
 Result<> admit(const Session& session, const commands::Found& found, std::span<const Bytes> words) {

@@ -20,11 +20,22 @@ Result<> admit(const commands::Session& session, const commands::Found& found,
                std::span<const Bytes> words);
 // Subscribers of the old protocol may send little else.
 Result<> admit_subscriber(const commands::Session& session, const commands::CommandSpec& spec);
-// What the state of the node forbids. Only needed while the policy is `restricted`.
-Result<> admit_restricted(const Policy& policy, const commands::Session& session,
-                          const commands::CommandSpec& spec);
-// The lease of this primary is over: another node may be the primary by now.
-Result<> admit_without_lease(const commands::Session& session, const commands::CommandSpec& spec);
+
+// A command that is about to run.
+struct Attempt {
+  const commands::CommandSpec& spec;
+  std::span<const store::Key> keys = {};
+  Instant now{};
+  bool lease_is_over = false;  // another node may be the primary by now
+  bool is_scripted = false;    // a script calls it
+};
+// What the state of the node forbids. Every way in asks here: clients, transactions, scripts, and
+// clients that have waited for keys. So does service.h, which therefore reports every refusal that
+// is added here. Nothing is refused unless the policy is `restricted` or the lease is over.
+Result<> admit_by_policy(const Policy& policy, const commands::Session& session,
+                         const Attempt& attempt);
+// Why writes are not acknowledged while the disk stalls or hangs.
+Error disk_is_silent();
 // A pause concerns the command. It may be one of our primary's: a paused replica stands still.
 bool is_paused(const Policy& policy, const commands::Session& session,
                const commands::CommandSpec& spec);
@@ -33,10 +44,6 @@ bool is_paused(const Policy& policy, const commands::Session& session,
 Error execabort(const Error& reason);
 // How an HTTP request begins and goes on, when a web page is made to talk to us.
 bool is_browser_word(Bytes word);
-
-// Keys whose home is another site are written there.
-Result<> admit_at_home(const Policy& policy, const commands::Session& session,
-                       const commands::CommandSpec& spec, std::span<const store::Key> keys);
 
 // Whether the reply to a command with these flags can tell what the data are.
 constexpr bool may_show_data(commands::Flag flags) {

@@ -24,7 +24,8 @@ struct QueuedCommand {
 // Between MULTI and EXEC.
 struct Transaction {
   bool open = false;
-  bool broken = false;  // a command was refused: EXEC will be, too
+  bool broken = false;     // a command was refused: EXEC will be, too
+  bool may_write = false;  // one of its commands, or of the scripts that they run
   std::vector<QueuedCommand> commands;
   std::size_t memory_bytes = 0;
   // Flags that some command has, and that all have.
@@ -41,6 +42,12 @@ struct PartedReply {
   std::string messages = {};  // that came meanwhile and belong behind it
 };
 
+// A command of a client with a guard, until its reply is complete (guarded_commands.h).
+struct GuardedCommand {
+  bool may_write = false;
+  std::int64_t wrote_before = 0;  // the session's last_write_offset
+};
+
 struct ClientState final : commands::SessionState {
   Transaction transaction;
   WatchList watches;
@@ -48,8 +55,9 @@ struct ClientState final : commands::SessionState {
   PartedReply parted;
   Subscriptions subscriptions;
   Tracking tracking;
-  std::unique_ptr<WriteGuard> guard;  // null: none (CLIENT DURABILITY ASYNC)
-  bool follows_redirects = false;     // CLIENT CAPA REDIRECT: a replica names its primary
+  std::shared_ptr<WriteGuard> guard;  // null: none (CLIENT DURABILITY ASYNC)
+  std::optional<GuardedCommand> guarded;
+  bool follows_redirects = false;  // CLIENT CAPA REDIRECT: a replica names its primary
 
   std::size_t memory_bytes() const {
     return sizeof(ClientState) + transaction.memory_bytes + watches.memory_bytes +

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "dispatch/admission.h"
+#include "dispatch/guarded_commands.h"
 #include "dispatch/monitor.h"
 #include "dispatch/rights.h"
 #include "dispatch/scripts.h"
@@ -187,10 +188,11 @@ Dispatcher::Verdict Dispatcher::run_with_care(Session& session, const Request& r
   } else {
     const ClientState* state = find_state(session);
     if (state != nullptr && state->guard != nullptr) [[unlikely]] {
-      is_reply_deferred_ = run_guarded(*state->guard, session, output, [&](resp::Output& reply) {
-        (void)perform(session, request, hold, input, reply);
-        return is_reply_deferred_;
-      });
+      resp::Output reply;
+      begin_guarded(session, spec_of(request));
+      (void)perform(session, request, hold, input, reply);
+      if (!is_reply_deferred_ && !scripts_->must_restart())
+        is_reply_deferred_ = !pass_reply(session, reply.text(), output);
     } else {
       (void)perform(session, request, hold, input, output);
     }
@@ -345,7 +347,7 @@ Result<> Dispatcher::apply(Session& session, const Request& request, resp::Outpu
   context().may_wait = false;
   TRY_DO(admit(session, request.found, batch_.words(request)));
   if (shared_.policy.restricted)
-    TRY_DO(admit_restricted(shared_.policy, session, *request.found.spec));
+    TRY_DO(admit_by_policy(shared_.policy, session, {.spec = *request.found.spec}));
   if (!has(request.found.spec->flags, Flag::write | Flag::may_replicate | Flag::in_stream))
     return fail("only commands that replicate are obeyed here");
   // A replica may evict keys by itself, but obeys in any case.

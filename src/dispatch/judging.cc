@@ -3,6 +3,7 @@
 
 #include "dispatch/admission.h"
 #include "dispatch/dispatcher.h"
+#include "dispatch/guarded_commands.h"
 #include "dispatch/rights.h"
 #include "dispatch/scripts.h"
 
@@ -36,7 +37,7 @@ Routes::Question Dispatcher::question_of(const Session& session, const Request& 
 }
 
 // Everything that is asked of a command before it runs. Where it holds what it runs under, the
-// answer stays right until it is over.
+// answer stays right until it is over. What concerns all clients alike is also asked by service.cc.
 Result<Dispatcher::Verdict> Dispatcher::judge(Session& session, const Request& request) {
   if (session.close_asap) return Verdict::gone;
   is_redirected_ = false;
@@ -55,10 +56,12 @@ Result<Dispatcher::Verdict> Dispatcher::judge(Session& session, const Request& r
     if (shared_.routes.must_wait(question)) return Verdict::waits;
     TRY_DO(redirect(shared_.routes.judge(question)));
   }
-  if (lease_is_over_) TRY_DO(admit_without_lease(session, spec));
-  if (shared_.policy.restricted) TRY_DO(admit_restricted(shared_.policy, session, spec));
-  if (!shared_.policy.other_homes.empty())
-    TRY_DO(admit_at_home(shared_.policy, session, spec, batch_.keys(request)));
+  if (lease_is_over_ || shared_.policy.restricted)
+    TRY_DO(admit_by_policy(shared_.policy, session,
+                           {.spec = spec,
+                            .keys = batch_.keys(request),
+                            .now = host_.host_loop().now(),
+                            .lease_is_over = lease_is_over_}));
   if (shared_.policy.restricted && is_paused(shared_.policy, session, spec)) return Verdict::waits;
   const ClientState* state = find_state(session);
   const bool in_transaction = state != nullptr && state->transaction.open;
@@ -67,9 +70,8 @@ Result<Dispatcher::Verdict> Dispatcher::judge(Session& session, const Request& r
   if (in_transaction && has(flags, Flag::runs_queue)) flags = flags | state->transaction.any;
   TRY_DO(judge_memory(session, flags, is_queued));
   if (is_queued) return Verdict::queued;
-  const bool may_write = has(flags, Flag::write) ||
-                         (Scripts::is_call(*request.found.spec) && !has(flags, Flag::readonly));
-  if (state != nullptr && state->guard != nullptr && may_write) TRY_DO(state->guard->admit());
+  if (state != nullptr && state->guard != nullptr && is_guarded(*state, spec))
+    TRY_DO(state->guard->admit());
   return has(flags, Flag::main_worker) && worker_ != 0 ? Verdict::needs_main : Verdict::runs;
 }
 

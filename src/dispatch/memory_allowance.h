@@ -8,6 +8,7 @@
 #include <cstdint>
 
 #include "base/thread_memory.h"
+#include "base/time.h"
 
 namespace banyan::dispatch {
 
@@ -19,6 +20,8 @@ class MemoryLimit {
   // bounded time, and renews the worker's allowance. False: memory is full, and the command must be
   // refused.
   virtual bool make_room(Dispatcher& dispatcher) = 0;
+  // Whether make_room() would fail. Evicts nothing. Any worker, inside the gate.
+  virtual bool is_full(Instant now) const = 0;
 
  protected:
   ~MemoryLimit() = default;

@@ -1,6 +1,7 @@
 #include "dispatch/message_delivery.h"
 
 #include "dispatch/client_state.h"
+#include "dispatch/guarded_commands.h"
 
 namespace banyan::dispatch {
 
@@ -104,7 +105,7 @@ void MessageDelivery::reply(const std::shared_ptr<Waiter>& waiter, std::string t
   if (waiter->hears) {
     put(waiter->worker,
         {.message = nullptr, .waiter = waiter, .reply = std::move(text), .only = 0});
-  } else if (&owner == this) {
+  } else if (&owner == this && waiter->guard == nullptr) {  // a guard posts to the main worker
     answer(*waiter, text);
   } else {
     post(owner, [&owner, waiter, text = std::move(text)] { owner.answer(*waiter, text); });
@@ -119,11 +120,14 @@ void MessageDelivery::answer(Waiter& waiter, Bytes text) {
   if (state == nullptr || state->waiter.get() != &waiter) return;
   const std::shared_ptr<Waiter> kept = std::move(state->waiter);
   host_.host_loop().cancel(waiter.timer);
-  client.session->last_write_offset =
-      std::max(client.session->last_write_offset, waiter.session.last_write_offset);
+  const std::int64_t written = waiter.session.last_write_offset;
+  if (written != 0) client.session->last_write_offset = written;
+  // A timeout or a refusal confirms nothing.
+  if (written == 0 || waiter.closes) state->guarded.reset();
   client.session->close_after_reply |= waiter.closes;
-  if (!waiter.silent) client.output->append(text);
-  host_.resume_later(waiter.session.id);
+  client.session->shows_data = true;
+  if (pass_reply(*client.session, waiter.silent ? Bytes() : text, *client.output))
+    host_.resume_later(waiter.session.id);
 }
 
 // Outside of commands.

@@ -3,7 +3,7 @@
 // Invariants   `restricted` is true whenever any rule could refuse or hold back a command that its
 //              spec allows; refresh() keeps it so. In the usual case dispatch tests this one bool,
 //              and whether the lease was over when the worker entered the gate.
-// Threads      Changed under the exclusive gate; read inside the gate. The lease: as it says.
+// Threads      Changed under the exclusive gate; read inside the gate. Atomic members: any time.
 #pragma once
 
 #include <atomic>
@@ -22,6 +22,13 @@ enum class Standing : std::uint8_t {
   leads,   // serves all clients
   asks,    // which node leads: data commands are refused meanwhile
   behind,  // and it wants to be replaced
+};
+
+// Whether the disk keeps replies waiting (storage::DiskWatch).
+enum class Disk : std::uint8_t {
+  works,
+  stalls,  // commands are admitted, but their replies wait
+  hangs,   // writes are refused, and reads are answered without the disk
 };
 
 // Until when a primary may take writes, and say that it took them. Any thread.
@@ -49,11 +56,13 @@ struct Policy {
   bool replica_read_only = true;
   bool link_is_up = true;  // replica: in step with its primary
   bool serve_stale_data = true;
-  bool lags = false;                  // replica: by more than replica-max-lag
+  bool lacks_data = false;            // replica: it has not had those of its primary yet
   bool save_failed = false;           // stop-writes-on-bgsave-error is in force
   std::string aof_error = {};         // why the append-only file cannot be written
   bool lacks_good_replicas = false;   // min-replicas-to-write is not met
   PauseKind pause = PauseKind::none;  // the strictest in force
+  Instant paused_since{};
+  Disk disk = Disk::works;
   Standing standing = Standing::leads;
   bool is_monitored = false;           // a client shows all commands (MONITOR)
   bool debug_command_allowed = false;  // for this node; else only with enable-debug-command local
@@ -62,10 +71,13 @@ struct Policy {
 
   bool restricted = false;
   WriteLease lease = {};
+  // From then on a replica lags by more than replica-max-lag, unless it hears its primary before.
+  std::atomic<Instant> fresh_until = Instant::max();
+  std::atomic<bool> has_replicas = false;  // that are in step, and so could replace this node
   void refresh() {
     restricted = loading || is_replica || save_failed || !aof_error.empty() ||
                  lacks_good_replicas || is_monitored || pause != PauseKind::none ||
-                 standing != Standing::leads || !other_homes.empty();
+                 standing != Standing::leads || !other_homes.empty() || disk != Disk::works;
   }
 };
 

@@ -283,23 +283,27 @@ Result<> Scripts::admit_command(const Found& found, std::span<const Bytes> words
   if (running_->is_read_only && has(spec->flags, Flag::write | Flag::may_replicate))
     return fail("Write commands are not allowed from read-only scripts.");
   TRY_DO(admit_keys(*spec));
-  return has(spec->flags, Flag::write) ? admit_write(*spec) : Result<>();
+  return has(spec->flags, Flag::write | Flag::readonly) ? admit_access(*spec) : Result<>();
 }
 
-// Once it has written, a program is not stopped in the middle.
-Result<> Scripts::admit_write(const CommandSpec& spec) {
+// A command that reads or writes data. Once it has written, a program is not stopped in the middle.
+Result<> Scripts::admit_access(const CommandSpec& spec) {
   if (running_->has_written) return {};
-  const auto admit_first = [&]() -> Result<> {
-    if (shared_.policy.lease.is_over(host_.host_loop().now()))
-      TRY_DO(admit_without_lease(running_->session, spec));
-    if (shared_.policy.restricted)
-      TRY_DO(admit_restricted(shared_.policy, running_->session, spec));
-    if (is_memory_full_ && running_->session.is_client() && has(spec.flags, Flag::deny_oom) &&
-        !has(running_->traits, Trait::allow_oom))
-      return fail(Errc::oom);
-    return {};
-  };
-  TRY_DO(admit_first());
+  const Policy& policy = shared_.policy;
+  const bool writes = has(spec.flags, Flag::write);
+  if (writes || policy.restricted) {
+    const Instant now = host_.host_loop().now();
+    TRY_DO(admit_by_policy(policy, running_->session,
+                           {.spec = spec,
+                            .keys = keys_,
+                            .now = now,
+                            .lease_is_over = policy.lease.is_over(now),
+                            .is_scripted = true}));
+  }
+  if (!writes) return {};
+  if (is_memory_full_ && running_->session.is_client() && has(spec.flags, Flag::deny_oom) &&
+      !has(running_->traits, Trait::allow_oom))
+    return fail(Errc::oom);
   if (!state_.may_write()) return was_ended();
   running_->has_written = true;
   return {};

@@ -46,6 +46,7 @@ class Scripts final : private scripts::Host {
 
   Result<> run(commands::Call& call);
   // After run(): it wrote no reply, since the program needs all keys. Run the command again.
+  bool must_restart() const { return must_restart_; }
   bool take_restart() { return std::exchange(must_restart_, false); }
   bool is_running() const { return running_.has_value(); }
   scripts::RunningScript& state() { return state_; }
@@ -108,7 +109,7 @@ class Scripts final : private scripts::Host {
   Result<> check_program(const Program& program, const commands::CommandSpec& spec) const;
 
   Result<> admit_command(const commands::Found& found, std::span<const Bytes> words);
-  Result<> admit_write(const commands::CommandSpec& spec);
+  Result<> admit_access(const commands::CommandSpec& spec);
   Result<> admit_keys(const commands::CommandSpec& spec);
   Result<> stop_for_all_keys();
   Result<> admit_slots(const commands::CommandSpec& spec);

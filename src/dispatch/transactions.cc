@@ -1,6 +1,7 @@
 #include "dispatch/transactions.h"
 
 #include "commands/lone_commands.h"
+#include "dispatch/guarded_commands.h"
 #include "dispatch/monitor.h"
 #include "dispatch/rights.h"
 #include "dispatch/scripts.h"
@@ -22,6 +23,7 @@ void Transactions::queue(ClientState& state, const commands::Found& found,
   transaction.commands.push_back({found, OwnedWords(words, apart)});
   transaction.memory_bytes +=
       sizeof(QueuedCommand) + transaction.commands.back().words.memory_bytes();
+  transaction.may_write |= may_write(*found.spec, flags);
   transaction.any = transaction.any | flags;
   transaction.all = transaction.all & flags;
 }

@@ -15,6 +15,7 @@
 #include "commands/waiting.h"
 #include "data/store/keyspace.h"
 #include "dispatch/owned_words.h"
+#include "dispatch/write_guard.h"
 
 namespace banyan::dispatch {
 
@@ -44,7 +45,8 @@ struct Waiter {
   }
 
   unsigned worker = 0;
-  commands::Session session;  // as it was when it began to wait
+  commands::Session session;                // as it was when it began to wait
+  std::shared_ptr<const WriteGuard> guard;  // its client's, if the command is guarded
   commands::Found found;
   OwnedWords words;
   std::vector<store::Key> keys;  // their texts are in `words`

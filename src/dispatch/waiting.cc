@@ -63,6 +63,7 @@ void WaitingClients::begin(Session& session, const commands::Found& found,
   waiter->type = awaited_type(found.spec->group);
   waiter->silent = session.reply_mode != commands::ReplyMode::on;
   waiter->hears = state_of(session).subscriptions.hears();
+  if (has(found.spec->flags, commands::Flag::write)) waiter->guard = state_of(session).guard;
   for (const store::Key& key : waiter->keys)
     CHECK((store::Keyspace::lock_of(key) & ~waiter->locks) == 0);
   CHECK(state_of(session).waiter == nullptr);
@@ -170,10 +171,13 @@ bool WaitingClients::suits(const Waiter& waiter, const store::Key& key) {
          !slot.entry()->is_expired(runner_.context().now);
 }
 
-// What may have changed since it began to wait.
+// What may have changed since it began to wait. The write that serves it has had the lease.
 Result<> WaitingClients::admit(Waiter& waiter) {
   if (shared_.policy.restricted)
-    TRY_DO(admit_restricted(shared_.policy, waiter.session, *waiter.found.spec));
+    TRY_DO(admit_by_policy(
+        shared_.policy, waiter.session,
+        {.spec = *waiter.found.spec, .keys = waiter.keys, .now = host_.host_loop().now()}));
+  if (waiter.guard != nullptr) TRY_DO(waiter.guard->admit());
   return check_rights(shared_, waiter.session, waiter.found, waiter.words.get(), Occasion::resumed);
 }
 

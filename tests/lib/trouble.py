@@ -19,6 +19,7 @@ SYNC = r"""
 #include <unistd.h>
 static int slow(const char* name, int file) {
   if (access(getenv("SLOW_DISK"), F_OK) == 0) sleep(3);
+  while (access("hung-disk", F_OK) == 0) usleep(20000);
   return ((int (*)(int))dlsym(RTLD_NEXT, name))(file);
 }
 int fsync(int file) { return slow("fsync", file); }
@@ -28,7 +29,7 @@ int fdatasync(int file) { return slow("fdatasync", file); }
 
 def slow_syncs(folder: Path, switch: str) -> dict[str, str]:
     """The environment of servers whose syncs take three seconds more while the file `switch` is
-    there."""
+    there, and do not end while their directory has a file `hung-disk`."""
     source, library = folder / "sync.c", folder / "sync.so"
     source.write_text(SYNC)
     run("gcc", "-shared", "-fPIC", "-o", library, source, "-ldl")

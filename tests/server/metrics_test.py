@@ -18,8 +18,8 @@ def monitored(nodes: Nodes, **settings) -> tuple[Node, int]:
     return nodes.banyan(metrics_port=port, **settings), port
 
 
-def health(port: int) -> tuple[int, str]:
-    page = fetch(port, "/health")
+def health(port: int, path: str = "/health") -> tuple[int, str]:
+    page = fetch(port, path)
     return page.status, page.body.strip()
 
 
@@ -121,6 +121,7 @@ def test_health_is_what_clients_would_meet(nodes: Nodes):
     node.call("CONFIG", "SET", "min-replicas-to-write", 1)
     assert health(port) == (503, "NOREPLICAS Not enough good replicas to write.")
     node.call("CONFIG", "SET", "min-replicas-to-write", 0)
+    node.call("SET", "k", 1)
     node.call("REPLICAOF", "127.0.0.1", free_port())
     assert health(port) == (200, "OK"), "it may serve old data"
     node.call("CONFIG", "SET", "replica-serve-stale-data", "no")
@@ -136,6 +137,38 @@ def test_health_is_what_clients_would_meet(nodes: Nodes):
     assert metrics(port)["redis_loading_dump_file"].one() == 1
     node.call("CONFIG", "SET", "key-load-delay", 0)
     wait_until(lambda: health(port) == (200, "OK"), "it is loaded")
+
+
+def test_a_full_primary_keeps_its_clients_but_says_that_it_takes_no_writes(nodes: Nodes):
+    node, port = monitored(nodes)
+    assert health(port, "/health/writes") == (200, "OK")
+    node.call("CONFIG", "SET", "maxmemory", 1)
+    refusal = node.error_of("SET", "k", 1)
+    assert health(port) == health(port, "/health/reads") == (200, "OK")
+    assert health(port, "/health/writes") == (503, refusal)
+    info = node.info("server")
+    assert (info["serves_reads"], info["serves_writes"]) == ("1", "0")
+    assert info["writes_refusal"] == refusal
+    assert metrics(port)["banyan_serves"].one(requests="writes") == 0
+    assert metrics(port)["banyan_refusal_info"].one(requests="writes", err="OOM") == 1
+
+
+def test_a_replica_is_alive_but_not_ready_until_it_has_had_its_data(nodes: Nodes):
+    primary = nodes.banyan(repl_diskless_sync_delay=0)
+    primary.call("SET", "k", 1)
+    link = nodes.cutter(primary)
+    link.stall()
+    replica, port = monitored(nodes)
+    replica.call("REPLICAOF", "127.0.0.1", link.port)
+    status, why = health(port)
+    assert status == 503 and why.startswith("LOADING This replica has not received"), why
+    assert health(port, "/alive") == (200, "OK")
+    link.resume()
+    wait_until(lambda: health(port) == (200, "OK"), "it has the data")
+    assert replica.call("GET", "k") == b"1"
+    primary.kill()
+    wait_until(lambda: replica.info("replication")["master_link_status"] == "down", "it is alone")
+    assert health(port) == (200, "OK"), "it may serve old data"
 
 
 def test_a_cluster_without_all_slots_is_not_healthy(nodes: Nodes):

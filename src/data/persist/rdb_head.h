@@ -16,6 +16,8 @@ namespace banyan::persist {
 // Ours; Redis skips fields that it does not know.
 inline constexpr Bytes kAuxCutMs = "banyan-cut-ms";
 inline constexpr Bytes kAuxHadAof = "banyan-had-aof";
+inline constexpr Bytes kAuxLineage = "banyan-lineage";
+inline constexpr Bytes kAuxAsOfMs = "banyan-as-of-ms";
 
 struct RdbHead {
   std::optional<std::int64_t> created_unix_seconds;

@@ -1,6 +1,7 @@
 // INFO: the sections server, clients, cpu, cluster, workers, debug.
 #include "base/version.h"
 #include "node/admin/info_sections.h"
+#include "node/admin/readiness.h"
 #include "node/admin/shutdown.h"
 #include "node/clients/pause.h"
 #include "node/clients/worker.h"
@@ -70,7 +71,7 @@ std::string server_info(Node& node) {
     text +=
         fmt::format("shutdown_in_milliseconds:{}\r\n",
                     std::chrono::ceil<std::chrono::milliseconds>(node.shutdown().left()).count());
-  return text + listener_lines(node);
+  return text + listener_lines(node) + readiness_lines(node);
 }
 
 std::string clients_info(Node& node) {

@@ -86,6 +86,18 @@ void add_identity(Exposition& page, Node& node, const InfoLines& info) {
   page.add({{"version", kBanyanVersion}}, 1);
 }
 
+void add_readiness(Exposition& page, const InfoLines& info) {
+  if (info["serves_reads"].empty()) return;  // a Sentinel
+  page.begin("banyan_serves", Type::gauge, "1: the server serves such requests.");
+  page.add({{"requests", "reads"}}, info["serves_reads"] == "1" ? 1 : 0);
+  page.add({{"requests", "writes"}}, info["serves_writes"] == "1" ? 1 : 0);
+  if (info["serves_reads"] == "1" && info["serves_writes"] == "1") return;
+  page.begin("banyan_refusal_info", Type::gauge, "Why the server does not serve such requests.");
+  for (const Bytes requests : {"reads", "writes"})
+    if (const Bytes why = info[fmt::format("{}_refusal", requests)]; !why.empty())
+      page.add({{"requests", requests}, {"err", why.substr(0, why.find(' '))}}, 1);
+}
+
 void add_upstream(Exposition& page, const InfoLines& info) {
   if (info["role"] != "slave") return;
   const Bytes host = info["master_host"], port = info["master_port"];
@@ -336,6 +348,7 @@ std::string metrics_page(Node& node) {
   const InfoLines info(std::move(text));
   add_identity(page, node, info);
   add_fields(page, info);
+  add_readiness(page, info);
   add_upstream(page, info);
   add_config(page, node.settings());
   add_commands(page, node, commands);

@@ -1,18 +1,17 @@
 #include "node/admin/status_pages.h"
 
-#include "dispatch/admission.h"
 #include "node/admin/metrics_page.h"
-#include "node/admin/shutdown.h"
+#include "node/admin/readiness.h"
 #include "node/clients/worker.h"
 
 namespace banyan::node {
 
 namespace {
 
-constexpr commands::CommandSpec kRead{
-    .name = "get", .summary = {}, .complexity = {}, .since = {}, .flags = commands::Flag::readonly};
-constexpr commands::CommandSpec kWrite{
-    .name = "set", .summary = {}, .complexity = {}, .since = {}, .flags = commands::Flag::write};
+http::Response health_page(const Result<>& healthy) {
+  if (healthy) return {.body = "OK\n"};
+  return {.status = http::Status::unavailable, .body = healthy.error().reply_line() + '\n'};
+}
 
 }  // namespace
 
@@ -40,28 +39,12 @@ http::Response StatusPages::answer(const http::Request& request, const Address& 
             .body = "The server is in protected mode: set a password, or `protected-mode no`.\n"};
   if (request.path == "/metrics")
     return {.body = metrics_page(node_), .type = "text/plain; version=0.0.4; charset=utf-8"};
-  if (request.path != "/health")
-    return {.status = http::Status::not_found, .body = "The pages are /metrics and /health.\n"};
-  const Result<> healthy = can_serve(node_);
-  if (healthy) return {.body = "OK\n"};
-  return {.status = http::Status::unavailable, .body = healthy.error().reply_line() + '\n'};
-}
-
-Result<> can_serve(Node& node) {
-  if (node.shutdown().is_waiting() || node.shutdown().is_saving())
-    return fail("The server is shutting down");
-  if (node.sentinel() != nullptr) return {};
-  const dispatch::Policy& policy = node.policy();
-  const Instant now = node.main_worker().loop().now();
-  const commands::Session client{.authenticated = true};
-  TRY_DO(admit_restricted(policy, client, kRead));
-  const dispatch::Routes& routes = node.shared().routes;
-  if (routes.is_on() && (!routes.map().is_ok || !routes.has_lease(now)))
-    return fail(Errc::custom, "CLUSTERDOWN The cluster is down");
-  if (policy.is_replica) return {};
-  TRY_DO(admit_restricted(policy, client, kWrite));
-  if (policy.lease.is_over(now)) return dispatch::admit_without_lease(client, kWrite);
-  return {};
+  if (request.path == "/alive") return health_page({});
+  if (request.path == "/health") return health_page(judge_health(node_));
+  if (request.path == "/health/reads") return health_page(readiness_of(node_).reads);
+  if (request.path == "/health/writes") return health_page(readiness_of(node_).writes);
+  return {.status = http::Status::not_found,
+          .body = "The pages are /metrics, /alive, /health, /health/reads and /health/writes.\n"};
 }
 
 }  // namespace banyan::node

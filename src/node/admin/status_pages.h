@@ -1,5 +1,5 @@
 // StatusPages: what a node tells monitoring over HTTP, on `metrics-port`: /metrics for Prometheus,
-// and /health for load balancers.
+// /health for load balancers, and /alive for supervisors.
 //
 // Threads   The main loop's.
 // Failure   open() returns that an address could not be bound; then no page is served.
@@ -30,9 +30,5 @@ class StatusPages {
   http::Server server_;
   Listeners listeners_;
 };
-
-// Whether clients would be served now: what PING, a read and, on a primary, a write would answer.
-// On the main worker, inside the gate.
-Result<> can_serve(Node& node);
 
 }  // namespace banyan::node

@@ -16,6 +16,7 @@
 
 #include "base/env.h"
 #include "config/settings.h"
+#include "data/log/lineage.h"
 #include "dispatch/dispatcher.h"
 #include "protocols/replication/replica_feed.h"
 #include "resp/output.h"
@@ -29,6 +30,12 @@ class Connection;
 // CLIENT UNBLOCK.
 enum class Unblock : std::uint8_t { timeout, error };
 
+// A client's last write, from before the node's history changed (LogHistory::position_of).
+struct EarlierWrite {
+  log::Position position;
+  std::int64_t last_write_offset = 0;  // if the session has another one, it has written since
+};
+
 // A session that has a connection.
 struct ClientSession : commands::Session {
   Connection* connection = nullptr;
@@ -40,6 +47,7 @@ struct ClientSession : commands::Session {
   // Set by the command that blocks the client, if that can be ended: makes it reply. Called once,
   // alone on the node.
   std::move_only_function<void(Unblock)> unblock;
+  std::unique_ptr<EarlierWrite> earlier_write;
 };
 
 class Connection final : public StreamHandler, private resp::OutputOwner {

@@ -1,5 +1,6 @@
 #include "node/clients/deferred.h"
 
+#include "dispatch/guarded_commands.h"
 #include "dispatch/handlers.h"
 #include "dispatch/scripts.h"
 
@@ -45,14 +46,16 @@ void answer(const DeferredReply& client, WriteReply reply, bool closes) {
     resp::Output text;
     resp::ReplyWriter writer(text, session.protocol);
     reply(writer);
-    if (client.part == 0) {
-      if (!client.silent) connection->output().append(text.text());
-      return connection->release();
+    resp::Output whole;
+    if (client.part != 0) {
+      dispatch::ClientState* state = dispatch::find_state(session);
+      if (state == nullptr ||
+          !dispatch::Transactions::fill_part(*state, client.part, text.text(), whole))
+        return;
+    } else if (!client.silent) {
+      whole.append(text.text());
     }
-    dispatch::ClientState* state = dispatch::find_state(session);
-    if (state != nullptr &&
-        dispatch::Transactions::fill_part(*state, client.part, text.text(), connection->output()))
-      connection->release();
+    if (dispatch::pass_reply(session, whole.text(), connection->output())) connection->release();
   });
 }
 

@@ -17,6 +17,7 @@ void Pause::begin(PausePurpose purpose, Instant now, Duration length, PauseKind 
   CHECK(kind != PauseKind::none);
   One& pause = all_[static_cast<std::size_t>(purpose)];
   if (pause.kind == PauseKind::none && length <= Duration::zero()) return;
+  if (node_.policy().pause == PauseKind::none) node_.policy().paused_since = now;
   // So long that the sum would overflow: pause for ever.
   const Instant until = length > Instant::max() - now ? Instant::max() : now + length;
   pause.until = pause.kind == PauseKind::none ? until : std::max(pause.until, until);

@@ -201,10 +201,12 @@ void Worker::send_when_safe(Replies replies, bool are_writers) {
     for (const auto& [id, end] : replies) {
       Connection* const connection = find(id);
       if (connection == nullptr) continue;
+      // A full synchronisation has replaced the data, and with them perhaps this write.
+      const bool is_replaced = are_writers && connection->session().last_write_offset == 0;
       if (!is_safe) {
         connection->drop_output();
       } else {
-        is_late ? connection->close() : connection->release_output(end);
+        is_late || is_replaced ? connection->close() : connection->release_output(end);
       }
     }
   };

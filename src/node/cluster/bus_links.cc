@@ -55,8 +55,15 @@ void BusLinks::send(const cluster::Send& action) {
   link.flush();
 }
 
+void BusLinks::hold_back(bool on) {
+  if (!std::exchange(holds_back_, on) || on) return;
+  for (const auto& [id, link] : links_)
+    if (!link->unsent.empty()) link->flush();
+}
+
 // The next read reports errors of the socket.
 void BusLinks::Link::flush() {
+  if (owner.holds_back_) return stream->watch_writable(false);
   std::size_t done = 0;
   while (done < unsent.size()) {
     const IoResult sent = stream->write(Bytes(unsent).substr(done));

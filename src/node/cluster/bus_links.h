@@ -53,6 +53,8 @@ class BusLinks {
   void connect(const cluster::Connect& action, const ConnectOptions& options);
   void disconnect(cluster::LinkId id) { links_.erase(id); }
   void send(const cluster::Send& action);
+  // While on, messages stay unsent.
+  void hold_back(bool on);
   void close_all() { links_.clear(); }
   // Closes the link and reports it, as if the peer had closed it.
   void close(cluster::LinkId id, bool is_refused = false);
@@ -90,6 +92,7 @@ class BusLinks {
   Counts counts_;
   Figures figures_;
   std::optional<cluster::MessageType> ignored_;
+  bool holds_back_ = false;
 };
 
 }  // namespace banyan::node

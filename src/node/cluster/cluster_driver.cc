@@ -2,6 +2,7 @@
 
 #include "base/overloaded.h"
 #include "node/clients/pause.h"
+#include "node/cluster/disk_silence.h"
 #include "node/cluster/stray_keys.h"
 #include "node/replication/replication.h"
 
@@ -228,6 +229,7 @@ void ClusterDriver::tick() {
   keep_wanting_to_lead();
   leftover_keys_.tick();
   shutdown_failover_.tick();
+  links_.hold_back(must_fall_silent(*this));
   if (node_.settings().cluster.slot_stats) slot_sizes_.step();
 }
 

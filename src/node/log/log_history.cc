@@ -1,7 +1,9 @@
 #include "node/log/log_history.h"
 
 #include "base/overloaded.h"
+#include "node/clients/all_workers.h"
 #include "node/clients/durability.h"
+#include "node/clients/pause.h"
 #include "node/clients/worker.h"
 #include "node/log/restored.h"
 #include "resp/by_server.h"
@@ -21,7 +23,8 @@ replication::PrimaryClock::Settings LogHistory::clock_settings() const {
   const bool stays = stays_active_ || s.needs_quorum() || !s.active.name.empty();
   return {.ping_period = s.replica_max_lag > 0ms ? std::min<Duration>(mark_period, s.ping_period)
                                                  : Duration(s.ping_period),
-          .backlog_ttl = stays ? 0s : s.backlog_ttl};
+          .backlog_ttl = stays ? 0s : s.backlog_ttl,
+          .greets_replicas = s.replica_max_lag > 0ms};
 }
 
 log::ReplicationId LogHistory::fresh_id(std::optional<quorum::Lineage> lineage) {
@@ -49,8 +52,63 @@ replication::Position LogHistory::position() const {
   return {std::string(history_.id.text()), log_.next().bytes()};
 }
 
+bool LogHistory::has(const log::Position& position) const {
+  if (position.history == history_.id && position.offset <= log_.next()) return true;
+  return lineage_.contains(position);
+}
+
+// While the log is inactive, its end stands for all writes.
+log::Position LogHistory::position_of(const ClientSession& client) const {
+  const EarlierWrite* const earlier = client.earlier_write.get();
+  const bool is_last = earlier != nullptr && earlier->last_write_offset == client.last_write_offset;
+  if (is_last && (log_.active() || !has(earlier->position))) return earlier->position;
+  return {history_.id, log_.active() ? log::Offset(client.last_write_offset) : log_.next()};
+}
+
+// A write records only its offset, to cost nothing more. Its history is added here, before that
+// changes. Any client may have made the writes that no log has counted.
+void LogHistory::remember_writes() {
+  const bool has_uncounted = !log_.active() && count_changes(node_) != changes_when_logged_;
+  for (const auto& worker : node_.workers()) {
+    for (const auto& [id, connection] : worker->connections()) {
+      ClientSession& client = connection->session();
+      if (client.last_write_offset == 0 && !has_uncounted) continue;
+      client.earlier_write = std::make_unique<EarlierWrite>(
+          EarlierWrite{position_of(client), client.last_write_offset});
+    }
+  }
+}
+
+// The data stay, and are about to get another id.
+void LogHistory::leave_history() {
+  remember_writes();
+  lineage_.add({history_.id, log_.next()});
+}
+
+void LogHistory::learn(const log::Position& ancestor) {
+  if (ancestor.offset > log_.next() || lineage_.contains(ancestor)) return;
+  node_.main_worker().alone([&] { lineage_.add(ancestor); });
+}
+
+// Such a replica takes our id at once, and receives the rest of the old history under that id.
+void LogHistory::on_psync(const replication::PsyncRequest& request) {
+  if (history_.previous_id.is_none() || !history_.previous_id.matches(request.replid) ||
+      request.first_wanted >= history_.previous_valid_up_to.number())
+    return;
+  owed_note_ = {history_.previous_id, log::offset_before(history_.previous_valid_up_to)};
+}
+
+void LogHistory::append_note() {
+  if (node_.pause().stills_log()) return;
+  const log::Position ancestor = *std::exchange(owed_note_, std::nullopt);
+  if (node_.policy().is_replica || !lineage_.contains(ancestor)) return;
+  log_.append({.time = node_.env().unix_ms()},
+              resp::encode_command({"PING", log::Lineage::note(ancestor)}));
+}
+
 void LogHistory::restore(const Restored& restored) {
   if (!restored.position) return;
+  lineage_ = restored.lineage;
   const log::Offset end = restored.position->offset;
   // Replicas with our bytes up to here may continue. New bytes belong to another history.
   history_ = {.id = restored.position->history};
@@ -67,6 +125,7 @@ void LogHistory::restore(const Restored& restored) {
   if (observer_ != nullptr) observer_->on_log();
   const config::Replication& settings = node_.settings().replication;
   if (!settings.primary_host.empty() || settings.needs_quorum()) return;
+  leave_history();
   history_.promote(fresh_id(), end);
   // Replicas that continue from here still have the keys that we left out: delete them there.
   for (const ExpiredKey& key : restored.expired)
@@ -82,6 +141,7 @@ void LogHistory::on_settings() {
 }
 
 void LogHistory::tick() {
+  if (owed_note_) append_note();
   primary_clock::Actions actions;
   clock_.tick(node_.main_worker().loop().now(), actions);
   carry_out(actions);
@@ -91,10 +151,14 @@ void LogHistory::activate() {
   if (log_.active()) return;
   // While nothing read the log, writes did not move the offset, so the old id would name two
   // histories.
-  history_.adopt(fresh_id());
-  on_change();
-  log_.activate(log_.next());
-  if (observer_ != nullptr) observer_->on_log();
+  node_.main_worker().alone([&] {
+    lineage_.add({history_.id, log_.next()});
+    history_.adopt(fresh_id());
+    remember_writes();  // under the new id, which is the one that replicas of any version know
+    on_change();
+    log_.activate(log_.next());
+    if (observer_ != nullptr) observer_->on_log();
+  });
   on(primary_clock::BacklogCreated{});
 }
 
@@ -106,11 +170,23 @@ void LogHistory::keep_active(bool on) {
 }
 
 void LogHistory::change_id() {
+  remember_writes();
+  lineage_ = {};
   history_.adopt(fresh_id());
   on_change();
 }
 
 void LogHistory::begin(const std::optional<replication::Position>& position) {
+  remember_writes();
+  // The new log may be shorter, so a client's next write could end at the offset of its last one.
+  for (const auto& worker : node_.workers()) {
+    for (const auto& [number, connection] : worker->connections()) {
+      ClientSession& client = connection->session();
+      client.last_write_offset = 0;
+      if (client.earlier_write != nullptr) client.earlier_write->last_write_offset = 0;
+    }
+  }
+  lineage_ = {};
   const auto id = position ? log::ReplicationId::parse(position->replid) : std::nullopt;
   history_.adopt(id ? *id : fresh_id());
   const log::Offset offset(position ? position->offset : 0);
@@ -125,8 +201,12 @@ void LogHistory::begin(const std::optional<replication::Position>& position) {
 
 bool LogHistory::follow(const std::string& id) {
   const auto parsed = log::ReplicationId::parse(id);
-  if (!parsed || !history_.follow(*parsed, log_.next())) return false;
-  on_change();
+  if (!parsed || *parsed == history_.id) return false;
+  node_.main_worker().alone([&] {
+    leave_history();
+    history_.promote(*parsed, log_.next());
+    on_change();
+  });
   return true;
 }
 
@@ -134,6 +214,7 @@ void LogHistory::promote(const std::optional<replication::Position>& position) {
   const log::ReplicationId before =
       log::ReplicationId::parse(std::exchange(predecessor_, {})).value_or(history_.id);
   const quorum::Lineage lineage = quorum::Lineage::of(before.text()).promoted();
+  leave_history();
   if (position && log_.active()) {
     CHECK(position->offset == log_.next().bytes());
     const std::string old(history_.id.text());
@@ -149,10 +230,11 @@ void LogHistory::promote(const std::optional<replication::Position>& position) {
 }
 
 void LogHistory::take_old_id() {
-  if (log_.active() && told_id_ != history_.id &&
-      history_.previous_valid_up_to == log::byte_after(log_.next()) &&
-      history_.follow(log::ReplicationId(history_.previous_id), log_.next()))
-    on_change();
+  if (!log_.active() || told_id_ == history_.id ||
+      history_.previous_valid_up_to != log::byte_after(log_.next()))
+    return;
+  leave_history();
+  if (history_.follow(log::ReplicationId(history_.previous_id), log_.next())) on_change();
 }
 
 void LogHistory::on(const primary_clock::Event& event) {
@@ -174,6 +256,8 @@ void LogHistory::carry_out(const primary_clock::Actions& actions) {
                    },
                    [&](const primary_clock::DropBacklog&) {
                      node_.main_worker().alone([&] {
+                       leave_history();
+                       changes_when_logged_ = count_changes(node_);
                        log_.deactivate();
                        history_.adopt(fresh_id());
                      });

@@ -5,14 +5,17 @@
 //              With replica-max-lag, PINGs are *marks*: they come three times in that time, and
 //              say when they were sent.
 // Invariants   A history keeps its id as long as its bytes are the same on all nodes. Data that no
-//              other node has get a new id.
-// Threads      The main worker's; changes of the history run alone on the node.
+//              other node has get a new id. When the data stay and the id changes, the old history
+//              joins the lineage.
+// Threads      The main worker's; changes of the history run alone on the node. has() and
+//              position_of(): any worker's, inside the gate.
 #pragma once
 
 #include <optional>
 #include <string>
 
 #include "data/log/history.h"
+#include "data/log/lineage.h"
 #include "node/node.h"
 #include "protocols/quorum/lineage.h"
 #include "protocols/replication/primary_clock.h"
@@ -20,6 +23,8 @@
 #include "protocols/replication/types.h"
 
 namespace banyan::node {
+
+struct ClientSession;
 
 // Keeps a state that follows from a snapshot and the log behind it. Alone on the node, or loading.
 class HistoryObserver {
@@ -44,13 +49,18 @@ class LogHistory {
   replication::LogWindow window() const;
   // The end of the log, under the present id.
   replication::Position position() const;
+  const log::Lineage& lineage() const { return lineage_; }
+  // Whether the data are known to contain all writes up to this position.
+  bool has(const log::Position& position) const;
+  // Behind the client's last write, in the history that it was written in.
+  log::Position position_of(const ClientSession& client) const;
 
   // The loaded data belong to this history. A primary then begins a new one.
   void restore(const Restored& restored);
   void on_settings();
   void tick();
 
-  // The log gets its first reader. Alone on the node.
+  // The log gets its first reader.
   void activate();
   // The append-only file, or a migration of slots, reads the log: it stays active without replicas.
   void keep_active(bool on);
@@ -59,6 +69,12 @@ class LogHistory {
 
   // New data from a primary, at `position` (nullopt: without a history). Alone on the node.
   void begin(const std::optional<replication::Position>& position);
+  // Right after that: the lineage that came with the data.
+  void inherit(const log::Lineage& lineage) { lineage_ = lineage; }
+  // A note in the stream of our primary.
+  void learn(const log::Position& ancestor);
+  // A replica asks to continue. If it lags behind our promotion, it needs a note.
+  void on_psync(const replication::PsyncRequest& request);
   // The primary continues under a new id. False if nothing has changed.
   bool follow(const std::string& id);
   // Ids from now on name this epoch (protocols/quorum_mode).
@@ -85,12 +101,18 @@ class LogHistory {
   // A new id, in the group and the term of the present one unless `lineage` says otherwise.
   log::ReplicationId fresh_id(std::optional<quorum::Lineage> lineage = std::nullopt);
   void carry_out(const replication::primary_clock::Actions& actions);
+  void leave_history();
+  void remember_writes();
+  void append_note();
   void on_change();
   replication::PrimaryClock::Settings clock_settings() const;
 
   Node& node_;
   log::Log& log_;
   log::History history_;
+  log::Lineage lineage_;
+  std::optional<log::Position> owed_note_;
+  std::uint64_t changes_when_logged_ = 0;  // count_changes() when the log was last active
   std::uint64_t epoch_ = 0;
   std::string predecessor_;
   log::ReplicationId told_id_{};  // the last that a replica has heard

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "data/log/lineage.h"
 #include "data/persist/aof_parser.h"
 
 namespace banyan::node {
@@ -29,6 +30,7 @@ struct Restored {
     std::uint16_t database = 0;  // that is selected where it begins
   };
   std::deque<Piece> tail = {};
+  log::Lineage lineage = {};
 };
 
 }  // namespace banyan::node

@@ -1,7 +1,6 @@
 #include "node/replication/arrivals.h"
 
 #include "node/clients/worker.h"
-#include "node/log/log_history.h"
 
 namespace banyan::node {
 
@@ -10,14 +9,6 @@ namespace {
 constexpr log::ReplyGate::ReaderId kLog = 1;
 
 }  // namespace
-
-bool Arrivals::has(const replication::Position& position) const {
-  const auto id = log::ReplicationId::parse(position.replid);
-  const log::Offset wanted(position.offset);
-  const auto common =
-      id ? node_.log_history().now().common_end(node_.log().next(), *id, wanted) : std::nullopt;
-  return common && *common >= wanted;
-}
 
 void Arrivals::wait(log::Offset offset, Instant deadline, std::uint64_t token, Done done) {
   log::ReplyGate::Releases releases;

@@ -1,7 +1,6 @@
 // Arrivals: clients that wait until this replica has a write that they know of (CLIENT READ-AFTER).
 //
-// Vocabulary   A replica *has* a position if it is in that history, and its log has come so far.
-// Threads      The main worker's; has() any worker's, inside the gate.
+// Threads   The main worker's.
 #pragma once
 
 #include <functional>
@@ -9,7 +8,6 @@
 
 #include "data/log/reply_gate.h"
 #include "node/node.h"
-#include "protocols/replication/types.h"
 
 namespace banyan::node {
 
@@ -19,7 +17,6 @@ class Arrivals {
 
   explicit Arrivals(Node& node) : node_(node) {}
 
-  bool has(const replication::Position& position) const;
   // Calls `done` when the log has come to this offset, of whatever history, or at the deadline.
   void wait(log::Offset offset, Instant deadline, std::uint64_t token, Done done);
   void on_turn();

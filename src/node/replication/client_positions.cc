@@ -11,15 +11,8 @@ using commands::Call;
 
 namespace {
 
-Result<replication::Position> parse_position(Bytes text) {
-  const Bytes id = text.substr(0, replication::kReplidSize);
-  const bool has_colon = text.size() > id.size() && text[id.size()] == ':';
-  const auto offset =
-      has_colon ? replication::parse_offset(text.substr(id.size() + 1)) : std::nullopt;
-  if (!offset || !replication::is_replid(id))
-    return fail("this is no position as CLIENT POSITION tells it");
-  return replication::Position{std::string(id), *offset};
-}
+// A replica whose log is long enough may still be about to learn that the history is its own.
+constexpr Duration kHistoryNewsMax = 1s, kHistoryLookPeriod = 10ms;
 
 Error lacks_position(Node& node) {
   const dispatch::Policy& policy = node.policy();
@@ -31,28 +24,47 @@ Error lacks_position(Node& node) {
           "UNCERTAIN This server has another history: a write before that position may be lost"};
 }
 
+// On the main worker, as the next function.
+void answer_position(Node& node, const DeferredReply& client, const log::Position& position,
+                     Instant deadline) {
+  const Worker::Inside inside(node.main_worker());
+  if (node.log_history().has(position))
+    return answer(client, [](resp::ReplyWriter& reply) { reply.ok(); });
+  Loop& loop = node.env().main_loop();
+  if (loop.now() >= deadline || !node.policy().is_replica)
+    return answer_error(client, lacks_position(node).reply_line());
+  loop.call_at(
+      std::min(loop.now() + kHistoryLookPeriod, deadline),
+      [&node, client, position, deadline] { answer_position(node, client, position, deadline); });
+}
+
+void await_position(Node& node, const DeferredReply& client, const log::Position& position,
+                    Instant deadline) {
+  const auto settle = [&node, client, position, deadline] {
+    const Instant now = node.env().main_loop().now();
+    answer_position(node, client, position, std::min(deadline, now + kHistoryNewsMax));
+  };
+  node.replication().arrivals().wait(position.offset, deadline, client.id, settle);
+}
+
 }  // namespace
 
 Result<> client_position(Call& call) {
-  Node& node = node_of(call);
-  const log::History& history = node.log_history().now();
-  log::Offset end(call.session.last_write_offset);
-  // It wrote before this node followed another one: what was kept is here now.
-  if (log::byte_after(end) <= history.previous_valid_up_to && end > log::Offset())
-    end = node.log().next();
-  call.reply.bulk(fmt::format("{}:{}", history.id.text(), end.bytes()));
+  TRY(const ClientSession* const client, client_of(call));
+  call.reply.bulk(node_of(call).log_history().position_of(*client).text());
   return {};
 }
 
 Result<> client_read_after(Call& call) {
   if (call.size() > 4) return too_many_arguments(call);
-  TRY(const replication::Position position, parse_position(call.arg(2)));
+  const std::optional<log::Position> position = log::Position::parse(call.arg(2));
+  if (!position) return fail("this is no position as CLIENT POSITION tells it");
   Duration patience = 1s;
   if (call.size() == 4) {
     TRY(patience, parse_patience(call.arg(3)));
   }
   Node& node = node_of(call);
-  if (node.replication().arrivals().has(position)) {
+  if (node.log_history().has(*position)) {
     call.reply.ok();
     return {};
   }
@@ -60,13 +72,8 @@ Result<> client_read_after(Call& call) {
   TRY(const DeferredReply client, defer_reply(call));
   const Instant now = client.worker->loop().precise_now();
   const Instant deadline = client.part == 0 ? now + patience : now;  // EXEC does not wait
-  node.env().main_loop().post([&node, client, position, deadline] {
-    const auto settle = [&node, client, position] {
-      if (!node.replication().arrivals().has(position))
-        return answer_error(client, lacks_position(node).reply_line());
-      answer(client, [](resp::ReplyWriter& reply) { reply.ok(); });
-    };
-    node.replication().arrivals().wait(log::Offset(position.offset), deadline, client.id, settle);
+  node.env().main_loop().post([&node, client, position = *position, deadline] {
+    await_position(node, client, position, deadline);
   });
   return {};
 }

@@ -30,13 +30,17 @@ Result<> ConfirmedWrites::admit() const {
               "was not run.");
 }
 
+// A command that changed nothing may have found the effect of any earlier write, such as its own
+// first attempt on another connection. So the whole log must be confirmed.
 void ConfirmedWrites::hold(std::string reply) {
+  const log::Offset end = node_.log().next();
+  if (!node_.policy().is_replica) session_.last_write_offset = end.bytes();
   Worker& worker = static_cast<Worker&>(session_.connection->worker());
   const DeferredReply client{.worker = &worker,
                              .id = session_.id,
                              .number = ++session_.deferrals,
                              .silent = session_.reply_mode != commands::ReplyMode::on};
-  const log::Need need{.offset = log::Offset(session_.last_write_offset),
+  const log::Need need{.offset = end,
                        .copies = copies(),
                        .local_disk = wish_.on_disk,
                        .deadline = worker.loop().precise_now() + wish_.patience};
@@ -74,7 +78,7 @@ Result<> client_durability(commands::Call& call) {
     }
   }
   dispatch::state_of(*session).guard =
-      is_quorum || is_fsync ? std::make_unique<ConfirmedWrites>(node, *session, wish) : nullptr;
+      is_quorum || is_fsync ? std::make_shared<ConfirmedWrites>(node, *session, wish) : nullptr;
   call.reply.ok();
   return {};
 }

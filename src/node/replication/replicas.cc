@@ -151,6 +151,7 @@ void Replicas::refresh_policy() {
       replication::count_good_replicas(servers, node_.main_worker().loop().now(), s.timeout);
   good_max_ = std::max(good_max_.load(), static_cast<std::size_t>(in_step));
   good_ = static_cast<std::size_t>(good);
+  node_.policy().has_replicas = in_step > 0;
   const bool lacks = !replication::has_enough_good_replicas(rule, good) || lacks_majority_;
   if (node_.policy().lacks_good_replicas == lacks) return;
   node_.main_worker().alone([&] {

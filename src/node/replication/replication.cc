@@ -55,6 +55,7 @@ void Replication::on_settings() {
   upstream_.set_connect_options(node_.connect_options(node_.settings().tls.replication));
   full_syncs_.on_settings();
   history_.on_settings();
+  judge_lag();
   lease_.on_settings();
   replicas_.refresh_policy();
 }
@@ -290,6 +291,7 @@ void Replication::answer(Feed& added, std::vector<std::string> words) {
                       history_.window());
   if (lease_.is_behind()) refusal = feed::Refusal::behind;
   history_.note_told();
+  history_.on_psync(*request);
   const replication::Verdict verdict = replication::judge(*request, history_.window());
   // The replica has newer data than we, and a full resync would delete them: it must wait until our
   // primary has sent them to us, too.
@@ -348,6 +350,7 @@ void Replication::adopt_snapshot(DataLoader& loader,
     forget_own_keys();
     history_.begin(position);
     guardian_.on_new_data();
+    history_.inherit(loader.origin().lineage);
   });
   coming_ids_.clear();
   if (position) quorum_.on_snapshot(replication::epoch_of(position->replid));
@@ -383,6 +386,7 @@ bool Replication::is_link_up() const {
 }
 
 void Replication::on_link_state() {
+  judge_lag();
   quorum_.on_data();
   if (quorum_.is_on() && quorum_.acks_disk() && upstream_.link().has_unsynced())
     node_.durability().on_wait();
@@ -391,14 +395,6 @@ void Replication::on_link_state() {
   if (node_.policy().link_is_up == up) return;
   node_.main_worker().alone([&] { node_.policy().link_is_up = up; });
   if (up && node_.shared().other_nodes != nullptr) node_.shared().other_nodes->on_in_step();
-}
-
-// replica-max-lag.
-void Replication::judge_lag() {
-  const Duration lag_max = node_.settings().replication.replica_max_lag;
-  const bool lags = is_replica() && lag_max > 0ms &&
-                    upstream_.lag() > std::max<Duration>(lag_max, LogHistory::kLagMaxMin);
-  if (node_.policy().lags != lags) node_.main_worker().alone([&] { node_.policy().lags = lags; });
 }
 
 void Replication::kill_link() {

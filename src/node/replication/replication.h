@@ -19,6 +19,7 @@
 #include "node/replication/planned_failover.h"
 #include "node/replication/primary_lease.h"
 #include "node/replication/quorum_group.h"
+#include "node/replication/replica_reads.h"
 #include "node/replication/replicas.h"
 #include "node/replication/upstream.h"
 
@@ -82,6 +83,7 @@ class Replication final : private UpstreamOwner,
   void adopt_id(const std::string& id) override;
   void become_primary(const std::optional<replication::Position>& position) override;
   void on_marker(std::uint64_t epoch) override;
+  void on_ancestor(const log::Position& ancestor) override { history_.learn(ancestor); }
   void on_hand_over(replication::HandOver to) override { failover_.on_hand_over(to); }
   void on_refused(std::span<const replication::Position> theirs) override {
     dropped_.on_refused(history_.now(), theirs);
@@ -121,7 +123,7 @@ class Replication final : private UpstreamOwner,
   Result<> take_over(const std::vector<std::string>& words, const Connection::Handover& client);
   void answer(Feed& added, std::vector<std::string> words);
   void forget_own_keys();
-  void judge_lag();
+  void judge_lag() { publish_freshness(node_, upstream_); }
   replication::ReplicaLink::Settings link_settings() const;
 
   Node& node_;

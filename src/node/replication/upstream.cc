@@ -114,12 +114,6 @@ std::string Upstream::describe(Instant now) const {
                          now);
 }
 
-Duration Upstream::lag() const {
-  if (!marked_at_) return worker_.loop().now() - link_.last_io();
-  return std::chrono::milliseconds(
-      std::max<std::int64_t>(worker_.loop().unix_ms() - *marked_at_, 0));
-}
-
 void Upstream::disconnect() {
   socket_.reset();
   unsent_.clear();
@@ -290,6 +284,7 @@ void Upstream::handle(const link::AdoptSnapshot& action) {
   CHECK(rdb_ == nullptr && !payload_);  // it is whole
   owner_.adopt_snapshot(*loader_, action.position);
   set_database(loader_->origin().stream_db);
+  freshness_.on_sign(loader_->origin().as_of_ms, worker_.loop().now());
   loader_->report(logger_);
   loader_.reset();
   errors_.on_snapshot();
@@ -297,7 +292,6 @@ void Upstream::handle(const link::AdoptSnapshot& action) {
 
 void Upstream::handle(const link::ResumeStream& action) {
   forget_stream();
-  marked_at_.reset();
   applied_ = log_.next().bytes();
   CHECK(!action.position || action.position->offset == applied_);
 }
@@ -350,6 +344,7 @@ void Upstream::apply_stream() {
   stream_.erase(0, at);
   CHECK(applied_ >= before);
   CHECK(in_block_ == (block_bytes_ > 0));
+  if (applied_ != before) freshness_.on_applied(worker_.loop().now());
   if (applied_ != before) on(link::StreamApplied{applied_});
 }
 
@@ -398,6 +393,7 @@ bool Upstream::apply_command(std::span<const Bytes> words, std::size_t size) {
   } else if (is("REPLCONF")) {
     ack_requested = words.size() > 1 && equals_ignoring_case(words[1], "GETACK");
   } else if (!words.empty()) {
+    if (is("PING") && words.size() == 1) freshness_.on_sign(std::nullopt, worker_.loop().now());
     if (is("PING") && words.size() == 2) hear(words[1]);
     apply_now(words);
   }
@@ -415,11 +411,12 @@ bool Upstream::apply_command(std::span<const Bytes> words, std::size_t size) {
   return socket_.get() == socket;
 }
 
-// What a primary says in its pings: its time (LogHistory), or that its epoch begins.
+// What a primary says in its pings: its time (LogHistory), an ancestor, or that its epoch begins.
 void Upstream::hear(Bytes text) {
   constexpr Bytes kEpoch = "epoch:";
   if (!text.starts_with(kEpoch)) {
-    marked_at_ = parse_int(text);
+    if (const auto mark = parse_int(text)) freshness_.on_sign(mark, worker_.loop().now());
+    if (const auto ancestor = log::Lineage::parse_note(text)) owner_.on_ancestor(*ancestor);
   } else if (const auto epoch = parse_unsigned(text.substr(kEpoch.size()))) {
     owner_.on_marker(*epoch);
   }

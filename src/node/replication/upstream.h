@@ -21,6 +21,7 @@
 #include "node/storage/key_delay.h"
 #include "node/storage/stream_databases.h"
 #include "protocols/replication/framing.h"
+#include "protocols/replication/freshness.h"
 #include "protocols/replication/replica_link.h"
 #include "protocols/replication/stream_errors.h"
 
@@ -36,6 +37,7 @@ class UpstreamOwner {
   virtual void become_primary(const std::optional<replication::Position>& position) = 0;
   // The primary's epoch begins (protocols/quorum_mode).
   virtual void on_marker(std::uint64_t epoch) = 0;
+  virtual void on_ancestor(const log::Position& ancestor) = 0;  // see log::Lineage
   virtual void on_hand_over(replication::HandOver to) = 0;
   // The data will be replaced, because the primary has another history: `theirs` is what we know of
   // it.
@@ -73,9 +75,8 @@ class Upstream final : private StreamHandler {
   replication::Safekeeping& safekeeping() { return link_.safekeeping(); }
   // True while a snapshot is loaded beside the data in use.
   bool is_loading() const { return loader_ != nullptr; }
-  // How old the data are: since the primary sent the last mark that was applied (LogHistory), or,
-  // if it sends none, since it was last heard.
-  Duration lag() const;
+  replication::Freshness& freshness() { return freshness_; }
+  const replication::Freshness& freshness() const { return freshness_; }
   bool is_connected() const {
     return socket_ != nullptr && link_.state() > replication::ReplicaLink::State::connecting;
   }
@@ -152,7 +153,7 @@ class Upstream final : private StreamHandler {
   std::string stream_;  // received, not parsed
   dispatch::PauseKind held_by_ = dispatch::PauseKind::none;
   std::int64_t applied_ = 0;
-  std::optional<UnixMs> marked_at_;              // by the primary's clock
+  replication::Freshness freshness_;
   std::vector<std::vector<std::string>> block_;  // of a MULTI whose EXEC has not come
   std::int64_t block_bytes_ = 0;                 // its length in the stream
   bool in_block_ = false;

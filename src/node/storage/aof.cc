@@ -30,6 +30,7 @@ View Aof::view() const {
           .has_failed = writer_->has_failed(),
           .is_lost = writer_->is_lost(),
           .is_syncing = writer_->is_syncing(),
+          .is_writing = writer_->is_writing(),
           .written = writer_->written(),
           .synced = writer_->synced(),
           .log_end = node_.log().next(),
@@ -78,6 +79,7 @@ void Aof::carry_out(const storage::aof::Actions& actions) {
                      node_.logger().warning("AOF write error looks solved, Redis can write again.");
                      set_policy("");
                    },
+                   [&](const DiskChanged&) { publish_disk(); },
                    [&](const PrepareRewrite& a) { prepare_rewrite(a.with_increment); },
                    [&](const StartBase& a) { start_base(a.increment); },
                    [&](const Commit& a) { commit_rewrite(a.has_successor); },
@@ -89,6 +91,19 @@ void Aof::carry_out(const storage::aof::Actions& actions) {
 void Aof::set_policy(const std::string& error) {
   node_.main_worker().alone([&] {
     node_.policy().aof_error = error;
+    node_.policy().refresh();
+  });
+}
+
+// In one step, so that no write is admitted while reads are still answered without the disk.
+void Aof::publish_disk() {
+  using DiskState = storage::DiskWatch::State;
+  const DiskState state = plan_.disk().state();
+  node_.main_worker().alone([&] {
+    hangs_ = state == DiskState::hangs;
+    node_.policy().disk = hangs_                       ? dispatch::Disk::hangs
+                          : state == DiskState::stalls ? dispatch::Disk::stalls
+                                                       : dispatch::Disk::works;
     node_.policy().refresh();
   });
 }
@@ -174,7 +189,9 @@ Durability::Waits Aof::before_replies(Loop& loop) {
   const Duration delay = write_delay_.load(std::memory_order_relaxed);
   if (delay > Duration{0} && writer_->waiting_bytes() > 0) [[unlikely]]
     loop.hang(delay);
-  writer_->write();
+  const bool hangs = hangs_.load(std::memory_order_relaxed);
+  if (!hangs || !writer_->is_writing()) writer_->write();
+  if (hangs) return Waits::writers;
   if (writer_->has_failed() || is_recovering_) return Waits::writers;
   const log::Offset end = writer_->written();
   if (!syncs_ || writer_->synced() >= end) return Waits::none;

@@ -11,7 +11,8 @@
 //              their own.
 // Failure      While the file cannot be written, writes are refused (MISCONF), those in progress
 //              get no reply, and writing is tried again at each tick. After a failed sync, the
-//              content of the files is unknown: a new base and a new increment replace them.
+//              content of the files is unknown: a new base and a new increment replace them. A
+//              disk that does not answer at all is noticed by storage::DiskWatch.
 #pragma once
 
 #include <atomic>
@@ -97,6 +98,7 @@ class Aof final : public Durability {
   void on_synced();
   void release_replies();
   void set_policy(const std::string& error);
+  void publish_disk();
 
   Node& node_;
   std::shared_ptr<AofWriter> writer_;
@@ -104,6 +106,7 @@ class Aof final : public Durability {
   storage::AofPlan plan_;
   // The plan's promise, for all workers.
   std::atomic<bool> is_promised_ = false, syncs_ = false, is_recovering_ = false;
+  std::atomic<bool> hangs_ = false;  // the disk
   std::atomic<log::Offset> safe_before_ = log::Offset();
   bool is_writing_ = false;
   std::atomic<bool> is_awaited_ = false;  // the sync under way, by the main worker

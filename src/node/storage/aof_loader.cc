@@ -119,6 +119,7 @@ void AofLoader::adopt_snapshot() {
     loaded->adopt_rest(node_);
   });
   restored_ = restored_by(*loaded);
+  loaded_to_ = restored_.position;
   loaded->report(node_.logger());
   session_.database = static_cast<unsigned>(restored_.stream_db);
   tail_database_ = static_cast<std::uint16_t>(session_.database);
@@ -181,7 +182,11 @@ Result<> AofLoader::settle() {
 Result<> AofLoader::on_command(std::span<const Bytes> words) {
   if (snapshot_) adopt_snapshot();
   has_commands_ = true;
-  if (is_for_replicas(words[0])) return {};
+  if (is_for_replicas(words[0])) {
+    if (const auto ancestor = log::Lineage::parse_note(words.back()))
+      restored_.lineage.add(*ancestor);
+    return {};
+  }
   if (Result<> fits = check_databases(words, node_.keyspace().database_count()); !fits)
     return std::unexpected(
         std::move(fits).error().in("Unable to load the append only file " + name()));
@@ -222,6 +227,9 @@ void AofLoader::on_record(Bytes commands, const persist::AofPosition& end) {
   if (snapshot_) adopt_snapshot();
   if (HistoryObserver* const observer = node_.log_history().observer())
     observer->on_record(commands);
+  if (loaded_to_ && loaded_to_->history != end.history)
+    restored_.lineage.add({loaded_to_->history, loaded_to_->offset});
+  loaded_to_ = end;
   std::deque<Restored::Piece>& tail = restored_.tail;
   const auto wanted = static_cast<std::size_t>(node_.settings().replication.backlog_bytes);
   const bool is_kept = commands.size() <= std::max(wanted, kTailRecordBytesMax);

@@ -77,6 +77,7 @@ class AofLoader final : private persist::AofSink {
   bool has_commands_ = false;        // the file that is open
   std::uint64_t unsynced_from_ = 0;  // of the last one
   Restored restored_;
+  std::optional<persist::AofPosition> loaded_to_;  // behind the snapshot or the last record
   log::Offset tail_end_;
   std::size_t tail_bytes_ = 0;
   std::uint16_t tail_database_ = 0;  // that is selected at tail_end_

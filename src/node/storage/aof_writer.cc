@@ -42,6 +42,7 @@ void AofWriter::open(std::unique_ptr<File> file, std::uint64_t bytes, log::Offse
 void AofWriter::close() {
   const std::lock_guard lock(mutex_);
   ++session_;
+  take_histories(log::Offset(INT64_MAX));
   reader_.reset();
   target_ = successor_ = {};
   is_open_ = has_failed_ = false;
@@ -71,23 +72,43 @@ bool AofWriter::swap() {
 
 void AofWriter::set_history(const log::ReplicationId& history) {
   const std::lock_guard lock(mutex_);
-  history_ = history;
+  coming_histories_.emplace_back(log_.next(), history);
+  take_histories(reader_ != nullptr ? reader_->position() : log::Offset(INT64_MAX));
+}
+
+void AofWriter::take_histories(log::Offset up_to) {
+  while (!coming_histories_.empty() && coming_histories_.front().first <= up_to) {
+    history_ = coming_histories_.front().second;
+    coming_histories_.pop_front();
+  }
 }
 
 void AofWriter::write() {
   if (!is_open() || written() == log_.next()) return;
   const std::lock_guard lock(mutex_);
   if (reader_ == nullptr || is_lost_) return;
-  while (reader_->lag_bytes() > 0)
-    if (const Result<> done = write_record(); !done) return fail(done.error());
+  is_writing_.store(true, std::memory_order_relaxed);
+  const Result<> done = write_records();
+  is_writing_.store(false, std::memory_order_relaxed);
+  if (!done) return fail(done.error());
   if (!error_.empty()) has_failed_ = false;
   error_.clear();
+}
+
+Result<> AofWriter::write_records() {
+  while (reader_->lag_bytes() > 0) {
+    take_histories(reader_->position());
+    TRY_DO(write_record());
+  }
+  take_histories(reader_->position());
+  return {};
 }
 
 std::size_t AofWriter::record_size() const {
   const log::Offset from = reader_->position();
   std::int64_t size = reader_->lag_bytes();
   if (successor_.file != nullptr && from < cut_) size = std::min(size, cut_ - from);
+  if (!coming_histories_.empty()) size = std::min(size, coming_histories_.front().first - from);
   if (size > kRecordBytes)
     if (const auto entry = log_.entry_at_or_after(from + kRecordBytes))
       size = std::min(size, entry->start - from);

@@ -17,6 +17,7 @@
 
 #include <atomic>
 #include <condition_variable>
+#include <deque>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -54,6 +55,7 @@ class AofWriter {
 
   // Writes everything that is in the log. Cheap if there is nothing new.
   void write();
+  bool is_writing() const { return is_writing_.load(std::memory_order_relaxed); }
   // Syncs everything written so far.
   enum class Files : std::uint8_t { first, both };
   void sync(Files which);
@@ -88,7 +90,9 @@ class AofWriter {
     log::ReplicationId history = {};  // of the records behind its last line about it
     std::int64_t second = 0;          // that its last line about the time names
   };
+  Result<> write_records();
   Result<> write_record();
+  void take_histories(log::Offset up_to);
   std::size_t record_size() const;
   bool is_behind_cut() const { return successor_.file != nullptr && reader_->position() >= cut_; }
   bool mark_synced();
@@ -103,8 +107,10 @@ class AofWriter {
   std::unique_ptr<log::Reader> reader_;
   Target target_, successor_;
   log::Offset cut_;
-  std::uint64_t session_ = 0;  // raised by open() and close()
-  log::ReplicationId history_;
+  std::uint64_t session_ = 0;   // raised by open() and close()
+  log::ReplicationId history_;  // of the next record
+  // Changes of the history behind what is written, with the offsets at which they begin.
+  std::deque<std::pair<log::Offset, log::ReplicationId>> coming_histories_;
   std::vector<Bytes> pieces_;
   std::string record_, error_;
   std::atomic<std::uint64_t> file_bytes_ = 0;
@@ -113,6 +119,7 @@ class AofWriter {
   std::atomic<unsigned> wanted_ = 0;  // how often since the sync under way began
   std::atomic<bool> is_open_ = false, timestamps_ = false, has_failed_ = false, is_lost_ = false;
   std::atomic<bool> is_slow_ = false;  // the sync under way
+  std::atomic<bool> is_writing_ = false;
 };
 
 }  // namespace banyan::node

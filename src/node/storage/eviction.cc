@@ -131,6 +131,11 @@ bool Eviction::make_room(dispatch::Dispatcher& dispatcher) {
   return false;
 }
 
+bool Eviction::is_full(Instant now) const {
+  const bool can_evict = settings().policy != EvictionPolicy::no_eviction && !has_failed_;
+  return !can_evict && is_enforced(now) && excess() > 0;
+}
+
 void Eviction::tick() {
   if (next_slice_ == TimerId::none) run_slice();
 }
@@ -149,6 +154,8 @@ void Eviction::run_slice() {
 }
 
 void Eviction::note(Outcome outcome, Instant now) {
+  const bool has_failed = outcome == Outcome::failed;
+  if (has_failed_.load(std::memory_order_relaxed) != has_failed) has_failed_ = has_failed;
   const std::int64_t now_us = now.time_since_epoch().count();
   const bool was_exceeded = exceeded_since_us_.load(std::memory_order_relaxed) != 0;
   if (was_exceeded == (outcome != Outcome::done)) return;

@@ -29,6 +29,7 @@ class Eviction final : public dispatch::MemoryLimit {
   Eviction(Node& node, unsigned workers);
 
   bool make_room(dispatch::Dispatcher& dispatcher) override;
+  bool is_full(Instant now) const override;
   // Ten times a second, for memory that no write asks for, such as that of clients' replies.
   void tick();
   void stop() { node_.env().main_loop().cancel(std::exchange(next_slice_, TimerId::none)); }
@@ -85,6 +86,7 @@ class Eviction final : public dispatch::MemoryLimit {
   std::int64_t allowance_max_ = 0;  // of a worker
 
   TimerId next_slice_ = TimerId::none;
+  std::atomic<bool> has_failed_ = false;             // the last round found no key that may go
   std::atomic<std::int64_t> exceeded_since_us_ = 0;  // of the loops' clock; 0: it is not exceeded
   std::atomic<std::int64_t> exceeded_total_us_ = 0;  // without the present one
 };

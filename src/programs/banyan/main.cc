@@ -51,12 +51,16 @@ int main(int argc, char** argv) {
   const std::string folder = directory_of(os::system_facts().executable);
   os::KernelFiles files;
   switch (told->command) {
-    case Command::help:
-      fmt::print("{}", front::overview(files, folder));
+    case Command::help: {
+      const std::string overview = front::overview(files, folder);
+      fmt::print("{}", overview);
       return 0;
-    case Command::version:
-      fmt::print("{}\n", front::describe_program().version);
+    }
+    case Command::version: {
+      const std::string version = front::describe_program().version;
+      fmt::print("{}\n", version);
       return 0;
+    }
     case Command::doctor: {
       net::KernelEnv env;
       return doctor::run_doctor(env, told->arguments);

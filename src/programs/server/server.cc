@@ -304,6 +304,10 @@ persist::RdbInfo Server::rdb_info(bool is_aof_base) {
   persist::RdbInfo info = replication_->rdb_info();
   info.had_aof = aof_.is_complete();
   info.is_aof_base = is_aof_base;
+  if (info.replication) {
+    info.lineage = log_history_.lineage().text();
+    info.as_of_ms = mark_of_data(*this, replication_->upstream());
+  }
   info.site_note = active_site_.state_for_snapshot();
   // While the first base is written, a crash may leave the new append-only file or an old one. The
   // times of the files tell which.

@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <utility>
 
 namespace banyan::replication {
 
@@ -11,9 +12,10 @@ using namespace primary_clock;
 void PrimaryClock::on(const Event& event, Instant now, Actions&) {
   const bool was_alone = replicas_ == 0;
   if (const auto* replicas = std::get_if<ReplicasChanged>(&event)) {
-    replicas_ = replicas->count;
+    const bool has_more = replicas->count > std::exchange(replicas_, replicas->count);
     if (was_alone != (replicas_ == 0)) alone_since_ = now;
     if (was_alone && replicas_ > 0) last_ping_ = now;
+    if (has_more && settings_.greets_replicas) last_ping_ = now - settings_.ping_period;
   } else if (const auto* role = std::get_if<RoleChanged>(&event)) {
     is_primary_ = role->is_primary;
     alone_since_ = now;  // replicas of before a failover need time to find us

@@ -46,6 +46,7 @@ class PrimaryClock {
   struct Settings {
     Duration ping_period = 10s;
     Duration backlog_ttl = 3600s;  // 0: for ever
+    bool greets_replicas = false;  // with a ping at the next tick: they serve no reads before
   };
   explicit PrimaryClock(Settings settings) : settings_(settings) {}
 

@@ -56,7 +56,10 @@ void AofPlan::on(const Event& event, const View& view, Instant now, Actions& out
                    if (rewrite_ != Rewrite::committing) return;
                    e.ok ? finish_rewrite(view, now, out) : fail_rewrite(now, out);
                  },
-                 [&](const SyncEnded&) { judge_writes(view, out); },
+                 [&](const SyncEnded&) {
+                   watch_disk(view, now, out);
+                   judge_writes(view, out);
+                 },
                  [&](const RepliesWait&) {
                    if (is_always()) out.emplace_back(Sync{.is_awaited = true});
                  },
@@ -69,6 +72,7 @@ void AofPlan::on(const Event& event, const View& view, Instant now, Actions& out
 }
 
 void AofPlan::tick(const View& view, Instant now, Actions& out) {
+  watch_disk(view, now, out);
   if (state_ != State::off) {
     if (view.waiting_bytes() > 0) out.emplace_back(Write{});
     const bool is_stuck = view.has_failed && view.waiting_bytes() > kWaitingBytesMax;
@@ -96,7 +100,22 @@ log::Offset AofPlan::safe(const View& view) const {
 
 bool AofPlan::may_reply(log::Offset end, bool is_writer, const View& view) const {
   if (!promise().is_on || (end <= safe(view) && !is_recovering_)) return true;
-  return !is_writer && (view.has_failed || is_recovering_);
+  return !is_writer && is_out_of_order(view);
+}
+
+bool AofPlan::is_out_of_order(const View& view) const {
+  return view.has_failed || is_recovering_ || disk_.state() == DiskWatch::State::hangs;
+}
+
+// Unless `appendfsync` is `always`, no reply waits for a sync, however long that takes.
+void AofPlan::watch_disk(const View& view, Instant now, Actions& out) {
+  const bool is_at_work = view.is_writing || (is_always() && view.is_syncing);
+  const bool is_awaited =
+      state_ == State::complete && !view.has_failed && is_at_work && safe(view) < view.log_end;
+  const DiskWatch::State before = disk_.state();
+  if (auto line = disk_.look(is_awaited ? std::optional(safe(view)) : std::nullopt, now))
+    out.emplace_back(*std::move(line));
+  if (disk_.state() != before) out.emplace_back(DiskChanged{});
 }
 
 void AofPlan::judge_writes(const View& view, Actions& out) {

@@ -29,6 +29,7 @@
 #include "base/time.h"
 #include "config/choices.h"
 #include "data/log/offset.h"
+#include "protocols/storage/disk_watch.h"
 
 namespace banyan::storage {
 
@@ -38,7 +39,7 @@ struct View {
   bool is_open = false;
   bool has_failed = false;  // its last write or sync
   bool is_lost = false;     // a sync has failed: its content on the disk is unknown
-  bool is_syncing = false;
+  bool is_syncing = false, is_writing = false;
   log::Offset written{}, synced{}, log_end{};
   std::uint64_t bytes = 0;    // of the last increment
   bool replies_wait = false;  // for the disk
@@ -80,6 +81,7 @@ struct CloseFile {};
 struct TellWaiters {};          // which bytes are on the disk; replies that may_reply() leave
 struct RefuseWrites {};         // MISCONF
 struct AcceptWrites {};         // again
+struct DiskChanged {};          // the state of disk()
 struct PrepareRewrite {         // choose names
   bool with_increment = false;  // and create it; else BaseWritten comes next
 };
@@ -92,8 +94,9 @@ struct Commit {
   bool has_successor = false;  // the old files are complete: take the new ones in their place
 };
 struct DropRewrite {};  // with its files, wherever it is
-using Action = std::variant<LogLine, Write, Sync, CloseFile, TellWaiters, RefuseWrites,
-                            AcceptWrites, PrepareRewrite, StartBase, Commit, DropRewrite>;
+using Action =
+    std::variant<LogLine, Write, Sync, CloseFile, TellWaiters, RefuseWrites, AcceptWrites,
+                 DiskChanged, PrepareRewrite, StartBase, Commit, DropRewrite>;
 using Actions = std::vector<Action>;
 }  // namespace aof
 
@@ -136,14 +139,18 @@ class AofPlan {
   const Stats& stats() const { return stats_; }
   std::uint64_t sealed_bytes() const { return sealed_bytes_; }  // of all files but the last
 
+  const DiskWatch& disk() const { return disk_; }
+
   Promise promise() const;
-  // Whether a reply may leave that was made when the log ended at `end`. While the disk fails,
-  // which may last long, clients that only read still get their replies.
+  // Whether a reply may leave that was made when the log ended at `end`. While the disk fails or
+  // hangs, which may last long, clients that only read still get their replies.
   bool may_reply(log::Offset end, bool is_writer, const aof::View& view) const;
 
  private:
   bool is_always() const { return settings_.fsync == config::FsyncPolicy::always; }
   log::Offset safe(const aof::View& view) const;
+  bool is_out_of_order(const aof::View& view) const;
+  void watch_disk(const aof::View& view, Instant now, aof::Actions& out);
   void judge_writes(const aof::View& view, aof::Actions& out);
   void sync_if_due(const aof::View& view, Instant now, aof::Actions& out);
   void disable(const aof::View& view, aof::Actions& out);
@@ -169,6 +176,7 @@ class AofPlan {
   Instant last_sync_{};
   std::uint64_t sealed_bytes_ = 0;
   std::uint64_t new_base_bytes_ = 0;  // while it is committed
+  DiskWatch disk_;
   Stats stats_;
 };
 

@@ -124,13 +124,47 @@ void advise_on_access(const Node& node, Advices& to) {
        set(node, "requirepass", "...")});
 }
 
+std::string log_command(const Node& node) {
+  const std::string& log = field(node.settings, "logfile");
+  return log.empty() ? "journalctl -u " + (node.service.empty() ? "banyan" : node.service)
+                     : "tail " + log;
+}
+
+// The log explains what has no remedy of its own here.
+std::string remedy_for_refusal(const Node& node, Bytes refusal) {
+  const Bytes code = refusal.substr(0, refusal.find(' '));
+  if (code == "OOM")
+    return set(node, "maxmemory", "...") + "     # or delete keys, or set a maxmemory-policy";
+  if (code == "MISCONF") return "df -h " + field(node.settings, "dir") + "; " + log_command(node);
+  if (code == "CLUSTERDOWN") return "redis-cli --cluster check " + node.address.to_string();
+  if (code == "PAUSED") return node.cli() + " INFO clients     # paused_reason says who paused it";
+  if (code == "SITELAG") return node.cli() + " ACTIVE STATUS     # which site lags";
+  if (code == "NOREPLICAS" && is(node.info, "primary_lease_left_ms", "0"))
+    return "banyan doctor SENTINEL:PORT     # a majority of the Sentinels must reach this server";
+  if (code == "NOREPLICAS" || code == "BEHIND")
+    return node.cli() + " INFO replication; " + log_command(node);
+  return log_command(node);
+}
+
+// The server's own answer. Redis, Valkey and earlier versions of Banyan give none.
+void advise_on_service(const Node& node, Advices& to) {
+  const auto tell = [&](Bytes problem, const std::string& refusal) {
+    to.push_back({fmt::format("{}: {}{}", problem, refusal, refusal.ends_with('.') ? "" : "."),
+                  remedy_for_refusal(node, refusal)});
+  };
+  const std::string& of_reads = field(node.info, "reads_refusal");
+  const std::string& of_writes = field(node.info, "writes_refusal");
+  const bool refuses_writes = is(node.info, "role", "master") && !of_writes.empty();
+  if (refuses_writes && of_reads == of_writes)
+    return tell("Reads and writes are refused", of_writes);
+  if (!of_reads.empty()) tell("This server does not serve reads", of_reads);
+  if (refuses_writes) tell("Writes are refused", of_writes);
+}
+
 // What it reports itself.
 void advise_on_complaints(const Node& node, Advices& to) {
   const Fields& info = node.info;
-  const std::string& log = field(node.settings, "logfile");
-  const std::string read_log =
-      log.empty() ? "journalctl -u " + (node.service.empty() ? "banyan" : node.service)
-                  : "tail " + log;
+  const std::string read_log = log_command(node);
   if (is(info, "rdb_last_bgsave_status", "err"))
     to.push_back(
         {"The last snapshot failed, and writes are refused until one succeeds (unless "
@@ -183,6 +217,7 @@ void advise_on_machine(const Machine& machine, const Node& node, Advices& to) {
 }
 
 void advise_on_node(const Machine& machine, const Node& node, Advices& to) {
+  advise_on_service(node, to);
   advise_on_access(node, to);
   advise_on_complaints(node, to);
   advise_on_copies(machine, node, to);

@@ -49,6 +49,15 @@ TEST_F(AdviceTest, a_machine_in_order_needs_nothing) {
   EXPECT_EQ(of_node(), "");
 }
 
+TEST_F(AdviceTest, any_refusal_that_a_server_reports_is_a_problem_but_that_of_writes_on_a_replica) {
+  node.info["writes_refusal"] = "NEWCODE of a later version";
+  EXPECT_EQ(of_node(), "journalctl -u banyan\n");
+  node.info["role"] = "slave";
+  EXPECT_EQ(of_node(), "");
+  node.info["reads_refusal"] = "CLUSTERDOWN The cluster is down";
+  EXPECT_EQ(of_node(), "redis-cli --cluster check 127.0.0.1:6379\n");
+}
+
 TEST_F(AdviceTest, another_server_in_the_place_of_a_service_is_taken_over_or_avoided) {
   const auto of_place = [&] { return remedies([&](Advices& to) { advise_on_place(node, to); }); };
   node.info["config_file"] = node.file;

@@ -52,6 +52,8 @@ void take_field(Facts& facts, Primary& primary, Bytes name, Bytes value) {
   if (is_numbered(name, "master")) facts.watched.emplace_back(field_of(value, "name"));
   if (name == "role") facts.is_replica = value == "slave";
   if (name == "loading") facts.is_loading = value == "1";
+  if (name == "reads_refusal") facts.reads_refusal = value;
+  if (name == "writes_refusal") facts.writes_refusal = value;
   if (name == "master_host") primary.host = value;
   if (name == "master_port") primary.port = value;
   if (name == "master_link_status") facts.is_linked = value == "up";

@@ -31,6 +31,8 @@ struct Facts {
   std::int64_t requests = 0;                // per second
   std::int64_t clients = 0, keys = 0, uptime_s = 0, channels = 0;
   std::int64_t commands = 0, cpu_ms = 0;  // since its start
+  // Why it does not serve them. Empty: it does, or it is a server that does not say.
+  std::string reads_refusal = {}, writes_refusal = {};
 };
 Facts read_info(Bytes text);
 

@@ -127,6 +127,15 @@ TEST_F(SentinelGroup, survives_any_machine) {
   EXPECT_EQ(all.headline(), "Serving, but 10.0.0.1 must not fail.") << "one Sentinel would be left";
 }
 
+TEST_F(SentinelGroup, does_not_serve_while_its_primary_says_that_it_takes_no_writes) {
+  all.survey().on_info("10.0.0.1:6379", "role:master\nwrites_refusal:OOM No room. More\n",
+                       1'000'000);
+  EXPECT_EQ(all.headline(), "g: 10.0.0.1:6379 takes no writes.");
+  EXPECT_TRUE(all.has_problem("It says: OOM No room."));
+  all.primary("10.0.0.1:6379", {"10.0.0.2:6379"});
+  EXPECT_EQ(all.headline(), "Serving; any one machine may fail.");
+}
+
 TEST_F(SentinelGroup, needs_a_replica_in_step) {
   all.replica("10.0.0.2:6379", "10.0.0.1:6379", false);
   EXPECT_EQ(all.headline(), "Serving, but 10.0.0.1 must not fail.");

@@ -24,12 +24,19 @@ std::string slots_text(const std::vector<std::pair<int, int>>& slots) {
   return slots.size() > kShown ? text + " and others" : text;
 }
 
+// The first sentence of a server's refusal.
+std::string refusal_text(Bytes refusal) {
+  refusal = refusal.substr(0, refusal.find(". "));
+  return fmt::format("{}{}", refusal, refusal.ends_with('.') ? "" : ".");
+}
+
 class Judge {
  public:
   explicit Judge(const Survey& survey) : survey_(survey) {}
 
   Verdict run() {
     find_outages();
+    find_refusals();
     find_silent_nodes();
     find_weak_groups();
     find_weak_sentinels();
@@ -68,6 +75,23 @@ class Judge {
         hidden_ = fmt::format("{}: {} cannot be reached from here.", what, group.primary);
       }
     }
+  }
+
+  // What the servers say themselves.
+  void find_refusals() {
+    for (const auto& [number, group] : survey_.groups()) {
+      if (!serves_keys(group) || !leads(group)) continue;
+      const std::string& refusal = node(group.primary).facts.writes_refusal;
+      if (refusal.empty()) continue;
+      const std::string what = group.slots.empty() ? group.name : slots_text(group.slots);
+      outages_.push_back(fmt::format("{}: {} takes no writes.", what, group.primary));
+      add(Level::bad, fmt::format("{} It says: {}", outages_.back(), refusal_text(refusal)));
+    }
+    for (const auto& [address, each] : survey_.nodes())
+      if (each.is_up() && each.facts.is_replica && each.facts.is_linked &&
+          !each.facts.reads_refusal.empty())
+        add(Level::warn, fmt::format("{} serves no reads. It says: {}", address,
+                                     refusal_text(each.facts.reads_refusal)));
   }
 
   void find_silent_nodes() {

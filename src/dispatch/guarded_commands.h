@@ -1,0 +1,26 @@
+// Which commands and replies of a client pass its WriteGuard.
+//
+// Vocabulary   A command is *guarded* if it may write, whether or not it changes anything this
+//              time: the reply to a repeated SADD confirms the first one.
+// Invariants   Every reply of a client with a guard goes through pass_reply() once it is complete,
+//              be that at once, after a wait for keys, or from another thread.
+// Threads      The client's worker's, inside the gate.
+#pragma once
+
+#include "commands/spec.h"
+#include "dispatch/client_state.h"
+#include "resp/output.h"
+
+namespace banyan::dispatch {
+
+// `flags`: those of the spec, or what its script has declared.
+bool may_write(const commands::CommandSpec& spec, commands::Flag flags);
+// EXEC is guarded if one of its commands is.
+bool is_guarded(const ClientState& state, const commands::CommandSpec& spec);
+// Before each command of a client that has a guard.
+void begin_guarded(commands::Session& session, const commands::CommandSpec& spec);
+// The reply to the client's present command is complete: it goes to `output`, or else the guard
+// holds it and the result is false.
+bool pass_reply(commands::Session& session, Bytes reply, resp::Output& output);
+
+}  // namespace banyan::dispatch

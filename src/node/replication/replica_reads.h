@@ -1,0 +1,17 @@
+// The driver of replication::Freshness: what a replica knows about its data becomes a part of the
+// policy, which admission applies to every read, and of the snapshots that it passes on.
+//
+// Threads   The main worker's.
+#pragma once
+
+#include "node/node.h"
+#include "node/replication/upstream.h"
+
+namespace banyan::node {
+
+// After each event of the link, at each tick, and when the settings have changed.
+void publish_freshness(Node& node, Upstream& upstream);
+// The mark of a snapshot that is taken now. nullopt if the primary sends no marks.
+std::optional<UnixMs> mark_of_data(Node& node, const Upstream& upstream);
+
+}  // namespace banyan::node
