@@ -36,6 +36,11 @@ def test_a_client_of_the_proxy_asks_for_certain_writes(nodes: Nodes):
         assert error_of(one, "SET", "k", 3).startswith("UNCERTAIN ")
         block = one.pipeline([("MULTI",), ("SET", "k", 4), ("EXEC",)])
         assert str(block[2]).startswith("UNCERTAIN "), block
+        assert error_of(one, "SETNX", "k", 4).startswith("UNCERTAIN "), "it changes nothing"
+        one.send("BLPOP", "jobs", 0)
+        wait_until(lambda: primary.info("clients")["total_blocking_keys"] == "1", "it waits")
+        plain.pipeline([("SELECT", 1), ("RPUSH", "jobs", "j")])
+        assert str(one.read().plain()).startswith("UNCERTAIN ")
         assert one.call("CLIENT", "DURABILITY", "ASYNC") == one.call("SET", "k", 5) == "OK"
         assert two.call("RESET") == "RESET" and two.call("SET", "k", 6) == "OK"
         replica.resume()

@@ -58,7 +58,7 @@ def test_a_sentinel_of_redis_replaces_a_primary_whose_disk_hangs(nodes: Nodes):
 
 
 def test_syncs_that_end_within_the_timeout_cause_no_error_and_no_failover(nodes: Nodes):
-    primary, _, sentinel = watched_pair(nodes, server_path(), 4000)
+    primary, _, sentinel = watched_pair(nodes, server_path(), 3200)
     (primary.folder / "slow-disk").touch()
     client = primary.client(timeout_s=20)
     assert [client.call("INCR", "n") for _ in range(2)] == [1, 2]

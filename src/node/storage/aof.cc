@@ -36,7 +36,8 @@ View Aof::view() const {
           .log_end = node_.log().next(),
           .bytes = writer_->file_bytes(),
           .replies_wait = !waiting_.empty(),
-          .is_snapshot_running = node_.snapshots().is_running()};
+          .is_snapshot_running = node_.snapshots().is_running(),
+          .syncs_ended = writer_->syncs_ended()};
 }
 
 void Aof::tell(const Event& event) {

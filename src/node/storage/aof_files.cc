@@ -28,6 +28,7 @@ Result<> put_in_place(persist::AofFolder& folder, const persist::AofManifest& ne
   Result<> written = folder.write(next);
   if (!written && folder.says(next)) written = folder.write(next);  // its name was not safe
   if (written) {
+    writer.count_sync();
     writer.drop_successor();
     return {};
   }

@@ -189,9 +189,11 @@ void AofWriter::sync(Files which) {
   }
   const std::int64_t begun = env_.unix_us();
   const Result<> done = first->sync();
+  count_sync();
   const Duration took(env_.unix_us() - begun);  // the clock may have been set
   sync_time_ = (7 * sync_time() + std::clamp(took, Duration{0}, kSyncPatience)) / 8;
   const bool has_successor = second != nullptr && second->sync();
+  if (has_successor) count_sync();
   bool was_swapped = false;
   {
     const std::lock_guard lock(mutex_);

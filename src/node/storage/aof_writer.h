@@ -66,6 +66,9 @@ class AofWriter {
   bool want_sync() { return wanted_.fetch_add(1) == 0; }
   void sync_wanted();  // until no request is left
   bool is_syncing() const { return wanted_.load() > 0; }
+  // Shows that a slow disk still answers. Syncs of the manifest are counted, too.
+  std::int64_t syncs_ended() const { return syncs_ended_.load(std::memory_order_relaxed); }
+  void count_sync() { syncs_ended_.fetch_add(1, std::memory_order_relaxed); }
   Duration sync_time() const { return sync_time_.load(std::memory_order_relaxed); }  // on average
   // Waits until the bytes before `end` are synced. False: the sync failed or takes too long; then
   // further calls return at once until it is over.
@@ -114,7 +117,7 @@ class AofWriter {
   std::vector<Bytes> pieces_;
   std::string record_, error_;
   std::atomic<std::uint64_t> file_bytes_ = 0;
-  std::atomic<std::int64_t> written_ = 0, synced_ = 0;
+  std::atomic<std::int64_t> written_ = 0, synced_ = 0, syncs_ended_ = 0;
   std::atomic<Duration> sync_time_ = Duration{0};
   std::atomic<unsigned> wanted_ = 0;  // how often since the sync under way began
   std::atomic<bool> is_open_ = false, timestamps_ = false, has_failed_ = false, is_lost_ = false;

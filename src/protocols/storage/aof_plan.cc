@@ -112,8 +112,9 @@ void AofPlan::watch_disk(const View& view, Instant now, Actions& out) {
   const bool is_at_work = view.is_writing || (is_always() && view.is_syncing);
   const bool is_awaited =
       state_ == State::complete && !view.has_failed && is_at_work && safe(view) < view.log_end;
+  const std::int64_t progress = is_always() ? view.syncs_ended : view.written.bytes();
   const DiskWatch::State before = disk_.state();
-  if (auto line = disk_.look(is_awaited ? std::optional(safe(view)) : std::nullopt, now))
+  if (auto line = disk_.look(is_awaited ? std::optional(progress) : std::nullopt, now))
     out.emplace_back(*std::move(line));
   if (disk_.state() != before) out.emplace_back(DiskChanged{});
 }

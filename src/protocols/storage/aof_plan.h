@@ -44,6 +44,7 @@ struct View {
   std::uint64_t bytes = 0;    // of the last increment
   bool replies_wait = false;  // for the disk
   bool is_snapshot_running = false;
+  std::int64_t syncs_ended = 0;  // also those that had nothing new to sync
 
   std::int64_t waiting_bytes() const { return is_open ? log_end - written : 0; }
 };

@@ -17,11 +17,11 @@ DiskWatch::State DiskWatch::state() const {
   return silence_ >= kStall ? State::stalls : State::works;
 }
 
-std::optional<LogLine> DiskWatch::look(std::optional<log::Offset> awaited, Instant now) {
+std::optional<LogLine> DiskWatch::look(std::optional<std::int64_t> progress, Instant now) {
   const State before = state();
   const Duration gap = std::min(now - std::exchange(looked_at_, now), kLookGapMax);
-  const bool is_stuck = awaited && awaited == awaited_;
-  awaited_ = awaited;
+  const bool is_stuck = progress && progress == progress_;
+  progress_ = progress;
   silence_ = is_stuck ? silence_ + gap : Duration{};
   if (state() == before) return std::nullopt;
   if (before == State::hangs)

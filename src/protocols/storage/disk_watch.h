@@ -2,10 +2,11 @@
 //
 //   works --no progress for kStall--> stalls --none for kHang--> hangs --progress--> works
 //
-// Vocabulary   The disk makes *progress* when more of the log becomes as safe as `appendfsync`
-//              promises. While it *stalls*, replies go on waiting, but a primary that has replicas
-//              stops telling failure detectors that it is well. When it *hangs*, it is treated like
-//              a disk that fails: writes are refused, and reads are answered.
+// Vocabulary   The disk makes *progress* when it completes an operation of the kind that replies
+//              wait for: a sync with `appendfsync always`, otherwise a write. While it *stalls*,
+//              replies go on waiting, but a primary that has replicas stops telling failure
+//              detectors that it is well. When it *hangs*, it is treated like a disk that fails:
+//              writes are refused, and reads are answered.
 // Invariants   The watch never decides a failover. After each progress the disk works for at least
 //              kStall, which is longer than the period of a Sentinel's PINGs. So a disk whose syncs
 //              take less than the failure timeout causes no failover, however long it stays so.
@@ -18,7 +19,6 @@
 
 #include "base/log_line.h"
 #include "base/time.h"
-#include "data/log/offset.h"
 
 namespace banyan::storage {
 
@@ -27,15 +27,15 @@ class DiskWatch {
   enum class State : std::uint8_t { works, stalls, hangs };
   static constexpr Duration kStall = 1500ms, kHang = 5s;
 
-  // `awaited`: the end of the safe part of the log, if the disk is at work on more; else nullopt.
+  // `progress`: a number that changes with each progress; nullopt while nothing waits for the disk.
   // Called several times a second, and when a sync has ended.
-  std::optional<LogLine> look(std::optional<log::Offset> awaited, Instant now);
+  std::optional<LogLine> look(std::optional<std::int64_t> progress, Instant now);
 
   State state() const;
   Duration silence() const { return silence_; }  // for how long there has been no progress
 
  private:
-  std::optional<log::Offset> awaited_;
+  std::optional<std::int64_t> progress_;
   Instant looked_at_{};
   Duration silence_{};
   Instant quiet_until_{};  // a slow disk stalls at each sync, which must not fill the log

@@ -50,7 +50,7 @@ TEST_F(DiskWatchTest, a_slow_disk_works_after_each_sync_for_longer_than_a_ping_t
   for (int sync = 0; sync < 10; ++sync) {
     EXPECT_EQ(after(1400ms), Disk::works);
     EXPECT_EQ(after(2s), Disk::stalls);
-    view.synced += 1;
+    ++view.syncs_ended;  // it may have had nothing new to sync
   }
   EXPECT_EQ(lines, 1);
 }
