@@ -301,6 +301,7 @@
 {.name = "punsubscribe", .changes_connection = true, .arity = -1},
 {.name = "quit", .changes_connection = true, .arity = -1},
 {.name = "quorum", .first_key = CommandFacts::kContainer, .arity = -2},
+{.name = "quorum|group", .arity = 7},
 {.name = "quorum|leads", .arity = 5},
 {.name = "quorum|promise", .arity = 4},
 {.name = "quorum|state", .arity = 2},

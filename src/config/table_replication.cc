@@ -152,7 +152,8 @@ constexpr Setting kTable[] = {
      .kind = kVoters,
      .flags = Flag::several_words,
      .summary = "The addresses, as host:port, of the nodes whose majority confirms writes and "
-                "decides which node leads. The same list on all of them."},
+                "decides which node leads. Voters store the list, and pass a change on to each "
+                "other. A cluster needs none: the voters of a shard are then its nodes."},
     {.name = "repl-ack-timeout",
      .kind = integer<In<&Replication::ack_timeout>>(10, kMillisecondsMax),
      .summary = "Milliseconds after which a write that no majority has confirmed gets -UNCERTAIN, "

@@ -1,8 +1,9 @@
 """A shard of a cluster with repl-ack-mode quorum."""
-from lib.cluster import join, my_id, table
+from lib.cluster import join, make_cluster, my_id, table
 from lib.nodes import Node, Nodes, server_path
 from lib.ports import free_port
 from lib.wait import wait_until
+from quorum.quorum_members_test import field, members
 
 MEMBER = {"save": "", "cluster-enabled": "yes", "cluster-node-timeout": 3000,
           "repl-diskless-sync-delay": 0}
@@ -42,6 +43,9 @@ def test_a_shard_is_led_by_the_voter_that_the_cluster_names(nodes: Nodes):
     replicas = [node for node in voters + outsiders if node is not first]
     for node in replicas:
         wait_until(lambda: node.call("CLUSTER", "MEET", first.host, first.port), "it runs", 20)
+    voter = next(node for node in voters if node is not first)
+    wait_until(lambda: "that master is not" in voter.error_of("CLUSTER", "REPLICATE",
+                                                              my_id(others[0])), "it refuses", 20)
     for node in replicas:
         wait_until(lambda: node.call("CLUSTER", "REPLICATE", my_id(first)), "they have met", 20)
     assert primary_of(voters) is first
@@ -59,3 +63,38 @@ def test_a_shard_is_led_by_the_voter_that_the_cluster_names(nodes: Nodes):
 
 
 test_a_shard_is_led_by_the_voter_that_the_cluster_names.limit_s = 120
+
+
+def wait_voters(shard: list[Node]) -> None:
+    ids = sorted(map(my_id, shard))
+    wait_until(lambda: all(sorted(members(node)) == ids and field(node, "complete") == "1"
+                           for node in shard), "the nodes of the shard are its voters", 30)
+
+
+def test_the_voters_of_a_shard_are_its_nodes_if_no_list_is_written(nodes: Nodes):
+    primaries, replicas = make_cluster(nodes, 2, 4, repl_ack_mode="quorum")
+    first, second = ([primaries[at], *replicas[at::2]] for at in range(2))
+    wait_voters(first)
+    wait_voters(second)
+    assert "CLUSTER FORGET" in first[0].error_of("CONFIG", "SET", "repl-voters", first[0].address)
+    assert primary_of(first).call("SET", KEY, "kept") == "OK"
+
+    # One of two primaries is no majority, so the cluster cannot elect another.
+    gone = first.pop(0)
+    gone_id = my_id(gone)
+    gone.kill()
+    assert primary_of(first).call("GET", KEY) == b"kept"
+    for node in first + second:
+        wait_until(lambda: node.call("CLUSTER", "FORGET", gone_id), "it follows the new primary")
+    wait_voters(first)
+
+    moved = second.pop()
+    moved.call("CLUSTER", "REPLICATE", my_id(primary_of(first)))
+    wait_voters([*first, moved])
+    wait_voters(second)
+    moved.call("CLUSTER", "RESET")
+    wait_voters([moved])
+    wait_until(lambda: moved.call("DBSIZE") == 0, "it leads a group of its own")
+
+
+test_the_voters_of_a_shard_are_its_nodes_if_no_list_is_written.limit_s = 120

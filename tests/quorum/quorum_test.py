@@ -18,7 +18,8 @@ class Group:
     """Voters on this machine, the first of them configured as primary. `also` is named in
     repl-voters, too."""
 
-    def __init__(self, nodes: Nodes, count: int = 3, also: Node | None = None, **settings):
+    def __init__(self, nodes: Nodes, count: int = 3, also: Node | None = None,
+                 name: str = "voter", **settings):
         if not server_path().exists():
             raise Skip(f"{server_path().name} is not built")
         ports = [free_port() for _ in range(count)]
@@ -28,7 +29,7 @@ class Group:
             mine = {"save": "", "repl-ack-mode": "quorum", "repl-voters": voters, **settings}
             if at:
                 mine["replicaof"] = ["127.0.0.1", str(ports[0])]
-            node = Node(server_path(), nodes.folder / f"voter{at}", mine, port)
+            node = Node(server_path(), nodes.folder / f"{name}{at}", mine, port)
             nodes.nodes.append(node)
             self.nodes.append(node)
             node.start()
@@ -214,7 +215,7 @@ def test_a_replaced_leader_that_cannot_store_its_promise_answers_reads(nodes: No
 
 
 def set_voters(voters: list[str], *nodes: Node) -> None:
-    """As soon as all have told each other what they know."""
+    """As soon as the last change has reached a majority."""
     for node in nodes:
         wait_until(lambda: "OK" in node.error_of("CONFIG", "SET", "repl-voters", " ".join(voters)),
                    f"{node.address} takes the new list")
@@ -228,7 +229,6 @@ def test_voters_are_removed_one_by_one(nodes: Nodes):
     assert "one voter at a time" in leader.error_of("CONFIG", "SET", "repl-voters",
                                                     " ".join(names[:3]))
     set_voters(names[:4], leader)
-    assert "another list" in leader.error_of("CONFIG", "SET", "repl-voters", " ".join(names[:3]))
     set_voters(names[:4], first, second, third)
     set_voters(names[:3], leader, first, second)
     third.kill()

@@ -7,20 +7,24 @@
 #include "sim/kernel/client.h"
 #include "sim/worlds/replication/quorum_registers.h"
 #include "sim/worlds/replication/replication_checker.h"
+#include "sim/worlds/replication/voter_backups.h"
 #include "sim/worlds/server_node.h"
 
 namespace banyan::sim {
 namespace {
 
-constexpr std::size_t kVoters = 3, kClients = 4;
+constexpr std::size_t kVotersMin = 3, kVotersMax = 5, kClients = 4;
 constexpr int kKeys = 4;
 constexpr Duration kTrouble = 20s, kHealing = 120s;
 
 struct Habits {
   bool has_disks = true;
   bool is_linearizable = true;
-  double orders_per_s = 0;    // without a reason
-  double deaths_per_s = 0.3;  // of nodes without disks
+  double orders_per_s = 0;          // without a reason
+  double deaths_per_s = 0.3;        // of nodes without disks
+  std::size_t voters = kVotersMin;  // at the beginning
+  double changes_per_s = 0;         // of the voters; then there are kVotersMax nodes
+  double restores_per_s = 0;        // of nodes with disks, from a backup
 };
 
 Faults draw_quorum_faults(Rng& rng, const Habits& habits) {
@@ -66,7 +70,7 @@ class RegisterClient {
  private:
   void leave() {
     began_ = world_.now();
-    client_.connect(world_.nodes()[rng_.below(kVoters)], ServerNode::kPort);
+    client_.connect(world_.nodes()[rng_.below(world_.nodes().size())], ServerNode::kPort);
   }
 
   void ask() { send(int(rng_.below(kKeys)), rng_.chance(share_of_reads_)); }
@@ -122,9 +126,12 @@ class Scenario {
         habits_{.has_disks = rng_.chance(0.5),
                 .is_linearizable = rng_.chance(0.7),
                 .orders_per_s = rng_.chance(0.5) ? rng_.unit() : 0,
-                .deaths_per_s = rng_.chance(0.5) ? 0.3 : 5},
+                .deaths_per_s = rng_.chance(0.5) ? 0.3 : 5,
+                .voters = rng_.chance(0.3) ? kVotersMax : kVotersMin,
+                .changes_per_s = rng_.chance(0.4) ? 4 * rng_.unit() : 0,
+                .restores_per_s = rng_.chance(0.5) ? 3.0 : 0.0},
         world_(rng_.next(), {.faults = draw_quorum_faults(rng_, habits_), .trace = trace}) {
-    for (std::size_t i = 1; i <= kVoters; ++i)
+    for (std::size_t i = 1; i <= (habits_.changes_per_s > 0 ? kVotersMax : habits_.voters); ++i)
       world_.add_node(fmt::format("node{}", i), [this, i](Env& env) { return start(env, i); });
     for (std::size_t i = 1; i <= kClients; ++i)  // the last one only reads: no write holds it up
       clients_.push_back(std::make_unique<RegisterClient>(
@@ -141,19 +148,46 @@ class Scenario {
       return fail(fmt::format("{}\n{}{}", failure(), describe(), world_.logs()));
     return QuorumReport{.event_hash = world_.event_hash(),
                         .acknowledged = registers_.acknowledged(),
-                        .epochs = epochs_};
+                        .epochs = epochs_,
+                        .changes = changes_,
+                        .restores = backups_.restores()};
   }
 
  private:
   std::unique_ptr<Node> start(Env& env, std::size_t number) {
     std::string text = "repl-ack-mode quorum\nrepl-diskless-sync-delay 0\nsave ''\nrepl-voters";
-    for (const NodeId node : world_.nodes())
-      text += fmt::format(" {}:{}", ip_of(node), ServerNode::kPort);
+    // The file is never rewritten. A node that is to be added later names itself, too.
+    for (std::size_t i = 1; i <= world_.nodes().size(); ++i)
+      if (i <= habits_.voters || i == number) text += " " + name_of(world_.nodes()[i - 1]);
     text += fmt::format("\nlinearizable-reads {}\n", habits_.is_linearizable ? "yes" : "no");
     if (habits_.has_disks) text += "appendonly yes\nappendfsync always\n";
     if (number > 1)
       text += fmt::format("replicaof {} {}\n", ip_of(world_.nodes().front()), ServerNode::kPort);
     return ServerNode::start(env, {}, text);
+  }
+
+  static std::string name_of(NodeId node) {
+    return fmt::format("{}:{}", ip_of(node), ServerNode::kPort);
+  }
+
+  node::QuorumGroup* find_group(NodeId node) {
+    server::Server* const server = find_server(world_, node);
+    const bool is_on = server != nullptr && server->replication().quorum().is_on();
+    return is_on ? &server->replication().quorum() : nullptr;
+  }
+
+  // Those of the latest roster that a running node knows.
+  std::vector<NodeId> voters() {
+    quorum_mode::Roster latest;
+    for (const NodeId node : world_.nodes())
+      if (const node::QuorumGroup* const group = find_group(node))
+        if (group->core().electorate().roster().is_newer_than(latest))
+          latest = group->core().electorate().roster();
+    std::vector<NodeId> all = world_.nodes();
+    if (latest.has_stamp())
+      std::erase_if(
+          all, [&](NodeId node) { return !quorum_mode::has_name(latest.voters, name_of(node)); });
+    return all;
   }
 
   const std::string& failure() const { return failure_.empty() ? registers_.failure() : failure_; }
@@ -166,6 +200,48 @@ class Scenario {
     operate(seconds);
     if (!habits_.has_disks && !is_healed_ && rng_.chance(habits_.deaths_per_s * seconds))
       lose_memory();
+    if (!is_healed_ && rng_.chance(habits_.changes_per_s * seconds)) change_voters();
+    if (habits_.has_disks && !is_healed_ && rng_.chance(habits_.restores_per_s * seconds))
+      back_up_or_restore();
+  }
+
+  // Adds or removes a node, mostly at the leader, and often while that is cut off from some voters.
+  void change_voters() {
+    server::Server* const leader = find_leader();
+    const NodeId any = world_.nodes()[rng_.below(world_.nodes().size())];
+    const NodeId asked = leader != nullptr && rng_.chance(0.8) ? node_of(*leader) : any;
+    if (find_group(asked) == nullptr) return;
+    if (rng_.chance(0.1))
+      for (const NodeId node : world_.nodes())
+        if (rng_.chance(0.5)) part(asked, node);
+    server::Server* const server = find_server(world_, asked);
+    const std::string name = name_of(world_.nodes()[rng_.below(world_.nodes().size())]);
+    server->env().main_loop().post([this, server, name] {
+      const node::Worker::Inside inside(server->main_worker());
+      node::QuorumGroup& group = server->replication().quorum();
+      quorum_mode::Names wanted = group.core().voters();
+      if (std::erase(wanted, name) == 0) wanted.push_back(name);
+      if (group.is_voter() && wanted.size() >= kVotersMin && group.change_voters(wanted) &&
+          group.leads())
+        ++changes_;
+    });
+  }
+
+  // Often while another voter is cut off, and followed by an election among the two.
+  void back_up_or_restore() {
+    const NodeId node = world_.nodes()[rng_.below(world_.nodes().size())];
+    if (find_group(node) == nullptr) return;
+    if (!backups_.has(node)) return backups_.take(node);
+    server::Server* const leader = find_leader();
+    const NodeId other = world_.nodes()[rng_.below(world_.nodes().size())];
+    const NodeId led_by = leader != nullptr ? node_of(*leader) : other;
+    part(led_by, other);
+    world_.after(draw_up_to(rng_, 300ms), [this, node, other, led_by] {
+      if (is_healed_ || !world_.is_up(node) || !are_complete(node)) return;
+      part(led_by, node);
+      backups_.restore(node);
+      order(other, std::nullopt);
+    });
   }
 
   server::Server* find_leader() {
@@ -185,8 +261,8 @@ class Scenario {
     if (find_leader() != nullptr) led_at_ = world_.now();
     const bool is_needed = world_.now() - led_at_ > 3s && rng_.chance(seconds);
     if (!is_needed && (is_healed_ || !rng_.chance(habits_.orders_per_s * seconds))) return;
-    const NodeId node = world_.nodes()[rng_.below(kVoters)];
-    const NodeId other = world_.nodes()[rng_.below(kVoters)];
+    const NodeId node = world_.nodes()[rng_.below(world_.nodes().size())];
+    const NodeId other = world_.nodes()[rng_.below(world_.nodes().size())];
     std::optional<replication::Address> primary;
     if (!is_needed && other != node && rng_.chance(0.3))
       primary = replication::Address{ip_of(other), ServerNode::kPort};
@@ -196,7 +272,7 @@ class Scenario {
 
   // Makes it harder for the voters to agree that this one leads.
   void interfere(NodeId candidate) {
-    const NodeId other = world_.nodes()[rng_.below(kVoters)];
+    const NodeId other = world_.nodes()[rng_.below(world_.nodes().size())];
     const Duration delay = draw_up_to(rng_, 30ms);
     server::Server* const leader = find_leader();
     switch (rng_.below(5)) {
@@ -263,15 +339,16 @@ class Scenario {
   }
 
   bool are_complete(NodeId except) {
-    return std::ranges::all_of(world_.nodes(), [&](NodeId node) {
-      server::Server* const server = find_server(world_, node);
-      return node == except || (server != nullptr && server->replication().quorum().is_on() &&
-                                server->replication().quorum().is_complete());
+    const std::vector<NodeId> needed = voters();
+    return !backups_.is_restoring() && std::ranges::all_of(world_.nodes(), [&](NodeId node) {
+      const node::QuorumGroup* const group = find_group(node);
+      const bool votes = std::ranges::find(needed, node) != needed.end();
+      return node == except || (group != nullptr && (group->is_complete() || !votes));
     });
   }
 
   void lose_memory() {
-    const NodeId node = world_.nodes()[rng_.below(kVoters)];
+    const NodeId node = world_.nodes()[rng_.below(world_.nodes().size())];
     if (!world_.is_up(node) || !are_complete(node)) return;
     world_.crash(node, rng_.chance(0.5) ? CrashKind::power_cut : CrashKind::kill);
     world_.after(Duration(rng_.between(0, 3'000'000)), [this, node] { world_.restart(node); });
@@ -280,11 +357,13 @@ class Scenario {
   bool is_in_step() {
     server::Server* const leader = find_leader();
     if (leader == nullptr || !are_complete(NodeId::none)) return false;
-    return std::ranges::all_of(world_.nodes(), [&](NodeId node) {
-      server::Server* const server = find_server(world_, node);
-      return server != nullptr && server->log().next() == leader->log().next() &&
-             server->log_history().now().id == leader->log_history().now().id;
-    });
+    const quorum_mode::Roster& roster = leader->replication().quorum().core().electorate().roster();
+    return roster.is_bound && std::ranges::all_of(voters(), [&](NodeId node) {
+             server::Server* const server = find_server(world_, node);
+             return server != nullptr && find_group(node)->core().electorate().roster() == roster &&
+                    server->log().next() == leader->log().next() &&
+                    server->log_history().now().id == leader->log_history().now().id;
+           });
   }
 
   void settle() {
@@ -302,7 +381,7 @@ class Scenario {
     server::Server* const leader = find_leader();
     if (leader == nullptr) return void(failure_ = "the leader is gone, with no reason");
     const std::uint64_t data = digest_of(leader->keyspace());
-    for (const NodeId node : world_.nodes())
+    for (const NodeId node : voters())
       if (digest_of(find_server(world_, node)->keyspace()) != data)
         failure_ = fmt::format("{} is in step and has other data", ip_of(node));
     read_all(*leader);
@@ -342,10 +421,11 @@ class Scenario {
   const Habits habits_;
   QuorumRegisters registers_;
   World world_;
+  VoterBackups backups_{world_};
   std::vector<std::unique_ptr<RegisterClient>> clients_;
   Instant led_at_{};
   bool is_healed_ = false;
-  std::uint64_t epochs_ = 0;
+  std::uint64_t epochs_ = 0, changes_ = 0;
   std::string failure_;
 };
 

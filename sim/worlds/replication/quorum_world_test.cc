@@ -9,7 +9,7 @@ namespace banyan::sim {
 namespace {
 
 TEST(QuorumWorld, holds_and_the_same_seed_gives_the_same_events) {
-  std::uint64_t acknowledged = 0, epochs = 0;
+  std::uint64_t acknowledged = 0, epochs = 0, changes = 0, restores = 0;
   const Seeds seeds = seeds_for_test(10);
   for (const std::uint64_t seed : seeds) {
     const auto first = run_quorum_world(seed), second = run_quorum_world(seed);
@@ -17,10 +17,14 @@ TEST(QuorumWorld, holds_and_the_same_seed_gives_the_same_events) {
     EXPECT_EQ(first->event_hash, second->event_hash) << "seed " << seed;
     acknowledged += first->acknowledged;
     epochs += first->epochs;
+    changes += first->changes;
+    restores += first->restores;
   }
   if (!seeds.is_whole) return;
   EXPECT_GT(acknowledged, 100 * seeds.count);
   EXPECT_GT(epochs, seeds.count);
+  EXPECT_GT(changes, 0U);
+  EXPECT_GT(restores, 0U);
 }
 
 TEST(QuorumRegisters, find_what_was_lost_or_outdated) {

@@ -83,6 +83,7 @@ cluster::Settings ClusterDriver::cluster_settings() const {
           .validity_factor = s.replica_validity_factor,
           .migration_barrier = static_cast<std::size_t>(s.migration_barrier),
           .migrates_replicas = s.replica_migration,
+          .stays_in_shard = node_.settings().replication.needs_quorum(),
           .needs_full_coverage = s.require_full_coverage,
           .no_failover = !may_take_over(node_),
           .priority = static_cast<int>(node_.settings().replication.priority),
@@ -165,6 +166,7 @@ Result<> ClusterDriver::listen() {
 
 Result<> ClusterDriver::start() {
   TRY_DO(listen());
+  shard_voters_.start();
   leftover_keys_.go_on();
   if (is_primary()) claim_stray_keys(*this, slot_keys_, leftover_keys_);
   if (const cluster::Node* primary = state().find(state().self().primary))
@@ -185,6 +187,7 @@ void ClusterDriver::reset(bool is_hard) {
     fresh.nodes[0].config_epoch = old.myself().config_epoch;
     if (state().self().is_primary()) fresh.nodes[0].shard = old.myself().shard;
   }
+  shard_voters_.on_reset();
   if (!state().self().is_primary()) {
     lead();
     delete_all_keys();
@@ -226,24 +229,11 @@ void ClusterDriver::tick() {
   if (state().settings.no_failover == may_take_over(node_)) on_settings();
   tell(data_status_.look());
   run([](Cluster& core, Time time, Actions& out) { core.tick(time, out); });
-  keep_wanting_to_lead();
+  shard_voters_.tick();
   leftover_keys_.tick();
   shutdown_failover_.tick();
   links_.hold_back(must_fall_silent(*this));
   if (node_.settings().cluster.slot_stats) slot_sizes_.step();
-}
-
-// A voter stops trying to lead when it hears of another leader, such as the one that fresh voters
-// elect before the shard exists. If the cluster makes this node the primary all the same, no
-// election would ever tell it to lead.
-void ClusterDriver::keep_wanting_to_lead() {
-  QuorumGroup& quorum = node_.replication().quorum();
-  if (!quorum.is_voter() || quorum.leads() || !state().self().is_primary() || state().is_fed)
-    return;
-  const auto follows_us = [&](const auto& each) { return each.second.primary == state().id; };
-  if (state().self().slots.empty() && std::ranges::none_of(state().nodes, follows_us)) return;
-  const Worker::Inside inside(node_.main_worker());
-  quorum.want_to_lead();
 }
 
 // A replica that is to take over waits for the last byte, so report it at once.

@@ -16,6 +16,7 @@
 #include "node/cluster/function_copies.h"
 #include "node/cluster/leftover_keys.h"
 #include "node/cluster/nodes_conf.h"
+#include "node/cluster/shard_voters.h"
 #include "node/cluster/shutdown_failover.h"
 #include "node/cluster/site_view.h"
 #include "node/cluster/slot_keys.h"
@@ -54,6 +55,7 @@ class ClusterDriver final : public Membership, private dispatch::OtherNodes {
   const SlotSizes& slot_sizes() const { return slot_sizes_; }
   FunctionCopies& function_copies() { return function_copies_; }
   LeftoverKeys& leftover_keys() { return leftover_keys_; }
+  const ShardVoters& shard_voters() const { return shard_voters_; }
   SlotMigrations& slot_migrations() { return slot_migrations_; }
 
   // Membership
@@ -70,7 +72,6 @@ class ClusterDriver final : public Membership, private dispatch::OtherNodes {
  private:
   void run_core(const CoreCall& act) override;
   void tick();
-  void keep_wanting_to_lead();
   void carry_out(const cluster::Action& action);
   cluster::Settings cluster_settings() const;
   cluster::Configuration fresh_configuration() const;
@@ -106,6 +107,7 @@ class ClusterDriver final : public Membership, private dispatch::OtherNodes {
   SlotSizes slot_sizes_;
   SlotRoutes routes_;
   FunctionCopies function_copies_{node_};
+  ShardVoters shard_voters_{*this};
   bool uses_tls_ = false;  // the bus
 };
 

@@ -59,6 +59,7 @@ Result<SlotSet> range_args(const Call& call) {
 
 Result<> add(Call& call, ClusterDriver& driver, const Result<SlotSet>& slots) {
   TRY_DO(slots);
+  TRY_DO(driver.shard_voters().check_slots());
   return reply_ok(call, driver.run([&](Cluster& core, Time now, Actions& out) {
     return core.add_slots(*slots, now, out);
   }));
@@ -177,6 +178,7 @@ Result<> cluster_forget(Call& call, ClusterDriver& driver) {
 Result<> cluster_replicate(Call& call, ClusterDriver& driver) {
   TRY(const cluster::Node* node, node_arg(call, 2, driver));
   const cluster::NodeId id = node->id;
+  TRY_DO(driver.shard_voters().check_primary(*node));
   const bool has_keys = driver.slot_keys().has_any();
   return reply_ok(call, driver.run([&](Cluster& core, Time now, Actions& out) {
     return core.replicate(id, has_keys, now, out);

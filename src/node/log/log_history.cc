@@ -6,6 +6,7 @@
 #include "node/clients/pause.h"
 #include "node/clients/worker.h"
 #include "node/log/restored.h"
+#include "protocols/replication/group_tag.h"
 #include "resp/by_server.h"
 #include "resp/request_writer.h"
 
@@ -32,7 +33,8 @@ log::ReplicationId LogHistory::fresh_id(std::optional<quorum::Lineage> lineage) 
   if (!lineage)
     lineage = quorum::Lineage::of(history_.id.is_none() ? Bytes(id) : history_.id.text());
   if (!node_.settings().replication.needs_quorum()) id = lineage->mark(id);
-  if (epoch_ > 0) id = replication::with_epoch(std::move(id), epoch_);
+  if (epoch_ > 0)
+    id = replication::with_group(replication::with_epoch(std::move(id), epoch_), group_);
   return *log::ReplicationId::parse(id);
 }
 

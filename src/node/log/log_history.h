@@ -77,10 +77,13 @@ class LogHistory {
   void on_psync(const replication::PsyncRequest& request);
   // The primary continues under a new id. False if nothing has changed.
   bool follow(const std::string& id);
-  // Ids from now on name this epoch (protocols/quorum_mode).
-  void set_epoch(std::uint64_t epoch) { epoch_ = epoch; }
   // The next promotion begins a later term than that of the history `id`, in its group.
   void succeed(const std::string& id) { predecessor_ = id; }
+  // Ids from now on name this epoch and group (protocols/quorum_mode).
+  void set_epoch(std::uint64_t epoch, std::string group) {
+    epoch_ = epoch;
+    group_ = std::move(group);
+  }
   // This node becomes a primary, and continues the log by itself. Alone on the node.
   void promote(const std::optional<replication::Position>& position);
   // Null unless this node belongs to one of several active sites.
@@ -115,6 +118,7 @@ class LogHistory {
   std::uint64_t changes_when_logged_ = 0;  // count_changes() when the log was last active
   std::uint64_t epoch_ = 0;
   std::string predecessor_;
+  std::string group_;
   log::ReplicationId told_id_{};  // the last that a replica has heard
   HistoryObserver* observer_ = nullptr;
   bool stays_active_ = false;

@@ -31,6 +31,7 @@ struct Restored {
   };
   std::deque<Piece> tail = {};
   log::Lineage lineage = {};
+  bool is_from_aof = false;
 };
 
 }  // namespace banyan::node

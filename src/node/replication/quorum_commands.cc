@@ -10,48 +10,72 @@ using namespace commands;
 
 namespace {
 
-constexpr std::size_t kAddressMax = 300;
-
 // The core is the main worker's.
-Result<> ask(Call& call, quorum_mode::Event question) {
+Result<> ask(Call& call, quorum_mode::Event question, bool is_short) {
   Node& node = node_of(call);
   if (!node.replication().quorum().is_on())
     return fail("repl-ack-mode of this server is not quorum");
   TRY(const DeferredReply client, defer_reply(call));
-  node.env().main_loop().post([&node, client, question = std::move(question)]() mutable {
+  node.env().main_loop().post([&node, client, is_short, question = std::move(question)]() mutable {
     const Worker::Inside inside(node.main_worker());
-    node.replication().quorum().ask(client, std::move(question));
+    node.replication().quorum().ask(client, std::move(question), is_short);
   });
   return {};
 }
 
-Result<quorum_mode::Promise> parse_promise(const Call& call) {
-  const auto epoch = quorum::parse_epoch(call.arg(2));
+Result<quorum_mode::Promise> parse_promise(const Call& call, std::size_t at) {
+  const auto epoch = quorum_mode::parse_voter_epoch(call.arg(at));
   if (!epoch || *epoch == quorum::Epoch{}) return fail("invalid epoch");
-  if (call.arg(3).empty() || call.arg(3).size() > kAddressMax) return fail("invalid address");
-  return quorum_mode::Promise{*epoch, std::string(call.arg(3))};
+  if (!quorum_mode::is_voter_name(call.arg(at + 1))) return fail("invalid address");
+  return quorum_mode::Promise{*epoch, std::string(call.arg(at + 1))};
+}
+
+Result<quorum_mode::LeaderHeard> parse_leader(const Call& call, std::size_t at) {
+  quorum_mode::LeaderHeard heard;
+  TRY(heard.leader, parse_promise(call, at));
+  const auto end = replication::parse_offset(call.arg(at + 2));
+  if (!end) return fail(Errc::not_an_integer);
+  heard.end = *end;
+  return heard;
 }
 
 Result<> leads(Call& call) {
-  quorum_mode::LeaderHeard heard;
-  TRY(heard.leader, parse_promise(call));
-  const auto end = replication::parse_offset(call.arg(4));
-  if (!end) return fail(Errc::not_an_integer);
-  heard.end = *end;
-  return ask(call, std::move(heard));
+  TRY(quorum_mode::LeaderHeard heard, parse_leader(call, 2));
+  return ask(call, std::move(heard), true);
 }
 
 Result<> promise(Call& call) {
   quorum_mode::PromiseAsked asked;
-  TRY(asked.wanted, parse_promise(call));
-  return ask(call, std::move(asked));
+  TRY(asked.wanted, parse_promise(call, 2));
+  return ask(call, std::move(asked), true);
 }
 
-Result<> state(Call& call) { return ask(call, quorum_mode::StateAsked{}); }
+Result<> state(Call& call) { return ask(call, quorum_mode::StateAsked{}, true); }
+
+Result<> ask_in_group(Call& call) {
+  std::optional<quorum_mode::Roster> roster = quorum_mode::parse_roster(call.arg(6));
+  if (!roster) return fail("invalid roster");
+  if (call.is(2, "state"))
+    return ask(call, quorum_mode::StateAsked{.asker = std::string(call.arg(4))}, false);
+  if (!call.is(2, "promise") && !call.is(2, "leads")) return fail(Errc::syntax);
+  TRY(quorum_mode::LeaderHeard heard, parse_leader(call, 3));
+  heard.roster = roster;
+  if (call.is(2, "leads")) return ask(call, std::move(heard), false);
+  return ask(call, quorum_mode::PromiseAsked{.wanted = heard.leader, .roster = roster}, false);
+}
 
 constexpr Flag kFlags = Flag::admin | Flag::no_script | Flag::no_multi | Flag::stale;
 
 constexpr CommandSpec kSubcommands[] = {
+    {.name = "quorum|group",
+     .summary = "A voter asks or tells another one, and says which voters its group has.",
+     .complexity = "O(N) with N voters",
+     .since = "7.2.0",
+     .group = Group::server,
+     .arity = exactly(7),
+     .flags = kFlags,
+     .syntax = "<STATE|PROMISE|LEADS> epoch name offset roster",
+     .run = ask_in_group},
     {.name = "quorum|leads",
      .summary = "A voter tells that it leads.",
      .complexity = "O(N) with N voters",

@@ -6,13 +6,12 @@
 
 #include "base/check.h"
 #include "base/overloaded.h"
-#include "base/text_file.h"
 #include "node/clients/all_workers.h"
 #include "node/log/acknowledgements.h"
 #include "node/log/certain_replies.h"
 #include "node/log/log_history.h"
 #include "node/storage/aof.h"
-#include "protocols/quorum_mode/voter_file.h"
+#include "protocols/replication/group_tag.h"
 #include "resp/request_writer.h"
 
 namespace banyan::node {
@@ -22,20 +21,10 @@ using quorum_mode::Voter;
 
 namespace {
 
-constexpr char kFile[] = "voter.conf";
-constexpr Duration kRetryPause = 1s;
 // So long PING gets no error: a short search for a leader needs no other primary.
 constexpr Duration kSearchMax = 3s;
-
-std::vector<std::string> split(Bytes text) {
-  std::vector<std::string> words;
-  while (!text.empty()) {
-    const std::size_t end = std::min(text.find(' '), text.size());
-    words.emplace_back(text.substr(0, end));
-    text.remove_prefix(std::min(end + 1, text.size()));
-  }
-  return words;
-}
+// A disk that takes longer for a promise is not slow, but hangs.
+constexpr Duration kSlownessMax = 5s;
 
 }  // namespace
 
@@ -43,23 +32,43 @@ QuorumGroup::QuorumGroup(Node& node, QuorumOwner& owner, Replicas& replicas)
     : node_(node),
       owner_(owner),
       replicas_(replicas),
-      links_(node, [this](const std::string& voter, const resp::Value& answer) {
-        on_answer(voter, answer);
-      }) {}
+      links_(node, [this](const std::string& voter,
+                          const resp::Value& answer) { on_answer(voter, answer); }),
+      files_(node) {}
 
-Result<> QuorumGroup::begin(std::uint64_t data_epoch, bool has_data) {
+Result<> QuorumGroup::begin(std::uint64_t data_epoch, bool is_from_aof) {
   CHECK(!is_on());  // A second core would not know the promises that are on their way to the disk.
-  Files& files = node_.env().files();
-  quorum_mode::VoterFile stored;
-  if (files.exists(kFile)) {
-    TRY_IN(const std::string text, read_text_file(files, kFile), kFile);
-    TRY_IN(stored, quorum_mode::parse_voter_file(text), kFile);
-  }
+  TRY_DO(files_.load());
+  const auto& [stored, seat] = files_.stored();
   const config::Replication& settings = node_.settings().replication;
-  if (settings.voters.empty()) return fail("repl-ack-mode quorum needs repl-voters");
+  if (settings.voters.empty() && node_.cluster_driver() == nullptr)
+    return fail("repl-ack-mode quorum needs repl-voters");
+  const quorum_mode::Names& known = seat.roster.has_stamp() ? seat.roster.voters : settings.voters;
+  is_named_by_cluster_ = known.empty() || quorum_mode::is_node_id(known.front());
+  if (is_named_by_cluster_ && !settings.voters.empty())
+    return fail(
+        fmt::format("The voters of this group are named by its cluster. Remove repl-voters, "
+                    "or stop all voters and remove {} on each of them.",
+                    VoterFiles::kSeatFile));
+  if (!std::ranges::all_of(settings.voters, quorum_mode::is_voter_name))
+    return fail("repl-voters has an address that is too long, or not in ASCII");
   data_epoch_ = quorum_mode::Epoch{data_epoch};
-  core_ = std::make_unique<Voter>(stored.promise, stored.is_complete && has_data && acks_disk());
-  core_->set_voters({}, settings.voters);
+  const bool is_kept =
+      is_from_aof && quorum_mode::Rank{data_epoch_, node_.log().next().bytes()} >= files_.mark();
+  if (stored.is_complete && !is_kept)
+    node_.logger().warning(
+        "The data here are not those that this voter has confirmed, but perhaps a backup. It "
+        "counts "
+        "as complete when it has caught up with a leader.");
+  core_ = std::make_unique<Voter>(
+      stored.promise, stored.is_complete && is_kept && acks_disk(),
+      quorum_mode::Electorate(seat, settings.voters,
+                              random_hex(node_.env(), quorum_mode::kGroupDigits)));
+  if (!settings.voters.empty() && !quorum_mode::are_same(settings.voters, known))
+    node_.logger().warning(
+        "repl-voters differs from the voters of the group, which are {}. To change them, use "
+        "CONFIG SET repl-voters; to keep them, CONFIG REWRITE.",
+        quorum_mode::to_text(known));
   node_.log_history().keep_active(true);
   node_.log_history().on(replication::primary_clock::RoleChanged{.is_primary = false});
   // Until it leads, this node changes nothing, whatever its role.
@@ -70,17 +79,7 @@ Result<> QuorumGroup::begin(std::uint64_t data_epoch, bool has_data) {
     node_.policy().refresh();
   });
   find_self();
-  if (settings.primary_host.empty()) tell(quorum_mode::LeadWanted{});
-  return {};
-}
-
-Result<> QuorumGroup::change_voters(const std::vector<std::string>& voters) {
-  if (!is_on()) return {};
-  if (std::string why = core_->objection_to(voters, node_.main_worker().loop().now()); !why.empty())
-    return fail(std::move(why));
-  const bool is_voter = std::ranges::find(voters, core_->self()) != voters.end();
-  core_->set_voters(is_voter ? core_->self() : "", voters);
-  node_.logger().notice("The voters are {}", fmt::join(voters, " "));
+  if (settings.primary_host.empty() && !is_named_by_cluster_) tell(quorum_mode::LeadWanted{});
   return {};
 }
 
@@ -95,12 +94,31 @@ quorum_mode::Data QuorumGroup::data() const {
   const replication::ReplicaLink& link = owner_.link();
   const bool is_linked = link.state() == replication::ReplicaLink::State::streaming;
   const bool fetches = core_->state() == Voter::State::fetching;
-  return {.rank = {data_epoch_, node_.log().next().bytes()},
+  const quorum_mode::Roster& roster = core_->electorate().roster();
+  const bool is_foreign = roster.is_bound && replication::is_of_other_group(
+                                                 node_.log_history().now().id.text(), roster.group);
+  return {.rank = is_foreign ? quorum_mode::Rank{}
+                             : quorum_mode::Rank{data_epoch_, node_.log().next().bytes()},
           .leader = is_linked && !fetches && link.position()
                         ? quorum_mode::Epoch{replication::epoch_of(link.position()->replid)}
                         : quorum_mode::Epoch{},
           .is_linked = is_linked,
-          .is_receiving = link.state() >= replication::ReplicaLink::State::awaiting_snapshot};
+          .is_receiving = link.state() >= replication::ReplicaLink::State::awaiting_snapshot,
+          .is_foreign = is_foreign,
+          .is_stored = stores_due_ == 0 && !files_.is_storing()};
+}
+
+Voter::Circumstances QuorumGroup::circumstances() const {
+  const config::Replication& settings = node_.settings().replication;
+  Voter::Circumstances now{
+      .patience = settings.ack_timeout,
+      .slowness = std::min(kSlownessMax, std::max(files_.store_time(), links_.promise_time())),
+      .stands_unasked = node_.cluster_driver() == nullptr && settings.priority != 0};
+  if (const auto& primary = owner_.link().primary())
+    for (const std::string& voter : core_->voters())
+      if (links_.is_same(voter, replication::format_address(primary->host, primary->port)))
+        now.upstream = voter;
+  return now;
 }
 
 void QuorumGroup::tell(const quorum_mode::Event& event) {
@@ -113,54 +131,54 @@ void QuorumGroup::tell(const quorum_mode::Event& event) {
 void QuorumGroup::tick() {
   if (!is_on()) return;
   const Instant now = node_.main_worker().loop().now();
-  if (core_->self().empty() && now - asked_for_self_at_ >= 1s) find_self();
+  if (!core_->is_voter() && now - asked_for_self_at_ >= 1s) find_self();
   hear_silent_replicas(now);
   quorum_mode::Actions actions;
+  core_->set_circumstances(circumstances());
   core_->tick(data(), now, actions);
   add(std::move(actions));
-  const bool is_complete = core_->is_sure() && acks_disk() && node_.aof().is_complete();
-  if (is_complete != is_complete_ && !is_storing_) add({quorum_mode::Persist{core_->promise()}});
+  if (!files_.is_storing() && content() != files_.stored())
+    add({quorum_mode::Persist{core_->promise()}});
+  show_voters();
   node_.certain_replies().give_up_after(node_.settings().replication.ack_timeout);
   publish();
 }
 
 void QuorumGroup::add(quorum_mode::Actions actions) {
-  std::ranges::move(actions, std::back_inserter(actions_));
+  for (quorum_mode::Action& action : actions) {
+    if (std::holds_alternative<quorum_mode::Persist>(action)) ++stores_due_;
+    actions_.push_back(std::move(action));
+  }
   carry_out();
 }
 
 // In their order; what follows Persist waits for the disk.
 void QuorumGroup::carry_out() {
   if (std::exchange(is_busy_, true)) return;
-  while (!actions_.empty() && !is_storing_) {
+  while (!actions_.empty() && !files_.is_storing()) {
     const quorum_mode::Action action = std::move(actions_.front());
     actions_.pop_front();
     carry_out(action);
   }
   is_busy_ = false;
-  DCHECK(is_storing_ || clients_.empty());  // Only the disk can delay the answer to a question.
+  // Only the disk can delay the answer to a question.
+  DCHECK(files_.is_storing() || clients_.empty());
   publish();
 }
 
 void QuorumGroup::carry_out(const quorum_mode::Action& action) {
+  using Kind = VoterQuestion::Kind;
   std::visit(overloaded{
                  [&](const LogLine& a) { node_.logger().write(a); },
                  [&](const quorum_mode::Persist&) { store(); },
                  [&](const quorum_mode::LeaveLeader&) { leave_leader(); },
                  [&](const quorum_mode::Reply& a) { reply(a); },
                  [&](const quorum_mode::AskPromise& a) {
-                   for (const std::string& voter : a.voters)
-                     links_.ask(voter, {"QUORUM", "PROMISE", std::to_string(number(a.wanted.epoch)),
-                                        a.wanted.candidate});
+                   send(a.voters, {Kind::promise, a.wanted});
                  },
-                 [&](const quorum_mode::AskState& a) {
-                   for (const std::string& voter : a.voters) links_.ask(voter, {"QUORUM", "STATE"});
-                 },
+                 [&](const quorum_mode::AskState& a) { send(a.voters, {}); },
                  [&](const quorum_mode::Announce& a) {
-                   for (const std::string& voter : a.voters)
-                     links_.ask(voter,
-                                {"QUORUM", "LEADS", std::to_string(number(a.leader.epoch)),
-                                 a.leader.candidate, std::to_string(node_.log().next().bytes())});
+                   send(a.voters, {Kind::leads, a.leader, node_.log().next().bytes()});
                  },
                  [&](const quorum_mode::Fetch& a) { follow(a.voter); },
                  [&](const quorum_mode::Lead& a) { begin_leading(a.epoch); },
@@ -169,42 +187,33 @@ void QuorumGroup::carry_out(const quorum_mode::Action& action) {
              action);
 }
 
+VoterFiles::Content QuorumGroup::content() const {
+  const quorum_mode::Seat& seat = core_->electorate().seat();
+  return {{core_->promise(), core_->is_sure() && acks_disk() && node_.aof().is_complete()},
+          seat.roster.has_stamp() ? seat : quorum_mode::Seat{}};
+}
+
 // Stores what is true now, which includes every earlier promise.
 void QuorumGroup::store() {
-  struct Work {
-    std::string text;
-    Result<> result;
-  };
-  is_storing_ = true;
-  const bool is_complete = core_->is_sure() && acks_disk() && node_.aof().is_complete();
-  const auto work = std::make_shared<Work>(
-      Work{to_text(quorum_mode::VoterFile{core_->promise(), is_complete}), {}});
-  node_.env().main_loop().offload(
-      [work, &files = node_.env().files()] {
-        work->result = write_whole_file(files, kFile, work->text);
-      },
-      [this, work, is_complete] {
-        const Worker::Inside inside(node_.main_worker());
-        CHECK(is_storing_);  // Nothing behind a Persist has been carried out meanwhile.
-        if (work->result) {
-          is_complete_ = is_complete;
-          is_storing_ = false;
-          return carry_out();
-        }
-        node_.logger().warning("Cannot store the promise of this voter, and so not give it: {}",
-                               work->result.error().describe());
-        node_.env().main_loop().call_after(kRetryPause, [this] {
-          const Worker::Inside later(node_.main_worker());
-          store();
-        });
-      });
+  --stores_due_;
+  if (VoterFiles::Content now = content(); now != files_.stored())
+    files_.store(std::move(now), [this] {
+      owner_.on_group_changed();
+      carry_out();
+    });
 }
 
 // ---- Questions and answers.
 
-void QuorumGroup::ask(const DeferredReply& client, quorum_mode::Event question) {
+void QuorumGroup::send(const quorum_mode::Names& voters, VoterQuestion question) {
+  if (question.kind == VoterQuestion::Kind::state) question.claim.candidate = core_->self();
+  question.roster = core_->electorate().roster();
+  for (const std::string& voter : voters) links_.ask(voter, question);
+}
+
+void QuorumGroup::ask(const DeferredReply& client, quorum_mode::Event question, bool is_short) {
   const std::uint64_t token = ++last_token_;
-  clients_.emplace(token, client);
+  clients_.emplace(token, Asker{client, is_short});
   std::visit(overloaded{
                  [&](quorum_mode::PromiseAsked& e) { e.token = token; },
                  [&](quorum_mode::LeaderHeard& e) { e.token = token; },
@@ -222,39 +231,35 @@ void QuorumGroup::reply(const quorum_mode::Reply& action) {
   CHECK(action.answer.promised == core_->promise() ||
         action.answer.promised.epoch < core_->promise().epoch);
   quorum_mode::Answer now = action.answer;
-  now.rank = data().rank;  // since the question came, it may have taken more
-  answer(found->second, [now, id = node_.run_id()](resp::ReplyWriter& reply) {
-    reply.array(8);
-    reply.bulk(id);
-    reply.integer(static_cast<std::int64_t>(number(now.promised.epoch)));
-    reply.bulk(now.promised.candidate);
-    reply.integer(static_cast<std::int64_t>(number(now.rank.epoch)));
-    reply.integer(now.rank.offset);
-    reply.integer(now.is_sure ? 1 : 0);
-    reply.integer(now.has_leader ? 1 : 0);
-    reply.bulk(fmt::format("{}", fmt::join(now.voters, " ")));
+  const quorum_mode::Data ours = data();
+  now.rank = ours.rank;  // since the question came, it may have taken more
+  if (ours.is_foreign) now.is_sure = false;
+  if (found->second.is_short) now.roster.reset();
+  answer(found->second.client, [now, id = node_.run_id()](resp::ReplyWriter& reply) {
+    write_voter_answer(reply, id, now);
   });
   clients_.erase(found);
 }
 
-void QuorumGroup::on_answer(const std::string& voter, const resp::Value& answer) {
-  if (answer.is_error()) return on_refusal(voter, answer.text);
+void QuorumGroup::on_answer(const std::string& voter, const resp::Value& value) {
+  if (value.is_error()) return on_refusal(voter, value.text);
   refusing_.erase(voter);
-  const auto& items = answer.items;
-  const auto is_epoch = [&](std::size_t i) {
-    return items[i].integer >= 0 && items[i].integer <= std::int64_t(quorum::kEpochMax);
-  };
-  if (items.size() != 8 || !is_epoch(1) || !is_epoch(3) || items[4].integer < 0) return;
-  if (items[0].text == node_.run_id()) {
-    if (core_->self().empty()) core_->set_voters(voter, core_->voters());
+  std::optional<quorum_mode::Answer> answer = parse_voter_answer(value);
+  // Another node may have the address that the cluster knows for that id.
+  if (!answer || (is_named_by_cluster_ && answer->name != voter)) return;
+  if (value.items[0].text == node_.run_id()) {
+    if (core_->self().empty() || (!core_->is_voter() && core_->electorate().has(voter)))
+      tell(quorum_mode::FoundSelf{voter});
     return;
   }
-  tell(quorum_mode::Answered{voter,
-                             {.promised = {quorum_mode::Epoch(items[1].integer), items[2].text},
-                              .rank = {quorum_mode::Epoch(items[3].integer), items[4].integer},
-                              .is_sure = items[5].integer == 1,
-                              .has_leader = items[6].integer == 1,
-                              .voters = split(items[7].text)}});
+  if (!answer->roster || !core_->electorate().is_stranger(*answer->roster)) {
+    strangers_.erase(voter);
+  } else if (answer->roster->is_bound && strangers_.insert(voter).second) {
+    node_.logger().warning(
+        "{} is a voter of the group {}, and this node of {}: they exchange neither votes nor data.",
+        voter, answer->roster->group, core_->electorate().roster().group);
+  }
+  tell(quorum_mode::Answered{voter, *std::move(answer)});
 }
 
 void QuorumGroup::on_refusal(const std::string& voter, Bytes error) {
@@ -270,7 +275,7 @@ void QuorumGroup::on_refusal(const std::string& voter, Bytes error) {
 // One of the voters is this node: the one that answers with our own run id.
 void QuorumGroup::find_self() {
   asked_for_self_at_ = node_.main_worker().loop().now();
-  for (const std::string& voter : core_->voters()) links_.ask(voter, {"QUORUM", "STATE"});
+  if (!is_named_by_cluster_) send(core_->electorate().known(), {});
 }
 
 // ---- The data.
@@ -279,6 +284,10 @@ void QuorumGroup::find_self() {
 // candidate would fetch what only it has confirmed.
 const std::string* QuorumGroup::voter_of(const replication::ReplicaFeed& replica) const {
   if (!is_on() || !replica.profile().capa_quorum) return nullptr;
+  if (is_named_by_cluster_) {
+    const auto found = std::ranges::find(core_->voters(), replica.profile().voter);
+    return found == core_->voters().end() ? nullptr : &*found;
+  }
   const std::string name = replica.name();
   for (const std::string& voter : core_->voters())
     if (links_.is_same(voter, name)) return &voter;
@@ -304,14 +313,31 @@ void QuorumGroup::hear_silent_replicas(Instant now) {
 }
 
 void QuorumGroup::on_marker(std::uint64_t epoch) {
+  if (quorum_mode::Epoch{epoch} > quorum_mode::kLastEpoch) return;
   data_epoch_ = std::max(data_epoch_, quorum_mode::Epoch{epoch});
 }
 
-void QuorumGroup::on_snapshot(std::uint64_t epoch) { data_epoch_ = quorum_mode::Epoch{epoch}; }
+void QuorumGroup::on_snapshot(std::uint64_t epoch) {
+  data_epoch_ = quorum_mode::Epoch{epoch};
+  files_.forget_progress();
+}
+
+void QuorumGroup::on_data() {
+  if (!is_on()) return;
+  if (!core_->is_sure() || core_->state() == Voter::State::fetching)
+    return tell(quorum_mode::DataChanged{});
+  note_progress();
+}
+
+// A voter that is not sure keeps its mark: after another restart, that is still what it lacks.
+void QuorumGroup::note_progress() {
+  if (!acks_disk() || !core_->is_sure() || !node_.aof().is_complete()) return;
+  files_.note_progress({data_epoch_, node_.log().next().bytes()}, node_.aof().safe().bytes());
+}
 
 void QuorumGroup::write_marker() {
   node_.certain_replies().begin();
-  data_epoch_ = core_->promise().epoch;
+  data_epoch_ = led_epoch_;
   const std::string text = fmt::format("epoch:{}", number(data_epoch_));
   marker_end_ = node_.log()
                     .append({.time = node_.env().unix_ms()}, resp::encode_command({"PING", text}))
@@ -325,24 +351,37 @@ bool QuorumGroup::has_majority() const {
 
 std::uint64_t QuorumGroup::epoch_min() const {
   if (!is_on()) return 0;
+  if (is_detached_) return number(quorum_mode::kLastEpoch);
+  // The data of a node that has yet to join a shard are of the group that it has left.
+  if (is_named_by_cluster_ && !core_->electorate().roster().has_stamp() && fetches_to() == 0)
+    return number(core_->promise().epoch);
   return number(core_->epoch_min(data()));
 }
 
 // ---- The role.
+
+void QuorumGroup::lead() {
+  if (owner_.link().primary()) without_leader_since_.reset();  // the search begins now
+  tell(quorum_mode::LeadOrdered{});
+}
 
 void QuorumGroup::want_to_lead() {
   if (core_->state() == Voter::State::following) tell(quorum_mode::LeadWanted{});
 }
 
 void QuorumGroup::on_follow() {
+  if (std::exchange(is_detached_, false)) owner_.on_group_changed();
   if (!acts_itself_) tell(quorum_mode::FollowOrdered{});
 }
 
 void QuorumGroup::begin_leading(quorum_mode::Epoch epoch) {
   CHECK(epoch <= core_->promise().epoch);
-  DCHECK(is_busy_ && !is_storing_ && !acts_itself_);
+  DCHECK(is_busy_ && !files_.is_storing() && !acts_itself_);
+  if (!leads() || epoch != core_->promise().epoch) return;  // it has given up while the disk worked
+  led_epoch_ = epoch;
+  is_detached_ = false;
   acts_itself_ = true;
-  owner_.lead_epoch(number(epoch));
+  owner_.lead_epoch(number(epoch), core_->electorate().roster().group);
   acts_itself_ = false;
   tell(quorum_mode::MarkerWritten{marker_end_});
 }
@@ -372,10 +411,10 @@ void QuorumGroup::follow_leader(const std::string& leader) {
 }
 
 void QuorumGroup::follow(const std::string& voter) {
-  const std::size_t colon = voter.rfind(':');
+  const std::optional<replication::Address> address = links_.address_of(voter);
+  if (!address) return;  // the core asks again
   acts_itself_ = true;
-  owner_.follow_voter(
-      {voter.substr(0, colon), static_cast<int>(*parse_int(voter.substr(colon + 1)))});
+  owner_.follow_voter(*address);
   acts_itself_ = false;
 }
 
@@ -385,9 +424,10 @@ dispatch::Standing QuorumGroup::standing() const {
                         core_->state() == Voter::State::fetching ||
                         (!leads() && !owner_.link().primary());
   if (!searches) return Standing::leads;
+  const Duration search_max = kSearchMax + 2 * core_->circumstances().slowness;
   const bool is_long = without_leader_since_ &&
-                       node_.main_worker().loop().now() - *without_leader_since_ > kSearchMax;
-  return is_long ? Standing::behind : Standing::asks;
+                       node_.main_worker().loop().now() - *without_leader_since_ > search_max;
+  return is_long || core_->has_stepped_down() ? Standing::behind : Standing::asks;
 }
 
 void QuorumGroup::publish() {
@@ -395,7 +435,10 @@ void QuorumGroup::publish() {
   if (leads())  // the only voter is a majority by itself
     node_.certain_replies().set_certain(log::Offset(
         core_->voters().size() == 1 ? std::numeric_limits<std::int64_t>::max() : core_->certain()));
-  if (leads() || data().is_linked) {
+  note_progress();
+  const quorum_mode::Data ours = data();
+  if (leads() || ours.is_linked ||
+      (core_->state() == Voter::State::fetching && ours.is_receiving)) {
     without_leader_since_.reset();
   } else if (!without_leader_since_) {
     without_leader_since_ = now;
@@ -408,27 +451,6 @@ void QuorumGroup::publish() {
     node_.policy().standing = next;
     node_.policy().refresh();
   });
-}
-
-std::string QuorumGroup::info() const {
-  if (!is_on()) return "";
-  const Instant now = node_.main_worker().loop().now();
-  std::string out =
-      fmt::format("quorum_state:{}\r\nquorum_epoch:{}\r\nquorum_self:{}\r\nquorum_complete:{}\r\n",
-                  to_string(core_->state()), number(core_->promise().epoch), core_->self(),
-                  (acks_disk() ? is_complete_ : core_->is_sure()) ? 1 : 0);
-  if (leads())
-    out += fmt::format("quorum_majority:{}\r\nquorum_certain_offset:{}\r\n",
-                       core_->certain() > 0 && has_majority() ? 1 : 0, core_->certain());
-  int index = 0;
-  for (const auto& [voter, peer] : core_->peers()) {
-    const Instant heard_at = std::max(peer.answered_at, peer.confirmed_at);
-    out += fmt::format("quorum_voter{}:name={},complete={},offset={},silent_ms={}\r\n", index++,
-                       voter, peer.answer && peer.answer->is_sure ? 1 : 0,
-                       std::max(peer.confirmed, peer.answer ? peer.answer->rank.offset : 0),
-                       (now - heard_at) / 1ms);
-  }
-  return out;
 }
 
 }  // namespace banyan::node

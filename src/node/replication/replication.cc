@@ -47,6 +47,8 @@ replication::ReplicaLink::Settings Replication::link_settings() const {
           .acks_at_once = quorum_.is_on(),
           .acks_disk = quorum_.is_on() && quorum_.acks_disk(),
           .fetches_to = quorum_.fetches_to(),
+          .group = quorum_.bound_group(),
+          .voter = quorum_.name_for_primary(),
           .timeout = s.replication.timeout};
 }
 
@@ -63,14 +65,14 @@ void Replication::on_settings() {
 void Replication::restore(const Restored& restored) {
   if (restored.position) upstream_.set_database(restored.stream_db);
   history_.restore(restored);
-  has_restored_ = restored.position.has_value();
+  is_from_aof_ = restored.position && restored.is_from_aof;
 }
 
 Result<> Replication::start() {
   on_settings();
   const config::Replication& s = node_.settings().replication;
   if (s.needs_quorum())
-    TRY_DO(quorum_.begin(replication::epoch_of(history_.now().id.text()), has_restored_));
+    TRY_DO(quorum_.begin(replication::epoch_of(history_.now().id.text()), is_from_aof_));
   guardian_.start();
   if (!s.primary_host.empty()) {
     follow(replication::Address{s.primary_host, s.primary_port}, "", replication::Order::none);
@@ -118,8 +120,8 @@ void Replication::follow(const std::optional<replication::Address>& primary, Byt
   quorum_.lead();
 }
 
-void Replication::lead_epoch(std::uint64_t epoch) {
-  history_.set_epoch(epoch);
+void Replication::lead_epoch(std::uint64_t epoch, const std::string& group) {
+  history_.set_epoch(epoch, group);
   if (is_replica()) return change_primary(std::nullopt, "", false);
   become_primary(history_.position());
 }
@@ -270,6 +272,8 @@ void Replication::adopt(Connection::Handover client) {
   Feed& added = replicas_.add(*this, std::move(client));
   history_.on(primary_clock::ReplicasChanged{replicas_.all().size()});
   if (!leads) return added.refuse(leads.error());
+  if (const Result<> is_ours = quorum_.admit_replica(added.core().profile()); !is_ours)
+    return added.refuse(is_ours.error());
   // The voters are being asked. When they agree, all links end, and it asks again.
   if (quorum_.is_on() && !quorum_.leads() && words.size() == 4) return;
   answer(added, std::move(words));

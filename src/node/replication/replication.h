@@ -102,7 +102,8 @@ class Replication final : private UpstreamOwner,
   std::string rdb_path() const override { return node_.snapshots().saved_path(); }
 
   // QuorumOwner
-  void lead_epoch(std::uint64_t epoch) override;
+  void lead_epoch(std::uint64_t epoch, const std::string& group) override;
+  void on_group_changed() override { upstream_.set_settings(link_settings()); }
   void follow_voter(const replication::Address& voter) override;
   void leave_primary() override;
   const replication::ReplicaLink& link() const override { return upstream_.link(); }
@@ -138,7 +139,7 @@ class Replication final : private UpstreamOwner,
   DroppedWrites dropped_;
   PrimaryLease lease_;
   Guardian guardian_;
-  bool has_restored_ = false;
+  bool is_from_aof_ = false;
   std::map<std::uint64_t, std::string> coming_ids_;  // by epoch: see adopt_id()
   SyncCounters counters_;
 };

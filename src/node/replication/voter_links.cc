@@ -7,21 +7,33 @@ namespace banyan::node {
 
 namespace {
 
-Address address_of(const std::string& voter) {
-  const std::size_t colon = voter.rfind(':');
-  std::string host = voter.substr(0, colon);
-  if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
-  return {std::move(host), static_cast<std::uint16_t>(*parse_int(voter.substr(colon + 1))), {}};
+constexpr Duration kPromiseTimeMax = 5s;
+
+// The user of masterauth may have rights only for the subcommands of the short form.
+bool refuses_long_form(const resp::Value& answer) {
+  return answer.is_error() &&
+         (answer.text.starts_with("ERR unknown subcommand") || answer.text.starts_with("NOPERM"));
 }
 
 }  // namespace
 
-VoterLinks::Link::Link(VoterLinks& links, std::string name)
+std::optional<replication::Address> VoterLinks::address_of(const std::string& voter) const {
+  if (!quorum_mode::is_voter_name(voter)) return std::nullopt;
+  if (quorum_mode::is_node_id(voter)) return find_node_ ? find_node_(voter) : std::nullopt;
+  const std::size_t colon = voter.rfind(':');
+  std::string host = voter.substr(0, colon);
+  if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
+  return replication::Address{std::move(host),
+                              static_cast<int>(parse_int(voter.substr(colon + 1)).value_or(0))};
+}
+
+VoterLinks::Link::Link(VoterLinks& links, std::string name, const replication::Address& address)
     : owner(links),
       voter(std::move(name)),
-      connection(links.node_.main_worker().loop(), address_of(voter), *this,
+      connection(links.node_.main_worker().loop(),
+                 {address.host, static_cast<std::uint16_t>(address.port), {}}, *this,
                  {.connect = links.node_.connect_options(links.node_.settings().tls.replication),
-                  .replies = {.depth_max = 2, .bulk_max = 1024, .items_max = 16}}) {
+                  .replies = {.depth_max = 2, .bulk_max = 64UL * 1024, .items_max = 32}}) {
   const config::Replication& s = links.node_.settings().replication;
   if (s.primary_password.empty()) return;
   std::vector<Bytes> words{"AUTH"};
@@ -40,18 +52,44 @@ void VoterLinks::Link::on_connected() {
   owner.resolved_[voter] = replication::format_address(peer.host, peer.port);
 }
 
-void VoterLinks::ask(const std::string& voter, std::initializer_list<Bytes> words) {
+void VoterLinks::Link::end() {
+  owner.promise_asked_.erase(voter);
+  owner.links_.erase(std::string(voter));
+}
+
+void VoterLinks::Link::send(const VoterQuestion& question) {
+  const std::vector<std::string> words = question.words(wants_short_form);
+  const auto on_reply = [this, question, was_short = wants_short_form](const resp::Value& answer) {
+    VoterLinks& links = owner;
+    const Worker::Inside inside(links.node_.main_worker());
+    asked_at = links.node_.main_worker().loop().now();
+    if (!was_short && refuses_long_form(answer)) {
+      wants_short_form = true;
+      return send(question);
+    }
+    const auto owed = links.promise_asked_.extract(voter);
+    if (owed && question.kind == VoterQuestion::Kind::promise && !answer.is_error() &&
+        asked_at - owed.mapped() <= kPromiseTimeMax)
+      links.promise_time_ = std::max(asked_at - owed.mapped(), links.promise_time_ * 9 / 10);
+    links.on_answer_(std::string(voter), answer);  // which may end this link
+  };
+  connection.send(std::vector<Bytes>(words.begin(), words.end()), on_reply);
+  connection.flush();
+}
+
+void VoterLinks::ask(const std::string& voter, const VoterQuestion& question) {
+  const std::optional<replication::Address> address = address_of(voter);
+  if (!address) return;
   const Instant now = node_.main_worker().loop().now();
   std::unique_ptr<Link>& link = links_[voter];
-  if (link != nullptr && link->connection.awaited() > 0 && now - link->asked_at > kPatience)
+  if (link != nullptr && link->connection.awaited() > 0 &&
+      now - link->asked_at > kPatience + (link->connection.is_open() ? 2 * promise_time_ : 0s))
     link.reset();
-  if (link == nullptr) link = std::make_unique<Link>(*this, voter);
+  if (link == nullptr) link = std::make_unique<Link>(*this, voter, *address);
   if (link->connection.awaited() == 0) link->asked_at = now;
-  link->connection.send(words, [this, voter](const resp::Value& answer) {
-    const Worker::Inside inside(node_.main_worker());
-    on_answer_(voter, answer);
-  });
-  link->connection.flush();
+  if (question.kind == VoterQuestion::Kind::promise && link->connection.is_open())
+    promise_asked_.try_emplace(voter, now);
+  link->send(question);
 }
 
 bool VoterLinks::is_same(const std::string& voter, const std::string& replica) const {

@@ -1,10 +1,11 @@
 // VoterLinks: the connections to the other voters of a group (repl-ack-mode quorum).
 //
-// Invariants   A question is sent once, on a connection that is opened when it is needed. The core
-//              asks again if no answer comes.
+// Invariants   A question is sent on a connection that is opened when it is needed, and once more in
+//              the short form if the voter does not know the long one. The core asks again if no
+//              answer comes.
 // Threads      The main worker's.
-// Failure      A connection that fails, or does not answer for kPatience, is replaced at the next
-//              question.
+// Failure      A connection that fails, or does not answer for kPatience and twice promise_time(),
+//              is replaced at the next question.
 #pragma once
 
 #include <functional>
@@ -15,6 +16,8 @@
 
 #include "client/transport/connection.h"
 #include "node/node.h"
+#include "node/replication/voter_messages.h"
+#include "protocols/replication/types.h"
 
 namespace banyan::node {
 
@@ -22,31 +25,44 @@ class VoterLinks {
  public:
   static constexpr Duration kPatience = 1s;
   using OnAnswer = std::function<void(const std::string& voter, const resp::Value& answer)>;
+  // Where the node with this id is, if the cluster knows it.
+  using FindNode = std::function<std::optional<replication::Address>(const std::string& id)>;
 
   VoterLinks(Node& node, OnAnswer on_answer) : node_(node), on_answer_(std::move(on_answer)) {}
 
-  void ask(const std::string& voter, std::initializer_list<Bytes> words);
+  void set_find_node(FindNode find) { find_node_ = std::move(find); }
+  std::optional<replication::Address> address_of(const std::string& voter) const;
+  void ask(const std::string& voter, const VoterQuestion& question);
   // Whether a replica of this name ("10.0.0.7:6379") is that voter, which may have a host name.
   bool is_same(const std::string& voter, const std::string& replica) const;
+  // How long the slowest of the recent promises took.
+  Duration promise_time() const { return promise_time_; }
   void close_all() { links_.clear(); }
 
  private:
   struct Link final : client::ConnectionHandler {
-    Link(VoterLinks& links, std::string name);
+    Link(VoterLinks& links, std::string name, const replication::Address& address);
     void on_connected() override;
-    void on_failed(const Error&) override { owner.links_.erase(std::string(voter)); }
-    void on_closed(const Error&) override { owner.links_.erase(std::string(voter)); }
+    void on_failed(const Error&) override { end(); }
+    void on_closed(const Error&) override { end(); }
+    void end();
+    void send(const VoterQuestion& question);
 
     VoterLinks& owner;
     const std::string voter;
-    Instant asked_at{};
+    Instant asked_at{};  // or answered last, if more answers are awaited
+    bool wants_short_form = false;
     client::Connection connection;
   };
 
   Node& node_;
   const OnAnswer on_answer_;
+  FindNode find_node_;
   std::map<std::string, std::unique_ptr<Link>> links_;
   std::map<std::string, std::string> resolved_;
+  // Since when a voter owes a promise, over all connections that timed out.
+  std::map<std::string, Instant> promise_asked_;
+  Duration promise_time_{};
 };
 
 }  // namespace banyan::node

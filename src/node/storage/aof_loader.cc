@@ -253,6 +253,7 @@ void AofLoader::on_record(Bytes commands, const persist::AofPosition& end) {
 Restored AofLoader::take_restored() {
   CHECK(next_ == files_.size() && reader_ == nullptr);
   restored_.stream_db = session_.database;
+  restored_.is_from_aof = true;
   if (!restored_.position || restored_.position->offset != tail_end_) restored_.tail.clear();
   return std::move(restored_);
 }

@@ -11,7 +11,8 @@ const std::vector<std::string> kAlone{"--repl-ack-mode", "quorum", "--repl-voter
 TEST(Voter, has_a_promise_on_its_disk_before_it_gives_it) {
   int given = 0;
   for (std::uint64_t seed = 1; seed <= 200; ++seed) {
-    TestWorld w(kAlone, seed);
+    TestWorld w({"--repl-ack-mode", "quorum", "--repl-voters", "10.0.0.1:6379", "10.0.0.9:6379"},
+                seed);
     sim::Client& client = w.client();
     client.send("QUORUM PROMISE 99 10.0.0.9:6379\r\n");
     w.world.run_for(Duration(seed * 10));

@@ -263,6 +263,7 @@ void on_lost(const SlotSet& lost, bool were_mine, Node& taker, Step& step) {
   Node& to = successor == step.state.nodes.end() ? taker : successor->second;
   const bool is_all_it_has = to.slots.count() == lost.count();
   if (!step.state.settings.migrates_replicas && !is_all_it_has) return;
+  if (step.state.settings.stays_in_shard && !is_all_it_has && !to.succeeds(leader->id)) return;
   step.log(
       Level::notice,
       fmt::format("Configuration change detected. Reconfiguring myself as a replica of {} ({})",

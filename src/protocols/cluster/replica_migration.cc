@@ -27,7 +27,7 @@ std::map<NodeId, std::vector<NodeId>> working_replicas(const State& state) {
 void migrate_replica(Step& step) {
   State& state = step.state;
   const Node& me = state.self();
-  if (me.is_primary()) return;
+  if (me.is_primary() || state.settings.stays_in_shard) return;
   const auto replicas = working_replicas(state);
   Node* orphan = nullptr;
   std::size_t most = 0;

@@ -3,7 +3,7 @@
 //
 // Invariants   The new primary had replicas, owns slots, and has had no replica for kOrphaned. Only
 //              one replica moves: the one with the smallest id among those of the primaries with
-//              the most replicas.
+//              the most replicas. A node in quorum mode never moves.
 // Threads      None.
 #pragma once
 

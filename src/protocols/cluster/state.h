@@ -114,6 +114,7 @@ struct Settings {
   std::int64_t validity_factor = 10;  // 0: a replica takes over however old its data are
   std::size_t migration_barrier = 1;
   bool migrates_replicas = true;
+  bool stays_in_shard = false;  // in quorum mode: its shard counts on what it has confirmed
   bool needs_full_coverage = true;
   bool no_failover = false;
   int priority = kPriorityDefault;

@@ -24,56 +24,55 @@ const char* to_string(State state) {
   return "unknown";
 }
 
-void Voter::set_voters(std::string self, std::vector<std::string> voters) {
+void Voter::set_voters(std::string self, Names voters) {
   self_ = std::move(self);
-  voters_ = std::move(voters);
-  std::erase_if(peers_, [&](const auto& peer) {
-    return std::ranges::find(voters_, peer.first) == voters_.end();
-  });
+  electorate_.take_seat(self_);
+  if (state_ == State::following) electorate_.assume(std::move(voters));
 }
 
-std::vector<std::string> Voter::others() const {
-  std::vector<std::string> all = voters_;
-  std::erase(all, self_);
-  return all;
+Names Voter::without_self(Names names) const {
+  std::erase(names, self_);
+  return names;
 }
 
-// While a change is under way, some voters have the old list and some the new one. A second change
-// must not begin before that has ended.
-std::string Voter::objection_to(const std::vector<std::string>& wanted, Instant now) const {
-  const auto has = [](const std::vector<std::string>& list, const std::string& voter) {
-    return std::ranges::find(list, voter) != list.end();
-  };
-  const auto are_equal = [&](const std::vector<std::string>& a, const std::vector<std::string>& b) {
-    return a.size() == b.size() &&
-           std::ranges::all_of(a, [&](const std::string& voter) { return has(b, voter); });
-  };
-  const auto missing_in = [&](const std::vector<std::string>& a,
-                              const std::vector<std::string>& b) {
-    return std::ranges::count_if(b, [&](const std::string& voter) { return !has(a, voter); });
-  };
-  if (wanted.empty()) return "repl-ack-mode quorum needs voters";
-  if (missing_in(wanted, voters_) + missing_in(voters_, wanted) > 1)
-    return "add or remove one voter at a time, on all voters before the next one";
-  for (const std::string& voter : others()) {
-    if (!has(wanted, voter)) continue;
-    const auto peer = peers_.find(voter);
-    if (peer == peers_.end() || !peer->second.answer || now - peer->second.answered_at > kSilence)
-      return fmt::format("{} does not answer: it may not know the last change", voter);
-    const std::vector<std::string>& theirs = peer->second.answer->voters;
-    if (!are_equal(theirs, voters_) && !are_equal(theirs, wanted))
-      return fmt::format("{} has another list: {}", voter, fmt::join(theirs, " "));
-  }
-  return "";
+const Answer* Voter::recent_answer(const std::string& voter, Instant now) const {
+  const auto peer = peers_.find(voter);
+  if (peer == peers_.end() || !peer->second.answer) return nullptr;
+  return now - peer->second.answered_at <= silence_max() ? &*peer->second.answer : nullptr;
+}
+
+// Connections work in both directions, so that it could follow this node.
+bool Voter::is_in_touch(const std::string& voter, Instant now) const {
+  if (recent_answer(voter, now) == nullptr) return false;
+  const auto asked_at = std::max(peers_.at(voter).asked_at, asked_namelessly_at_);
+  return asked_at && now - *asked_at <= silence_max();
 }
 
 Answer Voter::answer(const Data& data) const {
+  const bool follows = number(data.leader) > 0 && leaderless_for() <= silence_max();
   return {.promised = promise_,
           .rank = data.rank,
           .is_sure = is_sure_,
-          .has_leader =
-              state_ == State::leading || state_ == State::fetching || number(data.leader) > 0,
-          .voters = voters_};
+          .has_leader = state_ == State::leading || state_ == State::fetching || follows,
+          .voters = electorate_.setting(),
+          .roster = electorate_.roster(),
+          .name = electorate_.seat().name,
+          .is_ordered = electorate_.is_ordered(),
+          .is_candidate = wants_to_lead_ || state_ == State::asking};
+}
+
+// While this process stood still it could hear nothing, which says nothing about the others.
+void Voter::pass_time(const Data& data, Instant now) {
+  // A primary without epochs announces nothing.
+  const bool has_plain_primary = data.is_linked && number(data.leader) == 0;
+  if (!now_ || state_ == State::leading || has_plain_primary) leader_heard_at_ = now;
+  if (now_ && now - *now_ > kAnnounce) {
+    leader_heard_at_ = std::min(now, leader_heard_at_ + (now - *now_));
+    followed_at_ = now;
+    adrift_since_.reset();
+  }
+  now_ = now;
+  if (data.is_foreign && state_ != State::leading) is_sure_ = false;
 }
 
 void Voter::on(const Event& event, const Data& data, Instant now, Actions& out) {
@@ -82,6 +81,7 @@ void Voter::on(const Event& event, const Data& data, Instant now, Actions& out) 
   const std::int64_t was_certain = certain_;
   const auto earlier_actions = std::ssize(out);
 #endif
+  pass_time(data, now);
   std::visit([&](const auto& e) { handle(e, data, now, out); }, event);
   // An epoch is promised to one candidate, and every new promise goes to the disk.
   DCHECK(promise_ == promised || promise_.epoch > promised.epoch);
@@ -97,13 +97,11 @@ void Voter::on(const Event& event, const Data& data, Instant now, Actions& out) 
 }
 
 void Voter::tick(const Data& data, Instant now, Actions& out) {
+  pass_time(data, now);
+  std::erase_if(peers_, [&](const auto& peer) { return !electorate_.knows(peer.first); });
   switch (state_) {
     case State::following:
-      if (now - asked_at_ < (wants_to_lead_ ? kRepeat : kAnnounce)) return;
-      if (wants_to_lead_ && voters_.size() == 1 && may_start(now)) return ask(data, now, out);
-      asked_at_ = now;
-      out.emplace_back(AskState{others()});
-      return;
+      return tick_following(data, now, out);
     case State::asking:
       if (now - asked_at_ < kRepeat) return;
       if (seen_ > promise_.epoch) return ask(data, now, out);
@@ -114,7 +112,7 @@ void Voter::tick(const Data& data, Instant now, Actions& out) {
       }
       asked_at_ = now;
       out.emplace_back(AskPromise{others(), promise_});
-      return;
+      return decide(data, now, out);
     case State::fetching:
       if (data.is_receiving) linked_at_ = now;
       if (now - linked_at_ > kFetchPatience) return ask(data, now, out);  // the other one is gone
@@ -123,22 +121,83 @@ void Voter::tick(const Data& data, Instant now, Actions& out) {
       out.emplace_back(AskState{{source_}});
       return;
     case State::leading:
-      find_certain(data, now);
-      // A voter that has promised a later epoch cannot follow us. If no other one leads, ask again.
-      if (seen_ > promise_.epoch && now - asked_at_ > kTurn && may_start(now))
-        return ask(data, now, out);
-      if (now - announced_at_ < kAnnounce) return;
-      announced_at_ = now;
-      out.emplace_back(Announce{others(), promise_});
-      return;
+      return tick_leading(data, now, out);
   }
+}
+
+void Voter::tick_following(const Data& data, Instant now, Actions& out) {
+  if (!is_adrift(now)) {
+    adrift_since_.reset();
+  } else if (!adrift_since_) {
+    adrift_since_ = now;
+  } else if (now - *adrift_since_ > kAdrift + 2 * split_patience()) {
+    out.emplace_back(LogLine{LogLevel::warning,
+                             "No voter leads, and none has been told to: this one will ask."});
+    wants_to_lead_ = true;
+  }
+  if (now - asked_at_ < (wants_to_lead_ ? kRepeat : kAnnounce)) return;
+  const bool is_alone = voters().size() == 1 || electorate_.wish().size() == 1;
+  if (wants_to_lead_ && is_alone && may_start(now)) return ask(data, now, out);
+  asked_at_ = now;
+  out.emplace_back(AskState{others()});
+}
+
+// Sentinels replace a primary that is gone, but may find no way out when voters follow each other.
+bool Voter::is_adrift(Instant now) const {
+  if (!circumstances_.stands_unasked || wants_to_lead_ || !is_voter() ||
+      leaderless_for() <= silence_max())
+    return false;
+  for (const auto& [voter, peer] : peers_) {
+    const Answer* const its = recent_answer(voter, now);
+    if (its != nullptr && (its->has_leader || its->is_candidate)) return false;
+  }
+  return recent_answer(circumstances_.upstream, now) != nullptr ||
+         (leaderless_for() > kAbandoned && promise_ != Promise{});
+}
+
+void Voter::tick_leading(const Data& data, Instant now, Actions& out) {
+  find_certain(data, now);
+  if (is_forsaken(now)) {
+    out.emplace_back(
+        LogLine{LogLevel::warning,
+                "This leader has lost touch with the majority of the voters, and steps "
+                "down. It asks again when they are back without another leader."});
+    give_up(out);
+    wants_to_lead_ = has_stepped_down_ = true;
+    return;
+  }
+  // A voter that has promised a later epoch cannot follow us. If no other one leads, ask again.
+  if (seen_ > promise_.epoch && now - asked_at_ > kTurn + 2 * circumstances_.slowness &&
+      may_start(now))
+    return ask(data, now, out);
+  keep_roster(data, now, out);
+  if (now - announced_at_ >= kAnnounce) announce(now, out);
+}
+
+// A voter that is in touch and confirms nothing may be receiving a snapshot, which a change of the
+// leader would only interrupt.
+bool Voter::is_forsaken(Instant now) {
+  const auto present = std::ranges::count_if(voters(), [&](const std::string& voter) {
+    const auto peer = peers_.find(voter);
+    return voter == self_ || is_in_touch(voter, now) ||
+           (peer != peers_.end() && peer->second.confirmed > 0 &&
+            now - peer->second.confirmed_at <= kSilence);
+  });
+  if (static_cast<std::size_t>(present) >= majority()) followed_at_ = now;
+  return now - followed_at_ > std::max(circumstances_.patience, silence_max());
+}
+
+void Voter::announce(Instant now, Actions& out) {
+  announced_at_ = now;
+  out.emplace_back(Announce{without_self(voters()), promise_});
+  if (!electorate_.wish().empty()) out.emplace_back(AskState{without_self(electorate_.wish())});
 }
 
 // ---- Orders.
 
 void Voter::handle(const LeadOrdered&, const Data& data, Instant now, Actions& out) {
   if (state_ != State::following) return;
-  if (self_.empty()) {
+  if (!electorate_.knows(self_)) {
     out.emplace_back(LogLine{LogLevel::warning,
                              "This node cannot lead: its address is not in repl-voters, or was not "
                              "found there yet."});
@@ -152,8 +211,10 @@ void Voter::handle(const LeadWanted&, const Data&, Instant, Actions&) { wants_to
 
 void Voter::handle(const FollowOrdered&, const Data&, Instant, Actions& out) { give_up(out); }
 
+void Voter::handle(const LeadCancelled&, const Data&, Instant, Actions&) { wants_to_lead_ = false; }
+
 void Voter::give_up(Actions& out) {
-  wants_to_lead_ = false;
+  wants_to_lead_ = has_stepped_down_ = false;
   if (state_ == State::leading) {
     out.emplace_back(LeaveLeader{});
     out.emplace_back(LogLine{LogLevel::notice,
@@ -172,46 +233,69 @@ void Voter::yield_turn(Instant now, Actions& out) {
   const bool wanted = wants_to_lead_ || state_ != State::following;
   give_up(out);
   wants_to_lead_ = wanted;
-  asked_at_ = now + kTurn;
+  asked_at_ = now + kTurn + 2 * circumstances_.slowness;
 }
 
 // ---- Elections.
 
 void Voter::ask(const Data& data, Instant now, Actions& out) {
   give_up(out);
+  const Epoch last = std::max({promise_.epoch, seen_, data.rank.epoch, electorate_.roster().epoch});
+  if (last >= kLastEpoch) {
+    out.emplace_back(LogLine{LogLevel::warning,
+                             "This node cannot lead: the epochs of its group are used up. Move the "
+                             "data to a new group."});
+    return;
+  }
   state_ = State::asking;
-  asked_at_ = now;
-  promise_ = {quorum::next(std::max(promise_.epoch, seen_)), self_};
+  stood_at_ = asked_at_ = now;
+  promise_ = {quorum::next(last), self_};
   seen_ = promise_.epoch;
   out.emplace_back(LogLine{LogLevel::notice,
                            fmt::format("Asking the other voters for epoch {}.", number(seen_))});
   out.emplace_back(LeaveLeader{});
-  out.emplace_back(Persist{promise_});
+  // All disks work at the same time. Our own vote is used only by actions behind Persist.
   out.emplace_back(AskPromise{others(), promise_});
+  out.emplace_back(Persist{promise_});
   votes_[self_] = answer(data);
   decide(data, now, out);
 }
 
 void Voter::handle(const PromiseAsked& event, const Data& data, Instant now, Actions& out) {
-  seen_ = std::max(seen_, event.wanted.epoch);
-  if (event.wanted.epoch > promise_.epoch) {
+  const Roster known = electorate_.roster();
+  const bool is_admitted = admits(event.wanted, event.roster, false, out);
+  if (is_admitted) seen_ = std::max(seen_, event.wanted.epoch);
+  if (is_admitted && event.wanted.epoch > promise_.epoch) {
     yield_turn(now, out);
     promise_ = event.wanted;
     out.emplace_back(LeaveLeader{});
+    out.emplace_back(Persist{promise_});
+  } else if (electorate_.roster() != known) {
     out.emplace_back(Persist{promise_});
   }
   out.emplace_back(Reply{event.token, answer(data)});
 }
 
-void Voter::handle(const StateAsked& event, const Data& data, Instant, Actions& out) {
+void Voter::handle(const StateAsked& event, const Data& data, Instant now, Actions& out) {
+  if (!event.asker) asked_namelessly_at_ = now;
+  if (event.asker && event.asker != self_ && electorate_.knows(*event.asker))
+    peers_[*event.asker].asked_at = now;
   out.emplace_back(Reply{event.token, answer(data)});
 }
 
 void Voter::handle(const Answered& event, const Data& data, Instant now, Actions& out) {
-  if (std::ranges::find(voters_, event.voter) == voters_.end() || event.voter == self_) return;
+  if (!electorate_.knows(event.voter) || event.voter == self_) return;
+  const std::optional<Roster>& roster = event.answer.roster;
+  if (roster && electorate_.is_stranger(*roster)) return void(peers_.erase(event.voter));
   Peer& peer = peers_[event.voter];
   peer.answer = event.answer;
   peer.answered_at = now;
+  // The files of another voter do not have what this one has confirmed.
+  if (!event.answer.name.empty() && event.answer.name != event.voter) peer.answer->is_sure = false;
+  if (roster ? hear_roster(*roster, has_name(roster->voters, self_), out)
+             : hear_list_of_old_leader(event))
+    out.emplace_back(Persist{promise_});
+  if (roster && electorate_.is_behind(*roster)) return;  // of a group that does not name us
   if (event.answer.promised.epoch > seen_) {
     seen_ = event.answer.promised.epoch;
     if (state_ == State::leading) asked_at_ = now;
@@ -220,7 +304,7 @@ void Voter::handle(const Answered& event, const Data& data, Instant now, Actions
       event.answer.has_leader)
     return give_up(out);  // another one leads
   if (state_ == State::asking && event.answer.promised == promise_) {
-    votes_[event.voter] = event.answer;
+    votes_[event.voter] = *peer.answer;
     decide(data, now, out);
     // NOLINTNEXTLINE(bugprone-branch-clone): it asks again for two different reasons
   } else if (state_ == State::fetching && event.voter == source_ && event.answer.rank < wanted_) {
@@ -246,7 +330,7 @@ bool Voter::is_split() const {
 
 // Each candidate has another one, so that they do not ask at the same time again.
 Duration Voter::split_patience() const {
-  return kRepeat * (std::ranges::find(voters_, self_) - voters_.begin());
+  return kRepeat * (std::ranges::find(voters(), self_) - voters().begin());
 }
 
 // Of a leader: it has our marker, and has promised no later epoch.
@@ -259,27 +343,33 @@ bool Voter::follows_us(const Answer& answer) const {
 bool Voter::may_start(Instant now) const {
   std::size_t without_leader = 1;
   for (const auto& [voter, peer] : peers_) {
-    if (!peer.answer || now - peer.answered_at > kSilence) continue;
-    if (peer.answer->has_leader && !follows_us(*peer.answer))
-      return false;  // which will announce itself
-    ++without_leader;
+    const Answer* const its = recent_answer(voter, now);
+    if (its == nullptr) continue;
+    if (its->has_leader && !follows_us(*its)) return false;  // which will announce itself
+    if (electorate_.has(voter) && (!has_stepped_down_ || is_in_touch(voter, now))) ++without_leader;
   }
-  return !self_.empty() && now >= asked_at_ && without_leader >= majority();
+  return now >= asked_at_ && ((is_voter() && without_leader >= majority()) || is_wish_shared(now));
 }
 
 void Voter::decide(const Data& data, Instant now, Actions& out) {
   CHECK(state_ == State::asking);
   DCHECK(std::ranges::all_of(votes_, [&](const auto& v) { return v.second.promised == promise_; }));
-  const auto sure = std::ranges::count_if(votes_, [](const auto& v) { return v.second.is_sure; });
-  const bool has_all =
-      votes_.size() >= majority() && std::ranges::all_of(voters_, [&](const std::string& voter) {
-        return votes_.contains(voter) || cannot_vote_.contains(voter);
-      });
-  if (static_cast<std::size_t>(sure) < majority() && !has_all) return;
-  if (static_cast<std::size_t>(sure) < majority())
+  std::size_t given = 0, sure = 0, missing = 0;
+  for (const std::string& voter : voters()) {
+    const auto vote = votes_.find(voter);
+    if (vote == votes_.end() && !cannot_vote_.contains(voter)) ++missing;
+    if (vote != votes_.end()) ++given;
+    if (vote != votes_.end() && vote->second.is_sure) ++sure;
+  }
+  const bool has_all = given >= majority() && missing == 0;
+  const bool is_elected = is_voter() && (sure >= majority() || has_all);
+  if (!is_elected && !is_wish_forced(now)) return;
+  elected_by_ = is_elected ? voters() : electorate_.wish();
+  if (!is_elected || sure < majority())
     out.emplace_back(LogLine{LogLevel::notice,
                              "No majority of the voters is sure to have everything that was "
-                             "certain: taking the most complete data of all voters."});
+                             "certain: taking the most complete data of all voters (" +
+                                 to_text(elected_by_) + ")."});
   const auto best =
       std::ranges::max_element(votes_, {}, [](const auto& vote) { return vote.second.rank; });
   if (best->second.rank <= data.rank) return lead(now, out);
@@ -308,29 +398,36 @@ void Voter::lead(Instant now, Actions& out) {
   votes_.clear();
   for (auto& [voter, peer] : peers_) peer.confirmed = 0;
   certain_ = 0;
-  led_at_ = certain_at_ = announced_at_ = now;
+  led_at_ = certain_at_ = followed_at_ = now;
+  // The stamp of this epoch outranks every change that an earlier leader has left unfinished.
+  electorate_.decree(promise_.epoch, elected_by_);
+  roster_from_.reset();
+  earlier_voters_.clear();
   out.emplace_back(
       LogLine{LogLevel::notice, fmt::format("This node leads epoch {}.", number(promise_.epoch))});
   out.emplace_back(Lead{promise_.epoch});
-  out.emplace_back(Announce{others(), promise_});
+  announce(now, out);
+  out.emplace_back(Persist{promise_});
 }
 
 // ---- Following.
 
-void Voter::handle(const LeaderHeard& event, const Data& data, Instant, Actions& out) {
-  seen_ = std::max(seen_, event.leader.epoch);
-  if (event.leader.epoch >= promise_.epoch && event.leader.epoch >= data.rank.epoch &&
-      event.leader.candidate != self_) {
+void Voter::handle(const LeaderHeard& event, const Data& data, Instant now, Actions& out) {
+  const Promise promised = promise_;
+  const Roster known = electorate_.roster();
+  const bool is_admitted = admits(event.leader, event.roster, true, out);
+  if (is_admitted) seen_ = std::max(seen_, event.leader.epoch);
+  if (is_admitted && event.leader.epoch >= promise_.epoch &&
+      event.leader.epoch >= data.rank.epoch) {
+    leader_heard_at_ = now;
     if (state_ != State::following || wants_to_lead_) give_up(out);
     if (!is_sure_ && (!complete_from_ || complete_from_->epoch != event.leader.epoch))
       complete_from_ = Rank{event.leader.epoch, event.end};
     if (data.leader != event.leader.epoch) out.emplace_back(Follow{event.leader.candidate});
     be_sure_if_complete(data);
-    if (event.leader.epoch > promise_.epoch) {  // it was elected without this voter
-      promise_ = event.leader;
-      out.emplace_back(Persist{promise_});
-    }
+    if (event.leader.epoch > promise_.epoch) promise_ = event.leader;  // elected without this voter
   }
+  if (promise_ != promised || electorate_.roster() != known) out.emplace_back(Persist{promise_});
   out.emplace_back(Reply{event.token, answer(data)});
 }
 
@@ -353,9 +450,7 @@ void Voter::handle(const MarkerWritten& event, const Data& data, Instant now, Ac
 }
 
 void Voter::handle(const Confirmed& event, const Data& data, Instant now, Actions&) {
-  if (state_ != State::leading || event.voter == self_ ||
-      std::ranges::find(voters_, event.voter) == voters_.end())
-    return;
+  if (state_ != State::leading || event.voter == self_ || !electorate_.has(event.voter)) return;
   Peer& peer = peers_[event.voter];
   peer.confirmed = std::max(peer.confirmed, event.offset);
   peer.confirmed_at = now;
@@ -368,14 +463,11 @@ bool Voter::has_promised(const Peer& peer) const {
 }
 
 void Voter::find_certain(const Data& data, Instant now) {
-  DCHECK(state_ == State::leading);
-  DCHECK(std::ranges::all_of(peers_, [&](const auto& peer) {
-    return std::ranges::find(voters_, peer.first) != voters_.end();
-  }));
+  DCHECK(state_ == State::leading && is_voter());
   if (!marker_end_) return;
   std::vector<std::int64_t> confirmed{data.rank.offset};
   for (const auto& [voter, peer] : peers_)
-    confirmed.push_back(has_promised(peer) ? peer.confirmed : 0);
+    if (electorate_.has(voter)) confirmed.push_back(has_promised(peer) ? peer.confirmed : 0);
   if (confirmed.size() < majority()) return;
   std::ranges::sort(confirmed, std::greater());
   const std::int64_t common = confirmed[majority() - 1];
@@ -390,8 +482,9 @@ bool Voter::has_majority(const Data& data, Duration patience, Instant now) const
   if (state_ != State::leading) return false;
   if (now - led_at_ <= patience) return true;
   if (certain_ < data.rank.offset && now - certain_at_ > patience) return false;
-  const auto present = std::ranges::count_if(
-      peers_, [&](const auto& each) { return now - each.second.confirmed_at <= kSilence; });
+  const auto present = std::ranges::count_if(peers_, [&](const auto& each) {
+    return electorate_.has(each.first) && now - each.second.confirmed_at <= kSilence;
+  });
   return static_cast<std::size_t>(present) + 1 >= majority();
 }
 

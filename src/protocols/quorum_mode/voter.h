@@ -16,10 +16,15 @@
 //              Nothing becomes certain before the marker of its leader's epoch is.
 //              Confirmations count from voters that have promised the epoch: one that loses its
 //              data must not become sure again with those of an earlier leader.
-//              The lists of two voters differ by one voter at most: then their majorities share a
-//              voter, too.
+//              A leader changes the roster (roster.h) by one voter, so that the majorities before
+//              and after share a voter, too. It does so only when the roster is *settled*: a
+//              majority has it with the stamp of this epoch, and has all that was certain before.
+//              No vote counts from a voter with a later roster than the candidate's. So a candidate
+//              that is two changes behind learns of it from its own majority.
+//              Nothing is promised to a node outside the roster, and strangers count for nothing.
 //              Without a majority of sure voters, a leader needs the promises of all that can vote,
-//              and of a majority: then no data can be more complete.
+//              and of a majority: then no data can be more complete. The operator can *force* a
+//              list without the voters that are gone, by making it the wish of all that it names.
 // Threads      None.
 // Failure      Lost messages are repeated by tick(). A voter that cannot store its promise does not
 //              give it: Persist is a barrier.
@@ -39,11 +44,9 @@
 
 #include "base/log_line.h"
 #include "base/time.h"
-#include "protocols/quorum/epoch.h"
+#include "protocols/quorum_mode/electorate.h"
 
 namespace banyan::quorum_mode {
-
-using quorum::Epoch;
 
 // Of two voters, the one with the higher rank has everything certain that the other has.
 struct Rank {
@@ -64,24 +67,37 @@ struct Data {
   Epoch leader{};          // of the primary whose stream arrives now; 0: none, or it has no epochs
   bool is_linked = false;  // to the primary that it follows, and has all of its data
   bool is_receiving = false;  // from that primary, perhaps a snapshot
+  bool is_foreign = false;    // they are of another group, and their rank is 0
+  bool is_stored = true;      // every Persist so far is on the disk
 };
 
 // ---- Events.
 struct LeadOrdered {};    // REPLICAOF NO ONE, or an election of the cluster
 struct LeadWanted {};     // started as a primary: leads if no other node does
 struct FollowOrdered {};  // REPLICAOF
+struct LeadCancelled {};  // takes LeadWanted back, unless the voters are being asked already
+struct FoundSelf {        // this name in the lists is ours
+  std::string name;
+};
+struct VotersOrdered {  // CONFIG SET repl-voters; requires that objection_to() has none
+  Names voters;
+};
+// Questions and answers of versions before rosters have none.
 struct PromiseAsked {
   std::uint64_t token = 0;  // for the answer
   Promise wanted;
+  std::optional<Roster> roster{};
 };
 // Another voter says that it leads.
 struct LeaderHeard {
   std::uint64_t token = 0;
   Promise leader;
   std::int64_t end = 0;  // of its log when it said so
+  std::optional<Roster> roster{};
 };
 struct StateAsked {
   std::uint64_t token = 0;
+  std::optional<std::string> asker{};  // nullopt: it does not say
 };
 // The answer of another voter to any of these questions.
 struct Answer {
@@ -89,7 +105,11 @@ struct Answer {
   Rank rank{};
   bool is_sure = false;
   bool has_leader = false;
-  std::vector<std::string> voters{};  // as that node knows them
+  Names voters{};  // its wish, or else those of its roster
+  std::optional<Roster> roster{};
+  std::string name{};         // of its seat
+  bool is_ordered = false;    // its wish
+  bool is_candidate = false;  // it asks for promises, or waits for a majority to do so
   friend bool operator==(const Answer&, const Answer&) = default;
 };
 struct Answered {
@@ -109,11 +129,12 @@ struct Confirmed {  // a voter has our log so far
   std::int64_t offset = 0;
 };
 struct DataChanged {};  // of a voter that follows or fetches
-using Event = std::variant<LeadOrdered, LeadWanted, FollowOrdered, PromiseAsked, LeaderHeard,
-                           StateAsked, Answered, CannotVote, MarkerWritten, Confirmed, DataChanged>;
+using Event = std::variant<LeadOrdered, LeadWanted, FollowOrdered, LeadCancelled, FoundSelf,
+                           VotersOrdered, PromiseAsked, LeaderHeard, StateAsked, Answered,
+                           CannotVote, MarkerWritten, Confirmed, DataChanged>;
 
 // ---- Actions.
-struct Persist {
+struct Persist {  // and the seat
   Promise promise;
 };
 struct LeaveLeader {
@@ -155,14 +176,29 @@ class Voter {
   static constexpr Duration kFetchPatience = 3s;
   // A voter that gave up for another candidate asks again if that one does not lead by then.
   static constexpr Duration kTurn = 2s;
+  // Without any order, a voter stands after so long without a leader: if the voter that it follows
+  // is there and has none either, or else.
+  static constexpr Duration kAdrift = 3s, kAbandoned = 60s;
+
+  struct Circumstances {
+    Duration patience = 1s;       // repl-ack-timeout
+    Duration slowness{};          // how long a promise takes to reach a disk, here or elsewhere
+    bool stands_unasked = false;  // see kAdrift
+    std::string upstream{};       // the voter that this node is told to follow
+  };
 
   // `stored`: the last promise on the disk. `is_sure`: all that this node ever confirmed is there.
-  Voter(Promise stored, bool is_sure) : promise_(std::move(stored)), is_sure_(is_sure) {}
+  Voter(Promise stored, bool is_sure, Electorate electorate = {})
+      : electorate_(std::move(electorate)), promise_(std::move(stored)), is_sure_(is_sure) {}
 
-  // `self` is one of `voters`, or empty: then this node has no vote and cannot lead.
-  void set_voters(std::string self, std::vector<std::string> voters);
+  // The name of this node, and the voters until a leader has made a roster.
+  void set_voters(std::string self, Names voters);
+  // As if the configuration file named these voters.
+  void set_wish(Names voters) { electorate_.set_wish(std::move(voters), false); }
+  void set_circumstances(Circumstances now) { circumstances_ = std::move(now); }
+  const Circumstances& circumstances() const { return circumstances_; }
   // Why the voters may not be changed to these now; empty: they may.
-  std::string objection_to(const std::vector<std::string>& voters, Instant now) const;
+  std::string objection_to(const Names& voters, const Data& data, Instant now) const;
 
   void on(const Event& event, const Data& data, Instant now, Actions& out);
   void tick(const Data& data, Instant now, Actions& out);
@@ -171,7 +207,16 @@ class Voter {
   const Promise& promise() const { return promise_; }
   bool is_sure() const { return is_sure_; }
   const std::string& self() const { return self_; }
-  const std::vector<std::string>& voters() const { return voters_; }
+  bool is_voter() const { return electorate_.has(self_); }
+  // Only its own settings name it: the others have a roster without it.
+  bool is_left_out() const;
+  const Names& voters() const { return electorate_.voters(); }
+  const Electorate& electorate() const { return electorate_; }
+  // It led, lost touch with the majority, and has heard of no leader since.
+  bool has_stepped_down() const { return has_stepped_down_; }
+  // For how long no leader has announced itself, not counting the time that this process stood
+  // still.
+  Duration leaderless_for() const { return now_ ? *now_ - leader_heard_at_ : Duration{}; }
   // What this node may follow.
   Epoch epoch_min(const Data& data) const {
     return state_ == State::fetching ? wanted_.epoch : std::max(promise_.epoch, data.rank.epoch);
@@ -187,15 +232,20 @@ class Voter {
   struct Peer {
     std::optional<Answer> answer{};
     Instant answered_at{}, confirmed_at{};
+    std::optional<Instant> asked_at{};  // us
     std::int64_t confirmed = 0;
   };
   const std::map<std::string, Peer>& peers() const { return peers_; }
+  const Answer* recent_answer(const std::string& voter, Instant now) const;  // null: it is silent
 
  private:
   friend struct VoterMemory;  // of the model, which compares states
   void handle(const LeadOrdered& event, const Data& data, Instant now, Actions& out);
   void handle(const LeadWanted& event, const Data& data, Instant now, Actions& out);
   void handle(const FollowOrdered& event, const Data& data, Instant now, Actions& out);
+  void handle(const LeadCancelled& event, const Data& data, Instant now, Actions& out);
+  void handle(const FoundSelf& event, const Data& data, Instant now, Actions& out);
+  void handle(const VotersOrdered& event, const Data& data, Instant now, Actions& out);
   void handle(const PromiseAsked& event, const Data& data, Instant now, Actions& out);
   void handle(const LeaderHeard& event, const Data& data, Instant now, Actions& out);
   void handle(const StateAsked& event, const Data& data, Instant now, Actions& out);
@@ -205,8 +255,17 @@ class Voter {
   void handle(const Confirmed& event, const Data& data, Instant now, Actions& out);
   void handle(const DataChanged& event, const Data& data, Instant now, Actions& out);
 
-  std::size_t majority() const { return voters_.size() / 2 + 1; }
-  std::vector<std::string> others() const;
+  std::size_t majority() const { return electorate_.majority(); }
+  Names without_self(Names names) const;
+  Names others() const { return without_self(electorate_.known()); }
+  Duration silence_max() const { return kSilence + circumstances_.slowness; }
+  bool is_in_touch(const std::string& voter, Instant now) const;
+  void pass_time(const Data& data, Instant now);
+  void tick_following(const Data& data, Instant now, Actions& out);
+  void tick_leading(const Data& data, Instant now, Actions& out);
+  bool is_adrift(Instant now) const;
+  bool is_forsaken(Instant now);
+  void announce(Instant now, Actions& out);
   void give_up(Actions& out);
   void yield_turn(Instant now, Actions& out);
   bool is_split() const;
@@ -221,18 +280,37 @@ class Voter {
   void find_certain(const Data& data, Instant now);
   Answer answer(const Data& data) const;
 
-  std::string self_;
-  std::vector<std::string> voters_;
+  // Rosters: voter_rosters.cc.
+  bool admits(const Promise& claim, const std::optional<Roster>& roster, bool is_leader,
+              Actions& out);
+  // These two return whether our roster has changed.
+  bool hear_roster(const Roster& theirs, bool names_us, Actions& out);
+  bool hear_list_of_old_leader(const Answered& event);
+  bool is_settled(const Data& data, const Names& next) const;
+  bool is_wish_shared(Instant now) const;
+  bool is_wish_forced(Instant now) const;
+  void keep_roster(const Data& data, Instant now, Actions& out);
+  void change_roster(Names voters, Instant now, Actions& out);
+
+  std::string self_;  // empty: not found yet
+  Electorate electorate_;
+  Circumstances circumstances_;
   State state_ = State::following;
   Promise promise_;
   bool is_sure_;
   bool wants_to_lead_ = false;
+  bool has_stepped_down_ = false;
+  std::optional<Instant> now_{};  // of the last call
+  Instant leader_heard_at_{};
+  std::optional<Instant> adrift_since_{};
+  std::optional<Instant> asked_namelessly_at_{};
   Epoch seen_{};                         // the highest that any voter has promised
   std::map<std::string, Answer> votes_;  // while asking
   std::set<std::string> cannot_vote_;    // while asking
+  Names elected_by_;                     // the list in which the votes were counted
   Rank wanted_{};                        // while fetching,
   std::string source_;                   // from this voter
-  Instant asked_at_{}, linked_at_{}, led_at_{};
+  Instant stood_at_{}, asked_at_{}, linked_at_{}, led_at_{};
   // While not sure: what the leader had after our restart.
   std::optional<Rank> complete_from_{};
   // While leading.
@@ -240,6 +318,9 @@ class Voter {
   std::int64_t certain_ = 0;
   Instant certain_at_{};  // when it moved, or nothing was left to confirm
   Instant announced_at_{};
+  Instant followed_at_{};                      // by a majority
+  std::optional<std::int64_t> roster_from_{};  // what earlier rosters made certain ends before this
+  Names earlier_voters_;                       // before the last change in this epoch
   std::map<std::string, Peer> peers_;
 };
 

@@ -1,4 +1,6 @@
-// The file of a voter: what it has promised, and whether the data on its disk are complete.
+// The files of a voter: what it has promised and whether the data on its disk are complete; its
+// seat in its group; and its *mark*, a rank that the data on its disk have reached. They are three
+// because versions before rosters read the first one, and refuse words that they do not know.
 //
 // Threads   None; a value and pure functions.
 // Failure   An unknown word is an error: a later version may mean something that this one must
@@ -18,5 +20,12 @@ struct VoterFile {
 
 std::string to_text(const VoterFile& file);
 Result<VoterFile> parse_voter_file(Bytes text);
+
+std::string to_text(const Seat& seat);
+Result<Seat> parse_seat(Bytes text);
+
+// Of one length, so that it can be overwritten in place. A mark that cannot be read is rank 0.
+std::string to_mark(Rank rank);
+Rank parse_mark(Bytes text);
 
 }  // namespace banyan::quorum_mode

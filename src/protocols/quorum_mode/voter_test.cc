@@ -202,15 +202,18 @@ TEST_F(VoterTest, leads_a_later_epoch_if_a_voter_cannot_follow_this_one) {
   EXPECT_EQ(find<AskPromise>(actions)->wanted.epoch, Epoch{8});
 }
 
-TEST_F(VoterTest, voters_change_one_by_one_once_all_know_the_last_change) {
-  const std::vector<std::string> more{"a", "b", "c", "d"}, other{"a", "b", "d"};
-  EXPECT_NE(voter.objection_to(more, now), "") << "b and c have said nothing yet";
-  for (const char* const each : {"b", "c"})
-    after(Answered{each, {.promised = {}, .voters = {"c", "b", "a"}}});
-  EXPECT_EQ(voter.objection_to(more, now), "");
-  EXPECT_NE(voter.objection_to(other, now), "") << "two changes at once";
-  after(Answered{"c", {.promised = {}, .voters = {"a", "c"}}});
-  EXPECT_NE(voter.objection_to(more, now), "") << "c has another list";
+TEST_F(VoterTest, asks_the_others_while_its_own_disk_works) {
+  const Actions asked = after(LeadOrdered{});
+  ASSERT_TRUE(std::holds_alternative<Persist>(asked.back()));
+  EXPECT_NE(find<AskPromise>(asked), nullptr);
+}
+
+TEST_F(VoterTest, epochs_neither_leap_to_their_end_nor_pass_it) {
+  after(PromiseAsked{1, {kLastEpoch, "b"}});
+  EXPECT_EQ(voter.promise(), Promise{});
+  voter = Voter({kLastEpoch, "b"}, true);
+  voter.set_voters("a", {"a", "b", "c"});
+  EXPECT_EQ(find<AskPromise>(after(LeadOrdered{})), nullptr);
 }
 
 TEST(VoterFile, is_read_as_it_was_written) {
@@ -219,6 +222,18 @@ TEST(VoterFile, is_read_as_it_was_written) {
   EXPECT_EQ(parse_voter_file(to_text({})).value(), VoterFile());
   EXPECT_FALSE(parse_voter_file("complete yes\n"));
   EXPECT_FALSE(parse_voter_file("epoch 5\nlater 1\n"));
+}
+
+TEST(VoterFile, seat_and_mark_are_read_as_they_were_written) {
+  const Seat seat{"h:1", {"0123abcd", true, Epoch{7}, 2, {"h:1", "[::1]:2"}}, {{"h:1"}}};
+  EXPECT_EQ(parse_seat(to_text(seat)).value(), seat);
+  EXPECT_EQ(parse_seat(to_text(Seat{})).value(), Seat{});
+  for (const char* const wrong :
+       {"0123abcd bound 7 2 h", "0123abcd bound 7 2 h:1 h:1", "x bound 7 2 h:1",
+        "0123abcd bound 7 2", "- bound 0 0 h:1", "- open 7 2 h:1"})
+    EXPECT_FALSE(parse_roster(wrong)) << wrong;
+  EXPECT_EQ(parse_mark(to_mark({Epoch{7}, 99})), (Rank{Epoch{7}, 99}));
+  EXPECT_EQ(parse_mark(std::string(49, '\0')), Rank{});
 }
 
 }  // namespace

@@ -67,6 +67,9 @@ void set_capa(Bytes value,
   if (equals_ignoring_case(value, "quorum")) profile.capa_quorum = true;
   if (equals_ignoring_case(value, "fetches")) profile.fetches = true;
   if (const auto claim = Claim::parse(value)) profile.claim = claim;
+  if (value.size() > 64 || !is_plain(value)) return;
+  if (value.starts_with("group=")) profile.group = value.substr(6);
+  if (value.starts_with("voter=")) profile.voter = value.substr(6);
 }
 
 // `words` starts with "ack". Invalid ones are ignored without a reply, which the replica would read

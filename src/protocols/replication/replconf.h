@@ -38,6 +38,7 @@ struct ReplicaProfile {
   std::optional<Claim> claim{};  // ours only
   bool rdb_only = false;
   SnapshotFilter filter;
+  std::string group{}, voter{};  // of a voter: see ReplicaLink::Settings
 
   // What has no port is a tool, which only passes on what it gets.
   bool can_hold_filters() const {

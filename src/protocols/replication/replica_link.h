@@ -172,7 +172,8 @@ class ReplicaLink {
     bool load_from_socket = false;
     std::uint64_t epoch_min = 0;  // of a voter (protocols/quorum_mode): follows no earlier leader,
     bool acks_at_once = false, acks_disk = false;  // and confirms at once, or what its disk has
-    std::int64_t fetches_to = 0;  // a candidate: no snapshot of epoch_min may be shorter
+    std::int64_t fetches_to = 0;   // a candidate: no snapshot of epoch_min may be shorter
+    std::string group{}, voter{};  // a voter takes no data of another group; its name, if an id
     Duration timeout = 60s;
   };
   static constexpr Duration kRetryPause = 1s;

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/number.h"
+#include "protocols/replication/group_tag.h"
 #include "protocols/replication/replica_link.h"
 
 namespace banyan::replication {
@@ -145,6 +146,10 @@ void ReplicaLink::send_step(State step, Instant now, Actions& out) const {
     if (session_.fetches_to > 0) capa.words.insert(capa.words.end(), {"capa", "fetches"});
     if (const auto claim = safekeeping_.claim(now); claim && position_)
       capa.words.insert(capa.words.end(), {"capa", claim->text()});
+    if (!session_.group.empty())
+      capa.words.insert(capa.words.end(), {"capa", "group=" + session_.group});
+    if (!session_.voter.empty())
+      capa.words.insert(capa.words.end(), {"capa", "voter=" + session_.voter});
     out.emplace_back(std::move(capa));
   } else if (step == State::version_sent) {
     out.emplace_back(SendCommand{{"REPLCONF", "version", session_.version}});
@@ -226,6 +231,10 @@ void ReplicaLink::on_psync_reply(const std::string& line, Instant now, Actions& 
 }
 
 bool ReplicaLink::is_outdated(Bytes replid, Actions& out) const {
+  if (!settings_.group.empty() && is_of_other_group(replid, settings_.group)) {
+    say(Level::warning, "This primary has the data of another group than this voter.", out);
+    return true;
+  }
   const std::uint64_t epoch = epoch_of(replid);
   if (epoch >= settings_.epoch_min) return false;
   say(Level::notice,

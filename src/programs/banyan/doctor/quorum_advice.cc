@@ -119,6 +119,7 @@ std::string set_on_all(const Names& all, const std::string& more) {
 }  // namespace
 
 void advise_on_quorum(const Node& node, const std::vector<Voter>& voters, Advices& to) {
+  if (voters.empty()) return;  // they are named by the cluster
   const Names all = common_list(voters);
   advise_on_silent(voters, to);
   for (const Voter& voter : voters) {

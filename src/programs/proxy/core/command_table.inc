@@ -149,6 +149,7 @@ constexpr CommandSpec kPubsub[] = {
     {.name = "pubsub|shardnumsub", .summary = {}, .complexity = {}, .since = {}, .group = Group{13}, .arity = {-2}, .flags = Flag{400}},
 };
 constexpr CommandSpec kQuorum[] = {
+    {.name = "quorum|group", .summary = {}, .complexity = {}, .since = {}, .group = Group{3}, .arity = {7}, .flags = Flag{1048872}},
     {.name = "quorum|leads", .summary = {}, .complexity = {}, .since = {}, .group = Group{3}, .arity = {5}, .flags = Flag{1048872}},
     {.name = "quorum|promise", .summary = {}, .complexity = {}, .since = {}, .group = Group{3}, .arity = {4}, .flags = Flag{1048872}},
     {.name = "quorum|state", .summary = {}, .complexity = {}, .since = {}, .group = Group{3}, .arity = {2}, .flags = Flag{1048872}},

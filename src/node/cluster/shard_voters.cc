@@ -1,0 +1,223 @@
+#include "node/cluster/shard_voters.h"
+
+#include <fmt/format.h>
+
+#include "node/cluster/slot_keys.h"
+#include "node/replication/replication.h"
+
+namespace banyan::node {
+
+namespace {
+
+// After cluster-node-timeout, a cluster that has a majority gets this long for its own election.
+constexpr Duration kClusterElectionTime = 3s;
+constexpr Duration kHelperStagger = 300ms;
+
+replication::Address replication_address(const cluster::Node& node, const Node& ours) {
+  return {node.address.host, node.address.client_port(ours.settings().tls.replication)};
+}
+
+const cluster::Node* node_named(const cluster::State& state, const std::string& name) {
+  const auto id = cluster::NodeId::parse(name);
+  return id ? state.find(*id) : nullptr;
+}
+
+}  // namespace
+
+QuorumGroup& ShardVoters::quorum() const { return member_.node().replication().quorum(); }
+
+void ShardVoters::start() {
+  quorum().links().set_find_node(
+      [this](const std::string& name) -> std::optional<replication::Address> {
+        const cluster::Node* const node = node_named(member_.state(), name);
+        if (node == nullptr || node->address.host.empty()) return std::nullopt;
+        return replication_address(*node, member_.node());
+      });
+}
+
+void ShardVoters::tick() {
+  if (!quorum().is_on()) return;
+  const Worker::Inside inside(member_.node().main_worker());
+  if (quorum().is_named_by_cluster()) {
+    leave_other_group();
+    tell_names();
+    keep_roster();
+  }
+  want_to_lead();
+  help_shard();
+  follow_source();
+}
+
+void ShardVoters::on_reset() {
+  if (!quorum().is_on() || !quorum().is_named_by_cluster()) return;
+  quorum().leave_group();
+  quorum().set_names(member_.state().id.str(), {member_.state().id.str()}, {});
+}
+
+std::string ShardVoters::voter_name(const cluster::Node& node) const {
+  const replication::Address address = replication_address(node, member_.node());
+  for (const std::string& voter : quorum().core().voters())
+    if (voter == node.id.text() ||
+        voter == fmt::format("{}:{}", node.labels.hostname, address.port) ||
+        quorum().links().is_same(voter, replication::format_address(address.host, address.port)))
+      return voter;
+  return "";
+}
+
+bool ShardVoters::is_in_shard(const cluster::Node& node) const {
+  const cluster::State& state = member_.state();
+  return !node.has(cluster::kHandshake) && state.shard_of(node) == state.shard_of(state.self());
+}
+
+// ---- Written lists.
+
+// If the list does not even know this node by its address in the cluster, it names nodes in another
+// way, and nothing can be told from it.
+Result<> ShardVoters::check_primary(const cluster::Node& primary) const {
+  const cluster::State& state = member_.state();
+  if (!quorum().is_voter() || quorum().is_named_by_cluster() || voter_name(state.self()).empty() ||
+      !voter_name(state.leader_of(primary)).empty())
+    return {};
+  return fail(fmt::format(
+      "This node is a voter of the group {}, and that master is not. Choose a master from "
+      "repl-voters, or start all nodes without repl-voters: then the voters of a shard are its "
+      "nodes",
+      quorum_mode::to_text(quorum().core().voters())));
+}
+
+Result<> ShardVoters::check_slots() const {
+  if (!quorum().is_voter() || !member_.state().self().slots.empty()) return {};
+  for (const auto& [id, node] : member_.state().nodes)
+    if (const std::string name = node.is_voter() ? voter_name(node) : ""; !name.empty())
+      return fail(fmt::format(
+          "{} is a voter of the same group and has slots: only one of them can be a master", name));
+  return {};
+}
+
+// ---- Voters that are named by the cluster.
+
+// A primary that is not in our roster may have joined while this node was down, so only its own
+// word says that it is of another group.
+void ShardVoters::leave_other_group() {
+  const cluster::State& state = member_.state();
+  const quorum_mode::Electorate& electorate = quorum().core().electorate();
+  if (!electorate.roster().has_stamp()) return;
+  const std::string primary = state.self().primary.str();
+  const bool has_moved = !primary.empty() && !electorate.has(primary) &&
+                         (electorate.voters() == quorum_mode::Names{state.id.str()} ||
+                          quorum().probe_for_stranger(primary));
+  if (!has_moved && electorate.seat().name == state.id.text()) return;
+  quorum().leave_group();
+  tell_names();
+  if (!primary.empty()) quorum().attach();
+}
+
+// Without a roster, a primary needs the promises of its whole shard, which may have one. With a
+// roster, CLUSTER FORGET is the operator's word that a voter is gone for good.
+void ShardVoters::tell_names() {
+  const cluster::State& state = member_.state();
+  quorum_mode::Names shard, remaining;
+  for (const auto& [id, node] : state.nodes)
+    if (is_in_shard(node)) shard.push_back(id.str());
+  if (quorum().core().electorate().roster().has_stamp() &&
+      !state.leader_of(state.self()).slots.empty())
+    for (const std::string& voter : quorum().core().voters())
+      if (node_named(state, voter) != nullptr) remaining.push_back(voter);
+  quorum().set_names(state.id.str(), std::move(shard), std::move(remaining));
+}
+
+// One change at a time; one that is refused is tried again at the next tick. A replica becomes a
+// voter when it has the data, so that no write waits for its first synchronisation. In an empty
+// shard it does at once, so that no write is confirmed by the primary alone.
+void ShardVoters::keep_roster() {
+  const cluster::State& state = member_.state();
+  if (!quorum().leads() || !state.self().is_primary()) return;
+  const quorum_mode::Names voters = quorum().core().voters();
+  for (const std::string& voter : voters) {
+    const cluster::Node* const node = node_named(state, voter);
+    const bool is_gone =
+        node == nullptr || (!is_in_shard(*node) && quorum().probe_for_stranger(voter));
+    quorum_mode::Names fewer = voters;
+    std::erase(fewer, voter);
+    if (is_gone && quorum().order_voters(fewer)) return;
+  }
+  const bool is_empty = !SlotKeys(member_.node().keyspace()).has_any();
+  for (const auto& [id, feed] : member_.node().replication().replicas().all()) {
+    const replication::ReplicaFeed& replica = feed->core();
+    const cluster::Node* const node = node_named(state, replica.profile().voter);
+    const bool has_data =
+        replica.state() == replication::ReplicaFeed::State::online && !replica.is_in_doubt();
+    if (node == nullptr || node->primary != state.id || (!has_data && !is_empty) ||
+        quorum_mode::has_name(voters, replica.profile().voter))
+      continue;
+    quorum_mode::Names more = voters;
+    more.push_back(replica.profile().voter);
+    if (quorum().order_voters(more)) return;
+  }
+}
+
+// ---- Leading.
+
+// A voter stops trying to lead when it hears of another leader, such as the one that fresh voters
+// elect before the shard exists. If the cluster makes this node the primary all the same, no
+// election would ever tell it to lead.
+void ShardVoters::want_to_lead() {
+  const cluster::State& state = member_.state();
+  if (!quorum().core().is_voter() || quorum().leads() || !state.self().is_primary() || state.is_fed)
+    return;
+  const auto follows_us = [&](const auto& each) { return each.second.primary == state.id; };
+  const bool has_shard =
+      !state.self().slots.empty() || std::ranges::any_of(state.nodes, follows_us);
+  if (has_shard || quorum().core().voters().size() == 1) quorum().want_to_lead();
+}
+
+// A primary that answers as a voter will ask for itself.
+bool ShardVoters::needs_help() const {
+  const cluster::State& state = member_.state();
+  const quorum_mode::Voter& core = quorum().core();
+  const cluster::Node* const primary = state.find(state.self().primary);
+  if (primary == nullptr || primary->slots.empty() || state.settings.no_failover ||
+      core.promise() == quorum_mode::Promise{} ||
+      core.leaderless_for() <= state.settings.node_timeout)
+    return false;
+  const Instant now = member_.now().instant;
+  const auto place = std::ranges::find(core.voters(), core.self()) - core.voters().begin();
+  const Duration wait =
+      (now < state.lease_until ? kClusterElectionTime : 0s) + (place + 1) * kHelperStagger;
+  return core.leaderless_for() > state.settings.node_timeout + wait &&
+         core.recent_answer(voter_name(*primary), now) == nullptr;
+}
+
+void ShardVoters::help_shard() {
+  if (member_.state().self().is_primary()) {
+    is_helping_ = false;
+  } else if (needs_help()) {
+    is_helping_ = has_helped_ = true;
+    quorum().want_to_lead();
+  } else if (quorum().core().state() == quorum_mode::Voter::State::following) {
+    if (std::exchange(is_helping_, false)) quorum().cancel_wanting();
+  }
+  if (!is_helping_ || !quorum().leads() || member_.node().replication().is_replica()) return;
+  member_.node().logger().notice("The voters of this shard have elected this replica.");
+  const Result<> taken =
+      member_.run([](cluster::Cluster& core, cluster::Time now, cluster::Actions& out) {
+        return core.fail_over(cluster::HandoverKind::takeover, now, out);
+      });
+  if (!taken) member_.node().logger().warning("It cannot take the slots: {}", taken.error().text());
+}
+
+// A replica that has fetched from another voter, and then lost the election, still follows that
+// one.
+void ShardVoters::follow_source() {
+  const cluster::State& state = member_.state();
+  const cluster::Node* const source = state.find(state.fed_by);
+  if (!has_helped_ || state.self().is_primary() || source == nullptr ||
+      quorum().core().state() != quorum_mode::Voter::State::following || is_helping_)
+    return;
+  has_helped_ = false;
+  Replication& ours = member_.node().replication();
+  const replication::Address address = replication_address(*source, member_.node());
+  if (ours.upstream().link().primary() != address) ours.follow(address, "");
+}
+
+}  // namespace banyan::node

@@ -1,0 +1,52 @@
+// ShardVoters: joins quorum mode to the cluster. The cluster says which node of a shard is the
+// primary and which follow; the voters of the shard say who may lead.
+//
+// How it works The primary wants to lead. Without repl-voters, each new node leads a group of its
+//              own, and leaves it when it becomes a replica; a leader adds the replicas of its shard
+//              to the roster, and removes the voters that the cluster has forgotten or moved.
+//              A shard that the cluster leaves without a leader, such as when most primaries were on
+//              one machine, *helps itself*: a replica asks the voters, and takes the slots if it
+//              wins. Their promises keep the old primary from confirming any write.
+// Threads      The main worker's.
+// Failure      The checks return why an order contradicts repl-voters.
+#pragma once
+
+#include "node/cluster/slot_migration/membership.h"
+#include "protocols/quorum_mode/roster.h"
+
+namespace banyan::node {
+
+class QuorumGroup;
+
+class ShardVoters {
+ public:
+  explicit ShardVoters(Membership& member) : member_(member) {}
+
+  void start();
+  void tick();
+  // CLUSTER RESET, before this node becomes a primary of its own.
+  void on_reset();
+
+  // CLUSTER REPLICATE and CLUSTER ADDSLOTS.
+  Result<> check_primary(const cluster::Node& primary) const;
+  Result<> check_slots() const;
+
+ private:
+  QuorumGroup& quorum() const;
+  // Its name among the voters; empty: it has none.
+  std::string voter_name(const cluster::Node& node) const;
+  bool is_in_shard(const cluster::Node& node) const;
+  void leave_other_group();
+  void tell_names();
+  void keep_roster();
+  void want_to_lead();
+  bool needs_help() const;
+  void help_shard();
+  void follow_source();
+
+  Membership& member_;
+  bool is_helping_ = false;
+  bool has_helped_ = false;  // and has not looked since whom it follows
+};
+
+}  // namespace banyan::node

@@ -1,0 +1,95 @@
+// Who belongs to a QuorumGroup: changes of its voters, and the line between it and other groups.
+#include <fmt/format.h>
+
+#include "node/clients/worker.h"
+#include "node/replication/quorum_group.h"
+
+namespace banyan::node {
+
+// Among voters that the cluster names, only a leader makes a voter.
+bool QuorumGroup::is_voter() const {
+  return is_on() && core_->is_voter() && !core_->is_left_out() &&
+         (!is_named_by_cluster_ || core_->electorate().roster().has_stamp());
+}
+
+Result<> QuorumGroup::change_voters(const quorum_mode::Names& voters) {
+  if (!is_on()) return {};
+  if (is_named_by_cluster_ && voters.empty()) return {};
+  if (is_named_by_cluster_)
+    return fail("the voters of this shard are its nodes: use CLUSTER REPLICATE and CLUSTER FORGET");
+  if (quorum_mode::are_same(voters, core_->electorate().setting())) return {};
+  if (!std::ranges::all_of(voters, quorum_mode::is_voter_name))
+    return fail("an address is too long, or not in ASCII");
+  return order_voters(voters);
+}
+
+Result<> QuorumGroup::order_voters(const quorum_mode::Names& voters) {
+  std::string why = core_->objection_to(voters, data(), node_.main_worker().loop().now());
+  if (!why.empty()) return fail(std::move(why));
+  tell(quorum_mode::VotersOrdered{voters});
+  return {};
+}
+
+// CONFIG GET and CONFIG REWRITE follow the roster.
+void QuorumGroup::show_voters() {
+  const quorum_mode::Names& voters = core_->electorate().setting();
+  if (is_named_by_cluster_ || quorum_mode::are_same(voters, node_.settings().replication.voters))
+    return;
+  node_.main_worker().alone([&] { node_.config().edit().replication.voters = voters; });
+}
+
+std::string QuorumGroup::bound_group() const {
+  if (!is_on()) return "";
+  const quorum_mode::Electorate& electorate = core_->electorate();
+  const bool is_bound = electorate.roster().is_bound && electorate.has(electorate.seat().name);
+  return is_bound ? electorate.roster().group : "";
+}
+
+Result<> QuorumGroup::admit_replica(const replication::ReplicaProfile& replica) const {
+  if (!is_on() || replica.group.empty()) return {};
+  const std::string& ours = core_->electorate().roster().group;
+  if (ours.empty() || ours == replica.group) return {};
+  return fail(
+      fmt::format("This node is of the group {}, and the replica a voter of {}. Remove it "
+                  "from repl-voters there before it follows another group.",
+                  ours, replica.group));
+}
+
+// ---- Voters that are named by the cluster.
+
+void QuorumGroup::set_names(const std::string& self, quorum_mode::Names assumed,
+                            quorum_mode::Names wish) {
+  const bool is_new = core_->self() != self;
+  core_->set_voters(self, std::move(assumed));
+  core_->set_wish(std::move(wish));
+  if (is_new) owner_.on_group_changed();
+}
+
+void QuorumGroup::leave_group() {
+  node_.logger().notice("This node leaves the group of voters {}.",
+                        core_->electorate().roster().group);
+  for (const auto& [token, asker] : std::exchange(clients_, {}))
+    answer_error(asker.client, "LOADING This node has just left its group.");
+  actions_.clear();
+  stores_due_ = 0;
+  strangers_.clear();
+  core_ = std::make_unique<Voter>(
+      quorum_mode::Promise{}, false,
+      quorum_mode::Electorate({}, {}, random_hex(node_.env(), quorum_mode::kGroupDigits)));
+  data_epoch_ = {};
+  is_detached_ = true;
+  leave_leader();
+  add({quorum_mode::Persist{}});
+}
+
+void QuorumGroup::attach() {
+  is_detached_ = false;
+  follow_leader("");
+}
+
+bool QuorumGroup::probe_for_stranger(const std::string& name) {
+  send({name}, {});
+  return strangers_.contains(name);
+}
+
+}  // namespace banyan::node

@@ -1,0 +1,187 @@
+// How a Voter learns rosters, and how it changes them while it leads.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "protocols/quorum_mode/voter.h"
+
+namespace banyan::quorum_mode {
+
+// ---- Learning.
+
+void Voter::handle(const FoundSelf& event, const Data&, Instant, Actions& out) {
+  if (state_ != State::following) return;
+  self_ = event.name;
+  const std::string before = electorate_.seat().name;
+  if (before == self_) return;
+  electorate_.take_seat(self_);
+  if (!before.empty()) {
+    is_sure_ = false;
+    out.emplace_back(LogLine{
+        LogLevel::warning,
+        fmt::format("The files here are those of the voter {}, but this node is {}. It counts as "
+                    "complete when it has caught up with a leader.",
+                    before, self_)});
+  }
+  out.emplace_back(Persist{promise_});
+}
+
+// Whether a candidate or leader is one of our group. Its roster may be the first to say so.
+bool Voter::admits(const Promise& claim, const std::optional<Roster>& roster, bool is_leader,
+                   Actions& out) {
+  // One wrong message must not use up all epochs.
+  constexpr std::uint64_t kLeapMax = std::uint64_t{1} << 32;
+  const Epoch highest = std::max(claim.epoch, roster ? roster->epoch : Epoch{});
+  if (number(highest) > number(std::max(seen_, promise_.epoch)) + kLeapMax) return false;
+  if (claim.candidate == self_ || (roster && electorate_.is_stranger(*roster))) return false;
+  // A leader announces itself only to its voters.
+  if (roster && (roster->group == electorate_.roster().group || electorate_.knows(claim.candidate)))
+    hear_roster(*roster, is_leader || has_name(roster->voters, self_), out);
+  if (!electorate_.knows(claim.candidate)) return false;
+  peers_[claim.candidate].asked_at = now_;
+  return true;
+}
+
+bool Voter::hear_roster(const Roster& theirs, bool names_us, Actions& out) {
+  if (theirs == electorate_.roster()) return false;
+  const Roster before = electorate_.roster();
+  if (!electorate_.hear(theirs, names_us)) return false;
+  const Roster& roster = electorate_.roster();
+  seen_ = std::max(seen_, roster.epoch);
+  const bool is_same = before.group == roster.group && are_same(before.voters, roster.voters);
+  if (!are_same(before.voters, roster.voters))
+    out.emplace_back(LogLine{LogLevel::notice, "The voters are " + to_text(voters())});
+  const bool is_overtaken = roster.is_newer_than(before) && roster.epoch >= promise_.epoch;
+  if (state_ != State::following && (!is_same || is_overtaken)) {  // its votes were of another list
+    give_up(out);
+    wants_to_lead_ = true;
+  }
+  return true;
+}
+
+// A leader of a version before rosters only tells its list.
+bool Voter::hear_list_of_old_leader(const Answered& event) {
+  const Answer& its = event.answer;
+  if (state_ != State::following || event.voter != promise_.candidate || its.promised != promise_ ||
+      !its.has_leader || its.voters.empty() || are_same(its.voters, voters()) ||
+      electorate_.roster().epoch > promise_.epoch)
+    return false;
+  electorate_.assume(its.voters);
+  if (electorate_.roster().has_stamp()) electorate_.decree(promise_.epoch, its.voters);
+  return true;
+}
+
+bool Voter::is_left_out() const {
+  return !electorate_.roster().has_stamp() && std::ranges::any_of(peers_, [](const auto& peer) {
+    const std::optional<Answer>& its = peer.second.answer;
+    return its && its->roster && its->roster->is_bound;
+  });
+}
+
+// ---- Wishes.
+
+// All voters that our wish names, this one among them, have the same.
+bool Voter::is_wish_shared(Instant now) const {
+  const Names& wish = electorate_.wish();
+  return has_name(wish, self_) && std::ranges::all_of(wish, [&](const std::string& voter) {
+           const Answer* const its = recent_answer(voter, now);
+           return voter == self_ || (its != nullptr && are_same(its->voters, wish));
+         });
+}
+
+// They have all promised, too, and the voters that they want to do without are silent.
+bool Voter::is_wish_forced(Instant now) const {
+  const auto agrees = [&](const std::string& voter) {
+    return has_name(electorate_.wish(), voter) ? votes_.contains(voter)
+                                               : recent_answer(voter, now) == nullptr;
+  };
+  return now - stood_at_ > silence_max() && is_wish_shared(now) &&
+         std::ranges::all_of(electorate_.known(), agrees);
+}
+
+std::string Voter::objection_to(const Names& wanted, const Data& data, Instant now) const {
+  if (wanted.empty()) return "repl-ack-mode quorum needs voters";
+  if (are_same(wanted, voters())) return "";
+  if (count_changes(wanted, voters()) > 1)
+    return "add or remove one voter at a time; the voters are " + to_text(voters());
+  const bool leads = state_ == State::leading;
+  if (answer(data).has_leader && electorate_.has(promise_.candidate) &&
+      !has_name(wanted, promise_.candidate))
+    return fmt::format("{} leads: hand its role to another voter before you remove it",
+                       promise_.candidate);
+  if (!leads) return "";
+  // To take a change back brings no third list into play.
+  if (!is_settled(data, wanted) && !are_same(wanted, earlier_voters_))
+    return "a majority of the voters has another list, or lacks data: wait until the last change "
+           "or election has reached them";
+  const auto present = std::ranges::count_if(wanted, [&](const std::string& voter) {
+    return voter == self_ || !electorate_.has(voter) || recent_answer(voter, now) != nullptr;
+  });
+  if (static_cast<std::size_t>(present) <= wanted.size() / 2)
+    return "no majority of these voters answers: remove the silent ones first";
+  return "";
+}
+
+void Voter::handle(const VotersOrdered& event, const Data&, Instant now, Actions& out) {
+  electorate_.set_wish(event.voters, true);
+  if (electorate_.wish().empty()) return;
+  if (state_ == State::leading) return change_roster(event.voters, now, out);
+  out.emplace_back(
+      LogLine{LogLevel::notice, "Asking the leader for the voters " + to_text(event.voters)});
+}
+
+// ---- Leading.
+
+// Voters of a version before rosters store none: their list is what the operator has set there,
+// which may be the `next` one already. They count only for such a change.
+bool Voter::is_settled(const Data& data, const Names& next) const {
+  if (certain_ == 0 || !roster_from_ || !data.is_stored) return false;
+  const Roster& ours = electorate_.roster();
+  const auto holders = std::ranges::count_if(voters(), [&](const std::string& voter) {
+    if (voter == self_) return true;
+    const auto peer = peers_.find(voter);
+    if (peer == peers_.end() || !peer->second.answer) return false;
+    const Answer& its = *peer->second.answer;
+    if (its.promised.epoch != promise_.epoch) return false;
+    if (peer->second.confirmed < *roster_from_) return false;
+    if (!its.roster)
+      return !next.empty() && (are_same(its.voters, ours.voters) || are_same(its.voters, next));
+    return its.roster->group == ours.group && !ours.is_newer_than(*its.roster);
+  });
+  return static_cast<std::size_t>(holders) >= majority();
+}
+
+void Voter::keep_roster(const Data& data, Instant now, Actions& out) {
+  // Not at the change itself: until the driver has seen it, replies leave by the earlier roster.
+  if (!roster_from_ && marker_end_) roster_from_ = data.rank.offset;
+  if (!electorate_.roster().is_bound && !electorate_.roster().group.empty() &&
+      is_settled(data, {})) {
+    electorate_.bind();
+    announce(now, out);
+    out.emplace_back(Persist{promise_});
+    return;
+  }
+  std::vector<Names> wishes;
+  if (electorate_.is_ordered() || is_wish_shared(now)) wishes.push_back(electorate_.wish());
+  for (const std::string& voter : voters()) {
+    const Answer* const its = recent_answer(voter, now);
+    if (its != nullptr && its->is_ordered && its->roster == electorate_.roster())
+      wishes.push_back(its->voters);
+  }
+  for (Names& wish : wishes)
+    if (!are_same(wish, voters()) && objection_to(wish, data, now).empty())
+      return change_roster(std::move(wish), now, out);
+}
+
+void Voter::change_roster(Names wanted, Instant now, Actions& out) {
+  // After a change that was taken back, the list in between must not come again unchecked.
+  earlier_voters_ = are_same(wanted, earlier_voters_) ? Names() : voters();
+  electorate_.decree(promise_.epoch, std::move(wanted));
+  roster_from_.reset();
+  followed_at_ = now;
+  out.emplace_back(LogLine{LogLevel::notice, "The voters are " + to_text(voters())});
+  announce(now, out);
+  out.emplace_back(Persist{promise_});
+}
+
+}  // namespace banyan::quorum_mode
