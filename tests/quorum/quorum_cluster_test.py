@@ -98,3 +98,18 @@ def test_the_voters_of_a_shard_are_its_nodes_if_no_list_is_written(nodes: Nodes)
 
 
 test_the_voters_of_a_shard_are_its_nodes_if_no_list_is_written.limit_s = 120
+
+
+def test_only_one_voter_of_a_written_list_gets_slots_and_the_other_follows_it(nodes: Nodes):
+    ports = [free_port() for _ in range(2)]
+    quorum = {**MEMBER, "repl-ack-mode": "quorum",
+              "repl-voters": [f"127.0.0.1:{port}" for port in ports]}
+    first, second = (Node(server_path(), nodes.folder / f"voter{at}", quorum, at) for at in ports)
+    nodes.nodes += [first, second]
+    first.launch()
+    second.launch()
+    wait_until(lambda: field(first, "self") and field(second, "self"), "they know their names", 20)
+    assert first.call("CLUSTER", "ADDSLOTSRANGE", 0, 16383) == "OK"
+    assert "has slots" in second.error_of("CLUSTER", "ADDSLOTS", 1)
+    second.call("CLUSTER", "MEET", first.host, first.port)
+    assert primary_of([first, second]) is first

@@ -55,7 +55,7 @@ class ClusterDriver final : public Membership, private dispatch::OtherNodes {
   const SlotSizes& slot_sizes() const { return slot_sizes_; }
   FunctionCopies& function_copies() { return function_copies_; }
   LeftoverKeys& leftover_keys() { return leftover_keys_; }
-  const ShardVoters& shard_voters() const { return shard_voters_; }
+  ShardVoters& shard_voters() { return shard_voters_; }
   SlotMigrations& slot_migrations() { return slot_migrations_; }
 
   // Membership

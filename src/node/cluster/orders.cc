@@ -57,12 +57,23 @@ Result<SlotSet> range_args(const Call& call) {
   return slots;
 }
 
+Result<> add_slots_now(ClusterDriver& driver, const SlotSet& slots) {
+  TRY_DO(driver.shard_voters().check_slots());
+  return driver.run(
+      [&](Cluster& core, Time now, Actions& out) { return core.add_slots(slots, now, out); });
+}
+
 Result<> add(Call& call, ClusterDriver& driver, const Result<SlotSet>& slots) {
   TRY_DO(slots);
-  TRY_DO(driver.shard_voters().check_slots());
-  return reply_ok(call, driver.run([&](Cluster& core, Time now, Actions& out) {
-    return core.add_slots(*slots, now, out);
-  }));
+  if (!driver.shard_voters().must_ask_for_slots())
+    return reply_ok(call, add_slots_now(driver, *slots));
+  TRY(const DeferredReply client, defer_reply(call));
+  driver.shard_voters().ask_for_slots([&driver, client, wanted = *slots] {
+    const Result<> added = add_slots_now(driver, wanted);
+    if (!added) return answer_error(client, added.error().reply_line());
+    answer(client, [](resp::ReplyWriter& reply) { reply.ok(); });
+  });
+  return {};
 }
 
 Result<> remove(Call& call, ClusterDriver& driver, const Result<SlotSet>& slots) {

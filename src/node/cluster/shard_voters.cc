@@ -12,6 +12,7 @@ namespace {
 // After cluster-node-timeout, a cluster that has a majority gets this long for its own election.
 constexpr Duration kClusterElectionTime = 3s;
 constexpr Duration kHelperStagger = 300ms;
+constexpr Duration kVoterAnswerTime = 300ms, kVoterAnswerPoll = 2ms;
 
 replication::Address replication_address(const cluster::Node& node, const Node& ours) {
   return {node.address.host, node.address.client_port(ours.settings().tls.replication)};
@@ -27,6 +28,7 @@ const cluster::Node* node_named(const cluster::State& state, const std::string& 
 QuorumGroup& ShardVoters::quorum() const { return member_.node().replication().quorum(); }
 
 void ShardVoters::start() {
+  quorum().set_has_slots([this] { return member_.state().self().is_voter(); });
   quorum().links().set_find_node(
       [this](const std::string& name) -> std::optional<replication::Address> {
         const cluster::Node* const node = node_named(member_.state(), name);
@@ -42,6 +44,8 @@ void ShardVoters::tick() {
     leave_other_group();
     tell_names();
     keep_roster();
+  } else {
+    join_own_shard();
   }
   want_to_lead();
   help_shard();
@@ -86,12 +90,67 @@ Result<> ShardVoters::check_primary(const cluster::Node& primary) const {
 }
 
 Result<> ShardVoters::check_slots() const {
-  if (!quorum().is_voter() || !member_.state().self().slots.empty()) return {};
+  if (!quorum().is_voter() || quorum().is_named_by_cluster() ||
+      !member_.state().self().slots.empty())
+    return {};
+  std::string owner = owner_among_voters() != nullptr ? voter_name(*owner_among_voters()) : "";
+  if (must_ask_for_slots())
+    for (const std::string& voter : quorum().core().voters())
+      if (const auto* const its = quorum().core().recent_answer(voter, member_.now().instant);
+          its != nullptr && its->has_slots)
+        owner = voter;
+  if (owner.empty()) return {};
+  return fail(fmt::format(
+      "{} is in repl-voters of this node and has slots, but only one voter of a group can be a "
+      "master. Start all nodes without repl-voters: then the voters of a shard are its nodes",
+      owner));
+}
+
+const cluster::Node* ShardVoters::owner_among_voters() const {
   for (const auto& [id, node] : member_.state().nodes)
-    if (const std::string name = node.is_voter() ? voter_name(node) : ""; !name.empty())
-      return fail(fmt::format(
-          "{} is a voter of the same group and has slots: only one of them can be a master", name));
-  return {};
+    if (node.is_voter() && !voter_name(node).empty()) return &node;
+  return nullptr;
+}
+
+bool ShardVoters::must_ask_for_slots() const {
+  const cluster::State& state = member_.state();
+  return quorum().is_voter() && !quorum().is_named_by_cluster() && state.nodes.size() == 1 &&
+         state.self().slots.empty();
+}
+
+void ShardVoters::ask_for_slots(Task then) {
+  for (const std::string& voter : quorum().core().voters())
+    (void)quorum().probe_for_stranger(voter);
+  await_answers(member_.now().instant, std::move(then));
+}
+
+void ShardVoters::await_answers(Instant asked_at, Task then) {
+  member_.node().env().main_loop().call_after(
+      kVoterAnswerPoll, [this, asked_at, next = std::move(then)]() mutable {
+        const Worker::Inside inside(member_.node().main_worker());
+        const auto answers = std::ranges::count_if(quorum().core().peers(), [&](const auto& peer) {
+          return peer.second.answered_at > asked_at;
+        });
+        if (answers + 1 < std::ssize(quorum().core().voters()) &&
+            member_.now().instant - asked_at < kVoterAnswerTime)
+          return await_answers(asked_at, std::move(next));
+        next();
+      });
+}
+
+// redis-cli --cluster create goes on when CLUSTER REPLICATE is refused. The list leaves no choice.
+void ShardVoters::join_own_shard() {
+  const cluster::State& state = member_.state();
+  if (!quorum().is_voter() || !state.self().is_primary() || !state.self().slots.empty()) return;
+  const cluster::Node* const owner = owner_among_voters();
+  if (owner == nullptr || !owner->is_working() || SlotKeys(member_.node().keyspace()).has_any())
+    return;
+  const cluster::NodeId id = owner->id;
+  if (member_.run([&](cluster::Cluster& core, cluster::Time now, cluster::Actions& out) {
+        return core.replicate(id, false, now, out);
+      }))
+    member_.node().logger().notice("Following {}, which is in repl-voters and has slots.",
+                                   id.text());
 }
 
 // ---- Voters that are named by the cluster.

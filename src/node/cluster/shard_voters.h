@@ -1,7 +1,8 @@
 // ShardVoters: joins quorum mode to the cluster. The cluster says which node of a shard is the
 // primary and which follow; the voters of the shard say who may lead.
 //
-// How it works The primary wants to lead. Without repl-voters, each new node leads a group of its
+// How it works The primary wants to lead. An empty voter becomes a replica of the voter of its
+//              list that has slots. Without repl-voters, each new node leads a group of its
 //              own, and leaves it when it becomes a replica; a leader adds the replicas of its shard
 //              to the roster, and removes the voters that the cluster has forgotten or moved.
 //              A shard that the cluster leaves without a leader, such as when most primaries were on
@@ -30,12 +31,19 @@ class ShardVoters {
   // CLUSTER REPLICATE and CLUSTER ADDSLOTS.
   Result<> check_primary(const cluster::Node& primary) const;
   Result<> check_slots() const;
+  // A node that has met no other yet knows of their slots only if it asks the voters first. `then`
+  // runs later, when they have answered or had their time.
+  bool must_ask_for_slots() const;
+  void ask_for_slots(Task then);
 
  private:
   QuorumGroup& quorum() const;
   // Its name among the voters; empty: it has none.
   std::string voter_name(const cluster::Node& node) const;
+  const cluster::Node* owner_among_voters() const;  // of slots; may be null
   bool is_in_shard(const cluster::Node& node) const;
+  void await_answers(Instant asked_at, Task then);
+  void join_own_shard();
   void leave_other_group();
   void tell_names();
   void keep_roster();

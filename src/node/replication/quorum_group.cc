@@ -234,6 +234,7 @@ void QuorumGroup::reply(const quorum_mode::Reply& action) {
   const quorum_mode::Data ours = data();
   now.rank = ours.rank;  // since the question came, it may have taken more
   if (ours.is_foreign) now.is_sure = false;
+  now.has_slots = has_slots_ && has_slots_();
   if (found->second.is_short) now.roster.reset();
   answer(found->second.client, [now, id = node_.run_id()](resp::ReplyWriter& reply) {
     write_voter_answer(reply, id, now);

@@ -55,6 +55,9 @@ class QuorumGroup {
   // CONFIG SET repl-voters.
   Result<> change_voters(const quorum_mode::Names& voters);
 
+  // In a cluster: what the other voters are told about this node's slots.
+  void set_has_slots(std::function<bool()> has_slots) { has_slots_ = std::move(has_slots); }
+
   // ---- Voters that are named by the cluster.
   bool is_named_by_cluster() const { return is_named_by_cluster_; }
   // This node's id, the voters until there is a roster, and those that remain of the roster.
@@ -134,6 +137,7 @@ class QuorumGroup {
   Replicas& replicas_;
   VoterLinks links_;
   VoterFiles files_;
+  std::function<bool()> has_slots_;
   std::unique_ptr<quorum_mode::Voter> core_;
   std::deque<quorum_mode::Action> actions_;
   std::size_t stores_due_ = 0;  // Persists among them

@@ -6,7 +6,8 @@
 //              at the start have been replaced by older ones.
 // Invariants   The mark is never ahead of what is synced. It is not synced itself: after a power
 //              cut it may be lower, which only makes it notice less.
-// Threads      The main worker's; the files are written in the background.
+// Threads      The main worker's. The files are written on a thread of their own, so that an
+//              election waits for no snapshot and no CONFIG REWRITE.
 // Failure      store() tries again until it succeeds, and logs why it does not.
 #pragma once
 
@@ -45,10 +46,12 @@ class VoterFiles {
   void forget_progress() { coming_mark_.reset(); }
 
  private:
+  void in_background(Task work, Task done);
   void write(Content content, Task done);
   void write_mark(quorum_mode::Rank rank);
 
   Node& node_;
+  Loop* thread_ = nullptr;  // null in a world without threads
   Content stored_;
   std::optional<Instant> storing_since_;
   Duration last_store_time_{};

@@ -3,7 +3,7 @@
 namespace banyan::node {
 
 namespace {
-constexpr std::size_t kShortAnswerItems = 8, kAnswerItems = 12;
+constexpr std::size_t kShortAnswerItems = 8, kAnswerItems = 13;
 }  // namespace
 
 std::vector<std::string> VoterQuestion::words(bool is_short) const {
@@ -39,6 +39,7 @@ void write_voter_answer(resp::ReplyWriter& reply, Bytes run_id, const quorum_mod
   reply.bulk(answer.name);
   reply.integer(answer.is_ordered ? 1 : 0);
   reply.integer(answer.is_candidate ? 1 : 0);
+  reply.integer(answer.has_slots ? 1 : 0);
 }
 
 std::optional<quorum_mode::Answer> parse_voter_answer(const resp::Value& value) {
@@ -60,6 +61,7 @@ std::optional<quorum_mode::Answer> parse_voter_answer(const resp::Value& value) 
   answer.name = items[9].text;
   answer.is_ordered = items[10].integer == 1;
   answer.is_candidate = items[11].integer == 1;
+  answer.has_slots = items[12].integer == 1;
   return answer;
 }
 

@@ -110,6 +110,7 @@ struct Answer {
   std::string name{};         // of its seat
   bool is_ordered = false;    // its wish
   bool is_candidate = false;  // it asks for promises, or waits for a majority to do so
+  bool has_slots = false;     // as a primary of a cluster; the driver fills this in
   friend bool operator==(const Answer&, const Answer&) = default;
 };
 struct Answered {

@@ -219,7 +219,7 @@ TEST_F(VoterTest, epochs_neither_leap_to_their_end_nor_pass_it) {
 TEST(VoterFile, is_read_as_it_was_written) {
   const VoterFile file{{Epoch{7}, "10.0.0.1:6379"}, true};
   EXPECT_EQ(parse_voter_file(to_text(file)).value(), file);
-  EXPECT_EQ(parse_voter_file(to_text({})).value(), VoterFile());
+  EXPECT_EQ(parse_voter_file(to_text(VoterFile())).value(), VoterFile());
   EXPECT_FALSE(parse_voter_file("complete yes\n"));
   EXPECT_FALSE(parse_voter_file("epoch 5\nlater 1\n"));
 }

@@ -175,7 +175,11 @@ void send_no_one(Group& group, Peer& chosen, Step& step) {
 State after_order(Group& group, const Peer& chosen, const Step& step) {
   const CommandLink& link = chosen.commands;
   if (group.failover.order.is_coordinated) return State::wait_promotion;
-  if (is_lost(group, chosen, step) && select_replica(group, step)) return State::select_replica;
+  // A voter on a slow disk answers our order late. A second candidate would undo its election.
+  const bool is_electing = chosen.info && chosen.info->is_voter && link.is_up() &&
+                           step.now - group.failover.since < kHandoverMax;
+  if (!is_electing && is_lost(group, chosen, step) && select_replica(group, step))
+    return State::select_replica;
   const bool is_another = link.is_up() && link.since() > group.failover.since &&
                           step.now - group.failover.since >= kRepeatPause;
   return is_another && chosen.info_at > link.since() ? State::send_no_one : State::wait_promotion;
