@@ -111,5 +111,6 @@ def test_only_one_voter_of_a_written_list_gets_slots_and_the_other_follows_it(no
     wait_until(lambda: field(first, "self") and field(second, "self"), "they know their names", 20)
     assert first.call("CLUSTER", "ADDSLOTSRANGE", 0, 16383) == "OK"
     assert "has slots" in second.error_of("CLUSTER", "ADDSLOTS", 1)
+    assert "just refused" in second.error_of("CLUSTER", "MEET", first.host, first.port)
     second.call("CLUSTER", "MEET", first.host, first.port)
     assert primary_of([first, second]) is first

@@ -154,6 +154,7 @@ Result<> cluster_flush_slots(Call& call, ClusterDriver& driver) {
 
 Result<> cluster_meet(Call& call, ClusterDriver& driver) {
   if (call.size() > 5) return fail(Errc::syntax);
+  TRY_DO(driver.shard_voters().check_meeting());
   TRY(const int port, port_arg(call, 3, "base"));
   int bus_port = port == 0 ? 0 : port + 10000;
   if (call.size() == 5) {

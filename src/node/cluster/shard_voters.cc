@@ -89,7 +89,7 @@ Result<> ShardVoters::check_primary(const cluster::Node& primary) const {
       quorum_mode::to_text(quorum().core().voters())));
 }
 
-Result<> ShardVoters::check_slots() const {
+Result<> ShardVoters::check_slots() {
   if (!quorum().is_voter() || quorum().is_named_by_cluster() ||
       !member_.state().self().slots.empty())
     return {};
@@ -100,10 +100,19 @@ Result<> ShardVoters::check_slots() const {
           its != nullptr && its->has_slots)
         owner = voter;
   if (owner.empty()) return {};
-  return fail(fmt::format(
+  slots_refused_at_ = member_.now().instant;
+  slots_refusal_ = fmt::format(
       "{} is in repl-voters of this node and has slots, but only one voter of a group can be a "
       "master. Start all nodes without repl-voters: then the voters of a shard are its nodes",
-      owner));
+      owner);
+  return fail(std::string(slots_refusal_));
+}
+
+Result<> ShardVoters::check_meeting() {
+  constexpr Duration kSameAttempt = 5s;
+  const std::string why = std::exchange(slots_refusal_, {});
+  if (why.empty() || member_.now().instant - slots_refused_at_ > kSameAttempt) return {};
+  return fail("The cluster would lack the slots that this node has just refused: " + why);
 }
 
 const cluster::Node* ShardVoters::owner_among_voters() const {

@@ -1,13 +1,13 @@
 // ShardVoters: joins quorum mode to the cluster. The cluster says which node of a shard is the
 // primary and which follow; the voters of the shard say who may lead.
 //
-// How it works The primary wants to lead. An empty voter becomes a replica of the voter of its
-//              list that has slots. Without repl-voters, each new node leads a group of its
-//              own, and leaves it when it becomes a replica; a leader adds the replicas of its shard
-//              to the roster, and removes the voters that the cluster has forgotten or moved.
-//              A shard that the cluster leaves without a leader, such as when most primaries were on
-//              one machine, *helps itself*: a replica asks the voters, and takes the slots if it
-//              wins. Their promises keep the old primary from confirming any write.
+// How it works The primary wants to lead. An empty voter becomes a replica of the voter of its list
+//              that has slots. Without repl-voters, each new node leads a group of its own, and
+//              leaves it when it becomes a replica; a leader adds the replicas of its shard to the
+//              roster, and removes the voters that the cluster has forgotten or moved. A shard that
+//              the cluster leaves without a leader, such as when most primaries were on one
+//              machine, *helps itself*: a replica asks the voters, and takes the slots if it wins.
+//              Their promises keep the old primary from confirming any write.
 // Threads      The main worker's.
 // Failure      The checks return why an order contradicts repl-voters.
 #pragma once
@@ -30,7 +30,10 @@ class ShardVoters {
 
   // CLUSTER REPLICATE and CLUSTER ADDSLOTS.
   Result<> check_primary(const cluster::Node& primary) const;
-  Result<> check_slots() const;
+  Result<> check_slots();
+  // CLUSTER MEET. redis-cli --cluster create overlooks that slots were refused, and stops only if
+  // the MEET that it sends next is refused, too.
+  Result<> check_meeting();
   // A node that has met no other yet knows of their slots only if it asks the voters first. `then`
   // runs later, when they have answered or had their time.
   bool must_ask_for_slots() const;
@@ -53,6 +56,8 @@ class ShardVoters {
   void follow_source();
 
   Membership& member_;
+  std::string slots_refusal_;  // the last one, until a MEET has repeated it
+  Instant slots_refused_at_{};
   bool is_helping_ = false;
   bool has_helped_ = false;  // and has not looked since whom it follows
 };

@@ -1,7 +1,7 @@
 // VoterLinks: the connections to the other voters of a group (repl-ack-mode quorum).
 //
-// Invariants   A question is sent on a connection that is opened when it is needed, and once more in
-//              the short form if the voter does not know the long one. The core asks again if no
+// Invariants   A question is sent on a connection that is opened when it is needed, and once more
+//              in the short form if the voter does not know the long one. The core asks again if no
 //              answer comes.
 // Threads      The main worker's.
 // Failure      A connection that fails, or does not answer for kPatience and twice promise_time(),

@@ -1,7 +1,7 @@
 // The questions and answers of voters as RESP (docs/protocols/quorum.md).
 //
-// Vocabulary   A question in the *short* form has no roster, and its answer has eight items: that is
-//              all that versions before rosters understand.
+// Vocabulary   A question in the *short* form has no roster, and its answer has eight items: that
+//              is all that versions before rosters understand.
 // Threads      None.
 // Failure      An answer that does not have the form is nullopt.
 #pragma once
