@@ -67,6 +67,8 @@ class Config {
 
   // Where the value of a setting came from: "line 3 of /etc/redis.conf".
   std::string place_of(std::string_view name) const;
+  // Whether the configuration file or the command line names it.
+  bool is_given(std::string_view name) const { return loaded_.places.contains(name); }
 
   // Settings without effect, and what could not be put back after a failed set(); for the log.
   std::vector<std::string> take_warnings() { return std::exchange(loaded_.warnings, {}); }

@@ -30,7 +30,9 @@ constexpr Setting kTable[] = {
     {.name = "cluster-node-timeout",
      .kind = integer<In<&Cluster::node_timeout>>(0, kMillisecondsMax),
      .extreme = {200, 3000},
-     .summary = "Milliseconds without an answer after which a node counts as failing."},
+     .summary =
+         "Milliseconds without an answer after which a node counts as failing. Unless this is "
+         "set, a primary whose machine has vanished is replaced within three seconds."},
     {.name = "cluster-ping-interval",
      .kind = integer<In<&Cluster::ping_interval>>(0, kMillisecondsMax),
      .flags = Flag::hidden,

@@ -31,6 +31,15 @@ void Routes::set(SlotMap map) {
   for (const auto& [slot, open] : map_.open_slots) at_hand_[slot] = false;
 }
 
+bool Routes::must_wait(const Question& question) const {
+  if (question.keys.empty()) return false;
+  if (map_.rises) return map_.owners[question.keys.front().table] == map_.self;
+  if (!map_.awaits_lease || has_lease(question.now) || question.imports) return false;
+  const bool is_message = has(question.flags, Flag::pubsub);
+  return has(question.flags, Flag::write) ||
+         !(is_message ? map_.messages_when_down : map_.reads_when_down);
+}
+
 Result<> Routes::judge(const Question& question) const {
   if (question.keys.empty()) return {};
   const std::uint32_t slot = question.keys.front().table;

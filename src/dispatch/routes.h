@@ -44,7 +44,8 @@ struct SlotMap {
   Place self = 0;
   Place primary = 0;  // its slots may be read here after READONLY
   bool is_ok = false;
-  bool rises = false;  // our slots are about to be served here: clients wait for that
+  bool rises = false;         // our slots are about to be served here: clients wait for that
+  bool awaits_lease = false;  // when the lease is over, clients wait until it is extended
   bool reads_when_down = false, messages_when_down = true;
   bool mixes_slots = false;  // one command may use keys of several slots that are at hand
   bool operator==(const SlotMap&) const = default;
@@ -68,7 +69,7 @@ class Routes {
   void turn_on() { is_on_ = true; }
   const SlotMap& map() const { return map_; }
   void set(SlotMap map);
-  void extend_lease(Instant until) { lease_.store(until, std::memory_order_relaxed); }
+  Instant extend_lease(Instant until) { return lease_.exchange(until); }  // returns the old end
   bool has_lease(Instant now) const { return now < lease_.load(std::memory_order_relaxed); }
   bool is_at_hand(std::uint32_t slot) const { return at_hand_[slot]; }
   // This node's, or its primary's.
@@ -77,10 +78,7 @@ class Routes {
     return owner != 0 && (owner == map_.self || owner == map_.primary);
   }
 
-  bool must_wait(const Question& question) const {
-    return map_.rises && !question.keys.empty() &&
-           map_.owners[question.keys.front().table] == map_.self;
-  }
+  bool must_wait(const Question& question) const;
   // Whether this node may run the command. If its slot moves, that depends on which keys there are.
   Result<> judge(const Question& question) const;
   bool depends_on_keys(const Question& question) const {

@@ -99,6 +99,22 @@ TEST_F(RoutesTest, refuse_when_the_lease_is_over) {
   EXPECT_EQ(judge({7}), "CLUSTERDOWN The cluster is down");
 }
 
+TEST_F(RoutesTest, let_clients_wait_for_a_lease_that_is_awaited) {
+  const auto waits = [&](Flag flags) {
+    (void)judge({7}, flags);
+    return routes.must_wait(question);
+  };
+  map.awaits_lease = true;
+  EXPECT_FALSE(waits(Flag::write));
+  routes.extend_lease(kNow);
+  EXPECT_TRUE(waits(Flag::readonly));
+  map.reads_when_down = true;
+  EXPECT_FALSE(waits(Flag::readonly));
+  EXPECT_TRUE(waits(Flag::write));
+  map.awaits_lease = false;
+  EXPECT_FALSE(waits(Flag::write));
+}
+
 TEST_F(RoutesTest, let_readonly_clients_read_from_a_replica) {
   map.self = 1;
   map.primary = 2;

@@ -4,7 +4,7 @@
 //     (IC1, IC3).
 //   - One node wins an epoch, and a majority voted for it (IC2).
 //   - A node sends no epoch that is not on its disk, and none below an earlier one (IC3, IC12).
-//   - A slot is served by one node at a time (IC5).
+//   - A slot is served by one node at a time (IC5), also after an early failover.
 //   - No nodes follow each other in a circle (IC8).
 //   - An elected node has all data of the present history (IC9), and slots never go back to an
 //     older one (IC4).

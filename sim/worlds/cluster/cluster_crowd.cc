@@ -44,12 +44,13 @@ std::size_t member_at(const cluster::Address& address) {
 
 class Crowd {
  public:
-  Crowd(std::size_t nodes, Duration node_timeout) : timeout_(node_timeout), members_(nodes) {
+  Crowd(std::size_t nodes, Duration node_timeout, bool watches)
+      : timeout_(node_timeout), members_(nodes) {
     Configuration all = introduce();
     for (std::size_t i = 0; i < nodes; ++i) {
       all.nodes[i].flags ^= kMyself;
-      members_[i].core =
-          std::make_unique<Cluster>(all, Settings{.node_timeout = timeout_}, i + 1, time());
+      members_[i].core = std::make_unique<Cluster>(
+          all, Settings{.node_timeout = timeout_, .watches = watches}, i + 1, time());
       all.nodes[i].flags ^= kMyself;
       members_[i].source = i < primaries() ? i : i - primaries();
     }
@@ -67,12 +68,12 @@ class Crowd {
     report.messages_per_s = static_cast<double>(messages_) / node_seconds;
     for (std::size_t i = 0; i < kDeaths; ++i) members_[i].is_alive = false;
     death_ = now_;
-    while (report.agreed == 0ms || !is_replaced()) {
+    while (report.agreed == 0ms || report.replaced == 0ms) {
       if (now_ - death_ > 10 * timeout_) return fail("ten dead primaries were not replaced");
       run_for(50ms);
       if (report.agreed == 0ms && is_agreed()) report.agreed = now_ - death_;
+      if (report.replaced == 0ms && is_replaced()) report.replaced = now_ - death_;
     }
-    report.replaced = now_ - death_;
     return report;
   }
 
@@ -117,6 +118,8 @@ class Crowd {
                      .primary = member.source == i ? cluster::NodeId() : id_of(member.source),
                      .is_whole = true,
                      .silence = is_fed ? 0ms : now_ - death_});
+    for (std::size_t dead = 0; dead < kDeaths && !members_[dead].is_alive; ++dead)
+      tell(i, Unacknowledged{{member.core->state().find(id_of(dead))->link}, now_ - death_});
     Actions actions;
     member.core->tick(time(), actions);
     carry_out(i, actions);
@@ -185,10 +188,10 @@ class Crowd {
 
 }  // namespace
 
-Result<CrowdReport> run_crowd(std::size_t nodes, Duration node_timeout) {
+Result<CrowdReport> run_crowd(std::size_t nodes, Duration node_timeout, bool watches) {
   if (nodes < 4 * kDeaths || nodes % 2 != 0)
     return fail(fmt::format("a crowd has {} nodes or more, half of them replicas", 4 * kDeaths));
-  return Crowd(nodes, node_timeout).run();
+  return Crowd(nodes, node_timeout, watches).run();
 }
 
 std::string describe(const CrowdReport& report) {

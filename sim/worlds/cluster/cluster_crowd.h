@@ -25,7 +25,8 @@ struct CrowdReport {
 
 // Half of the nodes are primaries, with one replica each. The error names the primaries that were
 // not replaced.
-Result<CrowdReport> run_crowd(std::size_t nodes, Duration node_timeout);
+// `watches`: as cluster::Settings::watches.
+Result<CrowdReport> run_crowd(std::size_t nodes, Duration node_timeout, bool watches = false);
 
 // Beside what the gossip of as many nodes costs by Redis's rules.
 std::string describe(const CrowdReport& report);

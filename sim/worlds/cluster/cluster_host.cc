@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include "base/check.h"
-#include "base/number.h"
 #include "base/overloaded.h"
 #include "sim/kernel/faults.h"
 
@@ -14,7 +13,7 @@ using namespace cluster;
 namespace {
 
 constexpr std::int64_t kWritesPerMoment = 100;
-constexpr Duration kSyncMax = 1s;
+constexpr Duration kSyncMax = 1s, kReconnectMax = 3s;
 
 cluster::NodeId draw_id(Rng& rng) {
   const std::string text =
@@ -24,26 +23,32 @@ cluster::NodeId draw_id(Rng& rng) {
 
 }  // namespace
 
-cluster::Address bus_address(HostId host) {
-  return {.host = fmt::format("10.0.0.{}", host), .port = 6379, .bus_port = 16379};
+cluster::Address bus_address(HostId place) {
+  return {.host = fmt::format("10.0.0.{}", place), .port = 6379, .bus_port = 16379};
 }
 
-HostId host_of(const cluster::Address& address) {
-  return static_cast<HostId>(parse_int(Bytes(address.host).substr(7)).value());
-}
-
-ClusterHost::ClusterHost(Scheduler& scheduler, Wires& wires, Rng& rng, HostId host, Ear ear)
-    : scheduler_(scheduler),
+ClusterHost::ClusterHost(Scheduler& scheduler, Wires& wires, Rng& rng, const All& all, Ear ear)
+    : place(static_cast<HostId>(all.size() + 1)),
+      scheduler_(scheduler),
       wires_(wires),
       rng_(rng),
-      host_(host),
+      all_(all),
+      host_(place),
       ear_(std::move(ear)),
       id_(draw_id(rng)) {
-  wires.serve(host, *this);
-  disk_.nodes.push_back({.id = id_,
-                         .address = bus_address(host),
-                         .shard = draw_id(rng),
-                         .flags = kPrimary | kMyself});
+  wires.serve(host_, *this);
+  disk_.nodes.push_back(
+      {.id = id_, .address = address(), .shard = draw_id(rng), .flags = kPrimary | kMyself});
+}
+
+cluster::Address ClusterHost::address() const { return bus_address(place); }
+
+std::string ClusterHost::name() const { return fmt::format("node-{}", host_); }
+
+HostId ClusterHost::locate(const cluster::Address& address) const {
+  for (const auto& host : all_)
+    if (address.host == host->address().host || address.host == host->name()) return host->host_;
+  return 0;
 }
 
 cluster::Time ClusterHost::time() const {
@@ -74,10 +79,25 @@ void ClusterHost::stop() {
 void ClusterHost::schedule_tick() {
   wires_.later(host_, core_->until_tick(), [this] {
     schedule_tick();
+    if (settings.watches) report_unacknowledged();
+    if (!core_) return;
     Actions actions;
     core_->tick(time(), actions);
     carry_out(actions);
   });
+}
+
+// The kernel of a frozen host acknowledges; only a cut keeps it from that.
+void ClusterHost::report_unacknowledged() {
+  std::vector<Unacknowledged> reports;
+  for (const auto& host : all_) {
+    Instant& reached_at = reached_at_[host->host_];
+    if (wires_.is_whole(host_, host->host_)) reached_at = scheduler_.now();
+    const cluster::Node* node = state().find(host->id_);
+    if (node && node->is_connected && node->waiting_since)
+      reports.push_back({{node->link}, scheduler_.now() - reached_at});
+  }
+  for (const Unacknowledged& report : reports) tell(report);
 }
 
 void ClusterHost::tell(const Event& event) {
@@ -99,6 +119,7 @@ void ClusterHost::carry_out(const Actions& actions) {
                    [&](const Send& a) { send(a); },
                    [&](const Persist& a) { persist(a); },
                    [&](const Follow& a) { follow(a); },
+                   [&](const Reconnect&) { reconnect(); },
                    [&](const Lead&) {
                      data_.source = 0;
                      data_.primary = {};
@@ -134,7 +155,7 @@ void ClusterHost::connect(const Connect& action) {
                             tell(Closed{{link}, is_refused});
                           },
                       .on_value = {}};
-  wires_.connect(host_, host_of(action.to), caller);
+  if (const HostId to = locate(action.to)) wires_.connect(host_, to, caller);
 }
 
 void ClusterHost::disconnect(LinkId link) {
@@ -162,8 +183,8 @@ void ClusterHost::send(const Send& action) {
       for (const auto& [number, its_wire] : to.links_)
         if (its_wire == wire) link.number = number;
     to.tell(Received{.link = link,
-                     .peer_host = bus_address(host_).host,
-                     .local_host = bus_address(to.host_).host,
+                     .peer_host = address().host,
+                     .local_host = to.address().host,
                      .message = message});
   });
 }
@@ -183,17 +204,23 @@ void ClusterHost::persist(const Persist& action) {
 }
 
 void ClusterHost::follow(const Follow& action) {
-  const HostId source = host_of(action.address);
+  const HostId found = locate(action.address), source = found != 0 ? found : host_;
   if (source == data_.source && action.primary == data_.primary) return;
   const bool has_led = std::exchange(data_.source, source) == 0;
   const cluster::NodeId before = std::exchange(data_.primary, action.primary);
   if (before != action.primary) {
     if (data_.is_whole) data_.copy_of = has_led ? id() : before;
+    if (data_.is_lost) data_.copy_of = {};
     data_.is_whole = false;
   }
-  data_.is_paused = false;
+  data_.is_paused = data_.is_lost = data_.is_behind = false;
   data_.whole_at = {};
   data_.heard_at = scheduler_.now();
+}
+
+void ClusterHost::reconnect() {
+  const Instant now = scheduler_.now();
+  if (data_.asks_at > now + kReconnectMax) data_.asks_at = now + draw_up_to(rng_, kReconnectMax);
 }
 
 void ClusterHost::pause() {
@@ -205,7 +232,31 @@ void ClusterHost::pause() {
   });
 }
 
-void ClusterHost::live(const All& all, std::uint64_t& last_term) {
+// Replication refuses the data of a stranger, and of a primary that has lost its own.
+void ClusterHost::copy() {
+  const Instant now = scheduler_.now();
+  ClusterHost& from = *all_.at(static_cast<std::size_t>(data_.source - 1));
+  const bool is_reachable = from.core_ && wires_.is_awake(from.host_) &&
+                            wires_.is_whole(host_, from.host_) && from.id_ == state().fed_by &&
+                            (from.data_.source == 0 || from.data_.primary == data_.primary);
+  const bool has_less =
+      from.data_.source != 0 && from.data_.term == data_.term && from.data_.offset < data_.offset;
+  if (!is_reachable || has_less) return;
+  if (from.data_.is_lost) {
+    from.data_.is_behind |= now >= data_.asks_at;
+    return;
+  }
+  if (data_.heard_at + 1s < now) data_.whole_at = {};
+  data_.heard_at = from.data_.source == 0 ? now : from.data_.heard_at;
+  if (data_.whole_at == Instant{}) data_.whole_at = now + draw_up_to(rng_, kSyncMax);
+  if (now < data_.whole_at || !from.data_.is_whole) return;
+  data_.is_whole = true;
+  data_.term = from.data_.term;
+  data_.offset = from.data_.offset;
+  data_.writes = from.data_.writes;
+}
+
+void ClusterHost::live(std::uint64_t& last_term) {
   if (!core_ || !wires_.is_awake(host_)) return;
   const Instant now = scheduler_.now();
   if (data_.source == 0) {
@@ -219,26 +270,10 @@ void ClusterHost::live(const All& all, std::uint64_t& last_term) {
     if (is_served && !data_.is_paused)
       data_.offset += static_cast<std::uint64_t>(rng_.between(0, kWritesPerMoment));
   } else {
-    const ClusterHost& from = *all.at(static_cast<std::size_t>(data_.source - 1));
-    const bool is_reachable = from.core_ && wires_.is_awake(from.host_) &&
-                              wires_.is_whole(host_, from.host_) &&
-                              (from.data_.source == 0 || from.data_.primary == data_.primary);
-    const bool is_behind =
-        from.data_.source != 0 && from.data_.term == data_.term && from.data_.offset < data_.offset;
-    if (is_reachable && !is_behind) {
-      if (data_.heard_at + 1s < now) data_.whole_at = {};
-      data_.heard_at = from.data_.source == 0 ? now : from.data_.heard_at;
-      if (data_.whole_at == Instant{}) data_.whole_at = now + draw_up_to(rng_, kSyncMax);
-      if (now >= data_.whole_at && from.data_.is_whole) {
-        data_.is_whole = true;
-        data_.term = from.data_.term;
-        data_.offset = from.data_.offset;
-        data_.writes = from.data_.writes;
-      }
-    }
+    copy();
   }
   tell(DataSeen{data_.offset, data_.primary, data_.is_whole,
-                data_.source == 0 ? Duration{} : now - data_.heard_at});
+                data_.source == 0 ? Duration{} : now - data_.heard_at, false, data_.is_behind});
 }
 
 }  // namespace banyan::sim

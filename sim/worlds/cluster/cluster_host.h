@@ -3,7 +3,8 @@
 //
 // Vocabulary   The data of a host belong to a *term*: a new primary begins a new term, and a
 //              complete copy has the term of its source. So terms tell which history is newer. An
-//              *ear* gets every action before it is carried out: the checker is one.
+//              *ear* gets every action before it is carried out: the checker is one. A host's
+//              *place* is the last number of its address; at first that is the host's own number.
 // Threads      None.
 #pragma once
 
@@ -35,16 +36,19 @@ class ClusterHost final : public Service {
     bool is_paused = false;
     std::map<cluster::Slot, std::uint64_t> writes{};  // the last one, of slots that are watched
     bool is_new_leader = false;                       // it may lack the last writes of the old one
+    bool is_lost = false;    // it has restarted without them; replicas do not copy it
+    bool is_behind = false;  // and a replica has told it so
+    Instant asks_at{};       // a replica notices by then that its link is of an earlier process
   };
 
-  ClusterHost(Scheduler& scheduler, Wires& wires, Rng& rng, HostId host, Ear ear);
+  ClusterHost(Scheduler& scheduler, Wires& wires, Rng& rng, const All& all, Ear ear);
 
   void start();
   void stop();
   void on_words(WireId, const Words&) override {}
   void on_wire_closed(WireId wire) override { tell(cluster::Closed{{wire, true}}); }
   // A moment of replication, or of writes.
-  void live(const All& all, std::uint64_t& last_term);
+  void live(std::uint64_t& last_term);
   template <class F>
   void order(F&& act) {  // by a person
     cluster::Actions actions;
@@ -62,6 +66,8 @@ class ClusterHost final : public Service {
   const Data& data() const { return data_; }
   Data& data() { return data_; }
   cluster::Address address() const;
+  std::string name() const;
+  HostId place;
   cluster::Settings settings;
   ClusterHabits habits;
   std::int64_t wall_offset_ms = 0;
@@ -77,12 +83,17 @@ class ClusterHost final : public Service {
                std::shared_ptr<const cluster::Message> message);
   void persist(const cluster::Persist& action);
   void follow(const cluster::Follow& action);
+  void reconnect();
   void pause();
+  void copy();
+  void report_unacknowledged();
+  HostId locate(const cluster::Address& address) const;  // 0: no host has it
   void schedule_tick();
 
   Scheduler& scheduler_;
   Wires& wires_;
   Rng& rng_;
+  const All& all_;
   const HostId host_;
   const Ear ear_;
   const cluster::NodeId id_;
@@ -90,11 +101,11 @@ class ClusterHost final : public Service {
   std::unique_ptr<cluster::Cluster> core_;
   Instant started_at_{};
   std::map<std::uint64_t, WireId> links_;  // 0: under way
+  std::map<HostId, Instant> reached_at_;   // when the way to each host was last whole
   Data data_;
   bool begins_term_ = true;
 };
 
-cluster::Address bus_address(HostId host);
-HostId host_of(const cluster::Address& address);
+cluster::Address bus_address(HostId place);
 
 }  // namespace banyan::sim

@@ -14,6 +14,7 @@ using namespace cluster;
 
 constexpr Duration kMoment = 50ms;
 constexpr Duration kCalm = 5s, kTrouble = 40s, kSettled = 3s;
+constexpr Duration kEarlyFailoverMax = 3s;
 constexpr std::size_t kLinesKept = 200;
 
 // Hosts 1 … p are primaries at first, the others their replicas.
@@ -29,13 +30,16 @@ class Scenario {
         wires_(scheduler_, rng_, static_cast<std::size_t>(hosts_count_ + 1)),
         checker_(scheduler_, hosts_) {
     settings_.node_timeout = std::chrono::milliseconds(rng_.between(1000, 3000));
+    settings_.watches = hosts_count_ <= 12 && rng_.chance(0.4);
+    if (settings_.watches) settings_.node_timeout += 8s;
     if (hosts_count_ > 12) settings_.node_timeout *= hosts_count_ / 6;
     scheduler_.run_next(Instant(1000s));
     for (HostId id = 1; id <= hosts_count_; ++id) {
       hosts_.push_back(std::make_unique<ClusterHost>(
-          scheduler_, wires_, rng_, id,
+          scheduler_, wires_, rng_, hosts_,
           [this](ClusterHost& actor, const Action& action) { hear(actor, action); }));
       hosts_.back()->settings = settings_;
+      hosts_.back()->settings.labels.hostname = hosts_.back()->name();
       hosts_.back()->start();
     }
   }
@@ -59,6 +63,8 @@ class Scenario {
     wait_for("the cluster has not recovered", 8 * settings_.node_timeout + 30s);
     checker_.settle();
     hand_over();
+    rng_.chance(0.5) ? change_all_addresses() : return_empty();
+    if (settings_.watches) rng_.chance(0.4) ? spare_primary() : cut_primary_off();
     const Duration outage = replace_dead_primary();
     if (checker_.failure().empty())
       return ClusterReport{scheduler_.hash(), checker_.wins(), outage, settings_.node_timeout};
@@ -142,7 +148,7 @@ class Scenario {
     const Instant end = scheduler_.now() + kMoment;
     while (scheduler_.run_next(end)) continue;
     for (const auto& host : hosts_) {
-      host->live(hosts_, last_term_);
+      host->live(last_term_);
       give_up_waiting(*host);
     }
     checker_.look();
@@ -206,6 +212,7 @@ class Scenario {
       wires_.freeze(id, draw_exponential(rng_, 2 * settings_.node_timeout));
     }
     if (happens(cuts_per_s_)) cut();
+    if (settings_.watches && happens(crashes_per_s_)) lose_power(any_host());
     if (happens(0.2)) wires_.heal();
     if (happens(jumps_per_s_)) any_host().wall_offset_ms = rng_.between(-86'400'000, 86'400'000);
     if (happens(orders_per_s_) && any_host().is_running()) give_order(any_host());
@@ -219,6 +226,19 @@ class Scenario {
       wires_.cut(alone, other);
       if (rng_.chance(0.8)) wires_.cut(other, alone);
     }
+  }
+
+  void isolate(const ClusterHost& host) {
+    for (HostId other = 1; other <= hosts_count_; ++other) {
+      wires_.cut(host.host(), other);
+      wires_.cut(other, host.host());
+    }
+  }
+
+  void lose_power(ClusterHost& host) {
+    note(fmt::format("-- {} loses its power", host.host()));
+    isolate(host);
+    host.stop();
   }
 
   void give_order(ClusterHost& host) {
@@ -409,27 +429,141 @@ class Scenario {
            });
   }
 
-  Duration replace_dead_primary() {
-    if (!checker_.failure().empty()) return {};
-    const auto victim =
+  // nullptr: there is none, or the world has failed already.
+  ClusterHost* find_replaceable() {
+    const auto found =
         std::ranges::find_if(hosts_, [&](const auto& host) { return is_replaceable(*host); });
-    if (victim == hosts_.end()) return {};
-    const Slot slot = (*victim)->state().self().slots.ranges()[0].first;
-    dead_ = (*victim)->host();
-    note(fmt::format("-- {} dies for good", dead_));
-    (*victim)->stop();
-    const Instant died = scheduler_.now();
+    return found == hosts_.end() || !checker_.failure().empty() ? nullptr : found->get();
+  }
+
+  static Slot first_slot(const ClusterHost& host) {
+    return host.state().self().slots.ranges()[0].first;
+  }
+
+  Duration wait_for_heir(const ClusterHost& old, Slot slot, Duration limit) {
+    const Instant began = scheduler_.now();
     const auto is_served = [&] {
       return std::ranges::any_of(hosts_, [&](const auto& host) {
-        return host->is_running() && host->core().serves(slot, scheduler_.now());
+        return host.get() != &old && host->is_running() &&
+               host->core().serves(slot, scheduler_.now());
       });
     };
     while (checker_.failure().empty() && !is_served()) {
       moment();
-      if (scheduler_.now() - died > 1s)
-        checker_.fail("no replica replaces the dead primary in time");
+      if (scheduler_.now() - began > limit)
+        checker_.fail("no replica replaces the primary in time");
     }
-    return scheduler_.now() - died;
+    return scheduler_.now() - began;
+  }
+
+  // The addresses are new ones, or the old ones in another order.
+  void change_all_addresses() {
+    if (!checker_.failure().empty()) return;
+    const auto shift = static_cast<HostId>(rng_.between(1, hosts_count_ - 1));
+    const HostId beyond = rng_.chance(0.5) ? 100 : 0;
+    note(fmt::format("-- all addresses change by {} and {}", shift, beyond));
+    for (const auto& host : hosts_) {
+      host->stop();
+      host->place = (host->place - 1 + shift) % hosts_count_ + 1 + beyond;
+    }
+    wait_for("the nodes do not find each other again", settings_.node_timeout + 15s);
+  }
+
+  // The links of its replicas have not broken, as after a loss of power.
+  void return_empty() {
+    ClusterHost* primary = find_replaceable();
+    if (!primary) return;
+    note(fmt::format("-- {} returns without its data", primary->host()));
+    const Slot slot = first_slot(*primary);
+    primary->stop();
+    primary->data() = {.offset = 1, .is_lost = true};
+    for (const auto& host : hosts_) host->data().asks_at = scheduler_.now() + 60s;
+    wait_for_heir(*primary, slot, 7s);
+    wait_for("the cluster does not recover from an empty primary",
+             4 * settings_.node_timeout + 10s);
+  }
+
+  // Neither its own freeze nor one of the voters or of its replicas may cost a primary its slots.
+  void spare_primary() {
+    ClusterHost* primary = find_replaceable();
+    if (!primary) return;
+    const std::uint64_t wins = checker_.wins(), kind = rng_.below(4);
+    const Duration length = settings_.node_timeout / 2;
+    const Slot slot = first_slot(*primary);
+    note(fmt::format("-- {} is to keep its slots in case {}", primary->host(), kind));
+    for (const auto& host : hosts_) {
+      const bool is_self = host.get() == primary;
+      const bool is_replica = host->state().self().primary == primary->id();
+      if (kind == 0 ? is_self : kind == 1 ? !is_self && !is_replica : kind == 2 && is_replica)
+        wires_.freeze(host->host(), length);
+      if (kind == 3 && is_replica) wires_.cut(primary->host(), host->host());
+    }
+    for (const Instant end = scheduler_.now() + length; scheduler_.now() < end;) {
+      moment();
+      if (kind != 0 && !primary->core().serves(slot, scheduler_.now()))
+        checker_.fail("a primary stops although its replicas or its voters answer");
+    }
+    wires_.heal();
+    wait_for("the cluster does not recover from a freeze", 2 * settings_.node_timeout);
+    if (checker_.wins() > wins) checker_.fail("a replica took over from a primary that lives");
+  }
+
+  // The primary may reach the voters again just when its replica has won, but has not told them.
+  void cut_primary_off() {
+    ClusterHost* primary = find_replaceable();
+    if (!primary) return;
+    note(fmt::format("-- {} is cut off, and goes on running", primary->host()));
+    const Slot slot = first_slot(*primary);
+    std::vector<ClusterHost*> replicas;
+    for (const auto& host : hosts_)
+      if (host->state().self().primary == primary->id()) replicas.push_back(host.get());
+    isolate(*primary);
+    if (rng_.chance(0.5)) {
+      wait_for_heir(*primary, slot, kEarlyFailoverMax);
+    } else {
+      for (ClusterHost* replica : replicas) replica->habits.sync_mean = 700ms;
+      const std::uint64_t wins = checker_.wins();
+      for (int i = 0; i < 100 && checker_.wins() == wins; ++i) moment();
+      wires_.heal();
+      for (const ClusterHost* replica : replicas) {
+        wires_.cut(primary->host(), replica->host());
+        wires_.cut(replica->host(), primary->host());
+      }
+      go_on(5s);
+    }
+    heal();
+    wait_for("the cluster does not recover from a cut", 4 * settings_.node_timeout + 10s);
+  }
+
+  // A replica of another shard is restarted at the address of the dead primary.
+  bool take_address(ClusterHost& dead) {
+    const auto stranger = std::ranges::find_if(hosts_, [&](const auto& host) {
+      return host->is_running() && !host->state().self().is_primary() &&
+             host->state().self().primary != dead.id();
+    });
+    if (stranger == hosts_.end()) return false;
+    note(fmt::format("-- {} gets the address of {}", (*stranger)->host(), dead.host()));
+    (*stranger)->stop();
+    (*stranger)->place = std::exchange(dead.place, 250);
+    isolate(dead);
+    return true;
+  }
+
+  Duration replace_dead_primary() {
+    ClusterHost* victim = find_replaceable();
+    if (!victim) return {};
+    const Slot slot = first_slot(*victim);
+    dead_ = victim->host();
+    note(fmt::format("-- {} dies for good", dead_));
+    if (settings_.watches && rng_.chance(0.7)) {
+      lose_power(*victim);
+      return wait_for_heir(*victim, slot, kEarlyFailoverMax);
+    }
+    victim->stop();
+    if (rng_.chance(0.7)) return wait_for_heir(*victim, slot, 1s);
+    go_on(kMoment);  // the links break
+    const bool is_taken = take_address(*victim);
+    return wait_for_heir(*victim, slot, is_taken ? 2 * settings_.node_timeout + 3s : 1s);
   }
 
   std::string describe() const {

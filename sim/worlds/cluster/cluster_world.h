@@ -7,7 +7,12 @@
 //             that order failovers, move slots and raise epochs
 //   healed    soon all nodes agree: each slot has one owner, with an epoch of its own, and every
 //             replica follows one of the owners
-//   a death   a primary dies for good: a replica soon serves its slots
+//   a scene   one of these: all nodes return with other addresses, and find each other by name;
+//             a primary returns without its data, and its replica takes over before it serves
+//   a cut     if no timeout was set: frozen nodes neither stop nor replace a primary; one that is
+//             cut off stops, and is replaced within three seconds
+//   a death   a primary dies for good, also by loss of power, or with another node at its address:
+//             a replica soon serves its slots
 //
 // Threads   None.
 #pragma once

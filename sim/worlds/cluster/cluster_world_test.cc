@@ -31,5 +31,14 @@ TEST(ClusterCrowd, replaces_ten_primaries_at_once_and_says_less_than_redis) {
   EXPECT_LT(report->bytes_per_s, redis_gossip_rate(60, 1s) / 2);
 }
 
+// A node pings the other one of its shard five times a second, and answers as often.
+TEST(ClusterCrowd, replaces_ten_vanished_primaries_early_with_traffic_only_within_shards) {
+  constexpr std::size_t kNodes = 40;
+  const auto report = run_crowd(kNodes, 15s, true);
+  ASSERT_TRUE(report);
+  EXPECT_LT(report->replaced, 4s);
+  EXPECT_LT(report->messages_per_s, 2 * (kNodes / 5 + 5) + 1);
+}
+
 }  // namespace
 }  // namespace banyan::sim

@@ -25,6 +25,24 @@ bool may_take_over(Node& node) {
   return replication::epoch_of(node.log_history().now().id.text()) == 0;
 }
 
+// An operator who has chosen a timeout wants no failover before it.
+bool has_default_timeout(Node& node) {
+  return node.settings().cluster.node_timeout == config::Cluster{}.node_timeout &&
+         !node.config().is_given("cluster-node-timeout");
+}
+
+replication::Order order_of(Move move) {
+  switch (move) {
+    case Move::none:
+      return replication::Order::none;
+    case Move::failover:
+      return replication::Order::failover;
+    case Move::transfer:
+      return replication::Order::person;
+  }
+  return replication::Order::none;
+}
+
 }  // namespace
 
 ClusterDriver::ClusterDriver(Node& node)
@@ -77,6 +95,7 @@ cluster::Settings ClusterDriver::cluster_settings() const {
   const int port = node_.settings().network.port != 0 ? node_.listening_port() : 0;
   const int tls_port = node_.settings().tls.port;
   return {.node_timeout = s.node_timeout,
+          .watches = has_default_timeout(node_),
           .ping_pause = s.ping_interval,
           .ban = s.blacklist_ttl,
           .handover_timeout = s.manual_failover_timeout,
@@ -169,12 +188,20 @@ Result<> ClusterDriver::start() {
   shard_voters_.start();
   leftover_keys_.go_on();
   if (is_primary()) claim_stray_keys(*this, slot_keys_, leftover_keys_);
-  if (const cluster::Node* primary = state().find(state().self().primary))
-    primary->slots.for_each([&](Slot slot) {
-      if (slot_keys_.has(slot)) data_status_.on_loaded();
-    });
+  if (const cluster::Node* primary = state().find(state().self().primary)) judge_loaded(*primary);
   tick();
   return {};
+}
+
+// If all keys are of other slots, this replica was stopped while it moved to another shard.
+void ClusterDriver::judge_loaded(const cluster::Node& primary) {
+  bool has_its_keys = false, has_other_keys = false;
+  for (Slot slot = 0; slot < kSlots; ++slot)
+    if (slot_keys_.has(slot)) (primary.slots.has(slot) ? has_its_keys : has_other_keys) = true;
+  if (has_its_keys) return data_status_.on_loaded();
+  if (!has_other_keys) return;
+  const Worker::Inside inside(node_.main_worker());
+  follow({primary.id, primary.address, Move::transfer});
 }
 
 void ClusterDriver::reset(bool is_hard) {
@@ -228,12 +255,24 @@ void ClusterDriver::tick() {
       static_cast<std::size_t>(node_.settings().cluster.link_send_buffer_max_bytes));
   if (state().settings.no_failover == may_take_over(node_)) on_settings();
   tell(data_status_.look());
+  if (state().settings.watches) report_unacknowledged();
   run([](Cluster& core, Time time, Actions& out) { core.tick(time, out); });
   shard_voters_.tick();
   leftover_keys_.tick();
   shutdown_failover_.tick();
   links_.hold_back(must_fall_silent(*this));
   if (node_.settings().cluster.slot_stats) slot_sizes_.step();
+}
+
+void ClusterDriver::report_unacknowledged() {
+  std::vector<Unacknowledged> reports;
+  for (const auto& [id, peer] : state().nodes) {
+    if (!peer.is_connected || !peer.waiting_since) continue;
+    const auto link = links_.all().find({peer.link});
+    if (link != links_.all().end())
+      reports.push_back({link->first, link->second->stream->unacknowledged_for()});
+  }
+  for (const Unacknowledged& report : reports) tell(report);
 }
 
 // A replica that is to take over waits for the last byte, so report it at once.
@@ -251,6 +290,9 @@ void ClusterDriver::carry_out(const Action& action) {
                  [&](const Send& a) { links_.send(a); },
                  [&](const Persist& a) { nodes_conf_.store(a.number); },
                  [&](const Follow& a) { follow(a); },
+                 [&](const Reconnect&) {
+                   if (node_.replication().is_link_up()) node_.replication().kill_link();
+                 },
                  [&](const Lead&) { lead(); },
                  [&](const PauseWrites& a) { pause(a.length); },
                  [&](const ResumeWrites&) { resume(); },
@@ -289,10 +331,10 @@ void ClusterDriver::follow(const Follow& action) {
   data_status_.follow(action.primary);
   const replication::Address address{action.address.host,
                                      action.address.client_port(node_.settings().tls.replication)};
-  if (node_.replication().upstream().link().primary() != address)
-    node_.replication().follow(address, "");
-  else if (node_.replication().is_link_up())
-    on_in_step();
+  const bool is_same = node_.replication().upstream().link().primary() == address;
+  if (is_same && node_.replication().is_link_up()) return on_in_step();
+  if (!is_same || action.move != Move::none)
+    node_.replication().follow(address, "", order_of(action.move));
 }
 
 // The link, and the primary with it, may end before the next tick: tell the core at once that this

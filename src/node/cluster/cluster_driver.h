@@ -72,12 +72,14 @@ class ClusterDriver final : public Membership, private dispatch::OtherNodes {
  private:
   void run_core(const CoreCall& act) override;
   void tick();
+  void report_unacknowledged();
   void carry_out(const cluster::Action& action);
   cluster::Settings cluster_settings() const;
   cluster::Configuration fresh_configuration() const;
   int bus_port() const;
   Result<> listen();
   void begin(const cluster::Configuration& configuration);
+  void judge_loaded(const cluster::Node& primary);
   void follow(const cluster::Follow& action);
   void lead();
   void pause(Duration length);

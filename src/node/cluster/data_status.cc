@@ -19,7 +19,12 @@ cluster::DataSeen DataStatus::look() {
   const auto offset =
       std::max<std::uint64_t>(1, static_cast<std::uint64_t>(node.log().next().bytes()));
   cluster::DataSeen seen{.offset = offset, .is_whole = true};
-  if (!replication.is_replica()) return seen;
+  if (!replication.is_replica()) {
+    // In quorum mode the voters of the shard decide whose data count.
+    seen.is_behind = node.policy().standing == dispatch::Standing::behind &&
+                     !node.settings().replication.needs_quorum();
+    return seen;
+  }
   seen.primary = source_;
   seen.is_whole = is_whole_ || is_loaded_;
   const replication::ReplicaLink& link = replication.upstream().link();

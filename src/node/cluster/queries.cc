@@ -123,8 +123,8 @@ std::string cluster_lines(ClusterDriver& driver) {
       "cluster_my_epoch:{}\r\n"
       "{}"
       "total_cluster_links_buffer_limit_exceeded:{}\r\n",
-      state.is_ok ? "ok" : "fail", slots.assigned, slots.ok, slots.silent, slots.failed,
-      state.nodes.size(), state.voters(), number(state.current_epoch),
+      state.is_ok && !state.is_cut_off ? "ok" : "fail", slots.assigned, slots.ok, slots.silent,
+      slots.failed, state.nodes.size(), state.voters(), number(state.current_epoch),
       leader ? number(leader->config_epoch) : 0, describe_messages(driver.links().counts()),
       driver.links().counts().over_limit);
 }

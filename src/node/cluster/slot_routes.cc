@@ -69,24 +69,36 @@ dispatch::SlotMap SlotRoutes::draw() const {
   migrations_.leaving().for_each([&](Slot slot) { map.leaving.set(slot); });
   map.is_ok = me.is_primary() ? member_.core().serves() : state.is_ok;
   map.rises = member_.core().rises(member_.now().instant);
+  map.awaits_lease = member_.core().awaits_answers();
   map.reads_when_down = settings.reads_when_down;
   map.messages_when_down = settings.sharded_pubsub_when_down;
   map.mixes_slots = settings.mixed_slots;
   return map;
 }
 
+// The clock is read after the change, so no worker can find the old lease over without our notice.
+void SlotRoutes::extend_lease() {
+  Node& node = member_.node();
+  const Instant until = member_.state().serves_until();
+  const Instant before = node.shared().routes.extend_lease(until);
+  if (until > before && node.shared().routes.map().awaits_lease &&
+      before <= node.env().main_loop().precise_now())
+    retry_paused_clients(node);
+}
+
 void SlotRoutes::refresh() {
   Node& node = member_.node();
   dispatch::Routes& routes = node.shared().routes;
   const cluster::State& state = member_.state();
-  routes.extend_lease(state.lease_until);
-  const Basis basis{state.promises.last(), state.is_ok, member_.core().serves(),
-                    member_.core().rises(member_.now().instant), state.adopted.has_value()};
+  extend_lease();
+  const Basis basis{state.promises.last(),     state.is_ok,
+                    member_.core().serves(),   member_.core().rises(member_.now().instant),
+                    state.adopted.has_value(), member_.core().awaits_answers()};
   if (basis == basis_) return;
   basis_ = basis;
   dispatch::SlotMap map = draw();
   if (map == routes.map()) return;
-  const bool have_waited = routes.map().rises;
+  const bool have_waited = routes.map().rises || routes.map().awaits_lease;
   node.main_worker().dispatcher().change_alone([&] {
     routes.set(std::move(map));
     redirect_clients(node);

@@ -31,11 +31,12 @@ class SlotRoutes {
 
  private:
   dispatch::SlotMap draw() const;
+  void extend_lease();
 
   // The part of the core's state that the routes follow from.
   struct Basis {
     quorum::Promises::Number change = 0;
-    bool is_ok = false, serves = false, rises = false, has_adopted = false;
+    bool is_ok = false, serves = false, rises = false, has_adopted = false, awaits = false;
     bool operator==(const Basis&) const = default;
   };
 

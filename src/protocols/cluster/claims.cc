@@ -117,6 +117,14 @@ void inherit(Node& heir, const SlotSet& claimed, Step& step) {
   });
 }
 
+Move move_of(const Node& primary, const State& state) {
+  const Node& me = state.self();
+  const Node* old = me.is_primary() ? &me : state.find(me.primary);
+  const bool is_same_shard =
+      old && (primary.succeeds(old->id) || (!old->shard.is_none() && old->shard == primary.shard));
+  return is_same_shard ? Move::failover : Move::transfer;
+}
+
 void part_epochs(const Node& sender, Step& step) {
   const Node& me = step.self();
   const bool is_equal =
@@ -271,13 +279,15 @@ void on_lost(const SlotSet& lost, bool were_mine, Node& taker, Step& step) {
   follow(to, step);
 }
 
-void follow(Node& primary, Step& step) {
+void follow(Node& primary, Step& step, bool is_ordered) {
   State& state = step.state;
   CHECK(primary.id != state.id);
   // A replaced primary has no complete copy: its last writes were never replicated. Exception: it
   // handed over to a replica that had them.
   const Node& me = step.self();
-  const bool has_given = state.handover.offset && state.handover.replica == primary.id;
+  const Move move = is_ordered ? Move::transfer : move_of(primary, state);
+  const bool has_given =
+      state.handover.offset && state.handover.replica == primary.id && !state.behind;
   const bool is_copy = me.is_primary() ? has_given : state.data.is_whole || state.inherits;
   state.inherits = is_copy && primary.succeeds(me.is_primary() ? me.id : me.primary);
   step.end_handover();
@@ -290,7 +300,8 @@ void follow(Node& primary, Step& step) {
   state.data.is_whole = false;
   state.is_fed = true;
   state.fed_by = {};
-  keep_source(step);
+  state.early_win.reset();
+  keep_source(step, move);
 }
 
 void take_over(Epoch epoch, Step& step) {
@@ -318,7 +329,7 @@ bool has_won_in_vain(const Step& step) {
   const Node& me = step.state.self();
   const Node* old = me.predecessors.empty() ? nullptr : step.state.find(me.predecessors.front());
   return old && old->is_primary() && old->is_working() && !old->is_paused &&
-         step.real > step.state.quiet_until;
+         !old->vanishing.has_vanished() && step.real > step.state.quiet_until;
 }
 
 void step_back(Step& step) {

@@ -25,7 +25,8 @@ void on_successor(const Ownership& ownership, Step& step);
 // Send this before the answer to the request of `to`, which would otherwise count as consent.
 void send_update(const Node& to, const Node& about, Step& step);
 
-void follow(Node& primary, Step& step);
+// `is_ordered`: by an administrator.
+void follow(Node& primary, Step& step, bool is_ordered = false);
 // Takes the place of our primary, in an epoch that no other node has.
 void take_over(Epoch epoch, Step& step);
 // True if our election came too late: no other node knows of it yet, and the old primary may have

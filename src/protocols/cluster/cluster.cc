@@ -4,12 +4,16 @@
 
 #include "base/check.h"
 #include "protocols/cluster/claims.h"
+#include "protocols/cluster/comeback.h"
 #include "protocols/cluster/election.h"
 #include "protocols/cluster/failures.h"
 #include "protocols/cluster/feed.h"
+#include "protocols/cluster/fence.h"
 #include "protocols/cluster/links.h"
 #include "protocols/cluster/members.h"
 #include "protocols/cluster/replica_migration.h"
+#include "protocols/cluster/search.h"
+#include "protocols/cluster/vanished.h"
 
 namespace banyan::cluster {
 namespace {
@@ -26,6 +30,8 @@ Cluster::Cluster(const Configuration& configuration, Settings settings, std::uin
   state_.told = tell(state_);
   state_.statement = static_cast<std::uint64_t>(now.wall);
   state_.minority_at = state_.led_since = now.instant;
+  state_.comeback_until = now.instant + kComebackMax;
+  restore_fence(state_, now.instant);
   state_.promises.make();
 }
 
@@ -69,7 +75,11 @@ void Cluster::tick(Time now, Actions& out) {
   run(now, out, [&](Step& step) {
     end_overdue(step);
     keep_links(step);
+    keep_searching(step);
+    watch_machines(step);
+    keep_fence(step);
     keep_source(step);
+    run_comeback(step);
     judge_state(step);
     if (!state_.is_acclaimed) judge_acclaim(step);
     ask_for_handover(step);
@@ -93,12 +103,17 @@ void Cluster::end_step(Step& step) {
 }
 
 void Cluster::handle(const Connected& event, Step& step) {
+  if (on_search_event(event, step)) return;
   on_connected(event.link.number, step);
   const auto called = state_.links.find(event.link.number);
   if (called != state_.links.end()) request_vote(state_.nodes.at(called->second), step);
 }
 
-void Cluster::handle(const Closed& event, Step& step) { on_closed(event, step); }
+void Cluster::handle(const Closed& event, Step& step) {
+  if (!on_search_event(event, step)) on_closed(event, step);
+}
+
+void Cluster::handle(const Unacknowledged& event, Step& step) { on_unacknowledged(event, step); }
 
 void Cluster::handle(const DataSeen& event, Step& step) {
   state_.data = event;
@@ -144,13 +159,16 @@ void Cluster::handle(const Stored& event, Step& step) {
 
 void Cluster::handle(const Received& event, Step& step) {
   const Header& header = event.message->header;
-  if (header.sender == state_.id) return;
+  if (on_search_event(event, step)) return;
+  if (header.sender == state_.id) return on_own_message(event, step);
   const bool is_gossip = std::holds_alternative<Gossip>(event.message->body);
   if (!event.link.is_inbound && !state_.links.contains(event.link.number)) return;  // given up
   Node* sender = state_.find(header.sender);
   if (sender && sender->has(kHandshake)) sender = nullptr;
   if (sender) {
     sender->heard_at = step.real;
+    sender->vanishing.end();
+    if (is_gossip) sender->marks = header.marks;
     if (event.link.is_inbound) sender->its_link = event.link.number;
     sender->offset = header.offset;
     sender->is_ours = header.unpacks;
@@ -162,6 +180,17 @@ void Cluster::handle(const Received& event, Step& step) {
   if (event.link.is_inbound) step.answers_on = event.link;
   if (is_gossip) return on_gossip_message(event, sender, step);
   if (sender) on_member_message(*event.message, *sender, step);
+}
+
+// This node has the former address of a member. It answers itself, like any other node would.
+void Cluster::on_own_message(const Received& event, Step& step) {
+  const Header& header = event.message->header;
+  if (event.link.is_inbound && header.type == MessageType::ping)
+    step.out.push_back(Send{
+        event.link, std::make_shared<const Message>(gossip(MessageType::pong, nullptr, step))});
+  const auto called = state_.links.find(event.link.number);
+  if (!event.link.is_inbound && called != state_.links.end())
+    (void)on_introduced(state_.nodes.at(called->second), header, event.peer_host, step);
 }
 
 void Cluster::on_gossip_message(const Received& event, Node* sender, Step& step) {
@@ -193,6 +222,7 @@ void Cluster::hear_gossip(const Received& event, Node* sender, Step& step) {
     if (header.type == MessageType::pong) {
       if (step.real >= state_.lease_until) judge_state(step);  // before it vouches for us again
       is_newest = on_answer(*sender, step);
+      on_fence_answer(*sender, header.marks, step);
       if ((header.message_flags & kPaused) != 0) on_quiet(*sender, step);
       if (!state_.is_acclaimed) judge_acclaim(step);
       judge_adopted(step);
@@ -202,6 +232,8 @@ void Cluster::hear_gossip(const Received& event, Node* sender, Step& step) {
   if (header.type == MessageType::ping) update_address(*sender, header, event.peer_host, step);
   sender->set(kNoFailover, (header.flags & kNoFailover) != 0);
   on_claims(*sender, header, is_newest, step);
+  on_vanished_marks(*sender, step);
+  on_comeback_marks(*sender, step);
   const auto& gossip = std::get<Gossip>(event.message->body);
   on_gossip(*sender, gossip, step);
   if (header.statement >= sender->statement) on_open_slots(*sender, gossip, step);
@@ -239,7 +271,7 @@ void Cluster::on_member_message(const Message& message, Node& sender, Step& step
 
 bool Cluster::serves(Slot slot, Instant now) const {
   const Node& me = state_.self();
-  return serves() && now < state_.lease_until && me.slots.has(slot) && !me.released.has(slot) &&
+  return serves() && now < state_.serves_until() && me.slots.has(slot) && !me.released.has(slot) &&
          !(state_.adopted && state_.adopted->slots.has(slot));
 }
 
@@ -347,9 +379,9 @@ Result<> Cluster::replicate(const NodeId& primary, bool has_keys, Time now, Acti
     me.feeder = feeder;
     step.changed();
     if (me.primary == node->id) {
-      keep_source(step);
+      keep_source(step, Move::transfer);
     } else {
-      follow(*node, step);
+      follow(*node, step, true);
     }
     return {};
   });

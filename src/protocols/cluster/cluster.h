@@ -47,6 +47,10 @@ class Cluster {
   bool rises(Instant now) const {
     return state_.is_ok && state_.self().is_primary() && !serves() && now < state_.rises_until;
   }
+  // If the fence closes (fence.h), it will probably open again soon: clients should wait.
+  bool awaits_answers() const {
+    return serves() && state_.fence_at != Instant::max() && !state_.is_cut_off;
+  }
   void set_settings(Settings settings, Time now, Actions& out);
 
   // ---- Orders of administrators.
@@ -80,6 +84,8 @@ class Cluster {
   void handle(const Stored& event, Step& step);
   void handle(const DataSeen& event, Step& step);
   void handle(const Paused& event, Step& step);
+  void handle(const Unacknowledged& event, Step& step);
+  void on_own_message(const Received& event, Step& step);
   void on_gossip_message(const Received& event, Node* sender, Step& step);
   void hear_gossip(const Received& event, Node* sender, Step& step);
   void on_member_message(const Message& message, Node& sender, Step& step);

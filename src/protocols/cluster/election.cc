@@ -6,7 +6,9 @@
 
 #include "protocols/cluster/claims.h"
 #include "protocols/cluster/failures.h"
+#include "protocols/cluster/fence.h"
 #include "protocols/cluster/links.h"
+#include "protocols/cluster/vanished.h"
 #include "protocols/quorum/rounds.h"
 
 namespace banyan::cluster {
@@ -22,7 +24,8 @@ bool is_wanted(const Step& step) {
   const State& state = step.state;
   const Node* primary = state.find(state.self().primary);
   if (state.self().is_primary() || !primary || primary->slots.empty()) return false;
-  return state.handover.can_start ? step.real < state.handover.until : primary->has(kFailed);
+  if (state.handover.can_start) return step.real < state.handover.until;
+  return primary->has(kFailed) || may_replace_early(step);
 }
 
 // Why this replica cannot take its primary's place, as a text for the log. Empty: it can.
@@ -74,6 +77,7 @@ std::size_t rank(const Step& step) {
   return delay + static_cast<std::size_t>(std::ranges::count_if(state.nodes, [&](const auto& each) {
            const Node& node = each.second;
            return competes(node, state) && !has_ended(node, step.now) &&
+                  !node.vanishing.has_vanished() &&
                   (node.offset > state.data.offset ||
                    (node.offset == state.data.offset && place(node) < place(state.self())));
          }));
@@ -134,19 +138,34 @@ void ask(Step& step) {
   election.state = Election::State::asking;
   election.votes.clear();
   election.asked_at[election.epoch] = step.now;
+  election.asked_early_at.reset();
+  if (!step.state.handover.can_start && may_replace_early(step))
+    election.asked_early_at = step.real;
   const Duration length = quorum::round_length(election.round++, place(step), step.state.rng);
   election.start = step.now + std::max(length, 2 * election.answer_time);
   for (const auto& [id, node] : step.state.nodes) request_vote(node, step);
+}
+
+void win(Step& step) {
+  State& state = step.state;
+  const std::optional<Instant> asked_early_at = state.election.asked_early_at;
+  const Instant fenced_until = state.my_primary()->fenced_until;
+  step.log(Level::notice, "Failover election won: I'm the new master.");
+  take_over(state.election.epoch, step);
+  if (!asked_early_at) return;
+  state.quiet_until = *asked_early_at + kEarlyVoteLasts;
+  state.early_win = EarlyWin{.votes_last_until = state.quiet_until, .fenced_until = fenced_until};
 }
 
 void count_votes(Step& step) {
   State& state = step.state;
   Election& election = state.election;
   const std::size_t needed = quorum::majority(state.voters());
-  if (election.votes.size() >= needed && election.epoch > state.my_primary()->config_epoch) {
-    step.log(Level::notice, "Failover election won: I'm the new master.");
-    return take_over(election.epoch, step);
-  }
+  // If the primary was heard after an early request, we have vouched for it.
+  const Node& primary = *state.my_primary();
+  const bool is_void = election.asked_early_at && !primary.vanishing.has_vanished();
+  if (election.votes.size() >= needed && election.epoch > primary.config_epoch && !is_void)
+    return win(step);
   if (step.now < election.start) return;
   explain(fmt::format("Waiting for votes, but majority still not reached. Needed votes: {}, "
                       "current votes: {}.",
@@ -160,6 +179,7 @@ void count_votes(Step& step) {
 void request_vote(const Node& node, Step& step) {
   const Election& election = step.state.election;
   if (election.state != Election::State::asking || node.has(kHandshake)) return;
+  if (election.asked_early_at && !node.marks.watches) return;
   // Sent on the same link before the request, so that the voter knows of the failure first.
   const Node& primary = *step.state.my_primary();
   if (primary.has(kFailed)) {
@@ -170,6 +190,7 @@ void request_vote(const Node& node, Step& step) {
   Message request = step.message(MessageType::vote_request);
   request.header.current_epoch = election.epoch;  // ours may have grown since
   if (step.state.handover.can_start) request.header.message_flags |= kForced;
+  request.header.marks.is_deputy = election.asked_early_at.has_value();
   step.send(node, std::move(request));
 }
 

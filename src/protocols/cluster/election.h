@@ -1,5 +1,5 @@
-// Election: a replica asks the voters to let it replace its primary, which has failed or hands
-// over.
+// Election: a replica asks the voters to let it replace its primary, which has failed, has
+// vanished (vanished.h) or hands over.
 //
 //   none --the primary has failed--> waiting --its turn--> storing --the epoch is on disk--> asking
 //     asking --a majority votes for it--> primary    asking --no winner--> storing, a new epoch

@@ -57,13 +57,19 @@ struct DataSeen {
   bool is_whole = false;    // a sync with that primary is complete
   Duration silence{};       // since it was last heard
   bool is_syncing = false;  // all of them are about to be replaced
+  bool is_behind = false;   // we are a primary that has restarted, and a replica has more
   // As in Redis, 0 while a replica gets its data, so that clients are not sent to it.
   std::uint64_t told_offset() const { return is_syncing ? 0 : offset; }
 };
 struct Paused {  // the answer to PauseWrites: nothing is written behind this offset
   std::uint64_t offset = 0;
 };
-using Event = std::variant<Connected, Closed, Received, Stored, DataSeen, Paused>;
+// Stream::unacknowledged_for(): reported before each tick, for our links with unanswered pings.
+struct Unacknowledged {
+  LinkId link;
+  Duration length{};
+};
+using Event = std::variant<Connected, Closed, Received, Stored, DataSeen, Paused, Unacknowledged>;
 
 // ---- Actions.
 struct Connect {
@@ -80,11 +86,19 @@ struct Send {
 struct Persist {  // write the configuration as it is now, then say Stored
   quorum::Promises::Number number = 0;
 };
+// Why a replica gets a new source of data. This decides which data it may lose by that.
+enum class Move : std::uint8_t {
+  none,      // the primary is the same
+  failover,  // the shard has a new primary
+  transfer,  // to another shard, or by CLUSTER REPLICATE: its data no longer count
+};
 struct Follow {  // become, or stay, a replica of this node
   NodeId primary;
   Address address;
+  Move move = Move::none;
 };
-struct Lead {};  // become a primary
+struct Reconnect {};  // to the primary, if the link seems to be up
+struct Lead {};       // become a primary
 struct PauseWrites {
   Duration length{};
 };
@@ -97,8 +111,8 @@ struct Deliver {  // to our subscribers
   bool is_sharded = false;
 };
 using Level = LogLevel;
-using Action = std::variant<Connect, Disconnect, Send, Persist, Follow, Lead, PauseWrites,
-                            ResumeWrites, DropSlots, Deliver, LogLine>;
+using Action = std::variant<Connect, Disconnect, Send, Persist, Follow, Reconnect, Lead,
+                            PauseWrites, ResumeWrites, DropSlots, Deliver, LogLine>;
 using Actions = std::vector<Action>;
 
 }  // namespace banyan::cluster

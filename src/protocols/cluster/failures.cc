@@ -4,6 +4,9 @@
 
 #include <algorithm>
 
+#include "protocols/cluster/comeback.h"
+#include "protocols/cluster/fence.h"
+
 namespace banyan::cluster {
 namespace {
 
@@ -25,6 +28,13 @@ void mark_failed(Node& node, Step& step) {
   node.failed_at = step.now;
   node.note_change(step.now);
   step.changed();
+}
+
+void declare_failed(Node& node, Step& step) {
+  mark_failed(node, step);
+  Message message = step.message(MessageType::fail);
+  message.body = Failure{node.id};
+  step.send_all(message);
 }
 
 // Voters that say so, this node included.
@@ -101,7 +111,8 @@ void believe_failure(Node& node, Step& step) {
   if (!node.failure_told_at) return;
   const bool is_alive = node.heard_at > *node.failure_told_at;
   const bool is_recent = step.real - node.heard_at < step.state.settings.node_timeout / 2;
-  if (!is_alive && is_recent && !has_ended(node, step.now)) return;
+  const bool is_gone = has_ended(node, step.now) || node.vanishing.has_vanished();
+  if (!is_alive && is_recent && !is_gone) return;
   node.failure_told_at.reset();
   if (!is_alive && !node.has(kFailed)) mark_failed(node, step);
 }
@@ -111,10 +122,7 @@ void judge_failure(Node& node, Step& step) {
   step.log(Level::notice,
            fmt::format("Marking node {} ({}) as failing (quorum reached){}.", node.id.text(),
                        node.labels.node_name, node.has(kSilent) ? "" : ": its process has ended"));
-  mark_failed(node, step);
-  Message message = step.message(MessageType::fail);
-  message.body = Failure{node.id};
-  step.send_all(message);
+  declare_failed(node, step);
 }
 
 void judge_recovery(Node& node, Step& step) {
@@ -145,9 +153,15 @@ void judge_acclaim(Step& step) {
   // Meanwhile the old primary may have come back, or given up the handover, and a majority may have
   // confirmed its role: then it may serve for as long as that lasts.
   const Node& me = step.self();
-  const Node* old = me.predecessors.empty() ? nullptr : state.find(me.predecessors.front());
-  const bool is_quiet = !old || !old->is_primary() || step.real <= state.quiet_until;
+  Node* old = me.predecessors.empty() ? nullptr : state.find(me.predecessors.front());
+  const bool is_quiet =
+      !old || !old->is_primary() ||
+      (state.early_win ? is_predecessor_fenced(step) : step.real <= state.quiet_until);
   state.is_acclaimed = is_quiet || step.real - *state.known_since >= state.settings.node_timeout;
+  if (!state.is_acclaimed || !std::exchange(state.early_win, std::nullopt)) return;
+  // Clients should learn that it is gone. Without slots it causes no further election.
+  if (old && old->slots.empty() && !old->has(kFailed) && old->vanishing.has_vanished())
+    declare_failed(*old, step);
 }
 
 void judge_state(Step& step) {
@@ -162,7 +176,8 @@ void judge_state(Step& step) {
     std::ranges::nth_element(answers, decisive, std::greater<>());
     state.lease_until = *decisive + timeout;
   }
-  const bool has_majority = answers.size() >= needed && step.real < state.lease_until;
+  const bool has_majority =
+      answers.size() >= needed && step.real < state.lease_until && !state.behind;
   bool is_ok = has_majority && (!state.settings.needs_full_coverage || is_covered(step));
   // A primary that comes back waits: meanwhile other nodes can tell it that it was replaced, and it
   // asks them again.
@@ -171,7 +186,8 @@ void judge_state(Step& step) {
   if (answers.empty())
     state.minority_at -= delay;  // no slots are assigned: none of ours were taken
   const bool is_told = answers.empty() || has_heard_majority(state, state.minority_at + delay / 2);
-  const bool has_waited = step.real - state.minority_at >= delay && is_told;
+  const bool has_waited =
+      step.real - state.minority_at >= delay && is_told && !waits_for_replicas(step);
   if (is_ok && !state.is_ok && step.self().is_primary() && !has_waited) return;
   if (is_ok == state.is_ok) return;
   state.is_ok = is_ok;

@@ -2,6 +2,7 @@
 //
 //   works --silent for us--> silent (fail?) --a majority reports it--> failed --it answers--> works
 //   works --its process has ended, and a majority reports it--> failed
+//   works --its machine has vanished, and its replica has taken over (vanished.h)--> failed
 //
 // A process has *ended* when both links with it have broken and its machine has refused connections
 // for quorum::kRestartMax. So its replica does not wait for node_timeout. A firewall that refuses

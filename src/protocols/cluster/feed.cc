@@ -26,7 +26,7 @@ const Node& choose_source(const Node& primary, const Step& step) {
 
 }  // namespace
 
-void keep_source(Step& step) {
+void keep_source(Step& step, Move move) {
   State& state = step.state;
   const Node* primary = state.my_primary();
   if (!primary || state.self().is_primary()) return;
@@ -35,13 +35,13 @@ void keep_source(Step& step) {
                          state.data.silence > 2 * state.settings.node_timeout;
   if (is_hungry) state.shuns_feeder_until = step.now + kShunned;
   const Node& source = choose_source(*primary, step);
-  if (source.id == state.fed_by) return;
+  if (source.id == state.fed_by && move == Move::none) return;
   if (&source != primary)
     step.log(Level::notice,
              fmt::format("Taking the data of {} from its replica {} ({})", primary->id.text(),
                          source.id.text(), source.labels.node_name));
   state.fed_by = source.id;
-  step.out.push_back(Follow{primary->id, source.address});
+  step.out.push_back(Follow{primary->id, source.address, move});
 }
 
 }  // namespace banyan::cluster

@@ -13,7 +13,8 @@
 
 namespace banyan::cluster {
 
-// Chooses the node to take data from, and connects to it if it is a new one.
-void keep_source(Step& step);
+// Chooses the node to take data from, and connects to it if it is a new one or if this node
+// has moved.
+void keep_source(Step& step, Move move = Move::none);
 
 }  // namespace banyan::cluster

@@ -68,7 +68,7 @@ Result<> grant(const SlotSet& slots, const NodeId& to, Step& step) {
     return fail("I'm not the owner of all these slots");
   if (state.grant) return fail("Other slots are on their way already");
   if (state.handover.until) return fail("A replica is taking over");
-  if (!state.is_ok || step.real >= state.lease_until) return fail("The cluster is down");
+  if (!state.is_ok || step.real >= state.serves_until()) return fail("The cluster is down");
   step.see_epoch(quorum::next(state.current_epoch));
   me.released = slots;
   state.grant = Grant{to, state.current_epoch, slots, state.promises.make()};

@@ -35,7 +35,8 @@ Result<> start_handover(HandoverKind kind, Step& step) {
   if (me.is_primary()) return fail("You should send CLUSTER FAILOVER to a replica");
   Node* primary = step.state.my_primary();
   if (!primary) return fail("I'm a replica but my master is unknown to me");
-  if (kind == HandoverKind::agreed && (primary->has(kFailed) || !primary->is_connected))
+  const bool has_failed = primary->has(kFailed) && !primary->marks.is_behind;
+  if (kind == HandoverKind::agreed && (has_failed || !primary->is_connected))
     return fail("Master is down or failed, please use CLUSTER FAILOVER FORCE");
   step.end_handover();
   if (kind == HandoverKind::takeover) {
@@ -74,15 +75,19 @@ void on_quiet(const Node& sender, Step& step) {
   if (matters) step.state.quiet_until = std::max(step.state.quiet_until, until);
 }
 
-bool offer_handover(Step& step) {
-  const Node& me = step.self();
+const Node* find_heir(const State& state) {
   const Node* best = nullptr;
-  for (const auto& [id, node] : step.state.nodes) {
-    const bool can = node.primary == me.id && node.is_working() && node.is_connected &&
+  for (const auto& [id, node] : state.nodes) {
+    const bool can = node.primary == state.id && node.is_working() && node.is_connected &&
                      !node.has(kNoFailover) && node.offset > 0;
     if (can && (!best || node.offset > best->offset)) best = &node;
   }
-  if (!me.is_voter() || !best) return false;
+  return best;
+}
+
+bool offer_handover(Step& step) {
+  const Node* best = find_heir(step.state);
+  if (!step.self().is_voter() || !best) return false;
   step.log(Level::notice, fmt::format("Asking replica {} ({}) to take over.", best->id.text(),
                                       best->labels.node_name));
   step.send(*best, step.message(MessageType::handover));
@@ -109,7 +114,7 @@ void on_handover_request(const Node& sender, Step& step) {
 void on_paused(std::uint64_t offset, Step& step) {
   Handover& handover = step.state.handover;
   if (!handover.until || handover.replica.is_none()) return;
-  handover.offset = offset;
+  handover.offset = step.state.behind ? 0 : offset;  // then the replica needs none of our writes
   if (Node* replica = step.state.find(handover.replica)) ping(*replica, step);
 }
 
@@ -138,7 +143,9 @@ void run_handover(Step& step) {
   const DataSeen& data = state.data;
   const bool is_in_step = handover.offset && data.is_whole && data.silence < kNeverHeard &&
                           data.primary == state.self().primary && data.offset >= *handover.offset;
-  if (handover.can_start || !is_in_step) return;
+  const Node* primary = state.my_primary();
+  const bool has_more = handover.offset && primary && primary->marks.is_behind;
+  if (handover.can_start || !(is_in_step || has_more)) return;
   step.log(Level::notice, "All master replication stream processed, manual failover can start.");
   handover.can_start = true;
 }

@@ -5,7 +5,8 @@
 //   3. When the replica has reached that offset, it starts an election, in which voters vote though
 //      the primary has not failed.
 //
-// A primary that shuts down requests a handover with the same message (Redis servers ignore it).
+// A primary that shuts down, or is behind (comeback.h), requests a handover with the same message
+// (Redis servers ignore it).
 //
 // Invariants   The primary sends its offset only after writes have stopped. The primary's pause
 //              outlasts the replica's attempt. After a failed attempt it accepts writes only when a
@@ -27,7 +28,9 @@ enum class HandoverKind : std::uint8_t {
 Result<> start_handover(HandoverKind kind, Step& step);
 // Each tick, until the primary answers: it may not know yet that we are its replica.
 void ask_for_handover(Step& step);
-// Asks the replica with the most data. False when there is none.
+// The replica with the most data among those that can take our place, or nullptr.
+const Node* find_heir(const State& state);
+// Asks that replica. False when there is none.
 bool offer_handover(Step& step);
 // Each tick: asks the primary that we replace whether it still pauses writes.
 void ask_if_quiet(Step& step);

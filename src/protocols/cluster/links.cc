@@ -4,15 +4,19 @@
 
 #include <algorithm>
 
+#include "protocols/cluster/comeback.h"
 #include "protocols/cluster/failures.h"
+#include "protocols/cluster/fence.h"
+#include "protocols/cluster/vanished.h"
 
 namespace banyan::cluster {
 namespace {
 
 constexpr Duration kReconnectPause = quorum::kRestartMax;
 constexpr Duration kEndPause = quorum::kRefusalFresh / 2;  // between reports of it
-constexpr Duration kUrgent = 1s;      // by then a process that has ended is replaced, or back
-constexpr Duration kAnswerTime = 1s;  // of a node that was stopped together with us
+constexpr Duration kUrgent = 1s;        // by then a process that has ended is replaced, or back
+constexpr Duration kAnswerTime = 1s;    // of a node that was stopped together with us
+constexpr Duration kBeatPause = 150ms;  // so every second tick has a beat
 constexpr std::size_t kGossipMin = 3;
 constexpr std::size_t kNewsShare = 10;    // of all nodes, one in so many at most
 constexpr std::uint32_t kMentioned = 10;  // so often: it is no news any more
@@ -42,11 +46,12 @@ void choose_gossip(Step& step) {
   std::vector<std::pair<std::uint64_t, const Node*>> others;
   std::size_t news = 0;
   for (const auto& [id, node] : state.nodes) {
-    if (id == state.id || node.has(kHandshake | kNoAddress)) continue;
+    if (id == state.id || node.has(kHandshake)) continue;
     if (node.has(kSilent)) {
       state.gossip.push_back(describe(node, step));
       continue;
     }
+    if (node.has(kNoAddress)) continue;
     others.emplace_back(std::uint64_t{node.mentions} << 32 | state.rng.next() >> 32, &node);
     if (step.now - node.changed_at < 2 * state.settings.node_timeout) ++news;
   }
@@ -76,12 +81,6 @@ void connect(Node& node, Step& step) {
   step.out.push_back(Connect{{node.link}, node.address});
 }
 
-// Its replicas need the news first.
-void ping_replicas(const Node& primary, Step& step) {
-  for (auto& [id, other] : step.state.nodes)
-    if (other.primary == primary.id && other.is_connected) ping(other, step);
-}
-
 void judge_silence(Node& node, Step& step) {
   const Duration timeout = step.state.settings.node_timeout;
   const Duration patience = std::min<Duration>(timeout / 2, kAnswerTime);
@@ -90,7 +89,7 @@ void judge_silence(Node& node, Step& step) {
   if (!is_silent || step.is_late || node.has(kSilent | kFailed)) return;
   node.set(kSilent, true);
   step.state.gossip.push_back(describe(node, step));
-  ping_replicas(node, step);
+  ping_replicas(node, step);  // they need the news first
   judge_failure(node, step);
 }
 
@@ -123,12 +122,19 @@ void forget_link(Node& node, Step& step) {
   step.state.links.erase(node.link);
   node.link = 0;
   node.is_connected = false;
+  node.unacknowledged = {};
   if (!node.waiting_since) node.waiting_since = step.now;
 }
 
 void forget_break(Node& node) {
   node.has_broken = false;
   node.refusals.end();
+}
+
+void miss_address(Node& node, Step& step) {
+  if (!node.waiting_since) node.waiting_since = step.now;
+  judge_silence(node, step);
+  believe_failure(node, step);
 }
 
 }  // namespace
@@ -140,7 +146,11 @@ void keep_links(Step& step) {
   choose_gossip(step);
   step.state.ended.clear();
   for (auto& [id, node] : step.state.nodes) {
-    if (id == step.state.id || node.has(kNoAddress)) continue;
+    if (id == step.state.id) continue;
+    if (node.has(kNoAddress)) {
+      miss_address(node, step);
+      continue;
+    }
     // Connecting may also hang. Messages on the link that the other node opened do not count as
     // answers.
     const bool is_stuck = node.link != 0 && node.waiting_since &&
@@ -195,18 +205,35 @@ void drop_link(Node& node, Step& step) {
   forget_break(node);
 }
 
+void on_unacknowledged(const Unacknowledged& event, Step& step) {
+  const auto found = step.state.links.find(event.link.number);
+  if (found != step.state.links.end())
+    step.state.nodes.at(found->second).unacknowledged = event.length;
+}
+
+void ping_replicas(const Node& primary, Step& step) {
+  for (auto& [id, other] : step.state.nodes)
+    if (other.primary == primary.id) ping(other, step);
+}
+
+void beat(Node& node, Step& step) {
+  if (step.real - node.pinged_at >= kBeatPause) ping(node, step);
+}
+
 void ping(Node& node, Step& step) {
   if (!node.is_connected) return;  // one that is not sent would count as unanswered
   const MessageType type = node.has(kMeet) ? MessageType::meet : MessageType::ping;
   node.set(kMeet, false);
   node.pings.push_back(step.real);
+  node.pinged_at = step.real;
   if (!node.waiting_since) node.waiting_since = step.now;
   step.send(node, gossip(type, &node, step));
 }
 
 Message gossip(MessageType type, const Node* to, Step& step) {
   State& state = step.state;
-  state.is_gossip_told = true;
+  // The beats within a shard would use up the mentions of news that other shards have not heard.
+  if (!to || !(to->deputy_until || to->marks.is_deputy)) state.is_gossip_told = true;
   Gossip body{.entries = state.gossip, .labels = {.hostname = state.settings.labels.hostname}};
   if (to && to->has(kExtensions)) {
     body.labels = state.settings.labels;
@@ -223,6 +250,12 @@ Message gossip(MessageType type, const Node* to, Step& step) {
   }
   Message message = step.message(type);
   message.body = std::move(body);
+  message.header.marks.watches = state.settings.watches;
+  if (to) {
+    mark_vanished(*to, step, message.header.marks);
+    mark_fence(*to, step, message.header.marks);
+    mark_comeback(step, message.header.marks);
+  }
   return message;
 }
 
@@ -233,6 +266,7 @@ bool on_answer(Node& node, Step& step) {
     node.pings.erase(node.pings.begin());
   }
   node.waiting_since.reset();
+  node.unacknowledged = {};
   forget_break(node);  // not when connected: a process that ends may still take connections
   if (!node.pings.empty()) node.waiting_since = step.now;
   if (node.has(kSilent)) node.note_change(step.now);

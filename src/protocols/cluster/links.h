@@ -9,7 +9,8 @@
 // Invariants   A node is silent (fail?) when nothing has come from it for node_timeout, and a ping
 //              has been unanswered for half of that, at most a second, while this process was
 //              running. So a node that is often busy for seconds still notices failures in time,
-//              and one that was stopped suspects no other node because of that.
+//              and one that was stopped suspects no other node because of that. A node at whose
+//              address another one answers has no link, and falls silent in the same time.
 // Threads      None.
 // Failure      A link on which nothing arrives is closed and opened again. One that breaks is
 //              opened again at once, to learn whether the node's process has ended.
@@ -23,8 +24,12 @@ void keep_links(Step& step);
 void on_connected(std::uint64_t link, Step& step);
 void on_closed(const Closed& event, Step& step);
 void drop_link(Node& node, Step& step);
+void on_unacknowledged(const Unacknowledged& event, Step& step);
 
 void ping(Node& node, Step& step);
+void ping_replicas(const Node& primary, Step& step);
+// Pings five times a second, if it is called at each tick.
+void beat(Node& node, Step& step);
 // `to`: null if the receiver is unknown. Redis 7.0 logs a warning for each extension that it does
 // not know, so extensions go only to nodes that have announced support for them.
 Message gossip(MessageType type, const Node* to, Step& step);

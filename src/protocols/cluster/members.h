@@ -6,7 +6,8 @@
 //
 // Invariants   A node joins only by MEET, or because a member gossips about it. So two clusters do
 //              not merge because a node of one gets an address of the other. If a node answers with
-//              another id than expected, the address is no longer valid for the expected node.
+//              another id than expected, the address is no longer valid for the expected node
+//              (search.h finds the new one).
 // Threads      None.
 // Failure      Handshakes without an answer end after node_timeout. There are at most
 //              kHandshakesMax.

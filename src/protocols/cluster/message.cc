@@ -14,15 +14,25 @@ namespace {
 constexpr Bytes kSignature = "RCmb";
 constexpr std::uint16_t kVersion = 1;
 constexpr std::size_t kHostBytes = 46;
-constexpr std::size_t kUnusedBytes = 12;
+constexpr std::size_t kUnusedBytes = 11;
 constexpr Bytes kUnpacks = "By";  // where Redis has zeros
 constexpr std::size_t kGossipBytes = 104;
+// In the order of their bits, from the lowest.
+constexpr std::array kMarkBits = {&Marks::watches,  &Marks::suspects,  &Marks::has_vanished,
+                                  &Marks::disowns,  &Marks::is_deputy, &Marks::has_restarted,
+                                  &Marks::is_behind};
 
 bool has_gossip(MessageType type) {
   return type == MessageType::ping || type == MessageType::pong || type == MessageType::meet;
 }
 
 // ---- Writing.
+std::uint8_t to_bits(const Marks& marks) {
+  unsigned bits = 0;
+  for (std::size_t i = 0; i < kMarkBits.size(); ++i) bits |= marks.*kMarkBits[i] ? 1U << i : 0U;
+  return static_cast<std::uint8_t>(bits);
+}
+
 void write_body(Writer& out, const Gossip& gossip) {
   for (const GossipEntry& entry : gossip.entries) {
     out.padded(entry.id.text(), NodeId::kBytes);
@@ -61,6 +71,12 @@ void write_body(Writer& out, const ModuleData& data) {
 }
 
 // ---- Reading.
+Marks to_marks(unsigned bits) {
+  Marks marks;
+  for (std::size_t i = 0; i < kMarkBits.size(); ++i) marks.*kMarkBits[i] = (bits >> i & 1U) != 0;
+  return marks;
+}
+
 Result<Gossip> read_gossip(Reader& in, std::size_t count, std::size_t extensions) {
   Gossip gossip;
   if (count * kGossipBytes > in.rest()) return refuse("more gossip than bytes");
@@ -180,12 +196,14 @@ Result<Message> decode(Bytes frame) {
   header.address.host = in.word(kHostBytes);
   const std::size_t extensions = in.number<std::uint16_t>();
   in.bytes(kUnusedBytes);
+  const auto marks = in.number<std::uint8_t>();
   const auto won_epoch = in.epoch();
   const auto statement = in.number<std::uint64_t>();
   header.unpacks = in.bytes(kUnpacks.size()) == kUnpacks;
   if (header.unpacks && won_epoch) {  // else these bytes are of another meaning
     header.won_epoch = *won_epoch;
     header.statement = statement;
+    header.marks = to_marks(marks);
   }
   header.address.tls_port = in.port();
   header.address.bus_port = in.port();
@@ -220,6 +238,7 @@ std::string encode(const Message& message) {
   out.padded(header.address.host, kHostBytes);
   out.number(extensions);
   out.padded({}, kUnusedBytes);
+  out.number(to_bits(header.marks));
   out.number(number(header.won_epoch));
   out.number(header.statement);
   out.padded(header.unpacks ? kUnpacks : Bytes(), kUnpacks.size());

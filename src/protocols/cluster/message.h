@@ -2,7 +2,7 @@
 //
 //   0 "RCmb"  4 length  8 version 1  10 port  12 type  14 count  16 current epoch  24 config epoch
 //   32 offset  40 sender  80 slots (2048)  2128 its primary  2168 host (46)  2214 extensions
-//   2216 unused (30): our servers use the last 18  2246 TLS port  2248 bus port  2250 flags
+//   2216 unused (30): our servers use the last 19  2246 TLS port  2248 bus port  2250 flags
 //   2252 state  2253 message flags
 //   2256 the body, by type: gossip entries of 104 bytes and extensions; or what FAIL ... say
 //
@@ -45,6 +45,18 @@ enum MessageFlag : std::uint8_t {
   kSucceeded = 16,  // the owner followed the receiver, and took its place in that epoch
 };
 
+// What a Banyan server tells another one in PING and PONG. Other servers neither set nor read them.
+struct Marks {
+  bool watches = false;        // the sender takes part in early failovers: see vanished.h
+  bool suspects = false;       // the sender's primary seems to be out of reach
+  bool has_vanished = false;   // the receiver's primary, as the sender finds
+  bool disowns = false;        // this answer does not vouch for the receiver: see fence.h
+  bool is_deputy = false;      // the receiver; in a vote request the sender, which asks early
+  bool has_restarted = false;  // the sender, which has not served since: see comeback.h
+  bool is_behind = false;      // the sender wants to be replaced
+  bool operator==(const Marks&) const = default;
+};
+
 struct Header {
   MessageType type = MessageType::ping;
   NodeId sender;
@@ -63,6 +75,7 @@ struct Header {
   std::uint64_t statement = 0;
   Epoch won_epoch{};     // in which a primary took its place, if it did; an election, no other rise
   bool unpacks = false;  // the sender understands packed messages
+  Marks marks{};
   bool operator==(const Header&) const = default;
 };
 

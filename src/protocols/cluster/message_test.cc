@@ -80,6 +80,17 @@ TEST(Message, says_nothing_that_nodes_conf_cannot_hold) {
   }
 }
 
+TEST(Message, carries_each_mark_between_servers_of_ours_only) {
+  for (const auto mark : {&Marks::watches, &Marks::suspects, &Marks::has_vanished, &Marks::disowns,
+                          &Marks::is_deputy, &Marks::has_restarted, &Marks::is_behind}) {
+    Message message = ping();
+    message.header.marks.*mark = true;
+    EXPECT_EQ(decode(encode(message)).value().header.marks, Marks());
+    message.header.unpacks = true;
+    EXPECT_EQ(decode(encode(message)).value(), message);
+  }
+}
+
 TEST(Message, carries_all_extensions) {
   Message message = ping();
   message.header.message_flags = kHasExtensions;

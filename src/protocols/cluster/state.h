@@ -6,7 +6,9 @@
 //   failures    agreement on failed nodes          claims    primaries and the owners of slots
 //   election    automatic failover                 handover  CLUSTER FAILOVER
 //   open_slots  slots moved key by key         grants    the new owner of migrated slots
-//   feed        replicas of replicas
+//   feed        replicas of replicas               search    members with new addresses
+//   vanished    machines without power             fence     a cut-off primary stops early
+//   comeback    a primary that restarts with fewer data
 //   replica_migration    replicas move to primaries that have none
 //
 // Vocabulary   A *voter* is a primary that owns slots. A *majority* is one of all voters. *Told* is
@@ -29,6 +31,7 @@
 #include "protocols/quorum/ballot.h"
 #include "protocols/quorum/opinions.h"
 #include "protocols/quorum/refusals.h"
+#include "protocols/quorum/vanishing.h"
 
 namespace banyan::cluster {
 
@@ -55,6 +58,7 @@ struct Node {
   NodeId feeder{};         // a replica from which it would rather take its data: see feed.h
   bool is_ours = false;    // a server of this make
   bool is_paused = false;  // as kPaused says
+  Marks marks{};           // of its last PING or PONG
 
   // Of a primary:
   Epoch config_epoch{};
@@ -82,6 +86,10 @@ struct Node {
   std::optional<AwakeInstant> waiting_since{};  // for any answer, on whatever link
   Instant heard_at{};                           // by whatever message
   Instant answered_at{};                        // when the last ping that it answered was sent
+  Instant pinged_at{};
+
+  std::uint64_t search_link = 0;  // see search.h; 0: none
+  AwakeInstant searched_at{};
 
   quorum::OpinionsOf<NodeId> reports{};  // of voters: it is silent
   AwakeInstant failed_at{};
@@ -93,6 +101,18 @@ struct Node {
   quorum::OpinionsOf<NodeId> end_reports{};
   AwakeInstant end_told_at{};
   bool is_replaced_soon = false;  // it failed because of that
+
+  // Whether its machine has vanished: see vanished.h.
+  Duration unacknowledged{};  // on our link
+  quorum::Vanishing vanishing{};
+  AwakeInstant suspected_until{};  // by one of its deputies
+  quorum::OpinionsOf<NodeId> vanish_reports{};
+
+  // See fence.h.
+  std::optional<Instant> deputy_until{};  // it is our deputy, and its term ends then
+  Instant vouched_at{};                   // for us
+  Instant fenced_until{};                 // we are its deputy
+  Instant disowned_until{};               // by us
 
   std::optional<Instant> failure_told_at{};  // by FAIL: see failures.h
   NodeId voted_for{};                        // our last vote for one of its replicas
@@ -108,6 +128,7 @@ struct Settings {
   Duration quiet_time() const { return return_delay() / 4; }
 
   Duration node_timeout = 15s;
+  bool watches = false;  // a primary whose machine has vanished is replaced before node_timeout
   Duration ping_pause = 0ms;  // between pings to one node; 0, or longer: a third of node_timeout
   Duration ban = 60s;         // for which a forgotten node stays so
   Duration handover_timeout = 5s;
@@ -149,11 +170,13 @@ struct State {
   // none: then it is the id of that node.
   const NodeId& shard_of(const Node& node) const;
   std::size_t voters() const;
+  Instant serves_until() const { return std::min(lease_until, fence_at); }
 
   const NodeId id;
   Settings settings{};
   std::map<NodeId, Node> nodes;
-  std::map<std::uint64_t, NodeId> links;  // that we opened
+  std::map<std::uint64_t, NodeId> links;     // that we opened
+  std::map<std::uint64_t, NodeId> searches;  // by their links
   std::uint64_t last_link = 0;
   std::map<NodeId, AwakeInstant> banned;  // by FORGET, until then
   std::vector<GossipEntry> gossip;        // what we tell of others until the next tick
@@ -191,7 +214,12 @@ struct State {
   // If this node took the place of a voter: that voter may have voted in epochs up to this one.
   // None: not known yet.
   std::optional<Epoch> votes_above = Epoch{};
-  Instant minority_at{};  // when we last had no majority
+  Instant minority_at{};              // when we last had no majority
+  Instant fence_at = Instant::max();  // when it closes: see fence.h
+  bool is_cut_off = false;            // it has closed, and no majority is within reach
+  std::optional<EarlyWin> early_win;  // by which we came to lead
+  Instant comeback_until{};           // see comeback.h
+  std::optional<Behind> behind;
   Rng rng;
 
  private:

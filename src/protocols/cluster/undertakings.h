@@ -22,6 +22,18 @@ struct Election {
   std::vector<NodeId> votes{};
   std::map<Epoch, AwakeInstant> asked_at{};  // of each round
   Duration answer_time{};                    // that voters have taken, at most
+  std::optional<Instant> asked_early_at{};   // this round is an early one: see vanished.h
+};
+
+struct EarlyWin {  // see fence.h
+  Instant votes_last_until{};
+  Instant fenced_until{};             // the end of our term as a deputy
+  std::optional<Instant> known_at{};  // to a majority without us
+};
+
+struct Behind {  // see comeback.h
+  Instant since{};
+  Instant offers_at{}, complains_at{};  // next
 };
 
 struct Handover {  // CLUSTER FAILOVER: the primary's side, or the replica's
@@ -36,6 +48,7 @@ struct PendingVote {
   Epoch epoch{};
   NodeId candidate;
   bool is_forced = false;
+  bool is_early = false;
 };
 
 // A request that was refused for a reason that may disappear while the candidate still waits.

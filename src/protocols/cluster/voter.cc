@@ -6,6 +6,7 @@
 #include "protocols/cluster/claims.h"
 #include "protocols/cluster/election.h"
 #include "protocols/cluster/failures.h"
+#include "protocols/cluster/fence.h"
 
 namespace banyan::cluster {
 namespace {
@@ -17,8 +18,14 @@ Duration patience(const State& state) {
   return std::clamp<Duration>(2 * state.settings.node_timeout, 2s, 8s);
 }
 
+// Whether the primary may be replaced although it has not failed.
+bool is_dispensable(const Node& primary, bool is_early) {
+  return primary.marks.is_behind || (is_early && primary.vanishing.has_vanished());
+}
+
 // A replica may notice the failure of its primary just before we do.
 bool is_premature(const Node& primary, const Header& header, const Step& step) {
+  if (is_dispensable(primary, header.marks.is_deputy)) return false;
   return (header.message_flags & kForced) == 0 &&
          (!primary.has(kFailed) || is_in_touch(primary, step));
 }
@@ -91,8 +98,8 @@ bool judge_request(const Node& candidate, const Header& header, Step& step) {
   primary->voted_for = candidate.id;
   primary->voted_at = step.now;
   const bool is_forced = (header.message_flags & kForced) != 0;
-  state.pending_votes.push_back(
-      {state.promises.make(), header.current_epoch, candidate.id, is_forced});
+  state.pending_votes.push_back({state.promises.make(), header.current_epoch, candidate.id,
+                                 is_forced, header.marks.is_deputy});
   return true;
 }
 
@@ -126,7 +133,9 @@ void tell_votes(Step& step) {
     // back and been confirmed.
     Node* primary = step.state.find(candidate->primary);
     if (!primary || primary->voted_for != vote.candidate) return true;
-    if (is_in_touch(*primary, step) && !vote.is_forced) return true;
+    if (is_in_touch(*primary, step) && !vote.is_forced && !is_dispensable(*primary, vote.is_early))
+      return true;
+    if (vote.is_early) primary->disowned_until = step.real + kDisowning;
     primary->voted_at = step.now;
     Message message = step.message(MessageType::vote);
     message.header.current_epoch = vote.epoch;  // ours may have grown since

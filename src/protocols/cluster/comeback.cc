@@ -1,0 +1,103 @@
+#include "protocols/cluster/comeback.h"
+
+#include <algorithm>
+
+#include "protocols/cluster/handover.h"
+#include "protocols/cluster/links.h"
+
+namespace banyan::cluster {
+namespace {
+
+constexpr Duration kOffsetsKnown = 1s;  // replicas that have not answered by then are left out
+constexpr Duration kOfferPause = 500ms;
+constexpr Duration kStuckAfter = 10s, kComplaintPause = 60s;
+constexpr Duration kLinkIdle = 1s;  // a link that has brought data since is one of the new process
+
+bool is_working_replica(const Node& node, const State& state) {
+  return node.primary == state.id && node.is_working();
+}
+
+bool may_have_more(const Node& node, const State& state) {
+  return is_working_replica(node, state) &&
+         (node.answered_at == Instant{} || node.offset > state.data.offset);
+}
+
+bool knows_offsets(const Step& step) {
+  const Instant since = step.state.behind->since;
+  return step.real - since >= kOffsetsKnown ||
+         std::ranges::all_of(step.state.nodes, [&](const auto& each) {
+           return !is_working_replica(each.second, step.state) || each.second.answered_at >= since;
+         });
+}
+
+// A replica that has only copied this node must not lead while another one has more.
+const Node* find_better_replica(const State& state) {
+  const Node* heir = find_heir(state);
+  if (!heir || heir->offset > state.data.offset) return heir;
+  const bool is_outdone = std::ranges::any_of(state.nodes, [&](const auto& each) {
+    return each.second.primary == state.id && each.second.offset > heir->offset;
+  });
+  return is_outdone ? nullptr : heir;
+}
+
+void tell_own_failure(Step& step) {
+  Message message = step.message(MessageType::fail);
+  message.body = Failure{step.state.id};
+  for (const auto& [id, node] : step.state.nodes)
+    if (!node.is_ours && !node.has(kHandshake)) step.send(node, message);
+}
+
+void give_way(Step& step) {
+  Behind& behind = *step.state.behind;
+  const Node* heir = find_better_replica(step.state);
+  if ((!heir || step.real - behind.since >= kStuckAfter) && step.real >= behind.complains_at) {
+    behind.complains_at = step.real + kComplaintPause;
+    step.log(Level::warning,
+             "This master has restarted with fewer data than a replica, and serves no clients. No "
+             "replica with these data has taken over: send CLUSTER FAILOVER to that replica, or "
+             "CLUSTER REPLICATE to give its data up.");
+  }
+  if (!heir || step.state.handover.until || step.real < behind.offers_at) return;
+  behind.offers_at = step.real + kOfferPause;
+  if (heir->is_ours) return void(offer_handover(step));
+  tell_own_failure(step);
+}
+
+}  // namespace
+
+bool waits_for_replicas(const Step& step) {
+  const State& state = step.state;
+  return step.real < state.comeback_until && state.self().is_voter() &&
+         std::ranges::any_of(state.nodes,
+                             [&](const auto& each) { return may_have_more(each.second, state); });
+}
+
+void run_comeback(Step& step) {
+  State& state = step.state;
+  if (state.is_ok) state.comeback_until = {};
+  if (waits_for_replicas(step))
+    for (auto& [id, node] : state.nodes)
+      if (may_have_more(node, state)) beat(node, step);
+  step.self().marks.is_behind = state.data.is_behind && step.self().is_voter();
+  if (!step.self().marks.is_behind) return state.behind.reset();
+  if (!state.behind) {
+    state.behind = Behind{.since = step.real};
+    for (auto& [id, node] : state.nodes)
+      if (node.is_voter() || node.primary == state.id) ping(node, step);
+  }
+  if (knows_offsets(step)) give_way(step);
+}
+
+void mark_comeback(const Step& step, Marks& marks) {
+  marks.is_behind = step.state.self().marks.is_behind;
+  marks.has_restarted = step.real < step.state.comeback_until;
+}
+
+void on_comeback_marks(const Node& sender, Step& step) {
+  const State& state = step.state;
+  if (sender.marks.has_restarted && sender.id == state.fed_by && sender.is_primary() &&
+      sender.offset < state.data.offset && state.data.silence > kLinkIdle)
+    step.out.push_back(Reconnect{});
+}
+
+}  // namespace banyan::cluster

@@ -1,0 +1,29 @@
+// Comeback: a primary that has restarted with fewer data than a replica gives its slots to the
+// replica with the most data, and takes no writes before.
+//
+// Replication finds out whether the primary is *behind* when a replica connects (DataSeen). Until
+// then the primary waits for each replica that it has not heard from, or that tells of a longer
+// log. A replica whose link has outlived the primary's process connects again at once.
+//
+// A replica of ours gets the slots by a handover (handover.h), in which the age of its data does
+// not matter. A replica of Redis cannot be asked for that: the primary tells the servers of Redis
+// that it has failed itself, and voters of ours vote for any replica of a primary that is behind.
+//
+// Invariants   A primary waits for at most kComebackMax after its start. One that is behind serves
+//              no slot; afterwards it waits like one that has had no majority.
+// Threads      None.
+// Failure      If no replica takes over, the primary logs the remedy once a minute.
+#pragma once
+
+#include "protocols/cluster/state.h"
+
+namespace banyan::cluster {
+
+inline constexpr Duration kComebackMax = 10s;
+
+bool waits_for_replicas(const Step& step);
+void run_comeback(Step& step);  // each tick
+void mark_comeback(const Step& step, Marks& marks);
+void on_comeback_marks(const Node& sender, Step& step);
+
+}  // namespace banyan::cluster

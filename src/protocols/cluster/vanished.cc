@@ -1,0 +1,94 @@
+#include "protocols/cluster/vanished.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "protocols/cluster/fence.h"
+#include "protocols/cluster/links.h"
+
+namespace banyan::cluster {
+namespace {
+
+constexpr Duration kSuspectAfter = 300ms;  // by then TCP has repeated a segment that was lost
+constexpr Duration kSuspicionLasts = 1s;   // and so does a voter's answer to it
+
+// Zero: it is within reach. nullopt: there is no link that could tell.
+std::optional<Duration> out_of_reach_for(const Node& node) {
+  if (node.has(kNoAddress) || (!node.is_connected && node.has_broken))
+    return quorum::kVanishedAfter;
+  if (!node.is_connected) return std::nullopt;
+  return node.waiting_since ? node.unacknowledged : Duration{};
+}
+
+// Our primary, if we are its deputy for long enough to win an election.
+const Node* find_deputed(const Step& step) {
+  const State& state = step.state;
+  const Node* primary = state.find(state.self().primary);
+  const bool is_deputy = primary && primary->is_voter() && state.settings.watches &&
+                         !state.settings.no_failover &&
+                         step.real + kEarlyVoteLasts < primary->fenced_until;
+  return is_deputy ? primary : nullptr;
+}
+
+bool suspects_primary(const Step& step) {
+  const Node* primary = find_deputed(step);
+  if (!primary || !primary->waiting_since) return false;
+  return primary->vanishing.has_vanished() ||
+         (step.now - *primary->waiting_since >= kSuspectAfter &&
+          out_of_reach_for(*primary) >= kSuspectAfter);
+}
+
+void judge_reach(Node& node, Step& step) {
+  const bool had_vanished = node.vanishing.has_vanished();
+  if (const auto length = out_of_reach_for(node)) node.vanishing.report(*length, step.now);
+  if (had_vanished || !node.vanishing.has_vanished() || !node.is_voter()) return;
+  step.log(Level::notice, fmt::format("Node {} ({}) is out of reach: its machine does not answer.",
+                                      node.id.text(), node.labels.node_name));
+  if (step.now < node.suspected_until) ping_replicas(node, step);
+}
+
+}  // namespace
+
+void watch_machines(Step& step) {
+  State& state = step.state;
+  for (auto& [id, node] : state.nodes) {
+    if (!state.settings.watches) node.vanishing.end();
+    if (!state.settings.watches || id == state.id || node.has(kHandshake)) continue;
+    judge_reach(node, step);
+    const bool is_deputed = id == step.self().primary && node.marks.is_deputy;
+    if (is_deputed || step.now < node.suspected_until) beat(node, step);
+  }
+  if (!suspects_primary(step)) return;
+  for (auto& [id, node] : state.nodes)
+    if (node.is_voter() && node.marks.watches) beat(node, step);
+}
+
+void mark_vanished(const Node& to, const Step& step, Marks& marks) {
+  const Node* its_primary = step.state.find(to.primary);
+  marks.suspects = suspects_primary(step);
+  marks.has_vanished = its_primary && its_primary->vanishing.has_vanished();
+}
+
+void on_vanished_marks(const Node& sender, Step& step) {
+  State& state = step.state;
+  if (!state.settings.watches) return;
+  if (Node* primary = state.my_primary())
+    primary->vanish_reports.hear(sender.id, sender.marks.has_vanished, step.now);
+  Node* suspect = sender.marks.suspects ? state.find(sender.primary) : nullptr;
+  if (!suspect || !step.self().is_voter()) return;
+  suspect->suspected_until = step.now + kSuspicionLasts;
+  beat(*suspect, step);
+}
+
+bool may_replace_early(const Step& step) {
+  const Node* primary = find_deputed(step);
+  if (!primary || !primary->vanishing.has_vanished()) return false;
+  const auto reports = std::ranges::count_if(step.state.nodes, [&](const auto& each) {
+    return each.second.is_voter() &&
+           primary->vanish_reports.agrees(each.first, step.now, kSuspicionLasts);
+  });
+  return static_cast<std::size_t>(reports) >= quorum::majority(step.state.voters());
+}
+
+}  // namespace banyan::cluster

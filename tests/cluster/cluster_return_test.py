@@ -1,0 +1,82 @@
+"""Nodes that return without their data, or at other addresses."""
+from cluster.cluster_death_test import key_of
+from lib.cluster import join, make_cluster, my_id, table, wait_ok
+from lib.nodes import Node, Nodes, server_path
+from lib.wait import wait_until
+
+OPTIONS = {"cluster_enabled": "yes", "cluster_node_timeout": 2000, "repl_diskless_sync_delay": 0,
+           "save": ""}
+
+
+def leads(node: Node) -> bool:
+    return node.call("ROLE")[0] == b"master"
+
+
+def return_empty(nodes: Nodes, primary: Node, replica: Node) -> str:
+    """The only primary of a cluster, which no election could replace while it is away."""
+    join([primary], [replica])
+    key = key_of(primary)
+    primary.call("SET", key, "kept")
+    nodes.wait_in_step(primary, replica)
+    primary.kill()
+    primary.launch()
+    return key
+
+
+def expect_takeover(old: Node, heir: Node, key: str) -> None:
+    wait_until(lambda: leads(heir) and heir.call("GET", key) == b"kept", "the replica serves", 20)
+    wait_until(lambda: not leads(old) and old.call("DBSIZE") == 1, "the old primary copies it", 20)
+
+
+def test_a_primary_that_returns_empty_gives_its_slots_to_its_replica(nodes: Nodes):
+    primary, replica = nodes.banyan(**OPTIONS), nodes.banyan(**OPTIONS)
+    expect_takeover(primary, replica, return_empty(nodes, primary, replica))
+
+
+def test_a_primary_that_returns_empty_gives_its_slots_to_a_replica_of_redis(nodes: Nodes):
+    primary, replica = nodes.banyan(**OPTIONS), nodes.redis(**OPTIONS)
+    expect_takeover(primary, replica, return_empty(nodes, primary, replica))
+
+
+def test_an_empty_primary_names_the_remedy_if_its_replica_must_not_take_over(nodes: Nodes):
+    primary, replica = nodes.banyan(**OPTIONS), nodes.banyan(replica_priority=0, **OPTIONS)
+    key = return_empty(nodes, primary, replica)
+    wait_until(lambda: "CLUSTER FAILOVER" in primary.log() + replica.log(), "the log names it", 20)
+    replica.call("CLUSTER", "FAILOVER")
+    expect_takeover(primary, replica, key)
+
+
+def test_a_replica_that_is_sent_to_another_shard_gives_its_data_up(nodes: Nodes):
+    primaries, replicas = make_cluster(nodes, 2, 1)
+    for primary in primaries:
+        primary.call("SET", key_of(primary), 1)
+    nodes.wait_in_step(primaries[0], replicas[0])
+    replicas[0].call("CLUSTER", "REPLICATE", my_id(primaries[1]))
+    wait_until(lambda: replicas[0].call("KEYS", "*") == primaries[1].call("KEYS", "*"), "it copies")
+
+
+class Moving(Node):
+    @property
+    def host(self) -> str:
+        return self.settings["bind"]
+
+
+def test_nodes_with_host_names_meet_again_when_all_addresses_have_changed(nodes: Nodes):
+    for number in range(3):
+        options = {"cluster-enabled": "yes", "cluster-node-timeout": 1000, "save": "",
+                   "protected-mode": "no", "cluster-announce-hostname": "localhost",
+                   "bind": "127.0.0.2", "bind-source-addr": "127.0.0.2"}
+        nodes.nodes.append(Moving(server_path(), nodes.folder / f"moving{number}", options))
+        nodes.nodes[-1].start()
+    members = list(nodes.nodes)
+    join(members, [])
+    wait_until(lambda: all("localhost" in words[0] for node in members
+                           for words in table(node).values()), "all know the names")
+    for node in members:
+        node.stop()
+    for node in members:
+        node.settings |= {"bind": "127.0.0.1", "bind-source-addr": "127.0.0.1"}
+        node.start()
+    wait_until(lambda: all(words[0].startswith("127.0.0.1:") for node in members
+                           for words in table(node).values()), "all know the new addresses", 20)
+    wait_ok(members)
