@@ -364,6 +364,9 @@ class Scenario {
       const State& state = host->state();
       if (!state.is_ok) return fmt::format("{} finds the cluster down", host->host());
       if (!state.promises.all_kept()) return fmt::format("{} waits for its disk", host->host());
+      for (const auto& [id, node] : state.nodes)
+        if (id != state.id && !node.is_connected)
+          return fmt::format("{} lacks a link", host->host());
       const Node& me = state.self();
       if (!me.is_voter()) continue;
       owners.emplace(host->id(), &me);
