@@ -29,7 +29,7 @@ void RdbEncoder::begin(const RdbInfo& info) {
     aux("repl-id", info.replication->id);
     aux_int("repl-offset", info.replication->offset);
   }
-  if (!info.lineage.empty()) aux(kAuxLineage, info.lineage);
+  if (!info.ancestry.empty()) aux(kAuxAncestry, info.ancestry);
   if (info.as_of_ms) aux_int(kAuxAsOfMs, *info.as_of_ms);
   if (!info.site_note.empty()) aux("active-site", info.site_note);
   aux_int("aof-base", info.is_aof_base ? 1 : 0);

@@ -16,7 +16,7 @@ namespace banyan::persist {
 // Ours; Redis skips fields that it does not know.
 inline constexpr Bytes kAuxCutMs = "banyan-cut-ms";
 inline constexpr Bytes kAuxHadAof = "banyan-had-aof";
-inline constexpr Bytes kAuxLineage = "banyan-lineage";
+inline constexpr Bytes kAuxAncestry = "banyan-ancestry";
 inline constexpr Bytes kAuxAsOfMs = "banyan-as-of-ms";
 
 struct RdbHead {

@@ -16,7 +16,7 @@
 
 #include "base/env.h"
 #include "config/settings.h"
-#include "data/log/lineage.h"
+#include "data/log/ancestry.h"
 #include "dispatch/dispatcher.h"
 #include "protocols/replication/replica_feed.h"
 #include "resp/output.h"

@@ -56,7 +56,7 @@ replication::Position LogHistory::position() const {
 
 bool LogHistory::has(const log::Position& position) const {
   if (position.history == history_.id && position.offset <= log_.next()) return true;
-  return lineage_.contains(position);
+  return ancestry_.contains(position);
 }
 
 // While the log is inactive, its end stands for all writes.
@@ -84,12 +84,12 @@ void LogHistory::remember_writes() {
 // The data stay, and are about to get another id.
 void LogHistory::leave_history() {
   remember_writes();
-  lineage_.add({history_.id, log_.next()});
+  ancestry_.add({history_.id, log_.next()});
 }
 
 void LogHistory::learn(const log::Position& ancestor) {
-  if (ancestor.offset > log_.next() || lineage_.contains(ancestor)) return;
-  node_.main_worker().alone([&] { lineage_.add(ancestor); });
+  if (ancestor.offset > log_.next() || ancestry_.contains(ancestor)) return;
+  node_.main_worker().alone([&] { ancestry_.add(ancestor); });
 }
 
 // Such a replica takes our id at once, and receives the rest of the old history under that id.
@@ -105,12 +105,12 @@ void LogHistory::append_note() {
   const log::Position ancestor = *std::exchange(owed_note_, std::nullopt);
   if (node_.policy().is_replica || !lineage_.contains(ancestor)) return;
   log_.append({.time = node_.env().unix_ms()},
-              resp::encode_command({"PING", log::Lineage::note(ancestor)}));
+              resp::encode_command({"PING", log::Ancestry::note(ancestor)}));
 }
 
 void LogHistory::restore(const Restored& restored) {
   if (!restored.position) return;
-  lineage_ = restored.lineage;
+  ancestry_ = restored.ancestry;
   const log::Offset end = restored.position->offset;
   // Replicas with our bytes up to here may continue. New bytes belong to another history.
   history_ = {.id = restored.position->history};
@@ -154,7 +154,7 @@ void LogHistory::activate() {
   // While nothing read the log, writes did not move the offset, so the old id would name two
   // histories.
   node_.main_worker().alone([&] {
-    lineage_.add({history_.id, log_.next()});
+    ancestry_.add({history_.id, log_.next()});
     history_.adopt(fresh_id());
     remember_writes();  // under the new id, which is the one that replicas of any version know
     on_change();
@@ -173,7 +173,7 @@ void LogHistory::keep_active(bool on) {
 
 void LogHistory::change_id() {
   remember_writes();
-  lineage_ = {};
+  ancestry_ = {};
   history_.adopt(fresh_id());
   on_change();
 }
@@ -188,7 +188,7 @@ void LogHistory::begin(const std::optional<replication::Position>& position) {
       if (client.earlier_write != nullptr) client.earlier_write->last_write_offset = 0;
     }
   }
-  lineage_ = {};
+  ancestry_ = {};
   const auto id = position ? log::ReplicationId::parse(position->replid) : std::nullopt;
   history_.adopt(id ? *id : fresh_id());
   const log::Offset offset(position ? position->offset : 0);

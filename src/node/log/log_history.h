@@ -6,7 +6,7 @@
 //              say when they were sent.
 // Invariants   A history keeps its id as long as its bytes are the same on all nodes. Data that no
 //              other node has get a new id. When the data stay and the id changes, the old history
-//              joins the lineage.
+//              joins the ancestry.
 // Threads      The main worker's; changes of the history run alone on the node. has() and
 //              position_of(): any worker's, inside the gate.
 #pragma once
@@ -14,8 +14,8 @@
 #include <optional>
 #include <string>
 
+#include "data/log/ancestry.h"
 #include "data/log/history.h"
-#include "data/log/lineage.h"
 #include "node/node.h"
 #include "protocols/quorum/lineage.h"
 #include "protocols/replication/primary_clock.h"
@@ -49,7 +49,7 @@ class LogHistory {
   replication::LogWindow window() const;
   // The end of the log, under the present id.
   replication::Position position() const;
-  const log::Lineage& lineage() const { return lineage_; }
+  const log::Ancestry& ancestry() const { return ancestry_; }
   // Whether the data are known to contain all writes up to this position.
   bool has(const log::Position& position) const;
   // Behind the client's last write, in the history that it was written in.
@@ -69,8 +69,8 @@ class LogHistory {
 
   // New data from a primary, at `position` (nullopt: without a history). Alone on the node.
   void begin(const std::optional<replication::Position>& position);
-  // Right after that: the lineage that came with the data.
-  void inherit(const log::Lineage& lineage) { lineage_ = lineage; }
+  // Right after that: the ancestry that came with the data.
+  void inherit(const log::Ancestry& ancestry) { ancestry_ = ancestry; }
   // A note in the stream of our primary.
   void learn(const log::Position& ancestor);
   // A replica asks to continue. If it lags behind our promotion, it needs a note.
@@ -113,7 +113,7 @@ class LogHistory {
   Node& node_;
   log::Log& log_;
   log::History history_;
-  log::Lineage lineage_;
+  log::Ancestry ancestry_;
   std::optional<log::Position> owed_note_;
   std::uint64_t changes_when_logged_ = 0;  // count_changes() when the log was last active
   std::uint64_t epoch_ = 0;

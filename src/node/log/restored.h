@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "data/log/lineage.h"
+#include "data/log/ancestry.h"
 #include "data/persist/aof_parser.h"
 
 namespace banyan::node {
@@ -30,7 +30,7 @@ struct Restored {
     std::uint16_t database = 0;  // that is selected where it begins
   };
   std::deque<Piece> tail = {};
-  log::Lineage lineage = {};
+  log::Ancestry ancestry = {};
   bool is_from_aof = false;
 };
 

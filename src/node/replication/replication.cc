@@ -354,7 +354,7 @@ void Replication::adopt_snapshot(DataLoader& loader,
     forget_own_keys();
     history_.begin(position);
     guardian_.on_new_data();
-    history_.inherit(loader.origin().lineage);
+    history_.inherit(loader.origin().ancestry);
   });
   coming_ids_.clear();
   if (position) quorum_.on_snapshot(replication::epoch_of(position->replid));

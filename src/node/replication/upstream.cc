@@ -416,7 +416,7 @@ void Upstream::hear(Bytes text) {
   constexpr Bytes kEpoch = "epoch:";
   if (!text.starts_with(kEpoch)) {
     if (const auto mark = parse_int(text)) freshness_.on_sign(mark, worker_.loop().now());
-    if (const auto ancestor = log::Lineage::parse_note(text)) owner_.on_ancestor(*ancestor);
+    if (const auto ancestor = log::Ancestry::parse_note(text)) owner_.on_ancestor(*ancestor);
   } else if (const auto epoch = parse_unsigned(text.substr(kEpoch.size()))) {
     owner_.on_marker(*epoch);
   }

@@ -37,7 +37,7 @@ class UpstreamOwner {
   virtual void become_primary(const std::optional<replication::Position>& position) = 0;
   // The primary's epoch begins (protocols/quorum_mode).
   virtual void on_marker(std::uint64_t epoch) = 0;
-  virtual void on_ancestor(const log::Position& ancestor) = 0;  // see log::Lineage
+  virtual void on_ancestor(const log::Position& ancestor) = 0;  // see log::Ancestry
   virtual void on_hand_over(replication::HandOver to) = 0;
   // The data will be replaced, because the primary has another history: `theirs` is what we know of
   // it.

@@ -183,8 +183,8 @@ Result<> AofLoader::on_command(std::span<const Bytes> words) {
   if (snapshot_) adopt_snapshot();
   has_commands_ = true;
   if (is_for_replicas(words[0])) {
-    if (const auto ancestor = log::Lineage::parse_note(words.back()))
-      restored_.lineage.add(*ancestor);
+    if (const auto ancestor = log::Ancestry::parse_note(words.back()))
+      restored_.ancestry.add(*ancestor);
     return {};
   }
   if (Result<> fits = check_databases(words, node_.keyspace().database_count()); !fits)
@@ -228,7 +228,7 @@ void AofLoader::on_record(Bytes commands, const persist::AofPosition& end) {
   if (HistoryObserver* const observer = node_.log_history().observer())
     observer->on_record(commands);
   if (loaded_to_ && loaded_to_->history != end.history)
-    restored_.lineage.add({loaded_to_->history, loaded_to_->offset});
+    restored_.ancestry.add({loaded_to_->history, loaded_to_->offset});
   loaded_to_ = end;
   std::deque<Restored::Piece>& tail = restored_.tail;
   const auto wanted = static_cast<std::size_t>(node_.settings().replication.backlog_bytes);

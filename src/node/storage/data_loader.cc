@@ -11,11 +11,14 @@ namespace banyan::node {
 
 namespace {
 // Fields that are informational, or read elsewhere.
-constexpr Bytes kKnownAux[] = {
-    "active-site",       "aof-base",           "aof-preamble",     "ctime",
-    "redis-bits",        "redis-ver",          "repl-id",          "repl-offset",
-    "repl-stream-db",    "used-mem",           "valkey-ver",       persist::kAuxCutMs,
-    persist::kAuxHadAof, persist::kAuxLineage, persist::kAuxAsOfMs};
+constexpr Bytes kKnownAux[] = {"active-site",       "aof-base",
+                               "aof-preamble",      "ctime",
+                               "redis-bits",        "redis-ver",
+                               "repl-id",           "repl-offset",
+                               "repl-stream-db",    "used-mem",
+                               "valkey-ver",        persist::kAuxCutMs,
+                               persist::kAuxHadAof, persist::kAuxAncestry,
+                               persist::kAuxAsOfMs};
 constexpr std::size_t kUnknownAuxMax = 16;  // that are named in the log
 }  // namespace
 
@@ -34,7 +37,7 @@ void DataLoader::adopt_rest(Node& node) {
 }
 
 Result<> DataLoader::on_aux(Bytes key, Bytes value) {
-  if (key == persist::kAuxLineage) origin_.lineage = log::Lineage::parse(value);
+  if (key == persist::kAuxAncestry) origin_.ancestry = log::Ancestry::parse(value);
   if (key == persist::kAuxAsOfMs) origin_.as_of_ms = parse_int(value).value_or(0);
   if (std::ranges::find(kKnownAux, key) == std::end(kKnownAux) &&
       unknown_aux_.size() < kUnknownAuxMax)
@@ -93,7 +96,7 @@ Restored restored_by(const DataLoader& loader) {
   const auto id = log::ReplicationId::parse(loader.origin().replication_id);
   const auto offset = log::Offset::from_wire(loader.origin().offset);
   if (id && offset) restored.position = {*id, *offset};
-  restored.lineage = loader.origin().lineage;
+  restored.ancestry = loader.origin().ancestry;
   return restored;
 }
 

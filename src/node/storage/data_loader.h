@@ -48,7 +48,7 @@ class DataLoader final : private persist::RdbSink {
     std::int64_t stream_db = 0;
     bool has_stream_db = true;  // this node has that database
     std::string site_note;      // of one of several active sites
-    log::Lineage lineage;
+    log::Ancestry ancestry;
     std::optional<UnixMs> as_of_ms;  // see persist::RdbInfo
   };
   const Origin& origin() const { return origin_; }

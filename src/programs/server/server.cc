@@ -305,7 +305,7 @@ persist::RdbInfo Server::rdb_info(bool is_aof_base) {
   info.had_aof = aof_.is_complete();
   info.is_aof_base = is_aof_base;
   if (info.replication) {
-    info.lineage = log_history_.lineage().text();
+    info.ancestry = log_history_.ancestry().text();
     info.as_of_ms = mark_of_data(*this, replication_->upstream());
   }
   info.site_note = active_site_.state_for_snapshot();

@@ -1,4 +1,4 @@
-#include "data/log/lineage.h"
+#include "data/log/ancestry.h"
 
 #include <algorithm>
 
@@ -23,40 +23,40 @@ std::string Position::text() const {
   return std::string(history.text()) + ':' + std::to_string(offset.bytes());
 }
 
-Lineage Lineage::parse(Bytes text) {
-  Lineage lineage;
+Ancestry Ancestry::parse(Bytes text) {
+  Ancestry ancestry;
   while (!text.empty()) {
     const Bytes word = text.substr(0, text.find(','));
     text.remove_prefix(std::min(word.size() + 1, text.size()));
-    if (const auto ancestor = Position::parse(word)) lineage.add(*ancestor);
+    if (const auto ancestor = Position::parse(word)) ancestry.add(*ancestor);
   }
-  return lineage;
+  return ancestry;
 }
 
-std::string Lineage::text() const {
+std::string Ancestry::text() const {
   std::string text;
   for (const Position& ancestor : ancestors_) text += (text.empty() ? "" : ",") + ancestor.text();
   return text;
 }
 
-void Lineage::add(const Position& ancestor) {
+void Ancestry::add(const Position& ancestor) {
   if (ancestor.history.is_none() || contains(ancestor)) return;
   std::erase_if(ancestors_, [&](const Position& each) { return each.history == ancestor.history; });
   if (ancestors_.size() == kAncestorsMax) ancestors_.erase(ancestors_.begin());
   ancestors_.push_back(ancestor);
 }
 
-bool Lineage::contains(const Position& position) const {
+bool Ancestry::contains(const Position& position) const {
   return std::ranges::any_of(ancestors_, [&](const Position& ancestor) {
     return ancestor.history == position.history && position.offset <= ancestor.offset;
   });
 }
 
-std::string Lineage::note(const Position& ancestor) {
+std::string Ancestry::note(const Position& ancestor) {
   return std::string(kAncestorNote) + ancestor.text();
 }
 
-std::optional<Position> Lineage::parse_note(Bytes text) {
+std::optional<Position> Ancestry::parse_note(Bytes text) {
   if (!text.starts_with(kAncestorNote)) return std::nullopt;
   return Position::parse(text.substr(kAncestorNote.size()));
 }

@@ -1,5 +1,5 @@
-// Lineage: the earlier histories that a log continues, and how much of each it contains. A position
-// stays valid through any number of failovers and restarts that have kept its write.
+// Ancestry: the earlier histories that a log continues, and how much of each it contains. A
+// position stays valid through any number of failovers and restarts that have kept its write.
 //
 // Vocabulary   A *position* is an offset in a history; as text it is "id:offset". An *ancestor* is
 //              a position up to which the data contain all writes of that history. In the stream, a
@@ -28,12 +28,12 @@ struct Position {
   friend bool operator==(const Position&, const Position&) = default;
 };
 
-class Lineage {
+class Ancestry {
  public:
   static constexpr std::size_t kAncestorsMax = 64;
 
   // Leaves out what is not a position.
-  static Lineage parse(Bytes text);
+  static Ancestry parse(Bytes text);
   std::string text() const;  // the ancestors, oldest first, with commas between them
 
   void add(const Position& ancestor);
