@@ -84,7 +84,7 @@ Result<> reset_statistics(Call& call) {
   node.active_expiry().reset_statistics();
   node.eviction().reset_statistics();
   node.snapshots().stats().saves = 0;
-  node.replication().reset_counters();
+  node.replication().counters() = {};
   call.reply.ok();
   return {};
 }

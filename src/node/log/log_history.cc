@@ -103,7 +103,7 @@ void LogHistory::on_psync(const replication::PsyncRequest& request) {
 void LogHistory::append_note() {
   if (node_.pause().stills_log()) return;
   const log::Position ancestor = *std::exchange(owed_note_, std::nullopt);
-  if (node_.policy().is_replica || !lineage_.contains(ancestor)) return;
+  if (node_.policy().is_replica || !ancestry_.contains(ancestor)) return;
   log_.append({.time = node_.env().unix_ms()},
               resp::encode_command({"PING", log::Ancestry::note(ancestor)}));
 }

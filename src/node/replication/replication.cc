@@ -57,7 +57,7 @@ void Replication::on_settings() {
   upstream_.set_connect_options(node_.connect_options(node_.settings().tls.replication));
   full_syncs_.on_settings();
   history_.on_settings();
-  judge_lag();
+  publish_freshness(node_, upstream_);
   lease_.on_settings();
   replicas_.refresh_policy();
 }
@@ -86,7 +86,7 @@ Result<> Replication::start() {
 void Replication::tick() {
   guardian_.tick();
   upstream_.tick();
-  judge_lag();
+  publish_freshness(node_, upstream_);
   lease_.tick();
   quorum_.tick();
   history_.tick();
@@ -390,7 +390,7 @@ bool Replication::is_link_up() const {
 }
 
 void Replication::on_link_state() {
-  judge_lag();
+  publish_freshness(node_, upstream_);
   quorum_.on_data();
   if (quorum_.is_on() && quorum_.acks_disk() && upstream_.link().has_unsynced())
     node_.durability().on_wait();

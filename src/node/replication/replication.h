@@ -71,8 +71,7 @@ class Replication final : private UpstreamOwner,
 
   bool is_replica() const { return upstream_.link().primary().has_value(); }
   bool is_link_up() const;
-  const SyncCounters& counters() const { return counters_; }
-  void reset_counters() { counters_ = {}; }
+  SyncCounters& counters() { return counters_; }
   // The header of a snapshot taken now.
   persist::RdbInfo rdb_info() const;
 
@@ -124,7 +123,6 @@ class Replication final : private UpstreamOwner,
   Result<> take_over(const std::vector<std::string>& words, const Connection::Handover& client);
   void answer(Feed& added, std::vector<std::string> words);
   void forget_own_keys();
-  void judge_lag() { publish_freshness(node_, upstream_); }
   replication::ReplicaLink::Settings link_settings() const;
 
   Node& node_;
