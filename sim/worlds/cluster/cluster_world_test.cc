@@ -33,7 +33,7 @@ TEST(ClusterCrowd, replaces_ten_primaries_at_once_and_says_less_than_redis) {
 
 // A node pings the other one of its shard five times a second, and answers as often.
 TEST(ClusterCrowd, replaces_ten_vanished_primaries_early_with_traffic_only_within_shards) {
-  constexpr std::size_t kNodes = 40;
+  constexpr std::size_t kNodes = 60;
   const auto report = run_crowd(kNodes, 15s, true);
   ASSERT_TRUE(report);
   EXPECT_LT(report->replaced, 4s);
