@@ -5,7 +5,7 @@
 #include <deque>
 
 #include "sim/kernel/faults.h"
-#include "sim/worlds/cluster/cluster_checker.h"
+#include "sim/worlds/cluster/cluster_scenes.h"
 
 namespace banyan::sim {
 namespace {
@@ -14,7 +14,6 @@ using namespace cluster;
 
 constexpr Duration kMoment = 50ms;
 constexpr Duration kCalm = 5s, kTrouble = 40s, kSettled = 3s;
-constexpr Duration kEarlyFailoverMax = 3s;
 constexpr std::size_t kLinesKept = 200;
 
 // Hosts 1 … p are primaries at first, the others their replicas.
@@ -63,9 +62,7 @@ class Scenario {
     wait_for("the cluster has not recovered", 8 * settings_.node_timeout + 30s);
     checker_.settle();
     hand_over();
-    rng_.chance(0.5) ? change_all_addresses() : return_empty();
-    if (settings_.watches) rng_.chance(0.4) ? spare_primary() : cut_primary_off();
-    const Duration outage = replace_dead_primary();
+    const Duration outage = play_scenes(stage());
     if (checker_.failure().empty())
       return ClusterReport{scheduler_.hash(), checker_.wins(), outage, settings_.node_timeout};
     return fail(checker_.failure() + "\n" + describe());
@@ -80,6 +77,21 @@ class Scenario {
   }
   ClusterHost& at(HostId id) { return *hosts_.at(static_cast<std::size_t>(id - 1)); }
   ClusterHost& any_host() { return at(static_cast<HostId>(rng_.between(1, hosts_count_))); }
+
+  ClusterStage stage() {
+    return {
+        .rng = rng_,
+        .scheduler = scheduler_,
+        .wires = wires_,
+        .hosts = hosts_,
+        .checker = checker_,
+        .settings = settings_,
+        .dead = dead_,
+        .note = [this](const std::string& text) { note(text); },
+        .moment = [this] { moment(); },
+        .heal = [this] { heal(); },
+        .wait_for = [this](const std::string& what, Duration length) { wait_for(what, length); }};
+  }
 
   void give_birth() {
     for (HostId id = 2; id <= hosts_count_; ++id)
@@ -212,7 +224,7 @@ class Scenario {
       wires_.freeze(id, draw_exponential(rng_, 2 * settings_.node_timeout));
     }
     if (happens(cuts_per_s_)) cut();
-    if (settings_.watches && happens(crashes_per_s_)) lose_power(any_host());
+    if (settings_.watches && happens(crashes_per_s_)) lose_power(stage(), any_host());
     if (happens(0.2)) wires_.heal();
     if (happens(jumps_per_s_)) any_host().wall_offset_ms = rng_.between(-86'400'000, 86'400'000);
     if (happens(orders_per_s_) && any_host().is_running()) give_order(any_host());
@@ -226,19 +238,6 @@ class Scenario {
       wires_.cut(alone, other);
       if (rng_.chance(0.8)) wires_.cut(other, alone);
     }
-  }
-
-  void isolate(const ClusterHost& host) {
-    for (HostId other = 1; other <= hosts_count_; ++other) {
-      wires_.cut(host.host(), other);
-      wires_.cut(other, host.host());
-    }
-  }
-
-  void lose_power(ClusterHost& host) {
-    note(fmt::format("-- {} loses its power", host.host()));
-    isolate(host);
-    host.stop();
   }
 
   void give_order(ClusterHost& host) {
@@ -422,151 +421,6 @@ class Scenario {
       if (scheduler_.now() > limit) checker_.fail("a handover fails though nothing is wrong");
     }
     wait_for("the cluster does not accept a handover", 4 * settings_.node_timeout + 10s);
-  }
-
-  // Two owners, of which one may have got all slots of a third, cannot do without each other.
-  bool is_replaceable(const ClusterHost& host) const {
-    return host.state().self().is_voter() && host.state().voters() > 2 &&
-           std::ranges::any_of(hosts_, [&](const auto& other) {
-             return other->state().self().primary == host.id();
-           });
-  }
-
-  // nullptr: there is none, or the world has failed already.
-  ClusterHost* find_replaceable() {
-    const auto found =
-        std::ranges::find_if(hosts_, [&](const auto& host) { return is_replaceable(*host); });
-    return found == hosts_.end() || !checker_.failure().empty() ? nullptr : found->get();
-  }
-
-  static Slot first_slot(const ClusterHost& host) {
-    return host.state().self().slots.ranges()[0].first;
-  }
-
-  Duration wait_for_heir(const ClusterHost& old, Slot slot, Duration limit) {
-    const Instant began = scheduler_.now();
-    const auto is_served = [&] {
-      return std::ranges::any_of(hosts_, [&](const auto& host) {
-        return host.get() != &old && host->is_running() &&
-               host->core().serves(slot, scheduler_.now());
-      });
-    };
-    while (checker_.failure().empty() && !is_served()) {
-      moment();
-      if (scheduler_.now() - began > limit)
-        checker_.fail("no replica replaces the primary in time");
-    }
-    return scheduler_.now() - began;
-  }
-
-  // The addresses are new ones, or the old ones in another order.
-  void change_all_addresses() {
-    if (!checker_.failure().empty()) return;
-    const auto shift = static_cast<HostId>(rng_.between(1, hosts_count_ - 1));
-    const HostId beyond = rng_.chance(0.5) ? 100 : 0;
-    note(fmt::format("-- all addresses change by {} and {}", shift, beyond));
-    for (const auto& host : hosts_) {
-      host->stop();
-      host->place = (host->place - 1 + shift) % hosts_count_ + 1 + beyond;
-    }
-    wait_for("the nodes do not find each other again", settings_.node_timeout + 15s);
-  }
-
-  // The links of its replicas have not broken, as after a loss of power.
-  void return_empty() {
-    ClusterHost* primary = find_replaceable();
-    if (!primary) return;
-    note(fmt::format("-- {} returns without its data", primary->host()));
-    const Slot slot = first_slot(*primary);
-    primary->stop();
-    primary->data() = {.offset = 1, .is_lost = true};
-    for (const auto& host : hosts_) host->data().asks_at = scheduler_.now() + 60s;
-    wait_for_heir(*primary, slot, 7s);
-    wait_for("the cluster does not recover from an empty primary",
-             4 * settings_.node_timeout + 10s);
-  }
-
-  // Neither its own freeze nor one of the voters or of its replicas may cost a primary its slots.
-  void spare_primary() {
-    ClusterHost* primary = find_replaceable();
-    if (!primary) return;
-    const std::uint64_t wins = checker_.wins(), kind = rng_.below(4);
-    const Duration length = settings_.node_timeout / 2;
-    const Slot slot = first_slot(*primary);
-    note(fmt::format("-- {} is to keep its slots in case {}", primary->host(), kind));
-    for (const auto& host : hosts_) {
-      const bool is_self = host.get() == primary;
-      const bool is_replica = host->state().self().primary == primary->id();
-      if (kind == 0 ? is_self : kind == 1 ? !is_self && !is_replica : kind == 2 && is_replica)
-        wires_.freeze(host->host(), length);
-      if (kind == 3 && is_replica) wires_.cut(primary->host(), host->host());
-    }
-    for (const Instant end = scheduler_.now() + length; scheduler_.now() < end;) {
-      moment();
-      if (kind != 0 && !primary->core().serves(slot, scheduler_.now()))
-        checker_.fail("a primary stops although its replicas or its voters answer");
-    }
-    wires_.heal();
-    wait_for("the cluster does not recover from a freeze", 2 * settings_.node_timeout);
-    if (checker_.wins() > wins) checker_.fail("a replica took over from a primary that lives");
-  }
-
-  // The primary may reach the voters again just when its replica has won, but has not told them.
-  void cut_primary_off() {
-    ClusterHost* primary = find_replaceable();
-    if (!primary) return;
-    note(fmt::format("-- {} is cut off, and goes on running", primary->host()));
-    const Slot slot = first_slot(*primary);
-    std::vector<ClusterHost*> replicas;
-    for (const auto& host : hosts_)
-      if (host->state().self().primary == primary->id()) replicas.push_back(host.get());
-    isolate(*primary);
-    if (rng_.chance(0.5)) {
-      wait_for_heir(*primary, slot, kEarlyFailoverMax);
-    } else {
-      for (ClusterHost* replica : replicas) replica->habits.sync_mean = 700ms;
-      const std::uint64_t wins = checker_.wins();
-      for (int i = 0; i < 100 && checker_.wins() == wins; ++i) moment();
-      wires_.heal();
-      for (const ClusterHost* replica : replicas) {
-        wires_.cut(primary->host(), replica->host());
-        wires_.cut(replica->host(), primary->host());
-      }
-      go_on(5s);
-    }
-    heal();
-    wait_for("the cluster does not recover from a cut", 4 * settings_.node_timeout + 10s);
-  }
-
-  // A replica of another shard is restarted at the address of the dead primary.
-  bool take_address(ClusterHost& dead) {
-    const auto stranger = std::ranges::find_if(hosts_, [&](const auto& host) {
-      return host->is_running() && !host->state().self().is_primary() &&
-             host->state().self().primary != dead.id();
-    });
-    if (stranger == hosts_.end()) return false;
-    note(fmt::format("-- {} gets the address of {}", (*stranger)->host(), dead.host()));
-    (*stranger)->stop();
-    (*stranger)->place = std::exchange(dead.place, 250);
-    isolate(dead);
-    return true;
-  }
-
-  Duration replace_dead_primary() {
-    ClusterHost* victim = find_replaceable();
-    if (!victim) return {};
-    const Slot slot = first_slot(*victim);
-    dead_ = victim->host();
-    note(fmt::format("-- {} dies for good", dead_));
-    if (settings_.watches && rng_.chance(0.7)) {
-      lose_power(*victim);
-      return wait_for_heir(*victim, slot, kEarlyFailoverMax);
-    }
-    victim->stop();
-    if (rng_.chance(0.7)) return wait_for_heir(*victim, slot, 1s);
-    go_on(kMoment);  // the links break
-    const bool is_taken = take_address(*victim);
-    return wait_for_heir(*victim, slot, is_taken ? 2 * settings_.node_timeout + 3s : 1s);
   }
 
   std::string describe() const {
