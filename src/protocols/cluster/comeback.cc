@@ -75,7 +75,8 @@ bool waits_for_replicas(const Step& step) {
 void run_comeback(Step& step) {
   State& state = step.state;
   if (state.is_ok) state.comeback_until = {};
-  if (waits_for_replicas(step))
+  state.awaits_replicas = waits_for_replicas(step);
+  if (state.awaits_replicas)
     for (auto& [id, node] : state.nodes)
       if (may_have_more(node, state)) beat(node, step);
   step.self().marks.is_behind = state.data.is_behind && step.self().is_voter();
@@ -86,11 +87,6 @@ void run_comeback(Step& step) {
       if (node.is_voter() || node.primary == state.id) ping(node, step);
   }
   if (knows_offsets(step)) give_way(step);
-}
-
-void mark_comeback(const Step& step, Marks& marks) {
-  marks.is_behind = step.state.self().marks.is_behind;
-  marks.has_restarted = step.real < step.state.comeback_until;
 }
 
 void on_comeback_marks(const Node& sender, Step& step) {

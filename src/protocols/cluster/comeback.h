@@ -23,7 +23,6 @@ inline constexpr Duration kComebackMax = 10s;
 
 bool waits_for_replicas(const Step& step);
 void run_comeback(Step& step);  // each tick
-void mark_comeback(const Step& step, Marks& marks);
 void on_comeback_marks(const Node& sender, Step& step);
 
 }  // namespace banyan::cluster

@@ -4,9 +4,6 @@
 
 #include <algorithm>
 
-#include "protocols/cluster/comeback.h"
-#include "protocols/cluster/fence.h"
-
 namespace banyan::cluster {
 namespace {
 
@@ -145,6 +142,22 @@ bool has_heard_majority(const State& state, Instant told_at) {
   return static_cast<std::size_t>(heard) >= quorum::majority(state.voters());
 }
 
+bool is_predecessor_fenced(Step& step) {
+  State& state = step.state;
+  EarlyWin& win = *state.early_win;
+  // We do not count: the predecessor counts itself in our place, so a majority with us in it need
+  // not have a voter in common with a majority of the predecessor.
+  const auto others = std::ranges::count_if(state.nodes, [&](const auto& each) {
+    const Node& node = each.second;
+    return node.is_voter() && node.id != state.id && node.answered_at >= state.led_since;
+  });
+  if (!win.known_at && static_cast<std::size_t>(others) >= quorum::majority(state.voters()))
+    win.known_at = step.real;
+  if (!win.known_at || *win.known_at > win.fenced_until) return false;
+  return *win.known_at <= win.votes_last_until ||
+         step.real - *win.known_at >= quorum::kVanishedAfter;
+}
+
 void judge_acclaim(Step& step) {
   State& state = step.state;
   if (!has_heard_majority(state, state.led_since)) return;
@@ -187,7 +200,7 @@ void judge_state(Step& step) {
     state.minority_at -= delay;  // no slots are assigned: none of ours were taken
   const bool is_told = answers.empty() || has_heard_majority(state, state.minority_at + delay / 2);
   const bool has_waited =
-      step.real - state.minority_at >= delay && is_told && !waits_for_replicas(step);
+      step.real - state.minority_at >= delay && is_told && !state.awaits_replicas;
   if (is_ok && !state.is_ok && step.self().is_primary() && !has_waited) return;
   if (is_ok == state.is_ok) return;
   state.is_ok = is_ok;

@@ -39,6 +39,8 @@ void judge_recovery(Node& node, Step& step);
 
 // Decides whether the cluster works, as this node sees it, and until when our majority lasts.
 void judge_state(Step& step);
+// After an early election: whether the primary that we replaced has certainly stopped (fence.h).
+bool is_predecessor_fenced(Step& step);
 // Decides whether a majority knows that we are a primary, and whether the primary that we replaced
 // knows it, too, or at least serves no clients.
 void judge_acclaim(Step& step);

@@ -48,8 +48,9 @@ void appoint_deputies(Step& step) {
     if (node.is_working()) beat(node, step);
     // After a restart we must know that it is our replica.
     const bool is_known = node.deputy_until || state.promises.all_kept();
-    if (is_known && node.offset > 0 && step.real - node.vouched_at < kDeputyLate)
-      node.deputy_until = step.real + kDeputyTerm + kTermReserve;
+    if (!is_known || node.offset == 0 || step.real - node.vouched_at >= kDeputyLate) continue;
+    node.appointed_until = step.real + kTermReserve;
+    node.deputy_until = node.appointed_until + kDeputyTerm;
   }
 }
 
@@ -96,30 +97,11 @@ void keep_fence(Step& step) {
     if (node.deputy_until || (needs_voters && node.is_voter())) beat(node, step);
 }
 
-void mark_fence(const Node& to, const Step& step, Marks& marks) {
-  marks.disowns = !to.is_voter() || step.real < to.disowned_until;
-  marks.is_deputy = to.deputy_until && *to.deputy_until > step.real + kDeputyTerm;
-}
-
 void on_fence_answer(Node& node, const Marks& marks, Step& step) {
   if (marks.is_deputy) node.fenced_until = node.answered_at + kDeputyTerm;
   if (marks.disowns) return;
   node.vouched_at = node.answered_at;
   if (step.state.fence_at < step.real + kDeputyLate) judge_fence(step);
-}
-
-bool is_predecessor_fenced(Step& step) {
-  State& state = step.state;
-  EarlyWin& win = *state.early_win;
-  // We do not count: the predecessor counts itself in our place, so a majority with us in it need
-  // not have a voter in common with a majority of the predecessor.
-  const auto knows = [&](const Node& node) {
-    return node.id != state.id && node.answered_at >= state.led_since;
-  };
-  if (!win.known_at && is_majority_of_voters(state, knows)) win.known_at = step.real;
-  if (!win.known_at || *win.known_at > win.fenced_until) return false;
-  return *win.known_at <= win.votes_last_until ||
-         step.real - *win.known_at >= quorum::kVanishedAfter;
 }
 
 }  // namespace banyan::cluster

@@ -34,10 +34,7 @@ inline constexpr Duration kEarlyVoteLasts = kDisowning - quorum::kVanishedAfter;
 void restore_fence(State& state, Instant now);
 // Each tick: appoints and dismisses deputies, and pings the nodes whose answers we need.
 void keep_fence(Step& step);
-void mark_fence(const Node& to, const Step& step, Marks& marks);
 // `node` has answered the ping that was sent at `node.answered_at`.
 void on_fence_answer(Node& node, const Marks& marks, Step& step);
-// After an early election: whether the primary that we replaced has certainly stopped serving.
-bool is_predecessor_fenced(Step& step);
 
 }  // namespace banyan::cluster

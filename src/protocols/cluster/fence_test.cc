@@ -2,6 +2,7 @@
 #include "protocols/cluster/fence.h"
 
 #include "protocols/cluster/election.h"
+#include "protocols/cluster/failures.h"
 #include "protocols/cluster/links.h"
 #include "protocols/cluster/parts_for_test.h"
 #include "protocols/cluster/vanished.h"

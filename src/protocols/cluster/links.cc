@@ -4,10 +4,7 @@
 
 #include <algorithm>
 
-#include "protocols/cluster/comeback.h"
 #include "protocols/cluster/failures.h"
-#include "protocols/cluster/fence.h"
-#include "protocols/cluster/vanished.h"
 
 namespace banyan::cluster {
 namespace {
@@ -70,6 +67,19 @@ NodeId shard_told(const Node& to, const State& state) {
   if (!primary) return me.shard.is_none() ? me.id : me.shard;
   const bool is_known = !state.leader_of(*primary).shard.is_none();
   return is_known || to.is_ours ? state.shard_of(*primary) : NodeId();
+}
+
+Marks marks_for(const Node* to, const Step& step) {
+  const State& state = step.state;
+  if (!to) return {.watches = state.settings.watches};
+  const Node* its_primary = state.find(to->primary);
+  return {.watches = state.settings.watches,
+          .suspects = state.suspects_primary,
+          .has_vanished = its_primary && its_primary->vanishing.has_vanished(),
+          .disowns = !to->is_voter() || step.real < to->disowned_until,
+          .is_deputy = step.real < to->appointed_until,
+          .has_restarted = step.real < state.comeback_until,
+          .is_behind = state.self().marks.is_behind};
 }
 
 void connect(Node& node, Step& step) {
@@ -250,12 +260,7 @@ Message gossip(MessageType type, const Node* to, Step& step) {
   }
   Message message = step.message(type);
   message.body = std::move(body);
-  message.header.marks.watches = state.settings.watches;
-  if (to) {
-    mark_vanished(*to, step, message.header.marks);
-    mark_fence(*to, step, message.header.marks);
-    mark_comeback(step, message.header.marks);
-  }
+  message.header.marks = marks_for(to, step);
   return message;
 }
 

@@ -110,6 +110,7 @@ struct Node {
 
   // See fence.h.
   std::optional<Instant> deputy_until{};  // it is our deputy, and its term ends then
+  Instant appointed_until{};              // until then our answers may tell it so
   Instant vouched_at{};                   // for us
   Instant fenced_until{};                 // we are its deputy
   Instant disowned_until{};               // by us
@@ -218,7 +219,9 @@ struct State {
   Instant fence_at = Instant::max();  // when it closes: see fence.h
   bool is_cut_off = false;            // it has closed, and no majority is within reach
   std::optional<EarlyWin> early_win;  // by which we came to lead
+  bool suspects_primary = false;      // see vanished.h
   Instant comeback_until{};           // see comeback.h
+  bool awaits_replicas = false;
   std::optional<Behind> behind;
   Rng rng;
 

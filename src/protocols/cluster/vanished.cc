@@ -59,15 +59,10 @@ void watch_machines(Step& step) {
     const bool is_deputed = id == step.self().primary && node.marks.is_deputy;
     if (is_deputed || step.now < node.suspected_until) beat(node, step);
   }
-  if (!suspects_primary(step)) return;
+  state.suspects_primary = suspects_primary(step);
+  if (!state.suspects_primary) return;
   for (auto& [id, node] : state.nodes)
     if (node.is_voter() && node.marks.watches) beat(node, step);
-}
-
-void mark_vanished(const Node& to, const Step& step, Marks& marks) {
-  const Node* its_primary = step.state.find(to.primary);
-  marks.suspects = suspects_primary(step);
-  marks.has_vanished = its_primary && its_primary->vanishing.has_vanished();
 }
 
 void on_vanished_marks(const Node& sender, Step& step) {

@@ -20,7 +20,6 @@
 namespace banyan::cluster {
 
 void watch_machines(Step& step);  // each tick
-void mark_vanished(const Node& to, const Step& step, Marks& marks);
 void on_vanished_marks(const Node& sender, Step& step);
 // Whether this replica may hold an early election.
 bool may_replace_early(const Step& step);
