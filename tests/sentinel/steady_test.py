@@ -27,13 +27,14 @@ class Group:
         self.machine = machine
         self.down_after = DOWN_AFTER_S * 1000 if has_timeout else "default"
         settings = {"appendonly": "yes", "enable_debug_command": "yes",
-                    "repl_diskless_sync_delay": 0, "threads": 2,
-                    "primary_lease": 0 if has_timeout else 1000}
+                    "repl_diskless_sync_delay": 0, "threads": 2}
         self.data = [nodes.banyan(**settings) for _ in range(3)]
         for replica in self.data[1:]:
             replica.follow(self.data[0])
         self.sentinels = [self._sentinel(nodes) for _ in range(3)]
         wait_until(self.is_well, "all know all", 60)
+        for node in [] if has_timeout else self.data:
+            node.call("CONFIG", "SET", "primary-lease", 1000)
 
     def _sentinel(self, nodes: Nodes) -> Node:
         port = free_port()

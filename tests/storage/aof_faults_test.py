@@ -126,7 +126,7 @@ def test_a_disk_that_fills_up_and_gets_room_again_and_again(nodes: Nodes):
     for round in range(100 if IS_SOAK else 8):
         fill_disk(node)
         client = node.client()
-        client.send("SET", f"late{round}", "x" * 100)
+        client.send("SET", f"late{round}", "x" * 1000)  # more than the base file has
         wait_write_status(node, "err")
         free_disk(node)
         assert client.answer() == "OK"
