@@ -149,7 +149,8 @@ TEST(SettingTest, errors_say_what_redis_says) {
   EXPECT_EQ(error_of("appendfsync", {"sometimes"}),
             "argument(s) must be one of the following: everysec, always, no");
   EXPECT_EQ(error_of("shutdown-on-sigint", {}),
-            "argument(s) must be one of the following: default, save, nosave, now, force");
+            "argument(s) must be one of the following: default, save, nosave, now, force, "
+            "failover");  // the last is Valkey's
   EXPECT_EQ(error_of("shutdown-on-sigint", {"save", "nosave"}),
             "shutdown options SAVE and NOSAVE can't be used simultaneously");
   EXPECT_EQ(error_of("dbfilename", {"a/b"}), "dbfilename can't be a path, just a filename");
