@@ -80,3 +80,17 @@ def test_nodes_with_host_names_meet_again_when_all_addresses_have_changed(nodes:
     wait_until(lambda: all(words[0].startswith("127.0.0.1:") for node in members
                            for words in table(node).values()), "all know the new addresses", 20)
     wait_ok(members)
+
+
+def test_a_failure_from_before_a_restart_ends_when_the_node_answers(nodes: Nodes):
+    members, _ = make_cluster(nodes, 3, 0, cluster_node_timeout=60_000)
+    failed = my_id(members[1])
+    members[0].stop()
+    file = members[0].folder / "nodes.conf"
+    lines = [line.replace(" master ", " master,fail ") if line.startswith(failed) else line
+             for line in file.read_text().splitlines(keepends=True)]
+    file.write_text("".join(lines))
+    members[0].start()
+    assert "master,fail" in "".join(lines)
+    wait_until(lambda: "fail" not in table(members[0])[failed][1], "the failure is over", 30)
+    wait_ok(members)

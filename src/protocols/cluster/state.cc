@@ -155,6 +155,7 @@ void restore(const Configuration& configuration, Instant now, AwakeInstant awake
     node.slots = known.slots;
     node.predecessors = known.predecessors;
     node.created_at = node.failed_at = awake;
+    node.is_replaced_soon = true;  // its replicas have had their time while we were down
     node.heard_at = now;
   }
   for (auto& [id, node] : state.nodes) {
