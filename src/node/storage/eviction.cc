@@ -89,7 +89,11 @@ std::int64_t Eviction::excess() const {
   node_.metrics().note_used_bytes(used);
   const std::int64_t excess = static_cast<std::int64_t>(used) - settings().max_bytes;
   if (excess <= 0) return excess;
-  return excess - node_.metrics().bytes_to_free - static_cast<std::int64_t>(bytes_not_counted());
+  const std::int64_t counted =
+      excess - node_.metrics().bytes_to_free - static_cast<std::int64_t>(bytes_not_counted());
+  if (counted <= 0 || node_.log_history().observer() == nullptr) return counted;
+  // Another thread may have freed megabytes of the site's journal between the two readings.
+  return counted - static_cast<std::int64_t>(used - std::min(used, node_.env().allocated_bytes()));
 }
 
 std::uint64_t Eviction::bytes_not_counted() const {
