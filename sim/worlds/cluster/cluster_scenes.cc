@@ -77,7 +77,8 @@ class Scenes {
     stage_.wait_for("the nodes do not find each other again", stage_.settings.node_timeout + 15s);
   }
 
-  // The links of its replicas have not broken, as after a loss of power.
+  // A primary restarts without its data. As after a loss of power, its replicas do not notice that
+  // their connections are dead.
   void return_empty() {
     ClusterHost* primary = find_replaceable();
     if (!primary) return;

@@ -2,7 +2,7 @@
 // disk, before they are answered (CLIENT DURABILITY). It waits as WAIT and WAITAOF do.
 //
 // Failure      A write that is not confirmed in time gets -UNCERTAIN: it may be kept or lost.
-// Threads      The client's worker's, inside the gate; admit(): any worker's.
+// Threads      The worker of the client calls it, inside the gate. Any worker may call admit().
 #pragma once
 
 #include "dispatch/write_guard.h"

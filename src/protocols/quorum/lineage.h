@@ -32,8 +32,9 @@ struct Lineage {
   std::string mark(std::string random) const;
 };
 
-// The data of a server that offers a snapshot: where its history ends, and where the one before it
-// ended.
+// What a server says about the snapshot that it offers: the replication id and the last offset of
+// its present history, and the same for the history that it had before its last promotion or
+// restart.
 struct Offer {
   std::string replid;
   std::int64_t end = 0;
