@@ -3,6 +3,7 @@
 #include "base/overloaded.h"
 #include "dispatch/admission.h"
 #include "node/clients/client_info.h"
+#include "resp/by_server.h"
 #include "resp/request_writer.h"
 
 namespace banyan::node {
@@ -398,7 +399,9 @@ bool Upstream::apply_command(std::span<const Bytes> words, std::size_t size) {
     apply_now(words);
   }
   applied_ += static_cast<std::int64_t>(size);
-  if (!words.empty() && !is("PING") && !is("PUBLISH") && !is("SELECT") && !is("REPLCONF"))
+  // A primary that has lost deletions of its own, such as those of expired keys, repeats them.
+  if (!words.empty() && !is("PING") && !is("PUBLISH") && !is("SELECT") && !is("REPLCONF") &&
+      !resp::is_by_server(words[0]))
     safekeeping().set_last_write(applied_);
   if (log_.active())
     log_.finish({.database = static_cast<std::uint16_t>(session_.database),
