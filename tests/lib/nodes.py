@@ -222,8 +222,12 @@ class Nodes:
 
     def logs(self) -> str:
         """The ends of all logs, for the report of a failed test."""
-        return "".join(f"--- {node.folder.name} (port {node.port}), end of its log\n"
-                       f"{end_of(node.log())}\n" for node in self.nodes)
+        logs = {f"{node.folder.name} (port {node.port})": node.log() for node in self.nodes}
+        known = {node.folder for node in self.nodes}
+        for path in sorted(self.folder.glob("*/server.log")):  # of servers that ./dev has started
+            if path.parent not in known:
+                logs[path.parent.name] = path.read_text(errors="replace")
+        return "".join(f"--- {name}, end of its log\n{end_of(log)}\n" for name, log in logs.items())
 
     def close(self) -> None:
         for cutter in self.cutters:
