@@ -70,6 +70,19 @@ def promote(nodes: Nodes, new: Node, old: Node) -> None:
     old.follow(new)
 
 
+def test_a_position_covers_a_transaction_and_a_retry_that_changed_nothing(nodes: Nodes):
+    primary, replica = nodes.banyan(repl_diskless_sync_delay=0), nodes.banyan()
+    link = nodes.cutter(primary)
+    replica.follow(link)
+    link.stall()
+    replies = primary.client().pipeline([("MULTI",), ("CLIENT", "POSITION"), ("SET", "k", 1),
+                                         ("CLIENT", "POSITION"), ("EXEC",)])[-1]
+    positions = [replies[0], replies[2], position_after(primary.client(), "SETNX", "k", 1)]
+    assert not any(has(replica, each, 0) for each in positions)
+    link.resume()
+    assert all(has(replica, each) for each in positions)
+
+
 def test_positions_outlive_failovers_and_reach_replicas_that_join_later(nodes: Nodes):
     one, other, late = (nodes.banyan(repl_diskless_sync_delay=0, threads=2) for _ in range(3))
     positions = [position_after(one.client(), "SET", "before any replica", 1)]

@@ -1,6 +1,7 @@
 // CLIENT POSITION, READ-AFTER: a replica shows what the client has written.
 #include <fmt/core.h>
 
+#include "dispatch/handlers.h"
 #include "node/clients/client_handlers.h"
 #include "node/clients/deferred.h"
 #include "node/replication/replication.h"
@@ -47,11 +48,27 @@ void await_position(Node& node, const DeferredReply& client, const log::Position
   node.replication().arrivals().wait(position.offset, deadline, client.id, settle);
 }
 
+// A connection without a write may have repeated one of another connection, and changed nothing.
+std::string position_text(Node& node, const ClientSession& client) {
+  const LogHistory& history = node.log_history();
+  if (client.last_write_offset == 0 && client.earlier_write == nullptr && !node.policy().is_replica)
+    return log::Position{history.now().id, node.log().next()}.text();
+  return history.position_of(client).text();
+}
+
 }  // namespace
 
 Result<> client_position(Call& call) {
   TRY(const ClientSession* const client, client_of(call));
-  call.reply.bulk(node_of(call).log_history().position_of(*client).text());
+  Node& node = node_of(call);
+  if (!dispatch::dispatcher_of(call).transactions().is_running()) {
+    call.reply.bulk(position_text(node, *client));
+    return {};
+  }
+  // The writes of a transaction get their place in the log at its end.
+  TRY(const DeferredReply later, defer_reply(call));
+  answer(later,
+         [&node, client](resp::ReplyWriter& reply) { reply.bulk(position_text(node, *client)); });
   return {};
 }
 
