@@ -61,9 +61,10 @@ def join(primaries: list[Node], replicas: list[Node]) -> None:
 
 def make_cluster(nodes: Nodes, primaries: int = 3, replicas: int = 3,
                  **settings) -> tuple[list[Node], list[Node]]:
-    """Of servers of ours."""
-    options = {"cluster_enabled": "yes", "cluster_node_timeout": 1000,
-               "repl_diskless_sync_delay": 0, **settings}
+    """Of servers of ours. A setting of None keeps the server's default."""
+    chosen = {"cluster_enabled": "yes", "cluster_node_timeout": 1000,
+              "repl_diskless_sync_delay": 0, **settings}
+    options = {name: value for name, value in chosen.items() if value is not None}
     members = [nodes.banyan(**options) for _ in range(primaries + replicas)]
     join(members[:primaries], members[primaries:])
     return members[:primaries], members[primaries:]

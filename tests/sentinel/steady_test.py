@@ -5,7 +5,7 @@ import os
 import random
 import time
 
-from lib.cluster import cluster_info, make_cluster, table, wait_ok
+from lib.cluster import ClusterClient, cluster_info, make_cluster, table, wait_ok
 from lib.load import Writer
 from lib.nodes import Node, Nodes, server_path
 from lib.ports import free_port
@@ -64,12 +64,14 @@ class Group:
 
 
 class Cluster:
-    """Three primaries with a replica each."""
+    """Three primaries with a replica each. Without a timeout, the nodes also look for a machine that
+    has vanished."""
     sentinels: list[Node] = []
 
-    def __init__(self, nodes: Nodes, machine: Machine):
+    def __init__(self, nodes: Nodes, machine: Machine, has_timeout: bool = True):
         self.machine = machine
-        self.primaries, replicas = make_cluster(nodes, cluster_node_timeout=DOWN_AFTER_S * 1000,
+        timeout = DOWN_AFTER_S * 1000 if has_timeout else None
+        self.primaries, replicas = make_cluster(nodes, cluster_node_timeout=timeout,
                                                 appendonly="yes", enable_debug_command="yes")
         self.data = self.primaries + replicas
         wait_ok(self.data)
@@ -150,20 +152,36 @@ def test_a_slow_primary_is_not_taken_for_one_that_has_vanished(nodes: Nodes):
     keeps_its_primary(group, [stand_still, lose_packets])
 
 
-def test_slow_but_living_primaries_of_a_cluster_keep_their_roles(nodes: Nodes):
-    cluster = Cluster(nodes, Machine(nodes.folder))
+def write_slowly(cluster: Cluster, _: random.Random) -> None:
+    with cluster.machine.slow_syncs():
+        rest(10)
+
+
+def keep_their_roles(cluster: Cluster, first: list) -> None:
     rng, end = random.Random(7), time.monotonic() + (SOAK_S if IS_SOAK else 0)
-    troubles = [stand_still, starve, lose_packets, run_long]
-    for trouble in troubles:
+    client = ClusterClient(*cluster.primaries, timeout_s=60)
+    while first or time.monotonic() < end:
+        trouble = first.pop(0) if first else rng.choice(
+            [stand_still, starve, lose_packets, run_long, write_slowly])
+        for key in "abc":  # one in each shard
+            client.call("INCR", key)
         trouble(cluster, rng)
         cluster.assert_same_primary(trouble.__name__)
-    while time.monotonic() < end:
-        trouble = rng.choice(troubles)
-        trouble(cluster, rng)
-        cluster.assert_same_primary(trouble.__name__)
+        wait_ok(cluster.data)
+
+
+def test_slow_but_living_primaries_of_a_cluster_keep_their_roles(nodes: Nodes):
+    keep_their_roles(Cluster(nodes, Machine(nodes.folder)),
+                     [stand_still, starve, lose_packets, run_long])
+
+
+def test_slow_primaries_of_a_cluster_are_not_taken_for_ones_that_have_vanished(nodes: Nodes):
+    keep_their_roles(Cluster(nodes, Machine(nodes.folder), has_timeout=False),
+                     [stand_still, lose_packets])
 
 
 for test in (test_a_slow_but_living_primary_keeps_its_role,
              test_a_slow_primary_is_not_taken_for_one_that_has_vanished,
-             test_slow_but_living_primaries_of_a_cluster_keep_their_roles):
+             test_slow_but_living_primaries_of_a_cluster_keep_their_roles,
+             test_slow_primaries_of_a_cluster_are_not_taken_for_ones_that_have_vanished):
     test.limit_s = SOAK_S + 300 if IS_SOAK else 150
