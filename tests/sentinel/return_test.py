@@ -102,6 +102,48 @@ def test_a_replica_without_sentinels_copies_an_empty_primary_as_in_redis(nodes: 
     assert "keeps its data" not in replica.log()
 
 
+def restart_as_banyan(node: Node) -> None:
+    wait_until(lambda: node.info("persistence")["aof_rewrite_in_progress"] == "0"
+               and node.info("persistence")["aof_rewrite_scheduled"] == "0", "its file is there")
+    node.stop()
+    node.program = str(server_path())
+    node.start()
+
+
+def test_servers_that_start_from_append_only_files_of_redis_stay_in_their_group(nodes: Nodes):
+    """Such a file has no history, so neither side can know that the other has less."""
+    settings = {"appendonly": "yes", "save": "", "repl_diskless_sync_delay": 0}
+    for first in nodes.redis, nodes.banyan:
+        primary = first(**settings)
+        primary.call("SET", "k", 1)
+        replica = nodes.redis(replicaof=["127.0.0.1", str(primary.port)], **settings)
+        replica.wait_link_up()
+        for node in (replica, primary):
+            restart_as_banyan(node)
+            wait_until(lambda: replica.call("PUBLISH", "__sentinel__:hello", "watched") == 0
+                       and replica.info("replication")["master_link_status"] == "up", "it follows")
+        assert "keeps its data" not in replica.log() and "holds newer" not in primary.log()
+        assert replica.call("GET", "k") == b"1"
+
+
+def test_a_replica_that_has_never_had_data_does_not_replace_the_last_copy(nodes: Nodes):
+    group = Group(nodes, appendonly="yes")
+    fill(nodes, group, "key")
+    for node in reversed(group.data):
+        node.kill()
+    shutil.rmtree(group.data[1].folder / "appendonlydir")
+    group.data[1].start()
+    wait_until(lambda: any("abort-no-good-slave" in each.log() for each in group.sentinels),
+               "a failover finds no replica", SWITCH)
+    wait_until(lambda: int(group.info(1)["master_link_down_since_seconds"]) > 1, "time passes")
+    assert group.sentinels[0].error_of("SENTINEL", "FAILOVER", "g").startswith(
+        ("NOGOODSLAVE", "INPROG"))
+    group.data[0].start()
+    group.data[2].start()
+    group.wait_whole()
+    wait_until(lambda: all(node.call("GET", "key99") == b"99" for node in group.data), "all have it")
+
+
 def test_a_stranger_at_the_primarys_address_is_neither_copied_nor_wiped(nodes: Nodes):
     group = Group(nodes, down_ms=60000, lines=PATIENT, **NO_LEASES)
     fill(nodes, group, "key")

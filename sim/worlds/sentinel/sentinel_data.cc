@@ -61,6 +61,7 @@ void DataNode::start(Start how) {
   began_empty_ = data_.offset == 0;
   safekeeping_ = {};
   if (is_ours_) safekeeping_.start(leadership_.length() > 0s, started_at_);
+  if (is_ours_ && source_) safekeeping_.on_start_as_replica();
   is_linked_ = false;
   linked_at_.reset();
   if (!source_) begin_history(false);
@@ -135,8 +136,10 @@ bool DataNode::may_copy(DataNode& from) {
   safekeeping_.set_may_lead(priority != 0);
   safekeeping_.set_last_write(offset() > 0 ? std::optional(offset()) : std::nullopt);
   const auto claim = safekeeping_.claim(now);
+  const bool is_of_group =
+      quorum::Lineage::of(data_.replid).group == quorum::Lineage::of(theirs.replid).group;
   if (claim && claim->outdoes(offer, from.began_empty_, data_.replid))
-    from.leadership_.hear_claim(offset() >= theirs.offset, now);
+    from.leadership_.hear_claim(is_of_group ? offset() >= theirs.offset : theirs.offset == 0, now);
   std::vector<LogLine> ignored;
   return !from.is_in_doubt() && !safekeeping_.refuse(offer, data_.replid, now, ignored);
 }
@@ -221,9 +224,11 @@ resp::Value DataNode::publish(const Words& words) {
 void DataNode::follow(std::optional<HostId> source) {
   if (source && (source != source_ || !is_linked_))
     safekeeping_.on_order(replication::Order::failover);
+  if (!source && !source_) leadership_.end_probation();
   if (source == source_) return;
   ++role_changes;
   if (!source) begin_history(true);
+  if (!source) safekeeping_.on_lead();
   source_ = source;
   source_ ? leadership_.follow()
           : leadership_.lead(replication::Leadership::Cause::order, scheduler_.now());
@@ -236,10 +241,10 @@ std::string DataNode::info() const {
                                  run_id_, data_.replid);
   if (is_ours_)
     text += fmt::format(
-        "banyan_version:1\r\nmaster_replid2:{}\r\nuptime_in_seconds:{}\r\n"
+        "banyan_version:1\r\nmaster_replid2:{}\r\nsecond_repl_offset:{}\r\nuptime_in_seconds:{}\r\n"
         "primary_started_empty:{:d}\r\nprimary_is_behind:{:d}\r\n{}",
-        data_.previous_replid, (scheduler_.now() - started_at_) / 1s, began_empty_,
-        leadership_.state() == replication::Leadership::State::behind,
+        data_.previous_replid, data_.previous_end + 1, (scheduler_.now() - started_at_) / 1s,
+        began_empty_, leadership_.state() == replication::Leadership::State::behind,
         offset() > 0 ? "db0:keys=1\r\n" : "");
   if (source_) {
     const auto down = std::chrono::floor<std::chrono::seconds>(
@@ -248,6 +253,7 @@ std::string DataNode::info() const {
         "role:slave\r\nmaster_host:{}\r\nmaster_port:6379\r\nmaster_link_status:{}\r\n"
         "slave_repl_offset:{}\r\nslave_priority:{}\r\nreplica_announced:1\r\n",
         address_of(*source_).host, is_linked_ ? "up" : "down", offset(), priority);
+    if (safekeeping_.has_only_loaded()) text += "replica_only_loaded:1\r\n";
     if (!is_linked_) text += fmt::format("master_link_down_since_seconds:{}\r\n", down.count());
   } else {
     text += fmt::format("role:master\r\nmaster_repl_offset:{}\r\n", offset());

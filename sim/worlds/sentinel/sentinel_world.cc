@@ -63,7 +63,7 @@ class Scenario {
     wait_for("the group has not recovered", 2 * settings_.failover_timeout + 20s);
     has_operator_ = false;
     restart_primary_at_once();
-    if (are_ours_) rng_.chance(0.6) ? return_with_less() : give_address_to_stranger();
+    if (are_ours_) come_back_changed();
     freeze_primary();
     const Duration outage = replace_dead_primary();
     if (checker_.failure().empty())
@@ -187,7 +187,8 @@ class Scenario {
 
   void restart_stopped() {
     for (const auto& node : data_)
-      if (!wires_.is_up(node->host()) && node->host() != dead_ && (!is_troubled_ || happens(0.3)))
+      if (!wires_.is_up(node->host()) && node->host() != dead_ && is_supervised_ &&
+          (!is_troubled_ || happens(0.3)))
         node->start(rng_.chance(0.1) ? Start::blank : Start::as_it_was);
     for (const auto& host : sentinels_) {
       if (host->is_running() || !host->may_start() || (is_troubled_ && !happens(0.3))) continue;
@@ -253,7 +254,8 @@ class Scenario {
     for (const Peer& peer : group.replicas) {
       DataNode& node = data_node(host_of(peer.address));
       Instant& since = stuck_since_[node.host()];
-      const bool is_stuck = node.refuses_copy() || peer.identity == Peer::Identity::stranger;
+      const bool is_stuck = node.refuses_copy() || peer.keeps_lost_writes ||
+                            peer.identity == Peer::Identity::stranger;
       if (!is_stuck || !data_node(primary).acknowledges() || since == Instant{})
         since = scheduler_.now();
       if (scheduler_.now() - since < 10s) continue;
@@ -270,7 +272,7 @@ class Scenario {
     wait_for("the group does not stay as it was agreed", kStable);
     if (!checker_.failure().empty()) return 0;
     const HostId primary = *agreed_primary();
-    data_node(primary).save();
+    for (const auto& node : data_) node->save();
     data_node(primary).write_marker(kMarker);
     go_on(1s);
     return agreed_primary() == primary ? primary : 0;
@@ -289,6 +291,47 @@ class Scenario {
     }
     dead_ = host;
     crash(host);
+  }
+
+  void come_back_changed() {
+    const double draw = rng_.unit();
+    if (draw < 0.4) return return_with_less();
+    if (draw < 0.7) return give_address_to_stranger();
+    draw < 0.85 ? return_in_the_worst_order() : return_after_the_successor();
+  }
+
+  // All servers stop, and `first` is alone for a while.
+  void restart_all(HostId first, Start how) {
+    for (const auto& node : data_) crash(node->host());
+    is_supervised_ = false;
+    go_on(500ms);
+    data_node(first).start(how);
+    go_on(3s);
+  }
+
+  void return_in_the_worst_order() {
+    const HostId primary = write_everywhere();
+    if (primary == 0) return;
+    restart_all(primary % data_count_ + 1, Start::from_snapshot);
+    is_supervised_ = true;
+    wait_for("the group does not recover when a replica returns first", 30s);
+    expect_marker();
+  }
+
+  // The only good copy that runs is a former primary, which has missed its failover.
+  void return_after_the_successor() {
+    const HostId old = write_everywhere();
+    if (old == 0) return;
+    crash(dead_ = old);
+    wait_for("the dead primary is not replaced", 30s);
+    const auto successor = agreed_primary();
+    if (!successor) return;
+    restart_all(*successor, Start::from_snapshot);
+    data_node(std::exchange(dead_, 0)).start(Start::as_it_was);
+    go_on(20s);
+    is_supervised_ = true;
+    wait_for("the group does not recover when a successor returns with less", 30s);
+    expect_marker();
   }
 
   void return_with_less() {
@@ -406,6 +449,7 @@ class Scenario {
   std::deque<std::string> lines_;
   HostId dead_ = 0;  // stays so
   bool is_troubled_ = false, are_ours_ = false, has_operator_ = false;
+  bool is_supervised_ = true;  // servers that have ended are started again
   std::map<HostId, Instant> stuck_since_;
   Instant helped_at_{};
   double crashes_per_s_ = 0, freezes_per_s_ = 0, cuts_per_s_ = 0, orders_per_s_ = 0;

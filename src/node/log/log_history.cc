@@ -30,9 +30,11 @@ replication::PrimaryClock::Settings LogHistory::clock_settings() const {
 
 log::ReplicationId LogHistory::fresh_id(std::optional<quorum::Lineage> lineage) {
   std::string id = random_hex(node_.env(), log::ReplicationId::kDigits);
+  const bool is_promotion = lineage.has_value();
   if (!lineage)
     lineage = quorum::Lineage::of(history_.id.is_none() ? Bytes(id) : history_.id.text());
-  if (!node_.settings().replication.needs_quorum()) id = lineage->mark(id);
+  const bool is_plain = lacks_lineage_ && !is_promotion && !lineage->is_marked;
+  if (!is_plain && !node_.settings().replication.needs_quorum()) id = lineage->mark(id);
   if (epoch_ > 0)
     id = replication::with_group(replication::with_epoch(std::move(id), epoch_), group_);
   return *log::ReplicationId::parse(id);
@@ -176,6 +178,12 @@ void LogHistory::change_id() {
   ancestry_ = {};
   history_.adopt(fresh_id());
   on_change();
+}
+
+void LogHistory::drop_lineage() {
+  lacks_lineage_ = true;
+  history_ = {};
+  history_.adopt(fresh_id());
 }
 
 void LogHistory::begin(const std::optional<replication::Position>& position) {

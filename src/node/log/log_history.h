@@ -66,6 +66,9 @@ class LogHistory {
   void keep_active(bool on);
   // DEBUG CHANGE-REPL-ID.
   void change_id();
+  // Ids have no lineage, like those of Redis, until a promotion or a primary gives them one. Before
+  // the log is active.
+  void drop_lineage();
 
   // New data from a primary, at `position` (nullopt: without a history). Alone on the node.
   void begin(const std::optional<replication::Position>& position);
@@ -122,6 +125,7 @@ class LogHistory {
   log::ReplicationId told_id_{};  // the last that a replica has heard
   HistoryObserver* observer_ = nullptr;
   bool stays_active_ = false;
+  bool lacks_lineage_ = false;
   replication::PrimaryClock clock_;
 };
 

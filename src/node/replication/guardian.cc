@@ -20,6 +20,20 @@ void Guardian::tick() {
     core_.on_watched(node_.main_worker().loop().now());
 }
 
+// The append-only file of a Redis does not say which group its data belong to, so this node must
+// not present them as those of a new one.
+void Guardian::on_loaded(const Restored& restored) {
+  has_loaded_history_ = restored.position.has_value();
+  if (restored.is_from_aof && !has_loaded_history_ && has_keys())
+    node_.log_history().drop_lineage();
+}
+
+// Data without a history cannot be compared with those of the primary.
+void Guardian::on_start_as_replica() {
+  if (!has_loaded_history_) core_.set_last_write(std::nullopt);
+  core_.on_start_as_replica();
+}
+
 void Guardian::on_new_data() {
   const bool has_data = has_keys() || node_.shared().functions.function_count() > 0;
   core_.set_last_write(has_data ? std::optional(node_.log().next().bytes()) : std::nullopt);

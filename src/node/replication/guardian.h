@@ -6,6 +6,7 @@
 
 #include <optional>
 
+#include "node/log/restored.h"
 #include "node/node.h"
 #include "protocols/replication/psync.h"
 #include "protocols/replication/replconf.h"
@@ -18,6 +19,9 @@ class Guardian {
 
   void start();
   void tick();
+  // Before start(), with the data of the node's files. Alone on the node.
+  void on_loaded(const Restored& restored);
+  void on_start_as_replica();
   // The data are all that the log describes: loaded, copied, or our own as a former primary. Alone
   // on the node.
   void on_new_data();
@@ -31,6 +35,7 @@ class Guardian {
  private:
   Node& node_;
   replication::Safekeeping& core_;
+  bool has_loaded_history_ = false;
 };
 
 }  // namespace banyan::node

@@ -56,6 +56,7 @@ std::string link_lines(Node& node, Instant now) {
   if (const quorum::Shortfall why = link.safekeeping().refusal(); why != quorum::Shortfall::none)
     out += fmt::format("master_copy_refused:{}\r\n",
                        why == quorum::Shortfall::writes ? "lacks_writes" : "other_group");
+  if (link.safekeeping().has_only_loaded()) out += "replica_only_loaded:1\r\n";
   if (!up)
     out += fmt::format("master_link_down_since_seconds:{}\r\n",
                        link.down_since() ? seconds(now - *link.down_since()) : -1);

@@ -87,11 +87,12 @@ void PrimaryLease::insist() {
 
 void PrimaryLease::hear_replica(const replication::PsyncRequest& request,
                                 const std::optional<replication::Claim>& claim,
-                                const replication::LogWindow& own) {
+                                const replication::LogWindow& own, bool has_keys) {
   const quorum::Lineage theirs = quorum::Lineage::of(request.replid);
-  const bool is_stranger =
-      theirs.is_marked && !began_empty_ && theirs.group != quorum::Lineage::of(own.replid).group;
-  const bool is_longer = request.first_wanted >= own.next;
+  const bool is_of_group = theirs.group == quorum::Lineage::of(own.replid).group;
+  const bool is_stranger = theirs.is_marked && !began_empty_ && !is_of_group;
+  // The offsets of two groups cannot be compared.
+  const bool has_more = is_of_group ? request.first_wanted >= own.next : !has_keys;
   // While the Sentinels are asked, no write can be lost by stepping down, and offsets are enough.
   const bool is_ahead = request.first_wanted > own.next && !is_stranger;
   const quorum::Offer offer{own.replid, own.next - 1, own.second_next > 0 ? own.second_replid : "",
@@ -100,7 +101,7 @@ void PrimaryLease::hear_replica(const replication::PsyncRequest& request,
   if (!is_ahead && !outdoes) return;
   change([&](Instant now) {
     if (is_ahead) leadership_.see_newer_data();
-    if (outdoes) leadership_.hear_claim(is_longer, now);
+    if (outdoes) leadership_.hear_claim(has_more, now);
   });
   if (is_behind()) better_history_ = request.replid;
 }

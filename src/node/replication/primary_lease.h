@@ -40,7 +40,7 @@ class PrimaryLease {
   // A replica wants to continue, and `own` describes our log.
   void hear_replica(const replication::PsyncRequest& request,
                     const std::optional<replication::Claim>& claim,
-                    const replication::LogWindow& own);
+                    const replication::LogWindow& own, bool has_keys);
   bool is_behind() const { return leadership_.state() == replication::Leadership::State::behind; }
   bool began_empty() const { return began_empty_; }
   // The history of the last replica that was better than this node; empty: there was none.

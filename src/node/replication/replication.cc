@@ -66,6 +66,7 @@ void Replication::restore(const Restored& restored) {
   if (restored.position) upstream_.set_database(restored.stream_db);
   history_.restore(restored);
   is_from_aof_ = restored.position && restored.is_from_aof;
+  guardian_.on_loaded(restored);
 }
 
 Result<> Replication::start() {
@@ -76,6 +77,7 @@ Result<> Replication::start() {
   guardian_.start();
   if (!s.primary_host.empty()) {
     follow(replication::Address{s.primary_host, s.primary_port}, "", replication::Order::none);
+    guardian_.on_start_as_replica();
   } else if (!quorum_.is_on()) {
     dropped_.on_lead();
     lease_.restart(!guardian_.has_keys());
@@ -108,11 +110,12 @@ void Replication::on_turn() {
 
 void Replication::follow(const std::optional<replication::Address>& primary, Bytes by,
                          replication::Order order) {
-  // An order that changes nothing must not count for a snapshot that comes much later.
-  if (primary && (primary != upstream_.link().primary() || !is_link_up())) {
-    const bool has_refused = upstream_.safekeeping().refusal() != quorum::Shortfall::none;
+  if (primary && primary != upstream_.link().primary()) {
     if (order != replication::Order::none) upstream_.safekeeping().on_order(order);
-    if (has_refused && primary == upstream_.link().primary()) upstream_.on(link::PrimaryReady{});
+  } else if (primary && !is_link_up()) {
+    const bool has_refused = upstream_.safekeeping().refusal() != quorum::Shortfall::none;
+    upstream_.safekeeping().on_repeated_order(order);
+    if (has_refused) upstream_.on(link::PrimaryReady{});
   }
   if (primary || !quorum_.is_on()) return change_primary(primary, by, false);
   node_.main_worker().alone([&] { node_.config().edit().replication.primary_host.clear(); });
@@ -206,6 +209,7 @@ void Replication::become_primary(const std::optional<replication::Position>& pos
   node_.main_worker().alone([&] {
     history_.promote(position);
     lease_.lead(PrimaryLease::Cause::order);
+    upstream_.safekeeping().on_lead();
     node_.policy().is_replica = false;
     if (quorum_.is_on()) {
       node_.policy().standing = dispatch::Standing::leads;
@@ -292,7 +296,7 @@ void Replication::answer(Feed& added, std::vector<std::string> words) {
   const Result<replication::PsyncRequest> request = replication::parse_psync(words);
   if (!request) return added.close(request.error().text());
   lease_.hear_replica(*request, guardian_.claim_of(added.core().profile(), *request),
-                      history_.window());
+                      history_.window(), guardian_.has_keys());
   if (lease_.is_behind()) refusal = feed::Refusal::behind;
   history_.note_told();
   history_.on_psync(*request);

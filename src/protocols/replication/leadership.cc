@@ -86,10 +86,10 @@ void Leadership::see_newer_data() {
   if (state_ == State::asking) state_ = State::behind;
 }
 
-void Leadership::hear_claim(bool is_longer, Instant now) {
+void Leadership::hear_claim(bool has_more, Instant now) {
   if (!restarted_at_) return;
   const Duration age = state_ == State::asking ? Duration{} : now - *restarted_at_;
-  if (age >= kProbation || (age >= kYoung && !is_longer && state_ != State::behind)) return;
+  if (age >= kProbation || (age >= kYoung && !has_more && state_ != State::behind)) return;
   state_ = State::behind;
   claimed_at_ = now;
 }
@@ -104,7 +104,8 @@ void Leadership::report(Instant now, std::vector<LogLine>& out) {
       out.push_back(
           {Level::warning,
            "A replica holds newer data than this restarted primary: clients are not served "
-           "until another one leads, or REPLICAOF NO ONE says that this one does."});
+           "until another one leads. To keep the data of this one instead, send it REPLICAOF NO "
+           "ONE; in a cluster, repeat CLUSTER REPLICATE on its replicas."});
   }
   if (std::exchange(told_lease_, holds) == holds) return;
   if (holds) out.push_back({Level::notice, "This primary holds a lease: it acknowledges writes."});

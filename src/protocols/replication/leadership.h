@@ -43,8 +43,7 @@ class Leadership {
   static constexpr Duration kHandoverMore = 2s;
 
   // For so long after a restart, any write that it lacks makes a primary step down. Later that
-  // would cost the writes that it has taken meanwhile, so the replica's history must be the longer
-  // one.
+  // would cost the writes that it has taken meanwhile, so the replica must have more.
   static constexpr Duration kYoung = 15s;
   static constexpr Duration kProbation = 300s;  // after this it does not step down at all
   static constexpr Duration kClaimLasts = 15s;
@@ -59,9 +58,9 @@ class Leadership {
   void hear(const std::string& sentinel, std::size_t voters, Instant stamp, Instant now);
   // A replica wants to continue from an offset that our data do not reach.
   void see_newer_data();
-  // A replica that could be promoted has writes that we lack (Claim::outdoes). `is_longer`: its
-  // history is at least as long as ours.
-  void hear_claim(bool is_longer, Instant now);
+  // A replica that could be promoted has writes that we lack (Claim::outdoes). `has_more`: its
+  // history is at least as long as ours in the same group, or else we have no keys.
+  void hear_claim(bool has_more, Instant now);
   // Somebody has confirmed that this node leads, whatever it has lost.
   void end_probation() { restarted_at_.reset(); }
   void tick(Instant now, std::vector<LogLine>& out);

@@ -85,9 +85,10 @@ void ReplicaLink::handle(const LineTooLong&, Instant now, Actions& out) {
 }
 
 void ReplicaLink::on_ping_reply(const std::string& line, Instant now, Actions& out) {
-  // Errors that only ask for authentication mean that the primary is alive.
+  // Errors that only ask for authentication mean that the primary is alive. One that has stepped
+  // down must go on hearing our claim, or it would serve again.
   if (line[0] != '+' && !line.starts_with("-NOAUTH") && !line.starts_with("-NOPERM") &&
-      !line.starts_with("-ERR operation not permitted")) {
+      !line.starts_with("-STALE") && !line.starts_with("-ERR operation not permitted")) {
     say(Level::warning, fmt::format("Error reply to PING from master: '{}'", printable(line)), out);
     return retry(now, out);
   }

@@ -31,8 +31,8 @@ bool Claim::outdoes(const quorum::Offer& own, bool began_empty, Bytes replid) co
   switch (quorum::shortfall(own, replid, *last_write)) {
     case Shortfall::none:
       return false;
-    case Shortfall::writes:
-      return true;
+    case Shortfall::writes:  // a primary that has founded the group has had all of its writes
+      return !own.previous_replid.empty();
     case Shortfall::other_group:
       return began_empty;
   }
@@ -51,8 +51,15 @@ void Safekeeping::on_order(Order order) {
   logged_at_.reset();
 }
 
+// Tools repeat REPLICAOF all the time. Before a refusal, nobody can have decided to give data up.
+void Safekeeping::on_repeated_order(Order order) {
+  if (order == Order::failover || (order == Order::person && refusal_ != Shortfall::none))
+    on_order(order);
+}
+
 void Safekeeping::on_in_step() {
   was_in_step_ = true;
+  has_only_loaded_ = false;
   on_order(Order::none);
 }
 
@@ -70,9 +77,14 @@ bool Safekeeping::is_guarded(Instant now) const {
 
 std::optional<Duration> Safekeeping::refuse(const quorum::Offer& offer, Bytes replid, Instant now,
                                             std::vector<LogLine>& out) {
-  refusal_ = order_ == Order::none && last_write_ && is_guarded(now)
-                 ? quorum::shortfall(offer, replid, *last_write_)
-                 : Shortfall::none;
+  const bool may_refuse = order_ == Order::none && last_write_;
+  const Shortfall lack =
+      may_refuse ? quorum::shortfall(offer, replid, *last_write_) : Shortfall::none;
+  if (lack != Shortfall::none && refusal_ != Shortfall::none && !is_guarded(now))
+    out.push_back({Level::warning,
+                   "No Sentinel watches this replica, so no failover can follow: it gives its "
+                   "data up, and copies its primary."});
+  refusal_ = is_guarded(now) ? lack : Shortfall::none;
   if (refusal_ == Shortfall::none) return std::nullopt;
   if (!refusing_since_) refusing_since_ = now;
   if (!logged_at_ || now - *logged_at_ >= kLogPause) {

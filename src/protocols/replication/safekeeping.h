@@ -48,8 +48,14 @@ class Safekeeping {
   // Where the last write in our data ends; nullopt: there is nothing to lose.
   void set_last_write(std::optional<std::int64_t> offset) { last_write_ = offset; }
   void on_order(Order order);
+  // An order to follow the present primary, to which there is no link.
+  void on_repeated_order(Order order);
+  void on_start_as_replica() { has_only_loaded_ = true; }
   void on_in_step();
+  void on_lead() { has_only_loaded_ = false; }
 
+  // It has started as a replica and has not been in step since, so its data may be of any age.
+  bool has_only_loaded() const { return has_only_loaded_; }
   bool is_watched(Instant now) const { return watched_at_ && now - *watched_at_ < kClaimsFor; }
   std::optional<Claim> claim(Instant now) const;
   // The primary offers a snapshot in place of our history `replid`. Returns the pause before the
@@ -65,7 +71,7 @@ class Safekeeping {
   std::optional<Instant> started_at_, watched_at_, refusing_since_, logged_at_;
   std::optional<std::int64_t> last_write_;
   Order order_ = Order::none;
-  bool may_lead_ = true, was_in_step_ = false;
+  bool may_lead_ = true, was_in_step_ = false, has_only_loaded_ = false;
   quorum::Shortfall refusal_ = quorum::Shortfall::none;
 };
 

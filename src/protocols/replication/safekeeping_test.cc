@@ -60,6 +60,7 @@ TEST_F(SafekeepingTest, it_refuses_as_long_as_sentinels_speak_and_says_so_once_a
   EXPECT_EQ(keeping.refusal(), quorum::Shortfall::other_group);
   now += Safekeeping::kAbandonedAfter;
   EXPECT_FALSE(refuses(stranger));
+  EXPECT_TRUE(lines.back().text.contains("gives its data up"));
 }
 
 TEST_F(SafekeepingTest, an_order_holds_until_the_replica_is_in_step) {
@@ -76,6 +77,22 @@ TEST_F(SafekeepingTest, an_order_holds_until_the_replica_is_in_step) {
   EXPECT_FALSE(refuses(old_snapshot));
 }
 
+TEST_F(SafekeepingTest, a_person_who_repeats_the_primary_decides_only_after_a_refusal) {
+  keeping.on_watched(now);
+  keeping.on_repeated_order(Order::person);
+  EXPECT_TRUE(refuses(old_snapshot));
+  keeping.on_repeated_order(Order::person);
+  EXPECT_FALSE(refuses(old_snapshot));
+}
+
+TEST_F(SafekeepingTest, a_primary_that_has_stepped_down_goes_on_hearing_the_claim) {
+  keeping.on_watched(now);
+  follow(Position{own, 700});
+  after(Connected{});
+  after_line("-STALE A replica has newer data");
+  EXPECT_EQ(commands().back().back(), "keeps=500");
+}
+
 TEST_F(SafekeepingTest, a_replica_that_cannot_lead_keeps_its_data_but_claims_nothing) {
   keeping.on_watched(now);
   keeping.set_may_lead(false);
@@ -88,6 +105,7 @@ TEST_F(SafekeepingTest, a_claim_outdoes_a_member_with_less_but_no_stranger) {
   EXPECT_TRUE(claim.outdoes(old_snapshot, false, own));
   EXPECT_TRUE(claim.outdoes(stranger, true, own));
   EXPECT_FALSE(claim.outdoes(stranger, false, own));
+  EXPECT_FALSE(claim.outdoes({id_in('a', '3'), 300}, true, own)) << "it has founded the group";
   EXPECT_FALSE((Claim{500, true}.outdoes(stranger, true, own))) << "it has written more since";
   for (const Claim each : {claim, Claim{0, true}, Claim{}})
     EXPECT_EQ(Claim::parse(each.text()), each);

@@ -224,6 +224,10 @@ void wait_for_promotion(Group& group, Peer& chosen, Step& step) {
   step.tell_clients(group, true, chosen.address);
   group.for_each_peer([](Peer& peer) { peer.hello_sent_at.reset(); });
   watch(group, step);  // which tells all of it
+  // The old primary follows already, but its clients and its file do not know.
+  if (!group.failover.order.is_coordinated && successor_of(group) == &chosen &&
+      may_order(group.primary))
+    send_replicaof(group, group.primary, &chosen.address, step);
   if (!group.failover.order.is_coordinated) return;
   for (Peer* const peer : {&chosen, &group.primary})  // they got no order, so their files are old
     if (may_order(*peer))
@@ -389,6 +393,7 @@ void switch_primary(Group& group, const Address& to, Step& step) {
   group.for_each_peer([&](Peer& peer) {
     peer.role_since = peer.source_since = step.now;
     peer.move = Peer::Move::none;
+    peer.has_lost_writes = peer.keeps_lost_writes = false;
     if (peer.is_data()) peer.down_since.reset();
     peer.hello_sent_at.reset();
   });

@@ -71,8 +71,10 @@ struct Peer {
   std::string member_replid{};            // of the last member that was there before
   bool may_hang = false;                  // on its link to a primary that has restarted
   std::optional<AwakeInstant> rebooted_at{};
-  bool is_script_ended = false;  // by us, since it counts as down
-  bool is_behind = false;        // a primary that says so: a replica holds newer data
+  bool is_script_ended = false;    // by us, since it counts as down
+  bool is_behind = false;          // a primary that says so: a replica holds newer data
+  bool has_lost_writes = false;    // a primary that has restarted: another member keeps them
+  bool keeps_lost_writes = false;  // that member, if it does not follow the primary
   Move move = Move::none;
   AwakeInstant moved_at{};
   std::int64_t stamp = 0;  // to be returned with a lease, once

@@ -20,9 +20,19 @@ bool is_of_group(const Info& info, const std::string& replid) {
                             quorum::Lineage::of(info.previous_replid).group == group);
 }
 
+// The last process at its address had the primary's lineage, so the primary has lost nothing to it.
+bool has_brought_other_data(const Group& group, const Peer& peer) {
+  const Info& info = *peer.info;
+  return &peer != &group.primary && info.has_only_loaded && info.has_keys &&
+         has_marked_history(info) && group.primary.info &&
+         has_marked_history(*group.primary.info) &&
+         is_of_group(*group.primary.info, peer.member_replid);
+}
+
 bool is_related(const Group& group, const Peer& peer) {
   const Info& info = *peer.info;
   if ((info.is_behind && info.started_empty) || is_of_group(info, peer.member_replid)) return true;
+  if (has_brought_other_data(group, peer)) return false;
   const auto is_kin = [&](const Peer& other) {
     if (&other == &peer) return false;
     if (info.is_replica && info.primary == other.address) return true;
@@ -78,6 +88,37 @@ void leave_old_address(Peer& peer, Step& step) {
   peer.messages.drop(step.now, step.out);
 }
 
+// The primary has restarted without writes that this member has. A member that follows the primary
+// tells it so itself; any other would take our order to follow as the decision of a failover.
+bool keeps_lost_writes(const Peer& primary, const Peer& peer) {
+  if (!primary.info || primary.info->is_replica || primary.info->is_loading ||
+      !has_marked_history(*primary.info) || !peer.info || peer.identity != Identity::member)
+    return false;
+  const Info& info = *peer.info;
+  if (!info.has_keys || (info.is_replica && info.primary == primary.address) ||
+      !is_of_group(info, primary.member_replid))
+    return false;
+  const auto before = quorum::Lineage::of(primary.member_replid);
+  const auto present = quorum::Lineage::of(primary.info->replid);
+  if (present.group != before.group) return primary.info->started_empty;
+  const std::uint32_t term = quorum::Lineage::of(info.replid).term;
+  return present.term < before.term &&
+         std::pair(present.term, primary.info->previous_end) < std::pair(term, info.offset);
+}
+
+void judge_losses(Group& group, Step& step) {
+  Peer& primary = group.primary;
+  primary.has_lost_writes = false;
+  for (Peer& peer : group.replicas) {
+    const bool kept = std::exchange(peer.keeps_lost_writes, keeps_lost_writes(primary, peer));
+    if (!peer.keeps_lost_writes) continue;
+    if (!kept) step.announce(Level::warning, "+keeps-lost-writes", group, peer);
+    // Later a failover would cost the writes that the primary has taken meanwhile.
+    const bool is_cheap = primary.info->uptime < kJustStarted || !primary.info->has_keys;
+    if (is_cheap && !peer.is_down() && peer.info->priority != 0) primary.has_lost_writes = true;
+  }
+}
+
 }  // namespace
 
 void note_process(Peer& peer, const Info& info, const Step& step) {
@@ -99,6 +140,19 @@ void judge_identities(Group& group, Step& step) {
     if (peer.identity == Identity::unknown)
       step.self.names.ask_again(peer.address.host, peer.met_at, step.now, step.out);
   });
+  judge_losses(group, step);
+}
+
+bool has_joined_other_group(const Group& group, const Peer& replica) {
+  const Info& info = *replica.info;
+  const Peer& primary = group.primary;
+  const auto is_source = [&](const Peer& other) { return other.address == info.primary; };
+  if (!info.is_replica || is_source(primary) || std::ranges::any_of(group.replicas, is_source))
+    return false;
+  if (!primary.info) return info.is_link_up;
+  return !is_of_group(info, primary.info->replid) && !is_of_group(info, primary.member_replid) &&
+         !is_of_group(info, primary.info->previous_replid) &&
+         (info.is_link_up || has_marked_history(info));
 }
 
 bool may_order(const Peer& peer) {
@@ -106,7 +160,8 @@ bool may_order(const Peer& peer) {
 }
 
 bool is_unfit(const Peer& primary) {
-  return primary.identity == Identity::stranger || (primary.info && primary.info->is_behind);
+  return primary.identity == Identity::stranger || primary.has_lost_writes ||
+         (primary.info && primary.info->is_behind);
 }
 
 }  // namespace banyan::sentinel

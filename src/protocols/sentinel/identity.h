@@ -24,6 +24,8 @@ void note_process(Peer& peer, const Info& info, const Step& step);
 // longer have.
 void judge_identities(Group& group, Step& step);
 
+// The replica has been told to follow a server outside the group, and has its data.
+bool has_joined_other_group(const Group& group, const Peer& replica);
 // The peer has said on its present connection which process it is, and that one is a member.
 bool may_order(const Peer& peer);
 // The primary answers, but it is a stranger, or it has lost writes that a replica still has.

@@ -11,6 +11,8 @@ struct IdentityTest : GroupForTest {
     return quorum::Lineage{std::string(12, group), term}.mark(std::string(40, random));
   }
   static constexpr const char* kKeys = "db0:keys=1\r\n";
+  static constexpr const char* kOffset = "master_repl_offset:500\r\n";
+  static constexpr const char* kOnlyLoaded = "replica_only_loaded:1\r\n";
 
   void begin(bool have_lineage = true) {
     for (auto& [host, server] : servers) {
@@ -26,7 +28,7 @@ struct IdentityTest : GroupForTest {
     servers[host] = {.is_replica = false,
                      .follows = "",
                      .replid = std::move(replid),
-                     .run_id = "new",
+                     .run_id = "new " + host,
                      .more = std::move(more)};
     commands.clear();
     break_links(host);
@@ -88,6 +90,92 @@ TEST_F(IdentityTest, a_primary_that_is_behind_gives_way_to_a_replica_that_has_no
   speak_for(3s);
   EXPECT_EQ(group().current_primary().host, "r2");
   EXPECT_TRUE(was_sent("r2", "CLIENT KILL TYPE master")) << "its link led to the old process";
+}
+
+TEST_F(IdentityTest, a_replica_that_returns_with_keys_of_another_group_gets_no_hello) {
+  begin();
+  replace("r2", history('b', '2'), std::string(kKeys) + kOnlyLoaded);
+  servers["r2"].is_replica = true;
+  servers["r2"].follows = "p";
+  speak_for(10s);
+  EXPECT_FALSE(was_sent("r2", "PUBLISH")) << "it would make a young primary step down";
+  servers["r2"].replid = servers["p"].replid;
+  servers["r2"].more = kKeys;
+  speak_for(3s);
+  EXPECT_TRUE(heard("-stranger"));
+}
+
+struct LostWritesTest : IdentityTest {
+  // r1 is a former primary that returns when p has lost the group's data.
+  void return_after(const std::string& replid, const std::string& more, const char* later = "") {
+    begin();
+    kill("r1");
+    kill("r2");
+    replace("p", replid, more);
+    speak_for(3s);
+    servers["p"].more += later;
+    speak_for(11s);
+    replace("r1", history('a', '3'), std::string(kKeys) + kOffset);
+    restart_process("r1");
+    speak_for(15s);
+  }
+};
+
+TEST_F(LostWritesTest, a_member_with_the_data_replaces_a_primary_that_is_back_empty) {
+  return_after(history('c', '2'), "primary_started_empty:1\r\n");
+  EXPECT_EQ(group().current_primary().host, "r1");
+}
+
+TEST_F(LostWritesTest, or_one_that_is_back_from_before_its_promotion) {
+  return_after(history('a', '2'), kKeys);
+  EXPECT_EQ(group().current_primary().host, "r1");
+}
+
+TEST_F(LostWritesTest, both_keep_their_data_if_the_primary_has_served_for_long) {
+  return_after(history('c', '2'), "primary_started_empty:1\r\n",
+               "db0:keys=1\r\nuptime_in_seconds:99\r\n");
+  EXPECT_TRUE(heard("+keeps-lost-writes"));
+  EXPECT_FALSE(was_sent("r1", "SLAVEOF") || was_sent("p", "SLAVEOF"));
+}
+
+TEST_F(LostWritesTest, a_primary_that_is_back_with_its_term_keeps_its_role) {
+  return_after(history('a', '2', 1), kKeys);
+  EXPECT_TRUE(was_sent("r1", "SLAVEOF p"));
+}
+
+TEST_F(IdentityTest, a_replica_that_has_copied_another_group_is_not_promoted) {
+  begin();
+  servers["r1"].follows = "elsewhere";
+  servers["r1"].replid = history('b', '2');
+  kill("r2");
+  end_process("p");
+  speak_for(30s);
+  EXPECT_TRUE(heard("-failover-abort-no-good-slave"));
+  EXPECT_FALSE(was_sent("r1", "SLAVEOF"));
+}
+
+TEST_F(IdentityTest, a_replica_that_has_only_loaded_its_files_waits_for_the_primary) {
+  begin();
+  servers["r1"].more += kOnlyLoaded;
+  servers["r2"].more = kOnlyLoaded;  // and they were empty
+  servers["r2"].offset = 0;
+  servers["r2"].priority = servers["r2"].link_down_s = 1;
+  end_process("p");
+  speak_for(group().settings.failover_timeout - 1s);
+  EXPECT_EQ(group().current_primary().host, "p");
+  speak_for(10s);
+  EXPECT_EQ(group().current_primary().host, "r1");
+}
+
+TEST_F(IdentityTest, clients_of_a_primary_that_has_handed_over_by_itself_are_disconnected) {
+  begin();
+  servers["r1"].is_replica = false;
+  servers["r1"].more += kOffset;
+  servers["p"].is_replica = true;
+  servers["p"].follows = "r1";
+  speak_for(30s);
+  EXPECT_EQ(group().current_primary().host, "r1");
+  EXPECT_TRUE(was_sent("p", "CLIENT KILL TYPE normal"));
 }
 
 TEST_F(IdentityTest, a_primary_that_is_leaving_is_asked_to_hand_over_once) {

@@ -45,11 +45,14 @@ void read_identity(Bytes name, Bytes value, Info& info) {
   if (name == "banyan_version") info.is_ours = true;
   if (name == "master_replid") info.replid = value;
   if (name == "master_replid2") info.previous_replid = value;
+  if (name == "second_repl_offset")
+    info.previous_end = std::max<std::int64_t>(parse_int(value).value_or(0), 1) - 1;
   if (name == "uptime_in_seconds")
     info.uptime = std::chrono::seconds(
         std::clamp<std::int64_t>(parse_int(value).value_or(0), 0, kSecondsMax));
   if (name == "primary_started_empty") info.started_empty = value == "1";
   if (name == "primary_is_behind") info.is_behind = value == "1";
+  if (name == "replica_only_loaded") info.has_only_loaded = value == "1";
   if (name == "primary_is_leaving") info.is_leaving = value == "1";
 }
 

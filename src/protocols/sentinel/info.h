@@ -16,6 +16,7 @@ struct Info {
   bool is_ours = false;  // of the same make as this Sentinel
   std::string replid;    // of the history that its data belong to
   std::string previous_replid;
+  std::int64_t previous_end = 0;  // the offset at which that history was left
   Duration uptime{};
   bool is_replica = false;
   std::vector<Address> replicas;  // that a primary knows
@@ -35,7 +36,8 @@ struct Info {
   // Of a replica:
   Address primary;
   bool is_link_up = false;
-  Duration link_down{};  // since when; 0 when it is up
+  Duration link_down{};          // since when; 0 when it is up
+  bool has_only_loaded = false;  // its files; it has not been in step since its start
   std::int64_t priority = 100;
   bool is_announced = true;
 };

@@ -25,7 +25,7 @@ bool may_give(Group& group, const Peer& peer, const Step& step) {
   const Lease& lease = group.lease;
   const bool is_free = step.now >= lease.until || lease.holder == peer.address;
   return &peer == &named_primary(group) && peer.stamp != 0 && is_free &&
-         peer.identity != Peer::Identity::stranger &&
+         peer.identity != Peer::Identity::stranger && !peer.has_lost_writes &&
          (step.now >= lease.turned_until || lease.against != peer.address) && !peer.is_down() &&
          peer.commands.silence(step.now) < lease.length && step.self.promises.kept(lease.promise);
 }

@@ -247,7 +247,8 @@ void on_ping_reply(Group& group, Peer& peer, const resp::Value& reply, Step& ste
   const bool is_alive =
       text == "PONG" || text.starts_with("LOADING") || text.starts_with("MASTERDOWN");
   peer.commands.on_ping_reply(is_alive, step.now);
-  peer.is_behind = text.starts_with("STALE");
+  const bool was_behind = std::exchange(peer.is_behind, text.starts_with("STALE"));
+  if (peer.is_behind && !was_behind && peer.is_data()) ask_info(group, peer, step);
   // The password has changed: the new one is used only by a new connection.
   if (text.starts_with("NOAUTH")) {
     peer.commands.drop(step.now, step.out);

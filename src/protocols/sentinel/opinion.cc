@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "base/check.h"
 #include "protocols/sentinel/election.h"
 #include "protocols/sentinel/identity.h"
@@ -41,6 +43,18 @@ bool seems_down(const Group& group, const Peer& peer, const Step& step) {
   return reboot > 0s && peer.rebooted_at && step.now - *peer.rebooted_at > reboot;
 }
 
+void warn_of_lost_majority(const Group& group, Step& step) {
+  const std::size_t all = 1 + group.sentinels.size();
+  const auto down =
+      static_cast<std::size_t>(std::ranges::count_if(group.sentinels, &Peer::is_down));
+  if (group.lease.length == 0s || all - down >= quorum::majority(all)) return;
+  step.out.push_back(LogLine{
+      Level::warning,
+      fmt::format("{} of the {} Sentinels of {} are down, so its primary may get no lease and "
+                  "refuse writes. If they are gone for good, send SENTINEL RESET {} to the others.",
+                  down, all, group.settings.name, group.settings.name)});
+}
+
 }  // namespace
 
 bool has_ended(const Group& group, const Peer& peer) {
@@ -69,6 +83,7 @@ void judge_peers(Group& group, Step& step) {
     peer.down_since = is_down ? std::optional(step.now) : std::nullopt;
     peer.is_script_ended = false;
     step.announce(Level::warning, is_down ? "+sdown" : "-sdown", group, peer);
+    if (is_down && !peer.is_data()) warn_of_lost_majority(group, step);
   });
 }
 

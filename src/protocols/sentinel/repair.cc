@@ -82,7 +82,7 @@ void repair_replicas(Group& group, Step& step) {
     const bool answers = replica.commands.is_up() &&
                          step.now - replica.commands.answered_at() <= 2 * step.self.periods.ping;
     if (!replica.info || !answers) continue;
-    if (replica.is_same_process(group.primary)) continue;
+    if (replica.is_same_process(group.primary) || replica.keeps_lost_writes) continue;
     if (is_in_doubt && !is_former_primary(group, *replica.info)) continue;
     if (stop_old_primary(group, replica, group.primary.address, step)) {
       step.announce(Level::notice, "+convert-to-slave", group, replica);

@@ -29,13 +29,28 @@ Duration link_down_max(const Group& group, const Step& step) {
 }
 
 bool holds_data(const Info& info) {
+  if (info.has_only_loaded) return info.has_keys || info.offset > 1;
   return info.is_link_up || info.link_down > 0s || info.offset > 1;
+}
+
+// The files of a replica may be of any age, and a primary that has stopped together with it may be
+// back soon with newer ones. Voters compare their data themselves.
+bool must_wait_for_primary(const Group& group, const Info& info, const Step& step) {
+  const Peer& primary = group.primary;
+  if (!info.has_only_loaded || info.is_voter || group.failover.order.is_forced ||
+      !primary.down_since)
+    return false;
+  const bool has_spoken =
+      primary.info && (is_unfit(primary) || primary.is_behind || primary.info->is_replica);
+  return !has_spoken && step.now - *primary.down_since < group.settings.failover_timeout;
 }
 
 bool is_suitable(const Group& group, const Peer& replica, Duration link_down, const Step& step) {
   const Periods& periods = step.self.periods;
   if (replica.is_down() || !replica.commands.is_up() || !replica.info ||
       replica.identity != Peer::Identity::member || replica.is_same_process(group.primary))
+    return false;
+  if (has_joined_other_group(group, replica) || must_wait_for_primary(group, *replica.info, step))
     return false;
   if (step.now - replica.commands.alive_at() > kPingsMissedMax * periods.ping) return false;
   const Duration info_age =
