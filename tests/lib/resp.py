@@ -52,9 +52,10 @@ class Reply:
 
 
 def encode(*args) -> bytes:
-    words = [as_bytes(arg) for arg in args]
-    parts = [b"*%d\r\n" % len(words)]
-    parts += [b"$%d\r\n%s\r\n" % (len(word), word) for word in words]
+    parts = [b"*%d\r\n" % len(args)]
+    for arg in args:
+        word = arg if isinstance(arg, bytes) else str(arg).encode()
+        parts.append(b"$%d\r\n%s\r\n" % (len(word), word))
     return b"".join(parts)
 
 
@@ -94,8 +95,13 @@ class Client:
 
     def pipeline(self, commands: list[tuple]) -> list:
         """Sends all, then reads all; errors stand in the list as ReplyError."""
-        self.send_raw(b"".join(encode(*command) for command in commands))
-        return [self.read_reply().plain() for _ in commands]
+        parts, last, encoded = [], None, b""
+        for command in commands:
+            if command is not last:  # many pipelines repeat one command
+                last, encoded = command, encode(*command)
+            parts.append(encoded)
+        self.send_raw(b"".join(parts))
+        return [self._next_plain() for _ in commands]
 
     def send(self, *args) -> None:
         self.send_raw(encode(*args))
@@ -106,10 +112,35 @@ class Client:
 
     def answer(self) -> Any:
         """The next reply as a plain value; an error reply is raised."""
-        value = self.read_reply().plain()
+        value = self._next_plain()
         if isinstance(value, ReplyError):
             raise value
         return value
+
+    def _next_plain(self) -> Any:
+        """As read_reply().plain(), but faster."""
+        if not self.buffer:
+            self._more(time.monotonic() + self.timeout_s)
+        if self.buffer[0] == ord(">"):
+            return self.read_reply().plain()
+        return self._plain()
+
+    def _plain(self) -> Any:
+        """As read().plain(), with short ways for the usual kinds that have arrived whole."""
+        buffer = self.buffer
+        if (end := buffer.find(b"\r\n")) > 0:
+            kind, rest = chr(buffer[0]), buffer[1:end]
+            if kind in "+:":
+                del buffer[:end + 2]
+                return int(rest) if kind == ":" else rest.decode("utf-8", "surrogateescape")
+            if kind == "$" and (size := int(rest)) <= len(buffer) - end - 4:
+                data = None if size < 0 else bytes(buffer[end + 2:end + 2 + size])
+                del buffer[:end + 2 if size < 0 else end + 4 + size]
+                return data
+            if kind == "*" and (count := int(rest)) >= 0:
+                del buffer[:end + 2]
+                return [self._plain() for _ in range(count)]
+        return self.read().plain()
 
     def read_reply(self) -> Reply:
         """The next reply that is not a push; pushes before it are kept in `pushes`."""

@@ -5,6 +5,7 @@ from contextlib import contextmanager
 
 from lib.nodes import Nodes
 from lib.resp import Client, ReplyError, encode
+from lib.seeds import seeds_for_test
 from lib.wait import wait_until
 
 ROUNDS = 60
@@ -333,7 +334,7 @@ def test_an_expired_key_does_not_reappear(nodes: Nodes):
 
     def look() -> None:
         try:
-            for turn in range(ROUNDS * 5):
+            for turn in seeds_for_test(ROUNDS * 5, least=ROUNDS):
                 clients[0].pipeline([("SET", name, turn, "PX", 3) for name in names])
                 gone = 0
                 while gone < len(clients):

@@ -6,6 +6,7 @@ import threading
 from lib.fake import fake_replica
 from lib.nodes import Node, Nodes
 from lib.resp import ReplyError
+from lib.seeds import seeds_for_test
 from lib.wait import wait_until
 
 SETTINGS = {"enable_debug_command": "yes", "repl_diskless_sync_delay": 0}
@@ -119,7 +120,7 @@ def save_and_load_elsewhere(nodes: Nodes, node: Node, seed: int, meanwhile=None)
 
 def test_the_file_holds_the_cut_though_big_values_change_while_they_are_written(nodes: Nodes):
     for threads in (1, 3):
-        for seed in range(3):
+        for seed in seeds_for_test(3):
             node = nodes.banyan(threads=threads, **SETTINGS)
             fill(node)
             save_and_load_elsewhere(nodes, node, seed)
@@ -130,7 +131,7 @@ test_the_file_holds_the_cut_though_big_values_change_while_they_are_written.limi
 
 
 def test_databases_are_flushed_and_exchanged_while_big_values_are_written(nodes: Nodes):
-    for seed in range(2):
+    for seed in seeds_for_test(2):
         node = nodes.banyan(threads=2, **SETTINGS)
         fill(node)
 

@@ -26,7 +26,7 @@ SANITIZER_OPTIONS = {
 PROGRAMS = ["banyan-installed", "banyan-history", "banyan-places", "banyan-client-driver",
             "banyan-voting-model", pages.RENDERER]
 DIFFERENTIAL_ROUNDS, ROUND_COMMANDS = 7500, 400  # as tests/differential.py has them
-SHARES = 10  # a short run takes one of so many parts of the seeds
+SHARES = 20  # a short run takes one of so many parts of the seeds
 
 
 @cache
@@ -60,7 +60,7 @@ class Size:
         return range(1, count + 1) if self.is_full else share_of(count, share())
 
     def environment(self) -> dict[str, str]:
-        """For unit tests; src/base/seeds_for_test.h reads the share. A fifth of
+        """src/base/seeds_for_test.h and tests/lib/seeds.py read the share. A fifth of
         ASan's time goes into noting where each block was allocated, which only its report uses."""
         if self.is_full:
             return SANITIZER_OPTIONS
@@ -125,7 +125,9 @@ def read_gtest(report: Path, prefix: str) -> Tally:
 
 def gtest_filter(kind: str, program: str, size: Size) -> str:
     """The tests of the world key_migration are called KeyMigration..."""
-    its_share = worlds() if size.is_full or kind != "asan" else worlds()[share()::SHARES]
+    its_share = worlds()
+    if kind == "asan" and not size.is_full:
+        its_share = [its_share[changes.number_of_commit() % len(its_share)]]
     left_out = [f"{world.title().replace('_', '')}*" for world in worlds() if program == "sim_test"
                 and not (size.takes_world(world) and world in its_share)]
     return f"*{size.filter}*" + (f"-{':'.join(left_out)}" if left_out else "")
@@ -173,10 +175,11 @@ def fuzz_part(target: str) -> Part:
     return Part(name, jobs, program)
 
 
-def runner_job(name: str, part: str, words: list, after: tuple[str, ...], lane: Lane) -> Job:
+def runner_job(name: str, part: str, words: list, after: tuple[str, ...], size: Size) -> Job:
     words = [*sanitizer_prefix(), sys.executable, *words]
     return Job(name, partial(run_counted, words, name, RUNNER_LIMIT_S,
-                             os.environ | SANITIZER_OPTIONS), part, lane, after, guess_s=60)
+                             os.environ | size.environment()), part, Lane.waiting, after,
+               guess_s=60)
 
 
 def needs_server(preset: str, needs: Builds) -> tuple[str, ...]:
@@ -192,16 +195,16 @@ def transcript_part(name: str, preset: str, targets: list[str]) -> Part:
             return []
         if size.rewrite:
             return [runner_job(name, name, [*words, "--rewrite", size.rewrite],
-                               needs_server(preset, needs), Lane.waiting)]
+                               needs_server(preset, needs), size)]
         return [runner_job(f"{name} on {target}", name, [*words, "--target", target],
-                           needs_server(preset, needs), Lane.waiting)
+                           needs_server(preset, needs), size)
                 for target in targets if size.targets is None or target in size.targets]
     return Part(name, jobs)
 
 
 def process_part(name: str, preset: str, is_interop: bool) -> Part:
     def jobs(size: Size, needs: Builds) -> list[Job]:
-        env = {"BANYAN_SERVER": str(server(preset))}
+        env = {"BANYAN_SERVER": str(server(preset))} | size.environment()
         made = [process_tests.job_of(test, name, env, needs.need(preset, "programs", PROGRAMS))
                 for test in all_process_tests()
                 if (test.area == "interop") == is_interop and size.takes(test)]
@@ -222,7 +225,7 @@ def differential_part(name: str, preset: str, rounds: int) -> Part:
         words = ["tests/differential.py", "--server", server(preset), "--seed", seeds.start,
                  "--commands", len(seeds) * ROUND_COMMANDS]
         return [runner_job(f"{name}, {len(seeds)} rounds", name, words,
-                           needs_server(preset, needs), Lane.waiting)]
+                           needs_server(preset, needs), size)]
     return Part(name, jobs)
 
 
