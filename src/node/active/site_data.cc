@@ -45,11 +45,21 @@ void SiteData::begin_writer() {
   node_.log().stamp_with(active::Site::stamp_text(random_seed(node_.env()) | 1));
 }
 
+template <class Work>
+void SiteData::run_and_measure(const Work& work) {
+  const bool is_outermost = at_work_from_ == kNotAtWork;
+  if (is_outermost) at_work_from_ = main_memory_.bytes();
+  work();
+  measure_memory();
+  if (is_outermost) at_work_from_ = kNotAtWork;
+}
+
 void SiteData::read() {
   constexpr std::size_t kEndsKept = 65536, kRoomKept = 1024 * 1024;
   const auto size = static_cast<std::size_t>(unread_bytes());
   if (size == 0) return;
-  // Other workers go on meanwhile, and must not evict keys because of the two copies.
+  // Other workers go on meanwhile, and must not evict keys because of this copy, or because of
+  // the blocks that the log no longer counts and has not freed yet.
   bytes_.fetch_add(3 * size, std::memory_order_relaxed);
   entries_.reserve(size);
   std::array<Bytes, 64> pieces;
@@ -61,9 +71,10 @@ void SiteData::read() {
     reader_->advance(entries_.size() - before);
   }
   const active::Dot before = site().last_own();
-  site().read(entries_);
-  if (entries_.capacity() > kRoomKept) std::string().swap(entries_);
-  measure_memory();
+  run_and_measure([&] {
+    site().read(entries_);
+    if (entries_.capacity() > kRoomKept) std::string().swap(entries_);
+  });
   if (site().last_own().writer != before.writer) own_ends_.clear();
   if (site().last_own() != before)
     own_ends_.emplace_back(site().last_own().position, reader_->position());
@@ -93,12 +104,17 @@ void SiteData::measure_memory() {
 std::size_t SiteData::memory_bytes() const {
   const std::uint64_t from = receiving_from_;
   const std::uint64_t now = from == UINT64_MAX ? 0 : node_.env().allocated_bytes();
-  return bytes_.load(std::memory_order_relaxed) + *held_bytes_ + (now > from ? now - from : 0);
+  // This is read before bytes_, which includes the result of the work by the time that has ended.
+  const std::int64_t before_work = at_work_from_;
+  const auto at_work =
+      static_cast<std::size_t>(std::max(main_memory_.bytes(), before_work) - before_work);
+  return at_work + bytes_.load(std::memory_order_relaxed) + *held_bytes_ +
+         (now > from ? now - from : 0);
 }
 
 bool SiteData::index_some(std::size_t bytes) {
-  const bool has_more = site().index_some(bytes);
-  measure_memory();
+  bool has_more = false;
+  run_and_measure([&] { has_more = site().index_some(bytes); });
   return has_more;
 }
 
@@ -121,8 +137,7 @@ void SiteData::free_garbage() {
 void SiteData::alone(const std::function<void()>& change) {
   node_.main_worker().dispatcher().apply_together([&] {
     read();
-    change();
-    measure_memory();
+    run_and_measure(change);
   });
 }
 

@@ -68,10 +68,15 @@ class SiteData final : public active::Data, private HistoryObserver {
     active::Peers peers;
   };
 
+  static constexpr std::int64_t kNotAtWork = INT64_MAX;
+
   void on_snapshot(Bytes state) override;
   void on_record(Bytes commands) override { site().read(commands); }
   void on_log() override;
   void measure_memory();
+  // What `work` allocates does not count for maxmemory while it runs, and is measured after it.
+  template <class Work>
+  void run_and_measure(const Work& work);
   void on_lock(Bytes key);
   void publish(Bytes name, Bytes text);
 
@@ -94,6 +99,8 @@ class SiteData final : public active::Data, private HistoryObserver {
   const std::shared_ptr<std::atomic<std::size_t>> held_bytes_ =
       std::make_shared<std::atomic<std::size_t>>();
   std::atomic<std::uint64_t> receiving_from_ = UINT64_MAX;
+  const ThreadMemory main_memory_ = node_.env().thread_memory();
+  std::atomic<std::int64_t> at_work_from_ = kNotAtWork;  // of main_memory_
 };
 
 // Messages between sites, which maxmemory leaves out as it does the buffers of replicas. Any

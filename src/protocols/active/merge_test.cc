@@ -247,16 +247,19 @@ std::string disagreement(TestSites& sites, std::uint64_t seed, unsigned family, 
 }
 
 TEST(Merge, sites_agree_whatever_they_wrote) {
-  const Seeds seeds = seeds_for_test(std::getenv("BANYAN_SOAK") ? 300 : 4);
+  // Each seed has histories of 4 to 60 steps. A share of the numbers has short and long ones.
+  constexpr std::uint64_t kLengths = 29;
+  const Seeds numbers = seeds_for_test((std::getenv("BANYAN_SOAK") ? 300 : 4) * kLengths);
   for (const unsigned count : {2U, 3U}) {
     TestSites sites(count);
     for (unsigned family = 0; family < kTestFamilies; ++family) {
       std::string story;
-      for (int steps = 4; steps <= 60 && story.empty(); steps += 2)
-        for (const std::uint64_t seed : seeds)
-          if (story.empty())
-            story =
-                disagreement(sites, seed * 100 + static_cast<std::uint64_t>(steps), family, steps);
+      for (std::uint64_t steps = 4; steps <= 60; steps += 2)
+        for (const std::uint64_t number : numbers) {
+          if (!story.empty() || steps != 4 + number * 11 % kLengths * 2) continue;
+          const std::uint64_t seed = (number - 1) / kLengths + 1;
+          story = disagreement(sites, seed * 100 + steps, family, static_cast<int>(steps));
+        }
       EXPECT_TRUE(story.empty()) << count << " sites:\n" << story;
     }
   }
@@ -277,6 +280,16 @@ TEST(Merge, sites_agree_when_one_returns_to_a_long_history) {
 std::size_t history_bytes(TestSite& site) {
   (void)site.site().take_garbage();
   return site.site().memory_bytes() - site.site().journal().memory_bytes();
+}
+
+TEST(Merge, writes_that_are_read_together_take_little_more_than_their_size) {
+  TestSites sites(2);
+  call_all(sites, 0, "SET k first");
+  std::string entries;
+  for (int i = 0; i < 100; ++i) resp::append_command(entries, {"SET", "k", std::string(4100, 'x')});
+  sites[0].site().read(entries);
+  EXPECT_GT(sites[0].site().memory_bytes(), entries.size());
+  EXPECT_LT(sites[0].site().memory_bytes(), entries.size() * 3 / 2);
 }
 
 TEST(Merge, sums_and_added_members_need_no_history) {

@@ -130,7 +130,9 @@ void Site::add_own(Bytes raw, std::size_t bytes_left) {
 void Site::end_own() {
   if (!open_) return;
   open_->to = position_ += open_->bytes.size();
-  if (open_->bytes.capacity() > open_->bytes.size() + 256) open_->bytes.shrink_to_fit();
+  // In a build without exceptions, shrink_to_fit() does nothing.
+  if (std::string& bytes = open_->bytes; bytes.capacity() > bytes.size() * 9 / 8 + 256)
+    std::string(bytes).swap(bytes);
   open_->add_to(has_);
   journal_.append(*std::exchange(open_, std::nullopt));
 }
