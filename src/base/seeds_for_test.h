@@ -4,8 +4,8 @@
 //   for (const std::uint64_t seed : seeds) ...
 //
 // Without sanitizers these are all seeds from 1 to the count, and under a sanitizer the first half.
-// A short run of ./dev test sets BANYAN_SEED_SHARE to "3/10", for example, and then gets the fourth
-// tenth of all seeds, at least one. Its commit chooses the share.
+// A short run of ./dev test sets BANYAN_SEED_SHARE to "3/20", for example, and then gets the fourth
+// twentieth of all seeds, at least one. Its commit chooses the share.
 #pragma once
 
 #include <algorithm>
@@ -41,13 +41,26 @@ constexpr std::uint64_t half_under_sanitizers(std::uint64_t count) {
 #endif
 }
 
-inline Seeds seeds_for_test(std::uint64_t count) {
+// As seeds_for_test(), but a sanitizer does not halve them.
+inline Seeds unhalved_seeds_for_test(std::uint64_t count) {
   const char* const text = std::getenv("BANYAN_SEED_SHARE");
-  if (text == nullptr) return {1, std::max<std::uint64_t>(half_under_sanitizers(count), 1), true};
+  if (text == nullptr) return {1, count, true};
   unsigned share = 0, shares = 0;
   CHECK(std::sscanf(text, "%u/%u", &share, &shares) == 2 && share < shares);
   const std::uint64_t before = count * share / shares, last = count * (share + 1) / shares;
   return {before + 1, std::max<std::uint64_t>(last - before, 1), false};
+}
+
+inline Seeds seeds_for_test(std::uint64_t count) {
+  Seeds seeds = unhalved_seeds_for_test(count);
+  if (seeds.is_whole) seeds.count = std::max<std::uint64_t>(half_under_sanitizers(count), 1);
+  return seeds;
+}
+
+// Whether a world runs a seed a second time, to show that the events are the same. A short run does
+// that for the same seeds without sanitizers, where it is ten times faster.
+inline bool runs_twice(const Seeds& seeds) {
+  return seeds.is_whole || half_under_sanitizers(2) == 2;
 }
 
 }  // namespace banyan

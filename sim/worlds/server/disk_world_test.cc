@@ -18,7 +18,7 @@ TEST(DiskWorld, holds_and_the_same_seed_gives_the_same_events) {
   for (const std::uint64_t seed : seeds) {
     const auto first = run_disk_world(seed);
     ASSERT_TRUE(first) << "dev sim disk --seed " << seed << "\n" << first.error().describe();
-    if (seed <= seeds.first + 1) {
+    if (runs_twice(seeds) && seed <= seeds.first + 1) {
       EXPECT_EQ(run_disk_world(seed)->event_hash, first->event_hash);
     }
     acknowledged += first->acknowledged;

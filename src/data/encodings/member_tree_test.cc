@@ -12,6 +12,7 @@
 #include <string>
 
 #include "base/rng.h"
+#include "base/seeds_for_test.h"
 
 namespace banyan::encodings {
 namespace {
@@ -92,7 +93,7 @@ std::string some_text(Rng& rng, std::size_t different) {
 }
 
 TEST(MemberTree, does_what_a_simple_model_does) {
-  for (std::uint64_t seed = 1; seed <= 12; ++seed) {
+  for (const std::uint64_t seed : unhalved_seeds_for_test(12)) {
     SCOPED_TRACE(seed);
     Rng rng(seed);
     MemberTree tree({seed, 7});
@@ -146,7 +147,7 @@ struct Reader {
 };
 
 TEST(MemberTree, readers_show_the_members_of_their_moment_whatever_changes) {
-  for (std::uint64_t seed = 1; seed <= 5; ++seed) {
+  for (const std::uint64_t seed : unhalved_seeds_for_test(5)) {
     SCOPED_TRACE(seed);
     Rng rng(seed);
     MemberTree tree({1, 2});

@@ -7,6 +7,8 @@
 #include <set>
 #include <string>
 
+#include "base/seeds_for_test.h"
+
 namespace banyan::encodings {
 namespace {
 
@@ -43,10 +45,11 @@ void put(PackedTable& table, Bytes member, const Held& held) {
 }
 
 TEST(PackedTableTest, agrees_with_a_map_under_random_changes) {
-  Rng rng(3);
+  const Seeds cycles = unhalved_seeds_for_test(5);  // of 40,000 steps
+  Rng rng(2 + cycles.first);
   PackedTable table(PackedTable::Kind::hash, kSecret);
   Model model;
-  for (int step = 0; step < 200000; ++step) {
+  for (std::uint64_t step = 0; step < 40000 * cycles.count; ++step) {
     // Growing and shrinking phases, so that buckets are split and merged many times.
     const bool growing = step / 20000 % 2 == 0;
     std::string member = "k" + std::to_string(rng.below(8000));
@@ -113,7 +116,8 @@ TEST(PackedTableTest, an_item_keeps_its_member_when_value_and_expiry_change_size
 }
 
 TEST(PackedTableTest, scan_returns_every_item_that_stays_however_the_table_changes) {
-  for (std::uint64_t round = 0; round < 30; ++round) {
+  const Seeds pairs = unhalved_seeds_for_test(15);  // of a growing and a shrinking table
+  for (std::uint64_t round = 2 * (pairs.first - 1); round < 2 * (*pairs.end() - 1); ++round) {
     Rng rng(round);
     PackedTable table(PackedTable::Kind::set, kSecret);
     std::set<std::string> stable;

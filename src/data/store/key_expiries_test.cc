@@ -6,6 +6,7 @@
 #include <set>
 #include <string>
 
+#include "base/seeds_for_test.h"
 #include "data/store/keyspace.h"
 
 namespace banyan::store {
@@ -69,10 +70,11 @@ TEST_F(KeyExpiriesTest, keys_without_an_expiry_cost_nothing_when_others_expire) 
 }
 
 TEST_F(KeyExpiriesTest, every_key_expires_in_time_however_the_table_changes) {
-  Rng rng(5);
+  const Seeds cycles = unhalved_seeds_for_test(5);  // of growing and shrinking
+  Rng rng(4 + cycles.first);
   std::map<std::string, UnixMs> model;
   UnixMs now = 1000;
-  for (int step = 0; step < 200000; ++step) {
+  for (std::uint64_t step = 0; step < 40000 * cycles.count; ++step) {
     const bool growing = step / 20000 % 2 == 0;
     const std::string key = "k" + std::to_string(rng.below(20000));
     if (rng.chance(growing ? 0.8 : 0.3)) {

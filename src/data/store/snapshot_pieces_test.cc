@@ -4,6 +4,7 @@
 #include <string>
 #include <thread>
 
+#include "base/seeds_for_test.h"
 #include "data/store/keyspace.h"
 
 namespace banyan::store {
@@ -97,7 +98,9 @@ struct SnapshotPiecesTest : testing::Test {
 
 TEST_F(SnapshotPiecesTest, a_walk_in_pieces_emits_the_state_of_the_cut) {
   std::uint64_t pieces = 0, finished = 0;
-  for (int round = 0; round < 60; ++round) {
+  const Seeds tens = unhalved_seeds_for_test(6);  // of rounds
+  rng = Rng(8 + tens.first);
+  for (std::uint64_t round = 0; round < 10 * tens.count; ++round) {
     // Few and many keys, growing and shrinking: buckets move, chains grow, tables split and merge.
     keys = 20 << rng.below(8);
     changes(keys, 0.5);
@@ -109,6 +112,7 @@ TEST_F(SnapshotPiecesTest, a_walk_in_pieces_emits_the_state_of_the_cut) {
     pieces += sink.pieces;
     finished += sink.finished;
   }
+  if (!tens.is_whole) return;
   EXPECT_GT(pieces, 3000U);
   EXPECT_GT(finished, 30U);
 }

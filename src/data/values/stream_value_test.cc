@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/rng.h"
+#include "base/seeds_for_test.h"
 #include "data/encodings/listpack.h"
 
 namespace banyan::values {
@@ -174,9 +175,9 @@ TEST(StreamValueTest, agrees_with_a_map_under_random_changes) {
       {{.stream_node_bytes = 0, .stream_node_entries = 0}},
       {{.stream_node_bytes = 1, .stream_node_entries = 1}},
   };
-  for (std::uint64_t seed = 0; seed < std::size(limits); ++seed) {
+  for (const std::uint64_t seed : unhalved_seeds_for_test(std::size(limits))) {
     SCOPED_TRACE(testing::Message() << "seed " << seed);
-    Pair pair(seed + 1, limits[seed]);
+    Pair pair(seed, limits[seed - 1]);
     for (int step = 0; step < 8000; ++step) {
       pair.change();
       if (step % 100 == 0) pair.check();

@@ -15,6 +15,7 @@
 #include "base/number.h"
 #include "base/overloaded.h"
 #include "base/rng.h"
+#include "base/seeds_for_test.h"
 #include "client/slot_leases.h"
 
 namespace banyan::dashboard::slots {
@@ -300,7 +301,7 @@ void run_world(std::uint64_t seed) {
 }
 
 TEST(SlotTransfer, loses_no_number_and_gives_none_twice) {
-  for (std::uint64_t seed = 1; seed <= 10; ++seed) {
+  for (const std::uint64_t seed : unhalved_seeds_for_test(10)) {
     SCOPED_TRACE(testing::Message() << "seed " << seed);
     run_world(seed);
     ASSERT_FALSE(testing::Test::HasFailure());
