@@ -237,6 +237,37 @@ TEST(DashboardBoard, a_node_that_left_the_cluster_is_forgotten) {
   EXPECT_NE(all.later().find(R"("gone":["10.0.0.1:2","10.0.0.3:2"])"), std::string::npos);
 }
 
+TEST(DashboardBoard, the_old_addresses_of_nodes_are_soon_forgotten) {
+  Watching all("redis+cluster://10.0.0.1:1");
+  all.primary("10.0.0.1:1");
+  all.map("10.0.0.1:1", kCluster);
+  std::string moved = kCluster;
+  for (const char* old : {"10.0.0.3:1", "10.0.0.3:2"}) {
+    all.silent(old);
+    moved.replace(moved.find(old), 8, "10.0.0.9");
+  }
+  all.later(5'000);
+  all.map("10.0.0.1:1", moved);
+  all.later();
+  EXPECT_EQ(all.survey().nodes().size(), 6);
+  EXPECT_FALSE(all.survey().nodes().contains("10.0.0.3:1"));
+}
+
+TEST(DashboardBoard, a_given_name_is_tried_again_while_no_node_answers) {
+  Watching all("redis+cluster://db1:1");
+  all.survey().on_info("db1:1", "role:master\nrun_id:10.0.0.1:1\n", 1'000'000);
+  all.map("db1:1", kCluster);
+  all.primary("10.0.0.1:1");
+  all.later();
+  ASSERT_FALSE(all.survey().nodes().contains("db1:1"));
+  all.silent("10.0.0.1:1");
+  all.later();
+  EXPECT_TRUE(all.survey().nodes().contains("db1:1"));
+  all.primary("10.0.0.1:1");
+  all.later();
+  EXPECT_FALSE(all.survey().nodes().contains("db1:1"));
+}
+
 TEST(DashboardBoard, tells_only_what_changes) {
   Watching all("redis://10.0.0.1");
   all.primary("10.0.0.1:6379", {"10.0.0.2:6379"});

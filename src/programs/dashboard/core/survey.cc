@@ -12,6 +12,7 @@ namespace {
 
 constexpr int kSlots = 16384;
 constexpr UnixMs kForgetUnnamed = 60'000, kForgetSilent = 86'400'000, kMapStale = 5'000;
+constexpr UnixMs kForgetDeparted = 4'000;
 constexpr int kChainMax = 8;  // replicas of replicas
 
 // For the middle of a sentence.
@@ -63,6 +64,9 @@ void Survey::add_given(const client::Origin& origin) {
 void Survey::forget_group(const std::string& name) {
   given_.erase(name);
   named_primaries_.erase(name);
+  std::erase_if(given_names_, [&](const auto& entry) {
+    return entry.second.label == name || entry.second.watches.contains(name);
+  });
   for (const auto& [number, group] : groups_)
     if (group.name == name)
       for (const std::string& address : group.nodes) nodes_.erase(address);
@@ -169,10 +173,22 @@ void Survey::merge_twins(const std::string& address, UnixMs now) {
   });
   if (node.facts.run_id.empty() || twin == nodes_.end()) return;
   constexpr UnixMs kUnnamed = 2'500;
+  const auto drop = [this](auto dropped, const Node& kept) {
+    const Node& was = dropped->second;
+    if (was.is_given)
+      given_names_[dropped->first] = {.state = Node::State::unreachable,
+                                      .is_sentinel = was.is_sentinel,
+                                      .is_given = true,
+                                      .shows_all = was.shows_all,
+                                      .id = kept.id,
+                                      .watches = was.watches,
+                                      .label = was.label};
+    nodes_.erase(dropped);
+  };
   if (twin->second.named + kUnnamed < node.named) {
-    nodes_.erase(twin);
+    drop(twin, node);
   } else if (node.named + kUnnamed < twin->second.named) {
-    nodes_.erase(address);
+    drop(nodes_.find(address), twin->second);
   }
   build_groups();  // they name only nodes that are known
 }
@@ -276,6 +292,7 @@ void Survey::on_removed(const std::string& address, UnixMs when) {
 
 void Survey::conclude(UnixMs now) {
   forget(now);
+  recall_given_names(now);
   judge_silent();
   for (auto& [address, node] : nodes_) {
     if (kind_ == Kind::cluster && node.named == 0) continue;  // it has another name, too
@@ -291,8 +308,34 @@ void Survey::forget(UnixMs now) {
     const Node& node = entry.second;
     if (kind_ == Kind::servers || node.is_sentinel)
       return !node.is_given && std::max(node.heard, node.named) + kForgetSilent < now;
-    return node.named != 0 && node.named + kForgetUnnamed < map_time_;
+    // A cluster that has all its slots without naming a silent node has removed it, or knows it by
+    // a new address.
+    const bool has_departed = kind_ == Kind::cluster && unowned_.empty() && !node.is_up();
+    return node.named != 0 &&
+           node.named + (has_departed ? kForgetDeparted : kForgetUnnamed) < map_time_;
   });
+}
+
+// The given names are tried for as long as no node answers.
+void Survey::recall_given_names(UnixMs now) {
+  std::erase_if(given_names_, [&](const auto& entry) {  // of nodes that have left
+    const std::string& id = entry.second.id;
+    return !id.empty() &&
+           std::ranges::none_of(nodes_, [&](const auto& each) { return each.second.id == id; });
+  });
+  const bool is_lost =
+      std::ranges::none_of(nodes_, [](const auto& each) { return each.second.is_up(); });
+  for (const auto& [address, given] : given_names_) {
+    const auto found = nodes_.find(address);
+    if (found == nodes_.end()) {
+      if (!is_lost) continue;
+      Node& node = nodes_[address] = given;
+      node.id.clear();
+      node.since = now;
+    } else if (!is_lost && !found->second.is_up() && found->second.named == 0) {
+      nodes_.erase(found);
+    }
+  }
 }
 
 // A silent node is down if its partners miss it, too.

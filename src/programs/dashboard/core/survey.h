@@ -93,6 +93,7 @@ class Survey {
   void merge_twins(const std::string& address, UnixMs now);
   std::size_t group_of(Node& node, int depth);
   void forget(UnixMs now);
+  void recall_given_names(UnixMs now);
   void judge_silent();
   void build_groups();
   bool is_named_primary(const std::string& address) const;
@@ -102,6 +103,10 @@ class Survey {
   Kind kind_ = Kind::servers;
   std::uint32_t slot_count_ = 0;
   std::map<std::string, Node> nodes_;
+  // Addresses that the user gave, of nodes that are known by another one. A host name still leads
+  // to its node after all addresses have changed, when no node is left that could tell the new
+  // ones.
+  std::map<std::string, Node> given_names_;
   std::map<std::size_t, Group> groups_;
   std::size_t last_group_ = 0;
   std::map<std::string, std::vector<std::pair<int, int>>> slots_;  // by the owner's address
