@@ -28,17 +28,22 @@ DASHBOARD_DELAY_S = 3  # beyond the failure timeout
 def probe(member: Member, group: Group, has_stock: bool) -> tuple[bool, str] | None:
     """Whether it leads, and SERVES or what it does instead. None: the probe says nothing."""
     try:
-        leads = member.info("replication").get("role") == "master"
+        replication = member.info("replication")
     except TROUBLE:
         return None
+    leads = replication.get("role") == "master"
     try:
         if leads:
             member.call("SET", f"probe:{{{group.resident_tag}}}", 1, timeout_s=1.5)
             return True, SERVES
-        value = member.pipeline([("READONLY",), ("GET", f"fixed:{{{group.resident_tag}}}")])[1]
+        _, value, keys = member.pipeline(
+            [("READONLY",), ("GET", f"fixed:{{{group.resident_tag}}}"), ("DBSIZE",)])
         if isinstance(value, ReplyError):
             raise value
-        return False, SERVES if value or not has_stock else EMPTY
+        # Where the fixed key may be lost, its absence says nothing. A replica without any key that
+        # has never been linked to its primary lacks the data nevertheless.
+        is_new = keys == 0 and replication.get("master_link_down_since_seconds") == "-1"
+        return False, EMPTY if not value and (has_stock or is_new) else SERVES
     except ReplyError as error:
         word = str(error).split()[0]
         return (leads, f"answers {word}") if word in (*UNHEALTHY, "OOM") else None

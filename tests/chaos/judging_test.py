@@ -1,8 +1,9 @@
 """The parts of ./dev chaos that decide without running a program."""
 import itertools
 from dataclasses import replace
+from types import SimpleNamespace
 
-from chaos import known, promises, setups
+from chaos import honesty, known, promises, setups
 from chaos.data import DATA, Marks
 from chaos.draw import TABLES, Draw, allowed_rows, check_plan
 from chaos.findings import Finding
@@ -132,3 +133,14 @@ def test_a_known_failure_excuses_only_its_own_circumstances(nodes: Nodes):
         ("safety/lost", "of lists", 1), ("safety/lost", "of lists", 2),
         ("safety/lost", "of sets", 1), ("safety/repeated", "of lists", 1))] == \
         ["some_case", None, None, None]
+
+
+def test_only_a_replica_that_never_had_its_data_counts_as_empty(nodes: Nodes):
+    def state(keys: int, **replication: str) -> str:
+        replica = SimpleNamespace(info=lambda _: {"role": "slave", **replication},
+                                  pipeline=lambda _: ["OK", None, keys])
+        return honesty.probe(replica, SimpleNamespace(resident_tag="t"), has_stock=False)[1]
+    assert state(0, master_link_down_since_seconds="-1") == honesty.EMPTY
+    assert state(5, master_link_down_since_seconds="-1") == honesty.SERVES
+    assert state(0, master_link_down_since_seconds="3") == honesty.SERVES
+    assert state(0) == honesty.SERVES
