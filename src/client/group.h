@@ -25,7 +25,7 @@ struct Group {
   unsigned failovers = 0;
   std::uint64_t epoch = 0;  // of the Sentinels, in which the primary was named
   // Former primaries, with the epoch in which they were replaced: only a higher one brings them
-  // back, even if they call themselves primary.
+  // back, even if they call themselves primary, for as long as their successor has the role.
   std::map<const Server*, std::uint64_t> replaced;
 
   // How far the primary was, and when it was asked; the newest last.

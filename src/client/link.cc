@@ -64,11 +64,17 @@ void Link::send(Request& request) {
     return;
   }
   if (request.reads_replica != reads_replica_) set_mode(request.reads_replica);
+  Bytes commands = request.command.bytes;
+  if (const std::uint32_t size = request.command.preface_bytes; size > 0) [[unlikely]] {
+    connection_->send_encoded(std::string(commands.substr(0, size)),
+                              request.command.preface_replies, [](auto&&) {});
+    commands.remove_prefix(size);
+  }
   // Nothing may come between the two. ASKING undoes CACHING: see RequestDispatcher::on_replies().
   if (request.command.caching != Caching::as_usual) [[unlikely]]
     set_caching(request.command.caching);
   if (request.target != nullptr) connection_->send_encoded(std::string(kAsking), 1, [](auto&&) {});
-  connection_->send_raw(request.command.bytes, request.command.replies, request);
+  connection_->send_raw(commands, request.command.replies, request);
 }
 
 // Without READONLY, a node that has lost the slot says so, instead of answering with old data.
@@ -99,7 +105,7 @@ void Link::send_quietly(const Words& words) {
 
 bool Link::is_silent(Duration length) const {
   return (connection_->awaited() > 0 || connection_->unsent() > 0) &&
-         connection_->last_progress() + length <= loop_.now();
+         connection_->silent_since() + length <= loop_.now();
 }
 
 std::vector<Link::Lost> Link::take_requests() {

@@ -34,7 +34,7 @@ void PrimarySearch::watch_sentinels(Group& group, const Origin& origin) {
   sentinels.reserve(origin.servers.size());
   for (const Address& address : origin.servers) sentinels.push_back(&servers_.sentinel_at(address));
   group.sentinels = std::make_unique<Sentinels>(
-      asker_, origin.sentinel_group, std::move(sentinels),
+      asker_, origin.sentinel_group, sentinels,
       [this, &group](const auto& verdict) { on_verdict(group, verdict); });
   group.sentinels->listen(loop_, deployment_.sentinel_login);
 }
@@ -48,15 +48,31 @@ void PrimarySearch::on_verdict(Group& group, const std::optional<Sentinels::Verd
   }
   roles_.set_replicas(group, verdict->replicas);
   Server& named = servers_.data_server_at(verdict->primary);
+  if (verdict->epoch < group.epoch) return;
   const auto replaced = group.replaced.find(&named);
-  if (verdict->epoch < group.epoch ||
-      (replaced != group.replaced.end() && replaced->second >= verdict->epoch))
-    return;
-  if (&named == group.primary && !group.is_in_doubt) {
+  if (replaced != group.replaced.end() && replaced->second >= verdict->epoch) {
+    if (group.is_in_doubt) return_if_mistaken(group, named, verdict->epoch);
+  } else if (&named == group.primary && !group.is_in_doubt) {
     group.epoch = verdict->epoch;
   } else {
     confirm(group, named, verdict->epoch);
   }
+}
+
+// The Sentinels still name a server that we have replaced. Usually they are about to announce the
+// switch. If its successor is a replica or is gone, there was no failover, and no higher epoch will
+// come. A connection that merely ends proves nothing, since a promotion closes connections.
+void PrimarySearch::return_if_mistaken(Group& group, Server& named, std::uint64_t epoch) {
+  Server& successor = *group.primary;
+  if (std::exchange(successor.is_asked, true)) return;
+  asker_.ask(successor, {{"ROLE"}}, [this, &group, &named, &successor, epoch](const auto& answers) {
+    successor.is_asked = false;
+    const bool is_mistake =
+        answers ? !answers->front().items.empty() && answers->front().items[0].text != "master"
+                : answers.error().code() == Errc::timed_out || successor.is_resting();
+    if (is_mistake && group.primary == &successor && epoch >= group.epoch)
+      confirm(group, named, epoch);
+  });
 }
 
 void PrimarySearch::confirm(Group& group, Server& server, std::uint64_t epoch) {
@@ -78,14 +94,18 @@ void PrimarySearch::ask_roles(Group& group) {
   std::vector<Server*> servers = group.replicas;
   if (group.primary != nullptr && (group.sentinels == nullptr || !group.is_in_doubt))
     servers.push_back(group.primary);
+  // A replica may call itself a primary until it has loaded its files. PING tells whether it has.
+  std::vector<Words> question = {{"ROLE"}};
+  if (group.is_in_doubt) question.push_back({"PING"});
   for (Server* server : servers) {
     if (server->is_resting() || std::exchange(server->is_asked, true)) continue;
-    asker_.ask(*server, {{"ROLE"}},
+    asker_.ask(*server, question,
                [this, &group, server,
                 asked = loop_.now()](const Result<std::vector<resp::Value>>& answers) {
                  CHECK(server->is_asked);
                  server->is_asked = false;
-                 if (answers) on_role(group, *server, asked, answers->front());
+                 if (answers && !answers->back().text.starts_with("LOADING"))
+                   on_role(group, *server, asked, answers->front());
                });
   }
 }

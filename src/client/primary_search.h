@@ -4,8 +4,9 @@
 //
 // How it works  A server that the Sentinels name becomes the primary once it has confirmed the role
 //               itself. Without their verdict, a server that claims the role is accepted only while
-//               the group is in doubt and the known primary cannot be reached. The replies to ROLE
-//               also show how far each replica lags behind.
+//               the group is in doubt and the known primary cannot be reached. If it then
+//               fails too, or turns out to be a replica, the Sentinels' verdict holds again. The
+//               replies to ROLE also show how far each replica lags behind.
 // Invariants    A server has at most one question of poll() outstanding. The epoch of a group never
 //               decreases.
 // Threads       The loop's.
@@ -38,6 +39,7 @@ class PrimarySearch {
  private:
   void watch_sentinels(Group& group, const Origin& origin);
   void on_verdict(Group& group, const std::optional<Sentinels::Verdict>& verdict);
+  void return_if_mistaken(Group& group, Server& named, std::uint64_t epoch);
   void confirm(Group& group, Server& server, std::uint64_t epoch);
   void ask_roles(Group& group);
   void on_role(Group& group, Server& server, Instant asked, const resp::Value& role);

@@ -40,6 +40,10 @@ struct Command {
   bool is_readonly = false;  // running twice does no harm, for all of them
   bool blocks = false;       // it may wait at the server: it gets a connection of its own
   ReadFrom from = ReadFrom::primary;
+  // The first bytes may be a *preface*: harmless commands that prepare whichever server gets the
+  // others. Their replies are dropped, and are not counted in `replies`.
+  std::uint8_t preface_replies = 0;
+  std::uint32_t preface_bytes = 0;
   // A replica must have all that its primary had then. Instant::max(): the command is behind a
   // write of the same sender, and must find it.
   Instant as_of{};

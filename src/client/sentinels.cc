@@ -1,5 +1,8 @@
 #include "client/sentinels.h"
 
+#include <algorithm>
+#include <utility>
+
 #include "base/number.h"
 #include "client/server.h"
 
@@ -42,15 +45,15 @@ const resp::Value* find_field(const resp::Value& fields, Bytes name) {
   return nullptr;
 }
 
-Sentinels::Sentinels(Asker& asker, std::string name, std::vector<Server*> servers,
+Sentinels::Sentinels(Asker& asker, std::string name, const std::vector<Server*>& servers,
                      OnVerdict on_verdict)
-    : asker_(asker),
-      name_(std::move(name)),
-      servers_(std::move(servers)),
-      on_verdict_(std::move(on_verdict)) {}
+    : asker_(asker), name_(std::move(name)), on_verdict_(std::move(on_verdict)) {
+  for (Server* server : servers) sources_.push_back({.server = server});
+}
 
 void Sentinels::listen(Loop& loop, const Login& login) {
-  for (const Server* server : servers_) {
+  for (const Source& source : sources_) {
+    const Server* const server = source.server;
     listeners_.push_back(std::make_unique<Subscriber>(
         loop, login, [server] { return std::optional(server->address()); },
         [this](const Message& message) {
@@ -61,28 +64,39 @@ void Sentinels::listen(Loop& loop, const Login& login) {
 }
 
 void Sentinels::ask() {
-  if (unanswered_ > 0) {
+  if (std::exchange(is_in_round_, true)) {
     asks_again_ = true;
     return;
   }
-  best_.reset();
-  unanswered_ = servers_.size();
-  for (Server* server : servers_)
-    asker_.ask(*server,
+  for (Source& source : sources_) {
+    if (std::exchange(source.is_asked, true)) continue;
+    asker_.ask(*source.server,
                {{"SENTINEL", "GET-MASTER-ADDR-BY-NAME", name_},
                 {"SENTINEL", "MASTER", name_},
                 {"SENTINEL", "REPLICAS", name_}},
-               [this](const Result<std::vector<resp::Value>>& answers) { on_answers(answers); });
+               [this, &source](const auto& answers) { on_answers(source, answers); });
+  }
 }
 
-void Sentinels::on_answers(const Result<std::vector<resp::Value>>& answers) {
+void Sentinels::on_answers(Source& from, const Result<std::vector<resp::Value>>& answers) {
+  from.is_asked = false;
+  from.has_failed = !answers;
+  if (!is_in_round_) {
+    if (answers) ask();  // it is back, and may know more than the others
+    return;
+  }
   if (answers) {
     std::optional<Verdict> verdict = read_answers(*answers);
     if (verdict && (!best_ || verdict->epoch > best_->epoch)) best_ = std::move(verdict);
   }
-  if (--unanswered_ > 0) return;
-  if (std::exchange(asks_again_, false)) return ask();
-  on_verdict_(best_);
+  const auto is_awaited = [this](const Source& each) {
+    return each.is_asked && (!each.has_failed || !best_);
+  };
+  if (std::ranges::any_of(sources_, is_awaited)) return;
+  is_in_round_ = false;
+  // Also if another round is wanted: while a group is in doubt, that is nearly always so.
+  on_verdict_(std::exchange(best_, std::nullopt));
+  if (std::exchange(asks_again_, false)) ask();
 }
 
 }  // namespace banyan::client

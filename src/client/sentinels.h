@@ -1,7 +1,8 @@
 // Sentinels: asks the Sentinels of a group which server is its primary.
 //
 // How it works  All are asked at once; of those that answer in time, the one with the highest epoch
-//               is right. Their messages of a switch only make us ask at once.
+//               is right. One that has failed to answer is not waited for until it has answered
+//               again. Their messages of a switch only make us ask at once.
 // Threads       The loop's.
 // Failure       While no Sentinel answers there is no verdict.
 #pragma once
@@ -27,7 +28,8 @@ class Sentinels {
   using OnVerdict = std::function<void(const std::optional<Verdict>&)>;
 
   // `name` is the group's. Must not outlive the servers and `asker`.
-  Sentinels(Asker& asker, std::string name, std::vector<Server*> servers, OnVerdict on_verdict);
+  Sentinels(Asker& asker, std::string name, const std::vector<Server*>& servers,
+            OnVerdict on_verdict);
 
   // One round at a time: a call during one is followed by another round.
   void ask();
@@ -35,15 +37,20 @@ class Sentinels {
   void listen(Loop& loop, const Login& login);
 
  private:
-  void on_answers(const Result<std::vector<resp::Value>>& answers);
+  struct Source {
+    Server* server;
+    bool is_asked = false;
+    bool has_failed = false;  // to answer the last question
+  };
+
+  void on_answers(Source& from, const Result<std::vector<resp::Value>>& answers);
 
   Asker& asker_;
   const std::string name_;
-  const std::vector<Server*> servers_;
+  std::vector<Source> sources_;  // never resized after the constructor
   OnVerdict on_verdict_;
   std::vector<std::unique_ptr<Subscriber>> listeners_;
-  std::size_t unanswered_ = 0;
-  bool asks_again_ = false;
+  bool is_in_round_ = false, asks_again_ = false;
   std::optional<Verdict> best_;
 };
 

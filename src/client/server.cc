@@ -66,6 +66,7 @@ bool Server::is_leased(const Link* link) const {
 bool Server::look_for_silence(const Link& link) {
   if (&link != link_.get() || !link.is_silent(kSilence)) return false;
   retired_.push_back(std::move(link_));
+  idle_.clear();  // if the server has vanished, each of them would cost a request
   return true;
 }
 

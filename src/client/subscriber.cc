@@ -7,6 +7,8 @@ namespace banyan::client {
 namespace {
 
 constexpr Duration kPause = 50ms, kNextLook = 100ms;
+// A new connection loses messages, so a server that is only busy gets ample time.
+constexpr Duration kPingAfter = 1s, kVanishedAfter = 10s;
 constexpr std::array<const char*, 3> kPrefixes = {"", "P", "S"};  // of the verbs, by Way
 
 }  // namespace
@@ -31,6 +33,20 @@ void Subscriber::look() {
   const std::optional<Address> named = where_();
   // After MOVED, the link is ahead of what `where_` knows: only a change of that counts.
   if (named && named != address_ && named != named_ && !will_do_(address_)) start_anew();
+  if (link_ != nullptr && link_->is_open()) test_connection();
+}
+
+// A machine that loses its power closes no connection, and a subscriber has nothing else to send.
+void Subscriber::test_connection() {
+  const Duration quiet = loop_.now() - heard_;
+  if (is_pinged_ || !unconfirmed_.empty()) {
+    if (quiet >= kVanishedAfter) start_anew();
+  } else if (quiet >= kPingAfter) {
+    is_pinged_ = true;
+    heard_ = loop_.now();  // this process may have been the one that stood still
+    link_->send_quietly({"PING"});
+    link_->flush();
+  }
 }
 
 void Subscriber::add(Way way, const std::string& name) {
@@ -78,6 +94,8 @@ void Subscriber::try_later() {
 
 void Subscriber::on_open(Link& link) {
   error_.clear();
+  heard_ = loop_.now();
+  is_pinged_ = false;
   unconfirmed_.assign(channels_.begin(), channels_.end());
   for (const Channel& channel : channels_) say("SUBSCRIBE", channel);
   link.flush();
@@ -102,6 +120,10 @@ void Subscriber::confirm() {
 
 void Subscriber::on_push(Link&, const resp::Value& value) {
   const std::vector<resp::Value>& items = value.items;
+  heard_ = loop_.now();
+  // PING was sent when no subscription was unconfirmed, so the first error is its reply.
+  const bool is_pong = items.empty() || items[0].text == "pong";
+  if (is_pong && std::exchange(is_pinged_, false)) return;
   if (value.is_error()) {  // refused to this user, or the slot is elsewhere
     error_ = value.text;
     if (error_.starts_with("MOVED "))  // "MOVED 3999 127.0.0.1:6381"

@@ -40,7 +40,8 @@ class Subscriber final : private Link::Owner {
   Subscriber& operator=(const Subscriber&) = delete;
 
   // From now on it goes along when `where` names another server, unless its own one will do: a
-  // replaced primary may be frozen or cut off, and never end the connection.
+  // replaced primary may be frozen or cut off, and never end the connection. A quiet connection
+  // is also tested with PING, and replaced if the server stays silent.
   using WillDo = std::function<bool(const Address&)>;
   void follow(WillDo will_do);
 
@@ -69,6 +70,7 @@ class Subscriber final : private Link::Owner {
   void connect();
   void try_later();
   void look();
+  void test_connection();
   void say(const char* verb, const Channel& channel);
   void confirm();
 
@@ -86,6 +88,8 @@ class Subscriber final : private Link::Owner {
   std::optional<Address> named_;     // by `where_`, when `link_` was made
   TimerId retry_ = TimerId::none, look_ = TimerId::none;
   std::deque<Channel> unconfirmed_;  // in the order in which they were sent
+  Instant heard_{};                  // when `link_` was opened, or last brought something
+  bool is_pinged_ = false;           // and the reply is still to come
   bool has_gap_ = false;
   std::string error_;
 };

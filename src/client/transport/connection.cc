@@ -18,7 +18,8 @@ Connection::Connection(Loop& loop, const Address& to, ConnectionHandler& handler
       cutter_(settings.replies),
       parser_(settings.replies),
       bound_(settings.bound),
-      last_progress_(loop.now()) {}
+      last_progress_(loop.now()),
+      silent_since_(last_progress_) {}
 
 Connection::~Connection() {
   if (is_destroyed_ != nullptr) *is_destroyed_ = true;
@@ -63,13 +64,18 @@ void Connection::flush() {
   if (!is_open()) return;
   const std::size_t sent = unsent_.write(*stream_);
   bytes_sent_ += sent;
-  if (sent > 0) last_progress_ = loop_.now();
+  if (sent > 0) {
+    last_progress_ = loop_.now();
+    // The kernel takes bytes for a peer that has vanished, too, until its buffer is full.
+    if (!std::exchange(has_written_since_read_, true) || was_full_) silent_since_ = last_progress_;
+  }
+  was_full_ = !unsent_.empty();
   stream_->watch_writable(!unsent_.empty());
 }
 
 void Connection::on_connected() {
   is_connected_ = true;
-  last_progress_ = loop_.now();
+  silent_since_ = last_progress_ = loop_.now();
   stream_->set_no_delay(true);
   if (keep_alive_.count() > 0) stream_->set_keep_alive(keep_alive_);
   flush();
@@ -91,7 +97,8 @@ void Connection::on_readable() {
     return close({Errc::closed, "Server closed the connection"});
   if (got.status != IoResult::Status::ok)
     return close({Errc::io, std::system_category().message(got.error)});
-  last_progress_ = loop_.now();
+  silent_since_ = last_progress_ = loop_.now();
+  has_written_since_read_ = false;
   // Callbacks are given views, and may destroy the connection: what they see is kept here.
   std::string held;
   if (held_.empty()) return take(Bytes(room.data(), got.count), held);

@@ -97,6 +97,9 @@ class Connection final : private StreamHandler {
   std::uint64_t bytes_sent() const { return bytes_sent_; }
   // When bytes were last sent or received, or the connection was begun.
   Instant last_progress() const { return last_progress_; }
+  // Since when the peer has given no sign of life: it has sent nothing, and has made no room in a
+  // full socket. The first write after a read starts this time anew; further writes do not.
+  Instant silent_since() const { return silent_since_; }
   Address local() const { return stream_ ? stream_->local() : Address{}; }
   Stream* stream() { return stream_.get(); }  // null when it has ended
 
@@ -144,6 +147,8 @@ class Connection final : private StreamHandler {
   std::size_t awaited_ = 0;
   std::uint64_t bytes_sent_ = 0;
   Instant last_progress_;
+  Instant silent_since_;
+  bool has_written_since_read_ = false, was_full_ = false;
   bool* is_destroyed_ = nullptr;  // while a callback runs
 };
 

@@ -20,6 +20,8 @@ constexpr std::size_t kClientsPerTurn = 256;
 constexpr std::uint64_t kClientsMeanwhile = 1'000'000;  // at most, until the successor serves
 // What a message begins with.
 constexpr char kSocket = 'S', kLastSocket = 'L', kServes = 'R', kClient = 'C';
+constexpr char kScriptPart = 'P', kScriptEnd = 'E';
+constexpr std::size_t kScriptPartBytes = 64UL * 1024;
 
 std::vector<std::string> command_of(net::KernelEnv& env, std::vector<std::string> arguments) {
   // As it is now: an upgrade replaces the file.
@@ -79,12 +81,16 @@ void Succession::begin() {
   (void)os::notify_supervisor(fmt::format("READY=1\nMAINPID={}", env_.process_id()));
 }
 
-void Succession::take_clients() {
+void Succession::take_parcels() {
   os::MessageSocket::Message message;
   for (std::size_t i = 0; i < kClientsPerTurn; ++i) {
     const Status status = link_->receive(message);
     if (status == Status::again) return;
     if (status == Status::ended) return end_link();
+    if (message.text[0] == kScriptPart || message.text[0] == kScriptEnd)
+      arriving_script_ += Bytes(message.text).substr(1);
+    if (message.text[0] == kScriptEnd)
+      proxy_.main_worker().remember_script(std::exchange(arriving_script_, {}));
     if (message.text[0] != kClient || !message.descriptor.is_open()) continue;
     proxy_.resume(Bytes(message.text).substr(1),
                   net::make_passed_stream(std::move(message.descriptor)));
@@ -104,7 +110,19 @@ void Succession::start_successor() {
   successor_ = *process;
   link_ = std::move(ends->first);
   give_sockets();
-  watch(EPOLLIN);
+  scripts_packed_ = 0;
+  pack_new_scripts();
+  send_parcels();
+}
+
+// Clients go on sending the digests of scripts that they have loaded through this process.
+void Succession::pack_new_scripts() {
+  const Scripts& scripts = proxy_.main_worker().scripts();
+  for (Bytes text : scripts.since(std::exchange(scripts_packed_, scripts.count_ever()))) {
+    for (; text.size() > kScriptPartBytes; text.remove_prefix(kScriptPartBytes))
+      leaving_.push_back({kScriptPart + std::string(text.substr(0, kScriptPartBytes)), nullptr});
+    leaving_.push_back({kScriptEnd + std::string(text), nullptr});
+  }
 }
 
 void Succession::give_sockets() {
@@ -120,12 +138,14 @@ void Succession::hand_over() {
   env_.main_loop().call_after(kTimeToLeave, [this] { stay_with_encrypted(); });
   proxy_.hand_over(
       [this](const std::string& state, std::unique_ptr<Stream> stream) {
+        pack_new_scripts();
         leaving_.push_back({kClient + state, std::move(stream)});
-        send_clients();
+        send_parcels();
       },
       [this] {
         has_left_ = true;
-        send_clients();
+        pack_new_scripts();
+        send_parcels();
       });
 }
 
@@ -135,12 +155,14 @@ void Succession::stay_with_encrypted() {
   proxy_.end_hand_over();
 }
 
-void Succession::send_clients() {
+void Succession::send_parcels() {
   if (!link_) leaving_.clear();
   while (!leaving_.empty()) {
-    const Client& client = leaving_.front();
-    const Status status = link_->send(client.state, client.stream->descriptor());
+    const Parcel& parcel = leaving_.front();
+    const Status status =
+        link_->send(parcel.text, parcel.stream ? parcel.stream->descriptor() : -1);
     if (status == Status::again) return watch(EPOLLIN | EPOLLOUT);
+    if (status == Status::ended && !has_successor_) break;  // on_ready() will find that, too
     if (status == Status::ended) return env_.stop(1);
     leaving_.pop_front();
   }
@@ -149,8 +171,11 @@ void Succession::send_clients() {
 }
 
 void Succession::on_ready(std::uint32_t events) {
-  if (successor_ == 0) return take_clients();
-  if (has_successor_ && (events & EPOLLOUT) != 0) return send_clients();
+  if (successor_ == 0) return take_parcels();
+  if ((events & EPOLLOUT) != 0) {
+    send_parcels();
+    if (has_successor_) return;
+  }
   os::MessageSocket::Message message;
   const Status status = link_->receive(message);
   if (status == Status::ok && message.text[0] == kServes) return hand_over();
@@ -158,6 +183,7 @@ void Succession::on_ready(std::uint32_t events) {
   if (has_successor_) return env_.stop(1);  // with it, what it had
   log_("the successor did not start; this process goes on");
   successor_ = 0;
+  leaving_.clear();
   end_link();
 }
 

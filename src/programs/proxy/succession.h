@@ -4,8 +4,8 @@
 //     serving -> a successor is started -> it serves: clients leave -> none is left, or time is up
 //
 // How it works  SIGUSR1 starts the program anew, from its file and with the same arguments. The two
-//               share a MessageSocket. First the listening sockets go, then, when the successor
-//               serves, each client at a moment without a request under way.
+//               share a MessageSocket. First the listening sockets and the known scripts go, then,
+//               when the successor serves, each client at a moment without a request under way.
 // Threads       The main loop's.
 //               Only this process can decrypt its connections: those stay, and it ends with them.
 // Failure       A successor that does not start changes nothing. Clients that wait at a server for
@@ -45,9 +45,9 @@ class Succession final : private net::Source {
   bool has_successor() const { return has_successor_; }
 
  private:
-  struct Client {
-    std::string state;
-    std::unique_ptr<Stream> stream;
+  struct Parcel {
+    std::string text;
+    std::unique_ptr<Stream> stream;  // of a client; null for a script
   };
 
   void on_ready(std::uint32_t events) override;
@@ -55,9 +55,10 @@ class Succession final : private net::Source {
   void start_successor();
   void give_sockets();
   void hand_over();
-  void send_clients();
+  void pack_new_scripts();
+  void send_parcels();
   void stay_with_encrypted();
-  void take_clients();
+  void take_parcels();
   void end_link();
 
   net::KernelEnv& env_;
@@ -70,7 +71,9 @@ class Succession final : private net::Source {
   std::int64_t successor_ = 0;  // its process
   bool has_successor_ = false;  // which serves
   bool has_left_ = false;       // the last client
-  std::deque<Client> leaving_;
+  std::deque<Parcel> leaving_;
+  std::uint64_t scripts_packed_ = 0;  // see Scripts::since()
+  std::string arriving_script_;
 };
 
 }  // namespace banyan::proxy

@@ -80,6 +80,21 @@ void run_eval(const Call& call) {
   forward(call.client, call.request);
 }
 
+void note_queued_script(const Call& call, Transaction& transaction) {
+  const Words words = call.words();
+  if (words.size() < 3) return;
+  WorkerContext& worker = call.client.worker();
+  const auto is = [&](Bytes name) { return equals_ignoring_case(words[0], name); };
+  if (is("evalsha") || is("evalsha_ro")) {
+    if (const std::string* const text = worker.scripts().find(words[1]))
+      transaction.load_first(*text);
+  } else if (is("eval") || is("eval_ro")) {
+    worker.remember_script(words[1]);
+  } else if (is("script") && equals_ignoring_case(words[1], "load")) {
+    worker.remember_script(words[2]);
+  }
+}
+
 void run_script(const Call& call) {
   if (call.words().size() == 3 && equals_ignoring_case(call.words()[1], "load"))
     call.client.worker().remember_script(call.words()[2]);

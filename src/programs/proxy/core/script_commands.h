@@ -3,16 +3,18 @@
 //
 // Invariants   No later request overtakes an EVALSHA whose script a server may lack.
 // Threads      Only the worker's thread calls these functions.
-// Failure      The client gets NOSCRIPT if the proxy does not know the script either. Commands
-//              inside MULTI do not come here, so their scripts are not remembered or loaded.
+// Failure      The client gets NOSCRIPT if the proxy does not know the script either.
 #pragma once
 
 #include "programs/proxy/core/call.h"
+#include "programs/proxy/core/transaction.h"
 
 namespace banyan::proxy {
 
 void run_eval(const Call& call);
 void run_evalsha(const Call& call);
 void run_script(const Call& call);
+// For any command that has been added to `transaction`.
+void note_queued_script(const Call& call, Transaction& transaction);
 
 }  // namespace banyan::proxy

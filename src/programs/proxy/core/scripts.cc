@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 #include <openssl/sha.h>
 
+#include <algorithm>
 #include <array>
 #include <functional>
 
@@ -24,6 +25,7 @@ bool Scripts::remember(Bytes text) {
   std::string digest = digest_of(text);
   if (!texts_.emplace(digest, text).second) return false;
   digests_.push_back(std::move(digest));
+  ++count_ever_;
   bytes_ += text.size();
   while (bytes_ > kBytesMax) {
     const auto oldest = texts_.find(digests_.front());
@@ -33,6 +35,20 @@ bool Scripts::remember(Bytes text) {
     digests_.pop_front();
   }
   return true;
+}
+
+void Scripts::forget() {
+  const std::uint64_t count = count_ever_;
+  *this = {};
+  count_ever_ = count;
+}
+
+std::vector<Bytes> Scripts::since(std::uint64_t count) const {
+  const std::size_t newer = std::min<std::size_t>(count_ever_ - count, digests_.size());
+  std::vector<Bytes> texts;
+  for (std::size_t i = digests_.size() - newer; i < digests_.size(); ++i)
+    texts.emplace_back(texts_.at(digests_[i]));
+  return texts;
 }
 
 const std::string* Scripts::find(Bytes digest) const {

@@ -9,6 +9,7 @@
 #include <string>
 #include <unordered_map>
 #include <unordered_set>
+#include <vector>
 
 #include "base/bytes.h"
 
@@ -20,15 +21,19 @@ class Scripts {
 
   // False: it is known, or too large.
   bool remember(Bytes text);
-  void forget() { *this = {}; }
+  void forget();
   // By its digest; null: not known.
   const std::string* find(Bytes digest) const;
+  // How many have ever been remembered, and those still known that came after the first `count`.
+  std::uint64_t count_ever() const { return count_ever_; }
+  std::vector<Bytes> since(std::uint64_t count) const;
 
  private:
   std::unordered_map<std::string, std::string> texts_;
   std::unordered_set<std::size_t> hashes_;  // of the texts: a digest takes longer
   std::deque<std::string> digests_;         // the oldest first
   std::size_t bytes_ = 0;
+  std::uint64_t count_ever_ = 0;
 };
 
 }  // namespace banyan::proxy

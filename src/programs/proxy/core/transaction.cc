@@ -52,10 +52,22 @@ std::string Transaction::add(const client::Router& router, std::span<const Bytes
   return {};
 }
 
+void Transaction::load_first(Bytes script) {
+  const std::string command = resp::encode_command({"SCRIPT", "LOAD", script});
+  if (preface_count_ == UINT8_MAX || preface_.contains(command)) return;
+  preface_ += command;
+  ++preface_count_;
+}
+
 client::Command Transaction::take_command() {
   resp::append_command(bytes_, {"EXEC"});
-  return {
-      .bytes = std::move(bytes_), .replies = count_ + 2, .place = place_, .is_transaction = true};
+  bytes_.insert(0, preface_);
+  return {.bytes = std::move(bytes_),
+          .replies = count_ + 2,
+          .place = place_,
+          .preface_replies = preface_count_,
+          .preface_bytes = static_cast<std::uint32_t>(preface_.size()),
+          .is_transaction = true};
 }
 
 }  // namespace banyan::proxy

@@ -15,17 +15,22 @@ class Transaction {
  public:
   // Returns the text of an error, or an empty one. `is_for_servers`: a server may get the command.
   std::string add(const client::Router& router, std::span<const Bytes> words, bool is_for_servers);
+  // The server gets the script ahead of MULTI. It is too late for that once EXEC has answered
+  // NOSCRIPT, because the other commands have run by then.
+  void load_first(Bytes script);
   void refuse() { is_refused_ = true; }
 
   bool is_refused() const { return is_refused_; }
   std::size_t count() const { return count_; }
-  std::size_t bytes() const { return bytes_.size(); }
+  std::size_t bytes() const { return preface_.size() + bytes_.size(); }
   client::Place place() const { return place_; }
   // With MULTI and EXEC around it. Its reply is the last one.
   client::Command take_command();
 
  private:
   std::string bytes_ = "*1\r\n$5\r\nMULTI\r\n";
+  std::string preface_;
+  std::uint8_t preface_count_ = 0;
   std::uint32_t count_ = 0;
   client::Place place_ = client::kAnywhere;
   bool is_refused_ = false;

@@ -3,6 +3,7 @@
 #include <memory>
 
 #include "programs/proxy/core/forwarding.h"
+#include "programs/proxy/core/script_commands.h"
 #include "resp/request_writer.h"
 
 namespace banyan::proxy {
@@ -19,10 +20,11 @@ Bytes last_of(Bytes replies) {
   }
 }
 
-// The slot of what is watched has another server now.
+// The slot of what is watched has another server now, or is on its way to one.
 bool is_redirected(Bytes replies) {
   while (replies.starts_with('+')) replies.remove_prefix(replies.find('\n') + 1);
-  return replies.starts_with("-MOVED") || replies.starts_with("-ASK");
+  return replies.starts_with("-MOVED") || replies.starts_with("-ASK") ||
+         replies.starts_with("-TRYAGAIN");
 }
 
 // EXEC. With watched keys it has a connection of its own, and fails if that or the slot is lost:
@@ -54,24 +56,32 @@ class ExecCall final : public client::Answer {
   const Bytes null_;
 };
 
-// WATCH, again if the slot is elsewhere.
+// WATCH, again if the slot is elsewhere. Keys that cannot be watched on one connection, because
+// their slot is moving, count as changed: EXEC fails in the way that clients expect and repeat.
 class WatchCall final : public client::Answer {
  public:
   WatchCall(TransactionState& state, PendingReply& pending, Backend& backend,
-            client::Command command)
-      : state_(state), pending_(pending), backend_(backend), command_(std::move(command)) {}
+            client::Command command, bool is_first)
+      : state_(state),
+        pending_(pending),
+        backend_(backend),
+        command_(std::move(command)),
+        is_first_(is_first) {}
 
   void start() { backend_.router.start(client::Command(command_), *this); }
 
   void on_reply(Bytes reply) override {
     constexpr unsigned kAttemptsMax = 16;
-    if (pending_.is_awaited() && is_redirected(reply) && ++attempts_ < kAttemptsMax) {
+    const bool is_elsewhere = pending_.is_awaited() && is_redirected(reply);
+    // A new connection would not watch the keys of an earlier WATCH.
+    if (is_elsewhere && is_first_ && reply.starts_with("-MOVED") && ++attempts_ < kAttemptsMax) {
       command_.session = state_.reopen_watch(backend_.router);
       return start();
     }
     const std::unique_ptr<WatchCall> self(this);
     finish();
-    pending_.on_reply(reply);
+    if (is_elsewhere) state_.lose_watch(backend_.router);
+    pending_.on_reply(is_elsewhere ? "+OK\r\n" : reply);
   }
   void on_failure(const client::Failure& failure) override {
     const std::unique_ptr<WatchCall> self(this);
@@ -91,6 +101,7 @@ class WatchCall final : public client::Answer {
   PendingReply& pending_;
   Backend& backend_;
   client::Command command_;
+  const bool is_first_;
   unsigned attempts_ = 0;
 };
 
@@ -132,7 +143,9 @@ void queue_command(const Call& call, bool is_for_servers) {
     return call.reply_error("ERR the transaction is too large for a proxy");
   }
   const std::string wrong = transaction.add(call.client.login().router(), words, is_for_servers);
-  wrong.empty() ? call.reply("+QUEUED\r\n") : call.reply_error(wrong);
+  if (!wrong.empty()) return call.reply_error(wrong);
+  note_queued_script(call, transaction);
+  call.reply("+QUEUED\r\n");
 }
 
 void run_exec(const Call& call) {
@@ -170,13 +183,14 @@ void run_watch(const Call& call) {
   const Result<client::Place> place = find_place(backend.router, *call.request.facts, call.words());
   if (!place || (state.is_watching() && *place != state.watch_place()))
     return call.reply_error("CROSSSLOT Keys in request don't hash to the same slot");
+  const bool is_first = !state.is_watching();
   client::Command command{.place = *place,
                           .session = state.begin_watch(backend.router, *place),
                           .timeout = request_timeout(client.login())};
   resp::append_command(command.bytes, call.words());
   PendingReply& pending = client.replies().begin(command.bytes.size());
   client.replies().hold_up_later_requests();
-  auto watch = std::make_unique<WatchCall>(state, pending, backend, std::move(command));
+  auto watch = std::make_unique<WatchCall>(state, pending, backend, std::move(command), is_first);
   watch.release()->start();
 }
 

@@ -2,8 +2,8 @@
 //
 // Vocabulary   A *watch* is the server connection on which the client's keys are watched; the
 //              Router calls it a session. A watch is *unconfirmed* until the server has answered
-//              the last WATCH. It is *lost* if the client had to move to other server connections,
-//              and the next EXEC then fails.
+//              the last WATCH. It is *lost* if the client had to move to other server connections
+//              or the keys are moving to another server, and the next EXEC then fails.
 // Invariants   All watched keys are in one place. An unconfirmed watch is closed only by the WATCH
 //              command that is under way, because that command may replace the connection.
 // Threads      Only the worker's thread uses it.
