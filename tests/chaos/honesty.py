@@ -41,8 +41,9 @@ def probe(member: Member, group: Group, has_stock: bool) -> tuple[bool, str] | N
         if isinstance(value, ReplyError):
             raise value
         # Where the fixed key may be lost, its absence says nothing. A replica without any key that
-        # has never been linked to its primary lacks the data nevertheless.
-        is_new = keys == 0 and replication.get("master_link_down_since_seconds") == "-1"
+        # has had nothing of its primary's stream, and is not linked, lacks the data nevertheless.
+        is_new = keys == 0 and replication.get("slave_repl_offset") == "0" and \
+            replication.get("master_link_status") == "down"
         return False, EMPTY if not value and (has_stock or is_new) else SERVES
     except ReplyError as error:
         word = str(error).split()[0]

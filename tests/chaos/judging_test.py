@@ -136,11 +136,9 @@ def test_a_known_failure_excuses_only_its_own_circumstances(nodes: Nodes):
 
 
 def test_only_a_replica_that_never_had_its_data_counts_as_empty(nodes: Nodes):
-    def state(keys: int, **replication: str) -> str:
-        replica = SimpleNamespace(info=lambda _: {"role": "slave", **replication},
-                                  pipeline=lambda _: ["OK", None, keys])
+    def state(keys: int, offset: str, link: str) -> str:
+        info = {"role": "slave", "slave_repl_offset": offset, "master_link_status": link}
+        replica = SimpleNamespace(info=lambda _: info, pipeline=lambda _: ["OK", None, keys])
         return honesty.probe(replica, SimpleNamespace(resident_tag="t"), has_stock=False)[1]
-    assert state(0, master_link_down_since_seconds="-1") == honesty.EMPTY
-    assert state(5, master_link_down_since_seconds="-1") == honesty.SERVES
-    assert state(0, master_link_down_since_seconds="3") == honesty.SERVES
-    assert state(0) == honesty.SERVES
+    assert state(0, "0", "down") == honesty.EMPTY
+    assert state(5, "0", "down") == state(0, "70", "down") == state(0, "0", "up") == honesty.SERVES
