@@ -329,8 +329,9 @@ class Scenario {
     restart_all(*successor, Start::from_snapshot);
     data_node(std::exchange(dead_, 0)).start(Start::as_it_was);
     go_on(20s);
-    is_supervised_ = true;
+    is_supervised_ = has_operator_ = true;  // the others keep what the successor had written
     wait_for("the group does not recover when a successor returns with less", 30s);
+    has_operator_ = false;
     expect_marker();
   }
 
