@@ -24,7 +24,8 @@ KERNEL = [
     (r"(?<![\w.>])(?:sleep_for|sleep_until|usleep|nanosleep|sleep)\s*\(", "sleeping"),
     (r"(?<![\w.>])(?:std::)?getenv\s*\(", "the environment"),
 ]
-EVERYWHERE = [(r"\b__builtin_prefetch\b", "what prefetch_line() makes safe")]
+EVERYWHERE = [(r"\b__builtin_prefetch\b", "what prefetch_line() makes safe"),
+              (r"\bshrink_to_fit\b", "what does nothing without exceptions: use free_spare_room()")]
 THREADS = [
     (r"#\s*include\s*<(?:thread|mutex|shared_mutex|condition_variable|atomic|future|semaphore"
      r"|latch|barrier|stop_token)>", "a header for threads"),

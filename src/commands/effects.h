@@ -14,6 +14,7 @@
 #include <string>
 
 #include "base/bytes.h"
+#include "base/spare_room.h"
 
 namespace banyan::commands {
 
@@ -27,7 +28,7 @@ class Effects {
     if (count_ != 0) {
       encoded_.clear();
       if (encoded_.capacity() > kBytesKept) [[unlikely]]
-        encoded_.shrink_to_fit();
+        free_spare_room(encoded_);
     }
     count_ = count_before_ = 0;
   }

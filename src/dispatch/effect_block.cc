@@ -1,6 +1,7 @@
 #include "dispatch/effect_block.h"
 
 #include "base/check.h"
+#include "base/spare_room.h"
 #include "resp/request_writer.h"
 
 namespace banyan::dispatch {
@@ -37,7 +38,7 @@ log::Offset EffectBlock::append_to(log::Log& log, UnixMs now) {
       count_ > 1 ? log.append_block(info, body_, static_cast<std::uint16_t>(last_database_))
                  : log.append(info, body_);
   body_.clear();
-  if (body_.capacity() > kBodyBytesKept) body_.shrink_to_fit();
+  if (body_.capacity() > kBodyBytesKept) free_spare_room(body_);
   count_ = 0;
   return end;
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "base/spare_room.h"
 
 namespace banyan::resp {
 namespace {
@@ -115,7 +116,7 @@ void Output::drop_sealed(std::size_t& size) {
     free_chunk(segment.chunk, segment.limit);
   }
   sealed_.clear();
-  if (sealed_.capacity() > kSealedKept) sealed_.shrink_to_fit();
+  if (sealed_.capacity() > kSealedKept) free_spare_room(sealed_);
   sealed_first_ = 0;
 }
 

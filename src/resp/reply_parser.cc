@@ -7,6 +7,7 @@
 
 #include "base/number.h"
 #include "base/size.h"
+#include "base/spare_room.h"
 
 namespace banyan::resp {
 namespace {
@@ -103,7 +104,7 @@ Result<> ReplyParser::step(Bytes& bytes, std::vector<Value>& out) {
   if (!line) return {};
   TRY_DO(on_line(*line, out));
   line_.clear();
-  if (line_.capacity() > 1024) line_.shrink_to_fit();
+  if (line_.capacity() > 1024) free_spare_room(line_);
   return {};
 }
 

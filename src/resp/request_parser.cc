@@ -7,6 +7,7 @@
 #include "base/number.h"
 #include "base/quoted_words.h"
 #include "base/size.h"
+#include "base/spare_room.h"
 
 namespace banyan::resp {
 namespace {
@@ -246,7 +247,7 @@ RequestParser::Outcome RequestParser::deliver(Bytes input, std::vector<Bytes>& w
     return Outcome::command;
   }
   spans_.clear();
-  if (spans_.capacity() > kSpansKept) spans_.shrink_to_fit();
+  if (spans_.capacity() > kSpansKept) free_spare_room(spans_);
   return finish(at_);
 }
 

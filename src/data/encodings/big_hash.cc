@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <functional>
 
+#include "base/spare_room.h"
+
 namespace banyan::encodings {
 
 std::unique_ptr<BigHash> BigHash::clone() const {
@@ -35,7 +37,7 @@ void BigHash::compact() {
   std::sort(heap_.begin(), heap_.end());  // which is a heap, too
   heap_.erase(std::unique(heap_.begin(), heap_.end()), heap_.end());
   std::erase_if(heap_, [&](const Due& due) { return !is_live(due); });
-  heap_.shrink_to_fit();
+  free_spare_room(heap_);
 }
 
 void BigHash::replace(const Slot& slot, std::uint64_t hash, Bytes value, UnixMs expiry) {

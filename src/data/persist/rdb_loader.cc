@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/crc.h"
+#include "base/spare_room.h"
 
 namespace banyan::persist {
 namespace {
@@ -55,7 +56,7 @@ Result<> RdbLoader::fill_buffer(Bytes& piece) {
   if (left.size() <= moved) {
     piece.remove_prefix(moved - left.size());
     buffer_.clear();
-    if (buffer_.capacity() > kBufferKeptBytes) buffer_.shrink_to_fit();
+    if (buffer_.capacity() > kBufferKeptBytes) free_spare_room(buffer_);
   } else {
     piece.remove_prefix(moved);
     buffer_.erase(0, buffer_.size() - left.size());

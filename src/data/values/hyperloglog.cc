@@ -5,6 +5,7 @@
 #include <cmath>
 #include <limits>
 
+#include "base/spare_room.h"
 #include "data/values/hyperloglog_runs.h"
 
 namespace banyan::values {
@@ -185,7 +186,7 @@ Result<> make_dense(std::string& text) {
   HllRegisters registers;
   TRY_DO(registers.merge(text));
   text.resize(kHllDenseBytes);
-  text.shrink_to_fit();
+  free_spare_room(text);
   text[kEncodingAt] = kDense;
   registers.write_dense(text.data());
   return {};

@@ -2,6 +2,7 @@
 #include "protocols/active/site.h"
 
 #include "base/number.h"
+#include "base/spare_room.h"
 #include "resp/request_writer.h"
 
 namespace banyan::active {
@@ -130,9 +131,7 @@ void Site::add_own(Bytes raw, std::size_t bytes_left) {
 void Site::end_own() {
   if (!open_) return;
   open_->to = position_ += open_->bytes.size();
-  // In a build without exceptions, shrink_to_fit() does nothing.
-  if (std::string& bytes = open_->bytes; bytes.capacity() > bytes.size() * 9 / 8 + 256)
-    std::string(bytes).swap(bytes);
+  if (open_->bytes.capacity() > open_->bytes.size() * 9 / 8 + 256) free_spare_room(open_->bytes);
   open_->add_to(has_);
   journal_.append(*std::exchange(open_, std::nullopt));
 }
