@@ -46,6 +46,37 @@ def test_an_empty_primary_names_the_remedy_if_its_replica_must_not_take_over(nod
     expect_takeover(primary, replica, key)
 
 
+def test_a_former_primary_takes_over_from_a_successor_that_returns_empty(nodes: Nodes):
+    old, heir = nodes.banyan(appendonly="yes", **OPTIONS), nodes.banyan(**OPTIONS)
+    join([old], [heir])
+    key = key_of(old)
+    old.call("SET", key, "kept")
+    nodes.wait_in_step(old, heir)
+    old.stop()
+    heir.error_of("CLUSTER", "FAILOVER", "TAKEOVER")  # unless the slots were handed over
+    wait_until(lambda: leads(heir), "the replica leads")
+    heir.kill()
+    heir.start()
+    old.start()
+    wait_until(lambda: not leads(heir), "the empty primary gives way", 30)
+    expect_takeover(heir, old, key)
+
+
+def test_a_replica_takes_over_from_a_primary_that_returns_as_its_replica(nodes: Nodes):
+    first, second = nodes.banyan(**OPTIONS), nodes.banyan(**OPTIONS)
+    join([first], [second])
+    file = second.folder / "nodes.conf"
+    backup = file.read_text()
+    second.call("CLUSTER", "FAILOVER")
+    key = key_of(first)
+    wait_until(lambda: leads(second) and second.call("SET", key, "kept"), "it has the slots", 20)
+    wait_until(lambda: not leads(first) and first.call("DBSIZE") == 1, "the other one follows", 20)
+    second.kill()
+    file.write_text(backup)
+    second.start()
+    expect_takeover(second, first, key)
+
+
 def test_a_replica_that_is_sent_to_another_shard_gives_its_data_up(nodes: Nodes):
     primaries, replicas = make_cluster(nodes, 2, 1)
     for primary in primaries:

@@ -26,7 +26,10 @@ cluster::DataSeen DataStatus::look() {
     return seen;
   }
   seen.primary = source_;
-  seen.is_whole = is_whole_ || is_loaded_;
+  // A former primary that refuses a worse copy has the shard's data, though it has never synced.
+  const bool keeps_own =
+      !is_whole_ && replication.upstream().link().safekeeping().refusal() != quorum::Shortfall::none;
+  seen.is_whole = is_whole_ || is_loaded_ || keeps_own;
   const replication::ReplicaLink& link = replication.upstream().link();
   seen.is_syncing = link.state() == LinkState::awaiting_snapshot ||
                     link.state() == LinkState::receiving_snapshot ||
@@ -39,7 +42,7 @@ cluster::DataSeen DataStatus::look() {
   if (member_.state().fed_by != source_ && !link.down_since())
     seen.silence = std::max<Duration>(
         0s, time - std::min(fed_at_, link.last_io()) - node.settings().replication.ping_period);
-  if (is_loaded_) seen.silence = cluster::kNeverHeard;
+  if (is_loaded_ || keeps_own) seen.silence = cluster::kNeverHeard;
   return seen;
 }
 

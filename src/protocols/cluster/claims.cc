@@ -153,6 +153,32 @@ void send_update(const Node& to, const Node& about, Step& step) {
   step.out.push_back(Send{*step.answers_on, std::make_shared<const Message>(std::move(message))});
 }
 
+namespace {
+
+// Our primary has returned with the files of a time when it was our replica.
+bool has_forgotten_its_rise(const Node& sender, const Header& header, const State& state) {
+  return header.primary == state.id && state.self().primary == sender.id && !sender.slots.empty() &&
+         header.config_epoch < sender.config_epoch;
+}
+
+// No election could follow: to the other nodes, the slots have no owner any more.
+void take_back(const Node& primary, Step& step) {
+  const State& state = step.state;
+  if (state.settings.no_failover || !(state.data.is_whole || state.inherits))
+    return step.log(Level::warning,
+                    "The master has returned with old files and follows this replica, which cannot "
+                    "take over. Send CLUSTER FAILOVER TAKEOVER to the node with the best data, and "
+                    "give it the slots with CLUSTER ADDSLOTS.");
+  step.log(Level::warning,
+           fmt::format("The master {} has returned with old files and follows this replica, which "
+                       "therefore takes the slots.",
+                       primary.id.text()));
+  step.see_epoch(quorum::next(state.current_epoch));
+  take_over(state.current_epoch, step);
+}
+
+}  // namespace
+
 void on_claims(Node& sender, const Header& header, bool is_newest, Step& step) {
   State& state = step.state;
   step.see_epoch(std::max(header.current_epoch, header.config_epoch));
@@ -174,6 +200,7 @@ void on_claims(Node& sender, const Header& header, bool is_newest, Step& step) {
   sender.shown_epoch = std::max(sender.shown_epoch, header.config_epoch);
   if (!header.primary.is_none()) {
     if (header.primary == sender.id) return;
+    if (is_proven && has_forgotten_its_rise(sender, header, state)) take_back(sender, step);
     on_update({header.config_epoch, header.primary, header.slots}, step);
     become_replica(sender, header.primary, step);
     return;

@@ -231,7 +231,10 @@ void Cluster::hear_gossip(const Received& event, Node* sender, Step& step) {
   if (!sender) return;
   if (header.type == MessageType::ping) update_address(*sender, header, event.peer_host, step);
   sender->set(kNoFailover, (header.flags & kNoFailover) != 0);
+  const bool is_later = header.statement > sender->statement;
   on_claims(*sender, header, is_newest, step);
+  // A new replica may tell a lower epoch than before. Only its answer to a ping proves that role.
+  if (is_later && header.primary != sender->primary) ping(*sender, step);
   on_vanished_marks(*sender, step);
   on_comeback_marks(*sender, step);
   const auto& gossip = std::get<Gossip>(event.message->body);

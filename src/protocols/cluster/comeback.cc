@@ -50,7 +50,7 @@ void tell_own_failure(Step& step) {
 void give_way(Step& step) {
   Behind& behind = *step.state.behind;
   const Node* heir = find_better_replica(step.state);
-  if ((!heir || step.real - behind.since >= kStuckAfter) && step.real >= behind.complains_at) {
+  if (step.real - behind.since >= kStuckAfter && step.real >= behind.complains_at) {
     behind.complains_at = step.real + kComplaintPause;
     step.log(Level::warning,
              "This master has restarted with fewer data than a replica, and serves no clients. No "

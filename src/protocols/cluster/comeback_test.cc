@@ -63,6 +63,9 @@ TEST_F(RestartedPrimary, names_the_remedy_if_the_replica_with_the_data_must_not_
   tell_offset('x', 100);
   tell_offset('y', 300);
   run_behind();
+  EXPECT_FALSE(find<LogLine>()) << "a replica that has just started may yet become able to";
+  now += 10s;
+  run_behind();
   EXPECT_TRUE(receivers(MessageType::handover).empty());
   ASSERT_TRUE(find<LogLine>());
   EXPECT_TRUE(find<LogLine>()->text.contains("CLUSTER FAILOVER"));
@@ -101,6 +104,15 @@ TEST_F(ReplicaOfRestarted, takes_over_whatever_the_age_of_its_data_is) {
   on_handover_request(node('a'), now_step);
   on_paused_primary(header('a', 1, {}), now_step);
   EXPECT_TRUE(state.handover.can_start);
+}
+
+TEST_F(ReplicaOfRestarted, takes_the_slots_if_the_primary_returns_as_its_replica) {
+  claim('a', 0, set(slots_of('a')), 'x');
+  EXPECT_FALSE(node('x').is_primary()) << "the message may be old";
+  claim('a', 0, set(slots_of('a')), 'x', true);
+  EXPECT_TRUE(node('x').is_primary());
+  EXPECT_EQ(node('x').slots, set(slots_of('a')));
+  EXPECT_EQ(node('a').primary, id('x'));
 }
 
 TEST_F(ReplicaOfRestarted, gives_its_data_up_when_it_moves_to_another_shard) {
