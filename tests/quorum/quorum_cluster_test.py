@@ -100,6 +100,47 @@ def test_the_voters_of_a_shard_are_its_nodes_if_no_list_is_written(nodes: Nodes)
 test_the_voters_of_a_shard_are_its_nodes_if_no_list_is_written.limit_s = 120
 
 
+def test_replicas_become_voters_without_waiting_for_a_regular_ping(nodes: Nodes):
+    primaries, replicas = make_cluster(nodes, 1, 0, repl_ack_mode="quorum",
+                                       cluster_node_timeout=600000)
+    for _ in range(2):
+        replicas.append(nodes.banyan(**{**MEMBER, "repl-ack-mode": "quorum",
+                                        "cluster-node-timeout": 600000}))
+        replicas[-1].call("CLUSTER", "MEET", primaries[0].host, primaries[0].port)
+    wait_until(lambda: all(my_id(other) in table(node) for node in primaries + replicas
+                           for other in primaries + replicas), "they have met", 20)
+    for node in replicas:
+        node.call("CLUSTER", "REPLICATE", my_id(primaries[0]))
+    wait_voters(primaries + replicas)
+
+
+def test_takeover_gives_up_the_voters_that_are_gone(nodes: Nodes):
+    (primary,), (heir, other) = make_cluster(nodes, 1, 2, repl_ack_mode="quorum")
+    wait_voters([primary, heir, other])
+    assert primary_of([primary]).call("SET", KEY, "kept") == "OK"
+    wait_until(lambda: primary.call("WAIT", 2, 100) == 2 and heir.call("DBSIZE") == 2, "it has all")
+    primary.kill()
+    other.kill()
+    assert heir.call("CLUSTER", "FAILOVER", "TAKEOVER") == "OK"
+    assert primary_of([heir]).call("GET", KEY) == b"kept"
+    wait_voters([heir])
+
+
+def test_takeover_promotes_a_replica_that_is_no_voter_yet(nodes: Nodes):
+    (primary,), _ = make_cluster(nodes, 1, 0, repl_ack_mode="quorum", repl_diskless_sync_delay=600)
+    primary_of([primary])
+    replica = nodes.banyan(**{**MEMBER, "repl-ack-mode": "quorum"})
+    replica.call("CLUSTER", "MEET", primary.host, primary.port)
+    wait_until(lambda: replica.call("CLUSTER", "REPLICATE", my_id(primary)), "they have met", 20)
+    wait_until(lambda: "is one and answers" in replica.error_of("CLUSTER", "FAILOVER"),
+               "it knows the voter")
+    primary.kill()
+    wait_until(lambda: "use CLUSTER FAILOVER TAKEOVER" in
+               replica.error_of("CLUSTER", "FAILOVER", "FORCE"), "it names the remedy")
+    assert replica.call("CLUSTER", "FAILOVER", "TAKEOVER") == "OK"
+    primary_of([replica])
+
+
 def test_only_one_voter_of_a_written_list_gets_slots_and_the_other_follows_it(nodes: Nodes):
     ports = [free_port() for _ in range(2)]
     quorum = {**MEMBER, "repl-ack-mode": "quorum",

@@ -206,12 +206,7 @@ Result<> cluster_fail_over(Call& call, ClusterDriver& driver) {
   } else if (call.size() != 2) {
     return fail(Errc::syntax);
   }
-  const QuorumGroup& quorum = driver.node().replication().quorum();
-  if (quorum.is_on() && !quorum.is_voter())
-    return fail("This node is not in repl-voters: it cannot lead its shard");
-  return reply_ok(call, driver.run([&](Cluster& core, Time now, Actions& out) {
-    return core.fail_over(kind, now, out);
-  }));
+  return reply_ok(call, driver.shard_voters().fail_over(kind));
 }
 
 // The node that already has the highest epoch needs no new one.

@@ -50,6 +50,7 @@ void ShardVoters::tick() {
   want_to_lead();
   help_shard();
   follow_source();
+  report_missing_voters();
 }
 
 void ShardVoters::on_reset() {
@@ -286,6 +287,70 @@ void ShardVoters::follow_source() {
   Replication& ours = member_.node().replication();
   const replication::Address address = replication_address(*source, member_.node());
   if (ours.upstream().link().primary() != address) ours.follow(address, "");
+}
+
+// ---- Orders to lead.
+
+Result<> ShardVoters::check_candidate(cluster::HandoverKind kind) const {
+  if (!quorum().is_on() || quorum().is_voter()) return {};
+  if (!quorum().is_named_by_cluster())
+    return fail("This node is not in repl-voters: it cannot lead its shard");
+  for (const std::string& voter : quorum().core().voters()) {
+    const auto* const its = quorum().core().recent_answer(voter, member_.now().instant);
+    if (its != nullptr && its->roster && its->roster->is_bound &&
+        quorum_mode::has_name(its->roster->voters, voter))
+      return fail(fmt::format(
+          "This node is not a voter of its shard yet, but {} is one and answers. If the shard has "
+          "no leader, send CLUSTER FAILOVER TAKEOVER to that node",
+          voter));
+  }
+  if (kind == cluster::HandoverKind::takeover) return {};
+  return fail(
+      "This node is not a voter of its shard yet. If the voters are gone for good, use CLUSTER "
+      "FAILOVER TAKEOVER: writes that only they had are lost");
+}
+
+// A primary that does not lead has the slots already, and lacks only the voters.
+Result<> ShardVoters::fail_over(cluster::HandoverKind kind) {
+  TRY_DO(check_candidate(kind));
+  const cluster::State& state = member_.state();
+  if (kind == cluster::HandoverKind::takeover && quorum().is_on() &&
+      quorum().is_named_by_cluster() && !quorum().leads() &&
+      !state.leader_of(state.self()).slots.empty()) {
+    quorum().take_over();
+    if (state.self().is_primary()) return {};
+  }
+  return member_.run([&](cluster::Cluster& core, cluster::Time now, cluster::Actions& out) {
+    return core.fail_over(kind, now, out);
+  });
+}
+
+// A majority that has restarted may need the missing voters, too. That is known only when the
+// election is overdue.
+void ShardVoters::report_missing_voters() {
+  constexpr Duration kReportAfter = 5s, kOverdue = 10s, kReportPause = 60s;
+  const cluster::State& state = member_.state();
+  const quorum_mode::Voter& core = quorum().core();
+  const Instant now = member_.now().instant;
+  if (!quorum().is_voter() || core.leaderless_for() < kReportAfter || now < reports_at_ ||
+      core.state() == quorum_mode::Voter::State::fetching ||
+      state.leader_of(state.self()).slots.empty())
+    return;
+  quorum_mode::Names silent;
+  for (const std::string& voter : core.voters())
+    if (voter != core.self() && core.recent_answer(voter, now) == nullptr) silent.push_back(voter);
+  const bool has_majority = core.voters().size() - silent.size() >= core.electorate().majority();
+  if (silent.empty() ||
+      (has_majority && core.leaderless_for() < state.settings.node_timeout + kOverdue))
+    return;
+  reports_at_ = now + kReportPause;
+  member_.node().logger().warning(
+      "This shard has no leader, and these voters do not answer: {}. Start them again. If they are "
+      "gone for good, {}: writes that only they had are lost.",
+      quorum_mode::to_text(silent),
+      quorum().is_named_by_cluster()
+          ? "send CLUSTER FAILOVER TAKEOVER to one of the remaining voters"
+          : "remove them from repl-voters on all remaining voters");
 }
 
 }  // namespace banyan::node

@@ -7,7 +7,8 @@
 //              roster, and removes the voters that the cluster has forgotten or moved. A shard that
 //              the cluster leaves without a leader, such as when most primaries were on one
 //              machine, *helps itself*: a replica asks the voters, and takes the slots if it wins.
-//              Their promises keep the old primary from confirming any write.
+//              Their promises keep the old primary from confirming any write. If too few voters
+//              are left for that, CLUSTER FAILOVER TAKEOVER gives up the silent ones.
 // Threads      The main worker's.
 // Failure      The checks return why an order contradicts repl-voters.
 #pragma once
@@ -31,6 +32,8 @@ class ShardVoters {
   // CLUSTER REPLICATE and CLUSTER ADDSLOTS.
   Result<> check_primary(const cluster::Node& primary) const;
   Result<> check_slots();
+  // CLUSTER FAILOVER, in place of the cluster's core.
+  Result<> fail_over(cluster::HandoverKind kind);
   // CLUSTER MEET. redis-cli --cluster create overlooks that slots were refused, and stops only if
   // the MEET that it sends next is refused, too.
   Result<> check_meeting();
@@ -54,10 +57,13 @@ class ShardVoters {
   bool needs_help() const;
   void help_shard();
   void follow_source();
+  Result<> check_candidate(cluster::HandoverKind kind) const;
+  void report_missing_voters();
 
   Membership& member_;
   std::string slots_refusal_;  // the last one, until a MEET has repeated it
   Instant slots_refused_at_{};
+  Instant reports_at_{};  // next, of missing voters
   bool is_helping_ = false;
   bool has_helped_ = false;  // and has not looked since whom it follows
 };

@@ -73,6 +73,7 @@ class QuorumGroup {
 
   // ---- Orders from outside.
   void lead();
+  void take_over() { tell(quorum_mode::TakeoverOrdered{}); }
   void want_to_lead();  // as soon as no other voter does
   void cancel_wanting() { tell(quorum_mode::LeadCancelled{}); }
   void on_follow();  // this node has been told to follow another one

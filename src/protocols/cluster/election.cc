@@ -39,7 +39,8 @@ Bytes find_obstacle(const State& state) {
   if (settings.no_failover)
     return "Failover is disabled here, by 'cluster-replica-no-failover yes' or 'replica-priority "
            "0' (CLUSTER FAILOVER FORCE promotes this replica), or because its shard has "
-           "'repl-ack-mode quorum' and this replica is no voter.";
+           "'repl-ack-mode quorum' and this replica is no voter (if the voters are gone for good, "
+           "CLUSTER FAILOVER TAKEOVER promotes it in a shard without repl-voters).";
   if (settings.validity_factor == 0) return {};
   if (data.silence >= kNeverHeard)
     return "This replica has not reached its master since it was restarted, and its data may be "

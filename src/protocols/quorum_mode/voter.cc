@@ -137,7 +137,7 @@ void Voter::tick_following(const Data& data, Instant now, Actions& out) {
   }
   if (now - asked_at_ < (wants_to_lead_ ? kRepeat : kAnnounce)) return;
   const bool is_alone = voters().size() == 1 || electorate_.wish().size() == 1;
-  if (wants_to_lead_ && is_alone && may_start(now)) return ask(data, now, out);
+  if (wants_to_lead_ && (is_alone || takes_over(now)) && may_start(now)) return ask(data, now, out);
   asked_at_ = now;
   out.emplace_back(AskState{others()});
 }
@@ -209,7 +209,10 @@ void Voter::handle(const LeadOrdered&, const Data& data, Instant now, Actions& o
 
 void Voter::handle(const LeadWanted&, const Data&, Instant, Actions&) { wants_to_lead_ = true; }
 
-void Voter::handle(const FollowOrdered&, const Data&, Instant, Actions& out) { give_up(out); }
+void Voter::handle(const FollowOrdered&, const Data&, Instant, Actions& out) {
+  takeover_until_ = {};
+  give_up(out);
+}
 
 void Voter::handle(const LeadCancelled&, const Data&, Instant, Actions&) { wants_to_lead_ = false; }
 
@@ -290,6 +293,7 @@ void Voter::handle(const Answered& event, const Data& data, Instant now, Actions
   Peer& peer = peers_[event.voter];
   peer.answer = event.answer;
   peer.answered_at = now;
+  if (!first_answer_at_) first_answer_at_ = now;
   // The files of another voter do not have what this one has confirmed.
   if (!event.answer.name.empty() && event.answer.name != event.voter) peer.answer->is_sure = false;
   if (roster ? hear_roster(*roster, has_name(roster->voters, self_), out)
@@ -339,6 +343,13 @@ bool Voter::follows_us(const Answer& answer) const {
          answer.promised.epoch <= promise_.epoch;
 }
 
+// A follower that has lost its link for a moment says that it has no leader, and its answer may
+// arrive before that of the leader.
+bool Voter::awaits_answer_of(const std::string& voter, Instant now) const {
+  return first_answer_at_ && now - *first_answer_at_ < kFirstAnswers && voter != self_ &&
+         electorate_.has(voter) && recent_answer(voter, now) == nullptr;
+}
+
 // If no order says that this node leads, it does not take the place of another one.
 bool Voter::may_start(Instant now) const {
   std::size_t without_leader = 1;
@@ -346,9 +357,11 @@ bool Voter::may_start(Instant now) const {
     const Answer* const its = recent_answer(voter, now);
     if (its == nullptr) continue;
     if (its->has_leader && !follows_us(*its)) return false;  // which will announce itself
+    if (awaits_answer_of(its->promised.candidate, now)) return false;
     if (electorate_.has(voter) && (!has_stepped_down_ || is_in_touch(voter, now))) ++without_leader;
   }
-  return now >= asked_at_ && ((is_voter() && without_leader >= majority()) || is_wish_shared(now));
+  const bool can_win = (is_voter() && without_leader >= majority()) || is_wish_shared(now);
+  return now >= asked_at_ && (can_win || takes_over(now));
 }
 
 void Voter::decide(const Data& data, Instant now, Actions& out) {
@@ -363,8 +376,8 @@ void Voter::decide(const Data& data, Instant now, Actions& out) {
   }
   const bool has_all = given >= majority() && missing == 0;
   const bool is_elected = is_voter() && (sure >= majority() || has_all);
-  if (!is_elected && !is_wish_forced(now)) return;
-  elected_by_ = is_elected ? voters() : electorate_.wish();
+  elected_by_ = is_elected ? voters() : forced_voters(now);
+  if (elected_by_.empty()) return;
   if (!is_elected || sure < majority())
     out.emplace_back(LogLine{LogLevel::notice,
                              "No majority of the voters is sure to have everything that was "
@@ -403,6 +416,7 @@ void Voter::lead(Instant now, Actions& out) {
   electorate_.decree(promise_.epoch, elected_by_);
   roster_from_.reset();
   earlier_voters_.clear();
+  takeover_until_ = {};
   out.emplace_back(
       LogLine{LogLevel::notice, fmt::format("This node leads epoch {}.", number(promise_.epoch))});
   out.emplace_back(Lead{promise_.epoch});

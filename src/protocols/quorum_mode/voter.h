@@ -24,7 +24,8 @@
 //              Nothing is promised to a node outside the roster, and strangers count for nothing.
 //              Without a majority of sure voters, a leader needs the promises of all that can vote,
 //              and of a majority: then no data can be more complete. The operator can *force* a
-//              list without the voters that are gone, by making it the wish of all that it names.
+//              list without the voters that are gone, by making it the wish of all that it names,
+//              or by ordering a *takeover*: the list is then that of the voters that answer.
 // Threads      None.
 // Failure      Lost messages are repeated by tick(). A voter that cannot store its promise does not
 //              give it: Persist is a barrier.
@@ -72,11 +73,12 @@ struct Data {
 };
 
 // ---- Events.
-struct LeadOrdered {};    // REPLICAOF NO ONE, or an election of the cluster
-struct LeadWanted {};     // started as a primary: leads if no other node does
-struct FollowOrdered {};  // REPLICAOF
-struct LeadCancelled {};  // takes LeadWanted back, unless the voters are being asked already
-struct FoundSelf {        // this name in the lists is ours
+struct LeadOrdered {};      // REPLICAOF NO ONE, or an election of the cluster
+struct LeadWanted {};       // started as a primary: leads if no other node does
+struct FollowOrdered {};    // REPLICAOF
+struct LeadCancelled {};    // takes LeadWanted back, unless the voters are being asked already
+struct TakeoverOrdered {};  // as LeadOrdered, but the voters that stay silent are given up
+struct FoundSelf {          // this name in the lists is ours
   std::string name;
 };
 struct VotersOrdered {  // CONFIG SET repl-voters; requires that objection_to() has none
@@ -130,9 +132,9 @@ struct Confirmed {  // a voter has our log so far
   std::int64_t offset = 0;
 };
 struct DataChanged {};  // of a voter that follows or fetches
-using Event = std::variant<LeadOrdered, LeadWanted, FollowOrdered, LeadCancelled, FoundSelf,
-                           VotersOrdered, PromiseAsked, LeaderHeard, StateAsked, Answered,
-                           CannotVote, MarkerWritten, Confirmed, DataChanged>;
+using Event = std::variant<LeadOrdered, LeadWanted, FollowOrdered, LeadCancelled, TakeoverOrdered,
+                           FoundSelf, VotersOrdered, PromiseAsked, LeaderHeard, StateAsked,
+                           Answered, CannotVote, MarkerWritten, Confirmed, DataChanged>;
 
 // ---- Actions.
 struct Persist {  // and the seat
@@ -180,6 +182,10 @@ class Voter {
   // Without any order, a voter stands after so long without a leader: if the voter that it follows
   // is there and has none either, or else.
   static constexpr Duration kAdrift = 3s, kAbandoned = 60s;
+  // After its start, a voter waits so long for the answer of the one that may be the leader.
+  static constexpr Duration kFirstAnswers = 1s;
+  // An order to take over must not give up voters that fall silent much later.
+  static constexpr Duration kTakeoverLasts = 10s;
 
   struct Circumstances {
     Duration patience = 1s;       // repl-ack-timeout
@@ -245,6 +251,7 @@ class Voter {
   void handle(const LeadWanted& event, const Data& data, Instant now, Actions& out);
   void handle(const FollowOrdered& event, const Data& data, Instant now, Actions& out);
   void handle(const LeadCancelled& event, const Data& data, Instant now, Actions& out);
+  void handle(const TakeoverOrdered& event, const Data& data, Instant now, Actions& out);
   void handle(const FoundSelf& event, const Data& data, Instant now, Actions& out);
   void handle(const VotersOrdered& event, const Data& data, Instant now, Actions& out);
   void handle(const PromiseAsked& event, const Data& data, Instant now, Actions& out);
@@ -272,6 +279,7 @@ class Voter {
   bool is_split() const;
   Duration split_patience() const;
   bool follows_us(const Answer& answer) const;
+  bool awaits_answer_of(const std::string& voter, Instant now) const;
   bool may_start(Instant now) const;
   void ask(const Data& data, Instant now, Actions& out);
   void decide(const Data& data, Instant now, Actions& out);
@@ -290,6 +298,8 @@ class Voter {
   bool is_settled(const Data& data, const Names& next) const;
   bool is_wish_shared(Instant now) const;
   bool is_wish_forced(Instant now) const;
+  bool takes_over(Instant now) const { return now < takeover_until_; }
+  Names forced_voters(Instant now) const;  // empty: no list is forced
   void keep_roster(const Data& data, Instant now, Actions& out);
   void change_roster(Names voters, Instant now, Actions& out);
 
@@ -305,6 +315,8 @@ class Voter {
   Instant leader_heard_at_{};
   std::optional<Instant> adrift_since_{};
   std::optional<Instant> asked_namelessly_at_{};
+  std::optional<Instant> first_answer_at_{};
+  Instant takeover_until_{};
   Epoch seen_{};                         // the highest that any voter has promised
   std::map<std::string, Answer> votes_;  // while asking
   std::set<std::string> cannot_vote_;    // while asking

@@ -7,6 +7,14 @@
 
 namespace banyan::quorum_mode {
 
+namespace {
+
+constexpr char kManyGone[] =
+    ". If several are gone for good and the rest is no majority, write the new list into the "
+    "configuration files of all remaining voters and restart them";
+
+}  // namespace
+
 // ---- Learning.
 
 void Voter::handle(const FoundSelf& event, const Data&, Instant, Actions& out) {
@@ -99,11 +107,32 @@ bool Voter::is_wish_forced(Instant now) const {
          std::ranges::all_of(electorate_.known(), agrees);
 }
 
+void Voter::handle(const TakeoverOrdered&, const Data& data, Instant now, Actions& out) {
+  if (state_ == State::leading) return;
+  takeover_until_ = now + kTakeoverLasts + circumstances_.slowness;
+  if (state_ == State::following) ask(data, now, out);
+}
+
+// A takeover does not pass over a voter that answers, because that one may have more data.
+Names Voter::forced_voters(Instant now) const {
+  if (is_wish_forced(now)) return electorate_.wish();
+  if (!takes_over(now) || now - stood_at_ <= silence_max()) return {};
+  Names present{self_};
+  for (const std::string& voter : others()) {
+    if (votes_.contains(voter)) {
+      present.push_back(voter);
+    } else if (recent_answer(voter, now) != nullptr) {
+      return {};
+    }
+  }
+  return present;
+}
+
 std::string Voter::objection_to(const Names& wanted, const Data& data, Instant now) const {
   if (wanted.empty()) return "repl-ack-mode quorum needs voters";
   if (are_same(wanted, voters())) return "";
   if (count_changes(wanted, voters()) > 1)
-    return "add or remove one voter at a time; the voters are " + to_text(voters());
+    return "add or remove one voter at a time; the voters are " + to_text(voters()) + kManyGone;
   const bool leads = state_ == State::leading;
   if (answer(data).has_leader && electorate_.has(promise_.candidate) &&
       !has_name(wanted, promise_.candidate))

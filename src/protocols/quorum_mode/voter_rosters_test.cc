@@ -185,6 +185,37 @@ TEST_F(RosterTest, a_list_is_forced_only_by_all_that_it_names) {
   EXPECT_EQ(voter.voters(), restarted.voters);
 }
 
+TEST_F(RosterTest, a_takeover_gives_up_the_silent_voters_but_none_that_answers) {
+  start(kThree, kThree.voters, false);
+  tell(TakeoverOrdered{});
+  Answer refusing = agreeing();
+  refusing.promised = {Epoch{3}, "b"};
+  pass(5s, [&] { tell(Answered{"c", refusing}); });
+  EXPECT_FALSE(leads());
+  tell(Answered{"c", agreeing()});
+  EXPECT_TRUE(leads());
+  EXPECT_EQ(voter.voters(), (Names{"a", "c"}));
+}
+
+TEST_F(RosterTest, a_takeover_keeps_all_voters_if_a_majority_answers_in_time) {
+  tell(TakeoverOrdered{});
+  pass(2s);
+  tell(Answered{"c", agreeing()});
+  EXPECT_TRUE(leads());
+  EXPECT_EQ(voter.voters(), kThree.voters);
+  pass(20s);
+  EXPECT_FALSE(leads()) << "the order is used up";
+}
+
+TEST_F(RosterTest, a_voter_that_starts_waits_a_moment_for_the_one_that_another_has_promised) {
+  tell(LeadWanted{});
+  const Answer without_link = agreeing();
+  pass(900ms, [&] { tell(Answered{"c", without_link}); });
+  EXPECT_EQ(voter.state(), Voter::State::following) << "b may lead";
+  pass(500ms, [&] { tell(Answered{"c", without_link}); });
+  EXPECT_EQ(voter.state(), Voter::State::asking);
+}
+
 TEST_F(RosterTest, a_leader_steps_down_without_a_majority_and_asks_again_when_it_is_back) {
   lead({"b"});
   pass(10s, [&] {
