@@ -141,7 +141,8 @@ def test_a_replica_that_has_never_had_data_does_not_replace_the_last_copy(nodes:
     group.data[0].start()
     group.data[2].start()
     group.wait_whole()
-    wait_until(lambda: all(node.call("GET", "key99") == b"99" for node in group.data), "all have it")
+    wait_until(lambda: all(node.call("GET", "key99") == b"99" for node in group.data),
+               "all have it")
 
 
 def test_a_stranger_at_the_primarys_address_is_neither_copied_nor_wiped(nodes: Nodes):

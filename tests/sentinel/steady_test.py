@@ -64,8 +64,8 @@ class Group:
 
 
 class Cluster:
-    """Three primaries with a replica each. Without a timeout, the nodes also look for a machine that
-    has vanished."""
+    """Three primaries with a replica each. Without a timeout, the nodes also look for a machine
+    that has vanished."""
     sentinels: list[Node] = []
 
     def __init__(self, nodes: Nodes, machine: Machine, has_timeout: bool = True):

@@ -27,8 +27,8 @@ cluster::DataSeen DataStatus::look() {
   }
   seen.primary = source_;
   // A former primary that refuses a worse copy has the shard's data, though it has never synced.
-  const bool keeps_own =
-      !is_whole_ && replication.upstream().link().safekeeping().refusal() != quorum::Shortfall::none;
+  const bool keeps_own = !is_whole_ && replication.upstream().link().safekeeping().refusal() !=
+                                           quorum::Shortfall::none;
   seen.is_whole = is_whole_ || is_loaded_ || keeps_own;
   const replication::ReplicaLink& link = replication.upstream().link();
   seen.is_syncing = link.state() == LinkState::awaiting_snapshot ||

@@ -97,7 +97,8 @@ Result<> ShardVoters::check_slots() {
   std::string owner = owner_among_voters() != nullptr ? voter_name(*owner_among_voters()) : "";
   if (must_ask_for_slots())
     for (const std::string& voter : quorum().core().voters())
-      if (const auto* const its = quorum().core().recent_answer(voter, member_.now().instant);
+      if (const auto* const its =
+              quorum().core().peers().recent_answer(voter, member_.now().instant);
           its != nullptr && its->has_slots)
         owner = voter;
   if (owner.empty()) return {};
@@ -138,9 +139,9 @@ void ShardVoters::await_answers(Instant asked_at, Task then) {
   member_.node().env().main_loop().call_after(
       kVoterAnswerPoll, [this, asked_at, next = std::move(then)]() mutable {
         const Worker::Inside inside(member_.node().main_worker());
-        const auto answers = std::ranges::count_if(quorum().core().peers(), [&](const auto& peer) {
-          return peer.second.answered_at > asked_at;
-        });
+        const auto answers = std::ranges::count_if(
+            quorum().core().peers().all(),
+            [&](const auto& peer) { return peer.second.answered_at > asked_at; });
         if (answers + 1 < std::ssize(quorum().core().voters()) &&
             member_.now().instant - asked_at < kVoterAnswerTime)
           return await_answers(asked_at, std::move(next));
@@ -254,7 +255,7 @@ bool ShardVoters::needs_help() const {
   const Duration wait =
       (now < state.lease_until ? kClusterElectionTime : 0s) + (place + 1) * kHelperStagger;
   return core.leaderless_for() > state.settings.node_timeout + wait &&
-         core.recent_answer(voter_name(*primary), now) == nullptr;
+         core.peers().recent_answer(voter_name(*primary), now) == nullptr;
 }
 
 void ShardVoters::help_shard() {
@@ -296,7 +297,7 @@ Result<> ShardVoters::check_candidate(cluster::HandoverKind kind) const {
   if (!quorum().is_named_by_cluster())
     return fail("This node is not in repl-voters: it cannot lead its shard");
   for (const std::string& voter : quorum().core().voters()) {
-    const auto* const its = quorum().core().recent_answer(voter, member_.now().instant);
+    const auto* const its = quorum().core().peers().recent_answer(voter, member_.now().instant);
     if (its != nullptr && its->roster && its->roster->is_bound &&
         quorum_mode::has_name(its->roster->voters, voter))
       return fail(fmt::format(
@@ -338,7 +339,8 @@ void ShardVoters::report_missing_voters() {
     return;
   quorum_mode::Names silent;
   for (const std::string& voter : core.voters())
-    if (voter != core.self() && core.recent_answer(voter, now) == nullptr) silent.push_back(voter);
+    if (voter != core.self() && core.peers().recent_answer(voter, now) == nullptr)
+      silent.push_back(voter);
   const bool has_majority = core.voters().size() - silent.size() >= core.electorate().majority();
   if (silent.empty() ||
       (has_majority && core.leaderless_for() < state.settings.node_timeout + kOverdue))

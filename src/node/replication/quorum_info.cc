@@ -24,7 +24,7 @@ std::string QuorumGroup::info() const {
     out += fmt::format("quorum_majority:{}\r\nquorum_certain_offset:{}\r\n",
                        core_->certain() > 0 && has_majority() ? 1 : 0, core_->certain());
   int index = 0;
-  for (const auto& [voter, peer] : core_->peers()) {
+  for (const auto& [voter, peer] : core_->peers().all()) {
     if (!electorate.has(voter) || (!peer.answer && peer.confirmed == 0)) continue;
     const Instant heard_at = std::max(peer.answered_at, peer.confirmed_at);
     out += fmt::format("quorum_voter{}:name={},complete={},offset={},silent_ms={}\r\n", index++,

@@ -30,26 +30,18 @@ void Voter::set_voters(std::string self, Names voters) {
   if (state_ == State::following) electorate_.assume(std::move(voters));
 }
 
+void Voter::set_circumstances(Circumstances now) {
+  circumstances_ = std::move(now);
+  peers_.set_slowness(circumstances_.slowness);
+}
+
 Names Voter::without_self(Names names) const {
   std::erase(names, self_);
   return names;
 }
 
-const Answer* Voter::recent_answer(const std::string& voter, Instant now) const {
-  const auto peer = peers_.find(voter);
-  if (peer == peers_.end() || !peer->second.answer) return nullptr;
-  return now - peer->second.answered_at <= silence_max() ? &*peer->second.answer : nullptr;
-}
-
-// Connections work in both directions, so that it could follow this node.
-bool Voter::is_in_touch(const std::string& voter, Instant now) const {
-  if (recent_answer(voter, now) == nullptr) return false;
-  const auto asked_at = std::max(peers_.at(voter).asked_at, asked_namelessly_at_);
-  return asked_at && now - *asked_at <= silence_max();
-}
-
 Answer Voter::answer(const Data& data) const {
-  const bool follows = number(data.leader) > 0 && leaderless_for() <= silence_max();
+  const bool follows = number(data.leader) > 0 && leaderless_for() <= peers_.silence_max();
   return {.promised = promise_,
           .rank = data.rank,
           .is_sure = is_sure_,
@@ -98,14 +90,15 @@ void Voter::on(const Event& event, const Data& data, Instant now, Actions& out) 
 
 void Voter::tick(const Data& data, Instant now, Actions& out) {
   pass_time(data, now);
-  std::erase_if(peers_, [&](const auto& peer) { return !electorate_.knows(peer.first); });
+  std::erase_if(peers_.all(), [&](const auto& peer) { return !electorate_.knows(peer.first); });
   switch (state_) {
     case State::following:
       return tick_following(data, now, out);
     case State::asking:
       if (now - asked_at_ < kRepeat) return;
       if (seen_ > promise_.epoch) return ask(data, now, out);
-      if (is_split()) {  // if no other one leads then, ask for a later epoch
+      // Perhaps neither candidate gets a majority. If none leads then, ask for a later epoch.
+      if (peers_.has_rival_of(promise_)) {
         yield_turn(now, out);
         asked_at_ = now + split_patience();
         return;
@@ -145,13 +138,13 @@ void Voter::tick_following(const Data& data, Instant now, Actions& out) {
 // Sentinels replace a primary that is gone, but may find no way out when voters follow each other.
 bool Voter::is_adrift(Instant now) const {
   if (!circumstances_.stands_unasked || wants_to_lead_ || !is_voter() ||
-      leaderless_for() <= silence_max())
+      leaderless_for() <= peers_.silence_max())
     return false;
-  for (const auto& [voter, peer] : peers_) {
-    const Answer* const its = recent_answer(voter, now);
+  for (const auto& [voter, peer] : peers_.all()) {
+    const Answer* const its = peers_.recent_answer(voter, now);
     if (its != nullptr && (its->has_leader || its->is_candidate)) return false;
   }
-  return recent_answer(circumstances_.upstream, now) != nullptr ||
+  return peers_.recent_answer(circumstances_.upstream, now) != nullptr ||
          (leaderless_for() > kAbandoned && promise_ != Promise{});
 }
 
@@ -178,13 +171,13 @@ void Voter::tick_leading(const Data& data, Instant now, Actions& out) {
 // leader would only interrupt.
 bool Voter::is_forsaken(Instant now) {
   const auto present = std::ranges::count_if(voters(), [&](const std::string& voter) {
-    const auto peer = peers_.find(voter);
-    return voter == self_ || is_in_touch(voter, now) ||
-           (peer != peers_.end() && peer->second.confirmed > 0 &&
-            now - peer->second.confirmed_at <= kSilence);
+    const auto peer = peers_.all().find(voter);
+    return voter == self_ || peers_.is_in_touch(voter, now) ||
+           (peer != peers_.all().end() && peer->second.confirmed > 0 &&
+            now - peer->second.confirmed_at <= Peers::kSilence);
   });
   if (static_cast<std::size_t>(present) >= majority()) followed_at_ = now;
-  return now - followed_at_ > std::max(circumstances_.patience, silence_max());
+  return now - followed_at_ > std::max(circumstances_.patience, peers_.silence_max());
 }
 
 void Voter::announce(Instant now, Actions& out) {
@@ -280,20 +273,17 @@ void Voter::handle(const PromiseAsked& event, const Data& data, Instant now, Act
 }
 
 void Voter::handle(const StateAsked& event, const Data& data, Instant now, Actions& out) {
-  if (!event.asker) asked_namelessly_at_ = now;
+  if (!event.asker) peers_.note_nameless_question(now);
   if (event.asker && event.asker != self_ && electorate_.knows(*event.asker))
-    peers_[*event.asker].asked_at = now;
+    peers_.all()[*event.asker].asked_at = now;
   out.emplace_back(Reply{event.token, answer(data)});
 }
 
 void Voter::handle(const Answered& event, const Data& data, Instant now, Actions& out) {
   if (!electorate_.knows(event.voter) || event.voter == self_) return;
   const std::optional<Roster>& roster = event.answer.roster;
-  if (roster && electorate_.is_stranger(*roster)) return void(peers_.erase(event.voter));
-  Peer& peer = peers_[event.voter];
-  peer.answer = event.answer;
-  peer.answered_at = now;
-  if (!first_answer_at_) first_answer_at_ = now;
+  if (roster && electorate_.is_stranger(*roster)) return void(peers_.all().erase(event.voter));
+  Peer& peer = peers_.note_answer(event.voter, event.answer, now);
   // The files of another voter do not have what this one has confirmed.
   if (!event.answer.name.empty() && event.answer.name != event.voter) peer.answer->is_sure = false;
   if (roster ? hear_roster(*roster, has_name(roster->voters, self_), out)
@@ -324,14 +314,6 @@ void Voter::handle(const CannotVote& event, const Data& data, Instant now, Actio
   if (state_ == State::asking && cannot_vote_.insert(event.voter).second) decide(data, now, out);
 }
 
-// Another candidate has asked for the same epoch: perhaps neither gets a majority.
-bool Voter::is_split() const {
-  return std::ranges::any_of(peers_, [&](const auto& peer) {
-    return peer.second.answer && peer.second.answer->promised.epoch == promise_.epoch &&
-           peer.second.answer->promised != promise_;
-  });
-}
-
 // Each candidate has another one, so that they do not ask at the same time again.
 Duration Voter::split_patience() const {
   return kRepeat * (std::ranges::find(voters(), self_) - voters().begin());
@@ -343,22 +325,19 @@ bool Voter::follows_us(const Answer& answer) const {
          answer.promised.epoch <= promise_.epoch;
 }
 
-// A follower that has lost its link for a moment says that it has no leader, and its answer may
-// arrive before that of the leader.
-bool Voter::awaits_answer_of(const std::string& voter, Instant now) const {
-  return first_answer_at_ && now - *first_answer_at_ < kFirstAnswers && voter != self_ &&
-         electorate_.has(voter) && recent_answer(voter, now) == nullptr;
-}
-
 // If no order says that this node leads, it does not take the place of another one.
 bool Voter::may_start(Instant now) const {
   std::size_t without_leader = 1;
-  for (const auto& [voter, peer] : peers_) {
-    const Answer* const its = recent_answer(voter, now);
+  for (const auto& [voter, peer] : peers_.all()) {
+    const Answer* const its = peers_.recent_answer(voter, now);
     if (its == nullptr) continue;
     if (its->has_leader && !follows_us(*its)) return false;  // which will announce itself
-    if (awaits_answer_of(its->promised.candidate, now)) return false;
-    if (electorate_.has(voter) && (!has_stepped_down_ || is_in_touch(voter, now))) ++without_leader;
+    // A follower that has lost its link for a moment says that it has no leader, and its answer may
+    // arrive before that of the leader.
+    const std::string& last = its->promised.candidate;
+    if (last != self_ && electorate_.has(last) && peers_.may_answer_soon(last, now)) return false;
+    if (electorate_.has(voter) && (!has_stepped_down_ || peers_.is_in_touch(voter, now)))
+      ++without_leader;
   }
   const bool can_win = (is_voter() && without_leader >= majority()) || is_wish_shared(now);
   return now >= asked_at_ && (can_win || takes_over(now));
@@ -409,7 +388,7 @@ void Voter::lead(Instant now, Actions& out) {
   complete_from_.reset();
   wants_to_lead_ = false;
   votes_.clear();
-  for (auto& [voter, peer] : peers_) peer.confirmed = 0;
+  for (auto& [voter, peer] : peers_.all()) peer.confirmed = 0;
   certain_ = 0;
   led_at_ = certain_at_ = followed_at_ = now;
   // The stamp of this epoch outranks every change that an earlier leader has left unfinished.
@@ -465,7 +444,7 @@ void Voter::handle(const MarkerWritten& event, const Data& data, Instant now, Ac
 
 void Voter::handle(const Confirmed& event, const Data& data, Instant now, Actions&) {
   if (state_ != State::leading || event.voter == self_ || !electorate_.has(event.voter)) return;
-  Peer& peer = peers_[event.voter];
+  Peer& peer = peers_.all()[event.voter];
   peer.confirmed = std::max(peer.confirmed, event.offset);
   peer.confirmed_at = now;
   if (!has_promised(peer)) announced_at_ = std::min(announced_at_, now - kAnnounce + kRepeat);
@@ -480,7 +459,7 @@ void Voter::find_certain(const Data& data, Instant now) {
   DCHECK(state_ == State::leading && is_voter());
   if (!marker_end_) return;
   std::vector<std::int64_t> confirmed{data.rank.offset};
-  for (const auto& [voter, peer] : peers_)
+  for (const auto& [voter, peer] : peers_.all())
     if (electorate_.has(voter)) confirmed.push_back(has_promised(peer) ? peer.confirmed : 0);
   if (confirmed.size() < majority()) return;
   std::ranges::sort(confirmed, std::greater());
@@ -496,8 +475,8 @@ bool Voter::has_majority(const Data& data, Duration patience, Instant now) const
   if (state_ != State::leading) return false;
   if (now - led_at_ <= patience) return true;
   if (certain_ < data.rank.offset && now - certain_at_ > patience) return false;
-  const auto present = std::ranges::count_if(peers_, [&](const auto& each) {
-    return electorate_.has(each.first) && now - each.second.confirmed_at <= kSilence;
+  const auto present = std::ranges::count_if(peers_.all(), [&](const auto& each) {
+    return electorate_.has(each.first) && now - each.second.confirmed_at <= Peers::kSilence;
   });
   return static_cast<std::size_t>(present) + 1 >= majority();
 }

@@ -46,21 +46,9 @@
 #include "base/log_line.h"
 #include "base/time.h"
 #include "protocols/quorum_mode/electorate.h"
+#include "protocols/quorum_mode/peers.h"
 
 namespace banyan::quorum_mode {
-
-// Of two voters, the one with the higher rank has everything certain that the other has.
-struct Rank {
-  Epoch epoch{};  // in which the last byte was written
-  std::int64_t offset = 0;
-  friend auto operator<=>(const Rank&, const Rank&) = default;
-};
-
-struct Promise {
-  Epoch epoch{};
-  std::string candidate{};  // its address
-  friend bool operator==(const Promise&, const Promise&) = default;
-};
 
 // What the core must know of the node's data when it is called.
 struct Data {
@@ -100,20 +88,6 @@ struct LeaderHeard {
 struct StateAsked {
   std::uint64_t token = 0;
   std::optional<std::string> asker{};  // nullopt: it does not say
-};
-// The answer of another voter to any of these questions.
-struct Answer {
-  Promise promised;
-  Rank rank{};
-  bool is_sure = false;
-  bool has_leader = false;
-  Names voters{};  // its wish, or else those of its roster
-  std::optional<Roster> roster{};
-  std::string name{};         // of its seat
-  bool is_ordered = false;    // its wish
-  bool is_candidate = false;  // it asks for promises, or waits for a majority to do so
-  bool has_slots = false;     // as a primary of a cluster; the driver fills this in
-  friend bool operator==(const Answer&, const Answer&) = default;
 };
 struct Answered {
   std::string voter;
@@ -173,17 +147,14 @@ using Actions = std::vector<Action>;
 class Voter {
  public:
   enum class State : std::uint8_t { following, asking, fetching, leading };
-  static constexpr Duration kRepeat = 200ms;    // of questions without an answer
-  static constexpr Duration kAnnounce = 1s;     // of a leader; others ask as often how all are
-  static constexpr Duration kSilence = 2500ms;  // voters confirm each second, or at once
+  static constexpr Duration kRepeat = 200ms;  // of questions without an answer
+  static constexpr Duration kAnnounce = 1s;   // of a leader; others ask as often how all are
   static constexpr Duration kFetchPatience = 3s;
   // A voter that gave up for another candidate asks again if that one does not lead by then.
   static constexpr Duration kTurn = 2s;
   // Without any order, a voter stands after so long without a leader: if the voter that it follows
   // is there and has none either, or else.
   static constexpr Duration kAdrift = 3s, kAbandoned = 60s;
-  // After its start, a voter waits so long for the answer of the one that may be the leader.
-  static constexpr Duration kFirstAnswers = 1s;
   // An order to take over must not give up voters that fall silent much later.
   static constexpr Duration kTakeoverLasts = 10s;
 
@@ -202,7 +173,7 @@ class Voter {
   void set_voters(std::string self, Names voters);
   // As if the configuration file named these voters.
   void set_wish(Names voters) { electorate_.set_wish(std::move(voters), false); }
-  void set_circumstances(Circumstances now) { circumstances_ = std::move(now); }
+  void set_circumstances(Circumstances now);
   const Circumstances& circumstances() const { return circumstances_; }
   // Why the voters may not be changed to these now; empty: they may.
   std::string objection_to(const Names& voters, const Data& data, Instant now) const;
@@ -235,15 +206,7 @@ class Voter {
   // While leading: a majority confirms, and has confirmed all that is older than `patience`. A new
   // leader has that much time until the others have found it.
   bool has_majority(const Data& data, Duration patience, Instant now) const;
-  // For operators: since when a voter has been silent.
-  struct Peer {
-    std::optional<Answer> answer{};
-    Instant answered_at{}, confirmed_at{};
-    std::optional<Instant> asked_at{};  // us
-    std::int64_t confirmed = 0;
-  };
-  const std::map<std::string, Peer>& peers() const { return peers_; }
-  const Answer* recent_answer(const std::string& voter, Instant now) const;  // null: it is silent
+  const Peers& peers() const { return peers_; }
 
  private:
   friend struct VoterMemory;  // of the model, which compares states
@@ -266,8 +229,6 @@ class Voter {
   std::size_t majority() const { return electorate_.majority(); }
   Names without_self(Names names) const;
   Names others() const { return without_self(electorate_.known()); }
-  Duration silence_max() const { return kSilence + circumstances_.slowness; }
-  bool is_in_touch(const std::string& voter, Instant now) const;
   void pass_time(const Data& data, Instant now);
   void tick_following(const Data& data, Instant now, Actions& out);
   void tick_leading(const Data& data, Instant now, Actions& out);
@@ -276,10 +237,8 @@ class Voter {
   void announce(Instant now, Actions& out);
   void give_up(Actions& out);
   void yield_turn(Instant now, Actions& out);
-  bool is_split() const;
   Duration split_patience() const;
   bool follows_us(const Answer& answer) const;
-  bool awaits_answer_of(const std::string& voter, Instant now) const;
   bool may_start(Instant now) const;
   void ask(const Data& data, Instant now, Actions& out);
   void decide(const Data& data, Instant now, Actions& out);
@@ -314,8 +273,6 @@ class Voter {
   std::optional<Instant> now_{};  // of the last call
   Instant leader_heard_at_{};
   std::optional<Instant> adrift_since_{};
-  std::optional<Instant> asked_namelessly_at_{};
-  std::optional<Instant> first_answer_at_{};
   Instant takeover_until_{};
   Epoch seen_{};                         // the highest that any voter has promised
   std::map<std::string, Answer> votes_;  // while asking
@@ -334,7 +291,7 @@ class Voter {
   Instant followed_at_{};                      // by a majority
   std::optional<std::int64_t> roster_from_{};  // what earlier rosters made certain ends before this
   Names earlier_voters_;                       // before the last change in this epoch
-  std::map<std::string, Peer> peers_;
+  Peers peers_;
 };
 
 const char* to_string(Voter::State state);

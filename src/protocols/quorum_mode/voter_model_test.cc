@@ -45,7 +45,7 @@ struct VoterMemory {
       add(int(vote.is_sure));
     }
     if (voter.state_ == Voter::State::leading)
-      for (const auto& [name, peer] : voter.peers_) add(peer.confirmed);
+      for (const auto& [name, peer] : voter.peers_.all()) add(peer.confirmed);
     out += '|';
   }
 };

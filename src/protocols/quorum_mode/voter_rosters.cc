@@ -46,7 +46,7 @@ bool Voter::admits(const Promise& claim, const std::optional<Roster>& roster, bo
   if (roster && (roster->group == electorate_.roster().group || electorate_.knows(claim.candidate)))
     hear_roster(*roster, is_leader || has_name(roster->voters, self_), out);
   if (!electorate_.knows(claim.candidate)) return false;
-  peers_[claim.candidate].asked_at = now_;
+  peers_.all()[claim.candidate].asked_at = now_;
   return true;
 }
 
@@ -80,10 +80,11 @@ bool Voter::hear_list_of_old_leader(const Answered& event) {
 }
 
 bool Voter::is_left_out() const {
-  return !electorate_.roster().has_stamp() && std::ranges::any_of(peers_, [](const auto& peer) {
-    const std::optional<Answer>& its = peer.second.answer;
-    return its && its->roster && its->roster->is_bound;
-  });
+  return !electorate_.roster().has_stamp() &&
+         std::ranges::any_of(peers_.all(), [](const auto& peer) {
+           const std::optional<Answer>& its = peer.second.answer;
+           return its && its->roster && its->roster->is_bound;
+         });
 }
 
 // ---- Wishes.
@@ -92,7 +93,7 @@ bool Voter::is_left_out() const {
 bool Voter::is_wish_shared(Instant now) const {
   const Names& wish = electorate_.wish();
   return has_name(wish, self_) && std::ranges::all_of(wish, [&](const std::string& voter) {
-           const Answer* const its = recent_answer(voter, now);
+           const Answer* const its = peers_.recent_answer(voter, now);
            return voter == self_ || (its != nullptr && are_same(its->voters, wish));
          });
 }
@@ -101,9 +102,9 @@ bool Voter::is_wish_shared(Instant now) const {
 bool Voter::is_wish_forced(Instant now) const {
   const auto agrees = [&](const std::string& voter) {
     return has_name(electorate_.wish(), voter) ? votes_.contains(voter)
-                                               : recent_answer(voter, now) == nullptr;
+                                               : peers_.recent_answer(voter, now) == nullptr;
   };
-  return now - stood_at_ > silence_max() && is_wish_shared(now) &&
+  return now - stood_at_ > peers_.silence_max() && is_wish_shared(now) &&
          std::ranges::all_of(electorate_.known(), agrees);
 }
 
@@ -116,12 +117,12 @@ void Voter::handle(const TakeoverOrdered&, const Data& data, Instant now, Action
 // A takeover does not pass over a voter that answers, because that one may have more data.
 Names Voter::forced_voters(Instant now) const {
   if (is_wish_forced(now)) return electorate_.wish();
-  if (!takes_over(now) || now - stood_at_ <= silence_max()) return {};
+  if (!takes_over(now) || now - stood_at_ <= peers_.silence_max()) return {};
   Names present{self_};
   for (const std::string& voter : others()) {
     if (votes_.contains(voter)) {
       present.push_back(voter);
-    } else if (recent_answer(voter, now) != nullptr) {
+    } else if (peers_.recent_answer(voter, now) != nullptr) {
       return {};
     }
   }
@@ -144,7 +145,7 @@ std::string Voter::objection_to(const Names& wanted, const Data& data, Instant n
     return "a majority of the voters has another list, or lacks data: wait until the last change "
            "or election has reached them";
   const auto present = std::ranges::count_if(wanted, [&](const std::string& voter) {
-    return voter == self_ || !electorate_.has(voter) || recent_answer(voter, now) != nullptr;
+    return voter == self_ || !electorate_.has(voter) || peers_.recent_answer(voter, now) != nullptr;
   });
   if (static_cast<std::size_t>(present) <= wanted.size() / 2)
     return "no majority of these voters answers: remove the silent ones first";
@@ -168,8 +169,8 @@ bool Voter::is_settled(const Data& data, const Names& next) const {
   const Roster& ours = electorate_.roster();
   const auto holders = std::ranges::count_if(voters(), [&](const std::string& voter) {
     if (voter == self_) return true;
-    const auto peer = peers_.find(voter);
-    if (peer == peers_.end() || !peer->second.answer) return false;
+    const auto peer = peers_.all().find(voter);
+    if (peer == peers_.all().end() || !peer->second.answer) return false;
     const Answer& its = *peer->second.answer;
     if (its.promised.epoch != promise_.epoch) return false;
     if (peer->second.confirmed < *roster_from_) return false;
@@ -193,7 +194,7 @@ void Voter::keep_roster(const Data& data, Instant now, Actions& out) {
   std::vector<Names> wishes;
   if (electorate_.is_ordered() || is_wish_shared(now)) wishes.push_back(electorate_.wish());
   for (const std::string& voter : voters()) {
-    const Answer* const its = recent_answer(voter, now);
+    const Answer* const its = peers_.recent_answer(voter, now);
     if (its != nullptr && its->is_ordered && its->roster == electorate_.roster())
       wishes.push_back(its->voters);
   }
