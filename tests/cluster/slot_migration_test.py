@@ -202,12 +202,12 @@ def test_slots_wait_for_a_replica_of_the_target(nodes: Nodes):
     wait_until(lambda: replica.call("DBSIZE") == target.call("DBSIZE"), "the replica has them")
 
 
-def slow_move(source: Node, target: Node) -> list[str]:
-    """Of a few keys, each of which takes long to send: their names."""
+def slow_move(source: Node, target: Node, repeat: int = 1, delay_us: int = 30_000) -> list[str]:
+    """Of a few keys, each of which takes long to send: their names. A value repeats its name."""
     names = [f"a{n}" for n in range(30_000) if slot_of(f"a{n}") < 100][:30]
     for name in names:
-        source.call("SET", name, name)
-    source.call("CONFIG", "SET", "rdb-key-save-delay", 30_000)
+        source.call("SET", name, name * repeat)
+    source.call("CONFIG", "SET", "rdb-key-save-delay", delay_us)
     move(source, target, 0, 100)
     wait_until(lambda: moves(source)[0]["state"] == "snapshotting", "it copies")
     return names
@@ -322,14 +322,18 @@ def test_a_slot_that_comes_back_key_by_key_is_no_leftover(nodes: Nodes):
 
 def test_half_a_copy_is_gone_after_a_restart(nodes: Nodes):
     (source, target), _ = make_cluster(nodes, 2, 0, appendonly="yes")
-    names = slow_move(source, target)
+    repeat = 40_000  # small values would travel together, at the end of the copy
+    source.call("CONFIG", "SET", "rdbcompression", "no")
+    names = slow_move(source, target, repeat, delay_us=300_000)
     wait_until(lambda: target.call("DBSIZE") > 3, "some have come")
+    source.pause()  # so that it does not send them again before they are seen to be gone
     target.kill()
     target.start()
     wait_until(lambda: target.call("DBSIZE") == 0, "they are deleted")
+    source.resume()
     source.call("CONFIG", "SET", "rdb-key-save-delay", 0)
     wait_over(source)
-    assert all(target.call("GET", name) == name.encode() for name in names)
+    assert all(target.call("GET", name) == name.encode() * repeat for name in names)
 
 
 def test_a_node_goes_on_emptying_slots(nodes: Nodes):

@@ -11,6 +11,8 @@ namespace {
 
 constexpr std::size_t kUnsentMax = 1024 * 1024;
 constexpr std::size_t kReadAtOnce = 256 * 1024;
+// A step reads once more for each so many bytes of lag, or fast writers would fill the memory.
+constexpr std::size_t kLagPerRead = 1024 * 1024, kExtraReadsMax = 32;
 constexpr std::size_t kPieceBytes = 64 * 1024;
 
 }  // namespace
@@ -76,6 +78,9 @@ bool SlotStream::step() {
     return false;
   }
   bool more = collect();
+  const std::size_t extra_reads =
+      std::min(static_cast<std::size_t>(reader_->lag_bytes()) / kLagPerRead, kExtraReadsMax);
+  for (std::size_t i = 0; i < extra_reads && more && result_; ++i) more = collect();
   if (sends_writes_ && connection_.unsent() < kUnsentMax) flush_writes();
   connection_.flush();
   converter_.set_unsent(connection_.unsent());
