@@ -221,10 +221,17 @@ resp::Value DataNode::publish(const Words& words) {
   return resp::Value::of_integer(static_cast<std::int64_t>(subscribers_.size()));
 }
 
+// REPLICAOF NO ONE for a primary, as in node::Replication.
+void DataNode::insist() {
+  if (!is_in_doubt()) return leadership_.end_probation();
+  if (leadership_.state() == replication::Leadership::State::behind) begin_history(true);
+  leadership_.lead(replication::Leadership::Cause::order, scheduler_.now());
+}
+
 void DataNode::follow(std::optional<HostId> source) {
   if (source && (source != source_ || !is_linked_))
     safekeeping_.on_order(replication::Order::failover);
-  if (!source && !source_) leadership_.end_probation();
+  if (!source && !source_) insist();
   if (source == source_) return;
   ++role_changes;
   if (!source) begin_history(true);

@@ -75,6 +75,7 @@ class DataNode final : public Service {
   resp::Value publish(const Words& words);
   resp::Value hear_lease(const Words& words);
   bool is_in_doubt() const;
+  void insist();
   void follow(std::optional<HostId> source);
   void hand_over(const All& all);
   std::string new_id();
