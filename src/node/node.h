@@ -59,6 +59,8 @@ class NodeHooks {
   virtual void on_loaded(const Restored& restored) = 0;
   // This node has become a replica, or a primary.
   virtual void on_role() = 0;
+  // Sentinels need not wait for their next INFO, nor clients for the Sentinels.
+  virtual void wake_sentinels() = 0;
   // Ends the service: no new connections, no more periodic work.
   virtual void close_for_good() = 0;
   // DEBUG PAUSE-CRON: stops the periodic work.

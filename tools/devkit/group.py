@@ -108,6 +108,12 @@ class Member:
         words = [word.decode() for word in flat or []]
         return dict(zip(words[::2], words[1::2])) or None
 
+    def count_linked_replicas(self) -> int:
+        """Those that a Sentinel has seen with a link to their primary."""
+        replicas = self.ask(lambda client: client.call("SENTINEL", "REPLICAS", NAME)) or []
+        return sum(dict(zip(flat[::2], flat[1::2])).get(b"master-link-status") == b"ok"
+                   for flat in replicas)
+
     def stop(self, how: signal.Signals = signal.SIGTERM) -> int | None:
         """Returns the pid of what ran."""
         if (pid := self.pid()) is not None:
@@ -179,11 +185,12 @@ class Group:
         return links == ["", "up", "up"] and len({s["master_repl_offset"] for s in states}) == 1
 
     def is_well(self) -> bool:
-        """They are in step, and every Sentinel knows all others and a primary that is up."""
+        """They are in step, and every Sentinel knows that, all others and a primary that is up."""
         seen = [sentinel.watched() for sentinel in self.sentinels]
         return None not in seen and self.in_step() and all(
             each["flags"] == "master" and int(each["num-slaves"]) >= 2
-            and int(each["num-other-sentinels"]) >= 2 for each in seen)
+            and int(each["num-other-sentinels"]) >= 2 for each in seen
+        ) and all(sentinel.count_linked_replicas() >= 2 for sentinel in self.sentinels)
 
     def report(self) -> bool:
         """Prints a line for each member. Whether all do their work."""

@@ -402,7 +402,9 @@ void Replication::on_link_state() {
   if (up) dropped_.on_in_step();
   if (node_.policy().link_is_up == up) return;
   node_.main_worker().alone([&] { node_.policy().link_is_up = up; });
-  if (up && node_.shared().other_nodes != nullptr) node_.shared().other_nodes->on_in_step();
+  if (!up) return;
+  if (node_.shared().other_nodes != nullptr) node_.shared().other_nodes->on_in_step();
+  node_.wake_sentinels();  // they promote no replica that they have not seen with its data
 }
 
 void Replication::kill_link() {

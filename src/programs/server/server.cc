@@ -378,10 +378,13 @@ std::uint16_t Server::listening_port() const {
   return port != 0 ? port : settings().network.port;
 }
 
-// Sentinels need not wait for their next INFO, nor clients for the Sentinels.
 void Server::on_role() {
   (void)apply_oom_score();
   active_site_.on_role();
+  wake_sentinels();
+}
+
+void Server::wake_sentinels() {
   dispatch::Dispatcher& dispatcher = main_worker().dispatcher();
   dispatcher.change_alone([&] {
     (void)dispatcher.message_delivery().publish(dispatch::Topic::channel, sentinel::kHelloChannel,

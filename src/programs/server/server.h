@@ -72,6 +72,7 @@ class Server final : public Node {
   persist::RdbInfo rdb_info(bool is_aof_base) override;
   void on_loaded(const Restored& restored) override;
   void on_role() override;
+  void wake_sentinels() override;
   void close_for_good() override;
 
  private:

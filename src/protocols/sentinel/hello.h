@@ -10,8 +10,8 @@
 namespace banyan::sentinel {
 
 inline constexpr char kHelloChannel[] = "__sentinel__:hello";
-// A Banyan server publishes this when its role has changed, so that Sentinels ask it at once. Other
-// Sentinels ignore it, because it is no valid hello.
+// A Banyan server publishes this when its role has changed or its link has come up, so that
+// Sentinels ask it at once. Other Sentinels ignore it, because it is no valid hello.
 inline constexpr char kRoleChanged[] = "role";
 
 struct Hello {
