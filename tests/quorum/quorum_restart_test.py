@@ -33,6 +33,24 @@ def test_a_candidate_keeps_its_data_when_the_voter_with_more_restarts_without_an
     assert group.wait_leader().call("GET", "k") == b"certain"
 
 
+def test_writes_outlast_a_time_without_quorum_mode_that_the_other_voters_missed(nodes: Nodes):
+    group = Group(nodes, appendonly="yes", appendfsync="always", **{"repl-diskless-sync-delay": 0})
+    leader, *others = group.nodes
+    assert group.wait_leader().call("SET", "before", "certain") == "OK"
+    group.wait_complete()
+    for node in (*others, leader):
+        node.stop()
+    leader.start("--repl-ack-mode", "async")
+    assert leader.call("SET", "meanwhile", "alone") == "OK"
+    leader.restart()
+    assert "has run without quorum mode" in leader.log()
+    for node in others:
+        node.start()
+    assert group.wait_leader().call("MGET", "before", "meanwhile") == [b"certain", b"alone"]
+    wait_until(lambda: all(node.call("GET", "meanwhile") == b"alone" for node in others),
+               "the other voters have the write")
+
+
 def rank_epoch(node: Node) -> int:
     return node.call("QUORUM", "STATE")[3]
 

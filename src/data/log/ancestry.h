@@ -38,6 +38,7 @@ class Ancestry {
 
   void add(const Position& ancestor);
   bool contains(const Position& position) const;
+  const std::vector<Position>& ancestors() const { return ancestors_; }  // the oldest first
 
   static std::string note(const Position& ancestor);
   // nullopt: the PING with this text is no note.

@@ -55,15 +55,20 @@ Result<> QuorumGroup::begin(std::uint64_t data_epoch, bool is_from_aof) {
   data_epoch_ = quorum_mode::Epoch{data_epoch};
   const bool is_kept =
       is_from_aof && quorum_mode::Rank{data_epoch_, node_.log().next().bytes()} >= files_.mark();
-  if (stored.is_complete && !is_kept)
-    node_.logger().warning(
-        "The data here are not those that this voter has confirmed, but perhaps a backup. It "
-        "counts "
-        "as complete when it has caught up with a leader.");
   core_ = std::make_unique<Voter>(
       stored.promise, stored.is_complete && is_kept && acks_disk(),
       quorum_mode::Electorate(seat, settings.voters,
                               random_hex(node_.env(), quorum_mode::kGroupDigits)));
+  if (continued_rank() != quorum_mode::Rank{}) {
+    node_.logger().warning(
+        "This voter has run without quorum mode. The writes of that time are kept only if it or "
+        "another voter that has them becomes the leader, and if no voter has writes from before "
+        "that time which they lack.");
+  } else if (stored.is_complete && !is_kept) {
+    node_.logger().warning(
+        "The data here are not those that this voter has confirmed, but perhaps a backup. It "
+        "counts as complete when it has caught up with a leader.");
+  }
   if (!settings.voters.empty() && !quorum_mode::are_same(settings.voters, known))
     node_.logger().warning(
         "repl-voters differs from the voters of the group, which are {}. To change them, use "
@@ -105,7 +110,22 @@ quorum_mode::Data QuorumGroup::data() const {
           .is_linked = is_linked,
           .is_receiving = link.state() >= replication::ReplicaLink::State::awaiting_snapshot,
           .is_foreign = is_foreign,
-          .is_stored = stores_due_ == 0 && !files_.is_storing()};
+          .is_stored = stores_due_ == 0 && !files_.is_storing(),
+          .continued = continued_rank()};
+}
+
+// Where the data left the histories of this group, if they have gone on without quorum mode.
+quorum_mode::Rank QuorumGroup::continued_rank() const {
+  quorum_mode::Rank last;
+  if (data_epoch_ != quorum_mode::Epoch{}) return last;
+  for (const log::Position& ancestor : node_.log_history().ancestry().ancestors()) {
+    const Bytes id = ancestor.history.text();
+    const quorum_mode::Epoch epoch{replication::epoch_of(id)};
+    if (number(epoch) > 0 &&
+        !replication::is_of_other_group(id, core_->electorate().roster().group))
+      last = std::max(last, {epoch, ancestor.offset.bytes()});
+  }
+  return last;
 }
 
 Voter::Circumstances QuorumGroup::circumstances() const {

@@ -364,7 +364,7 @@ void Voter::decide(const Data& data, Instant now, Actions& out) {
                                  to_text(elected_by_) + ")."});
   const auto best =
       std::ranges::max_element(votes_, {}, [](const auto& vote) { return vote.second.rank; });
-  if (best->second.rank <= data.rank) return lead(now, out);
+  if (data.has_all_of(best->second.rank)) return lead(now, out);
   state_ = State::fetching;
   wanted_ = best->second.rank;
   source_ = best->first;

@@ -58,6 +58,12 @@ struct Data {
   bool is_receiving = false;  // from that primary, perhaps a snapshot
   bool is_foreign = false;    // they are of another group, and their rank is 0
   bool is_stored = true;      // every Persist so far is on the disk
+  // Data that went on without quorum mode have epoch 0, but contain the group's up to this rank.
+  Rank continued{};
+
+  bool has_all_of(Rank other) const {
+    return other <= rank || (other.epoch <= continued.epoch && other.offset <= continued.offset);
+  }
 };
 
 // ---- Events.

@@ -185,6 +185,19 @@ TEST_F(RosterTest, a_list_is_forced_only_by_all_that_it_names) {
   EXPECT_EQ(voter.voters(), restarted.voters);
 }
 
+TEST_F(RosterTest, data_that_went_on_without_quorum_mode_win_if_they_contain_the_best_vote) {
+  data = {.rank = {Epoch{0}, 900}, .continued = {Epoch{3}, 100}};
+  for (const Rank other : {Rank{Epoch{3}, 100}, Rank{Epoch{3}, 101}, Rank{Epoch{4}, 50}}) {
+    start(kThree, kThree.voters);
+    tell(LeadOrdered{});
+    Answer vote = agreeing();
+    vote.rank = other;
+    tell(Answered{"b", vote});
+    EXPECT_EQ(voter.state(),
+              other == data.continued ? Voter::State::leading : Voter::State::fetching);
+  }
+}
+
 TEST_F(RosterTest, a_takeover_gives_up_the_silent_voters_but_none_that_answers) {
   start(kThree, kThree.voters, false);
   tell(TakeoverOrdered{});
