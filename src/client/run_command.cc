@@ -207,10 +207,7 @@ class Parts {
     for (const Part& part : parts_) {
       const auto number = parse_int(Bytes(part.reply).substr(1, part.reply.size() - 3));
       if (part.reply[0] != ':' || !number) return part.reply;
-      if (facts_.gather == Gather::sum)
-        total += *number;
-      else
-        total = &part == &parts_[0] ? *number : std::min(total, *number);
+      total = &part == &parts_[0] ? *number : join_pair(total, *number);
     }
     return fmt::format(":{}\r\n", total);
   }
@@ -242,8 +239,14 @@ class Parts {
     const auto number = [](Bytes reply) {
       return parse_int(reply.substr(1, reply.size() - 3)).value_or(0);
     };
-    return fmt::format(":{}\r\n", facts_.gather == Gather::counts ? number(a) + number(b)
-                                                                  : std::min(number(a), number(b)));
+    return fmt::format(":{}\r\n", join_pair(number(a), number(b)));
+  }
+  // A server may answer any number, so the sum stops at the ends of the range.
+  std::int64_t join_pair(std::int64_t a, std::int64_t b) const {
+    if (facts_.gather != Gather::sum && facts_.gather != Gather::counts) return std::min(a, b);
+    std::int64_t sum = 0;
+    if (!__builtin_add_overflow(a, b, &sum)) return sum;
+    return a < 0 ? INT64_MIN : INT64_MAX;
   }
 
   std::string join_lists() const {
