@@ -3,6 +3,7 @@
 
 # Code in these folders does not run for ordinary requests, so the release build optimises it less (-O1).
 set(cold_folders config options http curl protocols/sentinel protocols/cluster protocols/migration protocols/storage
+  protocols/quorum protocols/quorum_mode
   node/admin  # with the folders that share its unit: Sentinel, Cluster, MIGRATE and the server program
   proxy_settings programs/proxy programs/dashboard programs/dashboard/core
   programs/dashboard/store programs/banyan programs/banyan/doctor programs/banyan/takeover)
@@ -20,6 +21,9 @@ set(unwinding_folders scripts scripts/libraries dispatch proxy_settings library)
 function(banyan_optimise folder)
   if(CMAKE_BUILD_TYPE STREQUAL "Release" AND folder IN_LIST cold_folders)
     set_property(SOURCE ${ARGN} APPEND PROPERTY COMPILE_OPTIONS -O1)
+    if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")  # the three analyses of memory take a tenth of gcc's time
+      set_property(SOURCE ${ARGN} APPEND PROPERTY COMPILE_OPTIONS -fno-tree-pta -fno-dse -fno-ipa-modref)
+    endif()
   elseif(BANYAN_SANITIZE MATCHES "address" AND folder IN_LIST inner_folders)
     set_property(SOURCE ${ARGN} APPEND PROPERTY COMPILE_OPTIONS -O1)
     set_property(SOURCE ${ARGN} PROPERTY SKIP_PRECOMPILE_HEADERS ON)  # clang refuses those of another level
