@@ -25,11 +25,17 @@ std::optional<Address> parse_node(const resp::Value& node, const Address& from) 
 
 bool ClusterFollower::is_stale(Instant now) const { return now >= last_map_ + kMapAge; }
 
+void ClusterFollower::on_out_of_service(const Server& server) {
+  out_of_service_ = &server;
+  refresh();
+}
+
 void ClusterFollower::refresh() {
   if (is_refreshing_ || loop_.now() < next_refresh_) return;
   std::vector<Server*> reachable, others;
   for (Server* server : servers_.data_servers())
-    if (!server->is_resting()) (server->is_reachable() ? reachable : others).push_back(server);
+    if (!server->is_resting())
+      (server->is_reachable() && server != out_of_service_ ? reachable : others).push_back(server);
   const std::vector<Server*>& asked = reachable.empty() ? others : reachable;
   if (asked.empty()) return;
   Server& server = *asked[rng_.below(asked.size())];

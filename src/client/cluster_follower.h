@@ -23,6 +23,8 @@ class ClusterFollower {
 
   // Asks a random node for the slots, unless a node is being asked or has just been asked.
   void refresh();
+  // This node serves nothing. It may be cut off and not know its successor, so others are asked.
+  void on_out_of_service(const Server& server);
   // Returns whether the last reply is so old that it should be refreshed without any other reason.
   bool is_stale(Instant now) const;
   // Applies a MOVED or ASK error, given without its '-' and line end, so that the next dispatch
@@ -43,6 +45,7 @@ class ClusterFollower {
   Instant next_refresh_{};  // no node is asked before this time
   Instant last_map_{};      // when the last usable reply arrived
   bool is_refreshing_ = false;
+  const Server* out_of_service_ = nullptr;  // the last one; only compared
 };
 
 }  // namespace banyan::client

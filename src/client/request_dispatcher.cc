@@ -226,6 +226,9 @@ bool RequestDispatcher::react(Request& request, Server& from, Bytes error) {
   error = error.substr(1, error.size() - 3);
   if (!is_refusal(error, deployment_.has_slots(), request.command.runs_script)) return false;
   const Bytes code = error.substr(0, error.find(' '));
+  if (ClusterFollower* const cluster = discovery_.cluster();
+      cluster != nullptr && (code == "CLUSTERDOWN" || code == "LOADING"))
+    cluster->on_out_of_service(from);
   if (request.command.session != SessionId::none) {  // it has to begin anew
     if (code == "MOVED") (void)redirect(request, from, error);
     return false;
