@@ -126,6 +126,23 @@ def test_servers_that_start_from_append_only_files_of_redis_stay_in_their_group(
         assert replica.call("GET", "k") == b"1"
 
 
+def test_a_replica_that_missed_the_promotion_of_a_redis_copies_it(nodes: Nodes):
+    primary, heir = nodes.banyan(), nodes.redis(repl_backlog_size=16384, repl_diskless_sync_delay=0)
+    replica = nodes.banyan(primary_lease=1000)  # it expects Sentinels
+    for node in (heir, replica):
+        node.follow(primary)
+    primary.call("SET", "before", 1)
+    nodes.wait_in_step(primary, heir, replica)
+    replica.call("SAVE")
+    replica.kill()
+    heir.call("REPLICAOF", "NO", "ONE")
+    for _ in range(10):  # more than the backlog holds
+        heir.call("SET", "after", "x" * 100_000)
+    replica.start("--replicaof", "127.0.0.1", str(heir.port))
+    replica.wait_link_up(within_s=15)
+    assert replica.call("DBSIZE") == 2 and heir.info("stats")["sync_full"] == "1"
+
+
 def test_a_replica_that_has_never_had_data_does_not_replace_the_last_copy(nodes: Nodes):
     group = Group(nodes, appendonly="yes")
     fill(nodes, group, "key")

@@ -75,9 +75,16 @@ bool Safekeeping::is_guarded(Instant now) const {
   return now - std::max(*watched_at_, refusing_since_.value_or(now)) < kAbandonedAfter;
 }
 
+// A promoted Redis has an id without our lineage, and only its offset tells that it continues our
+// history. One that has restarted with less stays refused when new writes have raised its offset.
+bool Safekeeping::may_be_promoted_redis(const quorum::Offer& offer) const {
+  return !quorum::Lineage::of(offer.replid).is_marked && offer.previous_replid.empty() &&
+         offer.end >= last_write_ && offer.replid != refused_replid_;
+}
+
 std::optional<Duration> Safekeeping::refuse(const quorum::Offer& offer, Bytes replid, Instant now,
                                             std::vector<LogLine>& out) {
-  const bool may_refuse = order_ == Order::none && last_write_;
+  const bool may_refuse = order_ == Order::none && last_write_ && !may_be_promoted_redis(offer);
   const Shortfall lack =
       may_refuse ? quorum::shortfall(offer, replid, *last_write_) : Shortfall::none;
   if (lack != Shortfall::none && refusal_ != Shortfall::none && !is_guarded(now))
@@ -86,6 +93,7 @@ std::optional<Duration> Safekeeping::refuse(const quorum::Offer& offer, Bytes re
                    "data up, and copies its primary."});
   refusal_ = is_guarded(now) ? lack : Shortfall::none;
   if (refusal_ == Shortfall::none) return std::nullopt;
+  refused_replid_ = offer.replid;
   if (!refusing_since_) refusing_since_ = now;
   if (!logged_at_ || now - *logged_at_ >= kLogPause) {
     logged_at_ = now;

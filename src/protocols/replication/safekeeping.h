@@ -67,12 +67,14 @@ class Safekeeping {
 
  private:
   bool is_guarded(Instant now) const;
+  bool may_be_promoted_redis(const quorum::Offer& offer) const;
 
   std::optional<Instant> started_at_, watched_at_, refusing_since_, logged_at_;
   std::optional<std::int64_t> last_write_;
   Order order_ = Order::none;
   bool may_lead_ = true, was_in_step_ = false, has_only_loaded_ = false;
   quorum::Shortfall refusal_ = quorum::Shortfall::none;
+  std::string refused_replid_;
 };
 
 }  // namespace banyan::replication

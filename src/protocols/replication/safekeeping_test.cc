@@ -63,6 +63,15 @@ TEST_F(SafekeepingTest, it_refuses_as_long_as_sentinels_speak_and_says_so_once_a
   EXPECT_TRUE(lines.back().text.contains("gives its data up"));
 }
 
+TEST_F(SafekeepingTest, a_redis_is_copied_unless_it_has_shown_an_offset_below_our_last_write) {
+  keeping.on_watched(now);
+  const std::string promoted(40, '3'), restarted(40, '4');
+  EXPECT_FALSE(refuses({promoted, 500}));
+  EXPECT_TRUE(refuses({restarted, 499}));
+  EXPECT_TRUE(refuses({restarted, 9000}));
+  EXPECT_FALSE(refuses({promoted, 9000}));
+}
+
 TEST_F(SafekeepingTest, an_order_holds_until_the_replica_is_in_step) {
   keeping.on_watched(now);
   keeping.on_order(Order::person);
