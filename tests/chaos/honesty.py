@@ -44,7 +44,11 @@ def probe(member: Member, group: Group, has_stock: bool) -> tuple[bool, str] | N
         # has had nothing of its primary's stream, and is not linked, lacks the data nevertheless.
         is_new = keys == 0 and replication.get("slave_repl_offset") == "0" and \
             replication.get("master_link_status") == "down"
-        return False, EMPTY if not value and (has_stock or is_new) else SERVES
+        if not value and (has_stock or is_new):
+            return False, EMPTY
+        # During a full copy, the manual calls it ready only if it has been in step with this
+        # primary before, which the probe cannot tell.
+        return None if replication.get("master_sync_in_progress") == "1" else (False, SERVES)
     except ReplyError as error:
         word = str(error).split()[0]
         return (leads, f"answers {word}") if word in (*UNHEALTHY, "OOM") else None
@@ -88,8 +92,9 @@ class Honesty:
         has_stock = not self.workload.has_lost_stock and \
             not self.deployment.plan.has("no-persistence")
         before = probe(member, group, has_stock)
+        is_ours = member.is_banyan and not self.deployment.programs.is_previous(member.program)
         try:
-            status = web.health(member)[0] if member.is_banyan else 0
+            status = web.health(member)[0] if is_ours else 0
         except OSError:
             status = 0
         is_steady = before is not None and (before[1] == SERVES and status == 200 or

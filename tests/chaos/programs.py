@@ -13,6 +13,9 @@ class Programs:
     folder: Path
     previous: Path | None = None  # the folder of an earlier version
 
+    def is_previous(self, program: Path) -> bool:
+        return program.parent == self.previous
+
     def own(self, name: str) -> Path:
         return self.folder / name
 

@@ -42,6 +42,17 @@ def back_up(deployment: Deployment, member: Member) -> None:
         (member.folder / "dump.rdb").unlink(missing_ok=True)
 
 
+def drop_backups_of_lost_groups(deployment: Deployment, forgetful: set[Member],
+                                is_emptying: bool) -> None:
+    """Servers that have all started empty are a new group. With a backup of the old one, a server
+    would be a stranger to it, and wait for an operator."""
+    for group in [each for site in deployment.sites for each in site.groups]:
+        if forgetful.issuperset(group.servers) and \
+                (is_emptying or deployment.plan.has("no-persistence")):
+            for member in group.servers:
+                shutil.rmtree(backup_of(member), ignore_errors=True)
+
+
 def empty(_: Deployment, member: Member) -> None:
     shutil.rmtree(member.folder / "appendonlydir", ignore_errors=True)
     (member.folder / "dump.rdb").unlink(missing_ok=True)

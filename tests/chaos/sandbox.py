@@ -67,3 +67,4 @@ def run(plan: Plan, programs: Programs, folder: Path, failures: list[Known]) -> 
                 any(each.kind in certain for each in new):
             return result
         excused.append(f"{new[0].kind} in round {new[0].round}: {new[0].text}")
+        folder.rename(folder.with_name(f"{folder.name}-busy-{len(excused)}"))  # it may be a race

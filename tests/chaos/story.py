@@ -62,8 +62,9 @@ def loses_everything(deployment: Deployment, story: Story, promise: Promise) -> 
     # leases or voters, a second fault may keep it from doing so.
     is_unguarded = not promise.has_failover or plan.has(*setups.OTHER_PRODUCTS.split()) or \
         promise.loss is Loss.unreplicated and len(story.blows) > 1
-    return is_unguarded and len(deployment.sites) == 1 and \
-        any(forgetful.intersection(blow.primaries) for blow in story.blows)
+    returned = [each for blow in story.blows for each in forgetful.intersection(blow.primaries)]
+    return len(deployment.sites) == 1 and any(
+        is_unguarded or deployment.programs.is_previous(each.program) for each in returned)
 
 
 def window_of(deployment: Deployment, story: Story, promise: Promise) -> tuple[float, float] | None:

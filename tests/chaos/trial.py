@@ -192,6 +192,8 @@ class Trial:
                     self.honesty.require_content, REPORT_DELAY_S)
         if self.journal.is_over():
             raise Broken
+        returns.drop_backups_of_lost_groups(deployment, story.forgetful(),
+                                            any(blow.is_emptying for blow in story.blows))
         for member in deployment.members():
             if member.kind is Kind.server:
                 returns.back_up(deployment, member)
