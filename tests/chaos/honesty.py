@@ -92,7 +92,7 @@ class Honesty:
         has_stock = not self.workload.has_lost_stock and \
             not self.deployment.plan.has("no-persistence")
         before = probe(member, group, has_stock)
-        is_ours = member.is_banyan and not self.deployment.programs.is_previous(member.program)
+        is_ours = self.deployment.programs.is_under_test(member.program)
         try:
             status = web.health(member)[0] if is_ours else 0
         except OSError:

@@ -119,7 +119,8 @@ class ReplicaReader(Client):
         self.route.call(duty, "SET", key, now)
         self.workload.times_written.setdefault(key, []).append((now, time.monotonic()))
         for replica in self.site.groups[0].servers:
-            if replica.is_up and replica.is_banyan and not replica.leads():
+            if replica.is_up and self.deployment.programs.is_under_test(replica.program) and \
+                    not replica.leads():
                 self.read(replica, key)
 
     def read(self, replica: Member, key: str) -> None:
