@@ -6,7 +6,6 @@ from cluster.cluster_test import Writer
 from lib.cluster import SLOTS, cluster_info, join, my_id, slot_of, table, wait_ok
 from lib.net import Network, Resident
 from lib.nodes import Nodes, Skip, redis_path, server_path
-from lib.proxy import start_proxy
 from lib.wait import wait_until
 
 TIMEOUT_MS = 1500
@@ -109,20 +108,6 @@ def test_a_client_beside_the_majority_goes_on_when_a_primary_is_cut_off(nodes: N
             wait_followed(old)
         wait_agreed(members)
         assert not set(writer.lost()) & set(writer.acknowledged[since:])
-
-
-def test_a_proxy_leaves_a_primary_that_only_the_other_nodes_have_lost(nodes: Nodes):
-    with cluster(nodes, "oooo") as (network, members):
-        old, *others = members
-        proxy = start_proxy(nodes, f"redis+cluster://{old.address}", "--workers", "1")
-        key = next(f"x{n}" for n in range(100) if slot_of(f"x{n}") < SLOTS // 3)
-        with proxy.client() as client:
-            assert client.call("SET", key, "old") == "OK"
-            network.cut_off(old.machine)
-            wait_until(lambda: leads(others[-1]), "its replica leads")
-            assert old.error_of("SET", key, "lost") == "CLUSTERDOWN The cluster is down"
-            wait_until(lambda: client.call("SET", key, "new") == "OK", "the proxy finds it")
-        assert others[-1].call("GET", key) == b"new"
 
 
 def test_a_link_cut_in_one_direction_causes_no_failover(nodes: Nodes):

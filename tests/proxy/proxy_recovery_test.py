@@ -1,7 +1,8 @@
 """banyan-proxy: it finds its way back after failures that mislead it or close no connection."""
 from contextlib import suppress
 
-from lib.cluster import make_cluster, my_id, slot_of
+from cluster.cluster_net_test import cluster, leads
+from lib.cluster import SLOTS, make_cluster, my_id, slot_of
 from lib.nodes import Node, Nodes, server_path
 from lib.proxy import Proxy, start_proxy, url_of
 from lib.resp import ReplyError
@@ -112,3 +113,17 @@ def test_watching_a_key_that_moves_fails_the_transaction(nodes: Nodes):
         for node in (target, source):
             node.call("CLUSTER", "SETSLOT", slot, "NODE", my_id(target))
         assert commit() == ["OK"]
+
+
+def test_a_proxy_leaves_a_primary_that_only_the_other_nodes_have_lost(nodes: Nodes):
+    with cluster(nodes, "oooo") as (network, members):
+        old, *others = members
+        proxy = start_proxy(nodes, f"redis+cluster://{old.address}", "--workers", "1")
+        key = next(f"x{n}" for n in range(100) if slot_of(f"x{n}") < SLOTS // 3)
+        with proxy.client() as client:
+            assert client.call("SET", key, "old") == "OK"
+            network.cut_off(old.machine)
+            wait_until(lambda: leads(others[-1]), "its replica leads")
+            assert old.error_of("SET", key, "lost") == "CLUSTERDOWN The cluster is down"
+            wait_until(lambda: client.call("SET", key, "new") == "OK", "the proxy finds it")
+        assert others[-1].call("GET", key) == b"new"

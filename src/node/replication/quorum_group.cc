@@ -26,6 +26,18 @@ constexpr Duration kSearchMax = 3s;
 // A disk that takes longer for a promise is not slow, but hangs.
 constexpr Duration kSlownessMax = 5s;
 
+// Where data that have gone on without quorum mode left the histories of this group.
+quorum_mode::Rank last_rank_in(const log::Ancestry& ancestry, Bytes group) {
+  quorum_mode::Rank last;
+  for (const log::Position& ancestor : ancestry.ancestors()) {
+    const Bytes id = ancestor.history.text();
+    const quorum_mode::Epoch epoch{replication::epoch_of(id)};
+    if (number(epoch) > 0 && !replication::is_of_other_group(id, group))
+      last = std::max(last, {epoch, ancestor.offset.bytes()});
+  }
+  return last;
+}
+
 }  // namespace
 
 QuorumGroup::QuorumGroup(Node& node, QuorumOwner& owner, Replicas& replicas)
@@ -59,7 +71,7 @@ Result<> QuorumGroup::begin(std::uint64_t data_epoch, bool is_from_aof) {
       stored.promise, stored.is_complete && is_kept && acks_disk(),
       quorum_mode::Electorate(seat, settings.voters,
                               random_hex(node_.env(), quorum_mode::kGroupDigits)));
-  if (continued_rank() != quorum_mode::Rank{}) {
+  if (data().continued != quorum_mode::Rank{}) {
     node_.logger().warning(
         "This voter has run without quorum mode. The writes of that time are kept only if it or "
         "another voter that has them becomes the leader, and if no voter has writes from before "
@@ -111,21 +123,9 @@ quorum_mode::Data QuorumGroup::data() const {
           .is_receiving = link.state() >= replication::ReplicaLink::State::awaiting_snapshot,
           .is_foreign = is_foreign,
           .is_stored = stores_due_ == 0 && !files_.is_storing(),
-          .continued = continued_rank()};
-}
-
-// Where the data left the histories of this group, if they have gone on without quorum mode.
-quorum_mode::Rank QuorumGroup::continued_rank() const {
-  quorum_mode::Rank last;
-  if (data_epoch_ != quorum_mode::Epoch{}) return last;
-  for (const log::Position& ancestor : node_.log_history().ancestry().ancestors()) {
-    const Bytes id = ancestor.history.text();
-    const quorum_mode::Epoch epoch{replication::epoch_of(id)};
-    if (number(epoch) > 0 &&
-        !replication::is_of_other_group(id, core_->electorate().roster().group))
-      last = std::max(last, {epoch, ancestor.offset.bytes()});
-  }
-  return last;
+          .continued = number(data_epoch_) > 0
+                           ? quorum_mode::Rank{}
+                           : last_rank_in(node_.log_history().ancestry(), roster.group)};
 }
 
 Voter::Circumstances QuorumGroup::circumstances() const {

@@ -112,7 +112,6 @@ class QuorumGroup {
  private:
   void tell(const quorum_mode::Event& event);
   quorum_mode::Data data() const;
-  quorum_mode::Rank continued_rank() const;
   void add(quorum_mode::Actions actions);
   void carry_out();
   void carry_out(const quorum_mode::Action& action);
