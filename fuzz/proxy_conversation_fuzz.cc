@@ -1,5 +1,6 @@
-// Property: whatever its servers answer, the proxy sends valid RESP and one reply for each request
-// of a client that stays connected, and it serves new clients when the servers behave again.
+// Property: whatever its servers answer, the proxy sends one whole reply for each request of a
+// client that stays connected, and it serves new clients when the servers behave again. Its replies
+// are valid RESP if those of the servers are: it passes numbers and texts on without reading them.
 //
 // The first byte chooses what stands behind the proxy. The bytes up to the first 0xff are the steps
 // of two clients; those behind it decide how the servers answer, request by request.
@@ -13,6 +14,7 @@
 
 #include "base/check.h"
 #include "programs/proxy/core/proxy.h"
+#include "resp/reply_cutter.h"
 #include "resp/reply_parser.h"
 #include "resp/request_parser.h"
 #include "sim/kernel/client.h"
@@ -104,6 +106,7 @@ std::string bulk(Bytes text) { return fmt::format("${}\r\n{}\r\n", text.size(), 
 struct Answers {
   Bytes faults;
   std::array<std::string, 2> hosts;
+  bool are_valid = true;  // none has been raw bytes
 
   std::uint8_t take_byte() {
     if (faults.empty()) return 0;
@@ -119,6 +122,7 @@ struct Answers {
     if (choice < 192)
       return fmt::format(fmt::runtime(kMisfits[choice % kMisfits.size()]), hosts[1]);
     if (choice < 200) return std::nullopt;
+    are_valid = false;
     const Bytes raw = faults.substr(0, take_byte());
     faults.remove_prefix(std::min(raw.size(), faults.size()));
     return std::string(raw);
@@ -199,11 +203,19 @@ proxy::Pool make_pool(std::uint8_t choice, const std::array<std::string, 2>& hos
 }
 
 // Without pushes.
-std::size_t count_replies(const sim::Client& client) {
+std::size_t count_replies(const sim::Client& client, const Answers& answers) {
+  const Bytes received = client.received();
   std::vector<resp::Value> values;
-  CHECK(resp::ReplyParser().feed(client.received(), values));
-  return static_cast<std::size_t>(std::ranges::count_if(
-      values, [](const resp::Value& value) { return value.kind != resp::Value::Kind::push; }));
+  CHECK(!answers.are_valid || resp::ReplyParser().feed(received, values));
+  std::size_t count = 0;
+  for (Bytes rest = received; !rest.empty();) {
+    const Result<std::size_t> size = resp::ReplyCutter().find_end(rest);
+    CHECK(size.has_value());
+    if (*size == 0) break;
+    if (rest[0] != '>') ++count;
+    rest.remove_prefix(*size);
+  }
+  return count;
 }
 
 bool gets_a_value(sim::World& world, sim::NodeId clients, sim::NodeId proxy) {
@@ -255,12 +267,12 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   for (const sim::NodeId server : servers)
     static_cast<Server*>(world.find_node(server))->close_all();
   const auto is_answered = [&] {
-    return !counted.is_connected() || count_replies(counted) == requests;
+    return !counted.is_connected() || count_replies(counted, answers) == requests;
   };
   for (std::size_t i = 0; i < 10 * kStepsMax && !is_answered(); ++i) world.run_for(kTimeout);
   CHECK(is_answered());
-  (void)count_replies(counted);
-  (void)count_replies(subscriber);
+  (void)count_replies(counted, answers);
+  (void)count_replies(subscriber, answers);
   bool serves = false;
   for (int i = 0; i < 100 && !serves; ++i) {
     serves = gets_a_value(world, others, machine);
