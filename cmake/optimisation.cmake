@@ -21,7 +21,7 @@ set(unwinding_folders scripts scripts/libraries dispatch proxy_settings library)
 function(banyan_optimise folder)
   if(CMAKE_BUILD_TYPE STREQUAL "Release" AND folder IN_LIST cold_folders)
     set_property(SOURCE ${ARGN} APPEND PROPERTY COMPILE_OPTIONS -O1)
-    if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")  # the three analyses of memory take a tenth of gcc's time
+    if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")  # without these three passes, gcc is about a tenth faster
       set_property(SOURCE ${ARGN} APPEND PROPERTY COMPILE_OPTIONS -fno-tree-pta -fno-dse -fno-ipa-modref)
     endif()
   elseif(BANYAN_SANITIZE MATCHES "address" AND folder IN_LIST inner_folders)

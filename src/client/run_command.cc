@@ -241,7 +241,8 @@ class Parts {
     };
     return fmt::format(":{}\r\n", join_pair(number(a), number(b)));
   }
-  // A server may answer any number, so the sum stops at the ends of the range.
+  // Combines the numbers that two servers have replied. If their sum would overflow, which only a
+  // faulty server can cause, the result is the largest or the smallest 64-bit integer.
   std::int64_t join_pair(std::int64_t a, std::int64_t b) const {
     if (facts_.gather != Gather::sum && facts_.gather != Gather::counts) return std::min(a, b);
     std::int64_t sum = 0;

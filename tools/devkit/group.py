@@ -185,7 +185,8 @@ class Group:
         return links == ["", "up", "up"] and len({s["master_repl_offset"] for s in states}) == 1
 
     def is_well(self) -> bool:
-        """They are in step, and every Sentinel knows that, all others and a primary that is up."""
+        """The servers are in step. Every Sentinel knows the other Sentinels, a working primary,
+        and two replicas that have a link to it."""
         seen = [sentinel.watched() for sentinel in self.sentinels]
         return None not in seen and self.in_step() and all(
             each["flags"] == "master" and int(each["num-slaves"]) >= 2

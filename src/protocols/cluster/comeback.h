@@ -12,8 +12,8 @@
 // Invariants   A primary waits for at most kComebackMax after its start. One that is behind serves
 //              no slot; afterwards it waits like one that has had no majority.
 // Threads      None.
-// Failure      If no replica takes over within ten seconds, the primary logs the remedy once a
-//              minute.
+// Failure      If no replica takes over within ten seconds, the primary writes to its log which
+//              command the operator must send, and repeats that once a minute.
 #pragma once
 
 #include "protocols/cluster/state.h"

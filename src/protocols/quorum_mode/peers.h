@@ -1,7 +1,9 @@
-// Peers: what one voter has heard from the others, and when.
+// Peers: the record that a voter keeps of each other voter of its group: the last answer, the last
+// confirmed offset, and when these and the last question arrived. It makes no decisions.
 //
-// Vocabulary   An answer is *recent* until silence_max() has passed; after that its voter is
-//              *silent*. A voter is *in touch* if it also asks questions of its own.
+// Vocabulary   An answer is *recent* if it is no older than silence_max(). A voter without a recent
+//              answer is *silent*. A voter is *in touch* if it has a recent answer and has also
+//              sent this node a question within that time.
 // Threads      None.
 #pragma once
 
@@ -15,7 +17,8 @@
 
 namespace banyan::quorum_mode {
 
-// Of two voters, the one with the higher rank has everything certain that the other has.
+// How far the data of a voter go. If a write is certain (voter.h) and one voter has it, then every
+// voter with a higher rank has it too.
 struct Rank {
   Epoch epoch{};  // in which the last byte was written
   std::int64_t offset = 0;
@@ -46,7 +49,7 @@ struct Answer {
 struct Peer {
   std::optional<Answer> answer{};
   Instant answered_at{}, confirmed_at{};
-  std::optional<Instant> asked_at{};  // us
+  std::optional<Instant> asked_at{};  // when it last sent this node a question
   std::int64_t confirmed = 0;
 };
 

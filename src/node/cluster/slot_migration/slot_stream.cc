@@ -11,7 +11,8 @@ namespace {
 
 constexpr std::size_t kUnsentMax = 1024 * 1024;
 constexpr std::size_t kReadAtOnce = 256 * 1024;
-// A step reads once more for each so many bytes of lag, or fast writers would fill the memory.
+// The log keeps everything that this stream has not read yet. So that fast writers cannot fill the
+// memory, a step reads the log one more time for every kLagPerRead bytes that the stream is behind.
 constexpr std::size_t kLagPerRead = 1024 * 1024, kExtraReadsMax = 32;
 constexpr std::size_t kPieceBytes = 64 * 1024;
 
