@@ -240,7 +240,10 @@ class DocsTest(Tree):
 
     def test_words_of_one_machine_are_found(self):
         subprocess.run(["git", "init", "-q", self.root], check=True)
-        self.write("a.txt", "see /wor" + "k/x and https://deb.deb" + "ian.org/\nfine: net/work/x\n")
+        # The samples come from the patterns, because this file must not contain them either.
+        paths, hosts = (re.sub(r"\[(.)\]", r"\1", pattern) for pattern, _ in check_docs.MACHINE)
+        path, host = re.search(r"/\w+/", paths)[0], re.search(r"\|(\w+\.\w+)\|", hosts)[1]
+        self.write("a.txt", f"see {path}x and https://{host}.org/\nfine: net{path}x\n")
         errors = check_docs.check_machine_words(self.root)
         self.assertEqual([error.split(": ")[0] for error in errors], ["a.txt:1", "a.txt:1"])
 
