@@ -28,6 +28,10 @@ from lib.nodes import Nodes, Skip
 LIMIT_S = 60
 
 
+class OutOfTime(BaseException):
+    """No Exception, so that a test's own handlers of errors do not swallow it."""
+
+
 def load(path: Path):
     spec = importlib.util.spec_from_file_location(path.stem, path)
     module = importlib.util.module_from_spec(spec)
@@ -52,7 +56,7 @@ def run_one(path: Path, name: str) -> int:
         own_network.enter()
     nodes = Nodes()
     # A test that is told to end at its limit still reports and cleans up.
-    signal.signal(signal.SIGTERM, lambda *_: (_ for _ in ()).throw(TimeoutError("out of time")))
+    signal.signal(signal.SIGTERM, lambda *_: (_ for _ in ()).throw(OutOfTime("out of time")))
     try:
         getattr(load(path), name)(nodes)
         return 0

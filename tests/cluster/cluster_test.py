@@ -203,7 +203,7 @@ def test_a_replica_leads_with_what_its_disk_has_if_so_told(nodes: Nodes):
     primaries, (replica,) = make_cluster(nodes, 3, 1, appendonly="yes")
     key = next(f"a{n}" for n in range(1000) if slot_of(f"a{n}") < 5000)
     primaries[0].call("SET", key, 1)
-    nodes.wait_in_step(primaries[0], replica)
+    assert primaries[0].call("WAITAOF", 0, 1, 0)[1] == 1, "the replica's disk has it"
     name = my_id(primaries[0])
     primaries[0].kill()
     replica.kill()

@@ -138,7 +138,8 @@ class Beside(threading.Thread):
 
 def wait_promotion(group: Group, *others: int) -> tuple[int, float]:
     """The promoted server, and a moment before we saw it."""
-    while True:
+    deadline = time.monotonic() + SWITCH
+    while time.monotonic() < deadline:
         for at in others:
             before = time.monotonic()
             try:
@@ -147,6 +148,7 @@ def wait_promotion(group: Group, *others: int) -> tuple[int, float]:
             except OSError:  # a promoted server closes its clients
                 continue
         time.sleep(0.005)
+    raise AssertionError(f"not within {SWITCH:g} s: a replica is promoted")
 
 
 def cut_off(nodes: Nodes, cut) -> None:

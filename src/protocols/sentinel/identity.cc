@@ -10,6 +10,7 @@ namespace {
 using Identity = Peer::Identity;
 // Clients may write to a member that has returned empty before we see it.
 constexpr Duration kJustStarted = 30s;
+constexpr Duration kWitnessWait = 1s;  // for a replica to answer INFO
 
 bool has_marked_history(const Info& info) { return quorum::Lineage::of(info.replid).is_marked; }
 
@@ -57,6 +58,15 @@ bool has_witness(const Group& group, const Peer& peer) {
   });
 }
 
+// What a replica said before this process appeared may date from before it had the group's keys.
+bool awaits_witness(const Group& group, const Peer& peer, AwakeInstant now) {
+  if (&peer != &group.primary || peer.member_replid.empty() || !peer.info->has_keys) return false;
+  return now - peer.met_at < kWitnessWait &&
+         std::ranges::any_of(group.replicas, [&](const Peer& replica) {
+           return replica.commands.is_up() && (!replica.info || replica.info_at < peer.met_at);
+         });
+}
+
 // Of a process that is not related to any member.
 bool is_foreign(const Group& group, const Peer& peer) {
   const Info& info = *peer.info;
@@ -72,6 +82,7 @@ Identity identity_of(const Group& group, const Peer& peer, const Step& step) {
   if (peer.info->is_loading) return peer.identity;
   if (is_related(group, peer)) return Identity::member;
   if (is_foreign(group, peer)) return Identity::stranger;
+  if (awaits_witness(group, peer, step.now)) return Identity::unknown;
   const bool may_tell = &peer == &group.primary || group.primary.is_down() ||
                         group.primary.identity != Identity::unknown;
   const bool is_confirmed =

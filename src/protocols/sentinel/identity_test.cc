@@ -61,6 +61,23 @@ TEST_F(IdentityTest, a_stranger_in_the_primarys_place_is_replaced_and_left_alone
   EXPECT_FALSE(was_sent("p", "SLAVEOF"));
 }
 
+TEST_F(IdentityTest, a_stranger_is_recognised_right_after_the_groups_first_write) {
+  for (auto& [host, server] : servers) {
+    server.run_id = host;
+    server.replid = history('a', '1', 1);
+  }
+  speak_for(3s);
+  for (auto& [host, server] : servers) server.more = kKeys;
+  silent = {"r1", "r2"};
+  replace("p", history('b', '2', 9), kKeys);
+  while (!heard("+reboot") && now < Instant(1010s)) run_for(10ms);
+  wake("r1");
+  wake("r2");
+  speak_for(60s);
+  EXPECT_TRUE(heard("+stranger"));
+  EXPECT_NE(group().primary.address.host, "p");
+}
+
 TEST_F(IdentityTest, members_that_return_with_old_data_or_none_are_converted) {
   begin();
   replace("r1", history('a', '3'), kKeys);
