@@ -109,7 +109,8 @@ def test_strangers_can_use_the_library_as_the_page_says(nodes: Nodes):
     assert run("./third", folder=folder / "second").splitlines() == expected(programs[0])
 
 
-test_strangers_can_use_the_library_as_the_page_says.limit_s = 400  # type: ignore[attr-defined]
+# It compiles at a low priority, and so waits for the tests that run beside it.
+test_strangers_can_use_the_library_as_the_page_says.limit_s = 1800  # type: ignore[attr-defined]
 
 
 SERVERS: dict[str, str] = {}

@@ -53,6 +53,12 @@ def test_a_file_gets_every_change_of_a_redis(nodes: Nodes):
     check_file(nodes, nodes.redis(repl_diskless_sync_delay=0))
 
 
+def is_copy(source: Node, target: Node) -> bool:
+    """Apart from the key in which the relay keeps its position."""
+    with source.client() as ours, target.client() as theirs:
+        return content(ours) == [row for row in content(theirs) if row[1] != b"banyan-relay:1"]
+
+
 def check_copy(nodes: Nodes, source: Node, target: Node) -> None:
     """No change takes effect twice: INCR is among them."""
     fill(source)
@@ -71,12 +77,7 @@ def check_copy(nodes: Nodes, source: Node, target: Node) -> None:
             else:
                 cutter.cut()
         writer.stop()
-
-        def are_equal() -> bool:
-            target.call("DEL", "banyan-relay:1")  # which it writes again
-            with source.client() as ours, target.client() as theirs:
-                return content(ours) == content(theirs)
-        wait_until(are_equal, f"both hold the same\n{relay.log()}", 30)
+        wait_until(lambda: is_copy(source, target), f"both hold the same\n{relay.log()}", 30)
 
 
 def test_a_redis_gets_every_change_once(nodes: Nodes):
@@ -103,12 +104,7 @@ def test_a_copy_is_whole_though_any_part_is_killed(nodes: Nodes):
             part.kill()
             part.start()
         writer.stop()
-
-        def are_equal() -> bool:
-            target.call("DEL", "banyan-relay:1")
-            with source.client() as ours, target.client() as theirs:
-                return content(ours) == content(theirs)
-        wait_until(are_equal, f"both hold the same\n{relay.log()}", 30)
+        wait_until(lambda: is_copy(source, target), f"both hold the same\n{relay.log()}", 30)
     assert not writer.missing(target, writer.acknowledged), killed
     print(f"{len(writer.acknowledged)} writes, killed: {dict(killed)}")
 
