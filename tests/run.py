@@ -13,6 +13,7 @@ import os
 import signal
 import sys
 import traceback
+from contextlib import nullcontext
 from dataclasses import asdict
 from pathlib import Path
 
@@ -22,10 +23,11 @@ sys.path[:0] = [str(TESTS), str(TESTS.parent / "tools")]
 from devkit import durations, process_tests
 from devkit.common import DevError, Tally
 from devkit.schedule import Schedule, total_of
-from lib import own_network, uses
+from lib import own_disk, own_network, uses
 from lib.nodes import Nodes, Skip
 
 LIMIT_S = 60
+ON_DISK = ("storage", "packages")  # the areas whose tests are about files
 
 
 class OutOfTime(BaseException):
@@ -55,6 +57,11 @@ def run_one(path: Path, name: str) -> int:
     if not path.stem.endswith("_proof"):  # proofs install packages
         own_network.enter()
     nodes = Nodes()
+    with nullcontext() if path.parent.name in ON_DISK else own_disk.in_memory(nodes.folder):
+        return run_with(nodes, path, name)
+
+
+def run_with(nodes: Nodes, path: Path, name: str) -> int:
     # A test that is told to end at its limit still reports and cleans up.
     signal.signal(signal.SIGTERM, lambda *_: (_ for _ in ()).throw(OutOfTime("out of time")))
     try:

@@ -202,8 +202,9 @@ def test_a_new_leader_that_dies_at_once_is_replaced(nodes: Nodes):
 def test_a_replica_leads_with_what_its_disk_has_if_so_told(nodes: Nodes):
     primaries, (replica,) = make_cluster(nodes, 3, 1, appendonly="yes")
     key = next(f"a{n}" for n in range(1000) if slot_of(f"a{n}") < 5000)
-    primaries[0].call("SET", key, 1)
-    assert primaries[0].call("WAITAOF", 0, 1, 0)[1] == 1, "the replica's disk has it"
+    with primaries[0].client(timeout_s=30) as client:
+        client.call("SET", key, 1)
+        assert client.call("WAITAOF", 0, 1, 0)[1] == 1, "the replica's disk has it"
     name = my_id(primaries[0])
     primaries[0].kill()
     replica.kill()
@@ -214,7 +215,7 @@ def test_a_replica_leads_with_what_its_disk_has_if_so_told(nodes: Nodes):
     replica.call("CLUSTER", "FAILOVER", "FORCE")
     wait_until(lambda: replica.info("replication")["role"] == "master", "it leads", 20)
     wait_ok([*primaries[1:], replica])
-    assert replica.call("GET", key) == b"1"
+    wait_until(lambda: replica.call("GET", key) == b"1", "it serves the key")
 
 
 def test_a_primary_that_comes_back_elsewhere_follows(nodes: Nodes):

@@ -342,12 +342,15 @@ def test_a_node_goes_on_emptying_slots(nodes: Nodes):
     with source.client() as client:  # a third of them is taken
         client.pipeline([("SET", f"k{n}", n) for n in range(100_000)])
     nodes.wait_in_step(source, replica)
-    for node, first in ((source, 0), (source, 2000)):
-        move(node, target, first, first + 1999)
-        wait_over(node)
-        node.kill()
-        assert first or node.start()
-        leader = replica if first else source
+    for leader, first in ((source, 0), (replica, 2000)):
+        # Otherwise the replica may be elected while the source restarts.
+        replica.call("CONFIG", "SET", "cluster-replica-no-failover",
+                     "yes" if leader is source else "no")
+        move(source, target, first, first + 1999)
+        wait_over(source)
+        source.kill()
+        if leader is source:
+            source.start()
         wait_until(lambda: leader.info("replication")["role"] == "master", "a replica leads", 20)
         wait_until(lambda: keys_in(leader, first, first + 1999) == 0, "nothing is left behind", 30)
     assert keys_in(replica, 4000, 5000) > 1000

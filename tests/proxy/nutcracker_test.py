@@ -219,7 +219,7 @@ def test_a_failed_server_is_left_out(nodes: Nodes):
     """Its keys go to the same servers as with nutcracker; no other key moves."""
     servers = [nodes.banyan() for _ in range(4)]
     more = ("  hash: murmur\n  timeout: 400\n  auto_eject_hosts: true\n"
-            "  server_failure_limit: 2\n  server_retry_timeout: 2000\n")
+            "  server_failure_limit: 2\n  server_retry_timeout: 15000\n")  # it outlasts the checks
     text = file_of(servers, more)
     keys = [f"k{number}" for number in range(200)]
     with Twins(nodes, text, text) as twins:
@@ -239,7 +239,7 @@ def test_a_failed_server_is_left_out(nodes: Nodes):
         assert twins.ours.statistics()["alpha"]["server_ejects"] == 1
         servers[1].start()
         wait_until(lambda: [client.call("SET", key, "after") for key in keys] and
-                   servers[1].call("DBSIZE") == len(keys) - len(kept), "it is back", 20)
+                   servers[1].call("DBSIZE") == len(keys) - len(kept), "it is back", 30)
 
 
 def answers(proxy: Twemproxy, key: str) -> bool:

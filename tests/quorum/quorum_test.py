@@ -165,8 +165,9 @@ def test_the_role_changes_while_clients_hear_messages(nodes: Nodes):
     try:
         for number in range(30):
             heir = group.nodes[number % 3]
-            heir.call("REPLICAOF", "NO", "ONE")
-            wait_until(lambda: heir.call("SET", "x", number) == "OK", "it leads", 20)
+            # An heir that has not yet heard of the last leader asks for the same epoch, and loses.
+            wait_until(lambda: heir.call("REPLICAOF", "NO", "ONE") == "OK" and
+                       heir.call("SET", "x", number) == "OK", "it leads", 20)
     finally:
         is_over.set()
         for publisher in publishers:

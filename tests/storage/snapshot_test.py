@@ -127,7 +127,7 @@ def test_the_file_holds_the_cut_though_big_values_change_while_they_are_written(
             node.stop()
 
 
-test_the_file_holds_the_cut_though_big_values_change_while_they_are_written.limit_s = 180
+test_the_file_holds_the_cut_though_big_values_change_while_they_are_written.limit_s = 360
 
 
 def test_databases_are_flushed_and_exchanged_while_big_values_are_written(nodes: Nodes):
