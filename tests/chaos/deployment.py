@@ -130,6 +130,12 @@ class Deployment:
     def site_of(self, member: Member) -> Site:
         return next((site for site in self.sites if member in site.members()), self.sites[0])
 
+    def first_program(self, name: str) -> Path:
+        """The program of this name with which a member begins."""
+        if self.programs.previous and self.plan.has("from-previous-banyan"):
+            return self.programs.previous / name
+        return self.programs.own(name)
+
     def new_member(self, name: str, kind: Kind, program: Path, number: int | None = None) -> Member:
         self.names[name] += 1
         name += str(self.names[name])
@@ -158,7 +164,7 @@ class Deployment:
     def new_server(self, site: Site, group: Group, primary: Member | None,
                    program: Path | None = None) -> Member:
         member = self.new_member(f"{site.name}-server", Kind.server,
-                                 program or self.programs.own("banyan-server"))
+                                 program or self.first_program("banyan-server"))
         member.machine = (site.groups.index(group) + len(group.servers)) % MACHINES
         member.configuration = partial(configuration.server, self, site, group, member, primary)
         group.servers.append(member)
@@ -181,7 +187,7 @@ class Deployment:
         if other_program and (only_follows or self.layout.servers == 1):
             self.new_server(site, group, first, other_program).is_follower = True
         if site is self.sites[0] and self.plan.has(*setups.RELAYS.split()):
-            group.relay = self.new_member("relay", Kind.relay, self.programs.own("banyan-relay"))
+            group.relay = self.new_member("relay", Kind.relay, self.first_program("banyan-relay"))
         return group
 
     def new_site(self) -> Site:
@@ -192,7 +198,7 @@ class Deployment:
         other_program = self.programs.peers[peer] if peer else None
         for number in range(self.layout.groups):
             self.new_group(site, None if number else other_program)
-        own = self.programs.own("banyan-server")
+        own = self.first_program("banyan-server")
         if self.plan.has("leases") and peer != "previous":
             other_program = None  # leases need Banyan's Sentinels
         for machine, program in enumerate([own, own, other_program or own] * self.has_sentinels):
@@ -202,10 +208,10 @@ class Deployment:
             site.sentinels.append(member)
         if self.plan.has(*setups.PROXIES.split()):
             site.proxy = self.new_member(f"{site.name}-proxy", Kind.proxy,
-                                         self.programs.own("banyan-proxy"))
+                                         self.first_program("banyan-proxy"))
         if is_first and not self.certificates:
             site.dashboard = self.new_member("dashboard", Kind.dashboard,
-                                             self.programs.own("banyan-dashboard"))
+                                             self.first_program("banyan-dashboard"))
         return site
 
 

@@ -55,7 +55,7 @@ def check_plan(plan: Plan) -> None:
     choices = Choices(TABLES, allowed_rows([]))
     events = [event for events in plan.rounds for event in events]
     allowed_rows([*plan.setup, *(row for event in events for row in event.rows)])
-    for rows in [plan.setup, *(plan.setup + event.rows for event in events)]:
+    for rows in [plan.setup + event.rows for event in events] or [plan.setup]:
         complete = choices.complete(set(), rows, random.Random(0))
         if complete is None:
             raise ValueError(f"these rows exclude each other: {' '.join(rows)}")

@@ -19,9 +19,9 @@ from chaos import known, sandbox
 from chaos.campaign import Campaign
 from chaos.draw import NO_FAULTS, SELECTIONS, TABLES, Draw, allowed_rows, check_plan
 from chaos.plan import Plan
-from chaos.programs import Programs
+from chaos.programs import DAEMONS, Programs
 
-NEEDED = ("banyan", "banyan-server", "banyan-proxy", "banyan-dashboard", "banyan-relay")
+NEEDED = ("banyan", *DAEMONS)
 
 
 def positive(text: str) -> float:

@@ -105,13 +105,27 @@ class Member:
         if self.configuration:
             (self.folder / "server.conf").write_text("\n".join(self.configuration()) + "\n")
 
+    def install(self) -> Path:
+        """Returns the path by which the program is started. A proxy starts its successor from its own
+        file, so it gets a copy that another version can replace."""
+        if self.kind is not Kind.proxy:
+            return self.program
+        copy = self.folder.with_name(f"{self.name}.bin") / self.program.name
+        copy.parent.mkdir(exist_ok=True)
+        copy.unlink(missing_ok=True)
+        # A file that this process has open for writing may be inherited by another thread's child
+        # for a moment, and could not be executed then.
+        subprocess.run(["cp", self.program, copy], check=True)
+        return copy
+
     def start(self) -> None:
         with self.lock, self.host.inside(), self.log.open("a") as log:
             self.disk.synchronise()
             # A Popen that is no longer referred to would collect its process behind our back.
             self.processes.append(subprocess.Popen(
-                [self.program, *self.arguments], cwd=self.folder, env=os.environ | self.environment,
-                stdin=subprocess.DEVNULL, stdout=log, stderr=subprocess.STDOUT))
+                [self.install(), *self.arguments], cwd=self.folder,
+                env=os.environ | self.environment, stdin=subprocess.DEVNULL, stdout=log,
+                stderr=subprocess.STDOUT))
             self.pid, self.is_wanted, self.is_frozen = self.processes[-1].pid, True, False
             self.starts += 1
 

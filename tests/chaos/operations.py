@@ -1,4 +1,5 @@
 """The table of operations. Each follows the steps of the manual, and none may lose a write."""
+import filecmp
 import signal
 import time
 from collections.abc import Callable
@@ -9,7 +10,7 @@ from pathlib import Path
 from . import assembly, configuration, copies, setups, shards
 from .deployment import Group, any_group
 from .faults import FAULTS, terminate
-from .member import Member
+from .member import Kind, Member
 from .operating import Operator
 from .patience import TooLate, insist, require
 from .rows import Row, Table
@@ -19,7 +20,8 @@ HANDOVER_S = 6  # after which a failover that has not happened is ordered again
 
 
 def order_failover(operator: Operator, group: Group) -> None:
-    deployment, site = operator.deployment, operator.site
+    deployment = operator.deployment
+    site = deployment.site_of(group.servers[0])
     replicas = [each for each in group.replicas() if each.is_up and not each.is_follower]
     require(replicas, f"{group.name} has no replica that could lead")
     successor = operator.chance.choice(replicas)
@@ -53,23 +55,26 @@ def fail_over(operator: Operator, group: Group | None = None) -> None:
             operator.insist(partial(member.call, "CONFIG", "REWRITE"))
 
 
-def upgrade(operator: Operator, member: Member) -> None:
+def upgrade(operator: Operator, member: Member, version: Path) -> None:
+    """`version` is the folder of the programs."""
     deployment = operator.deployment
-    operator.note(f"{member} is restarted with the new program")
+    operator.note(f"{member} is restarted with the program from {version}")
     blow = Blow("sigterm", [member], [member], is_graceful=True,
                 is_emptying=deployment.plan.has("no-persistence"))
     blow.forgetful = [member] * blow.is_emptying
-    if member.leads():  # a site that is one server has nobody to hand over to
+    if member.kind is Kind.server and member.leads():  # a lone server cannot hand over
         operator.story.blows.append(blow)
     terminate(deployment, [member])
     blow.struck = time.monotonic()
-    if not member.is_follower or member.is_banyan:
-        member.program = deployment.programs.own("banyan-server")
+    if member.is_banyan:
+        member.program = version / member.program.name
+    elif not member.is_follower:
+        member.program = version / "banyan-server"
     member.start()
     operator.wait_whole()
 
 
-def replace_proxy(operator: Operator, proxy: Member) -> None:
+def replace_proxy(operator: Operator, proxy: Member, version: Path) -> None:
     """SIGUSR1 starts its successor, which becomes our child when the old process ends."""
     operator.note(f"{proxy} is replaced")
 
@@ -79,24 +84,53 @@ def replace_proxy(operator: Operator, proxy: Member) -> None:
         require(found, f"{proxy} starts no successor")
         return found[0]
     with proxy.lock:
+        proxy.program = version / proxy.program.name
+        proxy.install()
         proxy.signal(signal.SIGUSR1)
         pid = operator.insist(successor)
         operator.insist(lambda: require(proxy.collect() is not None, f"{proxy} does not end"))
         proxy.pid = pid
+        require(filecmp.cmp(f"/proc/{pid}/exe", proxy.program, shallow=False),
+                f"the successor of {proxy} is the old program")
 
 
-def upgrade_all(operator: Operator) -> None:
-    """One group and one Sentinel of the first site, replicas first, and its proxy."""
-    site, group = operator.site, operator.site.groups[0]
-    primary = group.primary()
-    for member in [*group.replicas(), *site.sentinels[-1:]]:
-        upgrade(operator, member)
+def upgrade_group(operator: Operator, group: Group, version: Path) -> None:
+    primary = operator.insist(group.primary)
+    for member in group.replicas():
+        upgrade(operator, member, version)
     if operator.deployment.layout.servers > 1:
         fail_over(operator, group)
         operator.wait_whole()
-    upgrade(operator, primary)
+    upgrade(operator, primary, version)
+
+
+def upgrade_some(operator: Operator) -> None:
+    """One Sentinel and one group of the first site, and its proxy."""
+    site, version = operator.site, operator.deployment.programs.folder
+    for sentinel in site.sentinels[-1:]:
+        upgrade(operator, sentinel, version)
+    upgrade_group(operator, site.groups[0], version)
     if site.proxy:
-        replace_proxy(operator, site.proxy)
+        replace_proxy(operator, site.proxy, version)
+
+
+def change_version(operator: Operator) -> None:
+    """Every program of every site goes from the earlier version to this one, or back. The manual
+    prescribes no order but that within a group."""
+    programs = operator.deployment.programs
+    assert programs.previous
+    is_upgrade = programs.is_previous(operator.site.servers()[0].program)
+    version = programs.folder if is_upgrade else programs.previous
+    steps: list[Callable[[], None]] = []
+    for site in operator.deployment.sites:
+        others = [*site.sentinels, *site.relays(), *filter(None, [site.dashboard])]
+        steps += [partial(upgrade, operator, each, version) for each in others]
+        steps += [partial(upgrade_group, operator, each, version) for each in site.groups]
+        if site.proxy:
+            steps.append(partial(replace_proxy, operator, site.proxy, version))
+    operator.chance.shuffle(steps)
+    for step in steps:
+        step()
 
 
 def tell_voters(operator: Operator, group: Group, members: list[Member]) -> None:
@@ -219,7 +253,8 @@ SHARDS = (f"{setups.CLUSTERS} {setups.SHARDED}",
           f"{setups.CLUSTERS} no-memory-limit near-maxmemory")
 OPERATIONS = Table("operation", [
     Operation("failover", excludes="servers", weight=2),
-    Operation("rolling-upgrade", excludes=ALONE, run=upgrade_all),
+    Operation("rolling-upgrade", excludes=ALONE, run=upgrade_some),
+    Operation("change-version", ("from-previous-banyan",), ALONE, run=change_version),
     Operation("add-node", excludes="servers", run=add_node, weight=1.5),
     Operation("remove-node", excludes=f"servers {ALONE}", run=remove_node, weight=0.7),
     Operation("move-slots", SHARDS, run=shards.move_slots, weight=4),

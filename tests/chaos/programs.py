@@ -6,6 +6,7 @@ from pathlib import Path
 from devkit import peers
 
 DRIVER = "banyan-client-driver"  # the client library, with commands on standard input
+DAEMONS = ("banyan-server", "banyan-proxy", "banyan-dashboard", "banyan-relay")
 
 
 @dataclass(frozen=True)
@@ -39,6 +40,9 @@ class Programs:
             "with-redis-8": ("redis-8" in self.peers, "Redis 8.8, which ./dev setup installs"),
             "with-valkey": ("valkey" in self.peers, "Valkey 9.1, which ./dev setup installs"),
             "with-previous-banyan": ("previous" in self.peers, "--previous DIR"),
+            "from-previous-banyan": (self.previous is not None and all(
+                (self.previous / name).exists() for name in DAEMONS),
+                f"--previous DIR with {', '.join(DAEMONS)}"),
             "library": (self.own(DRIVER).exists(), f"{DRIVER} in {self.folder}"),
             "stock-clients": (bool(shutil.which("npm")), "npm"),
         }

@@ -65,6 +65,8 @@ MIXTURES = Table("programs", [
     Mixture("with-redis-8", peer="redis-8", weight=0.3),
     Mixture("with-valkey", peer="valkey", weight=0.3),
     Mixture("with-previous-banyan", peer="previous"),
+    # All programs begin as the earlier version, and each round changes the version.
+    Mixture("from-previous-banyan", needs=("change-version",)),
 ])
 
 OPTIONS = [
