@@ -48,10 +48,21 @@ def move_by_dashboard(operator: Operator, slots: range, target: Group) -> None:
             raise
 
 
+def flush_half_copy(message: bytes, slots: range, source: Member, target: Member) -> None:
+    """The successor of a target may keep keys of a move that was broken off. The error names the
+    remedy, which is safe while the source owns the slot."""
+    advice = re.search(rb"CLUSTER FLUSHSLOT (\d+)", message)
+    if advice and (slot := int(advice[1])) in slots and owns(source, slot) and \
+            not owns(target, slot):
+        target.call("CLUSTER", "FLUSHSLOT", slot)
+
+
 def move_whole(slots: range, source: Member, target: Member) -> None:
     moves = [dict(zip(each[::2], each[1::2]))
              for each in source.call("CLUSTER", "GETSLOTMIGRATIONS")]
     if all(move[b"state"] in (b"success", b"failed", b"cancelled") for move in moves):
+        for move in moves[:1]:
+            flush_half_copy(move.get(b"message", b""), slots, source, target)
         source.call("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", slots[0], slots[-1], "NODE",
                     node_id(target))
     raise NotYet(f"the slots do not arrive at {target}: " +
