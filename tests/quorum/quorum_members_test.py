@@ -1,6 +1,7 @@
 """Who is a voter: changes of the list, other groups, backups; and groups that lack a leader."""
 import shutil
 
+from lib.aof import wait_rewritten
 from lib.nodes import Node, Nodes
 from lib.wait import wait_until
 from quorum.quorum_test import Group, set_voters
@@ -72,6 +73,7 @@ def test_a_voter_with_older_files_than_it_confirmed_is_not_complete(nodes: Nodes
     group = bound_group(nodes, **DISKS)
     leader, restored, behind = group.nodes
     files, backup = restored.folder / "appendonlydir", nodes.folder / "backup"
+    wait_rewritten(restored)
     shutil.copytree(files, backup)
     behind.kill()
     assert leader.call("SET", "k", "certain") == "OK"

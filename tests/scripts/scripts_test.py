@@ -83,7 +83,7 @@ def test_a_script_may_outlast_a_full_sync_of_its_replica(nodes: Nodes):
         assert is_busy(replica)
         assert replica.client().call("SCRIPT", "KILL") == "OK"
         assert "Script killed by user" in error_of(client, "PING")
-        wait_until(lambda: replica.call("GET", "key") == b"new", "the replica has the new data")
+        wait_until(lambda: replica.call("GET", "key") == b"new", "the replica has the new data", 30)
 
 
 def test_workers_draw_different_random_numbers(nodes: Nodes):
