@@ -1,6 +1,7 @@
 """Nodes that return without their data, or at other addresses."""
 from cluster.cluster_death_test import key_of
-from lib.cluster import join, make_cluster, my_id, table, wait_ok
+from cluster.slot_migration_test import move, wait_over
+from lib.cluster import ClusterClient, join, make_cluster, my_id, slot_of, table, wait_ok
 from lib.nodes import Node, Nodes, server_path
 from lib.wait import wait_until
 
@@ -75,6 +76,47 @@ def test_a_replica_takes_over_from_a_primary_that_returns_as_its_replica(nodes: 
     file.write_text(backup)
     second.start()
     expect_takeover(second, first, key)
+
+
+def test_a_primary_that_returns_with_an_old_table_learns_which_slots_it_has(nodes: Nodes):
+    members, _ = make_cluster(nodes, 3, 0, appendonly="yes", appendfsync="always")
+    node, source, target = members
+    gained, given = key_of(source), key_of(node)
+    source.call("SET", gained, "gained")
+    node.call("SET", given, "given")
+    node.stop()
+    backup = (node.folder / "nodes.conf").read_text()
+    node.start()
+    wait_ok(members)
+    for key, giver, taker in (given, node, target), (gained, source, node):
+        move(giver, taker, slot_of(key), slot_of(key))
+        wait_over(giver)
+        wait_until(lambda: all(each.error_of("GET", key).endswith(taker.address)
+                               for each in members if each is not taker), "all know of the move")
+    node.kill()
+    (node.folder / "nodes.conf").write_text(backup)
+    node.start()
+    wait_until(lambda: node.call("GET", gained) == b"gained", "it serves the slot again", 20)
+    wait_ok(members)
+    for first in members:
+        client = ClusterClient(first)
+        assert [client.call("GET", key) for key in (gained, given)] == [b"gained", b"given"]
+        client.close()
+
+
+def test_a_new_node_does_not_give_way_to_a_replica_of_another_cluster(nodes: Nodes):
+    primary, replica = nodes.banyan(**OPTIONS), nodes.banyan(**OPTIONS)
+    join([primary], [replica])
+    primary.call("SET", "k", "kept")
+    nodes.wait_in_step(primary, replica)
+    primary.kill()
+    (primary.folder / "nodes.conf").unlink()
+    primary.start()
+    wait_until(lambda: "keeps its data" in replica.log(), "the replica has met the new node", 20)
+    primary.call("CLUSTER", "ADDSLOTSRANGE", 0, 16383)
+    wait_until(lambda: primary.call("SET", "k", "new") == "OK", "the new node serves")
+    assert "holds newer data" not in primary.log()
+    assert replica.call("DBSIZE") == 1
 
 
 def test_a_replica_that_is_sent_to_another_shard_gives_its_data_up(nodes: Nodes):

@@ -187,6 +187,9 @@ Result<> ClusterDriver::start() {
   TRY_DO(listen());
   shard_voters_.start();
   leftover_keys_.go_on();
+  // A replica that comes to a node without any other belongs to another cluster, and could not take
+  // its place.
+  if (state().nodes.size() == 1) node_.replication().lease().insist();
   if (is_primary()) claim_stray_keys(*this, slot_keys_, leftover_keys_);
   if (const cluster::Node* primary = state().find(state().self().primary)) judge_loaded(*primary);
   tick();

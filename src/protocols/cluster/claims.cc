@@ -133,6 +133,12 @@ void part_epochs(const Node& sender, Step& step) {
   if (is_equal && me.id < sender.id && has_majority) raise_epoch(step);
 }
 
+// On the link of the message that is being answered, if there is one.
+void send_before_answer(const Node& to, Message message, Step& step) {
+  if (!step.answers_on) return step.send(to, std::move(message));
+  step.out.push_back(Send{*step.answers_on, std::make_shared<const Message>(std::move(message))});
+}
+
 }  // namespace
 
 void send_update(const Node& to, const Node& about, Step& step) {
@@ -149,8 +155,7 @@ void send_update(const Node& to, const Node& about, Step& step) {
     ownership.config_epoch = about.won_epoch;
   }
   message.body = std::move(ownership);
-  if (!step.answers_on) return step.send(to, std::move(message));
-  step.out.push_back(Send{*step.answers_on, std::make_shared<const Message>(std::move(message))});
+  send_before_answer(to, std::move(message), step);
 }
 
 namespace {
@@ -159,6 +164,21 @@ namespace {
 bool has_forgotten_its_rise(const Node& sender, const Header& header, const State& state) {
   return header.primary == state.id && state.self().primary == sender.id && !sender.slots.empty() &&
          header.config_epoch < sender.config_epoch;
+}
+
+// A primary has returned with a nodes.conf from before it gained slots. It takes their former
+// owner for the present one, and no other node claims them, so clients would be sent in circles.
+void remind_of_slots(const Node& sender, const Header& header, Step& step) {
+  if (!header.marks.has_restarted || !header.primary.is_none() || !sender.is_primary() ||
+      header.config_epoch >= sender.shown_epoch)
+    return;
+  bool has_forgotten = false;
+  sender.slots.for_each([&](Slot slot) { has_forgotten |= !header.slots.has(slot); });
+  if (!has_forgotten) return;
+  Message message = step.message(MessageType::update);
+  message.header.message_flags |= kForgotten;
+  message.body = Ownership{sender.shown_epoch, sender.id, sender.slots};
+  send_before_answer(sender, std::move(message), step);
 }
 
 // No election could follow: to the other nodes, the slots have no owner any more.
@@ -182,6 +202,7 @@ void take_back(const Node& primary, Step& step) {
 void on_claims(Node& sender, const Header& header, bool is_newest, Step& step) {
   State& state = step.state;
   step.see_epoch(std::max(header.current_epoch, header.config_epoch));
+  remind_of_slots(sender, header, step);
   // A replica that becomes a primary takes a higher epoch. So a message that says "primary" in the
   // epoch in which the sender is a replica is older.
   const bool is_old = header.statement < sender.statement ||
@@ -274,6 +295,27 @@ void on_successor(const Ownership& ownership, Step& step) {
   successor->shown_epoch = std::max(successor->shown_epoch, ownership.config_epoch);
   successor->shown_at = step.real;
   claim(*successor, ownership.slots, step);
+}
+
+void on_reminder(const Ownership& ownership, Step& step) {
+  Node& me = step.self();
+  if (ownership.id != me.id || !me.is_primary() || ownership.config_epoch <= me.config_epoch)
+    return;
+  step.log(Level::warning,
+           fmt::format("This master has started with an outdated configuration file. It takes the "
+                       "slots that it had in epoch {}, as another node remembers them.",
+                       number(ownership.config_epoch)));
+  step.see_epoch(ownership.config_epoch);
+  me.config_epoch = ownership.config_epoch;
+  // In the later epoch it would win back the slots that it has given away meanwhile.
+  const SlotSet remembered = me.slots;
+  remembered.for_each([&](Slot slot) {
+    if (ownership.slots.has(slot)) return;
+    me.slots.remove(slot);
+    me.released.remove(slot);
+  });
+  claim(me, ownership.slots, step);
+  step.changed();
 }
 
 void change_owner(Slot slot, Node* from, Node& to, Step& step) {

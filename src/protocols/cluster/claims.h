@@ -21,6 +21,8 @@ void on_claims(Node& sender, const Header& header, bool is_newest, Step& step);
 void on_update(const Ownership& ownership, Step& step);
 // The same, for a node that was our replica and took our place in the epoch of `ownership`.
 void on_successor(const Ownership& ownership, Step& step);
+// The same, for what this primary owned before it returned with an older nodes.conf.
+void on_reminder(const Ownership& ownership, Step& step);
 
 // Send this before the answer to the request of `to`, which would otherwise count as consent.
 void send_update(const Node& to, const Node& about, Step& step);

@@ -25,6 +25,37 @@ TEST_F(ClaimsOfAnother, the_higher_epoch_owns_a_slot_and_the_lower_is_told) {
   EXPECT_EQ(std::get<Ownership>(updates[0].body), (Ownership{Epoch{9}, id('b'), set({50, 199})}));
 }
 
+TEST_F(ClaimsOfAnother, a_primary_that_restarts_without_slots_that_it_gained_is_reminded) {
+  claim('a', 9, set({0, 149}));
+  Header old = header('a', 1, set(slots_of('a')));
+  Step now_step = step();
+  on_claims(node('a'), old, false, now_step);
+  EXPECT_TRUE(sent(MessageType::update).empty()) << "the message was only delayed";
+  old.marks.has_restarted = true;
+  on_claims(node('a'), old, false, now_step);
+  const auto updates = sent(MessageType::update);
+  ASSERT_EQ(updates.size(), 1U);
+  EXPECT_NE(updates[0].header.message_flags & kForgotten, 0);
+  EXPECT_EQ(std::get<Ownership>(updates[0].body), (Ownership{Epoch{9}, id('a'), set({0, 149})}));
+}
+
+TEST_F(ClaimsOfPrimary, a_reminder_brings_the_slots_of_its_epoch_and_no_others) {
+  claim('c', 10, set({140, 299}));
+  Step now_step = step();
+  on_reminder({Epoch{9}, id('a'), set({50, 149})}, now_step);
+  EXPECT_EQ(node('a').config_epoch, Epoch{9});
+  EXPECT_EQ(node('a').slots, set({50, 139})) << "it has given away 0 to 49, and later 140 to 149";
+  on_reminder({Epoch{8}, id('a'), set({0, 149})}, now_step);
+  EXPECT_EQ(node('a').slots, set({50, 139}));
+}
+
+TEST_F(ClaimsOfPrimary, a_reminder_takes_nothing_back_from_a_successor) {
+  claim('x', 5, set({0, 49}));
+  Step now_step = step();
+  on_reminder({Epoch{9}, id('a'), set({0, 99})}, now_step);
+  EXPECT_EQ(state.owner(0), &node('x'));
+}
+
 TEST_F(ClaimsOfAnother, a_message_that_was_overtaken_changes_nothing) {
   claim('x', 5, set(slots_of('a')));
   claim('a', 5, set(slots_of('a')), 'x');

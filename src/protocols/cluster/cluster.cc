@@ -261,6 +261,7 @@ void Cluster::on_member_message(const Message& message, Node& sender, Step& step
       return on_vote(sender, message.header, step);
     case MessageType::update: {
       const auto& ownership = std::get<Ownership>(message.body);
+      if ((message.header.message_flags & kForgotten) != 0) return on_reminder(ownership, step);
       if (ownership.id == state_.id) return on_own_slots(sender, message, step);
       const bool is_successor = (message.header.message_flags & kSucceeded) != 0;
       return is_successor ? on_successor(ownership, step) : on_update(ownership, step);

@@ -43,6 +43,7 @@ enum MessageFlag : std::uint8_t {
   // Of UPDATE, between Banyan servers:
   kNotWanted = 8,   // the sender refuses these slots, which it was told it owns
   kSucceeded = 16,  // the owner followed the receiver, and took its place in that epoch
+  kForgotten = 32,  // the receiver had these slots in that epoch, and has restarted without some
 };
 
 // What a Banyan server tells another one in PING and PONG. Other servers neither set nor read them.
