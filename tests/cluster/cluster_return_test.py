@@ -156,7 +156,7 @@ def test_nodes_with_host_names_meet_again_when_all_addresses_have_changed(nodes:
 
 
 def test_a_failure_from_before_a_restart_ends_when_the_node_answers(nodes: Nodes):
-    members, _ = make_cluster(nodes, 3, 0, cluster_node_timeout=60_000)
+    members, _ = make_cluster(nodes, 3, 0, cluster_node_timeout=60_000, cluster_ping_interval=1000)
     failed = my_id(members[1])
     members[0].stop()
     file = members[0].folder / "nodes.conf"

@@ -49,7 +49,9 @@ def join(primaries: list[Node], replicas: list[Node]) -> None:
         node.call("CLUSTER", "ADDSLOTSRANGE", first, last)
     for node in members[1:]:
         node.call("CLUSTER", "MEET", members[0].host, members[0].port)
-    wait_until(lambda: all(len(table(node)) == len(members) for node in members), "all meet", 30)
+    # A node that is known from gossip is listed before there is a link to it.
+    wait_until(lambda: all(sum(words[6] == "connected" for words in table(node).values())
+                           == len(members) for node in members), "all meet", 30)
     for number, node in enumerate(replicas):
         node.call("CLUSTER", "REPLICATE", my_id(primaries[number % len(primaries)]))
     wait_ok(members)
