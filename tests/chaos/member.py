@@ -106,8 +106,8 @@ class Member:
             (self.folder / "server.conf").write_text("\n".join(self.configuration()) + "\n")
 
     def install(self) -> Path:
-        """Returns the path by which the program is started. A proxy starts its successor from its own
-        file, so it gets a copy that another version can replace."""
+        """Returns the path by which the program is started. A proxy starts its successor from
+        its own file, so it gets a copy that another version can replace."""
         if self.kind is not Kind.proxy:
             return self.program
         copy = self.folder.with_name(f"{self.name}.bin") / self.program.name

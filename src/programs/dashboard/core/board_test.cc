@@ -199,6 +199,25 @@ TEST(DashboardBoard, a_cluster) {
   EXPECT_TRUE(all.has_problem("Without 10.0.0.2, the cluster has no majority"));
 }
 
+TEST(DashboardBoard, a_stranger_at_the_old_address_of_a_member_does_not_serve_its_shard) {
+  Watching all("redis+cluster://10.0.0.1:1");
+  all.map("10.0.0.1:1", kCluster);
+  for (const char* address : {"10.0.0.1:1", "10.0.0.2:1", "10.0.0.3:1"}) all.primary(address);
+  all.replica("10.0.0.2:2", "10.0.0.1:1");
+  all.later();
+  // The replica has won the slots, but its voters do not let it lead yet.
+  const std::string others =
+      "b 10.0.0.2:1@2 myself,master - 0 0 2 connected 5001-10000\n"
+      "c 10.0.0.3:1@2 master - 0 0 3 connected 10001-16383\n"
+      "d 10.0.0.2:2@2 master - 0 0 4 connected 0-5000\n";
+  for (const char* old : {"a 10.0.0.1:1@2 master,fail - 0 0 1 disconnected\n",
+                          "a 10.0.0.9:1@2 slave d 0 0 4 connected\n"}) {
+    all.map("10.0.0.2:1", others + old);
+    all.primary("10.0.0.1:1");
+    EXPECT_EQ(all.headline(), "Slots 0-5000: no primary serves.") << old;
+  }
+}
+
 TEST(DashboardBoard, cut_off_from_half_of_a_cluster_it_calls_none_down) {
   Watching all("redis+cluster://10.0.0.1:1");
   all.map("10.0.0.1:1", kCluster);

@@ -396,10 +396,15 @@ std::string Survey::name_of(std::size_t number, const Group& group) const {
 // Of several that say they are: one that answers, that the Sentinels name, or that came last.
 void Survey::choose_primary(Group& group) const {
   std::tuple<bool, bool, UnixMs> best{};
+  const auto has_slots = [&](const std::string& address) { return slots_.contains(address); };
+  const bool has_owner = std::ranges::any_of(group.nodes, has_slots);
   for (const std::string& address : group.nodes) {
     const Node& node = nodes_.at(address);
     if (node.facts.is_replica) continue;
-    const bool is_named = is_named_primary(address) || slots_.contains(address);
+    // What answers where the cluster misses a member, or no longer has one, may be any server.
+    const bool is_disowned = node.is_up() && (node.is_called_down || node.named < map_time_);
+    if (is_disowned && has_owner && !has_slots(address)) continue;
+    const bool is_named = is_named_primary(address) || has_slots(address);
     const std::tuple rank(node.is_up(), is_named, node.primary_since);
     if (!group.primary.empty() && rank <= best) continue;
     best = rank;
