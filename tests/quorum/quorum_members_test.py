@@ -69,6 +69,18 @@ def test_voters_of_two_groups_exchange_no_data(nodes: Nodes):
     leader.resume()
 
 
+def test_a_link_to_a_server_that_is_no_voter_is_not_kept(nodes: Nodes):
+    """The name of the voter may lead elsewhere by now."""
+    stranger = nodes.banyan()
+    Group(nodes, 2, also=stranger, **QUICK)
+
+    def links() -> set[str]:
+        return {line.split()[0] for line in stranger.call("CLIENT", "LIST").decode().splitlines()
+                if "cmd=quorum" in line}
+    first = wait_until(links, "the voters ask it")
+    wait_until(lambda: (now := links()) and now - first and first - now, "they connect anew")
+
+
 def test_a_voter_with_older_files_than_it_confirmed_is_not_complete(nodes: Nodes):
     group = bound_group(nodes, **DISKS)
     leader, restored, behind = group.nodes

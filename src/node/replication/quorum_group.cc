@@ -267,7 +267,7 @@ void QuorumGroup::on_answer(const std::string& voter, const resp::Value& value) 
   refusing_.erase(voter);
   std::optional<quorum_mode::Answer> answer = parse_voter_answer(value);
   // Another node may have the address that the cluster knows for that id.
-  if (!answer || (is_named_by_cluster_ && answer->name != voter)) return;
+  if (!answer || (is_named_by_cluster_ && answer->name != voter)) return links_.doubt(voter);
   if (value.items[0].text == node_.run_id()) {
     if (core_->self().empty() || (!core_->is_voter() && core_->electorate().has(voter)))
       tell(quorum_mode::FoundSelf{voter});
@@ -275,16 +275,20 @@ void QuorumGroup::on_answer(const std::string& voter, const resp::Value& value) 
   }
   if (!answer->roster || !core_->electorate().is_stranger(*answer->roster)) {
     strangers_.erase(voter);
-  } else if (answer->roster->is_bound && strangers_.insert(voter).second) {
-    node_.logger().warning(
-        "{} is a voter of the group {}, and this node of {}: they exchange neither votes nor data.",
-        voter, answer->roster->group, core_->electorate().roster().group);
+  } else if (answer->roster->is_bound) {
+    links_.doubt(voter);
+    if (strangers_.insert(voter).second)
+      node_.logger().warning(
+          "{} is a voter of the group {}, and this node of {}: they exchange neither votes nor "
+          "data.",
+          voter, answer->roster->group, core_->electorate().roster().group);
   }
   tell(quorum_mode::Answered{voter, *std::move(answer)});
 }
 
 void QuorumGroup::on_refusal(const std::string& voter, Bytes error) {
   if (error.starts_with("LOADING")) return;
+  links_.doubt(voter);
   const bool is_foreign = error.starts_with("ERR unknown command");
   if (refusing_.insert(voter).second)
     node_.logger().warning(

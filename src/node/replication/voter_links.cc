@@ -85,11 +85,20 @@ void VoterLinks::ask(const std::string& voter, const VoterQuestion& question) {
   if (link != nullptr && link->connection.awaited() > 0 &&
       now - link->asked_at > kPatience + (link->connection.is_open() ? 2 * promise_time_ : 0s))
     link.reset();
-  if (link == nullptr) link = std::make_unique<Link>(*this, voter, *address);
+  if (link != nullptr && link->is_doubted && now - link->opened_at > kPatience) link.reset();
+  if (link == nullptr) {
+    link = std::make_unique<Link>(*this, voter, *address);
+    link->opened_at = now;
+  }
   if (link->connection.awaited() == 0) link->asked_at = now;
   if (question.kind == VoterQuestion::Kind::promise && link->connection.is_open())
     promise_asked_.try_emplace(voter, now);
   link->send(question);
+}
+
+void VoterLinks::doubt(const std::string& voter) {
+  if (const auto found = links_.find(voter); found != links_.end())
+    found->second->is_doubted = true;
 }
 
 bool VoterLinks::is_same(const std::string& voter, const std::string& replica) const {

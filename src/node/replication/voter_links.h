@@ -37,6 +37,8 @@ class VoterLinks {
   bool is_same(const std::string& voter, const std::string& replica) const;
   // How long the slowest of the recent promises took.
   Duration promise_time() const { return promise_time_; }
+  // Another server may have answered. The voter's address is looked up again for a later question.
+  void doubt(const std::string& voter);
   void close_all() { links_.clear(); }
 
  private:
@@ -51,7 +53,8 @@ class VoterLinks {
     VoterLinks& owner;
     const std::string voter;
     Instant asked_at{};  // or answered last, if more answers are awaited
-    bool wants_short_form = false;
+    Instant opened_at{};
+    bool wants_short_form = false, is_doubted = false;
     client::Connection connection;
   };
 
