@@ -258,6 +258,8 @@ def test_handovers_in_a_row_need_no_snapshot(nodes: Nodes):
 
 def test_a_primary_that_is_told_to_end_hands_its_slots_over(nodes: Nodes):
     primaries, replicas = make_cluster(nodes, threads=2, cluster_node_timeout=5000)
+    wait_until(lambda: "loading" not in str(primaries[0].call("CLUSTER", "SHARDS")),
+               "the primary has heard that its replica has the data")
     with Writer(*primaries, *replicas) as writer:
         primaries[0].stop()
         assert replicas[0].info("replication")["role"] == "master"
