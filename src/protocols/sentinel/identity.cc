@@ -58,7 +58,8 @@ bool has_witness(const Group& group, const Peer& peer) {
   });
 }
 
-// What a replica said before this process appeared may date from before it had the group's keys.
+// Only a replica with the group's keys can show that a new process at the primary's address is a
+// stranger. Its last INFO may be older than those keys, so the verdict waits for a new one.
 bool awaits_witness(const Group& group, const Peer& peer, AwakeInstant now) {
   if (&peer != &group.primary || peer.member_replid.empty() || !peer.info->has_keys) return false;
   return now - peer.met_at < kWitnessWait &&
