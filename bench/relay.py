@@ -1,17 +1,22 @@
 #!/usr/bin/env python3
 """What banyan-relay needs for each change that it writes to a file, and how late the changes come.
 
-usage: relay.py [--rate N] [--seconds N] SERVER_COMMAND RELAY_PROGRAM
+usage: relay.py [--rate N] [--seconds N] [--backlog] SERVER_COMMAND RELAY_PROGRAM
 
 Writes keys of three bytes in groups of a hundredth of a second. The first of each group holds the
 time at which it was sent; it has come when its line can be read from the file.
+
+With --backlog, the relay is stopped while a million changes are made, and then passes them on to a
+file or to a second server as fast as it can.
 """
 import argparse
 import os
+import signal
 import statistics
 import subprocess
 import threading
 import time
+from collections.abc import Callable
 
 from load import Client, Server, request
 
@@ -41,13 +46,66 @@ class Reader(threading.Thread):
                                  for each in (lines + end).split(b'"sent","')[1:]]
 
 
+BACKLOG = 1_000_000
+WORK: dict[str, Callable[[int], tuple[bytes, ...]]] = {
+    "SET": lambda n: (b"SET", b"k%d" % n, b"abc"),
+    "INCR": lambda n: (b"INCR", b"k%d" % (n % 10_000)),
+    "INCR, EXPIRE of 10,000 keys": lambda n: (b"EXPIRE", b"k%d" % (n // 2 % 10_000), b"999")
+    if n % 2 else (b"INCR", b"k%d" % (n // 2 % 10_000)),
+    "INCR, EXPIRE of new keys": lambda n: (b"EXPIRE", b"k%d" % (n // 2), b"999")
+    if n % 2 else (b"INCR", b"k%d" % (n // 2)),
+}
+
+
+def measure_backlog(command: str, program: str, work: str, way: str) -> None:
+    roomy = f"{command} --client-output-buffer-limit 'replica 0 0 0' --repl-diskless-sync-delay 0"
+    with Server(roomy) as source, Server(command) as target:
+        path = os.path.join(source.directory.name, "changes.json")
+        words = {"server": [f"redis://127.0.0.1:{target.port}"], "file": [path],
+                 "values": [path, "--values"]}[way]
+        relay = subprocess.Popen([program, f"redis://127.0.0.1:{source.port}", *words],
+                                 stderr=subprocess.DEVNULL)
+        client, copy = Client(source.port), Client(target.port)
+
+        def wait_for(mark: bytes) -> None:
+            while mark not in (copy.call(b"GET", b"mark") if way == "server" else end_of(path)):
+                time.sleep(0.01)
+        client.call(b"SET", b"mark", b"first")
+        wait_for(b"first")
+        relay.send_signal(signal.SIGSTOP)
+        for first in range(0, BACKLOG, 1000):
+            client.pipeline(b"".join(request(*WORK[work](first + n)) for n in range(1000)), 1000)
+        client.call(b"SET", b"mark", b"last")
+        before, begun = processor_s(relay), time.time()
+        relay.send_signal(signal.SIGCONT)
+        wait_for(b"last")
+        used_s, took_s = processor_s(relay) - before, time.time() - begun
+        relay.kill()
+        relay.wait()
+    print(f"{work:28} to {way:6} {1e6 * used_s / BACKLOG:5.2f} µs of the relay for each change, "
+          f"{BACKLOG / took_s:7.0f} changes a second", flush=True)
+
+
+def end_of(path: str) -> bytes:
+    if not os.path.exists(path):
+        return b""
+    with open(path, "rb") as file:
+        file.seek(max(os.path.getsize(path) - 300, 0))
+        return file.read()
+
+
 def main() -> None:
     arguments = argparse.ArgumentParser(description=__doc__)
     arguments.add_argument("server")
     arguments.add_argument("relay")
     arguments.add_argument("--rate", type=int, default=100_000, help="changes per second")
     arguments.add_argument("--seconds", type=float, default=10)
+    arguments.add_argument("--backlog", action="store_true")
     options = arguments.parse_args()
+    if options.backlog:
+        for work, way in [("SET", "file"), ("SET", "values"), *((each, "server") for each in WORK)]:
+            measure_backlog(options.server, options.relay, work, way)
+        return
     with Server(options.server) as server:
         path = os.path.join(server.directory.name, "changes.json")
         relay = subprocess.Popen([options.relay, f"redis://127.0.0.1:{server.port}", path],

@@ -136,14 +136,15 @@ def main() -> None:
     parser.add_argument("--items", type=int, default=KEYS, help="that the filters are made for")
     parser.add_argument("servers", nargs="+", metavar="NAME=CMD")
     options = parser.parse_args()
-    chosen = [name for name in WORKLOADS
-              if any(part in name.lower() for part in options.only.lower().split(","))]
+    chosen = list(WORKLOADS)
     if options.filters:
         chosen = ["SET", "GET", *FILTER_WORKLOADS]
     if options.scripts:
         chosen = ["GET, one at a time", "GET", *SCRIPT_WORKLOADS]
     if options.rules:
         chosen = ["SET", "GET", *RULE_WORKLOADS]
+    chosen = [name for name in chosen
+              if any(part in name.lower() for part in options.only.lower().split(","))]
     commands = dict(server.split("=", 1) for server in options.servers)
     server_cores, client_cores = split_cores()
     print(f"{'µs per request':<34}" + "".join(f"{name:>14}" for name in commands) + "   ratio")

@@ -4,9 +4,8 @@ set(system COMPONENT system EXCLUDE_FROM_ALL)
 set(packaging ${PROJECT_SOURCE_DIR}/packaging)
 set(written ${PROJECT_BINARY_DIR}/system)
 
-file(GLOB manual CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/docs/*.md)
-list(FILTER manual EXCLUDE REGEX "/(ARCHITECTURE|GLOSSARY|testing|performance)[.]md$")
-install(FILES ${manual} DESTINATION /usr/share/doc/banyan ${system})
+# The whole folder, because its pages link to each other. tools/check_docs.py ensures that no link leads out of it.
+install(DIRECTORY ${PROJECT_SOURCE_DIR}/docs/ DESTINATION /usr/share/doc/banyan ${system})
 install(PROGRAMS ${packaging}/new-instance DESTINATION /usr/lib/banyan ${system})
 install(FILES ${packaging}/logrotate DESTINATION /etc/logrotate.d RENAME banyan ${system})
 set(conffiles "/etc/logrotate.d/banyan\n")

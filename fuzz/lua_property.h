@@ -4,7 +4,6 @@
 
 #include <cstdint>
 #include <cstdio>
-#include <cstdlib>
 
 #include "base/check.h"
 #include "scripts/libraries/libraries.h"
@@ -13,22 +12,20 @@ namespace banyan::scripts {
 
 class LuaProperty {
  public:
-  explicit LuaProperty(const char* script) : lua_(lua_newstate(allocate, nullptr)) {
-    CHECK(lua_ != nullptr);
+  explicit LuaProperty(const char* script) : lua_(new_state()) {
     luaL_openlibs(lua_);
-    // Behind luaL_openlibs(), which turns the compiler on.
-    luaJIT_setmode(lua_, 0, LUAJIT_MODE_ENGINE | LUAJIT_MODE_OFF);
     push_json(lua_);
     lua_setglobal(lua_, "cjson");
     push_message_pack(lua_);
     lua_setglobal(lua_, "cmsgpack");
     push_struct(lua_);
     lua_setglobal(lua_, "struct");
-    lua_getglobal(lua_, "bit");
-    replace_to_hex(lua_);
+    push_bit(lua_);
+    lua_setglobal(lua_, "bit");
     lua_getglobal(lua_, "string");
     replace_search(lua_);
-    lua_pop(lua_, 2);
+    lua_pop(lua_, 1);
+    CHECK(luaL_dostring(lua_, kIsSame) == 0);
     CHECK(luaL_loadstring(lua_, script) == 0);
   }
 
@@ -41,13 +38,14 @@ class LuaProperty {
   }
 
  private:
-  // Not LuaJIT's own memory: so the sanitizer sees a read behind a string, and what Lua still
-  // holds.
-  static void* allocate(void* /*context*/, void* old, std::size_t /*old_size*/, std::size_t size) {
-    if (size > 0) return std::realloc(old, size);
-    std::free(old);
-    return nullptr;
-  }
+  // Equal tables may be encoded in different orders, so properties compare values.
+  static constexpr const char* kIsSame = R"(
+    function is_same(a, b)
+      if type(a) ~= 'table' or type(b) ~= 'table' then return a == b or (a ~= a and b ~= b) end
+      for key, item in pairs(a) do if not is_same(item, b[key]) then return false end end
+      for key in pairs(b) do if a[key] == nil then return false end end
+      return true
+    end)";
 
   lua_State* lua_;
 };

@@ -1,5 +1,5 @@
 // Property: any bytes are messages or give an error, and unpacked values that are packed and
-// unpacked again give the same messages. (Not so if tables are keys, or deeper than they may be.)
+// unpacked again stay the same. (Not so if tables are keys, or deeper than they may be.)
 #include <cstdint>
 
 #include "lua_property.h"
@@ -20,7 +20,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     if next ~= -1 then pcall(cmsgpack.unpack, ...) end
     local packed = cmsgpack.pack(value)
     if not is_plain(value, 0) then return true end
-    return cmsgpack.pack((cmsgpack.unpack(packed))) == packed)");
+    return is_same(cmsgpack.unpack(packed), value))");
   property.check(data, size);
   return 0;
 }

@@ -73,7 +73,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
                                 RdbType::hash_metadata,
                                 RdbType::hash_metadata_pre_ga,
                                 RdbType::hash_listpack_ex,
-                                RdbType::hash_listpack_ex_pre_ga};
+                                RdbType::hash_listpack_ex_pre_ga,
+                                RdbType::valkey_hash_with_expiry};
   if (size == 0) return 0;
   const RdbType type = kTypes[data[0] % std::size(kTypes)];
   const std::uint64_t entries_max = data[0] < 128 ? 512 : 2;

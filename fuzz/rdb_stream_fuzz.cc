@@ -26,10 +26,11 @@ std::uint64_t walk(const StreamValue& stream, bool reverse) {
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   if (size == 0) return 0;
-  constexpr RdbType kTypes[] = {RdbType::stream_listpacks, RdbType::stream_listpacks_2,
-                                RdbType::stream_listpacks_3};
+  constexpr RdbType kTypes[] = {RdbType::stream_with_producers, RdbType::stream_with_released,
+                                RdbType::stream_listpacks_3, RdbType::stream_listpacks,
+                                RdbType::stream_listpacks_2};
   RdbReader reader(Bytes(reinterpret_cast<const char*>(data) + 1, size - 1));
-  auto stream = load_stream(reader, kTypes[data[0] % 3]);
+  auto stream = load_stream(reader, kTypes[data[0] % std::size(kTypes)]);
   if (!stream) return 0;
   CHECK(walk(*stream, false) == stream->size());
   CHECK(walk(*stream, true) == stream->size());
@@ -39,7 +40,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     progress.work = 1 + size % 64 * 40;
   } while (!append_stream(written, *stream, Compression::off, progress));
   RdbReader again_reader(written);
-  const auto again = load_stream(again_reader, kStreamTypeWritten);
+  const auto again =
+      load_stream(again_reader, stream_rdb_type(*stream, config::RdbFormat::automatic));
   CHECK(again && again_reader.at_end() && again->size() == stream->size());
 
   const Bytes words[] = {"field", "value"};

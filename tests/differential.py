@@ -6,6 +6,10 @@ The commands are those of our COMMAND table that the reference knows too, of the
 some run in scripts.
 They come in rounds: a round begins with empty servers and ends with a look at every key and at
 DEBUG DIGEST. The same seed gives the same commands.
+
+The reference is redis-server, or with --peer the current Redis or Valkey. Each of those is also a
+replica of our server, and has a replica of ours. After each round the replicas must hold what
+their primaries hold, and after some rounds they take a new snapshot and are compared again.
 """
 import argparse
 import os
@@ -20,10 +24,12 @@ TESTS = Path(__file__).resolve().parent
 sys.path[:0] = [str(TESTS), str(TESTS.parent / "tools")]
 
 from devkit.common import Tally, failure, say
-from lib import own_network
-from lib.compare import agree, plain
+from lib import own_network, peers
+from lib.compare import PARTS_FROM, agree, plain
+from lib.digest import first_difference
+from lib.followers import Follower
 from lib.generate import Command, Generator, read_table, tokens_in, without_tokens
-from lib.nodes import Nodes, Skip
+from lib.nodes import Node, Nodes, Skip
 from lib.random_scripts import random_script
 from lib.resp import Client, Reply, encode
 from lib.transcript import escape
@@ -42,6 +48,7 @@ SETTINGS = {"proto-max-bulk-len": "1mb", "enable-debug-command": "yes"}
 ROUND = 400        # commands between two looks at everything
 SCRIPTS = 0.05     # so many of them are scripts
 PAYLOAD_ROUNDS = 8
+COPY_EVERY = 10    # rounds between two snapshots for the replicas
 BATCH = 100        # commands sent in one go
 FAILURES_MAX = 10  # different ones, before it gives up
 END = b"$14\r\nend-of-a-batch\r\n"
@@ -53,14 +60,14 @@ class Sent:
     words: list[bytes]
     parts: list["Sent"] = field(default_factory=list)  # of a script: what it runs
 
-    def difference(self, ours: Reply, theirs: Reply) -> str | None:
+    def difference(self, ours: Reply, theirs: Reply, peer: str) -> str | None:
         """What kind of one there is between two replies; of a script, in one of its commands."""
         if self.parts and isinstance(ours.value, list) and isinstance(theirs.value, list) and \
                 len(ours.value) == len(theirs.value):
-            found = (part.difference(*replies)
-                     for part, *replies in zip(self.parts, ours.value, theirs.value))
+            found = (part.difference(one, other, peer)
+                     for part, one, other in zip(self.parts, ours.value, theirs.value))
             return next(filter(None, found), None)
-        if agree(self.command, self.words, ours, theirs):
+        if agree(self.command, self.words, ours, theirs, peer):
             return None
         name = self.command.name if self.command else self.words[0].decode()
         return f"{name}: {ours.kind} {theirs.kind}"
@@ -81,7 +88,8 @@ class ServerGone(Exception):
 class Pair:
     """A connection to each of the servers."""
 
-    def __init__(self, ours: int, theirs: int):
+    def __init__(self, ours: int, theirs: int, peer: str = ""):
+        self.peer = peer
         self.ports = (ours, theirs)
         self.clients: list[Client] = []
         self.known: set[str] = set()  # kinds of differences that are reported already
@@ -105,7 +113,7 @@ class Pair:
             return None
         for sent in batch:
             replies = [client.read_reply() for client in self.clients]
-            kind = sent.difference(*replies)
+            kind = sent.difference(*replies, self.peer)
             if kind and kind not in self.known:
                 return Difference(sent, *replies, kind)
         for client in self.clients:
@@ -174,7 +182,7 @@ def round_of(generator: Generator, count: int) -> list[Sent]:
                   if command.name.startswith("georadius") and word.upper().startswith(b"STORE")]
         if len(stores) > 1:  # we refuse it
             stream += [own("SET", words[i], "x") for i in stores]
-    return stream + look_at(generator)
+    return stream
 
 
 def run_stream(pair: Pair, stream: list[Sent], protocol: int) -> tuple[int, Difference] | None:
@@ -226,6 +234,7 @@ class Rig:
     pair: Pair
     commands: list[Command]
     options: argparse.Namespace
+    followers: list[Follower]
     payloads: list[bytes] = field(default_factory=list)
 
     def some_commands(self, seed: int) -> list[Command]:
@@ -251,7 +260,11 @@ class Rig:
         tally, done, seed = Tally(), 0, self.options.seed
         while done < self.options.commands and tally.failed < FAILURES_MAX:
             generator = Generator(self.some_commands(seed), seed, self.payloads)
+            if self.options.peer:
+                generator.avoids = PARTS_FROM[self.options.peer]
             stream = round_of(generator, min(ROUND, self.options.commands - done))
+            if self.options.peer != "valkey":  # whose encodings and digests are its own
+                stream += look_at(generator)
             protocol = 2 + seed % 2
             found = run_stream(self.pair, stream, protocol)
             # Keys can expire on one server while the other still runs the command.
@@ -260,17 +273,41 @@ class Rig:
             else:
                 if found:
                     say(f"once, and not again: {found[1].kind}, seed {seed}")
-                tally.passed += 1
+                tally.add(self.compare_data(seed))
             done += ROUND
             seed += 1
         return tally
 
+    def again(self, seed: int) -> str:
+        peer = f" --peer {self.options.peer}" if self.options.peer else ""
+        return f"./dev differential --seed {seed} --commands {ROUND} " \
+               f"--families {','.join(self.options.families)}{peer}"
+
+    def compare_data(self, seed: int) -> Tally:
+        """Of the two primaries, whose clocks differ, and of each with its replica."""
+        if self.followers:
+            one, other = (follower.clients[0] for follower in self.followers)
+            if difference := first_difference(one, other, with_expiry=False):
+                say(f"FAIL  the data differ: {difference}\n      again:     {self.again(seed)}")
+                return failure(f"differential: data, seed {seed}")
+        for follower in self.followers:
+            way, difference = "the stream", follower.difference()
+            if not difference and seed % COPY_EVERY == 0:
+                follower.copy_anew()
+                way, difference = "a snapshot", follower.difference()
+            if difference:
+                say(f"FAIL  {follower.name}, by {way}: {difference}\n"
+                    f"      again:     {self.again(seed)}")
+                follower.copy_anew()
+                return failure(f"differential: {follower.name}, seed {seed}")
+        return Tally(passed=1)
+
     def on_difference(self, stream: list[Sent], protocol: int, seed: int, tally: Tally) -> None:
         shrunk, difference = shrink(self.pair, stream, protocol)
         self.pair.known.add(difference.kind)
-        again = f"./dev differential --seed {seed} --commands {ROUND} " \
-                f"--families {','.join(self.options.families)}"
-        report(shrunk, difference, again)
+        for follower in self.followers:
+            follower.copy_anew()
+        report(shrunk, difference, self.again(seed))
         tally.add(failure(f"differential: {difference.kind}, seed {seed}"))
 
 
@@ -288,8 +325,21 @@ def common_commands(ours: Client, theirs: Client, families: list[str]) -> list[C
     return chosen
 
 
+def start_servers(nodes: Nodes, options: argparse.Namespace) -> tuple[Node, Node, list[Follower]]:
+    settings, peer = options.settings, options.peer
+    if not peer:
+        return nodes.banyan(**settings), nodes.redis(**settings), []
+    if not peers.server(peer).exists():
+        raise Skip(f"the peer {peer} is not installed; ./dev setup installs it")
+    settings = {**settings, "repl-diskless-sync-delay": 0}
+    ours, theirs = nodes.banyan(**settings), nodes.start(peers.server(peer), settings)
+    return ours, theirs, [
+        Follower(nodes, f"{peer} as our replica", ours, nodes.start(peers.server(peer), settings)),
+        Follower(nodes, f"our replica of {peer}", theirs, nodes.banyan(**settings))]
+
+
 def run(nodes: Nodes, options: argparse.Namespace) -> Tally:
-    ours, theirs = nodes.banyan(**options.settings), nodes.redis(**options.settings)
+    ours, theirs, followers = start_servers(nodes, options)
     commands = [command
                 for command in common_commands(ours.client(), theirs.client(), options.families)
                 if command.words[0].decode() not in options.without]
@@ -298,7 +348,7 @@ def run(nodes: Nodes, options: argparse.Namespace) -> Tally:
     say(f"{len(commands)} commands of {', '.join(sorted({c.group for c in commands}))}")
     started = time.monotonic()
     try:
-        tally = Rig(Pair(ours.port, theirs.port), commands, options).run()
+        tally = Rig(Pair(ours.port, theirs.port, options.peer), commands, options, followers).run()
     except (OSError, ServerGone) as error:
         say(f"FAIL  {error}\n{nodes.logs()}")
         return failure("differential: a server is gone")
@@ -315,6 +365,8 @@ def main() -> int:
                            type=lambda text: text.split(","))
     arguments.add_argument("--without", default="", metavar="NAME,NAME",
                            type=lambda text: set(text.split(",")), help="commands to leave out")
+    arguments.add_argument("--peer", choices=["redis", "valkey"], default="",
+                           help="the reference is Redis 8.8 or Valkey 9.1, not redis-server")
     arguments.add_argument("--server", help="our server program")
     arguments.add_argument("--tally", type=Path, help="leave the counts in this file")
     options = arguments.parse_args()

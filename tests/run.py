@@ -11,6 +11,7 @@ import importlib.util
 import json
 import os
 import signal
+import subprocess
 import sys
 import traceback
 from contextlib import nullcontext
@@ -79,8 +80,17 @@ def run_with(nodes: Nodes, path: Path, name: str) -> int:
         nodes.close()
 
 
-def run_all(tests: list[process_tests.ProcessTest], jobs: int | None) -> Tally:
-    schedule = Schedule([process_tests.job_of(test, "processes", {}) for test in tests],
+def with_stalls(longest_ms: int) -> dict[str, str]:
+    """The environment in which a test and its servers are held up now and then."""
+    library = TESTS.parent / "build/stalls.so"
+    library.parent.mkdir(exist_ok=True)
+    subprocess.run(["gcc", "-O2", "-shared", "-fPIC", "-o", library, TESTS / "lib/stalls.c"],
+                   check=True)
+    return {"LD_PRELOAD": str(library), "STALLS_MS": str(longest_ms)}
+
+
+def run_all(tests: list[process_tests.ProcessTest], jobs: int | None, env: dict[str, str]) -> Tally:
+    schedule = Schedule([process_tests.job_of(test, "processes", env) for test in tests],
                         durations.load(), waiting_max=jobs)
     return total_of(schedule.run())
 
@@ -92,6 +102,9 @@ def main() -> int:
     arguments.add_argument("--jobs", type=int,
                            help="tests at once; default: as many as the processors can serve")
     arguments.add_argument("--server", help="our server program")
+    arguments.add_argument("--repeat", type=int, default=1, help="run each test so many times")
+    arguments.add_argument("--stalls", type=int, metavar="MS",
+                           help="hold tests and servers up at random, for up to so long each time")
     arguments.add_argument("--list", action="store_true", help="print the names and stop")
     arguments.add_argument("--tally", type=Path, help="leave the counts in this file")
     arguments.add_argument("--one", help=argparse.SUPPRESS)
@@ -110,7 +123,8 @@ def main() -> int:
     if options.list:
         print("\n".join(test.title for test in tests))
         return 0
-    total = run_all(tests, options.jobs)
+    total = run_all(tests * options.repeat, options.jobs,
+                    with_stalls(options.stalls) if options.stalls else {})
     if options.tally:
         total.save(options.tally)
     else:

@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """Checks the documentation against the tree: every path, heading, test and ./dev command that
-README.md and docs/ name exists, docs/ARCHITECTURE.md has every folder of src/ on its map once, and
-no file speaks of the machine it was written on."""
+README.md and docs/ name exists, docs/ARCHITECTURE.md has every folder of src/ on its map once,
+every link also works in the packaged manual, and no file speaks of the machine it was written on.
+"""
 import argparse
 import importlib.machinery
 import importlib.util
@@ -21,6 +22,7 @@ MACHINE = [
 PATH = re.compile(r"(?<![\w/.<>-])([\w.<>*-]+(?:/[\w.<>*{},-]+)+/?)")
 TEST = re.compile(r"`(\w+\.[a-z0-9]+(?:_[a-z0-9]+){2,})`")
 UNIT_TEST = re.compile(r"^TEST(?:_F|_P)?\(\s*(\w+),\s*(\w+)", re.MULTILINE)
+FILE_LINK = re.compile(r"\]\(([^)#\s]+)[^)\s]*\)")
 HEADING_LINK = re.compile(r"\]\(([^)#\s]*)#([^)\s]+)\)")
 COMMAND = re.compile(r"(?<![\w/.])\./dev ([a-z]+)\b")
 
@@ -76,14 +78,29 @@ def check_headings(page: Path, name: Path) -> list[str]:
     return errors
 
 
+def check_links(root: Path, page: Path) -> list[str]:
+    """The package contains docs/ and nothing around it, so its pages must link within it."""
+    manual, name = (root / "docs").resolve(), page.relative_to(root)
+    prose = re.sub(r"```.*?```|`[^`\n]+`", "", page.read_text(), flags=re.DOTALL)
+    errors = []
+    for target in sorted(set(FILE_LINK.findall(prose))):
+        if "://" in target:
+            continue
+        path = (page.parent / target).resolve()
+        if not path.exists():
+            errors.append(f"{name}: the link to {target} is broken")
+        elif page.resolve().is_relative_to(manual) and not path.is_relative_to(manual):
+            errors.append(f"{name}: the link to {target} leads out of the packaged manual")
+    return errors
+
+
 def check_page(root: Path, page: Path, commands: set[str], tests: set[str]) -> list[str]:
     text, name = page.read_text(), page.relative_to(root)
     folders = {path.name for path in (root / "src").iterdir() if path.is_dir()}
-    errors = check_headings(page, name)
+    errors = check_headings(page, name) + check_links(root, page)
     for path in sorted(spoken_paths(text)):
         first = path.split("/")[0]
-        link = f"]({path}" in text
-        if (first in TOP | folders or link) and not exists(root, path, page.parent):
+        if first in TOP | folders and not exists(root, path, page.parent):
             errors.append(f"{name}: {path} does not exist")
     for command in sorted(set(COMMAND.findall(text)) - commands):
         errors.append(f"{name}: there is no ./dev {command}")

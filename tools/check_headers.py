@@ -18,7 +18,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[1]
 FOLDERS = ["src", "sim", "fuzz", "bench"]
 FLAGS = ["-std=c++23", "-Wall", "-Wextra", "-Wshadow", "-Wconversion", "-Wswitch-enum", "-Werror",
-         "-O0", "-isystem", "/usr/include/luajit-2.1"]
+         "-O0", "-isystem", "/usr/include/lua5.1"]
 CCACHE = ["ccache"] if shutil.which("ccache") else []
 CCACHE_SETTINGS = {"CCACHE_NOHASHDIR": "1", "CCACHE_DEPEND": "1", "CCACHE_PCH_EXTSUM": "1",
                    "CCACHE_SLOPPINESS": "pch_defines,time_macros"}

@@ -15,11 +15,20 @@
 
 namespace banyan {
 
+// The readers of a blob, together.
+class BlobReaders {
+ public:
+  // The owner gives up a block of malloc()'s, which the readers free when they have ended.
+  virtual void keep(void* block, std::size_t bytes) = 0;
+
+ protected:
+  ~BlobReaders() = default;
+};
+
 struct Blob {
   std::size_t size;
   std::size_t capacity;
-  std::uint32_t readers;
-  bool is_left;  // to the readers
+  BlobReaders* readers;  // null: there are none
 
   char* data() { return reinterpret_cast<char*>(this + 1); }
   const char* data() const { return reinterpret_cast<const char*>(this + 1); }
@@ -27,11 +36,11 @@ struct Blob {
 
   // The owner's last act.
   struct Free {
-    void operator()(Blob* blob) const { blob->readers == 0 ? std::free(blob) : blob->leave(); }
+    void operator()(Blob* blob) const {
+      blob->readers == nullptr ? std::free(blob) : blob->leave();
+    }
   };
-  void leave() { is_left = true; }
-  // True when the reader was the last to need the blob, and must free it.
-  bool end_reader() { return --readers == 0 && is_left; }
+  void leave() { readers->keep(this, sizeof(Blob) + capacity); }
 };
 using BlobPtr = std::unique_ptr<Blob, Blob::Free>;
 
@@ -39,14 +48,14 @@ using BlobPtr = std::unique_ptr<Blob, Blob::Free>;
 inline BlobPtr make_blob(Bytes text, std::size_t capacity) {
   void* memory = std::malloc(sizeof(Blob) + capacity);
   require_memory(memory, sizeof(Blob) + capacity);
-  BlobPtr blob(new (memory) Blob{text.size(), capacity, 0, false});
+  BlobPtr blob(new (memory) Blob{text.size(), capacity, nullptr});
   if (!text.empty()) std::memcpy(blob->data(), text.data(), text.size());
   return blob;
 }
 
 // Makes room for so many bytes in all.
 inline void set_capacity(BlobPtr& blob, std::size_t capacity) {
-  if (blob->readers != 0) {
+  if (blob->readers != nullptr) {
     blob = make_blob(blob->text().substr(0, capacity), capacity);
     return;
   }

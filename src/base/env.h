@@ -196,6 +196,7 @@ struct SystemFacts {
 };
 
 struct TlsOptions;  // base/tls_options.h
+class BlockMover;   // base/block_mover.h
 class HttpClient;   // base/http_client.h
 
 enum class Signal : std::uint8_t { terminate, interrupt, hang_up, user1 };
@@ -230,6 +231,8 @@ class Env {
   virtual SystemFacts system_facts() = 0;
   virtual std::string allocator_report() = 0;  // for people; empty when the allocator has none
   virtual void return_free_memory() = 0;       // asks the allocator to
+  // For the main loop. Null if the allocator cannot tell which blocks are worth moving.
+  virtual BlockMover* block_mover() { return nullptr; }
   // How readily the kernel ends this process, rather than another, when memory runs out: from
   // -1000, never, to 1000. Lower than it was given takes privileges.
   virtual Result<int> oom_score() = 0;

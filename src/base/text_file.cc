@@ -89,8 +89,10 @@ Result<std::string> plain_text(Bytes bytes) {
   return text;
 }
 
-Result<std::string> read_text_file(Files& files, const std::string& path) {
+Result<std::string> read_text_file(Files& files, const std::string& path, bool* has_bare_returns) {
   TRY(const std::string bytes, read_whole_file(files, path));
+  if (has_bare_returns != nullptr)
+    *has_bare_returns = bytes.contains('\r') && !bytes.contains('\n');
   return plain_text(without_interrupted_rewrite(bytes));
 }
 

@@ -1,29 +1,28 @@
 #include "changes/filter.h"
 
+#include <fmt/core.h>
+#include <xxhash.h>
+
 #include <algorithm>
 
 #include "base/glob.h"
-#include "base/number.h"
-#include "changes/changed_keys.h"
 
 namespace banyan::changes {
 
-bool Filter::wants_key(std::int64_t database, Bytes key) const {
-  if (!databases.empty() && !databases.contains(database)) return false;
+bool Filter::wants_key(const KeyView& key) const {
+  if (!wants_database(key.database) || (test && !test(key.key))) return false;
   return keys.empty() || std::ranges::any_of(keys, [&](const std::string& pattern) {
-           return glob_match(pattern, key);
+           return glob_match(pattern, key.key);
          });
 }
 
-bool Filter::wants(const Command& command) const {
-  if (databases.empty() && keys.empty()) return true;
-  const std::vector<KeyIn<Bytes>> changed = changed_keys(command);
-  if (!changed.empty())
-    return std::ranges::any_of(
-        changed, [&](const KeyIn<Bytes>& each) { return wants_key(each.database, each.key); });
-  const Bytes name = command.words[0];
-  return databases.empty() || databases.contains(command.database) ||
-         equals_ignoring_case(name, "flushall") || equals_ignoring_case(name, "swapdb");
+std::string Filter::checksum() const {
+  if (keys.empty() && databases.empty()) return {};
+  std::string text;
+  for (const std::string& pattern : std::set(keys.begin(), keys.end()))
+    text += fmt::format("{}:{}", pattern.size(), pattern);
+  for (const std::int64_t database : databases) text += fmt::format(",{}", database);
+  return fmt::format("{:016x}", XXH3_64bits(text.data(), text.size()));
 }
 
 }  // namespace banyan::changes

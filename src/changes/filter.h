@@ -1,23 +1,29 @@
-// Which changes are passed on.
+// Which keys are passed on.
 //
 // Threads   None; pure functions.
 #pragma once
 
+#include <functional>
 #include <set>
 #include <string>
 #include <vector>
 
-#include "changes/change.h"
+#include "changes/changed_keys.h"
 
 namespace banyan::changes {
 
 struct Filter {
   std::vector<std::string> keys = {};     // patterns as of KEYS; empty: all keys
   std::set<std::int64_t> databases = {};  // empty: all
+  // If it is set, a key must also pass this test.
+  std::function<bool(Bytes key)> test = {};
 
-  bool wants_key(std::int64_t database, Bytes key) const;
-  // Also a command without keys (FLUSHALL, PUBLISH), and one that changes a single wanted key.
-  bool wants(const Command& command) const;
+  bool wants_database(std::int64_t database) const {
+    return databases.empty() || databases.contains(database);
+  }
+  bool wants_key(const KeyView& key) const;
+  // Of the patterns and databases, in any order. It is empty if there are none.
+  std::string checksum() const;
 };
 
 }  // namespace banyan::changes

@@ -6,7 +6,8 @@
 #include "base/check.h"
 #include "base/number.h"
 #include "base/overloaded.h"
-#include "base/version.h"
+#include "base/take_until.h"
+#include "resp/receipt_note.h"
 #include "resp/request_writer.h"
 
 namespace banyan::changes {
@@ -16,14 +17,23 @@ using State = replication::ReplicaLink::State;
 
 namespace {
 
-constexpr std::size_t kReadAtOnce = 256UL * 1024;
+constexpr std::size_t kReadAtOnce = 256UL * 1024, kWaitingMax = 1024UL * 1024;
+constexpr int kEagerAcks = 10;
+// A machine that acknowledges nothing for so long has lost its power, or has another address.
+constexpr std::chrono::seconds kVanishedAfter = 4s;
+constexpr int kSnapshotPauseMaxS = 30;  // below the time that a link allows for connecting
 
-replication::ReplicaLink::Settings link_settings(const Follower::Settings& settings) {
+// Valkey makes CLUSTER SETSLOT wait for every replica that announces version 8 or later, and this
+// one acknowledges nothing. So it announces an older one. Valkey 9 then breaks a snapshot off at
+// the first field that expires, perhaps before it has sent a byte, unless it is asked for a file.
+replication::ReplicaLink::Settings link_settings(const Follower::Settings& settings,
+                                                 bool wants_file = false) {
   return {.listening_port = 0,  // nothing can connect to it
           .user = settings.user,
           .password = settings.password,
-          .version = std::string(kRedisVersion),
-          .load_from_socket = true};
+          .version = "7.2.5",
+          .load_from_socket = true,
+          .wants_file = wants_file};
 }
 
 }  // namespace
@@ -37,11 +47,12 @@ Follower::Follower(Loop& loop, ChangeSink& sink, Settings settings,
       first_(std::move(from)),
       room_(kReadAtOnce) {}
 
-Follower::~Follower() = default;
+Follower::~Follower() { loop_.cancel(connect_timer_); }
 
 void Follower::follow(const Address& primary) {
   if (primary_ == primary) return;
   primary_ = primary;
+  failed_snapshots_ = 0;
   link::TopologyChanged event{.primary = replication::Address{primary.host, primary.port},
                               .own = std::nullopt};
   if (first_) {
@@ -60,15 +71,26 @@ std::optional<StreamPosition> Follower::position() const {
 }
 
 void Follower::pause(bool on) {
-  if (on == is_paused_) return;
   is_paused_ = on;
-  if (socket_ != nullptr) socket_->watch_readable(!on);
+  watch_socket();
+}
+
+void Follower::watch_socket() {
+  const bool reads = !is_paused_ && (needs_more_ || stream_.size() - taken_ < kWaitingMax);
+  if (std::exchange(is_reading_, reads) != reads && socket_ != nullptr)
+    socket_->watch_readable(reads);
 }
 
 void Follower::tick() {
-  if (is_paused_) {  // the silence is ours
+  if (!is_reading_) {  // the silence is ours
     if (rdb_ != nullptr) on(link::SnapshotProgress{0});
     on(link::StreamBytes{});
+  }
+  end_dead_link();
+  // Redis begins the stream behind a snapshot at the first acknowledgement that finds it ready.
+  if (acks_left_ > 0 && is_streaming()) {
+    --acks_left_;
+    on(link::AckRequested{});
   }
   link_.tick(loop_.now(), actions_);
   carry_out();
@@ -76,14 +98,34 @@ void Follower::tick() {
 
 // ---- The link.
 
+void Follower::end_dead_link() {
+  if (socket_ == nullptr) return;
+  const Instant now = loop_.now();
+  if (is_connected_) heard_at_ = std::max(heard_at_, now - socket_->unacknowledged_for());
+  // If this process has stood still, the silence says nothing about the other one.
+  if (now - std::exchange(ticked_at_, now) > 1s) heard_at_ = now;
+  if (now - heard_at_ <= kVanishedAfter) return;
+  if (is_connected_) return on(link::Closed{"its machine does not answer"});
+  on(link::ConnectFailed{"its machine does not answer"});
+}
+
 void Follower::on(const link::Event& event) {
-  if (std::holds_alternative<link::Closed>(event)) disconnect();
+  if (std::holds_alternative<link::Closed>(event)) {
+    disconnect();
+    if (link_.state() == State::awaiting_snapshot || link_.state() == State::receiving_snapshot) {
+      ++failed_snapshots_;
+      wants_file_ = !wants_file_ && may_be_valkey_;
+      link_.set_settings(link_settings(settings_, wants_file_));
+    }
+  }
   link_.on(event, loop_.now(), actions_);
   carry_out();
 }
 
 void Follower::on_connected() {
+  is_connected_ = true;
   socket_->set_no_delay(true);
+  socket_->set_keep_alive(2 * kVanishedAfter);  // during a snapshot, nothing else is sent
   on(link::Connected{});
 }
 
@@ -101,8 +143,9 @@ void Follower::carry_out() {
             [&](const link::Connect& a) {
               disconnect();
               const Address to{a.primary.host, static_cast<std::uint16_t>(a.primary.port), {}};
-              socket_ = loop_.connect(to, *this, {.is_encrypted = settings_.is_encrypted});
-              if (is_paused_) socket_->watch_readable(false);
+              if (failed_snapshots_ < 2) return connect(to);
+              const int seconds = std::min(1 << std::min(failed_snapshots_, 8), kSnapshotPauseMaxS);
+              connect_timer_ = loop_.call_after(seconds * 1s, [this, to] { connect(to); });
             },
             [&](const link::Disconnect&) { disconnect(); },
             [&](const link::SendCommand& a) {
@@ -136,19 +179,32 @@ void Follower::carry_out() {
   carrying_out_ = false;
 }
 
-// An incomplete command, or transaction, comes again as a whole.
+void Follower::connect(const Address& to) {
+  is_connected_ = false;
+  heard_at_ = ticked_at_ = loop_.now();
+  socket_ = loop_.connect(to, *this, {.is_encrypted = settings_.is_encrypted});
+  if (!is_reading_) socket_->watch_readable(false);
+}
+
+// What the sink has not taken comes again.
 void Follower::disconnect() {
+  loop_.cancel(connect_timer_);
+  ++link_number_;
   socket_.reset();
   unsent_.clear();
   lines_.reset();
   payload_.reset();
   rdb_.reset();
   stream_.clear();
+  taken_ = 0;
+  needs_more_ = true;
   parser_.reset();
   block_.clear();
   block_bytes_ = 0;
   in_block_ = false;
   database_ = offset_database_;
+  watch_socket();
+  sink_.on_news();
 }
 
 void Follower::send(Bytes bytes) {
@@ -166,6 +222,7 @@ void Follower::on_readable() {
     return on(link::Closed{failed ? std::strerror(got.error) : ""});
   }
   consume(Bytes(room_.data(), got.count));
+  sink_.on_news();
 }
 
 void Follower::consume(Bytes input) {
@@ -174,6 +231,8 @@ void Follower::consume(Bytes input) {
     if (link_.wants_lines()) {
       switch (lines_.next(input)) {
         case replication::LineReader::Outcome::line:
+          if (Bytes line = lines_.line(); take_until(line, ' ') == "+FULLRESYNC")
+            offered_id_ = take_until(line, ' ');
           on(link::ReplyLine{lines_.line()});
           break;
         case replication::LineReader::Outcome::need_more:
@@ -220,7 +279,10 @@ void Follower::receive_snapshot(Bytes& input) {
     if (const auto fed = rdb_->feed(part); !fed) load_error_ = fed.error().describe();
   }
   on(link::SnapshotProgress{static_cast<std::int64_t>(before - input.size())});
-  if (!load_error_.empty()) return on(link::SnapshotFailed{snapshot_number_, load_error_});
+  if (!load_error_.empty()) {
+    ++failed_snapshots_;
+    return on(link::SnapshotFailed{snapshot_number_, load_error_});
+  }
   if (!piece.done) return;
   payload_.reset();
   on(link::SnapshotReceived{snapshot_number_});
@@ -229,6 +291,7 @@ void Follower::receive_snapshot(Bytes& input) {
 void Follower::handle(const link::LoadSnapshot& action) {
   CHECK(rdb_ != nullptr && !payload_ && action.number == snapshot_number_);
   const Result<> whole = rdb_->finish();
+  failed_snapshots_ = whole ? 0 : failed_snapshots_ + 1;
   link_.on(link::SnapshotLoaded{action.number, whole ? "" : whole.error().describe()}, loop_.now(),
            actions_);
 }
@@ -237,10 +300,12 @@ void Follower::handle(const link::AdoptSnapshot& action) {
   rdb_.reset();
   offset_ = action.position ? action.position->offset : 0;
   database_ = offset_database_ = stream_database_;
+  acks_left_ = kEagerAcks;
   if (action.position) sink_.on_snapshot_end({*action.position, stream_database_});
 }
 
 Result<> Follower::on_aux(Bytes key, Bytes value) {
+  if (key == "valkey-ver" || key == "redis-ver") may_be_valkey_ = key == "valkey-ver";
   if (key == "repl-stream-db") stream_database_ = parse_int(value).value_or(0);
   return {};
 }
@@ -265,24 +330,35 @@ Result<> Follower::on_function(Bytes code) {
 void Follower::receive_stream(Bytes input) {
   DCHECK(rdb_ == nullptr);
   on(link::StreamBytes{});
+  stream_.erase(0, std::exchange(taken_, 0));
   stream_ += input;
+  needs_more_ = false;
+  failed_snapshots_ = acks_left_ = 0;
+  watch_socket();
+}
+
+void Follower::advance(std::int64_t limit, const std::function<bool()>& goes_on) {
   const std::int64_t before = offset_;
-  std::size_t at = 0;
   std::vector<Bytes> words;
   constexpr resp::Limits kLimits{.bulk_max = SIZE_MAX / 2, .arguments_max = INT32_MAX};
-  while (at < stream_.size()) {
+  std::string error;
+  while (!needs_more_ && offset_ < limit && goes_on()) {
     words.clear();
-    const auto parsed = parser_.parse(Bytes(stream_).substr(at), kLimits, words);
-    if (parsed == resp::RequestParser::Outcome::need_more) break;
+    const auto parsed = taken_ == stream_.size()
+                            ? resp::RequestParser::Outcome::need_more
+                            : parser_.parse(Bytes(stream_).substr(taken_), kLimits, words);
     if (parsed == resp::RequestParser::Outcome::protocol_error)
-      return on(link::Closed{"protocol error in the stream: " + std::string(parser_.error())});
-    at += parser_.consumed();
+      error = "protocol error in the stream: " + std::string(parser_.error());
+    needs_more_ = parsed != resp::RequestParser::Outcome::command;
+    if (needs_more_) break;
+    taken_ += parser_.consumed();
     take(words, parser_.consumed());
   }
-  stream_.erase(0, at);
+  watch_socket();
   if (offset_ != before) on(link::StreamApplied{offset_});
   // After a broken link, the stream goes on exactly behind the last change that the sink has got.
-  DCHECK(!link_.position() || link_.position()->offset == offset_);
+  DCHECK(!is_streaming() || !link_.position() || link_.position()->offset == offset_);
+  if (!error.empty()) return on(link::Closed{error});
   if (std::exchange(wants_ack_, false)) on(link::AckRequested{});
 }
 
@@ -296,8 +372,13 @@ void Follower::take(std::span<const Bytes> words, std::size_t size) {
     database_ = parse_int(words[1]).value_or(0);
   } else if (is("MULTI")) {
     in_block_ = true;
+    has_receipt_ = false;
   } else if (is("EXEC")) {
     end_block();
+  } else if (resp::ReceiptNote::parse(words)) {
+    has_receipt_ = true;
+  } else if (is("CLUSTER") || is("TRIMSLOTS")) {
+    // Slots move between the shards of the source; its data stay the same.
   } else if (in_block_ && !words.empty() && !is("PING")) {
     block_.push_back({database_, {words.begin(), words.end()}});
   } else if (is("REPLCONF")) {
@@ -321,8 +402,9 @@ void Follower::end_block() {
     commands.push_back({kept.database, words.back()});
   }
   if (!commands.empty())
-    sink_.on_change(
-        {.commands = commands, .offset = offset_ + block_bytes_, .is_transaction = true});
+    sink_.on_change({.commands = commands,
+                     .offset = offset_ + block_bytes_,
+                     .is_transaction = commands.size() > 1 || !has_receipt_});
   block_.clear();
 }
 

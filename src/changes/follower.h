@@ -1,13 +1,16 @@
 // Follower: a replica without data. It takes the snapshot and the stream of a primary apart, and
-// gives them to a sink in their order.
+// gives them to a sink in their order. The keys of a snapshot come as they arrive; changes wait
+// until the sink asks for them with advance().
 //
 // Invariants   Nothing is left out: after a broken link, or with another primary of the same
 //              history, the stream goes on behind the last change; otherwise a snapshot begins.
 //              It acknowledges no offset, so that WAIT never counts it as a copy of the data.
 // Threads      The loop's.
-// Failure      Log lines, and another attempt a second later.
+// Failure      Log lines, and another attempt a second later. After snapshots that have failed, the
+//              pause grows, because each attempt costs the primary a fork or a walk.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -30,6 +33,8 @@ class ChangeSink {
   virtual void on_function(Bytes code) = 0;
   virtual void on_snapshot_end(const StreamPosition& at) = 0;
   virtual void on_change(const Change& change) = 0;
+  // Something has arrived, or the link has ended.
+  virtual void on_news() = 0;
   virtual void on_log_line(const LogLine& line) = 0;
 
  protected:
@@ -49,8 +54,8 @@ class Follower final : private StreamHandler, private persist::RdbSink {
   void follow(const Address& primary);
   const std::optional<Address>& primary() const { return primary_; }
   bool is_streaming() const { return link_.state() == replication::ReplicaLink::State::streaming; }
-  // The primary answers, but has not told yet where the stream goes on.
-  bool is_asking() const {
+  // The primary answers, but has not told yet where the stream goes on, or makes a snapshot.
+  bool is_awaiting_snapshot() const {
     using State = replication::ReplicaLink::State;
     return link_.state() == State::psync_sent || link_.state() == State::awaiting_snapshot;
   }
@@ -61,6 +66,19 @@ class Follower final : private StreamHandler, private persist::RdbSink {
   void tick();  // ten times a second
   // While it is paused, the primary keeps what it would send.
   void pause(bool on);
+  // Passes on the changes that have arrived, until `limit` is reached or `goes_on` says no.
+  void advance(std::int64_t limit, const std::function<bool()>& goes_on);
+
+  std::int64_t offset() const { return offset_; }
+  // The offset behind the last byte that has arrived.
+  std::int64_t received() const {
+    return offset_ + block_bytes_ + static_cast<std::int64_t>(stream_.size() - taken_);
+  }
+  // Changes with each connection. Offsets of two connections may be of different histories.
+  std::uint64_t link_number() const { return link_number_; }
+  // The replication id of the last snapshot that has begun.
+  const std::string& offered_id() const { return offered_id_; }
+  int failed_snapshots() const { return failed_snapshots_; }  // in a row
 
   // Behind the last change that the sink has got; nullopt from the beginning of a snapshot to its
   // end.
@@ -83,6 +101,9 @@ class Follower final : private StreamHandler, private persist::RdbSink {
   void handle(const replication::link::BeginSnapshot& action);
   void handle(const replication::link::LoadSnapshot& action);
   void handle(const replication::link::AdoptSnapshot& action);
+  void connect(const Address& to);
+  void end_dead_link();
+  void watch_socket();
   void disconnect();
   void send(Bytes bytes);
   void consume(Bytes input);
@@ -101,21 +122,30 @@ class Follower final : private StreamHandler, private persist::RdbSink {
   std::optional<StreamPosition> first_;  // until a primary is named
   std::unique_ptr<Stream> socket_;
   std::string unsent_;
-  bool is_paused_ = false;
+  bool is_paused_ = false, is_reading_ = true, is_connected_ = false;
+  Instant heard_at_{}, ticked_at_{};
+  std::string offered_id_;
+  std::uint64_t link_number_ = 0;
+  int failed_snapshots_ = 0, acks_left_ = 0;
+  TimerId connect_timer_ = TimerId::none;
   std::vector<char> room_;
   replication::LineReader lines_;
 
   std::uint64_t snapshot_number_ = 0;
   std::optional<replication::PayloadReader> payload_;
   std::unique_ptr<persist::RdbLoader> rdb_;
+  bool may_be_valkey_ = true, wants_file_ = false;  // see link_settings()
   std::string load_error_;
   std::int64_t snapshot_database_ = 0, stream_database_ = 0;
 
   resp::RequestParser parser_;
-  std::string stream_;  // what is not taken yet
+  std::string stream_;      // what has arrived
+  std::size_t taken_ = 0;   // bytes of it
+  bool needs_more_ = true;  // the rest is no whole command
   std::int64_t offset_ = 0, database_ = 0;
   std::int64_t offset_database_ = 0;  // at offset_; database_ may be ahead, inside of a transaction
   bool in_block_ = false, wants_ack_ = false;
+  bool has_receipt_ = false;  // the block has one, which alone makes it no transaction
   std::int64_t block_bytes_ = 0;
   struct Kept {
     std::int64_t database;

@@ -1,6 +1,9 @@
 #include "changes/json_output.h"
 
+#include <algorithm>
+
 #include "base/check.h"
+#include "base/number.h"
 #include "base/text_file.h"
 #include "changes/key_json.h"
 #include "client/command_facts.h"
@@ -18,9 +21,10 @@ void write_command(json::Writer& out, const Command& command) {
   out.end_object();
 }
 
-void write_change(json::Writer& out, const Change& change) {
+void write_change(json::Writer& out, Bytes shard, const Change& change) {
   DCHECK(change.is_transaction ? !change.commands.empty() : change.commands.size() == 1);
   out.begin_object();
+  if (!shard.empty()) out.member("shard", shard);
   out.member("offset", change.offset);
   if (change.is_transaction) {
     out.member("transaction", json::list(change.commands, write_command));
@@ -30,17 +34,53 @@ void write_change(json::Writer& out, const Change& change) {
   out.end_object();
 }
 
-Bytes first_key(const Change& change) {
-  const std::span<const Bytes> words = change.commands[0].words;
-  const client::CommandFacts* facts = client::find_command(words);
-  const std::size_t at = facts == nullptr ? 0 : client::find_first_key(*facts, words);
-  return at == 0 ? Bytes() : words[at];
+// Returns nullopt if the change concerns all keys, as does a transaction that contains FLUSHALL.
+std::optional<Bytes> first_key(const Change& change) {
+  std::optional<Bytes> first;
+  for (const Command& command : change.commands) {
+    const client::CommandFacts* facts = client::find_command(command.words);
+    const std::size_t at = facts == nullptr ? 0 : client::find_first_key(*facts, command.words);
+    if (at == 0 && !equals_ignoring_case(command.words[0], "publish")) return std::nullopt;
+    if (at != 0 && !first) first = command.words[at];
+  }
+  return first;
+}
+
+// Calls `write` with the members that precede those of a key.
+void with_origin(Bytes shard, std::optional<std::int64_t> offset, const auto& write) {
+  if (shard.empty()) return offset ? write({{"offset", *offset}}) : write({});
+  offset ? write({{"shard", shard}, {"offset", *offset}}) : write({{"shard", shard}});
+}
+
+void write_held(json::Writer& out, json::Members first, const Key& key, const Held& held) {
+  const auto dumped = as_rdb_key(key.key, held);
+  if (!held.dump.empty() && !dumped)
+    return write_unknown_key(out, first, key.database, key.key, held.dump);
+  const auto entry = dumped ? load_entry(*dumped) : persist::OwnedEntry();
+  if (!entry) return write_unknown_key(out, first, key.database, key.key, dumped->payload);
+  if (*entry != nullptr)
+    return write_key(out, first, static_cast<std::uint64_t>(key.database), *dumped, **entry);
+  out.begin_object();
+  out.members(first);
+  out.members(
+      {{"db", key.database}, {"key", json::bytes(key.key)}, {"type", "none"}, {"value", nullptr}});
+  out.end_object();
+}
+
+void write_value(json::Writer& out, Bytes shard, const Key& key, const Held& held,
+                 std::optional<std::int64_t> offset) {
+  with_origin(shard, offset, [&](json::Members first) { write_held(out, first, key, held); });
 }
 
 }  // namespace
 
-std::string json_line(const Change& change) {
-  return json::write([&](json::Writer& out) { write_change(out, change); });
+std::string json_line(const Change& change, Bytes shard) {
+  return json::write([&](json::Writer& out) { write_change(out, shard, change); });
+}
+
+std::string value_line(Bytes shard, const Key& key, const Held& held,
+                       std::optional<std::int64_t> offset) {
+  return json::write([&](json::Writer& out) { write_value(out, shard, key, held, offset); });
 }
 
 JsonOutput::JsonOutput(Env& env, OutputOwner& owner, std::unique_ptr<LineWriter> writer,
@@ -56,32 +96,49 @@ void JsonOutput::start(Found found) {
       [this, opened] { *opened = writer_->open(); },
       [this, opened, found = std::move(found)]() mutable {
         if (!*opened) return owner_.on_hopeless(opened->error());
-        std::optional<StreamPosition> position;
-        if (!position_path_.empty() && env_.files().exists(position_path_)) {
-          const Result<std::string> text = read_text_file(env_.files(), position_path_);
-          position = text ? parse_position(*text) : std::nullopt;
-          if (!position)
+        Files& files = env_.files();
+        if (!position_path_.empty() && files.exists(position_path_)) {
+          const Result<std::string> text = read_text_file(files, position_path_);
+          const std::optional<Progress> progress = text ? parse_progress(*text) : std::nullopt;
+          if (!progress)
             return owner_.on_hopeless(
                 {Errc::err,
                  position_path_ + " has no position; remove it to begin with a snapshot"});
+          noted_ = *progress;
+          noted_.may_be_ahead = files.exists(open_path());
         }
-        found(std::move(position));
+        found(noted_);
       });
 }
 
 // ---- What is added.
 
-void JsonOutput::begin_snapshot() {
-  has_new_snapshot_ = true;
-  write_line(json::object({{"snapshot", "begin"}}));
+void JsonOutput::write_beginning(const Part& part) {
+  if (part.shard.empty()) return write_line(json::object({{"snapshot", "begin"}}));
+  const auto write_run = [](json::Writer& out, const SlotRuns::value_type& run) {
+    out.array({run.first, run.second});
+  };
+  write_line(json::object({{"shard", part.shard},
+                           {"snapshot", "begin"},
+                           {"slots", json::list(runs_of(part.slots), write_run)}}));
 }
 
-void JsonOutput::add_key(std::int64_t database, const persist::RdbKey& key, int) {
+void JsonOutput::begin_snapshot(const Part& part, Bytes) {
+  has_lost_position_ = true;
+  // Positions of a source of the other kind are of no use any more either.
+  for (ShardProgress& shard : noted_.shards)
+    if (shard.name == part.shard || shard.name.empty() || part.shard.empty()) shard.settled.reset();
+  write_beginning(part);
+}
+
+void JsonOutput::add_key(Bytes shard, std::int64_t database, const persist::RdbKey& key, int) {
   const Result<persist::OwnedEntry> entry = load_entry(key);
   if (entry && *entry == nullptr) return;
   const auto line = [&](json::Writer& out) {
-    if (!entry) return write_unknown_key(out, {}, database, key.key, key.payload);
-    write_key(out, {}, static_cast<std::uint64_t>(database), key, **entry);
+    with_origin(shard, std::nullopt, [&](json::Members first) {
+      if (!entry) return write_unknown_key(out, first, database, key.key, key.payload);
+      write_key(out, first, static_cast<std::uint64_t>(database), key, **entry);
+    });
   };
   write_line(line, key.key);
 }
@@ -90,52 +147,66 @@ void JsonOutput::add_function(Bytes code) {
   write_line(json::object({{"library", json::bytes(code)}}));
 }
 
-void JsonOutput::end_snapshot(const StreamPosition& at) {
-  write_line(json::object({{"snapshot", "end"}, {"offset", at.at.offset}}));
+void JsonOutput::end_snapshot(Bytes shard, const StreamPosition& at) {
+  if (shard.empty())
+    return write_line(json::object({{"snapshot", "end"}, {"offset", at.at.offset}}));
+  write_line(json::object({{"shard", shard}, {"snapshot", "end"}, {"offset", at.at.offset}}));
 }
 
-void JsonOutput::add(const Change& change) {
-  write_line([&](json::Writer& out) { write_change(out, change); },
-             writer_->wants_keys() ? first_key(change) : Bytes());
+void JsonOutput::add(Bytes shard, const Change& change) {
+  write_line([&](json::Writer& out) { write_change(out, shard, change); },
+             writer_->wants_keys() ? first_key(change) : std::nullopt);
 }
 
-void JsonOutput::add_line(Bytes line, Bytes key) {
-  DCHECK(!line.contains('\n'));
-  lines_.text += line;
-  end_line(key);
+void JsonOutput::add_value(Bytes shard, const Key& key, const Held& held,
+                           std::optional<std::int64_t> offset) {
+  write_line([&](json::Writer& out) { write_value(out, shard, key, held, offset); }, key.key);
 }
 
-void JsonOutput::write_line(const json::Item& line, Bytes key) {
+// The reader of one shard's lines gets its FLUSHALL, and has nothing to do with other slots.
+void JsonOutput::doubt(const Part& part, bool) {
+  if (part.shard.empty()) return;
+  write_beginning(part);
+  write_line(json::object({{"shard", part.shard}, {"snapshot", "end"}}));
+  owner_.on_discarded(part.slots);
+}
+
+void JsonOutput::write_line(const json::Item& line, std::optional<Bytes> key) {
   json::append(lines_.text, line);
   end_line(key);
 }
 
-void JsonOutput::end_line(Bytes key) {
+void JsonOutput::end_line(std::optional<Bytes> key) {
   lines_.text += '\n';
   if (!writer_->wants_keys()) return;
-  lines_.keys += key;
-  lines_.ends.push_back({lines_.text.size(), lines_.keys.size()});
+  lines_.keys += key.value_or(Bytes());
+  lines_.ends.push_back({lines_.text.size(), lines_.keys.size(), key && key->empty()});
 }
 
 // ---- Writing.
 
-void JsonOutput::send(const std::optional<StreamPosition>& position, bool noted, Task done) {
+void JsonOutput::send(Progress progress, bool noted, Done done) {
   // A position is noted only behind whole lines, and the writer knows of each of them.
   CHECK(lines_.text.empty() || lines_.text.back() == '\n');
   CHECK(!writer_->wants_keys() ||
         lines_.text.size() == (lines_.ends.empty() ? 0 : lines_.ends.back().line));
   auto batch = std::make_shared<Batch>();
   batch->lines = std::exchange(lines_, {});
-  if (noted && !position_path_.empty()) batch->position = position;
-  batch->forgets_position = std::exchange(has_new_snapshot_, false) && !position_path_.empty();
+  if (std::exchange(has_lost_position_, false)) batch->before = noted_;
+  for (ShardProgress& shard : progress.shards) shard.sent = 0;  // readers skip what they have
+  progress.differs = false;
+  if (noted) batch->after = noted_ = std::move(progress);
   try_to_send(batch, std::move(done));
 }
 
-void JsonOutput::try_to_send(const std::shared_ptr<Batch>& batch, Task done) {
+void JsonOutput::try_to_send(const std::shared_ptr<Batch>& batch, Done done) {
   env_.main_loop().offload(
       [this, batch] { batch->outcome = write(*batch); },
       [this, batch, done = std::move(done)]() mutable {
-        if (batch->outcome) return done();
+        if (batch->outcome) {
+          owner_.on_recovered();
+          return done(true);
+        }
         const Error error = std::move(batch->outcome.error()).in("write to " + writer_->name());
         if (!writer_->may_recover()) return owner_.on_hopeless(error);
         owner_.on_trouble(error);
@@ -146,16 +217,34 @@ void JsonOutput::try_to_send(const std::shared_ptr<Batch>& batch, Task done) {
 }
 
 Result<> JsonOutput::write(Batch& batch) {
-  Files& files = env_.files();
-  if (batch.forgets_position && files.exists(position_path_)) {
-    TRY_DO(files.remove(position_path_));
-    TRY_DO(files.sync_directory(directory_of(position_path_)));
+  if (!position_path_.empty()) {
+    if (!is_marked_open_) TRY_DO(write_whole_file(env_.files(), open_path(), ""));
+    is_marked_open_ = true;
+    if (batch.before) TRY_DO(note(*batch.before));
+    batch.before.reset();
   }
-  if (!batch.lines.text.empty()) TRY_DO(writer_->write(batch.lines));
+  TRY_DO(writer_->write(batch.lines));
   batch.lines = {};  // a second attempt has only the position left
-  if (!batch.position) return {};
+  if (!batch.after || position_path_.empty()) return {};
   TRY_DO(writer_->sync());
-  return write_whole_file(files, position_path_, to_text(*batch.position) + "\n");
+  return note(*batch.after);
+}
+
+Result<> JsonOutput::note(const Progress& progress) {
+  Files& files = env_.files();
+  const auto has_news = [](const ShardProgress& shard) {
+    return shard.settled || !shard.name.empty();
+  };
+  if (std::ranges::any_of(progress.shards, has_news))
+    return write_whole_file(files, position_path_, to_text(progress) + "\n");
+  if (!files.exists(position_path_)) return {};
+  TRY_DO(files.remove(position_path_));
+  return files.sync_directory(directory_of(position_path_));
+}
+
+// If the file stays, the next run is only more careful than it has to be.
+void JsonOutput::finish() {
+  if (!position_path_.empty()) (void)env_.files().remove(open_path());
 }
 
 }  // namespace banyan::changes

@@ -1,8 +1,7 @@
 #include <gtest/gtest.h>
 
-#include "changes/filter.h"
+#include "changes/client_forms.h"
 #include "changes/json_output.h"
-#include "changes/value_output.h"
 
 namespace banyan::changes {
 namespace {
@@ -36,25 +35,63 @@ TEST(JsonLine, keeps_a_transaction_together) {
             R"({"db":1,"command":["INCR","k"]}]})");
 }
 
-bool wants(const Filter& filter, const Words& words, std::int64_t database = 0) {
-  return filter.wants({.database = database, .words = words});
+using Forms = std::vector<OwnedWords>;
+
+TEST(ClientForms, most_commands_stay_as_they_are) {
+  for (const Words& words :
+       {Words{"SET", "IFEQ", "IFNE", "PXAT", "5"},
+        Words{"XADD", "LIMIT", "MAXLEN", "=", "3", "1-1", "IDMP", "LIMIT"},
+        Words{"XTRIM", "s", "MINID", "=", "1-1"}, Words{"XADD", "s", "IDMP", "shop", "7"}})
+    EXPECT_EQ(client_forms(words), std::nullopt) << words[1];
 }
 
-TEST(Filter, looks_at_all_keys_of_a_command) {
-  const Filter filter{.keys = {"user:*"}};
-  EXPECT_TRUE(wants(filter, {"MSET", "a", "1", "user:1", "1"}));
-  EXPECT_FALSE(wants(filter, {"MSET", "a", "user:1", "b", "1"}));
-  EXPECT_TRUE(wants(filter, {"FLUSHALL"}));
+TEST(ClientForms, a_set_loses_the_conditions_that_it_has_met) {
+  EXPECT_EQ(client_forms(Words{"set", "k", "v", "ifeq", "KEEPTTL", "XX", "PXAT", "5"}),
+            (Forms{{"set", "k", "v", "PXAT", "5"}}));
 }
 
-TEST(Filter, looks_at_the_database) {
-  const Filter filter{.databases = {1}};
-  EXPECT_TRUE(wants(filter, {"SET", "a", "1"}, 1));
-  EXPECT_FALSE(wants(filter, {"SET", "a", "1"}, 0));
-  EXPECT_FALSE(wants(filter, {"FLUSHDB"}, 0));
-  EXPECT_TRUE(wants(filter, {"FLUSHALL"}, 0)) << "it empties all";
-  EXPECT_TRUE(wants(filter, {"MOVE", "a", "1"}, 0));
-  EXPECT_FALSE(filter.wants_key(0, "a"));
+TEST(ClientForms, a_set_does_not_depend_on_whether_the_target_has_its_key) {
+  EXPECT_EQ(client_forms(Words{"SET", "k", "v", "XX"}), (Forms{{"SET", "k", "v"}}));
+}
+
+TEST(ClientForms, an_exact_trim_loses_its_limit) {
+  EXPECT_EQ(client_forms(Words{"XTRIM", "s", "MAXLEN", "=", "3", "LIMIT", "9", "ACKED"}),
+            (Forms{{"XTRIM", "s", "MAXLEN", "=", "3", "ACKED"}}));
+}
+
+TEST(ClientForms, a_message_is_recorded_before_its_entry_can_be_trimmed) {
+  EXPECT_EQ(client_forms(Words{"XADD", "s", "IDMP", "shop", "7", "MAXLEN", "0", "1-1", "f", "v"}),
+            (Forms{{"XADD", "s", "1-1", "f", "v"},
+                   {"XIDMPRECORD", "s", "shop", "7", "1-1"},
+                   {"XTRIM", "s", "MAXLEN", "0"}}));
+  EXPECT_EQ(client_forms(Words{"XADD", "s", "IDMPAUTO", "shop", "*", "f", "v"}), Forms());
+}
+
+TEST(ProgressText, is_read_as_it_was_written) {
+  const StreamPosition position{{std::string(40, 'a'), 4711}, 3};
+  const Progress progress{
+      .shards = {{.name = "one", .settled = position, .sent = 5000, .slots = {{{0, 5}, {7, 7}}}},
+                 {.name = "two", .slots = SlotRuns{}}},
+      .expiring = Expiring::fields,
+      .filter = "12ab",
+      .differs = true,
+      .writer = "abc.7"};
+  EXPECT_EQ(parse_progress(to_text(progress) + "\r\n"), progress);
+}
+
+TEST(ProgressText, of_one_group_is_a_position_as_earlier_versions_have_it) {
+  const StreamPosition position{{std::string(40, 'a'), 4711}, 3};
+  const Progress progress{.shards = {{.settled = position}}};
+  EXPECT_EQ(to_text(progress), to_text(position));
+  EXPECT_EQ(parse_progress(to_text(position) + "\n"), progress);
+}
+
+TEST(ProgressText, nonsense_is_none) {
+  const std::string at = std::string(40, 'a') + " 9 0";
+  for (const std::string& text :
+       {std::string(), at + " later=1", at + " sent=9", at + " slots=5-4", at + " slots=0-16384",
+        at + "\n" + at, std::string("none sent=1")})
+    EXPECT_FALSE(parse_progress(text)) << text;
 }
 
 // "database:key ..."
@@ -86,11 +123,12 @@ TEST(ChangedKeys, may_be_in_another_database) {
 TEST(ChangedKeys, are_none_without_keys) {
   EXPECT_EQ(changed({"FLUSHALL"}), "");
   EXPECT_EQ(changed({"PUBLISH", "a", "b"}), "");
+  EXPECT_EQ(changed({"SPUBLISH", "a", "b"}), "");
   EXPECT_EQ(changed({"MODULE.SET", "a", "b"}), "");
 }
 
 TEST(ValueLine, says_when_a_key_is_gone) {
-  EXPECT_EQ(value_line(7, {2, "\xff"}, {}),
+  EXPECT_EQ(value_line("", {2, "\xff"}, {}, 7),
             R"({"offset":7,"db":2,"key":{"hex":"ff"},"type":"none","value":null})");
 }
 

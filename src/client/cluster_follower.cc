@@ -9,7 +9,13 @@
 namespace banyan::client {
 namespace {
 
-constexpr Duration kRefreshPause = 1s, kRefreshPauseAfterFailure = 20ms, kMapAge = 30s;
+constexpr Duration kRefreshPause = 1s, kRefreshPauseAfterFailure = 20ms, kMapAge = 5s;
+// A map of many ranges is expensive for the node that writes it.
+constexpr Duration kUrgentPause = 10ms, kUrgentPausePerRange = 100us;
+constexpr Duration kAvoided = 10s;  // a node that has failed to give a map
+constexpr std::size_t kInformantsMin = 3;
+
+bool is_down(const Server& server) { return server.is_resting() || server.is_silent; }
 
 // Parses a node in the reply to CLUSTER SLOTS. A null host means the host of the node that replied.
 std::optional<Address> parse_node(const resp::Value& node, const Address& from) {
@@ -25,32 +31,60 @@ std::optional<Address> parse_node(const resp::Value& node, const Address& from) 
 
 bool ClusterFollower::is_stale(Instant now) const { return now >= last_map_ + kMapAge; }
 
-void ClusterFollower::on_out_of_service(const Server& server) {
-  out_of_service_ = &server;
+void ClusterFollower::on_out_of_service(Server& server) {
+  server.failed_at = loop_.now();
+  refresh_urgently();
+}
+
+void ClusterFollower::refresh_urgently() {
+  next_refresh_ = std::min(next_refresh_, next_urgent_refresh_);
   refresh();
+}
+
+// A few nodes are enough, so that a large cluster does not cost a connection to each node. One is
+// not, because it may be cut off from the others.
+Server* ClusterFollower::choose_node() {
+  std::vector<Server*> connected, good, all;
+  for (Server* server : std::exchange(asks_a_seed_, false) ? seeds_ : servers_.data_servers()) {
+    if (is_down(*server)) continue;
+    all.push_back(server);
+    if (server->failed_at != Instant() && server->failed_at + kAvoided > loop_.now()) continue;
+    good.push_back(server);
+    if (server->is_reachable()) connected.push_back(server);
+  }
+  const auto& choice = connected.size() >= kInformantsMin ? connected : good.empty() ? all : good;
+  return choice.empty() ? nullptr : choice[rng_.below(choice.size())];
 }
 
 void ClusterFollower::refresh() {
   if (is_refreshing_ || loop_.now() < next_refresh_) return;
-  std::vector<Server*> reachable, others;
-  for (Server* server : servers_.data_servers())
-    if (!server->is_resting())
-      (server->is_reachable() && server != out_of_service_ ? reachable : others).push_back(server);
-  const std::vector<Server*>& asked = reachable.empty() ? others : reachable;
-  if (asked.empty()) return;
-  Server& server = *asked[rng_.below(asked.size())];
+  Server* const chosen = choose_node();
+  if (chosen == nullptr) return;
+  Server& server = *chosen;
   is_refreshing_ = true;
   owner_.ask(server, {{"CLUSTER", "SLOTS"}},
              [this, &server](const auto& answers) { on_answers(server, answers); });
 }
 
-void ClusterFollower::on_answers(const Server& from,
-                                 const Result<std::vector<resp::Value>>& answers) {
+void ClusterFollower::on_answers(Server& from, const Result<std::vector<resp::Value>>& answers) {
   CHECK(is_refreshing_);
   is_refreshing_ = false;
   const bool is_known = answers && apply_slots(from, answers->front());
   next_refresh_ = loop_.now() + (is_known ? kRefreshPause : kRefreshPauseAfterFailure);
-  if (is_known) last_map_ = loop_.now();
+  if (is_known) {
+    last_map_ = loop_.now();
+    next_urgent_refresh_ =
+        last_map_ + kUrgentPause + std::ssize(answers->front().items) * kUrgentPausePerRange;
+  } else {
+    next_urgent_refresh_ = next_refresh_;
+    from.failed_at = loop_.now();
+    asks_a_seed_ = std::ranges::count(seeds_, &from) == 0;
+  }
+  if (!answers && from.group == nullptr &&
+      from.is_reachable()) {  // a new connection looks its name up again
+    from.renew();
+    owner_.on_renewed(from);
+  }
   // The user may lack the right to ask, or this is no cluster.
   const std::string text = answers ? answers->front().text : std::string();
   if (last_map_ == Instant() && (text.starts_with("NOPERM") || text.starts_with("ERR")))
@@ -80,12 +114,13 @@ bool ClusterFollower::apply_slots(const Server& from, const resp::Value& reply) 
       if (const auto replica = parse_node(item.items[i], from.address()))
         range.replicas.push_back(*replica);
   }
+  const std::vector<Group*> owners_before(groups_.slots().begin(), groups_.slots().end());
   for (const Range& range : ranges) {
     const std::span<Group* const> slots = groups_.slots().subspan(range.first, range.count);
     const Group* const before = slots.front();
     // The node that was asked may not have heard yet what we have seen.
-    if (before != nullptr && before->primary != range.primary && range.primary->is_resting() &&
-        before->primary->is_reachable())
+    if (before != nullptr && before->primary != range.primary && is_down(*range.primary) &&
+        !is_down(*before->primary) && (range.primary->is_silent || before->primary->is_reachable()))
       continue;
     Group& group = group_led_by(*range.primary, primaries);
     roles_.set_replicas(group, range.replicas);
@@ -95,8 +130,25 @@ bool ClusterFollower::apply_slots(const Server& from, const resp::Value& reply) 
       owner_.on_tracking_lost();
     groups_.assign_slots(range.first, range.count, group);
   }
-  if (!ranges.empty()) owner_.on_route_available();
-  return !ranges.empty();
+  if (ranges.empty()) return false;
+  retire_groups_without_slots(owners_before);
+  owner_.on_route_available();
+  return true;
+}
+
+// If such a group's primary is down, a node that was not known as its replica has replaced it.
+void ClusterFollower::retire_groups_without_slots(const std::vector<Group*>& owners_before) {
+  for (const auto& group : groups_.all()) group->is_retired = true;
+  for (Group* owner : groups_.slots())
+    if (owner != nullptr) owner->is_retired = false;
+  for (const auto& group : groups_.all()) {
+    if (!group->is_retired || !group->is_unsettled()) continue;
+    group->is_in_doubt = false;
+    const auto slot = std::ranges::find(owners_before, group.get());
+    if (slot == owners_before.end()) continue;
+    const Group& heir = *groups_.find(static_cast<Place>(slot - owners_before.begin()));
+    roles_.on_replaced(*group->primary, *heir.primary);
+  }
 }
 
 bool ClusterFollower::redirect(Request& request, const Server& from, Bytes error) {
@@ -114,6 +166,7 @@ bool ClusterFollower::redirect(Request& request, const Server& from, Bytes error
   Group& group = group_led_by(server, {});
   const Group* const before = groups_.slots()[*slot];
   groups_.assign_slots(*slot, 1, group);
+  group.is_retired = false;
   if (before != nullptr && before != &group) owner_.on_tracking_lost();
   owner_.on_route_changed();
   request.command.from = ReadFrom::primary;  // a replica may say so, too
@@ -129,7 +182,7 @@ Group& ClusterFollower::group_led_by(Server& server, const std::set<const Server
   CHECK(group == nullptr || group->primary != nullptr);
   if (group != nullptr && group->primary == &server) return *group;
   if (group != nullptr && !primaries.contains(group->primary) &&
-      (!primaries.empty() || !group->primary->is_reachable())) {
+      (!primaries.empty() || !group->primary->is_reachable() || group->primary->is_silent)) {
     roles_.set_primary(*group, server);
     return *group;
   }

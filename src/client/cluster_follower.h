@@ -21,10 +21,15 @@ class ClusterFollower {
                   TopologyOwner& owner)
       : loop_(loop), rng_(rng), servers_(servers), groups_(groups), roles_(roles), owner_(owner) {}
 
+  // A seed is an address of the URL. Its name may lead to the cluster when no other address does.
+  void add_seed(const Address& address) { seeds_.push_back(&servers_.data_server_at(address)); }
+
   // Asks a random node for the slots, unless a node is being asked or has just been asked.
   void refresh();
+  // The same with a much shorter pause, for the time in which a failover is expected.
+  void refresh_urgently();
   // This node serves nothing. It may be cut off and not know its successor, so others are asked.
-  void on_out_of_service(const Server& server);
+  void on_out_of_service(Server& server);
   // Returns whether the last reply is so old that it should be refreshed without any other reason.
   bool is_stale(Instant now) const;
   // Applies a MOVED or ASK error, given without its '-' and line end, so that the next dispatch
@@ -32,7 +37,9 @@ class ClusterFollower {
   bool redirect(Request& request, const Server& from, Bytes error);
 
  private:
-  void on_answers(const Server& from, const Result<std::vector<resp::Value>>& answers);
+  Server* choose_node();
+  void retire_groups_without_slots(const std::vector<Group*>& owners_before);
+  void on_answers(Server& from, const Result<std::vector<resp::Value>>& answers);
   bool apply_slots(const Server& from, const resp::Value& reply);
   Group& group_led_by(Server& server, const std::set<const Server*>& primaries);
 
@@ -43,9 +50,11 @@ class ClusterFollower {
   Roles& roles_;
   TopologyOwner& owner_;
   Instant next_refresh_{};  // no node is asked before this time
-  Instant last_map_{};      // when the last usable reply arrived
+  Instant next_urgent_refresh_{};
+  Instant last_map_{};  // when the last usable reply arrived
   bool is_refreshing_ = false;
-  const Server* out_of_service_ = nullptr;  // the last one; only compared
+  bool asks_a_seed_ = false;  // next time
+  std::vector<Server*> seeds_;
 };
 
 }  // namespace banyan::client

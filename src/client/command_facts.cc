@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <string>
 
 #include "base/number.h"
 
@@ -62,6 +63,8 @@ std::size_t find_word(std::span<const Bytes> words, Bytes wanted, std::size_t fr
 
 }  // namespace
 
+std::span<const CommandFacts> all_commands() { return kCommands; }
+
 const CommandFacts* find_command(std::span<const Bytes> words) {
   if (words.empty()) return nullptr;
   const CommandFacts* const found = find(words[0], {});
@@ -94,7 +97,8 @@ void add_run(const KeyRun& run, std::span<const Bytes> words, std::vector<std::s
   if (run.count_at != 0) {
     const auto count = run.count_at < words.size() ? parse_unsigned(words[run.count_at]) : 0;
     const std::size_t given = words.size() - std::min(run.first, words.size());
-    end = run.first + (count && *count <= given ? *count : 0);  // too many: a server refuses it
+    end = run.first +
+          (count && *count <= given ? *count * run.step : 0);  // too many: a server refuses it
   } else if (run.last >= 0) {
     end = run.first + static_cast<std::size_t>(run.last) + 1;
   } else {
@@ -141,8 +145,37 @@ void find_patterns(const CommandFacts& facts, std::span<const Bytes> words,
   std::erase_if(patterns, [words](std::size_t at) { return words[at].find('*') == Bytes::npos; });
 }
 
+bool is_harmless(const CommandFacts& facts) {
+  static constexpr Bytes kNames[] = {
+      "acl|cat",       "acl|dryrun",     "acl|genpass", "acl|getuser", "acl|list",
+      "acl|users",     "acl|whoami",     "config|get",  "echo",        "function|dump",
+      "function|list", "function|stats", "info",        "lastsave",    "ping",
+      "role",          "script|exists",  "script|load", "script|show", "time"};
+  return facts.name.starts_with("command|") || facts.name.starts_with("pubsub|") ||
+         facts.name.ends_with("|help") || std::ranges::count(kNames, facts.name) > 0;
+}
+
+bool is_container(Bytes name) {
+  const CommandFacts* const found = find(name, {});
+  return found != nullptr && found->first_key == CommandFacts::kContainer;
+}
+
+std::size_t find_timeout(const CommandFacts& facts, std::span<const Bytes> words) {
+  if (!facts.blocks || !has_right_arity(facts, words.size())) return 0;
+  if (facts.keyword.empty())
+    return facts.first_key == 0 ? 0 : facts.count_at != 0 ? 1 : words.size() - 1;
+  std::size_t found = 0;  // XREAD takes the last of its options of that name
+  for (std::size_t i = 1; i + 1 < words.size() && !is_name("streams", words[i]); ++i) {
+    if (is_name("group", words[i]))
+      i += 2;
+    else if (is_name("block", words[i]))
+      found = ++i;
+  }
+  return found;
+}
+
 bool will_block(const CommandFacts& facts, std::span<const Bytes> words) {
-  return facts.blocks && (!facts.name.starts_with("xread") || find_word(words, "block") != 0);
+  return facts.blocks && (facts.keyword.empty() || find_timeout(facts, words) != 0);
 }
 
 }  // namespace banyan::client

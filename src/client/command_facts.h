@@ -55,13 +55,28 @@ struct CommandFacts {
 
   // That have to be in one place.
   bool has_many_keys() const {
-    return spread == Spread::none && (last_key != 0 || count_at != 0 || more.first != 0 ||
-                                      !keyword.empty() || options_from != 0);
+    return count_at != 0 || (spread == Spread::none && (last_key != 0 || more.first != 0 ||
+                                                        !keyword.empty() || options_from != 0));
   }
 };
 
+std::span<const CommandFacts> all_commands();
 // Null when it is not known.
 const CommandFacts* find_command(std::span<const Bytes> words);
+
+// False for reads, and for commands that concern no data, such as PING. `facts` may be null.
+inline bool may_write(const CommandFacts* facts) {
+  return facts == nullptr ||
+         (!facts->is_readonly && (facts->first_key != 0 || facts->count_at != 0 ||
+                                  !facts->keyword.empty() || facts->spread == Spread::everywhere));
+}
+
+// For a command that reads no keys, and so is not `is_readonly`: whether it may run twice all the
+// same, as TIME and SCRIPT LOAD may.
+bool is_harmless(const CommandFacts& facts);
+
+// Whether the name is that of a command with subcommands.
+bool is_container(Bytes name);
 
 // The word that is the first key; 0: there is none.
 std::size_t find_first_key(const CommandFacts& facts, std::span<const Bytes> words);
@@ -78,6 +93,8 @@ inline bool has_right_arity(const CommandFacts& facts, std::size_t words) {
 inline bool runs_script(const CommandFacts& facts) {
   return facts.count_at != 0 && (facts.name.starts_with("eval") || facts.name.starts_with("fcall"));
 }
+// The word that says how long a command waits for its keys; 0 if it does not.
+std::size_t find_timeout(const CommandFacts& facts, std::span<const Bytes> words);
 // It waits at the server, as its words say.
 bool will_block(const CommandFacts& facts, std::span<const Bytes> words);
 

@@ -23,6 +23,7 @@ struct Deployment {
   std::vector<Origin> origins;  // of a cluster: one, some of its nodes
   bool is_cluster = false;
   std::uint32_t slots = 0;  // of a SlotMap, which also names all groups; 0: there is none
+  std::optional<Place> channel_slot = {};  // whose group has all channels, instead of its first
   std::shared_ptr<const topology::Placement> placement = {};  // of keys over several groups
   Login login = {}, sentinel_login = {};
   std::string zone = {};            // where the client is

@@ -2,7 +2,7 @@
 //
 // Vocabulary   A *detour* is such an event: a command has to wait or to be repeated, or a place
 //              gets another server. A request is *on a detour* from the second time that it is sent
-//              until it is released.
+//              until it is released. So is one that a replaced primary has not answered yet.
 // Invariants   The count never decreases. The list holds exactly the requests whose `is_on_detour`
 //              is set.
 // Threads      None.
@@ -13,8 +13,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/check.h"
-#include "client/server.h"
+#include "client/requests_by_sender.h"
 
 namespace banyan::client {
 
@@ -24,29 +23,27 @@ class Detours {
   void add() { ++count_; }
 
   void on_send(Request& request) {
-    if (std::exchange(request.was_sent_before, true) && !std::exchange(request.is_on_detour, true))
-      requests_.push_back(&request);
+    if (std::exchange(request.was_sent_before, true)) include(request);
+  }
+  void include(Request& request) {
+    if (!std::exchange(request.is_on_detour, true)) requests_.add(request);
   }
   void on_release(Request& request) {
     request.was_sent_before = false;
-    if (!std::exchange(request.is_on_detour, false)) return;
-    const std::size_t erased = std::erase(requests_, &request);
-    CHECK(erased == 1);
+    if (std::exchange(request.is_on_detour, false)) requests_.remove(request);
   }
 
-  // Returns whether a request that `request` must follow is on a detour over another connection.
-  // That request may still come to `server`, because the nodes of a cluster learn at different
-  // times where a slot is.
-  bool would_overtake(const Request& request, Server& server) const {
-    return !requests_.empty() && request.command.sender != 0 &&
-           std::ranges::any_of(requests_, [&](const Request* other) {
-             return request.must_follow(*other) && other->link != server.shared_link();
-           });
+  // Returns whether a request that `request` must follow is on a detour over a connection other
+  // than `link`, which is null for a new one. That request may still come to the same server,
+  // because the nodes of a cluster learn at different times where a slot is.
+  bool would_overtake(const Request& request, const Link* link) const {
+    return requests_.has_earlier(request,
+                                 [link](const Request& other) { return other.link != link; });
   }
 
  private:
   std::uint64_t count_ = 0;
-  std::vector<const Request*> requests_;
+  RequestsBySender requests_;
 };
 
 }  // namespace banyan::client

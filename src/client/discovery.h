@@ -3,7 +3,8 @@
 //
 // How it works  A periodic *tick* polls the sources, once a second as a rule and every 20 ms while
 //               a group is in doubt. A lost connection or a refused write puts a group in doubt,
-//               which brings the tick forward. These are the sources:
+//               which brings the tick forward. A primary that the Heartbeat finds silent has the
+//               same effect. These are the sources:
 //
 //                 PrimarySearch    ROLE and Sentinels: which server is the primary of a group
 //                 ClusterFollower  CLUSTER SLOTS and redirections: a cluster's groups and slots
@@ -23,6 +24,7 @@
 #include "base/rng.h"
 #include "client/alarm.h"
 #include "client/cluster_follower.h"
+#include "client/heartbeat.h"
 #include "client/primary_search.h"
 #include "client/roles.h"
 #include "client/slot_map_follower.h"
@@ -49,13 +51,14 @@ class Discovery {
   // A connection to `server` has been established.
   void on_reachable(const Server& server);
   // A connection to `server` has ended, or could not be established.
-  void on_lost(const Server& server, const Link& link, bool had_requests);
+  void on_lost(Server& server, const Link& link, bool had_requests);
   // A server of `group` has refused a command that was meant for the primary.
   void on_not_primary(Group& group) { roles_.doubt(group); }
+  // A read could use `replica`, if that had proved its role.
+  void on_wanted(Group& group, Server& replica) { search_.check_replica(group, replica); }
 
  private:
   void tick();
-  void look_for_dead_connections();
 
   Loop& loop_;
   const Deployment& deployment_;
@@ -64,6 +67,7 @@ class Discovery {
   GroupTable& groups_;
   TopologyOwner& owner_;
   Alarm tick_;
+  Heartbeat heartbeat_;
   Roles roles_;
   PrimarySearch search_;
   std::optional<ClusterFollower> cluster_;

@@ -54,4 +54,18 @@ void Ejections::put_back(std::size_t member) {
   --count_;
 }
 
+bool Ejections::adopt(std::size_t member, bool is_ejected, Instant now) {
+  if (rule_.failures == 0 || is_ejected_[member] == is_ejected) return false;
+  if (!is_ejected) {
+    put_back(member);
+    return true;
+  }
+  if (count_ + 1 == members_.size()) return false;
+  is_ejected_[member] = true;
+  ++count_;
+  members_[member].failures = 0;
+  members_[member].test_at = now + rule_.pause;
+  return true;
+}
+
 }  // namespace banyan::client

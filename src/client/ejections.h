@@ -38,6 +38,8 @@ class Ejections {
   std::optional<Instant> next_test() const;
   std::vector<std::size_t> take_due(Instant now);
   void put_back(std::size_t member);
+  // Takes over what another user of the ring has found. Returns whether anything has changed.
+  bool adopt(std::size_t member, bool is_ejected, Instant now);
 
  private:
   struct Member {

@@ -20,13 +20,17 @@ struct Group {
   std::unique_ptr<Sentinels> sentinels;  // null: no Sentinels watch it
   bool has_alternatives = false;         // another server may take the primary's place
   bool is_in_doubt = false;
-  bool is_retired = false;  // a SlotMap does not name it
-  std::string url = {};     // by which that names it
+  bool is_retired = false;          // a SlotMap does not name it, or a cluster gives it no slot
+  std::string name = {}, url = {};  // as that map has them
   unsigned failovers = 0;
+  Instant replaced_at{};    // when it last got another primary
   std::uint64_t epoch = 0;  // of the Sentinels, in which the primary was named
   // Former primaries, with the epoch in which they were replaced: only a higher one brings them
   // back, even if they call themselves primary, for as long as their successor has the role.
   std::map<const Server*, std::uint64_t> replaced;
+
+  // Returns whether another server may be about to become its primary.
+  bool is_unsettled() const { return is_in_doubt || (primary != nullptr && primary->is_silent); }
 
   // How far the primary was, and when it was asked; the newest last.
   struct Sample {

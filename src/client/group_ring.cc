@@ -24,10 +24,32 @@ void GroupRing::on_failure(const Server& server) {
       continue;
     has_changed = true;
     // When the last member fails, all members return instead.
-    if (is_ejected(member)) traffic_.count_ejection(member, loop_.unix_ms());
+    if (is_ejected(member)) {
+      traffic_.count_ejection(member, loop_.unix_ms());
+      owner_.events().report(ServerEvent::Kind::ejected, *group.primary);
+    } else {
+      for (const auto& each : groups_.all())
+        if (!each->has_alternatives)
+          owner_.events().report(ServerEvent::Kind::put_back, *each->primary);
+    }
   }
-  if (!has_changed) return;
+  if (has_changed) on_changed();
+}
+
+void GroupRing::adopt(const Address& server, bool is_ejected) {
+  if (deployment_.has_slots()) return;
+  for (Place member = 0; member < groups_.size(); ++member) {
+    const Group& group = groups_.at(member);
+    if (!group.has_alternatives && group.primary->address() == server &&
+        ejections_.adopt(member, is_ejected, loop_.now()))
+      on_changed();
+  }
+}
+
+void GroupRing::on_changed() {
+  ++changes_;
   owner_.on_route_changed();
+  owner_.on_tracking_lost();
   wait_for_test();
 }
 
@@ -46,10 +68,11 @@ void GroupRing::test_ejected() {
     CHECK(!group.has_alternatives);
     owner_.ask(*group.primary, {{"PING"}},
                [this, member](const Result<std::vector<resp::Value>>& answers) {
-                 if (!answers || answers->front().is_error()) return;
+                 if (!answers || answers->front().is_error() || !ejections_.is_ejected()[member])
+                   return;
                  ejections_.put_back(member);
-                 owner_.on_route_changed();
-                 wait_for_test();
+                 owner_.events().report(ServerEvent::Kind::put_back, *groups_.at(member).primary);
+                 on_changed();
                });
   }
   wait_for_test();

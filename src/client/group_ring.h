@@ -38,8 +38,13 @@ class GroupRing {
   void on_reply(std::size_t member) { ejections_.on_reply(member); }
   // A connection to `server` has ended, or a request to it has timed out.
   void on_failure(const Server& server);
+  // Takes over what another Router has found, without reporting or counting it.
+  void adopt(const Address& server, bool is_ejected);
+  // Counts the ejections and returns of servers, each of which moves keys to other servers.
+  std::uint64_t changes() const { return changes_; }
 
  private:
+  void on_changed();
   void wait_for_test();
   void test_ejected();
 
@@ -49,6 +54,7 @@ class GroupRing {
   TrafficCounter& traffic_;
   TopologyOwner& owner_;
   Ejections ejections_;
+  std::uint64_t changes_ = 0;
   TimerId test_ = TimerId::none;
 };
 

@@ -25,14 +25,18 @@ void GroupTable::assign_slots(std::size_t first, std::size_t count, Group& owner
   std::ranges::fill(std::span(slots_).subspan(first, count), &owner);
 }
 
-// Prefers a group whose primary seems to work.
+// Prefers a group whose primary seems to work. A server without alternatives has no heartbeat, so
+// only its requests show whether it is frozen.
 Group* GroupTable::find_any() const {
-  Group* found = nullptr;
+  Group *found = nullptr, *stalled = nullptr;
   for (const auto& group : groups_) {
     if (group->primary == nullptr || group->is_retired) continue;
-    if (!group->is_in_doubt && !group->primary->is_resting()) return group.get();
     found = group.get();
+    if (group->is_unsettled() || group->primary->is_resting()) continue;
+    if (group->has_alternatives || !group->primary->is_stalled()) return found;
+    if (stalled == nullptr) stalled = found;
   }
+  if (stalled != nullptr) return stalled;
   return found == nullptr && !is_cluster_ ? groups_[0].get() : found;
 }
 
@@ -54,11 +58,6 @@ std::vector<Place> GroupTable::all_places() const {
   return places;
 }
 
-std::pair<std::size_t, unsigned> GroupTable::group_at(Place place) const {
-  const Group* const group = find(place);
-  return {index_of(group), group != nullptr ? group->failovers : 0};
-}
-
 std::optional<Address> GroupTable::primary_at(Place place) const {
   const Group* const group = find(place);
   if (group == nullptr || group->primary == nullptr) return std::nullopt;
@@ -67,7 +66,7 @@ std::optional<Address> GroupTable::primary_at(Place place) const {
 
 bool GroupTable::is_primary(const Address& address) const {
   return std::ranges::any_of(groups_, [&](const auto& group) {
-    return group->primary != nullptr && group->primary->address() == address;
+    return !group->is_retired && group->primary != nullptr && group->primary->address() == address;
   });
 }
 

@@ -50,8 +50,8 @@ class GroupTable {
   }
   // Returns one place for each group that has keys.
   std::vector<Place> all_places() const;
-  // Returns the index of the group that serves `place`, and the number of its failovers.
-  std::pair<std::size_t, unsigned> group_at(Place place) const;
+  // Returns the index of the group that serves `place`.
+  std::size_t group_at(Place place) const { return index_of(find(place)); }
   std::optional<Address> primary_at(Place place) const;
   bool is_primary(const Address& address) const;
 

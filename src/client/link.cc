@@ -3,17 +3,21 @@
 #include "base/check.h"
 #include "base/number.h"
 #include "resp/request_writer.h"
+#include "topology/slot_map.h"
 
 namespace banyan::client {
 namespace {
 
+constexpr std::size_t kScriptsMax = 10'000;  // that a link remembers
+constexpr Duration kLateTimer = 100ms;
+constexpr Bytes kTooManyClients = "ERR max number of clients";
 constexpr Bytes kAsking = "*1\r\n$6\r\nASKING\r\n";
 constexpr Bytes kCaching = "*3\r\n$6\r\nCLIENT\r\n$7\r\nCACHING\r\n";
 constexpr Bytes kReadOnly = "*1\r\n$8\r\nREADONLY\r\n", kReadWrite = "*1\r\n$9\r\nREADWRITE\r\n";
 
 // What the next attempt would be told, too.
 bool is_refusal(Bytes error) {
-  if (error.starts_with("ERR max number of clients")) return false;
+  if (error.starts_with(kTooManyClients)) return false;
   const Bytes code = error.substr(0, error.find(' '));
   return code == "ERR" || code == "WRONGPASS" || code == "NOAUTH" || code == "NOPERM" ||
          code == "NOPROTO" || code == "DENIED";
@@ -23,11 +27,12 @@ bool is_refusal(Bytes error) {
 
 std::vector<Words> Login::greeting() const {
   std::vector<Words> lines;
+  const bool logs_in = !password.empty() || has_empty_password;
   if (protocol == 3 || asks_for_zone) {
     lines.push_back({"HELLO", std::to_string(protocol)});
-    if (!password.empty())
+    if (logs_in)
       lines[0].insert(lines[0].end(), {"AUTH", user.empty() ? "default" : user, password});
-  } else if (!password.empty()) {
+  } else if (logs_in) {
     lines.push_back(user.empty() ? Words{"AUTH", password} : Words{"AUTH", user, password});
   }
   if (!client_name.empty()) lines.push_back({"CLIENT", "SETNAME", client_name});
@@ -39,15 +44,22 @@ Link::Link(Loop& loop, const Address& to, const Login& login, Owner& owner, std:
     : loop_(loop), owner_(owner), greeting_(login.greeting()) {
   greeting_.insert(greeting_.end(), std::make_move_iterator(more.begin()),
                    std::make_move_iterator(more.end()));
-  deadline_ = loop.call_after(login.connect_timeout, [this] {
-    deadline_ = TimerId::none;
-    end(Error(Errc::timed_out, "no connection in time"));
-  });
+  limit_connecting(login.connect_timeout);
   connection_ = std::make_unique<Connection>(
       loop, to, static_cast<ConnectionHandler&>(*this),
       ConnectionSettings{.connect = {.is_encrypted = login.is_encrypted},
                          .keep_alive = 30s,
                          .bound = login.reply_bound});
+}
+
+// The loop of the client library stands still between calls. If the timer is late, the server may
+// not have had its time, so the time begins again.
+void Link::limit_connecting(Duration timeout) {
+  deadline_ = loop_.call_after(timeout, [this, timeout, due = loop_.now() + timeout] {
+    deadline_ = TimerId::none;
+    if (loop_.now() > due + kLateTimer) return limit_connecting(timeout);
+    end(Error(Errc::timed_out, "no connection in time"));
+  });
 }
 
 Link::~Link() {
@@ -70,10 +82,23 @@ void Link::send(Request& request) {
                               request.command.preface_replies, [](auto&&) {});
     commands.remove_prefix(size);
   }
+  if (request.command.runs_script) [[unlikely]]
+    load(request.answer->script());
+  if (request.command.is_patient) [[unlikely]] {
+    if (!client_id_) ask_for_id();
+    ask_for_receipt(request.answer->receipt());
+  }
+  if (request.command.has_cursor && !run_id_) [[unlikely]]
+    ask_for_run_id();
   // Nothing may come between the two. ASKING undoes CACHING: see RequestDispatcher::on_replies().
   if (request.command.caching != Caching::as_usual) [[unlikely]]
     set_caching(request.command.caching);
   if (request.target != nullptr) connection_->send_encoded(std::string(kAsking), 1, [](auto&&) {});
+  if (request.checks_map) [[unlikely]] {
+    const std::string check = resp::encode_command({"HGET", topology::SlotMap::kKey, "version"});
+    return connection_->send_raw(std::string(commands) + check, request.command.replies + 1,
+                                 request);
+  }
   connection_->send_raw(commands, request.command.replies, request);
 }
 
@@ -91,6 +116,43 @@ void Link::set_caching(Caching caching) {
   });
 }
 
+void Link::load(const Script* script) {
+  if (scripts_.size() == kScriptsMax) forget_scripts();
+  if (script == nullptr || !scripts_.insert(script->id).second) return;
+  connection_->send({"SCRIPT", "LOAD", script->text}, [this, id = script->id](const auto& reply) {
+    if (reply.is_error()) scripts_.erase(id);
+  });
+}
+
+void Link::ask_for_id() {
+  client_id_ = 0;
+  connection_->send({"CLIENT", "ID"}, [this](const auto& reply) {
+    client_id_ = reply.integer;
+    if (reply.text.starts_with(kTooManyClients)) end(Error(Errc::closed, reply.text));
+  });
+}
+
+void Link::ask_for_run_id() {
+  run_id_.emplace();
+  connection_->send({"INFO", "server"}, [this](const resp::Value& reply) {
+    constexpr Bytes kField = "\nrun_id:";
+    if (reply.is_error() && !is_refusal(reply.text)) return run_id_.reset();  // it may be busy
+    const std::size_t at = reply.text.find(kField);
+    if (at == Bytes::npos) return;
+    const Bytes rest = Bytes(reply.text).substr(at + kField.size());
+    run_id_ = std::string(rest.substr(0, rest.find('\r')));
+  });
+}
+
+// Redis, Valkey and earlier versions of Banyan lack the command, and a user may lack the right to
+// it.
+void Link::ask_for_receipt(Bytes command) {
+  if (command.empty() || refuses_receipts_) return;
+  connection_->send_encoded(std::string(command), 1, [this](const resp::Value& reply) {
+    refuses_receipts_ = reply.is_error() && is_refusal(reply.text);
+  });
+}
+
 bool Link::withdraw(const Request& request) {
   if (std::erase(waiting_, &request) == 0) return false;
   --live;
@@ -104,7 +166,7 @@ void Link::send_quietly(const Words& words) {
 }
 
 bool Link::is_silent(Duration length) const {
-  return (connection_->awaited() > 0 || connection_->unsent() > 0) &&
+  return (!is_open_ || connection_->awaited() > 0 || connection_->unsent() > 0) &&
          connection_->silent_since() + length <= loop_.now();
 }
 
@@ -130,8 +192,11 @@ void Link::on_connected() {
 }
 
 void Link::on_greeted(const std::string& name, const resp::Value& reply) {
-  // A user may lack the right to READWRITE, which changes nothing here.
-  if (reply.is_error() && name != "READWRITE")
+  // A user may lack the right to READWRITE, which changes nothing here. PING only shows that a
+  // server is there.
+  const bool may_fail =
+      name == "READWRITE" || (name == "PING" && !reply.text.starts_with(kTooManyClients));
+  if (reply.is_error() && !may_fail)
     return end(
         Error(is_refusal(reply.text) ? Errc::custom : Errc::closed, name + ": " + reply.text));
   for (std::size_t i = 0; name == "HELLO" && i + 1 < reply.items.size(); i += 2)

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -25,6 +26,7 @@ struct Login {
   int protocol = 2;
   bool asks_for_zone = false;
   bool is_encrypted = false;
+  bool has_empty_password = false;  // it is sent like any other
   Duration connect_timeout = 2s;
   ReplyBound reply_bound{};
 
@@ -63,12 +65,19 @@ class Link final : private ConnectionHandler {
     connection_->send_raw(commands, replies, request);
   }
   std::vector<Connection::Unanswered> take_raw() { return connection_->take_unanswered(); }
+  // The server has lost its scripts, so each is loaded again before its next use.
+  void forget_scripts() { scripts_.clear(); }
   void flush() { connection_->flush(); }
 
   bool is_open() const { return is_open_; }
   bool was_open() const { return was_open_; }
   // Nothing has come for so long, though something is owed.
   bool is_silent(Duration length) const;
+  bool is_owed_replies() const { return connection_->awaited() > 0; }
+  // The server's CLIENT ID, once a patient command has been sent. It is 0 if it is not known.
+  std::int64_t client_id() const { return client_id_.value_or(0); }
+  // The server's run ID, once a command with a cursor has been answered. Empty if it is not known.
+  Bytes run_id() const { return run_id_ ? Bytes(*run_id_) : Bytes(); }
   const std::string& zone() const { return zone_; }  // as the server says; may be empty
   Stream* stream() { return connection_->stream(); }
 
@@ -88,10 +97,15 @@ class Link final : private ConnectionHandler {
   void on_closed(const Error& cause) override { end(cause); }
   void on_push(const resp::Value& value) override { owner_.on_push(*this, value); }
   void on_greeted(const std::string& name, const resp::Value& reply);
+  void limit_connecting(Duration timeout);
   void open();
   void end(const Error& cause);
   void set_mode(bool reads_replica);
   void set_caching(Caching caching);
+  void load(const Script* script);
+  void ask_for_id();
+  void ask_for_run_id();
+  void ask_for_receipt(Bytes command);
 
   Loop& loop_;
   Owner& owner_;
@@ -100,8 +114,12 @@ class Link final : private ConnectionHandler {
   std::vector<Request*> waiting_;
   bool is_open_ = false, was_open_ = false;
   bool reads_replica_ = false;  // the server's replies may be those of a replica: READONLY
+  bool refuses_receipts_ = false;
   std::string zone_;
-  TimerId deadline_ = TimerId::none;  // of connecting and the greeting
+  std::set<std::uint64_t> scripts_;        // that this connection has loaded
+  std::optional<std::int64_t> client_id_;  // none until it is asked for
+  std::optional<std::string> run_id_;      // the same
+  TimerId deadline_ = TimerId::none;       // of connecting and the greeting
   std::unique_ptr<Connection> connection_;
 };
 

@@ -1,7 +1,10 @@
 #include "client/make_command.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 
+#include "resp/foreign_commands.h"
 #include "resp/request_writer.h"
 
 namespace banyan::client {
@@ -33,19 +36,25 @@ Command make_command(Router& router, const CommandFacts* facts, std::span<const 
     command.bytes += options.encoded;
   if (router.has_one_group()) command.place = 0;
   if (facts != nullptr) {
-    if (const std::size_t key = find_first_key(*facts, words); key != 0 && !router.has_one_group())
+    const std::size_t key = find_first_key(*facts, words);
+    if (key != 0 && !router.has_one_group())
       command.place = router.place_of(words[key]);
     else if (facts->name == "publish" && !router.has_one_group() && words.size() > 1)
       command.place = router.place_of_channel(words[1]);  // where its subscribers of a ring are
-    command.is_readonly = facts->is_readonly;
+    command.is_readonly = facts->is_readonly || (key == 0 && is_harmless(*facts));
+    command.may_write = may_write(facts);
     command.runs_script = runs_script(*facts);
     // What ends a script must not wait behind it.
     command.blocks =
         will_block(*facts, words) || facts->name == "script|kill" || facts->name == "function|kill";
   } else if (words.size() > 1 && !router.has_one_group()) {
-    command.place = router.place_of(words[1]);  // as most commands of modules have it
+    command.place = router.place_of(words[1]);  // see find_place_of_unknown()
+  } else if (words.size() == 1) {
+    command.is_readonly = equals_ignoring_case(words[0], "command");  // it has no facts of its own
   }
-  if (command.from != ReadFrom::primary && (!command.is_readonly || has_cursor(*facts)))
+  command.blocks |= options.is_alone;
+  if (command.from != ReadFrom::primary &&
+      (facts == nullptr || !facts->is_readonly || has_cursor(*facts)))
     command.from = ReadFrom::primary;
   return command;
 }
@@ -71,6 +80,27 @@ Result<Place> find_place(const Router& router, const CommandFacts& facts,
                                 ? "CROSSSLOT The keys belong to different servers, by their "
                                   "prefixes"
                                 : "CROSSSLOT Keys in request don't hash to the same slot");
+}
+
+Result<Place> find_place_of_unknown(const Router& router, std::span<const Bytes> words) {
+  if (router.has_one_group()) return Place{0};
+  if (words.size() < 2) return kAnywhere;
+  if ((router.is_cluster() && !router.deployment().has_prefixes()) ||
+      resp::has_its_key_first(lower(words[0])))
+    return router.place_of(words[1]);
+  const Bytes name = words[0].substr(0, 128);
+  if (is_container(name))
+    return fail(
+        fmt::format("unknown subcommand '{}'. Try {} HELP.", words[1].substr(0, 128), upper(name)));
+  if (name.contains('.'))
+    return fail(
+        fmt::format("unknown command '{}': its keys are not known, so it cannot be sent to one of "
+                    "several servers",
+                    name));
+  std::string arguments;
+  for (std::size_t i = 1; i < words.size() && arguments.size() < 128; ++i)
+    arguments += fmt::format("'{}' ", words[i].substr(0, 128 - arguments.size()));
+  return fail(fmt::format("unknown command '{}', with args beginning with: {}", name, arguments));
 }
 
 }  // namespace banyan::client

@@ -6,10 +6,9 @@
 
 namespace banyan::client {
 
-bool ParkedRequests::has_earlier(const Request& request) const {
-  return std::ranges::any_of(requests_, [&](const Request* other) {
-    return request.must_follow(*other) && !other->delay().verdict;
-  });
+void ParkedRequests::add(Request& request) {
+  requests_.push_back(&request);
+  by_sender_.add(request);
 }
 
 void ParkedRequests::park(Request& request, Duration pause) {
@@ -20,7 +19,7 @@ void ParkedRequests::park(Request& request, Duration pause) {
     detours_.add();
     delay.not_before = last_until_ = std::max(delay.not_before, last_until_);
   }
-  if (!std::exchange(request.is_parked, true)) requests_.push_back(&request);
+  if (!std::exchange(request.is_parked, true)) add(request);
   wake_.ring_by(delay.not_before);
 }
 
@@ -37,12 +36,15 @@ void ParkedRequests::reject_waiting(const Error& error) {
 void ParkedRequests::resume() {
   last_until_ = {};
   for (Request* request : requests_) request->delay().not_before = {};
-  if (!empty()) wake_.ring_by(loop_.now());
+  is_resuming_ = !empty();
+  if (is_resuming_) wake_.ring_by(loop_.now());
 }
 
 void ParkedRequests::take_due(const std::function<void(Request&)>& proceed) {
   std::vector<Request*> parked;
   parked.swap(requests_);
+  by_sender_.clear();
+  is_resuming_ = false;
   // They may have been refused in another order.
   std::ranges::sort(parked, {}, &Request::number);
   DCHECK(std::ranges::adjacent_find(parked) == parked.end());
@@ -50,7 +52,7 @@ void ParkedRequests::take_due(const std::function<void(Request&)>& proceed) {
   for (Request* request : parked) {
     CHECK(request->is_parked);
     if (request->answer != nullptr && request->delay().not_before > now) {
-      requests_.push_back(request);
+      add(*request);
       wake_.ring_by(request->delay().not_before);
       continue;
     }

@@ -27,9 +27,12 @@ class ParkedRequests {
       : loop_(loop), detours_(detours), wake_(loop, std::move(on_due)) {}
 
   bool empty() const { return requests_.empty(); }
-  // Returns whether a request that `request` must follow is waiting.
+  // Returns whether a request that `request` must follow is waiting. One without a sender follows
+  // those that are about to continue.
   bool would_overtake(const Request& request) const {
-    return !empty() && request.command.sender != 0 && has_earlier(request);
+    if (is_resuming_ && request.command.sender == 0 && request.only == nullptr) return true;
+    return by_sender_.has_earlier(request,
+                                  [](const Request& other) { return !other.delay().verdict; });
   }
 
   // Parks `request` for at least `pause`, unless resume() is called first.
@@ -45,13 +48,15 @@ class ParkedRequests {
   void take_due(const std::function<void(Request&)>& proceed);
 
  private:
-  bool has_earlier(const Request& request) const;
+  void add(Request& request);
 
   std::vector<Request*> requests_;
+  RequestsBySender by_sender_;  // the same requests
   Loop& loop_;
   Detours& detours_;
   Alarm wake_;
-  Instant last_until_{};  // when the waiting request that was parked last is due
+  bool is_resuming_ = false;  // between resume() and take_due()
+  Instant last_until_{};      // when the waiting request that was parked last is due
 };
 
 }  // namespace banyan::client

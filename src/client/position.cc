@@ -2,7 +2,9 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <memory>
+#include <string>
 
 #include "resp/request_writer.h"
 
@@ -12,14 +14,18 @@ namespace {
 // Makes a position of INFO replication. Destroys itself.
 class EndOfLog final : public Answer {
  public:
-  explicit EndOfLog(Answer& answer) : answer_(answer) {}
+  EndOfLog(const Router& router, Instant write_began, Answer& answer)
+      : router_(router), write_began_(write_began), answer_(answer) {}
 
   void on_reply(Bytes info) override {
     const std::unique_ptr<EndOfLog> self(this);
     if (info.starts_with('-')) return answer_.on_reply(info);
     const Bytes id = field(info, "\nmaster_replid:"), end = field(info, "\nmaster_repl_offset:");
     if (id.empty() || end.empty()) return answer_.on_reply("-ERR the server tells no position\r\n");
-    answer_.on_reply(fmt::format("${}\r\n{}:{}\r\n", id.size() + 1 + end.size(), id, end));
+    const std::string position = may_lack_the_write(field(info, "\nrole:"))
+                                     ? std::string(id.size(), '0') + ":0"
+                                     : fmt::format("{}:{}", id, end);
+    answer_.on_reply(fmt::format("${}\r\n{}\r\n", position.size(), position));
   }
   void on_failure(const Failure& failure) override {
     const std::unique_ptr<EndOfLog> self(this);
@@ -34,6 +40,16 @@ class EndOfLog final : public Answer {
     return info.substr(0, info.find('\r'));
   }
 
+  // A broken connection may mean that the primary has restarted with older data.
+  bool may_lack_the_write(Bytes role) const {
+    if (write_began_ == Instant()) return false;
+    const Group* const group = router_.find_group(0);
+    return role != "master" || group == nullptr || group->primary == nullptr ||
+           write_began_ <= std::max(group->replaced_at, group->primary->broke_at);
+  }
+
+  const Router& router_;
+  const Instant write_began_;
   Answer& answer_;
 };
 
@@ -51,7 +67,8 @@ Router::Ticket run_for_position(Router& router, const CommandFacts& facts,
   Command info{
       .place = 0, .is_readonly = true, .sender = options.sender, .timeout = options.timeout};
   resp::append_command(info.bytes, {"INFO", "replication"});
-  router.start(std::move(info), *std::make_unique<EndOfLog>(answer).release());
+  const Instant write_began = options.write_began.value_or(router.write_began());
+  router.start(std::move(info), *std::make_unique<EndOfLog>(router, write_began, answer).release());
   return {};
 }
 

@@ -1,7 +1,8 @@
 // CLIENT POSITION and READ-AFTER for a client whose commands take several connections.
 //
 // How it works  No single connection knows the client's last write, so the position is the end of
-//               the primary's log. READ-AFTER goes to the primary, and counts as a write: a client
+//               the primary's log. If that primary may lack the write, it is a position that no
+//               server confirms. READ-AFTER goes to the primary, and counts as a write: a client
 //               that finds its own writes on replicas then finds all up to the position, too.
 // Threads       The loop's.
 // Failure       With several groups both are errors: each group has a history of its own.

@@ -1,5 +1,7 @@
 #include "client/primary_search.h"
 
+#include <algorithm>
+
 #include "base/check.h"
 
 namespace banyan::client {
@@ -20,21 +22,29 @@ Group& PrimarySearch::add_group(const Origin& origin) {
   return group;
 }
 
+void PrimarySearch::set_servers(Group& group, const std::vector<Address>& addresses) {
+  CHECK(group.sentinels == nullptr);
+  const std::vector<Server*> known = group.replicas;
+  roles_.set_replicas(group, addresses);
+  for (Server* const replica : group.replicas)
+    if (std::ranges::count(known, replica) == 0) replica->is_unproven = true;
+  group.has_alternatives = group.has_alternatives || addresses.size() > 1;
+}
+
 void PrimarySearch::poll(Group& group) {
   CHECK(!group.is_retired);
   const bool measures_lag = deployment_.lag_max > 0us;
   if (group.is_in_doubt || measures_lag) ask_roles(group);
-  if (group.sentinels != nullptr) group.sentinels->ask();
+  if (group.sentinels == nullptr) return;
+  group.sentinels->set_primary_in_question(group.is_unsettled());
+  group.sentinels->ask();
 }
 
 // ---- Sentinels.
 
 void PrimarySearch::watch_sentinels(Group& group, const Origin& origin) {
-  std::vector<Server*> sentinels;
-  sentinels.reserve(origin.servers.size());
-  for (const Address& address : origin.servers) sentinels.push_back(&servers_.sentinel_at(address));
   group.sentinels = std::make_unique<Sentinels>(
-      asker_, origin.sentinel_group, sentinels,
+      asker_, servers_, origin,
       [this, &group](const auto& verdict) { on_verdict(group, verdict); });
   group.sentinels->listen(loop_, deployment_.sentinel_login);
 }
@@ -65,7 +75,7 @@ void PrimarySearch::on_verdict(Group& group, const std::optional<Sentinels::Verd
 void PrimarySearch::return_if_mistaken(Group& group, Server& named, std::uint64_t epoch) {
   Server& successor = *group.primary;
   if (std::exchange(successor.is_asked, true)) return;
-  asker_.ask(successor, {{"ROLE"}}, [this, &group, &named, &successor, epoch](const auto& answers) {
+  ask_role(successor, false, [this, &group, &named, &successor, epoch](const auto& answers) {
     successor.is_asked = false;
     const bool is_mistake =
         answers ? !answers->front().items.empty() && answers->front().items[0].text != "master"
@@ -77,37 +87,59 @@ void PrimarySearch::return_if_mistaken(Group& group, Server& named, std::uint64_
 
 void PrimarySearch::confirm(Group& group, Server& server, std::uint64_t epoch) {
   CHECK(epoch >= group.epoch);
-  asker_.ask(server, {{"ROLE"}},
-             [this, &group, &server, epoch](const Result<std::vector<resp::Value>>& answers) {
-               if (!answers || answers->front().items.empty() || epoch < group.epoch ||
-                   group.is_retired || answers->front().items[0].text != "master")
-                 return;
-               group.epoch = epoch;
-               group.replaced.erase(&server);
-               roles_.set_primary(group, server);
-             });
+  ask_role(server, false,
+           [this, &group, &server, epoch](const Result<std::vector<resp::Value>>& answers) {
+             if (!answers || answers->front().items.empty() || epoch < group.epoch ||
+                 group.is_retired || answers->front().items[0].text != "master")
+               return;
+             group.epoch = epoch;
+             group.replaced.erase(&server);
+             roles_.set_primary(group, server);
+           });
 }
 
 // ---- ROLE.
+
+// A replica may call itself a primary until it has loaded its files, which the reply to PING shows.
+// Every user may run HELLO. It names the role too, but gives no offsets.
+void PrimarySearch::ask_role(Server& server, bool pings, Asker::OnAnswers on_answers) {
+  std::vector<Words> question = {{is_role_forbidden_ ? "HELLO" : "ROLE"}};
+  if (pings) question.push_back({"PING"});
+  asker_.ask(server, question, [this, on_answers = std::move(on_answers)](auto answers) mutable {
+    if (answers) {
+      resp::Value& reply = answers->front();
+      is_role_forbidden_ |= reply.text.starts_with("NOPERM");
+      if (const resp::Value* const role = find_field(reply, "role"))
+        reply.items = {*role, resp::Value::of_integer(0)};
+    }
+    on_answers(std::move(answers));
+  });
+}
 
 void PrimarySearch::ask_roles(Group& group) {
   std::vector<Server*> servers = group.replicas;
   if (group.primary != nullptr && (group.sentinels == nullptr || !group.is_in_doubt))
     servers.push_back(group.primary);
-  // A replica may call itself a primary until it has loaded its files. PING tells whether it has.
-  std::vector<Words> question = {{"ROLE"}};
-  if (group.is_in_doubt) question.push_back({"PING"});
-  for (Server* server : servers) {
-    if (server->is_resting() || std::exchange(server->is_asked, true)) continue;
-    asker_.ask(*server, question,
-               [this, &group, server,
-                asked = loop_.now()](const Result<std::vector<resp::Value>>& answers) {
-                 CHECK(server->is_asked);
-                 server->is_asked = false;
-                 if (answers && !answers->back().text.starts_with("LOADING"))
-                   on_role(group, *server, asked, answers->front());
-               });
-  }
+  for (Server* server : servers) ask_member(group, *server);
+}
+
+void PrimarySearch::check_replica(Group& group, Server& replica) {
+  constexpr Duration kPause = 100ms;
+  if (replica.checked_at + kPause > loop_.now()) return;
+  replica.checked_at = loop_.now();
+  ask_member(group, replica);
+}
+
+void PrimarySearch::ask_member(Group& group, Server& server) {
+  if (server.is_resting() || std::exchange(server.is_asked, true)) return;
+  ask_role(server, group.is_in_doubt,
+           [this, &group, &server,
+            asked = loop_.now()](const Result<std::vector<resp::Value>>& answers) {
+             CHECK(server.is_asked);
+             server.is_asked = false;
+             if (answers && !answers->back().text.starts_with("LOADING"))
+               on_role(group, server, asked, answers->front());
+           });
 }
 
 void PrimarySearch::on_role(Group& group, Server& server, Instant asked, const resp::Value& role) {
@@ -120,10 +152,13 @@ void PrimarySearch::on_role(Group& group, Server& server, Instant asked, const r
       group.replicas.push_back(&server);
       roles_.doubt(group);
     }
-    if (role.items.size() == 5 && role.items[3].text == "connected")
-      group.note_replica(server, role.items[4].integer);
+    const bool is_connected = role.items.size() == 5 && role.items[3].text == "connected";
+    if (is_connected) group.note_replica(server, role.items[4].integer);
+    // HELLO does not tell whether a replica is connected.
+    if (is_connected || role.items.size() == 2) server.is_unproven = false;
     return;
   }
+  server.is_unproven = true;
   if (&server == group.primary) {
     if (group.sentinels == nullptr) group.is_in_doubt = false;
     return group.note_primary(asked, role.items[1].integer);

@@ -33,15 +33,23 @@ class PrimarySearch {
 
   // Adds a group to the table. It starts in doubt unless the origin is a single data server.
   Group& add_group(const Origin& origin);
+  // Gives a group without Sentinels another list of servers, among which its primary is.
+  void set_servers(Group& group, const std::vector<Address>& addresses);
+  // Starts looking for another primary, if the group has other servers.
+  void doubt(Group& group) { roles_.doubt(group); }
   // Asks the group's Sentinels. Also asks its servers if the group is in doubt or lag is measured.
   void poll(Group& group);
+  // Asks a replica for its role, unless that has just been done.
+  void check_replica(Group& group, Server& replica);
 
  private:
   void watch_sentinels(Group& group, const Origin& origin);
   void on_verdict(Group& group, const std::optional<Sentinels::Verdict>& verdict);
   void return_if_mistaken(Group& group, Server& named, std::uint64_t epoch);
   void confirm(Group& group, Server& server, std::uint64_t epoch);
+  void ask_role(Server& server, bool pings, Asker::OnAnswers on_answers);
   void ask_roles(Group& group);
+  void ask_member(Group& group, Server& server);
   void on_role(Group& group, Server& server, Instant asked, const resp::Value& role);
 
   Loop& loop_;
@@ -50,6 +58,7 @@ class PrimarySearch {
   GroupTable& groups_;
   Roles& roles_;
   Asker& asker_;
+  bool is_role_forbidden_ = false;  // to this user
 };
 
 }  // namespace banyan::client

@@ -44,6 +44,12 @@ bool is_text_of_server(Bytes code, Bytes error) {
 
 }  // namespace
 
+Bytes reason_in(Bytes replies) {
+  constexpr Bytes kDiscarded = "EXECABORT Transaction discarded because of: ";
+  const Bytes error = replies.substr(1, replies.find('\r') - 1);
+  return error.starts_with(kDiscarded) ? error.substr(kDiscarded.size()) : error;
+}
+
 bool is_refusal(Bytes error, bool has_slots, bool is_of_script) {
   const Bytes code = error.substr(0, error.find(' '));
   if (code == "MOVED" || code == "ASK")

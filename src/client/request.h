@@ -38,6 +38,7 @@ struct Command {
   std::uint32_t replies = 1;  // one for each of them
   Place place = kAnywhere;
   bool is_readonly = false;  // running twice does no harm, for all of them
+  bool may_write = true;     // unless it is read-only
   bool blocks = false;       // it may wait at the server: it gets a connection of its own
   ReadFrom from = ReadFrom::primary;
   // The first bytes may be a *preface*: harmless commands that prepare whichever server gets the
@@ -52,7 +53,11 @@ struct Command {
   std::uint64_t sender = 0;  // of those with one number, none overtakes an earlier one; 0: any may
   bool is_part = false;      // of a command for several groups
   bool is_transaction = false;  // MULTI ... EXEC: if it is refused, nothing of it has run
-  bool runs_script = false;     // see is_refusal()
+  bool runs_script = false;     // see is_refusal() and Answer::script()
+  // It blocks, and is sent again when its connection is lost, although it may have run. It waits
+  // for any server to return, for as long as Answer::renew() agrees.
+  bool is_patient = false;
+  bool has_cursor = false;  // see Answer::note_process()
   Duration timeout = 10s;
 };
 
@@ -61,12 +66,30 @@ struct Failure {
   bool may_have_run;
 };
 
-// Exactly one of the two is called, once. Either may start other commands.
+struct Script {
+  std::uint64_t id;  // no other text has it, among those that one Router sees
+  std::string text;
+};
+
+// Exactly one of the first two is called, once. Either may start other commands.
 class Answer {
  public:
   // The replies as they came, errors of the server included. Valid until this returns.
   virtual void on_reply(Bytes replies) = 0;
   virtual void on_failure(const Failure& failure) = 0;
+
+  // Is called before each further attempt to send a patient command, and may rewrite its `bytes`.
+  // If it returns false, the command fails. It must not use the Router.
+  virtual bool renew(std::string& /*bytes*/) { return true; }
+  // Returns the script that the command names by its digest, or null. Each connection loads a
+  // script once, ahead of the first command that needs it.
+  virtual const Script* script() const { return nullptr; }
+  // Returns the encoded CLIENT RECEIPT that goes ahead of each attempt of a patient command, or
+  // nothing. A connection stops sending these when its server has refused one.
+  virtual Bytes receipt() const { return {}; }
+  // Is called ahead of each reply to a command that has a cursor. `name` is the run ID of the
+  // server that has replied, or its address if it does not tell that. It must not use the Router.
+  virtual void note_process(Bytes /*name*/) {}
 
  protected:
   ~Answer() = default;
@@ -102,13 +125,19 @@ struct alignas(64) Request final : RawRequest {
     Instant not_before{};
     Duration pause{};
     std::uint16_t redirections = 0;
+    // How many connections to `server` have ended in a row, after the request had been sent.
+    std::uint8_t losses = 0;
+    Instant lost_at{};
+    bool may_have_run = false;  // it is a write, and an earlier attempt has an unknown outcome
     std::string last_error = {};
+    std::uint64_t map_version = 0;  // by which it was sent, if `checks_map` is set
   };
   Delay& delay() {
     is_delayed_ = true;
     return delay_;
   }
   const Delay& delay() const { return delay_; }
+  bool is_delayed() const { return is_delayed_; }
   void forget_delay() {
     if (std::exchange(is_delayed_, false)) [[unlikely]]
       delay_ = {};
@@ -130,7 +159,9 @@ struct alignas(64) Request final : RawRequest {
   Link* link = nullptr;      // that has it
   Instant deadline{};
   bool reads_replica = false;  // of a cluster, where the connection has to say so
+  bool checks_map = false;     // it is a checked command: see slot_leases.h
   bool is_parked = false;
+  bool has_lease = false;  // of `link`, which it gives back when it ends
   bool was_sent_before = false, is_on_detour = false;  // sent again
 
  private:

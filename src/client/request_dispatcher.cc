@@ -13,8 +13,13 @@ namespace banyan::client {
 namespace {
 
 constexpr Duration kFirstPause = 10ms, kLongestPause = 200ms;
+// A new primary answers CLUSTERDOWN until the others have heard of it, and then serves at once.
+constexpr Duration kLongestClusterPause = 40ms;
 constexpr Duration kDetourPause = 1ms, kLeasePause = 5ms;
 constexpr unsigned kRedirectionsAtOnce = 5;
+constexpr unsigned kLossesMax = 4, kIsolatedMax = 16;
+constexpr Duration kUnrelatedLoss = 2s;  // so long after the one before
+constexpr Duration kUnblockTimeout = 1s;
 
 std::int64_t ms(Duration length) { return length / 1ms; }
 
@@ -44,6 +49,17 @@ class Question final : public Answer {
   Asker::OnAnswers on_answers_;
 };
 
+bool may_run_twice(const Command& command, const Deployment& deployment) {
+  return command.is_readonly || command.is_patient || deployment.repeats_writes;
+}
+
+bool can_take(const Server& server, const Request& request) {
+  if (server.is_silent && request.only == nullptr) return false;
+  // A server that accepts no further connection may still serve the shared one.
+  return !server.is_resting() || (server.is_reachable() && !request.command.blocks &&
+                                  request.command.session == SessionId::none);
+}
+
 // The error for which a command may have to go elsewhere; empty: there is none.
 Bytes refusal_of(const Command& command, Bytes replies) {
   if (!command.is_transaction) return replies[0] == '-' && command.replies == 1 ? replies : Bytes();
@@ -58,6 +74,7 @@ RequestDispatcher::RequestDispatcher(const World& world)
       deployment_(world.deployment),
       rng_(world.rng),
       tracker_(world.tracker),
+      events_(world.events),
       servers_(world.servers),
       discovery_(world.discovery),
       traffic_(world.traffic),
@@ -78,13 +95,16 @@ RequestDispatcher::~RequestDispatcher() {
 
 RequestTicket RequestDispatcher::start(Command&& command, Answer& answer) {
   if (deployment_.finds_own_writes) own_writes_.on_start(command);
+  if (command.may_write && !command.is_readonly) write_began_ = loop_.now();
   return start_at(nullptr, std::move(command), answer);
 }
 
 void RequestDispatcher::ask(Duration timeout, Server& server, const std::vector<Words>& commands,
-                            Asker::OnAnswers on_answers) {
+                            Asker::OnAnswers on_answers, bool has_own_link) {
+  ++questions_;
   Command command{.replies = static_cast<std::uint32_t>(commands.size()),
                   .is_readonly = true,
+                  .blocks = has_own_link,
                   .timeout = timeout};
   for (const Words& words : commands)
     resp::append_command(command.bytes, std::vector<Bytes>(words.begin(), words.end()));
@@ -108,11 +128,45 @@ RequestTicket RequestDispatcher::start_at(Server* only, Command&& command, Answe
 void RequestDispatcher::dispatch(Request& request) {
   DCHECK(request.link == nullptr && !request.is_parked);
   if (request.command.session != SessionId::none) return dispatch_in_session(request);
+  if (request.command.is_patient && request.is_delayed() &&
+      !request.answer->renew(request.command.bytes)) [[unlikely]]
+    return parked_.reject(request, Error(Errc::timed_out, request.delay().last_error));
   if (parked_.would_overtake(request)) return parked_.park(request, 0us);
   Server* const server = find_server(request);
   if (server == nullptr) return;
-  if (detours_.would_overtake(request, *server)) return parked_.park(request, kDetourPause);
-  hand_over(request, *server, request.command.blocks ? &server->lease() : nullptr);
+  if (request.is_delayed() && request.delay().losses > 0) [[unlikely]] {
+    if (server != request.server) request.delay().losses = 0;
+    // Only a sender keeps requests on several links in order, and a server tracks keys by link.
+    else if (request.command.sender != 0 && !request.command.blocks && deployment_.tracking.empty())
+      return dispatch_after_loss(request, *server);
+  }
+  if (detours_.would_overtake(request, server->shared_link()))
+    return parked_.park(request, kDetourPause);
+  if (request.command.blocks) return hand_over_alone(request, *server);
+  hand_over(request, *server, nullptr);
+}
+
+void RequestDispatcher::dispatch_after_loss(Request& request, Server& server) {
+  const bool is_alone = request.delay().losses > 1;
+  if (detours_.would_overtake(request, is_alone ? nullptr : server.side_link()) ||
+      (is_alone && isolated_ == kIsolatedMax))
+    return parked_.park(request, kDetourPause);
+  if (is_alone) return hand_over_alone(request, server);
+  hand_over(request, server, &server.open_side_link());
+}
+
+void RequestDispatcher::hand_over_alone(Request& request, Server& server) {
+  request.has_lease = true;
+  if (!request.command.blocks) ++isolated_;
+  // A forwarder, such as that of a container, accepts connections also while its server is down.
+  // Their ends must not count as losses of a command that waits for the server to return.
+  Link& link = server.lease(request.command.is_patient && request.is_delayed());
+  hand_over(request, server, &link);
+  link.flush();
+}
+
+void RequestDispatcher::end_lease(Request& request) {
+  if (std::exchange(request.has_lease, false) && !request.command.blocks) --isolated_;
 }
 
 void RequestDispatcher::dispatch_in_session(Request& request) {
@@ -126,7 +180,9 @@ void RequestDispatcher::dispatch_in_session(Request& request) {
     if (server == nullptr) return;
     sessions_.connect(request.command.session, *server);
   }
+  if (session.server->is_silent) return parked_.park(request, kFirstPause);
   hand_over(request, *session.server, session.link);
+  session.link->flush();
 }
 
 // If no server can take the request at present, parks it and returns null.
@@ -139,9 +195,11 @@ Server* RequestDispatcher::find_server(Request& request) {
       return nullptr;
     }
   }
-  if (server != nullptr && !server->is_resting()) return server;
+  if (server != nullptr && can_take(*server, request)) return server;
   if (server != nullptr)
-    request.delay().last_error = name_of(*server) + ": " + server->last_error();
+    request.delay().last_error =
+        name_of(*server) + ": " +
+        (server->is_silent ? "it does not answer PING" : server->last_error());
   else if (request.command.from == ReadFrom::only_replica)
     request.delay().last_error = "no replica is reachable, and current enough";
   if (choice_.may_wait(request, server))
@@ -159,6 +217,8 @@ void RequestDispatcher::hand_over(Request& request, Server& server, Link* link) 
   request.server = &server;
   request.reads_replica = request.command.from != ReadFrom::primary && deployment_.is_cluster &&
                           server.group != nullptr && server.group->primary != &server;
+  const SlotMapFollower* const slot_map = discovery_.slot_map();
+  request.checks_map = slot_map != nullptr && slot_map->prepare_check(request, server);
   if (request.only == nullptr) traffic_.count_request(request);
   detours_.on_send(request);
   if (link != nullptr)
@@ -190,22 +250,34 @@ void RequestDispatcher::on_replies(Request& request, Bytes replies) {
   DCHECK(request.number != 0 && request.link != nullptr && !request.is_parked);
   Server& server = *request.server;
   Link* const link = std::exchange(request.link, nullptr);
+  const std::uint64_t map_version = request.checks_map ? take_map_version(request, replies) : 0;
   if (request.only == nullptr) {
     const std::size_t origin = traffic_.origin_of(request);
     traffic_.count_response(origin, replies);
     ring_.on_reply(origin);
   }
+  if (server.is_silent) [[unlikely]] {
+    server.is_silent = false;
+    parked_.resume();
+  }
+  if (!server.has_answered) [[unlikely]]
+    events_.report(ServerEvent::Kind::answers, server);
   if (request.answer == nullptr) return release(request);  // it was given up
   DCHECK(link->live > 0);
   --link->live;
   const bool is_untracked = request.command.caching == Caching::yes && request.target != nullptr;
   request.target = nullptr;
-  if (request.command.blocks)
+  if (request.command.runs_script && replies.starts_with("-NOSCRIPT")) link->forget_scripts();
+  if (request.command.has_cursor) [[unlikely]]
+    request.answer->note_process(link->run_id().empty() ? Bytes(name_of(server)) : link->run_id());
+  if (request.has_lease) {
+    end_lease(request);
     server.give_back(*link, true);
-  else if (link->live == 0 && link != server.shared_link())
+  } else if (link->live == 0 && link != server.shared_link()) {
     forget_retired(server);
+  }
   const SlotMapFollower* const slot_map = discovery_.slot_map();
-  if (slot_map != nullptr && slot_map->is_too_late(request, server)) {
+  if (slot_map != nullptr && slot_map->is_too_late(request, server, map_version)) {
     if (request.command.is_readonly) return parked_.park(request, 0us);
     return end(request, {fail(name_of(server) + ": its reply came too late").error(), true});
   }
@@ -223,12 +295,21 @@ void RequestDispatcher::on_replies(Request& request, Bytes replies) {
 // Handles an error reply. Returns true if the request has been sent again or parked.
 bool RequestDispatcher::react(Request& request, Server& from, Bytes error) {
   if (request.only != nullptr) return false;
-  error = error.substr(1, error.size() - 3);
-  if (!is_refusal(error, deployment_.has_slots(), request.command.runs_script)) return false;
+  error = request.command.is_transaction ? reason_in(error) : error.substr(1, error.size() - 3);
+  if (!is_refusal(error, deployment_.has_slots(), request.command.runs_script) &&
+      !(is_unconfirmed(error) && may_run_twice(request.command, deployment_)))
+    return false;
   const Bytes code = error.substr(0, error.find(' '));
   if (ClusterFollower* const cluster = discovery_.cluster();
       cluster != nullptr && (code == "CLUSTERDOWN" || code == "LOADING"))
     cluster->on_out_of_service(from);
+  const bool may_use_primary =
+      request.command.from == ReadFrom::replica || request.command.from == ReadFrom::nearest;
+  const bool lacks_data = code == "MASTERDOWN" || code == "LOADING";
+  if (lacks_data) from.failed_at = loop_.now();
+  const bool is_from_replica = code == "READONLY" || code == "BEHIND";
+  if (is_from_replica && from.group != nullptr && request.command.from == ReadFrom::primary)
+    discovery_.on_not_primary(*from.group);
   if (request.command.session != SessionId::none) {  // it has to begin anew
     if (code == "MOVED") (void)redirect(request, from, error);
     return false;
@@ -240,19 +321,19 @@ bool RequestDispatcher::react(Request& request, Server& from, Bytes error) {
       servers_.flush();
       return true;
     }
-  } else if (code == "BEHIND" && (request.command.from == ReadFrom::replica ||
-                                  request.command.from == ReadFrom::nearest)) {
+  } else if (may_use_primary && (code == "BEHIND" || lacks_data)) {
     request.command.from = ReadFrom::primary;
     dispatch(request);
     servers_.flush();
     return true;
-  } else if (code == "READONLY" || code == "BEHIND") {
+  } else if (is_from_replica) {
     if (from.group == nullptr || !from.group->has_alternatives) return false;
-    if (request.command.from == ReadFrom::primary) discovery_.on_not_primary(*from.group);
   }
   Request::Delay& delay = request.delay();
   delay.last_error = name_of(from) + ": " + std::string(error);
-  delay.pause = std::min(std::max(kFirstPause, delay.pause * 2), kLongestPause);
+  delay.may_have_run |= is_unconfirmed(error) && !request.command.is_readonly;
+  delay.pause = std::min(std::max(kFirstPause, delay.pause * 2),
+                         code == "CLUSTERDOWN" ? kLongestClusterPause : kLongestPause);
   parked_.park(request, delay.pause / 2 + Duration(rng_.between(0, delay.pause.count() / 2)));
   return true;
 }
@@ -266,15 +347,26 @@ bool RequestDispatcher::redirect(Request& request, const Server& from, Bytes err
 void RequestDispatcher::settle(Link::Lost lost, const Error& cause) {
   Request& request = *lost.request;
   DCHECK(request.number != 0 && request.link == nullptr && !request.is_parked);
+  end_lease(request);
   if (request.answer == nullptr) return release(request);
   request.target = nullptr;
   request.delay().last_error = name_of(*request.server) + ": " + cause.describe();
   const bool is_bound = request.only != nullptr || request.command.session != SessionId::none;
-  const bool may_repeat =
-      !lost.was_sent || request.command.is_readonly || deployment_.repeats_writes;
+  const bool may_repeat = !lost.was_sent || may_run_twice(request.command, deployment_);
   if (cause.code() == Errc::custom || is_bound || !may_repeat)
     return end(request, {Error(cause.code(), request.delay().last_error), lost.was_sent});
-  parked_.park(request, 0us);
+  Request::Delay& delay = request.delay();
+  if (!lost.was_sent || delay.lost_at + kUnrelatedLoss < loop_.now()) delay.losses = 0;
+  delay.lost_at = loop_.now();
+  delay.may_have_run |= lost.was_sent && !request.command.is_readonly;
+  if (lost.was_sent && ++delay.losses == kLossesMax) {
+    const std::string text = fmt::format(
+        "{}, each of the {} times that the command was sent; it or its reply may exceed a limit of "
+        "the server",
+        delay.last_error, kLossesMax);
+    return end(request, {Error(cause.code(), text), true});
+  }
+  parked_.park(request, delay.losses > 1 ? delay.losses * kFirstPause : 0us);
 }
 
 Stream* RequestDispatcher::only_awaited() const {
@@ -289,6 +381,16 @@ Stream* RequestDispatcher::only_awaited() const {
 
 void RequestDispatcher::cancel(RequestTicket ticket) {
   if (ticket.is_awaited()) give_up(*ticket.request);
+}
+
+// Closing its connection instead could lose an element that the server has just taken for it.
+void RequestDispatcher::interrupt(RequestTicket ticket) {
+  if (!ticket.is_awaited()) return;
+  const Request& request = *ticket.request;
+  CHECK(request.command.is_patient);
+  if (request.link == nullptr || request.link->client_id() == 0) return;
+  ask(kUnblockTimeout, *request.server,
+      {{"CLIENT", "UNBLOCK", std::to_string(request.link->client_id()), "ERROR"}}, [](auto&&) {});
 }
 
 void RequestDispatcher::expire() {
@@ -316,7 +418,8 @@ void RequestDispatcher::expire() {
       traffic_.count_timeout(request);
       ring_.on_failure(*request.server);
     }
-    const bool may_have_run = give_up(request);
+    const bool may_have_run_before = request.delay().may_have_run;
+    const bool may_have_run = give_up(request) || may_have_run_before;
     answer.on_failure(
         {Error(
              Errc::timed_out,
@@ -336,12 +439,17 @@ bool RequestDispatcher::give_up(Request& request) {
   DCHECK(link.live > 0 && !request.is_parked);
   const bool was_sent = !link.withdraw(request);
   if (was_sent) --link.live;
-  if (request.command.blocks)
+  const bool had_lease = request.has_lease;
+  end_lease(request);
+  if (had_lease)
     server.give_back(link, false);  // ends it: the server must not serve a client that has gone
-  if (request.command.blocks || !was_sent) {
+  if (had_lease || !was_sent) {
     release(request);
   } else {
-    if (server.look_for_silence(link)) detours_.add();
+    if (server.look_for_silence(link)) {
+      detours_.add();
+      events_.report(ServerEvent::Kind::lost, server, "it does not answer");
+    }
     forget_retired(server);
   }
   return was_sent;
@@ -364,7 +472,8 @@ void RequestDispatcher::close_session(SessionId id, bool is_clean) {
   session->server->give_back(*session->link, is_clean);
 }
 
-void RequestDispatcher::end(Request& request, const Failure& failure) {
+void RequestDispatcher::end(Request& request, Failure failure) {
+  failure.may_have_run |= request.delay().may_have_run;
   Answer* const answer = request.answer;
   if (!failure.may_have_run) traffic_.count_unsent(request);
   release(request);
@@ -374,6 +483,8 @@ void RequestDispatcher::end(Request& request, const Failure& failure) {
 void RequestDispatcher::release(Request& request) {
   if (deployment_.finds_own_writes && request.only == nullptr)
     own_writes_.on_end(request.command, loop_);
+  DCHECK(!request.has_lease);
+  if (request.only != nullptr) --questions_;
   detours_.on_release(request);
   requests_.release(request);
 }

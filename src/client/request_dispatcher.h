@@ -6,7 +6,9 @@
 //              a shared connection, it stays live until its reply has been discarded.
 // Invariants   Between turns of the loop, a live request is either parked or held by one
 //              connection. Its Answer is called once, or not at all if it is cancelled. A request
-//              that may have run is repeated only if it is read-only or the deployment allows it.
+//              that may have run is repeated only if it is read-only or patient, or if the
+//              deployment allows it. A server may close a connection because of one request, so a
+//              request is repeated over the side link first, then alone, and then not at all.
 // Threads      The loop's.
 // Failure      Answer::on_failure().
 // Callbacks    Of the public methods, only settle() calls an Answer. An Answer may start and cancel
@@ -39,6 +41,7 @@ class RequestDispatcher final : private RequestOwner {
     const Deployment& deployment;
     Rng& rng;
     const TrackerFeed& tracker;
+    const ServerEvents& events;
     ServerSet& servers;
     const GroupTable& groups;
     Discovery& discovery;
@@ -55,14 +58,17 @@ class RequestDispatcher final : private RequestOwner {
   RequestDispatcher(const RequestDispatcher&) = delete;
   RequestDispatcher& operator=(const RequestDispatcher&) = delete;
 
-  // These four do what the Router's methods of the same names promise.
+  // These do what the Router's methods of the same names promise.
   RequestTicket start(Command&& command, Answer& answer);
   void cancel(RequestTicket ticket);
+  void interrupt(RequestTicket ticket);
+  bool is_idle() const { return requests_.count_live() == questions_; }
   void close_session(SessionId id, bool is_clean);
   Stream* only_awaited() const;
+  Instant write_began() const { return write_began_; }
   // Starts a question; see Asker.
   void ask(Duration timeout, Server& server, const std::vector<Words>& commands,
-           Asker::OnAnswers on_answers);
+           Asker::OnAnswers on_answers, bool has_own_link = false);
 
   // Repeats or fails a request whose connection has ended.
   void settle(Link::Lost lost, const Error& cause);
@@ -76,9 +82,12 @@ class RequestDispatcher final : private RequestOwner {
  private:
   RequestTicket start_at(Server* only, Command&& command, Answer& answer);
   void dispatch(Request& request);
+  void dispatch_after_loss(Request& request, Server& server);
   void dispatch_in_session(Request& request);
   Server* find_server(Request& request);
   void hand_over(Request& request, Server& server, Link* link);
+  void hand_over_alone(Request& request, Server& server);
+  void end_lease(Request& request);
   void run_parked();
 
   void on_replies(Request& request, Bytes replies) override;
@@ -87,13 +96,14 @@ class RequestDispatcher final : private RequestOwner {
 
   void expire();
   bool give_up(Request& request);
-  void end(Request& request, const Failure& failure);
+  void end(Request& request, Failure failure);
   void release(Request& request);
 
   Loop& loop_;
   const Deployment& deployment_;
   Rng& rng_;
   const TrackerFeed& tracker_;
+  const ServerEvents& events_;
   ServerSet& servers_;
   Discovery& discovery_;
   TrafficCounter& traffic_;
@@ -104,6 +114,9 @@ class RequestDispatcher final : private RequestOwner {
 
   ServerChoice choice_;
   OwnWrites own_writes_;
+  Instant write_began_{};
+  std::size_t questions_ = 0;  // that are live
+  std::size_t isolated_ = 0;   // requests that have a leased link although they do not block
   ParkedRequests parked_;
   // Most commands have the same timeout, so this alarm is set about once in that time.
   Alarm deadline_;

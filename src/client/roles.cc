@@ -6,7 +6,7 @@ namespace banyan::client {
 namespace {
 
 // A replaced primary that is alive sends the replies that it owes within this time.
-constexpr Duration kGrace = 200ms;
+constexpr Duration kGrace = 200ms, kGraceIfSilent = 20ms;
 
 }  // namespace
 
@@ -21,7 +21,10 @@ void Roles::set_primary(Group& group, Server& server) {
   Server* const before = std::exchange(group.primary, &server);
   group.is_in_doubt = false;
   if (before != &server) {
-    if (group.failovers > 0 || before != nullptr) owner_.on_tracking_lost();
+    if (group.failovers > 0 || before != nullptr) {
+      group.replaced_at = loop_.now();
+      owner_.on_tracking_lost();
+    }
     if (group.failovers++ > 0) {
       server.renew();
       owner_.on_renewed(server);
@@ -29,14 +32,22 @@ void Roles::set_primary(Group& group, Server& server) {
     if (before != nullptr) {
       group.replaced[before] = group.epoch;
       group.replicas.push_back(before);
-      replaced_.emplace_back(before, loop_.now() + kGrace);
-      tick_.ring_by(loop_.now() + kGrace);
+      before->is_unproven = true;
+      on_replaced(*before, server);
     }
     std::erase(group.replicas, &server);
     group.samples.clear();
     server.group = &group;
   }
   owner_.on_route_available();
+}
+
+void Roles::on_replaced(Server& before, const Server& successor) {
+  const Instant end = loop_.now() + (before.is_silent ? kGraceIfSilent : kGrace);
+  replaced_.emplace_back(&before, end);
+  tick_.ring_by(end);
+  owner_.on_replaced(before);
+  owner_.events().report(ServerEvent::Kind::replaced, before, successor.address().to_string());
 }
 
 void Roles::set_replicas(Group& group, const std::vector<Address>& addresses) {

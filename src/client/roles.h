@@ -31,6 +31,8 @@ class Roles {
   void doubt(Group& group);
   // Also ends the doubt if `server` is the primary already.
   void set_primary(Group& group, Server& server);
+  // Starts the grace period of a primary whose keys `successor` has taken over.
+  void on_replaced(Server& before, const Server& successor);
   // Skips the group's own primary and the primaries of other groups.
   void set_replicas(Group& group, const std::vector<Address>& addresses);
 

@@ -15,6 +15,7 @@ Router::Router(Loop& loop, Deployment deployment, std::uint64_t seed)
                    .deployment = deployment_,
                    .rng = rng_,
                    .tracker = tracker_,
+                   .events = events_,
                    .servers = servers_,
                    .groups = groups_,
                    .discovery = discovery_,
@@ -38,7 +39,8 @@ Place Router::place_of(Bytes key) const {
 
 // With a SlotMap, the messages of all channels go through its first group, since slots move.
 Place Router::place_of_channel(Bytes channel) const {
-  return deployment_.slots == 0 ? place_of(channel) : groups_.place_of_group(0);
+  return deployment_.slots == 0 ? place_of(channel)
+                                : deployment_.channel_slot.value_or(groups_.place_of_group(0));
 }
 
 std::vector<Place> Router::all_places() const {
@@ -52,6 +54,12 @@ std::optional<Address> Router::primary_at(Place place) const {
   return groups_.primary_at(place);
 }
 
+std::optional<Address> Router::watch_primary_at(Place place) const {
+  std::optional<Address> address = primary_at(place);
+  if (address) groups_.find(place)->primary->is_used = true;
+  return address;
+}
+
 // ---- What the parts report and ask for.
 
 void Router::on_reachable(Server& server) {
@@ -63,11 +71,18 @@ void Router::on_lost(Server& server, Link& link, std::vector<Link::Lost> lost, c
   sessions_.on_link_lost(link);
   discovery_.on_lost(server, link, !lost.empty());
   traffic_.count_loss(server, link, cause);
+  if (!link.was_open() && cause.code() != Errc::custom && !server.is_reachable())
+    events_.report(ServerEvent::Kind::lost, server, cause.describe());
   ring_.on_failure(server);
   for (const Link::Lost& each : lost) dispatcher_.settle(each, cause);
   // If every server refuses this login, waiting for another one would not help.
   if (server.has_refused() && servers_.have_all_refused())
     dispatcher_.reject_parked(server, server.last_error());
+}
+
+void Router::on_replaced(const Server& server) {
+  for (Request& request : requests_.all())
+    if (request.link != nullptr && request.server == &server) detours_.include(request);
 }
 
 void Router::ask_within(Duration timeout, Server& server, const std::vector<Words>& commands,

@@ -61,6 +61,10 @@ class Router final : private Server::Owner, private TopologyOwner {
 
   void set_tracker(Tracker* tracker) { tracker_.set(tracker); }
 
+  void set_observer(ServerEvents::Observer observer) { events_.set(std::move(observer)); }
+  // From now on, flushing `list` also flushes this Router, which must not outlive it.
+  void flush_with(FlushList& list) { servers_.flush_with(list); }
+
   // Empty, with the memory of an earlier command: for the bytes of the next one.
   std::string take_buffer() { return requests_.take_buffer(); }
   // It leaves with flush(), or when its server is reached.
@@ -69,6 +73,9 @@ class Router final : private Server::Owner, private TopologyOwner {
   }
   // It is not waited for any more: the Answer hears nothing. Nothing when it has ended.
   void cancel(Ticket ticket) { dispatcher_.cancel(ticket); }
+  // Asks the server to end the wait of a patient command, so that Answer::renew() is called. This
+  // has no effect if the command has only just been sent, or if CLIENT UNBLOCK is forbidden.
+  void interrupt(Ticket ticket) { dispatcher_.interrupt(ticket); }
   void flush() { servers_.flush(); }
 
   Place place_of(Bytes key) const;
@@ -77,23 +84,32 @@ class Router final : private Server::Owner, private TopologyOwner {
   std::vector<Place> all_places() const;
   // Tells apart the groups of two places; null: not known yet.
   const Group* find_group(Place place) const { return groups_.find(place); }
-  // The group's number stays, and tells how often it has got a new primary.
-  std::pair<std::size_t, unsigned> group_at(Place place) const { return groups_.group_at(place); }
+  // The group's number, which stays.
+  std::size_t group_at(Place place) const { return groups_.group_at(place); }
   std::optional<Address> primary_at(Place place) const;
+  // The same for a caller that connects by itself. The Router will notice if that server fails.
+  std::optional<Address> watch_primary_at(Place place) const;
   // Returns whether `address` is the primary of any group.
   bool is_primary(const Address& address) const { return groups_.is_primary(address); }
+  // Leaves a server out of the ring, or puts it back, because another Router has done so. It calls
+  // no Answer and no observer.
+  void set_ejected(const Address& server, bool is_ejected) { ring_.adopt(server, is_ejected); }
+  // Grows when a server is ejected from the ring or put back.
+  std::uint64_t ring_changes() const { return ring_.changes(); }
   bool is_cluster() const { return deployment_.is_cluster; }
   bool has_one_group() const { return !deployment_.has_slots() && groups_.size() == 1; }
   // One server, that nothing can replace.
   bool is_plain() const { return has_one_group() && !groups_.at(0).has_alternatives; }
-  bool is_idle() const { return requests_.count_live() == 0; }
+  // The questions that the Router asks for itself do not count.
+  bool is_idle() const { return dispatcher_.is_idle(); }
   // Adds what it has counted, for each of the origins in their order; for a cluster, once.
   void add_traffic(std::span<Traffic> sums) const { traffic_.add_to(sums, requests_); }
   // Grows when a command has to be repeated, or when a place gets another server. Commands that
   // are started then may run before those that are under way.
   std::uint64_t detours() const { return detours_.count(); }
   Instant now() const { return loop_.now(); }
-  std::uint64_t draw() { return rng_.next(); }  // a number by chance
+  Instant write_began() const { return dispatcher_.write_began(); }  // the last one
+  std::uint64_t draw() { return rng_.next(); }                       // a number by chance
   const Deployment& deployment() const { return deployment_; }
 
   // For commands that need one connection for themselves: WATCH and what follows.
@@ -116,9 +132,14 @@ class Router final : private Server::Owner, private TopologyOwner {
   void on_gone() override { tracker_.forget_all(); }
 
   // TopologyOwner
+  const ServerEvents& events() const override { return events_; }
+  void probe(Duration timeout, Server& server, OnAnswers on_answers) override {
+    dispatcher_.ask(timeout, server, {{"PING"}}, std::move(on_answers), true);
+  }
   void ask_within(Duration timeout, Server& server, const std::vector<Words>& commands,
                   OnAnswers on_answers) override;
   void on_route_changed() override { detours_.add(); }
+  void on_replaced(const Server& server) override;
   void on_route_available() override { dispatcher_.resume_parked(); }
   void on_tracking_lost() override { tracker_.forget_all(); }
   void on_refused(const Server& from, const std::string& reason) override {
@@ -134,6 +155,7 @@ class Router final : private Server::Owner, private TopologyOwner {
   const Deployment deployment_;
   Rng rng_;
   TrackerFeed tracker_;
+  ServerEvents events_;
   ServerSet servers_;
   GroupTable groups_;
   Discovery discovery_;

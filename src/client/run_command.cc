@@ -3,14 +3,13 @@
 #include <fmt/core.h>
 
 #include <array>
-#include <deque>
-#include <map>
 #include <memory>
 #include <set>
 
 #include "base/check.h"
 #include "base/number.h"
 #include "client/command_facts.h"
+#include "client/control_keys.h"
 #include "client/position.h"
 #include "client/scan.h"
 #include "resp/reply_cutter.h"
@@ -22,13 +21,20 @@ using Views = std::vector<Bytes>;
 
 constexpr Bytes kUncertain = "UNCERTAIN", kInPart = " servers failed, the others are done: ";
 
+// The word after the keys and their values. MSETEX counts them, and may have options there.
+std::size_t end_of_keys(const CommandFacts& facts, std::span<const Bytes> words) {
+  if (facts.count_at == 0) return words.size();
+  const std::uint64_t count =
+      words.size() > facts.count_at ? parse_unsigned(words[facts.count_at]).value_or(0) : 0;
+  return count <= words.size() ? facts.first_key + count * facts.step : 0;
+}
+
 // A command in parts. Destroys itself when all have ended.
 class Parts {
  public:
-  Parts(Router& router, std::span<const Bytes> words, const CallOptions& options, Answer& answer)
+  Parts(Router& router, const CommandFacts& facts, const CallOptions& options, Answer& answer)
       : router_(router),
-        words_(words.begin(), words.end()),
-        facts_(*find_command(words)),
+        facts_(facts),
         options_{.timeout = options.timeout,
                  .from = options.from,
                  .as_of = options.as_of,
@@ -37,12 +43,10 @@ class Parts {
         deadline_(router.now() + options.timeout),
         answer_(answer) {}
 
-  void begin() {
-    if (facts_.spread == Spread::keys) return begin_by_keys();
-    const std::vector<Place> places = router_.all_places();
-    if (places.empty()) return learn_places();
-    for (const Place place : places) parts_.emplace_back(*this).place = place;
-    start_all();
+  void begin(std::span<const Bytes> words) {
+    if (facts_.spread == Spread::keys) return begin_by_keys(words);
+    words_.assign(words.begin(), words.end());
+    begin_everywhere();
   }
 
  private:
@@ -58,26 +62,50 @@ class Parts {
     }
 
     Parts& whole;
-    Place place = kAnywhere;
-    std::vector<std::size_t> keys;  // by their order in the command
     std::string reply;
+    Bytes unread;  // of `reply`, while the replies are joined
     std::optional<Failure> failure;
   };
 
-  Views words() const { return {words_.begin(), words_.end()}; }
+  void begin_everywhere() {
+    const std::vector<Place> places = router_.all_places();
+    if (places.empty()) return learn_places();
+    parts_.reserve(places.size());
+    for (const Place place : places) start(Views(words_.begin(), words_.end()), place);
+  }
 
-  void begin_by_keys() {
-    std::map<Place, Part*> by_place;
-    for (std::size_t word = facts_.first_key, key = 0; word < words_.size();
-         word += facts_.step, ++key) {
-      const Place place = router_.place_of(words_[word]);
-      Part*& part = by_place[place];
-      if (part == nullptr) part = &parts_.emplace_back(*this);
-      part->place = place;
-      part->keys.push_back(key);
+  void begin_by_keys(std::span<const Bytes> words) {
+    const std::size_t end = end_of_keys(facts_, words);
+    const std::span<const Bytes> head = words.first(facts_.first_key), tail = words.subspan(end);
+    const auto key_at = [&](std::size_t key) {
+      return words.subspan(head.size() + key * facts_.step, facts_.step);
+    };
+    // Each has the place in its upper half, and the number of the key in its lower half.
+    std::vector<std::uint64_t> keys((end - head.size()) / facts_.step);
+    for (std::size_t key = 0; key < keys.size(); ++key)
+      keys[key] = std::uint64_t{router_.place_of(key_at(key)[0])} << 32 | key;
+    std::ranges::sort(keys);
+    const auto ends_part = [&](std::size_t i) {
+      return i + 1 == keys.size() || keys[i + 1] >> 32 != keys[i] >> 32;
+    };
+    std::size_t parts = 0;
+    for (std::size_t i = 0; i < keys.size(); ++i) parts += ends_part(i) ? 1 : 0;
+    parts_.reserve(parts);
+    part_of_key_.resize(keys.size());
+    Views said(words.begin(), words.end());
+    said.resize(head.size());
+    for (std::size_t i = 0; i < keys.size(); ++i) {
+      const auto key = static_cast<std::uint32_t>(keys[i]);
+      part_of_key_[key] = static_cast<std::uint32_t>(parts_.size());
+      for (const Bytes word : key_at(key)) said.push_back(word);
+      if (!ends_part(i)) continue;
+      std::string count;
+      if (facts_.count_at != 0)
+        said[facts_.count_at] = count = std::to_string((said.size() - head.size()) / facts_.step);
+      said.insert(said.end(), tail.begin(), tail.end());
+      start(said, static_cast<Place>(keys[i] >> 32));
+      said.resize(head.size());
     }
-    key_count_ = (words_.size() - facts_.first_key + facts_.step - 1) / facts_.step;
-    start_all();
   }
 
   // Any command that reaches a cluster brings its map.
@@ -89,25 +117,17 @@ class Parts {
     router_.start(make_command(router_, ping, options_), part);
   }
 
-  void start_all() {
-    unfinished_ = parts_.size();
-    for (Part& part : parts_) {
-      Views said;
-      if (part.keys.empty()) {
-        said = words();
-      } else {
-        said.assign(words_.begin(), words_.begin() + facts_.first_key);
-        for (const std::size_t key : part.keys)
-          for (std::size_t i = 0; i < facts_.step; ++i)
-            if (const std::size_t at = facts_.first_key + key * facts_.step + i; at < words_.size())
-              said.push_back(words_[at]);
-      }
-      Command command = make_command(router_, said, options_);
-      command.place = part.place;
-      command.is_part = true;
-      command.timeout = std::max(deadline_ - router_.now(), Duration(1ms));
-      router_.start(std::move(command), part);
-    }
+  void start(const Views& words, Place place) {
+    CHECK(parts_.size() < parts_.capacity());  // The Router points to the earlier parts.
+    ++unfinished_;
+    Command command = make_command(router_, &facts_, words, options_);
+    command.place = place;
+    command.is_part = true;
+    command.timeout = std::max(deadline_ - router_.now(), Duration(1ms));
+    Part& part = parts_.emplace_back(*this);
+    if (router_.deployment().slots != 0 && meets_control_keys(facts_))
+      return start_around_control_keys(router_, facts_, words, std::move(command), part);
+    router_.start(std::move(command), part);
   }
 
   void on_part() {
@@ -116,7 +136,7 @@ class Parts {
     if (is_learning_ && !parts_[0].failure) {
       is_learning_ = false;
       parts_.clear();
-      begin();
+      begin_everywhere();
       return router_.flush();
     }
     const std::unique_ptr<Parts> self(this);
@@ -141,7 +161,7 @@ class Parts {
                    may_have_run};
   }
 
-  std::string join() const {
+  std::string join() {
     std::size_t failed = 0;
     const Part* wrong = nullptr;
     for (const Part& part : parts_) {
@@ -176,29 +196,29 @@ class Parts {
     return parts_[0].reply;
   }
 
+  static Bytes content_of(Bytes list) {
+    return list[0] == '*' || list[0] == '~' ? list.substr(list.find('\n') + 1) : list;
+  }
+
   // The elements of a list, as they came.
   static std::vector<Bytes> elements(Bytes list) {
     std::vector<Bytes> found;
-    if (list[0] != '*' && list[0] != '~') return {list};
-    list.remove_prefix(list.find('\n') + 1);
-    while (!list.empty()) {
-      const Result<std::size_t> size = resp::ReplyCutter().find_end(list);
-      CHECK(size && *size > 0);  // it was whole
-      found.push_back(list.substr(0, *size));
-      list.remove_prefix(*size);
-    }
+    for (list = content_of(list); !list.empty();) found.push_back(take_reply(list));
     return found;
   }
 
-  std::string join_in_order() const {
-    std::vector<Bytes> values(key_count_, "$-1\r\n");
-    for (const Part& part : parts_) {
-      const std::vector<Bytes> found = elements(part.reply);
-      for (std::size_t i = 0; i < std::min(found.size(), part.keys.size()); ++i)
-        values[part.keys[i]] = found[i];
+  std::string join_in_order() {
+    std::string out = '*' + std::to_string(part_of_key_.size()) + "\r\n";
+    std::size_t size = out.size();
+    for (Part& part : parts_) {
+      part.unread = content_of(part.reply);
+      size += part.unread.size();
     }
-    std::string out = fmt::format("*{}\r\n", values.size());
-    for (const Bytes value : values) out += value;
+    out.reserve(size);
+    for (const std::uint32_t part : part_of_key_) {
+      Bytes& unread = parts_[part].unread;
+      out += unread.empty() ? "$-1\r\n" : take_reply(unread);
+    }
     return out;
   }
 
@@ -251,6 +271,10 @@ class Parts {
   }
 
   std::string join_lists() const {
+    const auto is_null = [](const Part& part) {
+      return part.reply == "_\r\n" || part.reply == "$-1\r\n";
+    };
+    if (std::ranges::all_of(parts_, is_null)) return parts_[0].reply;
     std::size_t count = 0;
     std::string content;
     std::set<Bytes> names;
@@ -264,30 +288,59 @@ class Parts {
   }
 
   Router& router_;
-  const std::vector<std::string> words_;
+  std::vector<std::string> words_;  // only of a command for all servers
   const CommandFacts& facts_;
   const CallOptions options_;
   const Instant deadline_;
   Answer& answer_;
-  std::deque<Part> parts_;
-  std::size_t unfinished_ = 0, key_count_ = 0;
+  std::vector<Part> parts_;
+  std::vector<std::uint32_t> part_of_key_;
+  std::size_t unfinished_ = 0;
   bool is_learning_ = false;
 };
 
-// Otherwise a server has to say what is wrong, before any part has run.
-bool has_whole_keys(const CommandFacts& facts, std::span<const Bytes> words) {
-  return facts.first_key < words.size() && (words.size() - facts.first_key) % facts.step == 0;
+// Otherwise a server has to say what is wrong, before any part has run. A condition concerns all
+// keys at once.
+bool can_be_split(const CommandFacts& facts, std::span<const Bytes> words) {
+  const std::size_t end = end_of_keys(facts, words);
+  if (facts.first_key >= end || end > words.size() || (end - facts.first_key) % facts.step != 0)
+    return false;
+  return std::ranges::none_of(words.subspan(end), [](Bytes word) {
+    return equals_ignoring_case(word, "nx") || equals_ignoring_case(word, "xx");
+  });
 }
 
 bool is_in_one_place(const Router& router, const CommandFacts& facts,
                      std::span<const Bytes> words) {
   const Place first = router.place_of(words[facts.first_key]);
-  for (std::size_t at = facts.first_key; at < words.size(); at += facts.step)
+  for (std::size_t at = facts.first_key, end = end_of_keys(facts, words); at < end;
+       at += facts.step)
     if (router.place_of(words[at]) != first) return false;
   return true;
 }
 
 }  // namespace
+
+Bytes take_reply(Bytes& replies) {
+  const Result<std::size_t> size = resp::ReplyCutter().find_end(replies);
+  CHECK(size && *size > 0);
+  const Bytes reply = replies.substr(0, *size);
+  replies.remove_prefix(*size);
+  return reply;
+}
+
+Bytes last_reply(Bytes replies) {
+  resp::ReplyCutter cutter;
+  while (true) {
+    const Result<std::size_t> size = cutter.find_end(replies);
+    if (!size || *size == 0 || *size == replies.size()) return replies;
+    replies.remove_prefix(*size);
+  }
+}
+
+bool concerns_all_servers(const CommandFacts& facts) {
+  return facts.name == "scan" || (facts.spread == Spread::everywhere && facts.name != "ping");
+}
 
 bool may_have_run(Bytes error) {
   return error.starts_with(kUncertain) || error.find(kInPart) != Bytes::npos;
@@ -311,22 +364,21 @@ Router::Ticket run_command(Router& router, const CommandFacts* facts, std::span<
   if (facts != nullptr && concerns_position(*facts)) [[unlikely]]
     return run_for_position(router, *facts, words, options, answer);
   if (router.is_plain()) return router.start(make_command(router, facts, words, options), answer);
-  if (facts != nullptr && facts->name == "scan" && words.size() > 1) {
-    run_scan(router, words, options, answer);
+  if (facts != nullptr && is_scan(*facts) && run_scan(router, *facts, words, options, answer))
     return {};
-  }
   const bool is_split =
       facts != nullptr && ((facts->spread == Spread::everywhere && !router.has_one_group()) ||
-                           (facts->spread == Spread::keys && has_whole_keys(*facts, words) &&
+                           (facts->spread == Spread::keys && can_be_split(*facts, words) &&
                             !is_in_one_place(router, *facts, words)));
   if (!is_split) {
-    const Result<Place> place =
-        facts != nullptr && facts->has_many_keys() ? find_place(router, *facts, words) : kAnywhere;
+    const Result<Place> place = facts == nullptr         ? find_place_of_unknown(router, words)
+                                : facts->has_many_keys() ? find_place(router, *facts, words)
+                                                         : kAnywhere;
     if (place) return router.start(make_command(router, facts, words, options), answer);
     answer.on_reply("-" + place.error().reply_line() + "\r\n");
     return {};
   }
-  (new Parts(router, words, options, answer))->begin();
+  (new Parts(router, *facts, options, answer))->begin(words);
   return {};
 }
 

@@ -21,6 +21,13 @@ Router::Ticket run_command(Router& router, std::span<const Bytes> words, const C
 Router::Ticket run_command(Router& router, const CommandFacts* facts, std::span<const Bytes> words,
                            const CallOptions& options, Answer& answer);
 
+// Removes the first of these replies and returns it. Requires that there is a whole one.
+Bytes take_reply(Bytes& replies);
+Bytes last_reply(Bytes replies);
+
+// Whether the reply of a single server would be incomplete where there are several groups.
+bool concerns_all_servers(const CommandFacts& facts);
+
 // Whether a command with this reply, without its '-', may have changed something.
 bool may_have_run(Bytes error);
 

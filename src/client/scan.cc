@@ -7,44 +7,123 @@
 #include <utility>
 
 #include "base/number.h"
+#include "client/control_keys.h"
 
 namespace banyan::client {
 namespace {
 
+// Cursors normally stay below 2^53, because some clients keep them in floating-point numbers.
+constexpr std::uint64_t kMarks = 1 << 13;
+
+struct Cursor {
+  std::uint64_t inner = 0;  // the server's
+  std::uint64_t mark = 0;   // 0: any process will do
+  std::uint64_t group = 0;
+};
+
+std::uint64_t mark_of(Bytes process) {
+  std::uint64_t hash = 0;
+  for (const char c : process) hash = (hash ^ static_cast<unsigned char>(c)) * 0x100000001B3;
+  return 1 + hash % (kMarks - 1);
+}
+
+// The cursor within a key has its mark in high bits, which servers ignore. An iteration can thus
+// have some of its steps in transactions or scripts, where cursors pass unchanged.
+struct KeyCursors {
+  static constexpr std::uint64_t kInners = std::uint64_t{1} << 40;
+  static constexpr std::uint64_t kUnmarked = kInners * kMarks;  // is added to a larger one
+
+  static Cursor read(std::uint64_t number) {
+    if (number >= kUnmarked) return {.inner = number - kUnmarked};
+    return {.inner = number % kInners, .mark = number / kInners};
+  }
+  static std::optional<std::uint64_t> write(const Cursor& cursor) {
+    if (cursor.inner < kInners) return cursor.mark * kInners + cursor.inner;
+    if (cursor.inner > UINT64_MAX - kUnmarked) return std::nullopt;
+    return cursor.inner + kUnmarked;
+  }
+};
+
+// From its lowest bits on, the cursor of SCAN has three bits of the mark, the group, the rest of
+// the mark, and the server's cursor. Every version has the group there, so that an iteration
+// survives an upgrade of the proxy.
+struct DatabaseCursors {
+  static constexpr std::uint64_t kLow = 8, kHigh = kMarks / kLow;
+  static constexpr std::uint64_t kUnmarked = std::uint64_t{1} << 62;
+
+  Cursor read(std::uint64_t number) const {
+    if (number >= kUnmarked)
+      return {.inner = (number - kUnmarked) / groups, .group = number % groups};
+    const std::uint64_t upper = number / kLow / groups;
+    const std::uint64_t mark = upper % kHigh * kLow + number % kLow;
+    return {.inner = upper / kHigh,
+            .mark = mark == 0 ? kMarks : mark,  // no process has given this cursor
+            .group = number / kLow % groups};
+  }
+  std::optional<std::uint64_t> write(const Cursor& cursor) const {
+    if (cursor.inner >= kUnmarked / groups) return std::nullopt;
+    if (cursor.inner >= kUnmarked / groups / kMarks)
+      return kUnmarked + cursor.inner * groups + cursor.group;
+    const std::uint64_t upper = cursor.inner * kHigh + cursor.mark / kLow;
+    return (upper * groups + cursor.group) * kLow + cursor.mark % kLow;
+  }
+
+  std::uint64_t groups;
+};
+
 // Destroys itself when it has ended.
 class Scan final : Answer {
  public:
-  Scan(Router& router, std::span<const Bytes> words, const CallOptions& options, Answer& answer)
+  Scan(Router& router, const CommandFacts& facts, std::span<const Bytes> words,
+       const CallOptions& options, Answer& answer)
       : router_(router),
+        facts_(facts),
         words_(words.begin(), words.end()),
-        options_{.timeout = options.timeout, .from = options.from, .sender = options.sender},
-        answer_(answer) {}
+        options_(options),
+        answer_(answer),
+        database_{.groups = router.has_one_group() ? 1U : 4096U} {
+    options_.encoded = {};
+  }
 
-  void begin() {
-    const auto cursor = parse_unsigned(words_[1]);
-    if (!cursor || *cursor > INT64_MAX) return end("-ERR invalid cursor\r\n");
-    const std::size_t group = *cursor / kFailovers % kGroups;
-    std::uint64_t inner = *cursor / kFailovers / kGroups;
-    std::optional<Place> place;
-    for (const Place each : router_.all_places())
-      if (const auto [number, failovers] = router_.group_at(each); number >= group) {
-        if (place && number >= group_) continue;
-        place = each;
-        group_ = number;
-        failovers_ = failovers % kFailovers;
-      }
-    if (!place) return *cursor == 0 ? learn_places() : end("-ERR invalid cursor\r\n");
-    if (group_ != group || failovers_ != *cursor % kFailovers) inner = 0;
-    words_[1] = std::to_string(inner);
-    Command command =
-        make_command(router_, std::vector<Bytes>(words_.begin(), words_.end()), options_);
+  void begin_in_key(std::uint64_t number) {
+    cursor_ = KeyCursors::read(number);
+    router_.start(make_step(), *this);
+  }
+
+  void begin_in_database(std::optional<std::uint64_t> number) {
+    if (!number || *number > INT64_MAX) return end("-ERR invalid cursor\r\n");
+    cursor_ = database_.read(*number);
+    const std::optional<Place> place = find_group_from(cursor_.group);
+    if (!place) return *number == 0 ? learn_places() : end("-ERR invalid cursor\r\n");
+    if (const std::size_t group = router_.group_at(*place); group != cursor_.group)
+      cursor_ = {.group = group};
+    Command command = make_step();
     command.place = *place;
-    command.is_readonly = false;  // another server has another order
     router_.start(std::move(command), *this);
   }
 
  private:
-  static constexpr std::uint64_t kFailovers = 8, kGroups = 4096;
+  bool is_in_key() const { return facts_.first_key != 0; }
+
+  Command make_step() {
+    words_[facts_.first_key + 1] = std::to_string(cursor_.inner);
+    Command command =
+        make_command(router_, &facts_, std::vector<Bytes>(words_.begin(), words_.end()), options_);
+    command.has_cursor = true;
+    return command;
+  }
+
+  // Returns a place of the group with the lowest number from `first` on.
+  std::optional<Place> find_group_from(std::size_t first) const {
+    std::optional<Place> found;
+    std::size_t lowest = SIZE_MAX;
+    for (const Place place : router_.all_places())
+      if (const std::size_t number = router_.group_at(place); number >= first && number < lowest) {
+        found = place;
+        lowest = number;
+      }
+    return found;
+  }
 
   void learn_places() {
     is_learning_ = true;
@@ -52,53 +131,46 @@ class Scan final : Answer {
     router_.start(make_command(router_, ping, options_), *this);
   }
 
+  void note_process(Bytes name) override { answered_by_ = mark_of(name); }
+
   void on_reply(Bytes reply) override {
     if (std::exchange(is_learning_, false) && reply[0] != '-') {
-      words_[1] = "0";
       Router& router = router_;
-      begin();  // perhaps the end of this object
+      begin_in_database(0);  // perhaps the end of this object
       return router.flush();
     }
-    // "*2", the cursor as a bulk, and the keys.
+    // "*2", the cursor as a bulk, and the elements.
     constexpr Bytes kHeader = "*2\r\n$";
     if (!reply.starts_with(kHeader)) return end(reply);
     const std::size_t begin = reply.find('\n', kHeader.size()) + 1, stop = reply.find('\r', begin);
     const auto inner = parse_unsigned(reply.substr(begin, stop - begin));
     if (!inner) return end(reply);
-    end(page(*inner, reply.substr(stop + 2)));
+    const std::optional<std::uint64_t> next = next_cursor(*inner);
+    if (!next) return end("-ERR the cursor of the server is too large\r\n");
+    const std::string text = std::to_string(*next);
+    Bytes elements = reply.substr(stop + 2);
+    std::string keys;
+    if (!is_in_key() && router_.deployment().slots != 0)
+      elements = keys = without_control_keys(elements);
+    end(fmt::format("*2\r\n${}\r\n{}\r\n{}", text.size(), text, elements));
   }
 
-  // The keys of this server are looked at again from the beginning.
   void on_failure(const Failure& failure) override {
-    if (failure.may_have_run && failure.error.code() != Errc::timed_out) {
-      words_[1] = "0";
-      return end(page_at(0, "*0\r\n"));
-    }
     const std::unique_ptr<Scan> self(this);
     answer_.on_failure(failure);
   }
 
-  std::string page(std::uint64_t inner, Bytes keys) {
-    if (inner != 0) return page_at(inner, keys);
-    std::optional<std::size_t> next;
-    unsigned failovers = 0;
-    for (const Place each : router_.all_places())
-      if (const auto [number, count] = router_.group_at(each);
-          number > group_ && (!next || number < *next)) {
-        next = number;
-        failovers = count;
-      }
-    if (!next) return "*2\r\n$1\r\n0\r\n" + std::string(keys);
-    group_ = *next;
-    failovers_ = failovers % kFailovers;
-    return page_at(0, keys);
-  }
-
-  std::string page_at(std::uint64_t inner, Bytes keys) const {
-    std::uint64_t cursor = (inner * kGroups + group_) * kFailovers + failovers_;
-    if (cursor == 0) cursor = kFailovers - 1;  // 0 would be the end: this begins anew, too
-    const std::string text = std::to_string(cursor);
-    return fmt::format("*2\r\n${}\r\n{}\r\n{}", text.size(), text, keys);
+  // `inner` is the cursor in the server's reply.
+  std::optional<std::uint64_t> next_cursor(std::uint64_t inner) const {
+    Cursor next{.inner = inner, .mark = answered_by_, .group = cursor_.group};
+    if (cursor_.inner != 0 && cursor_.mark != 0 && cursor_.mark != answered_by_) {
+      next.inner = 0;  // the mark keeps this from meaning the end
+    } else if (inner == 0) {
+      const auto place = is_in_key() ? std::nullopt : find_group_from(cursor_.group + 1);
+      if (!place) return 0;
+      next = {.group = router_.group_at(*place)};
+    }
+    return is_in_key() ? KeyCursors::write(next) : database_.write(next);
   }
 
   void end(Bytes reply) {
@@ -107,19 +179,29 @@ class Scan final : Answer {
   }
 
   Router& router_;
+  const CommandFacts& facts_;
   std::vector<std::string> words_;
-  const CallOptions options_;
+  CallOptions options_;
   Answer& answer_;
-  std::size_t group_ = 0;
-  std::uint64_t failovers_ = 0;
+  const DatabaseCursors database_;
+  Cursor cursor_;
+  std::uint64_t answered_by_ = 0;  // a mark
   bool is_learning_ = false;
 };
 
 }  // namespace
 
-void run_scan(Router& router, std::span<const Bytes> words, const CallOptions& options,
-              Answer& answer) {
-  (new Scan(router, words, options, answer))->begin();
+bool run_scan(Router& router, const CommandFacts& facts, std::span<const Bytes> words,
+              const CallOptions& options, Answer& answer) {
+  if (!has_right_arity(facts, words.size())) return false;
+  const std::optional<std::uint64_t> number = parse_unsigned(words[facts.first_key + 1]);
+  if (facts.first_key != 0 && !number) return false;
+  auto* const scan = new Scan(router, facts, words, options, answer);
+  if (facts.first_key != 0)
+    scan->begin_in_key(*number);
+  else
+    scan->begin_in_database(number);
+  return true;
 }
 
 }  // namespace banyan::client

@@ -1,10 +1,13 @@
-// A step of SCAN over several servers, or over one that can be replaced. It goes from server to
-// server.
+// A step of SCAN, HSCAN, SSCAN or ZSCAN, where the next step may reach another server process. SCAN
+// also goes from group to group.
 //
-// How it works  The cursor tells the server, and how often that one had been replaced: a new
-//               primary has its keys in another order, and begins anew.
+// How it works  Each process has its elements in an order of its own. A cursor therefore has a
+//               *mark*, which is a hash of the name of the process that it belongs to, and is the
+//               same in every Router. If another process answers, the cursor in the reply leads
+//               back to the beginning of that server or key. A server's cursor that leaves no room
+//               for a mark, such as that of a proxy, is passed on without this check.
 // Threads       The loop's.
-// Failure       A server that is lost is looked at again from its beginning.
+// Failure       That of any read.
 #pragma once
 
 #include <span>
@@ -13,8 +16,13 @@
 
 namespace banyan::client {
 
-// Requires: two words or more.
-void run_scan(Router& router, std::span<const Bytes> words, const CallOptions& options,
-              Answer& answer);
+inline bool is_scan(const CommandFacts& facts) {
+  return facts.name.size() <= 5 && facts.name.ends_with("scan");
+}
+
+// Requires is_scan(). Returns false, and does nothing, if the words are so wrong that a server
+// should say so.
+bool run_scan(Router& router, const CommandFacts& facts, std::span<const Bytes> words,
+              const CallOptions& options, Answer& answer);
 
 }  // namespace banyan::client

@@ -25,7 +25,7 @@ std::optional<Address> address_in(const resp::Value& fields) {
 // The replies to GET-MASTER-ADDR-BY-NAME, MASTER and REPLICAS. The address of MASTER would be the
 // old one for a second after a switch, beside the new epoch.
 std::optional<Sentinels::Verdict> read_answers(const std::vector<resp::Value>& answers) {
-  if (answers.size() != 3 || answers[0].items.size() != 2) return std::nullopt;
+  if (answers.size() < 3 || answers[0].items.size() != 2) return std::nullopt;
   const auto primary = parse_address(answers[0].items[0].text, answers[0].items[1].text);
   const resp::Value* epoch = find_field(answers[1], "config-epoch");
   if (!primary || epoch == nullptr) return std::nullopt;
@@ -45,10 +45,13 @@ const resp::Value* find_field(const resp::Value& fields, Bytes name) {
   return nullptr;
 }
 
-Sentinels::Sentinels(Asker& asker, std::string name, const std::vector<Server*>& servers,
-                     OnVerdict on_verdict)
-    : asker_(asker), name_(std::move(name)), on_verdict_(std::move(on_verdict)) {
-  for (Server* server : servers) sources_.push_back({.server = server});
+Sentinels::Sentinels(Asker& asker, ServerSet& servers, const Origin& origin, OnVerdict on_verdict)
+    : asker_(asker),
+      servers_(servers),
+      name_(origin.sentinel_group),
+      on_verdict_(std::move(on_verdict)) {
+  for (const Address& address : origin.servers)
+    sources_.push_back({.server = &servers.sentinel_at(address)});
 }
 
 void Sentinels::listen(Loop& loop, const Login& login) {
@@ -68,31 +71,55 @@ void Sentinels::ask() {
     asks_again_ = true;
     return;
   }
+  const bool asks_all = is_primary_in_question_ || std::ranges::none_of(sources_, [](auto& each) {
+                          return each.id.empty() && !each.has_failed;
+                        });
   for (Source& source : sources_) {
-    if (std::exchange(source.is_asked, true)) continue;
-    asker_.ask(*source.server,
-               {{"SENTINEL", "GET-MASTER-ADDR-BY-NAME", name_},
-                {"SENTINEL", "MASTER", name_},
-                {"SENTINEL", "REPLICAS", name_}},
+    if ((!source.id.empty() && !asks_all) || std::exchange(source.is_asked, true)) continue;
+    std::vector<Words> question = {{"SENTINEL", "GET-MASTER-ADDR-BY-NAME", name_},
+                                   {"SENTINEL", "MASTER", name_},
+                                   {"SENTINEL", "REPLICAS", name_},
+                                   {"SENTINEL", "SENTINELS", name_}};
+    if (!source.id.empty()) question.push_back({"SENTINEL", "MYID"});
+    asker_.ask(*source.server, question,
                [this, &source](const auto& answers) { on_answers(source, answers); });
   }
 }
 
+// `others` is a reply to SENTINEL SENTINELS. A learned Sentinel is not waited for until it has
+// answered once, because the address by which its peers know it may be out of our reach.
+void Sentinels::learn(const resp::Value& others) {
+  if (others.items.empty()) return;
+  sources_.remove_if(
+      [](const Source& each) { return !each.id.empty() && each.has_failed && !each.is_asked; });
+  for (const resp::Value& other : others.items) {
+    const auto address = address_in(other);
+    const resp::Value* const id = find_field(other, "runid");
+    if (!address || id == nullptr || id->text.empty()) continue;
+    Server* const server = &servers_.sentinel_at(*address);
+    if (std::ranges::count(sources_, server, &Source::server) == 0)
+      sources_.push_back({.server = server, .id = id->text, .has_failed = true});
+  }
+}
+
 void Sentinels::on_answers(Source& from, const Result<std::vector<resp::Value>>& answers) {
+  std::optional<Verdict> verdict;
+  if (answers && (from.id.empty() || answers->back().text == from.id))
+    verdict = read_answers(*answers);
   from.is_asked = false;
-  from.has_failed = !answers;
+  from.has_failed = !verdict;
+  if (verdict) learn((*answers)[3]);
   if (!is_in_round_) {
-    if (answers) ask();  // it is back, and may know more than the others
+    if (verdict) ask();  // it is back, and may know more than the others
     return;
   }
-  if (answers) {
-    std::optional<Verdict> verdict = read_answers(*answers);
-    if (verdict && (!best_ || verdict->epoch > best_->epoch)) best_ = std::move(verdict);
-  }
+  if (verdict && (!best_ || verdict->epoch > best_->epoch)) best_ = std::move(verdict);
   const auto is_awaited = [this](const Source& each) {
     return each.is_asked && (!each.has_failed || !best_);
   };
-  if (std::ranges::any_of(sources_, is_awaited)) return;
+  const bool is_news = best_ && epoch_ && best_->epoch > *epoch_;
+  if (!is_news && std::ranges::any_of(sources_, is_awaited)) return;
+  if (best_) epoch_ = std::max(epoch_.value_or(0), best_->epoch);
   is_in_round_ = false;
   // Also if another round is wanted: while a group is in doubt, that is nearly always so.
   on_verdict_(std::exchange(best_, std::nullopt));

@@ -4,6 +4,12 @@
 
 namespace banyan::client {
 
+namespace {
+
+constexpr Duration kAvoidedAfterRefusal = 500ms;
+
+}  // namespace
+
 Server* ServerChoice::choose(const Request& request) {
   if (request.only != nullptr) return request.only;
   if (request.target != nullptr) return request.target;
@@ -23,24 +29,29 @@ Server* ServerChoice::choose(const Request& request) {
 
 // The configured order decides first, then the client's zone, then chance. The zone of a server is
 // known once it has been connected to.
-Server* ServerChoice::choose_replica(const Group& group, const Command& command) {
+Server* ServerChoice::choose_replica(Group& group, const Command& command) {
   const Instant now = loop_.now();
   const Duration lag_max = deployment_.lag_max;
   const std::vector<Address>& order = deployment_.order;
   std::vector<Server*> chosen;
   std::pair<std::ptrdiff_t, bool> best(PTRDIFF_MAX, true);
   const auto add = [&](Server* server) {
-    if (server->is_resting()) return;
+    const bool has_refused =
+        server->failed_at != Instant() && server->failed_at + kAvoidedAfterRefusal > now;
+    if (server->is_resting() || server->is_silent || has_refused) return;
     const bool is_far = !server->zone().empty() && server->zone() != deployment_.zone;
     const std::pair rank(std::ranges::find(order, server->address()) - order.begin(), is_far);
     if (rank < best) chosen.clear();
     best = std::min(best, rank);
     if (rank == best) chosen.push_back(server);
   };
-  for (Server* server : group.replicas)
-    if (server->current_as_of >= command.as_of &&
-        (lag_max == 0us || server->current_as_of + lag_max >= now))
+  for (Server* server : group.replicas) {
+    if (server->is_unproven)
+      discovery_.on_wanted(group, *server);
+    else if (server->current_as_of >= command.as_of &&
+             (lag_max == 0us || server->current_as_of + lag_max >= now))
       add(server);
+  }
   if (command.from == ReadFrom::nearest && group.primary != nullptr && !group.is_in_doubt)
     add(group.primary);
   return chosen.empty() ? nullptr : chosen[rng_.below(chosen.size())];
@@ -48,6 +59,7 @@ Server* ServerChoice::choose_replica(const Group& group, const Command& command)
 
 bool ServerChoice::may_wait(const Request& request, const Server* server) const {
   if (request.only != nullptr) return false;
+  if (request.command.is_patient) return server == nullptr || !server->has_refused();
   const Group* const group =
       server == nullptr ? groups_.find(request.command.place) : server->group;
   return group == nullptr ? deployment_.has_slots() : group->has_alternatives;

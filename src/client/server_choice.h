@@ -28,7 +28,7 @@ class ServerChoice {
   bool has_missed_write(const Request& request, const Server& from) const;
 
  private:
-  Server* choose_replica(const Group& group, const Command& command);
+  Server* choose_replica(Group& group, const Command& command);
 
   Loop& loop_;
   const Deployment& deployment_;

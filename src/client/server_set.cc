@@ -12,6 +12,18 @@ constexpr const char* kSentinelPrefix = "sentinel ";
 
 }  // namespace
 
+void FlushList::flush() {
+  for (ServerSet* set : sets_) {
+    set->is_listed_ = false;
+    set->flush();
+  }
+  sets_.clear();
+}
+
+ServerSet::~ServerSet() {
+  if (is_listed_) std::erase(list_->sets_, this);
+}
+
 Server& ServerSet::data_server_at(const Address& address) {
   std::unique_ptr<Server>& server = servers_[address.to_string()];
   if (server == nullptr) {

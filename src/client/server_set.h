@@ -19,10 +19,25 @@
 
 namespace banyan::client {
 
+class ServerSet;
+
+// Flushes many Routers at a cost that depends only on how many of them have something to write.
+class FlushList {
+ public:
+  void flush();
+
+ private:
+  friend class ServerSet;
+  std::vector<ServerSet*> sets_;
+};
+
 class ServerSet {
  public:
   ServerSet(const Server::World& world, const Deployment& deployment)
       : world_(world), deployment_(deployment) {}
+  ~ServerSet();
+  ServerSet(const ServerSet&) = delete;
+  ServerSet& operator=(const ServerSet&) = delete;
 
   // These two add the server if it is new.
   Server& data_server_at(const Address& address);
@@ -35,15 +50,23 @@ class ServerSet {
 
   // Notes that `server` has commands for the next flush().
   void mark_dirty(Server& server) {
-    if (!std::exchange(server.is_dirty, true)) dirty_.push_back(&server);
+    if (std::exchange(server.is_dirty, true)) return;
+    dirty_.push_back(&server);
+    if (list_ != nullptr && !std::exchange(is_listed_, true)) list_->sets_.push_back(this);
   }
+  // `list` must outlive the set.
+  void flush_with(FlushList& list) { list_ = &list; }
   void flush();
 
  private:
+  friend class FlushList;
+
   const Server::World world_;
   const Deployment& deployment_;
   std::map<std::string, std::unique_ptr<Server>> servers_;
   std::vector<Server*> dirty_;
+  FlushList* list_ = nullptr;
+  bool is_listed_ = false;
 };
 
 }  // namespace banyan::client

@@ -6,10 +6,13 @@
 //               *lease*: for kLease after the question, the map cannot have changed for that server
 //               without this follower. So all clients stop using a slot before its owner changes,
 //               also those that cannot be reached; and none needs more than the servers to go on.
+//               A server that takes no writes cannot record a follower, so no dashboard waits for
+//               that one. It sends *checked* commands instead: a question for the version follows
+//               each of them, and the reply counts only if the server had no later map.
 // Vocabulary    A follower *follows* a version when it sends nothing by an earlier one any more,
 //               and has the replies to all that it had sent.
 // Threads       None.
-// Failure       Without a lease, commands wait.
+// Failure       Commands wait while the server has not confirmed the map in either way.
 #pragma once
 
 #include <optional>

@@ -7,12 +7,41 @@
 #include "base/check.h"
 #include "base/number.h"
 #include "client/url.h"
+#include "resp/reply_cutter.h"
 
 namespace banyan::client {
 
 using topology::SlotMap;
 
+namespace {
+
+bool may_be_used(const Server& primary, Instant now) {
+  return primary.leased_until > now || primary.checks_until > now;
+}
+
+// A primary that replies so still serves reads. That is not true of one that may be replaced.
+bool refuses_only_writes(Bytes error) {
+  return error.starts_with("OOM") || error.starts_with("MISCONF") ||
+         error.starts_with("NOREPLICAS Not enough good replicas");
+}
+
+}  // namespace
+
 // ---- Whether a request may use its slot.
+
+std::uint64_t take_map_version(const Request& request, Bytes& replies) {
+  std::size_t size = 0;
+  for (std::uint32_t i = 0; i < request.command.replies; ++i) {
+    const Result<std::size_t> next = resp::ReplyCutter().find_end(replies.substr(size));
+    CHECK(next && *next > 0);  // The connection has counted them.
+    size += *next;
+  }
+  Bytes answer = replies.substr(size);
+  replies = replies.substr(0, size);
+  if (!answer.starts_with('$')) return 0;
+  answer.remove_prefix(answer.find('\n') + 1);
+  return parse_unsigned(answer.substr(0, answer.find('\r'))).value_or(0);
+}
 
 std::optional<std::string> SlotMapFollower::find_obstacle(const Request& request,
                                                           const Server* server) {
@@ -22,7 +51,7 @@ std::optional<std::string> SlotMapFollower::find_obstacle(const Request& request
   // A replica may be used as long as its primary.
   const Server* const leased = has_slot && server != nullptr ? server->group->primary : nullptr;
   const bool has_lease = !has_slot || server == nullptr || server->is_resting() ||
-                         (leased != nullptr && leased->leased_until > loop_.now());
+                         (leased != nullptr && may_be_used(*leased, loop_.now()));
   if (request.only != nullptr || (leases_.has_map() && !is_closed && has_lease)) [[likely]]
     return std::nullopt;
   if (!leases_.has_map()) return "the map of the slots is not known yet" + leases_.trouble;
@@ -33,10 +62,26 @@ std::optional<std::string> SlotMapFollower::find_obstacle(const Request& request
          leases_.trouble;
 }
 
-bool SlotMapFollower::is_too_late(const Request& request, const Server& from) const {
+bool SlotMapFollower::prepare_check(Request& request, const Server& server) const {
+  const Server* const primary = server.group == nullptr ? nullptr : server.group->primary;
+  if (primary == nullptr || primary->checks_until <= loop_.now()) [[likely]]
+    return false;
+  if (request.only != nullptr || !groups_.is_slot(request.command.place)) return false;
+  request.delay().map_version = leases_.map().version;
+  return true;
+}
+
+bool SlotMapFollower::is_too_late(const Request& request, Server& from,
+                                  std::uint64_t version) const {
   const Place place = request.command.place;
   if (request.only != nullptr || !groups_.is_slot(place)) return false;
-  const Server* const primary = from.group == nullptr ? nullptr : from.group->primary;
+  Server* const primary = from.group == nullptr ? nullptr : from.group->primary;
+  if (request.checks_map) [[unlikely]] {
+    // A slot leaves only after its source has a map that closes it.
+    if (version != 0 && version <= request.delay().map_version) return false;
+    if (primary != nullptr) primary->checks_until = {};
+    return true;
+  }
   const Instant leased_until =
       primary == nullptr ? from.leased_until : std::max(primary->leased_until, from.leased_until);
   return groups_.slots()[place] != from.group || leased_until <= loop_.precise_now();
@@ -56,19 +101,12 @@ RouteTest SlotMapFollower::forbidden_routes() const {
 void SlotMapFollower::poll() {
   if (!leases_.is_following() && !owner_.has_sent(forbidden_routes())) leases_.follow();
   for (const auto& group : groups_.all()) {
-    Server* const server = group->primary;
-    if (server == nullptr || group->is_retired || server->is_resting() ||
-        std::exchange(server->is_asked_map, true))
-      continue;
-    const std::string key(SlotMap::kKey);
-    std::vector<Words> questions = {{"HGET", key, "version"}};
-    if (const std::string told = leases_.tell(); !told.empty())
-      questions.insert(questions.begin(), {"HSET", key, leases_.name(), told});
-    owner_.ask(*server, questions, [this, server, asked = loop_.now()](const auto& answers) {
-      CHECK(server->is_asked_map);
-      server->is_asked_map = false;
-      if (answers) on_version(*server, asked, *answers);
-    });
+    if (group->is_retired) continue;
+    Server* const primary = group->primary;
+    if (primary != nullptr) ask_version(*primary, has_map() ? Telling::plain : Telling::none);
+    // The successor of a lost primary may be named only in a map that this follower lacks.
+    if (group->sentinels == nullptr && (primary == nullptr || !may_be_used(*primary, loop_.now())))
+      for (Server* const replica : group->replicas) ask_version(*replica, Telling::none);
   }
   poll_at(loop_.now() + leases_.pace());
   servers_.flush();
@@ -79,28 +117,55 @@ void SlotMapFollower::poll_at(Instant when) {
   timer_ = loop_.call_at(when, [this] { poll(); });
 }
 
-void SlotMapFollower::on_version(Server& server, Instant asked,
+void SlotMapFollower::ask_version(Server& server, Telling telling) {
+  if (server.is_resting() || std::exchange(server.is_asked_map, true)) return;
+  const std::string key(SlotMap::kKey);
+  std::vector<Words> questions;
+  if (telling == Telling::plain) questions.push_back({"HSET", key, leases_.name(), leases_.tell()});
+  if (telling == Telling::by_script)
+    questions.push_back({"EVAL", SlotMap::kSetField, "1", key, leases_.name(), leases_.tell()});
+  questions.push_back({"HGET", key, "version"});
+  owner_.ask(server, questions, [this, &server, telling, asked = loop_.now()](const auto& answers) {
+    CHECK(server.is_asked_map);
+    server.is_asked_map = false;
+    if (answers) on_version(server, telling, asked, *answers);
+  });
+}
+
+void SlotMapFollower::on_version(Server& server, Telling telling, Instant asked,
                                  const std::vector<resp::Value>& answers) {
-  const auto refusal = std::ranges::find_if(answers, &resp::Value::is_error);
-  if (refusal != answers.end()) {
-    leases_.trouble = ": " + refusal->text;
-    return;
-  }
+  const auto error = std::ranges::find_if(answers, &resp::Value::is_error);
+  const Bytes refusal = error == answers.end() ? Bytes() : Bytes(error->text);
+  const bool matters = telling != Telling::none || !has_map();
+  if (!refusal.empty() && matters) leases_.trouble = ": " + std::string(refusal);
+  if (answers.back().is_error()) return;
+  if (refusal.starts_with("READONLY") && server.group != nullptr &&
+      server.group->primary == &server)
+    search_.doubt(*server.group);
   const std::uint64_t version = parse_unsigned(answers.back().text).value_or(0);
   if (leases_.is_outdated(version))
     return owner_.ask(server, {{"HGET", std::string(SlotMap::kKey), "map"}},
                       [this](const Result<std::vector<resp::Value>>& maps) {
                         if (maps && !maps->front().is_error()) on_map(maps->front().text);
                       });
-  const std::optional<Instant> leased_until = leases_.judge(version, asked, answers.size() > 1);
-  if (!leased_until) {
-    if (version == 0) leases_.trouble = ": it has none, until banyan-dashboard writes it";
+  if (telling == Telling::plain && refusal.starts_with("OOM"))
+    return ask_version(server, Telling::by_script);
+  // The script fails if the user may not run it.
+  const bool is_unrecorded = telling == Telling::by_script
+                                 ? !refusal.empty() && !refusal.starts_with("READONLY")
+                                 : refuses_only_writes(refusal);
+  if (!refusal.empty() && !is_unrecorded) return;
+  const std::optional<Instant> until = leases_.judge(version, asked, telling != Telling::none);
+  if (!until) {
+    if (version == 0 && matters)
+      leases_.trouble = ": it has none, until banyan-dashboard writes it";
     return;
   }
   leases_.trouble.clear();
-  const bool was_leased = server.leased_until > loop_.now();
-  server.leased_until = std::max(server.leased_until, *leased_until);
-  if (!was_leased) owner_.on_route_available();
+  const bool was_usable = may_be_used(server, loop_.now());
+  server.checks_until = is_unrecorded ? *until : Instant();
+  if (!is_unrecorded) server.leased_until = std::max(server.leased_until, *until);
+  if (!was_usable) owner_.on_route_available();
 }
 
 void SlotMapFollower::on_map(Bytes text) {
@@ -122,16 +187,33 @@ void SlotMapFollower::on_map(Bytes text) {
   if (leases_.adopt(*std::move(map))) apply_map(origins);
 }
 
+// A group whose primary the map no longer lists begins anew, so that no route leads to that server.
+Group& SlotMapFollower::find_or_add(const SlotMap::Group& named, const Origin& origin) {
+  const auto all = groups_.all();
+  const auto found = std::ranges::find(all, named.name, &Group::name);
+  if (found == all.end()) return search_.add_group(origin);
+  Group& group = **found;
+  if (group.url == named.url) return group;
+  if (group.sentinels != nullptr || !origin.sentinel_group.empty() || group.primary == nullptr ||
+      std::ranges::count(origin.servers, group.primary->address()) == 0) {
+    group.name.clear();
+    return search_.add_group(origin);
+  }
+  group.is_retired = false;
+  search_.set_servers(group, origin.servers);
+  return group;
+}
+
 // `origins` has one entry for each group of the map that has just been adopted.
 void SlotMapFollower::apply_map(const std::vector<Origin>& origins) {
   const SlotMap& map = leases_.map();
   CHECK(map.slots() == groups_.slots().size() && origins.size() == map.groups.size());
-  for (const auto& group : groups_.all()) group->is_retired = true;
+  for (const auto& group : groups_.all())
+    if (std::exchange(group->is_retired, true)) group->name.clear();
   std::vector<Group*> named;
   for (std::size_t i = 0; i < origins.size(); ++i) {
-    const auto all = groups_.all();
-    const auto known = std::ranges::find(all, map.groups[i].url, &Group::url);
-    Group& group = known != all.end() ? **known : search_.add_group(origins[i]);
+    Group& group = find_or_add(map.groups[i], origins[i]);
+    group.name = map.groups[i].name;
     group.url = map.groups[i].url;
     group.is_retired = false;
     named.push_back(&group);

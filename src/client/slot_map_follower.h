@@ -3,7 +3,7 @@
 // protocol and its vocabulary.
 //
 // Invariants   The adopted map has as many slots as the GroupTable. The first group of the map is
-//              the first group of the table. A primary has at most one question for the version of
+//              the first group of the table. A server has at most one question for the version of
 //              the map outstanding.
 // Threads      The loop's.
 // Failure      A map that is invalid or cannot be read is ignored. Requests wait without a lease,
@@ -19,6 +19,10 @@
 #include "client/slot_leases.h"
 
 namespace banyan::client {
+
+// Removes the answer to the check from the replies to a checked command, and returns the version in
+// it, or 0 if it has none.
+std::uint64_t take_map_version(const Request& request, Bytes& replies);
 
 class SlotMapFollower {
  public:
@@ -44,15 +48,25 @@ class SlotMapFollower {
   // Returns the reason why `request` must wait instead of going to `server`, if there is one. A
   // missing lease is requested at once. `server` is null if none could be chosen.
   std::optional<std::string> find_obstacle(const Request& request, const Server* server);
+  // Returns whether `request` must go to `server` as a checked command. If so, it notes the version
+  // of the map in the request.
+  bool prepare_check(Request& request, const Server& server) const;
   // Returns whether the lease had ended when the reply arrived. That happens when this process was
   // held up, and another server may then have received the slot before the command ran.
-  bool is_too_late(const Request& request, const Server& from) const;
+  // For a checked command, `version` decides instead, which is the result of take_map_version().
+  bool is_too_late(const Request& request, Server& from, std::uint64_t version) const;
 
  private:
+  // How this follower writes its field before it asks for the version.
+  enum class Telling : std::uint8_t { none, plain, by_script };
+
   void poll_at(Instant when);
-  void on_version(Server& server, Instant asked, const std::vector<resp::Value>& answers);
+  void ask_version(Server& server, Telling telling);
+  void on_version(Server& server, Telling telling, Instant asked,
+                  const std::vector<resp::Value>& answers);
   void on_map(Bytes text);
   void apply_map(const std::vector<Origin>& origins);
+  Group& find_or_add(const topology::SlotMap::Group& named, const Origin& origin);
   RouteTest forbidden_routes() const;
 
   Loop& loop_;

@@ -6,7 +6,7 @@
 namespace banyan::client {
 namespace {
 
-constexpr Duration kPause = 50ms, kNextLook = 100ms;
+constexpr Duration kPause = 50ms, kNextLook = 25ms;
 // A new connection loses messages, so a server that is only busy gets ample time.
 constexpr Duration kPingAfter = 1s, kVanishedAfter = 10s;
 constexpr std::array<const char*, 3> kPrefixes = {"", "P", "S"};  // of the verbs, by Way
@@ -32,7 +32,12 @@ void Subscriber::look() {
   look_ = loop_.call_after(kNextLook, [this] { look(); });
   const std::optional<Address> named = where_();
   // After MOVED, the link is ahead of what `where_` knows: only a change of that counts.
-  if (named && named != address_ && named != named_ && !will_do_(address_)) start_anew();
+  if (named && named != address_ && named != named_ &&
+      (link_ == nullptr || !link_->is_open() || !will_do_(address_))) {
+    has_gap_ = has_gap_ || (link_ != nullptr && link_->is_open());
+    loop_.cancel(std::exchange(retry_, TimerId::none));
+    connect();
+  }
   if (link_ != nullptr && link_->is_open()) test_connection();
 }
 
@@ -94,6 +99,7 @@ void Subscriber::try_later() {
 
 void Subscriber::on_open(Link& link) {
   error_.clear();
+  is_unreachable_ = false;
   heard_ = loop_.now();
   is_pinged_ = false;
   unconfirmed_.assign(channels_.begin(), channels_.end());
@@ -105,8 +111,10 @@ void Subscriber::on_open(Link& link) {
 void Subscriber::on_ended(Link& link, const Error& cause) {
   error_ = cause.describe();
   has_gap_ = has_gap_ || link.was_open();
+  is_unreachable_ = !link.was_open() && cause.code() != Errc::custom;
   link_.reset();
   try_later();
+  if (is_unreachable_ && on_unreachable_) on_unreachable_();
 }
 
 void Subscriber::confirm() {

@@ -47,6 +47,8 @@ class Subscriber final : private Link::Owner {
 
   // Is called whenever is_complete() has become true.
   void set_on_complete(std::function<void()> on_complete) { on_complete_ = std::move(on_complete); }
+  // Is called whenever an attempt to connect has made is_unreachable() true.
+  void set_on_unreachable(std::function<void()> call) { on_unreachable_ = std::move(call); }
   // Set: a channel that this user may not have is given up, and told with the server's words. Not
   // set: it is tried again and again, with all others.
   using OnRefused =
@@ -57,6 +59,8 @@ class Subscriber final : private Link::Owner {
   void remove(Way way, const std::string& name);
   // All that was added has been confirmed, and the connection stands.
   bool is_complete() const { return link_ != nullptr && link_->is_open() && unconfirmed_.empty(); }
+  // The last attempt to connect has failed, and not because the server refused the login.
+  bool is_unreachable() const { return is_unreachable_; }
   const std::string& error() const { return error_; }
   // The server that is listened to is no longer the right one.
   void start_anew();
@@ -78,7 +82,7 @@ class Subscriber final : private Link::Owner {
   const Login login_;
   Where where_;
   OnMessage on_message_;
-  std::function<void()> on_complete_;
+  std::function<void()> on_complete_, on_unreachable_;
   OnRefused on_refused_;
   WillDo will_do_;
   std::set<Channel> channels_;
@@ -91,6 +95,7 @@ class Subscriber final : private Link::Owner {
   Instant heard_{};                  // when `link_` was opened, or last brought something
   bool is_pinged_ = false;           // and the reply is still to come
   bool has_gap_ = false;
+  bool is_unreachable_ = false;
   std::string error_;
 };
 

@@ -17,7 +17,7 @@ std::vector<Place> find_channel_places(const Router& router, Subscriber::Way way
 std::unique_ptr<Subscriber> make_subscriber(Loop& loop, const Router& router, Place place,
                                             Subscriber::OnMessage on_message) {
   auto subscriber = std::make_unique<Subscriber>(
-      loop, router.deployment().login, [&router, place] { return router.primary_at(place); },
+      loop, router.deployment().login, [&router, place] { return router.watch_primary_at(place); },
       std::move(on_message));
   subscriber->follow([&router, place](const Address& address) {
     return place == kAnywhere && router.is_primary(address);

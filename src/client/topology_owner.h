@@ -12,13 +12,20 @@
 #include <string>
 
 #include "client/asker.h"
+#include "client/server_events.h"
 
 namespace banyan::client {
 
 class TopologyOwner : public Asker {
  public:
+  virtual const ServerEvents& events() const = 0;
+  // Sends PING over a connection of its own, so that it waits behind no other command.
+  virtual void probe(Duration timeout, Server& server, OnAnswers on_answers) = 0;
+
   // A place may have another server now, so new commands may overtake those that are under way.
   virtual void on_route_changed() = 0;
+  // `server` is no longer a primary, so the requests that it owes replies to may be sent again.
+  virtual void on_replaced(const Server& server) = 0;
   // A server has become usable, so the requests that wait for one should be tried again.
   virtual void on_route_available() = 0;
   // Invalidations of some tracked keys will no longer arrive.

@@ -3,19 +3,12 @@
 #include <fmt/core.h>
 
 #include "base/number.h"
+#include "base/take_until.h"
 
 namespace banyan::client {
 namespace {
 
 constexpr std::uint16_t kPort = 6379, kSentinelPort = 26379;
-
-// What stands before `mark`, which is dropped too; all of it when there is none.
-Bytes take_until(Bytes& text, char mark) {
-  const std::size_t end = text.find(mark);
-  const Bytes part = text.substr(0, end);
-  text = end == Bytes::npos ? Bytes() : text.substr(end + 1);
-  return part;
-}
 
 int hex_digit(char c) {
   const char low = to_lower(c);

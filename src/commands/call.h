@@ -48,6 +48,8 @@ class Call {
   const store::Key& key(std::size_t i = 0) const { return keys[i]; }
   UnixMs now() const { return db.context().now; }
   Rng& rng() const { return db.context().rng; }
+  // The command comes from a primary or a file: it has already succeeded once.
+  bool is_replayed() const { return db.context().expiry == ExpiryMode::ignore; }
   Effects& effects() const { return db.context().effects; }
 
   // "ERR value is not an integer or out of range"

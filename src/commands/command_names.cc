@@ -1,6 +1,8 @@
 #include "commands/command_names.h"
 
 #include <algorithm>
+#include <array>
+#include <string>
 
 #include "base/bytes.h"
 
@@ -80,7 +82,11 @@ constexpr CategoryRule kCategories[] = {
      [](const CommandSpec& spec) {
        return commands::has(spec.flags, Flag::readonly) && spec.group != Group::scripting;
      }},
-    {"write", is_flagged<Flag::write>},
+    {"write",
+     [](const CommandSpec& spec) {
+       // CLUSTER FLUSHSLOT deletes keys, though it is not dispatched as a write.
+       return commands::has(spec.flags, Flag::write) || spec.name == "cluster|flushslot";
+     }},
     {"set",
      [](const CommandSpec& spec) {
        return spec.group == Group::set || has(spec.categories, Category::set);
@@ -114,6 +120,10 @@ constexpr CategoryRule kCategories[] = {
     {"connection", is_marked<Category::connection>},
     {"transaction", is_of<Group::transactions>},
     {"scripting", is_of<Group::scripting>},
+    {"bloom", [](const CommandSpec& spec) { return spec.name.starts_with("bf."); }},
+    {"cuckoo", [](const CommandSpec& spec) { return spec.name.starts_with("cf."); }},
+    {"cms", [](const CommandSpec& spec) { return spec.name.starts_with("cms."); }},
+    {"topk", [](const CommandSpec& spec) { return spec.name.starts_with("topk."); }},
 };
 
 const CategoryRule* find_category(std::string_view name) {
@@ -200,7 +210,10 @@ Words all_categories() {
   return names;
 }
 
-bool is_category(std::string_view name) { return find_category(name) != nullptr; }
+bool is_category(std::string_view name) {
+  constexpr std::array<Bytes, 5> kForeign = {"array", "json", "search", "tdigest", "timeseries"};
+  return find_category(name) != nullptr || std::ranges::count(kForeign, lower(name)) > 0;
+}
 
 bool in_category(const CommandSpec& spec, std::string_view category) {
   const CategoryRule* rule = find_category(category);

@@ -13,6 +13,7 @@
 #include "base/time.h"
 #include "commands/effects.h"
 #include "commands/waiting.h"
+#include "config/choices.h"
 #include "data/store/interest.h"
 #include "data/store/keyspace.h"
 #include "data/values/encoding_limits.h"
@@ -38,6 +39,8 @@ enum class EventKind : std::uint8_t {
   expired,
   evicted,
   new_key,
+  overwritten,
+  type_changed,
   key_miss,  // no change: a lookup of a missing key
   none,      // a change reported only to clients that watch the key
 };
@@ -46,6 +49,9 @@ enum class EventKind : std::uint8_t {
 class ChangeObserver {
  public:
   virtual void on_change(unsigned database, Bytes key, EventKind kind, Bytes event) = 0;
+  // The fields of a hash that the last event concerned.
+  virtual void on_fields(unsigned /*database*/, Bytes /*key*/, Bytes /*event*/,
+                         std::span<const Bytes> /*fields*/) {}
   // All keys of `database` are about to be replaced by those of `by` (null: by nothing). Under the
   // exclusive gate.
   virtual void on_replace(unsigned /*database*/, const store::TableSet* /*by*/) {}
@@ -102,6 +108,7 @@ struct Context {
   ExpiryMode expiry = ExpiryMode::remove;
   bool touch = true;  // reading a key renews its access clock (CLIENT NO-TOUCH: not)
   bool lfu = false;   // the access clock counts uses instead of seconds
+  bool lrm = false;   // only writes renew it
   std::uint32_t lfu_decay_minutes = 1;
   double lfu_log_factor = 10;
   // By expiry. A key whose expiry was changed is listed more than once; the expiry in its entry
@@ -111,12 +118,17 @@ struct Context {
   // Whether there is any need to tell the observer of a change.
   const store::Interest* interest = &store::kAlwaysInterested;
   bool tells_misses = false;  // the observer hears of keys that were looked for in vain, too
+  bool tells_fields = false;  // and of the fields that an event concerns
   EffectLog* effect_log = nullptr;
   bool may_wait = false;                 // the command being run may make its client wait
   std::optional<WaitRequest> wait = {};  // it does
   bool aftermath = false;                // the dispatcher has something to do behind the command
   values::EncodingLimits limits = {};
+  std::size_t memory_limit = SIZE_MAX;      // maxmemory
+  std::size_t script_bytes_max = SIZE_MAX;  // for an interpreter, under maxmemory-auto
+  bool in_script = false;
   bool verifies_dumps = true;  // RESTORE looks at the checksum
+  config::RdbFormat rdb_format = config::RdbFormat::automatic;
   // Words of the command that lie in blobs of their own, for Database::value_of().
   std::span<BlobPtr> apart = {};
   Reclaimer* reclaimer = nullptr;

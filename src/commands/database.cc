@@ -34,8 +34,19 @@ bool Database::drop_expired(Table& table, const Key& key, const Table::Slot& slo
   return true;
 }
 
+void Database::note_modified(const Key& key) {
+  const Table::Slot slot = context_.keyspace.table(number_, key).find(key.text, key.hash);
+  if (slot && context_.touch) touch(*slot.entry(), context_);
+}
+
 void Database::tell(Bytes key, EventKind kind, Bytes event) {
   if (context_.observer != nullptr) context_.observer->on_change(number_, key, kind, event);
+}
+
+void Database::tell_fields(Bytes key, Bytes event, std::span<const Bytes> words, std::size_t step) {
+  std::vector<Bytes> fields;
+  for (std::size_t i = 0; i < words.size(); i += step) fields.push_back(words[i]);
+  if (context_.observer != nullptr) context_.observer->on_fields(number_, key, event, fields);
 }
 
 [[gnu::always_inline]] inline Table::Slot Database::live_slot(Table& table, const Key& key) {
@@ -65,7 +76,7 @@ const Entry* Database::find(const Key& key) {
   }
   ++context_.counters.hits;
   Entry* entry = slot.entry();
-  if (context_.touch) touch(*entry, context_);
+  if (context_.touch && !context_.lrm) touch(*entry, context_);
   return entry;
 }
 
@@ -84,7 +95,7 @@ Result<const Entry*> Database::find(const Key& key, values::Type type) {
       if (const Table::Slot hidden = table.find(key.text, key.hash)) dispose(table.remove(hidden));
     return {};
   }
-  if (context_.touch) touch(*slot.entry(), context_);
+  if (context_.touch && !context_.lrm) touch(*slot.entry(), context_);
   return {&table, slot};
 }
 
@@ -119,6 +130,7 @@ void Database::put(const Key& key, Entry* entry) {
   const Place found = place(key);
   if (!found) return insert(key, entry);
   note_own_expiry(key.text, entry->expiry());
+  notify_overwritten(key, found.entry()->type(), entry->type());
   Entry* old = found.table->begin_write(found.slot);
   entry->set_access(old->access());
   found.table->forget_value(*old);
@@ -148,6 +160,7 @@ void Database::set_string(const Key& key, const StringValue& value, UnixMs expir
   }
   if (!slot) return insert(key, Entry::make(key.text, value, expiry));
   note_own_expiry(key.text, expiry);
+  notify_overwritten(key, slot.entry()->type(), values::Type::string);
   Entry* entry = table.begin_write(slot);
   if (entry->type() == values::Type::string) {
     entry = Entry::with_value(entry, value);

@@ -94,6 +94,8 @@ class Database {
   // having an effect and raises the keyspace event.
   void changed(const Key& key, EventKind kind, Bytes event) {
     context_.effects.changed();
+    if (context_.lrm) [[unlikely]]
+      note_modified(key);
     notify(key, kind, event);
   }
   void changed_quietly(const Key& key) { changed(key, EventKind::none, {}); }
@@ -101,6 +103,18 @@ class Database {
   void notify(const Key& key, EventKind kind, Bytes event) {
     if (context_.interest->any()) [[unlikely]]
       tell(key.text, kind, event);
+  }
+
+  // After an event of a hash: every `step`-th of `words` is a field that it concerned.
+  void notify_fields(const Key& key, Bytes event, std::span<const Bytes> words,
+                     std::size_t step = 1) {
+    if (context_.tells_fields) [[unlikely]]
+      tell_fields(key.text, event, words, step);
+  }
+  // A whole value replaces another. put() and set_string() report that themselves.
+  void notify_overwritten(const Key& key, values::Type before, values::Type after) {
+    notify(key, EventKind::overwritten, "overwritten");
+    if (before != after) notify(key, EventKind::type_changed, "type_changed");
   }
 
   // True when `at` is not in the future, and expiry is ours to carry out: then setting that expiry
@@ -115,7 +129,9 @@ class Database {
     if (context_.tells_misses) [[unlikely]]
       tell(key.text, EventKind::key_miss, "keymiss");
   }
+  void note_modified(const Key& key);
   void tell(Bytes key, EventKind kind, Bytes event);
+  void tell_fields(Bytes key, Bytes event, std::span<const Bytes> words, std::size_t step);
   static constexpr std::size_t kFreeEffortMax = 64;
   store::StringValue value_apart(Bytes word);
 

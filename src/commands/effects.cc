@@ -10,4 +10,11 @@ void Effects::add(std::span<const Bytes> words) {
   ++count_;
 }
 
+void Effects::instead_encoded(Bytes commands) {
+  verbatim_ = false;
+  if (!wanted_) return;
+  encoded_ += commands;
+  count_ += static_cast<unsigned>(resp::count_commands(commands));
+}
+
 }  // namespace banyan::commands

@@ -25,6 +25,10 @@ class Effects {
     wanted_ = wanted;
     dirty_ = 0;
     verbatim_ = true;
+    clear();
+  }
+  // The commands that were given are in the log.
+  void clear() {
     if (count_ != 0) {
       encoded_.clear();
       if (encoded_.capacity() > kBytesKept) [[unlikely]]
@@ -53,6 +57,8 @@ class Effects {
     verbatim_ = false;
     add(words);
   }
+  // Several commands, as RESP requests one after the other.
+  void instead_encoded(Bytes commands);
   void nothing() { verbatim_ = false; }
   // Takes back what instead() was given, and the words as received.
   void take_back() {
@@ -72,7 +78,7 @@ class Effects {
     add(std::span<const Bytes>(words.begin(), words.size()));
   }
 
-  static constexpr std::size_t kBytesKept = 1024 * 1024;
+  static constexpr std::size_t kBytesKept = 256 * 1024;
 
   std::uint64_t dirty_ = 0;
   unsigned count_ = 0, count_before_ = 0;

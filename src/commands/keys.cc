@@ -71,9 +71,15 @@ bool only_gets(std::span<const Bytes> words) {
   return true;
 }
 
-// SET reads the old value when it is asked to GET it.
+// SET and DELEX read the old value when they return it or compare it.
 KeyFlag flags_by_words(const CommandSpec& spec, std::span<const Bytes> words) {
-  if (spec.name == "set" && !has_word(words, 3, "get")) return KeyFlag::ow | KeyFlag::update;
+  const auto is_given = [&](Bytes option) { return has_word(words, 3, option); };
+  if (spec.name == "set" && !is_given("get") && !is_given("ifne") && !is_given("ifdeq") &&
+      !is_given("ifdne"))
+    return KeyFlag::ow | KeyFlag::update;
+  if (spec.name == "delex")
+    return words.size() == 2 ? KeyFlag::rm | KeyFlag::erase
+                             : KeyFlag::rw | KeyFlag::access | KeyFlag::erase;
   if (spec.name == "bitfield" && only_gets(words)) return KeyFlag::ro | KeyFlag::access;
   return KeyFlag::rw | KeyFlag::access | KeyFlag::update;
 }

@@ -34,6 +34,10 @@ void leave_out_migrated_key(std::span<const Bytes> words, std::vector<KeyPositio
     out.erase(out.begin());
 }
 
+void leave_out_first_cursor(std::span<const Bytes> words, std::vector<KeyPosition>& out) {
+  if (!words[1].contains('{') && !out.empty()) out.pop_back();
+}
+
 bool sorts_by_any_key(std::span<const Bytes> words) {
   for (std::size_t i = 2; i + 1 < words.size(); ++i)
     if ((equals_ignoring_case(words[i], "by") || equals_ignoring_case(words[i], "get")) &&

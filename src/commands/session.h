@@ -38,7 +38,7 @@ struct UserBase {
   virtual ~UserBase() = default;
   // Whether it may run another command than the present one, which dispatch has checked.
   // `reads_all`: and may read every key besides, as SORT BY does.
-  virtual bool may_run(const Found& command, std::span<const Bytes> words,
+  virtual bool may_run(const Found& command, std::span<const Bytes> words, unsigned database,
                        bool reads_all) const = 0;
 
   const std::string name;
@@ -60,10 +60,11 @@ struct Session {
   ReplyMode reply_mode = ReplyMode::on;
   bool no_evict = false;
   bool no_touch = false;
-  bool reads_replica = false;  // READONLY, in a cluster
-  bool is_asking = false;      // ASKING came right before this command or transaction
-  bool imports_slots = false;  // it is a node that sends us whole slots, and what happens there
-  bool uses_ipv6 = false;      // its connection
+  bool reads_replica = false;     // READONLY, in a cluster
+  bool is_asking = false;         // ASKING came right before this command or transaction
+  bool imports_slots = false;     // it is a node that sends us whole slots, and what happens there
+  bool is_import_source = false;  // CLIENT IMPORT-SOURCE
+  bool uses_ipv6 = false;         // its connection
   bool uses_tls = false;
   // What was written for it since its output was last looked at may show data.
   bool shows_data = false;
@@ -72,6 +73,7 @@ struct Session {
   bool attack_suspected = false;  // it sent what a web browser would
   Instant last_used{};
   std::string_view last_command = {};  // its spec's name
+  std::uint64_t commands = 0;          // that it has run
   // Null for those that never asked for a transaction, a subscription or the like: most.
   std::unique_ptr<SessionState> state = {};
   std::shared_ptr<const UserBase> user = {};  // null: links and files, which may do everything

@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <limits>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -28,6 +29,8 @@ struct WaitOptions {
   std::size_t keys = kAllKeys;  // the first so many of Call::keys (BLMOVE: 1)
   // The command must hear also that a key is gone or holds another type (XREADGROUP).
   bool also_when_gone = false;
+  // When to run the command again although no key has changed (XREADGROUP CLAIM).
+  std::optional<UnixMs> retry_at = {};
   // What is run again instead of the command as received, as many words; empty: that itself. For
   // what must not be asked anew (XREAD's "$": the end of the stream when the client began to wait).
   std::vector<std::string> words = {};

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "base/text_file.h"
+#include "base/version.h"
 #include "config/include_paths.h"
 #include "config/typed_line.h"
 #include "config/words.h"
@@ -11,12 +12,11 @@
 namespace banyan::config {
 namespace {
 
-constexpr std::string_view kVersion = "7.2.5";  // the Redis that this node claims to be
 constexpr std::size_t kIncludeDepthMax = 100;
 constexpr std::size_t kFilesMax = 10000;
 
 std::string fatal(std::string_view details) {
-  return fmt::format("*** FATAL CONFIG FILE ERROR (Redis {}) ***\n{}", kVersion, details);
+  return fmt::format("*** FATAL CONFIG FILE ERROR (Redis {}) ***\n{}", kRedisVersion, details);
 }
 
 bool is_include(const std::vector<std::string>& words) {
@@ -53,8 +53,19 @@ bool is_obsolete(Bytes name) {
   return std::ranges::any_of(kNames, [&](Bytes old) { return equals_ignoring_case(name, old); });
 }
 
+Result<std::string> ConfigReader::open(const std::string& path) {
+  bool has_bare_returns = false;
+  Result<std::string> text = read_text_file(files_, path, &has_bare_returns);
+  if (has_bare_returns)
+    warnings_.push_back(
+        fmt::format("The lines of {} end in carriage returns. Banyan reads them all, but Redis "
+                    "would take them for one line",
+                    path));
+  return text;
+}
+
 Result<> ConfigReader::read_file(const std::string& path) {
-  const auto text = read_text_file(files_, path);
+  const auto text = open(path);
   if (!text) return fail(cannot_open(path, text.error()));
   return read_opened(*text, path);
 }
@@ -125,7 +136,7 @@ Result<> ConfigReader::include(const std::string& pattern, const Place& place) {
       return fail_at(place, fmt::format("Includes are nested more than {} deep", kIncludeDepthMax));
     if (files_read_ >= kFilesMax)
       return fail_at(place, fmt::format("More than {} files are included", kFilesMax));
-    const auto text = read_text_file(files_, path);
+    const auto text = open(path);
     if (!text) return fail_at(place, cannot_open(path, text.error()));
     TRY_DO(read_opened(*text, path));
   }

@@ -48,6 +48,7 @@ class ConfigReader {
     std::string describe() const;
   };
   static std::unexpected<Error> fail_at(const Place& place, std::string_view reason);
+  Result<std::string> open(const std::string& path);
   Result<> read_opened(Bytes text, const std::string& path);
   Result<> read_line(const Place& place);
   Result<> read_second_time(const Place& place, std::string_view reason);

@@ -11,8 +11,17 @@ namespace banyan::config {
 namespace {
 
 // As all_settings() orders the groups.
-constexpr std::array kGroups = {"Network", "Process",   "Logging", "Replication", "Persistence",
-                                "Memory",  "Encodings", "Cluster", "Security",    "Limits"};
+constexpr std::array kGroups = {"Network",
+                                "Process",
+                                "Logging",
+                                "Replication",
+                                "Persistence",
+                                "Memory",
+                                "Encodings",
+                                "Cluster",
+                                "Security",
+                                "Limits",
+                                "Settings without an effect"};
 
 std::string bound(std::int64_t value, Notation notation) {
   if (notation == Notation::octal) return fmt::format("{:o}", value);

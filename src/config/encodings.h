@@ -16,6 +16,7 @@ struct Encodings {
   std::uint64_t zset_listpack_entries = 128, zset_listpack_value_bytes = 64;
   std::uint64_t hll_sparse_bytes = 3000;
   std::uint64_t stream_node_bytes = 4096, stream_node_entries = 100;  // 0 = no limit
+  std::uint64_t stream_idmp_seconds = 100, stream_idmp_size = 100;    // until XCFGSET sets others
   friend bool operator==(const Encodings&, const Encodings&) = default;
 };
 

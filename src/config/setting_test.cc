@@ -150,7 +150,7 @@ TEST(SettingTest, errors_say_what_redis_says) {
             "argument(s) must be one of the following: everysec, always, no");
   EXPECT_EQ(error_of("shutdown-on-sigint", {}),
             "argument(s) must be one of the following: default, save, nosave, now, force, "
-            "failover");  // the last is Valkey's
+            "failover, safe");  // the last two are Valkey's
   EXPECT_EQ(error_of("shutdown-on-sigint", {"save", "nosave"}),
             "shutdown options SAVE and NOSAVE can't be used simultaneously");
   EXPECT_EQ(error_of("dbfilename", {"a/b"}), "dbfilename can't be a path, just a filename");
@@ -195,7 +195,7 @@ TEST(SettingTest, errors_of_specials_say_what_redis_says) {
   EXPECT_EQ(error_of("oom-score-adj-values", {"1", "2", "2001"}),
             "Invalid oom-score-adj-values, elements must be between -2000 and 2000.");
   EXPECT_EQ(error_of("notify-keyspace-events", {"KEx?"}),
-            "Invalid event class character. Use 'Ag$lshzxeKEtmdn'.");
+            "Invalid event class character. Use 'Ag$lshzxeKEtmdnocaSTIV'.");
   EXPECT_EQ(error_of("latency-tracking-info-percentiles", {"x"}),
             "Invalid latency-tracking-info-percentiles parameters");
   EXPECT_EQ(error_of("latency-tracking-info-percentiles", {"100.1"}),

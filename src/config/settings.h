@@ -16,6 +16,7 @@
 #include "config/choices.h"
 #include "config/settings_data.h"
 #include "config/settings_server.h"
+#include "config/settings_unused.h"
 
 namespace banyan::config {
 
@@ -77,6 +78,7 @@ struct Replication {
   std::chrono::milliseconds active_max_lag{0};
   std::int64_t active_conflicts_max = 1024;
   bool active_compression = false;
+  bool import_mode = false;
   PropagationErrors propagation_errors = PropagationErrors::ignore;
 
   bool needs_quorum() const { return ack_mode == AckMode::quorum; }
@@ -98,7 +100,8 @@ struct Cluster {
   bool reads_when_down = false, sharded_pubsub_when_down = true;
   std::int64_t link_send_buffer_max_bytes = 0;
   std::chrono::seconds blacklist_ttl{60};
-  bool slot_stats = false;
+  SlotMeasures slot_stats;
+  std::uint16_t announce_client_port = 0, announce_client_tls_port = 0;
   bool mixed_slots = false;
   std::size_t migration_log_max_length = 1000;
   std::int64_t migration_unsent_max_bytes = 0;  // -1: any number
@@ -138,6 +141,7 @@ struct Settings {
   Cluster cluster;
   Security security;
   Limits limits;
+  Unused unused;
   std::vector<RawLine> sentinel;  // `sentinel ...` lines, only in Sentinel mode
   friend bool operator==(const Settings&, const Settings&) = default;
 };

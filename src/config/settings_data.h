@@ -23,6 +23,7 @@ struct Persistence {
   std::string rdb_file = "dump.rdb";
   std::vector<SavePoint> save_points = {{3600, 1}, {300, 100}, {60, 10000}};
   bool rdb_compression = true, rdb_checksum = true, rdb_delete_sync_files = false;
+  RdbFormat rdb_format = RdbFormat::automatic;
   bool rdb_incremental_fsync = true;
   bool stop_writes_on_save_error = true;
   std::chrono::microseconds key_save_delay{0}, key_load_delay{0};  // for tests of slow disks
@@ -39,6 +40,7 @@ struct Persistence {
 
 struct Memory {
   std::int64_t max_bytes = 0;  // 0 = no limit
+  bool is_automatic = false;
   EvictionPolicy policy = EvictionPolicy::no_eviction;
   int samples = 5, eviction_tenacity = 10;
   std::int64_t clients_max = 0;  // bytes for all clients together; negative: per cent of max_bytes
@@ -48,7 +50,8 @@ struct Memory {
   bool lazy_user_del = false, lazy_user_flush = false;
   int active_expire_effort = 1;
   bool active_rehashing = true;
-  bool active_defrag = false;
+  bool active_defrag = true;
+  std::chrono::microseconds defrag_slice{500};
   std::int64_t defrag_ignore_bytes = 100 * 1024 * 1024;
   int defrag_threshold_lower = 10, defrag_threshold_upper = 100;  // per cent of fragmentation
   int defrag_cycle_min = 1, defrag_cycle_max = 25;                // per cent of a core

@@ -45,6 +45,7 @@ struct Tls {
   bool session_caching = true;
   std::int64_t session_cache_size = 20 * 1024;
   std::chrono::seconds session_cache_timeout{300};
+  std::chrono::seconds reload_interval{0};  // 0 = never
   friend bool operator==(const Tls&, const Tls&) = default;
 };
 
@@ -89,6 +90,8 @@ struct Logging {
   bool hide_user_data = true;
   std::int64_t slow_log_threshold_us = 10000;  // -1 = off, 0 = every command
   std::uint64_t slow_log_length_max = 128;
+  std::int64_t large_request_bytes = 1 << 20, large_reply_bytes = 1 << 20;  // -1 = off
+  std::uint64_t large_request_length_max = 128, large_reply_length_max = 128;
   std::chrono::milliseconds latency_monitor_threshold{0};  // 0 = off
   bool latency_tracking = true;
   std::vector<double> latency_percentiles = {50, 99, 99.9};

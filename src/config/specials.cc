@@ -273,9 +273,16 @@ constexpr EventLetter kEventLetters[] = {
     {'t', KeyEvent::stream, true},
     {'d', KeyEvent::module, true},
     {'n', KeyEvent::new_key, false},
+    {'o', KeyEvent::overwritten, false},
+    {'c', KeyEvent::type_changed, false},
+    {'a', KeyEvent::array, false},
     {'K', KeyEvent::keyspace_channel, false},
     {'E', KeyEvent::keyevent_channel, false},
     {'m', KeyEvent::key_miss, false},
+    {'S', KeyEvent::subkeyspace_channel, false},
+    {'T', KeyEvent::subkeyevent_channel, false},
+    {'I', KeyEvent::subkeyspaceitem_channel, false},
+    {'V', KeyEvent::subkeyspaceevent_channel, false},
 };
 
 constexpr unsigned all_events() {
@@ -298,10 +305,10 @@ Result<> assign_key_events(Settings& settings, Words words, LoadState*) {
   unsigned bits = 0;
   for (const char letter : words[0]) {
     const unsigned known = event_bits(letter);
-    if (known == 0) return fail("Invalid event class character. Use 'Ag$lshzxeKEtmdn'.");
+    if (known == 0) return fail("Invalid event class character. Use 'Ag$lshzxeKEtmdnocaSTIV'.");
     bits |= known;
   }
-  settings.limits.keyspace_events.bits = static_cast<std::uint16_t>(bits);
+  settings.limits.keyspace_events.bits = bits;
   return {};
 }
 

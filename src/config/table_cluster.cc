@@ -13,6 +13,8 @@ constexpr ChoiceName kEndpoints[] = {
     {"unknown-endpoint", int(EndpointType::unknown_endpoint)},
 };
 
+constexpr ChoiceName kSlotMeasures[] = {{"no", 0}, {"yes", 8}, {"cpu", 1}, {"net", 2}, {"mem", 4}};
+
 constexpr Setting kTable[] = {
     {.name = "cluster-enabled",
      .kind = boolean<In<&Cluster::enabled>>(),
@@ -20,7 +22,7 @@ constexpr Setting kTable[] = {
      .summary = "Starts the server as a node of a cluster."},
     {.name = "cluster-databases",
      .kind = integer<In<&Cluster::databases>>(1, 10'000),
-     .flags = Flag::immutable | Flag::hidden,  // tools set back whatever CONFIG GET * lists
+     .flags = Flag::immutable,
      .summary = "How many databases each node of a cluster has; all nodes need the same number."},
     {.name = "cluster-config-file",
      .kind = text<In<&Cluster::config_file>>(check_cluster_file),
@@ -119,13 +121,21 @@ constexpr Setting kTable[] = {
      .summary =
          "Bytes of writes that may still be on their way when a slot migration pauses writes, for "
          "at most 2 seconds, to hand over; below 64 KiB counts as 64 KiB, -1 sets no limit."},
+    {.name = "cluster-announce-client-port",
+     .kind = integer<In<&Cluster::announce_client_port>>(0, 65535),
+     .summary = "The port to which clients are sent, if it is not the one that other nodes use."},
+    {.name = "cluster-announce-client-tls-port",
+     .kind = integer<In<&Cluster::announce_client_tls_port>>(0, 65535),
+     .summary = "The same for clients that use TLS."},
     {.name = "cluster-allow-mixed-slots",
      .kind = boolean<In<&Cluster::mixed_slots>>(),
      .summary = "Accepts commands whose keys are in several slots, if this node has them all."},
     {.name = "cluster-slot-stats-enabled",
-     .kind = boolean<In<&Cluster::slot_stats>>(),
+     .kind = choices<In<&Cluster::slot_stats>>(kSlotMeasures, nullptr),
+     .flags = Flag::several_words,
      .summary = "Measures what each slot costs for CLUSTER SLOT-STATS; memory figures are up to "
-                "half a minute old for each million keys."},
+                "half a minute old for each million keys. Any of `cpu`, `net` and `mem` has the "
+                "effect of `yes`."},
 };
 static_assert(valid(kTable));
 

@@ -61,6 +61,14 @@ constexpr Setting kTable[] = {
      .kind = integer<In<&Encodings::stream_node_entries>>(0, kInt64Max),
      .extreme = {1, 4},
      .summary = "The largest number of entries in a block of a stream; 0 sets no limit."},
+    {.name = "stream-idmp-duration",
+     .kind = integer<In<&Encodings::stream_idmp_seconds>>(1, 86'400),
+     .summary = "Seconds for which a stream remembers the ID that a producer gave to XADD IDMP, "
+                "unless XCFGSET has set another time."},
+    {.name = "stream-idmp-maxsize",
+     .kind = integer<In<&Encodings::stream_idmp_size>>(1, 10'000),
+     .summary = "How many such IDs a stream remembers for each producer, unless XCFGSET has set "
+                "another number."},
 };
 static_assert(valid(kTable));
 

@@ -14,6 +14,8 @@ constexpr ChoiceName kPolicies[] = {
     {"allkeys-lru", int(EvictionPolicy::allkeys_lru)},
     {"allkeys-lfu", int(EvictionPolicy::allkeys_lfu)},
     {"allkeys-random", int(EvictionPolicy::allkeys_random)},
+    {"volatile-lrm", int(EvictionPolicy::volatile_lrm)},
+    {"allkeys-lrm", int(EvictionPolicy::allkeys_lrm)},
     {"noeviction", int(EvictionPolicy::no_eviction)},
 };
 
@@ -23,6 +25,11 @@ constexpr Setting kTable[] = {
      .summary =
          "Limits the memory in use. When it is reached, keys are evicted as "
          "`maxmemory-policy` says, or writes that need memory are refused; 0 sets no limit."},
+    {.name = "maxmemory-auto",
+     .kind = boolean<In<&Memory::is_automatic>>(),
+     .summary =
+         "Derives the limit from the memory of the container or the machine, and leaves room for "
+         "buffers and a full synchronisation. If `maxmemory` is set too, the lower limit applies."},
     {.name = "maxmemory-policy",
      .kind = choice<In<&Memory::policy>>(kPolicies),
      .summary =
@@ -42,7 +49,8 @@ constexpr Setting kTable[] = {
     {.name = "maxmemory-clients",
      .kind = integer<In<&Memory::clients_max>>(-100, kInt64Max, Notation::memory_or_percent),
      .summary = "What all clients together may take for their buffers, in bytes or in per cent of "
-                "`maxmemory`; beyond it, the clients that take most are closed. 0 is no limit."},
+                "`maxmemory`; beyond it, the clients that take most are closed. 0 is no limit, or "
+                "half of the limit that `maxmemory-auto` derives."},
     {.name = "lfu-log-factor",
      .kind = integer<In<&Memory::lfu_log_factor>>(0, kIntMax),
      .extreme = {0, 100},
@@ -82,26 +90,33 @@ constexpr Setting kTable[] = {
      .summary = "No effect: tables grow in small steps with each write."},
     {.name = "activedefrag",
      .kind = boolean<In<&Memory::active_defrag>>(),
-     .effect = Effect::none,
-     .summary = "No effect: memory is not defragmented."},
+     .summary = "Moves data out of pages that are only partly in use, so that these pages go back "
+                "to the kernel."},
+    {.name = "active-defrag-cycle-us",
+     .kind = integer<In<&Memory::defrag_slice>>(0, 100'000),
+     .summary = "For how many microseconds defragmentation runs before clients are served again."},
     {.name = "active-defrag-ignore-bytes",
      .kind = integer<In<&Memory::defrag_ignore_bytes>>(1, kInt64Max, Notation::memory),
-     .summary = "No effect: see `activedefrag`."},
+     .summary = "Defragmentation begins only when so many bytes are wasted, unless the pages in "
+                "use exceed `maxmemory`."},
     {.name = "active-defrag-threshold-lower",
      .kind = integer<In<&Memory::defrag_threshold_lower>>(0, 1000),
-     .summary = "No effect: see `activedefrag`."},
+     .summary = "The waste, in per cent of the memory in use, at which defragmentation begins. "
+                "Half of it is enough when the pages in use exceed `maxmemory`."},
     {.name = "active-defrag-threshold-upper",
      .kind = integer<In<&Memory::defrag_threshold_upper>>(0, 1000),
-     .summary = "No effect: see `activedefrag`."},
+     .summary = "The waste, in per cent of the memory in use, at which defragmentation makes its "
+                "greatest effort."},
     {.name = "active-defrag-cycle-min",
      .kind = integer<In<&Memory::defrag_cycle_min>>(1, 99),
-     .summary = "No effect: see `activedefrag`."},
+     .summary =
+         "The least share of one core that defragmentation takes while it runs, in per cent."},
     {.name = "active-defrag-cycle-max",
      .kind = integer<In<&Memory::defrag_cycle_max>>(1, 99),
-     .summary = "No effect: see `activedefrag`."},
+     .summary = "The greatest share of one core that defragmentation takes, in per cent."},
     {.name = "active-defrag-max-scan-fields",
      .kind = integer<In<&Memory::defrag_scan_fields_max>>(1, kInt64Max),
-     .summary = "No effect: see `activedefrag`."},
+     .summary = "No effect: large values are always defragmented in small steps."},
 };
 static_assert(valid(kTable));
 

@@ -160,6 +160,10 @@ constexpr Setting kTable[] = {
     {.name = "tls-session-cache-size",
      .kind = integer<InTls<&Tls::session_cache_size>>(0, kIntMax),
      .summary = "How many TLS sessions are kept; 0 sets no limit."},
+    {.name = "tls-auto-reload-interval",
+     .kind = integer<InTls<&Tls::reload_interval>>(0, kIntMax),
+     .summary = "Seconds after which the server looks whether its certificate files have changed, "
+                "and reads them again; 0 is never."},
     {.name = "tls-session-cache-timeout",
      .kind = integer<InTls<&Tls::session_cache_timeout>>(0, kIntMax),
      .summary = "Seconds for which a TLS session can be continued."},

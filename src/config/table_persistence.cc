@@ -14,6 +14,12 @@ constexpr ChoiceName kFsync[] = {
     {"no", int(FsyncPolicy::never)},
 };
 
+constexpr ChoiceName kRdbFormats[] = {
+    {"auto", int(RdbFormat::automatic)},
+    {"redis-7", int(RdbFormat::redis_7)},
+    {"valkey", int(RdbFormat::valkey)},
+};
+
 constexpr Setting kTable[] = {
     {.name = "dir",
      .kind = text<In<&Persistence::directory>>(),
@@ -35,6 +41,12 @@ constexpr Setting kTable[] = {
      .kind = boolean<In<&Persistence::rdb_checksum>>(),
      .flags = Flag::immutable,
      .summary = "Writes and verifies a checksum at the end of snapshots."},
+    {.name = "rdb-format",
+     .kind = choice<In<&Persistence::rdb_format>>(kRdbFormats),
+     .summary =
+         "Which servers can read snapshots and DUMP payloads: `auto` writes the oldest format of "
+         "Redis that holds the data. `redis-7` and `valkey` keep the data readable for those "
+         "servers, and refuse the stream commands whose state they cannot store."},
     {.name = "rdb-del-sync-files",
      .kind = boolean<In<&Persistence::rdb_delete_sync_files>>(),
      .summary =

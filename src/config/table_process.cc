@@ -28,6 +28,7 @@ constexpr ChoiceName kShutdown[] = {
     {"now", int(ShutdownOption::now)},
     {"force", int(ShutdownOption::force)},
     {"failover", int(ShutdownOption::failover)},  // Valkey's word for what a signal does anyway
+    {"safe", int(ShutdownOption::safe)},
 };
 
 // Settings that Redis 7.2 has not and that cannot be set at run time stay out of `CONFIG GET *`:

@@ -11,6 +11,9 @@ constexpr ChoiceName kDisklessLoad[] = {
     {"disabled", int(DisklessLoad::disabled)},
     {"on-empty-db", int(DisklessLoad::on_empty_db)},
     {"swapdb", int(DisklessLoad::swapdb)},
+    // Nothing reads the value. These two are kept apart because each product refuses the other's.
+    {"flushdb", int(DisklessLoad::swapdb) + 1},            // Redis
+    {"flush-before-load", int(DisklessLoad::swapdb) + 2},  // Valkey
 };
 constexpr ChoiceName kAckModes[] = {
     {"async", int(AckMode::async)},
@@ -20,6 +23,7 @@ constexpr ChoiceName kPropagationErrors[] = {
     {"ignore", int(PropagationErrors::ignore)},
     {"panic", int(PropagationErrors::panic)},
     {"panic-on-replicas", int(PropagationErrors::panic_on_replicas)},
+    {"skip", int(PropagationErrors::skip)},
 };
 
 constexpr Setting kTable[] = {
@@ -200,10 +204,17 @@ constexpr Setting kTable[] = {
     {.name = "active-conflict-log-max-len",
      .kind = integer<In<&Replication::active_conflicts_max>>(0, kInt64Max),
      .summary = "How many lost writes ACTIVE CONFLICTS keeps."},
+    {.name = "import-mode",
+     .kind = boolean<In<&Replication::import_mode>>(),
+     .summary =
+         "Stops eviction and expiry in the background while a tool copies data to this primary. "
+         "The tool's connection sends CLIENT IMPORT-SOURCE ON, and then also sees expired keys."},
     {.name = "propagation-error-behavior",
      .kind = choice<In<&Replication::propagation_errors>>(kPropagationErrors),
-     .summary = "What to do when a write from the primary or from the append-only file fails here: "
-                "log it, or end the process."},
+     .summary = "What happens when a write from the primary or from the append-only file fails "
+                "here. With `ignore`, a replica stops counting as a copy until it has loaded a new "
+                "snapshot, and the file is refused. The two values with `panic` end the process. "
+                "`skip` logs the write and goes on without it, as Redis does."},
 };
 static_assert(valid(kTable));
 

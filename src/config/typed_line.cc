@@ -82,10 +82,12 @@ std::string as_meant(Bytes line, std::string& causes) {
   return text;
 }
 
-// A # that begins a word behind a value, outside of quotes.
+// A # that begins a word behind a value, outside of quotes, and is not the hash of a password.
 void cut_comment(std::string& text, std::string& causes) {
   for (std::size_t at = text.find('#'); at != std::string::npos; at = text.find('#', at + 1)) {
     if (at == 0 || (text[at - 1] != ' ' && text[at - 1] != '\t')) continue;
+    if (std::min(text.find_first_not_of("0123456789abcdef", at + 1), text.size()) > at + 16)
+      continue;
     const auto before = split_words(Bytes(text).substr(0, at));
     if (!before || before->size() < 2) continue;
     text.resize(at);

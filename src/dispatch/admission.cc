@@ -47,7 +47,9 @@ Result<> admit_unless_led(Standing standing, const CommandSpec& spec, Flag flags
   if (has(flags, Flag::write | Flag::readonly | Flag::may_replicate))
     return fail(Errc::custom, "LOADING This primary does not know yet whether it still leads.");
   if (standing == Standing::behind && spec.name == "ping")
-    return fail(Errc::custom, "STALE A replica holds newer data than this primary.");
+    return fail(Errc::custom,
+                "STALE A replica holds newer data than this primary, or it has lost its majority "
+                "of voters.");
   return {};
 }
 
@@ -123,6 +125,17 @@ bool is_paused(const Policy& policy, const Session& session, const CommandSpec& 
       return !has(spec.flags, Flag::no_auth | Flag::while_paused);
   }
   return false;
+}
+
+bool names_primary(const Error& refusal) { return refusal.describe().starts_with("REDIRECT "); }
+
+bool awaits_new_primary(const Policy& policy, const Session& session, const CommandSpec& spec) {
+  const ClientState* state = find_state(session);
+  if (!policy.hands_over || !policy.is_replica || state == nullptr || !state->follows_redirects)
+    return false;
+  const Flag flags = flags_of(session, spec);
+  return has(flags, Flag::write | Flag::may_replicate) ||
+         (has(flags, Flag::readonly) && !session.reads_replica);
 }
 
 Result<> admit_by_policy(const Policy& policy, const Session& session, const Attempt& attempt) {

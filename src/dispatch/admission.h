@@ -52,4 +52,12 @@ constexpr bool may_show_data(commands::Flag flags) {
          !has(flags, Flag::pubsub);
 }
 
+// Whether this refusal sends a client that follows redirections to the primary.
+bool names_primary(const Error& refusal);
+
+// During FAILOVER a client that follows redirections waits until the target has taken over. Before
+// that, the target would send it back.
+bool awaits_new_primary(const Policy& policy, const commands::Session& session,
+                        const commands::CommandSpec& spec);
+
 }  // namespace banyan::dispatch

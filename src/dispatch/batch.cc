@@ -13,6 +13,16 @@ void Batch::clear() {
   consumed_ = 0;
 }
 
+void Batch::release() {
+  clear();
+  const auto release = []<class Vector>(Vector& vector) { Vector().swap(vector); };
+  release(words_);
+  release(keys_);
+  release(candidates_);
+  release(probes_);
+  release(positions_);
+}
+
 bool Batch::parse(resp::RequestParser& parser, const resp::Limits& limits, Bytes input,
                   bool is_stream) {
   clear();

@@ -51,6 +51,11 @@ class Batch {
   bool is_broken() const { return is_broken_; }
   // Begins anew with commands that are there already.
   void take(std::span<const std::span<const Bytes>> commands);
+  // The requests have run. Frees what a command of very many words has needed.
+  void end() {
+    if (words_.capacity() > 4 * kWordsMax) [[unlikely]]
+      release();
+  }
   // What the requests are going to read.
   void prefetch(unsigned database) {
     if (keys_.size() > 1) prefetch_entries(database);  // one has nothing to overlap with
@@ -73,6 +78,7 @@ class Batch {
   static constexpr std::size_t kWordsMax = 8192;
 
   void clear();
+  void release();
   void prepare(Request& request);
   void prepare_with_care(Request& request);
   void add_key(Request& request, Bytes text);

@@ -57,7 +57,8 @@ struct ClientState final : commands::SessionState {
   Tracking tracking;
   std::shared_ptr<WriteGuard> guard;  // null: none (CLIENT DURABILITY ASYNC)
   std::optional<GuardedCommand> guarded;
-  bool follows_redirects = false;  // CLIENT CAPA REDIRECT: a replica names its primary
+  std::optional<ReceiptTicket> receipt;  // CLIENT RECEIPT, for the next command
+  bool follows_redirects = false;        // CLIENT CAPA REDIRECT: a replica names its primary
 
   std::size_t memory_bytes() const {
     return sizeof(ClientState) + transaction.memory_bytes + watches.memory_bytes +

@@ -61,6 +61,8 @@ Dispatcher::Outcome Dispatcher::run(Session& session, resp::RequestParser& parse
     ~Ending() {
       self.running_session_ = nullptr;
       self.context().apart = {};
+      self.batch_.end();
+      self.context().effects.clear();
     }
   } ending{*this};
   context().may_wait = session.kind == SessionKind::normal;
@@ -173,7 +175,7 @@ Dispatcher::Verdict Dispatcher::run_with_care(Session& session, const Request& r
     if (verdict != Verdict::runs) holds_.release(hold);
   }
   if (verdict && *verdict != Verdict::runs && *verdict != Verdict::queued) return *verdict;
-  const bool is_asking = std::exchange(session.is_asking, false);
+  const bool is_asking = session.is_asking;  // it also holds for the commands of a script
 
   const CommandSpec* spec = request.found.spec;
   if (verdict == Verdict::runs) message_delivery_.begin_command(session, *spec);
@@ -198,11 +200,11 @@ Dispatcher::Verdict Dispatcher::run_with_care(Session& session, const Request& r
     }
     if (scripts_->take_restart()) [[unlikely]] {
       output.rollback(mark);
-      session.is_asking = is_asking;
       message_delivery_.end_command(session, output);
       return run_with_care(session, request, input, output);
     }
   }
+  if (is_asking) session.is_asking = verdict == Verdict::runs && spec->name == "asking";
   if (session.state != nullptr) end_command(session, state_of(session), spec, is_asking);
   if (session.reply_mode != ReplyMode::on) silence(session, spec, mark, output);
   message_delivery_.end_command(session, output);
@@ -212,6 +214,8 @@ Dispatcher::Verdict Dispatcher::run_with_care(Session& session, const Request& r
 // What was said before a command holds for that command, or for the transaction that it began.
 void Dispatcher::end_command(Session& session, ClientState& state, const CommandSpec* spec,
                              bool is_asking) {
+  if (spec == nullptr || !(spec->name.starts_with("client|") || spec->name == "asking"))
+    state.receipt.reset();
   if (state.transaction.open) {
     session.is_asking |= is_asking;
   } else if (spec == nullptr || !spec->name.starts_with("client|")) {
@@ -234,9 +238,9 @@ void Dispatcher::reject(Session& session, const Request& request, const Error& e
     unwatch(*state);
     holds_.release(hold);
   }
-  // Clients of a cluster must see where to go.
-  const Error answer =
-      ends_transaction && !std::exchange(is_redirected_, false) ? execabort(error) : error;
+  // A client that is redirected must see where to go.
+  const bool redirects = std::exchange(is_redirected_, false) || names_primary(error);
+  const Error answer = ends_transaction && !redirects ? execabort(error) : error;
   runner_.count_error(answer);
   resp::ReplyWriter(output, session.protocol).error(answer);
 }
@@ -281,7 +285,19 @@ Result<> Dispatcher::perform(Session& session, const Request& request, const Hol
   const CommandSpec& spec = *request.found.spec;
   if (!has(spec.flags, Flag::runs_queue)) show(session, spec, batch_.words(request));
   invalidations_.on_read(session, spec, batch_.keys(request));
-  return perform_hot(session, request, hold, input, output);
+  const ClientState* const state = find_state(session);
+  if (state == nullptr || !state->receipt || !has(spec.flags, Flag::blocking) ||
+      !has(spec.flags, Flag::write))
+    return perform_hot(session, request, hold, input, output);
+  runner_.begin(session);
+  session.shows_data = true;
+  const Invocation command{
+      .found = request.found, .words = batch_.words(request), .keys = batch_.keys(request)};
+  runner_.invoke_once(session, command, *state->receipt, output);
+  if (const std::int64_t end = runner_.log(session.database, command.words, {}); end != 0)
+    session.last_write_offset = end;
+  settle(session, request, hold);
+  return {};
 }
 
 void Dispatcher::show(const Session& session, const CommandSpec& spec,
@@ -345,6 +361,10 @@ std::size_t Dispatcher::defer_reply() {
 Result<> Dispatcher::apply(Session& session, const Request& request, resp::Output& scratch) {
   CHECK(session.kind != SessionKind::normal && !transactions_.is_running());
   context().may_wait = false;
+  if (const auto note = resp::ReceiptNote::parse(batch_.words(request))) {
+    (void)shared_.receipts.keep(*note, host_.host_loop().now());
+    return {};
+  }
   TRY_DO(admit(session, request.found, batch_.words(request)));
   if (shared_.policy.restricted)
     TRY_DO(admit_by_policy(shared_.policy, session, {.spec = *request.found.spec}));
@@ -392,7 +412,9 @@ void Dispatcher::reset(Session& session) {
   if (state == nullptr) return;
   unwatch(*state);
   message_delivery_.unsubscribe_all(session);
+  const bool follows_redirects = state->follows_redirects;  // the client's library stays the same
   session.state.reset();
+  if (follows_redirects) state_of(session).follows_redirects = true;
 }
 
 void Dispatcher::forget(Session& session) {

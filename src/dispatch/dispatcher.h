@@ -219,7 +219,7 @@ class Dispatcher final : public commands::EffectLog, private commands::ChangeObs
   void let_go(const Hold& hold);
 
   // ChangeObserver (key_events.cc)
-  void tell_subscribers(unsigned database, Bytes key, Bytes event);
+  void on_fields(unsigned database, Bytes key, Bytes event, std::span<const Bytes> fields) override;
   void on_change(unsigned database, Bytes key, commands::EventKind kind, Bytes event) override;
   void on_replace(unsigned database, const store::TableSet* by) override;
 

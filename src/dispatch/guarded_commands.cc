@@ -12,8 +12,8 @@ bool may_write(const commands::CommandSpec& spec, Flag flags) {
 }
 
 bool is_guarded(const ClientState& state, const commands::CommandSpec& spec) {
-  return has(spec.flags, Flag::runs_queue) ? state.transaction.may_write
-                                           : may_write(spec, spec.flags);
+  if (!has(spec.flags, Flag::runs_queue)) return may_write(spec, spec.flags);
+  return state.transaction.may_write && !state.transaction.broken;
 }
 
 void begin_guarded(commands::Session& session, const commands::CommandSpec& spec) {

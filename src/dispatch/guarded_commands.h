@@ -15,7 +15,7 @@ namespace banyan::dispatch {
 
 // `flags`: those of the spec, or what its script has declared.
 bool may_write(const commands::CommandSpec& spec, commands::Flag flags);
-// EXEC is guarded if one of its commands is.
+// EXEC is guarded if one of its commands is, unless it will run none of them.
 bool is_guarded(const ClientState& state, const commands::CommandSpec& spec);
 // Before each command of a client that has a guard.
 void begin_guarded(commands::Session& session, const commands::CommandSpec& spec);

@@ -30,8 +30,15 @@ void MessageDelivery::tell_cache(std::uint64_t id, const Message& message) {
                   .reader_worker = home_->worker_,
                   .is_all = message.keys.empty(),
                   .keys = {}};
-  for (const ChangedKey& key : message.keys)
-    if (!tracking.skips_own || key.by != id) told.keys.push_back(key.name);
+  // The name of a key may be a secret, unless the client has read that key.
+  const auto may_know = [&](const ChangedKey& key) {
+    return is_about_reads || client.session->user == nullptr ||
+           users::user_of(*client.session).rights().may_read(key.name, key.database);
+  };
+  for (const ChangedKey& key : message.keys) {
+    if (!told.keys.empty() && told.keys.back() == key.name) continue;  // in another database too
+    if ((!tracking.skips_own || key.by != id) && may_know(key)) told.keys.push_back(key.name);
+  }
   if (told.keys.empty() && !told.is_all) return;
   if (tracking.receiver != 0) {
     MessageDelivery& owner = *shared_.deliveries[tracking.receiver_worker];

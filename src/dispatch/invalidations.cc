@@ -26,11 +26,11 @@ void Invalidations::invalidate(std::string key, const Readers& readers, std::uin
   context_.aftermath = true;
 }
 
-void Invalidations::on_change(const store::Key& key, std::uint64_t by) {
+void Invalidations::on_change(unsigned database, const store::Key& key, std::uint64_t by) {
   if (shared_.pubsub.count(Topic::cached_keys) == 0) return;
   invalidate(std::string(key.text), shared_.tracking.take(key), by);
   if (shared_.pubsub.count(Topic::key_prefix) == 0) return;
-  changed_.insert_or_assign(std::string(key.text), by);
+  changed_.insert_or_assign({std::string(key.text), database}, by);
   context_.aftermath = true;
 }
 
@@ -62,9 +62,9 @@ void Invalidations::send() {
   if (changed_.empty()) return;
   for (const std::string& prefix : message_delivery_.pubsub().active(Topic::key_prefix, "*")) {
     Message message{.topic = Topic::key_prefix, .channel = prefix, .text = {}, .keys = {}};
-    for (auto at = changed_.lower_bound(prefix);
-         at != changed_.end() && at->first.starts_with(prefix); ++at)
-      message.keys.push_back({at->first, at->second});
+    for (auto at = changed_.lower_bound({prefix, 0});
+         at != changed_.end() && at->first.first.starts_with(prefix); ++at)
+      message.keys.push_back({at->first.first, at->second, at->first.second});
     if (!message.keys.empty()) (void)message_delivery_.publish(std::move(message));
   }
   changed_.clear();

@@ -21,7 +21,7 @@ class Invalidations {
   void on_read(const commands::Session& session, const commands::CommandSpec& spec,
                std::span<const store::Key> keys);
   // `by`: the client whose command changed it, 0 for the server (expiry, eviction).
-  void on_change(const store::Key& key, std::uint64_t by);
+  void on_change(unsigned database, const store::Key& key, std::uint64_t by);
   // All keys of a database were deleted or replaced.
   void on_replace();
   // Forgets keys of one partition until there are no more than allowed. The partition's lock is
@@ -42,7 +42,9 @@ class Invalidations {
     Reader reader;
   };
   std::vector<Notice> notices_;
-  std::map<std::string, std::uint64_t> changed_;  // with the client that did it; for prefixes
+  // The changes that BCAST clients have yet to hear of. It maps the name and the database of each
+  // key to the id of the client that changed it.
+  std::map<std::pair<std::string, unsigned>, std::uint64_t> changed_;
 };
 
 }  // namespace banyan::dispatch

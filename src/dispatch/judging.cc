@@ -4,6 +4,7 @@
 #include "dispatch/admission.h"
 #include "dispatch/dispatcher.h"
 #include "dispatch/guarded_commands.h"
+#include "dispatch/moved_keys.h"
 #include "dispatch/rights.h"
 #include "dispatch/scripts.h"
 
@@ -56,6 +57,8 @@ Result<Dispatcher::Verdict> Dispatcher::judge(Session& session, const Request& r
     if (shared_.routes.must_wait(question)) return Verdict::waits;
     TRY_DO(redirect(shared_.routes.judge(question)));
   }
+  if (shared_.policy.restricted && awaits_new_primary(shared_.policy, session, spec))
+    return Verdict::waits;
   if (lease_is_over_ || shared_.policy.restricted)
     TRY_DO(admit_by_policy(shared_.policy, session,
                            {.spec = spec,
@@ -109,15 +112,8 @@ Result<> Dispatcher::judge_memory(const Session& session, Flag flags, bool is_qu
 // Of a slot that moves: its keys are here or there. The locks of the command's keys are held.
 Result<> Dispatcher::judge_moving(const Session& session, const Request& request) {
   if (!shared_.routes.is_on()) return {};
-  const Routes::Question question = question_of(session, request);
-  if (!shared_.routes.depends_on_keys(question)) return {};
-  const auto missing = std::ranges::count_if(question.keys, [&](const store::Key& key) {
-    const store::Table::Slot slot =
-        shared_.keyspace.table(session.database, key).find(key.text, key.hash);
-    const bool is_here = slot && !slot.entry()->is_expired(runner_.context().now);
-    return !is_here && !shared_.keys_in_flight.has(key.text);
-  });
-  return redirect(shared_.routes.judge_missing(question, static_cast<std::size_t>(missing)));
+  return redirect(judge_moved_keys(shared_, question_of(session, request), session.database,
+                                   runner_.context().now));
 }
 
 }  // namespace banyan::dispatch

@@ -33,6 +33,10 @@ KeyEvent class_of(EventKind kind) {
       return KeyEvent::evicted;
     case EventKind::new_key:
       return KeyEvent::new_key;
+    case EventKind::overwritten:
+      return KeyEvent::overwritten;
+    case EventKind::type_changed:
+      return KeyEvent::type_changed;
     case EventKind::key_miss:
       return KeyEvent::key_miss;
     case EventKind::none:
@@ -53,30 +57,54 @@ bool may_serve(EventKind kind, Bytes event) {
   return kind != EventKind::stream || event == "xadd" || event == "xgroup-destroy";
 }
 
+void tell_subscribers(MessageDelivery& delivery, config::KeyEvents wanted, unsigned database,
+                      Bytes key, Bytes event) {
+  if (wanted.has(KeyEvent::keyspace_channel))
+    (void)delivery.publish(Topic::channel, fmt::format("__keyspace@{}__:{}", database, key), event);
+  if (wanted.has(KeyEvent::keyevent_channel))
+    (void)delivery.publish(Topic::channel, fmt::format("__keyevent@{}__:{}", database, event), key);
+}
+
 }  // namespace
 
 void Dispatcher::on_change(unsigned database, Bytes text, EventKind kind, Bytes event) {
   if (kind != EventKind::none && shared_.key_events.has(class_of(kind)))
-    tell_subscribers(database, text, event);
-  if (kind == EventKind::key_miss) return;
+    tell_subscribers(message_delivery_, shared_.key_events, database, text, event);
+  if (kind == EventKind::key_miss || kind == EventKind::overwritten ||
+      kind == EventKind::type_changed)
+    return;
   const store::Key key = shared_.keyspace.key(text);
   if (concerns_watchers(kind, event)) {
     shared_.interest.tell_watchers(database, key);
     const bool is_ours = kind == EventKind::expired || kind == EventKind::evicted;
-    invalidations_.on_change(key, is_ours ? 0 : runner_.client());
+    invalidations_.on_change(database, key, is_ours ? 0 : runner_.client());
   }
   if (may_serve(kind, event) && shared_.interest.serving_locks().any() &&
       shared_.interest.is_awaited(database, key))
     waiting_.note({database, std::string(text)});
 }
 
-void Dispatcher::tell_subscribers(unsigned database, Bytes key, Bytes event) {
-  if (shared_.key_events.has(KeyEvent::keyspace_channel))
+// A name is written as its length, a colon and its bytes, because it may contain any separator.
+void Dispatcher::on_fields(unsigned database, Bytes key, Bytes event,
+                           std::span<const Bytes> fields) {
+  const config::KeyEvents wanted = shared_.key_events;
+  if (fields.empty() || !wanted.has(KeyEvent::hash)) return;
+  std::string list;
+  for (const Bytes field : fields)
+    list += fmt::format("{}{}:{}", list.empty() ? "" : ",", field.size(), field);
+  const auto publish = [&](Bytes kind, Bytes subject, Bytes message) {
     (void)message_delivery_.publish(Topic::channel,
-                                    fmt::format("__keyspace@{}__:{}", database, key), event);
-  if (shared_.key_events.has(KeyEvent::keyevent_channel))
-    (void)message_delivery_.publish(Topic::channel,
-                                    fmt::format("__keyevent@{}__:{}", database, event), key);
+                                    fmt::format("__{}@{}__:{}", kind, database, subject), message);
+  };
+  if (wanted.has(KeyEvent::subkeyspace_channel))
+    publish("subkeyspace", key, fmt::format("{}|{}", event, list));
+  if (wanted.has(KeyEvent::subkeyevent_channel))
+    publish("subkeyevent", event, fmt::format("{}:{}|{}", key.size(), key, list));
+  if (wanted.has(KeyEvent::subkeyspaceitem_channel) && !key.contains('\n'))
+    for (const Bytes field : fields)
+      publish("subkeyspaceitem", fmt::format("{}\n{}", key, field), event);
+  if (wanted.has(KeyEvent::subkeyspaceevent_channel))
+    publish("subkeyspaceevent", fmt::format("{}|{}", event, key), list);
 }
 
 void Dispatcher::announce(std::span<const std::shared_ptr<store::TableSet>> content) {

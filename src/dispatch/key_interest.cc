@@ -3,6 +3,16 @@
 #include <algorithm>
 
 namespace banyan::dispatch {
+namespace {
+
+// A hash map keeps its buckets when it loses elements. The elements stay where they are.
+template <class Map>
+void shrink_if_sparse(Map& map) {
+  constexpr std::size_t kBucketsKept = 256;
+  if (map.bucket_count() > kBucketsKept + 16 * map.size()) map.rehash(0);
+}
+
+}  // namespace
 
 namespace {
 
@@ -55,9 +65,10 @@ void KeyInterest::unwatch_all(WatchList& list) {
     CHECK(std::erase_if(found->second, [&](const Watcher& w) { return w.list == &list; }) == 1);
     if (!found->second.empty()) continue;
     all.erase(found);
+    shrink_if_sparse(all);
     count_.lower();
   }
-  list.keys.clear();
+  list.keys = decltype(list.keys)();
   list.memory_bytes = 0;
   list.dirty.store(false, std::memory_order_relaxed);
 }
@@ -94,6 +105,7 @@ void KeyInterest::remove(Waiter& waiter) {
     if (waiter.also_when_gone && --key->waiters_when_gone == 0) --part_of_key.awaited_when_gone;
     if (!key->waiters.empty()) continue;
     CHECK(part_of_key.awaited.erase(KeyName(*key->name)) == 1);
+    shrink_if_sparse(part_of_key.awaited);
     count_.lower();
   }
   waiter.places.clear();
@@ -158,6 +170,12 @@ void KeyInterest::on_replace(unsigned database, const store::TableSet* by, UnixM
   for (WatchList* list = lists_; list != nullptr; list = list->next)
     if (!list->dirty.load(std::memory_order_relaxed) && changes_any(*list, replacement))
       list->dirty.store(true, std::memory_order_relaxed);
+}
+
+std::size_t KeyInterest::count_watched_keys() const {
+  std::size_t count = 0;
+  for (const Part& part : parts_) count += part.watched.size();
+  return count;
 }
 
 KeyInterest::BlockingKeys KeyInterest::count_blocking_keys() const {

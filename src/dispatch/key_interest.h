@@ -78,6 +78,7 @@ class KeyInterest {
     std::size_t all = 0, when_gone = 0;
   };
   BlockingKeys count_blocking_keys() const;
+  std::size_t count_watched_keys() const;
 
  private:
   struct Hash {

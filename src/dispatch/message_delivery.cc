@@ -60,7 +60,10 @@ bool MessageDelivery::subscribe(Session& session, Topic topic, Bytes name) {
   if (own.of(topic).contains(name)) return false;
   take_order();
   deliver();
-  if (topic == Topic::cached_keys) shared_.interest.count().raise();
+  if (topic == Topic::cached_keys) {
+    shared_.interest.count().raise();
+    shared_.tracking.join(session.id);
+  }
   shared_.pubsub.subscribe(home_->worker_, topic, name);
   return home_->subscribers_.add(own, session.id, topic, name);
 }
@@ -70,7 +73,10 @@ bool MessageDelivery::unsubscribe(Session& session, Topic topic, Bytes name) {
   if (state == nullptr || !state->subscriptions.of(topic).contains(name)) return false;
   take_order();
   deliver();
-  if (topic == Topic::cached_keys) shared_.interest.count().lower();
+  if (topic == Topic::cached_keys) {
+    shared_.interest.count().lower();
+    shared_.tracking.leave(session.id);
+  }
   shared_.pubsub.unsubscribe(home_->worker_, topic, name);
   return home_->subscribers_.remove(state->subscriptions, topic, name);
 }

@@ -57,11 +57,14 @@ struct Policy {
   bool link_is_up = true;  // replica: in step with its primary
   bool serve_stale_data = true;
   bool lacks_data = false;            // replica: it has not had those of its primary yet
+  std::string failed_write = {};      // replica: why its data are no copy of its primary's
   bool save_failed = false;           // stop-writes-on-bgsave-error is in force
   std::string aof_error = {};         // why the append-only file cannot be written
   bool lacks_good_replicas = false;   // min-replicas-to-write is not met
   PauseKind pause = PauseKind::none;  // the strictest in force
   Instant paused_since{};
+  bool hands_over = false;  // the pause is that of FAILOVER
+  bool imports = false;     // import-mode
   Disk disk = Disk::works;
   Standing standing = Standing::leads;
   bool is_monitored = false;           // a client shows all commands (MONITOR)
@@ -74,8 +77,10 @@ struct Policy {
   // From then on a replica lags by more than replica-max-lag, unless it hears its primary before.
   std::atomic<Instant> fresh_until = Instant::max();
   std::atomic<bool> has_replicas = false;  // that are in step, and so could replace this node
+  // In quorum mode: reads are admitted, but their replies wait for a majority that is missing.
+  std::atomic<bool> lacks_confirmation = false;
   void refresh() {
-    restricted = loading || is_replica || save_failed || !aof_error.empty() ||
+    restricted = loading || imports || is_replica || save_failed || !aof_error.empty() ||
                  lacks_good_replicas || is_monitored || pause != PauseKind::none ||
                  standing != Standing::leads || !other_homes.empty() || disk != Disk::works;
   }

@@ -41,7 +41,8 @@ inline constexpr std::array<Topic, kTopics> kAllTopics = {Topic::channel,       
 
 struct ChangedKey {
   std::string name;
-  std::uint64_t by;  // the client that changed it; 0: the server
+  std::uint64_t by;       // the client that changed it; 0: the server
+  unsigned database = 0;  // only for prefixes
 };
 struct Message {
   Topic topic;

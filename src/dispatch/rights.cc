@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 
+#include "base/number.h"
 #include "dispatch/client_state.h"
 
 namespace banyan::dispatch {
@@ -16,12 +17,14 @@ namespace {
 
 DenialReason reason_of(Denied what) {
   if (what == Denied::key) return DenialReason::key;
+  if (what == Denied::database) return DenialReason::database;
   return what == Denied::channel ? DenialReason::channel : DenialReason::command;
 }
 
 Error no_longer_allowed(Denied what) {
   std::string_view reason = "no permission to execute the command or subcommand";
   if (what == Denied::key) reason = "no permission to touch the specified keys";
+  if (what == Denied::database) reason = "no permission to access the database";
   if (what == Denied::channel)
     reason = "no permission to access one of the channels used as arguments";
   return {Errc::custom,
@@ -39,13 +42,24 @@ DenialContext context_of(const Session& session, Occasion occasion) {
                                                      : DenialContext::top_level;
 }
 
+// A command that is being queued will run in the database of the last queued SELECT.
+unsigned database_of(const Session& session, const users::User& user) {
+  const ClientState* state = find_state(session);
+  if (state == nullptr || !user.rights().limits_databases()) return session.database;
+  const auto& commands = state->transaction.commands;
+  for (auto queued = commands.rbegin(); queued != commands.rend(); ++queued)
+    if (queued->found.spec->name == "select")
+      return static_cast<unsigned>(parse_int(queued->words.get()[1]).value_or(session.database));
+  return session.database;
+}
+
 }  // namespace
 
 Result<> check_rights(const Shared& shared, Session& session, const commands::Found& found,
                       std::span<const Bytes> words, Occasion occasion) {
   if (!session.is_limited()) return {};
   const users::User& user = users::user_of(session);
-  const Denial denial = user.check(found, words);
+  const Denial denial = user.check(found, words, database_of(session, user));
   if (!denial) return {};
   if (occasion == Occasion::received) session.last_command = found.spec->name;
   if (occasion == Occasion::executed) session.last_command = "exec";

@@ -21,13 +21,28 @@ std::unexpected<Error> try_again() {
 
 }  // namespace
 
+void SlotMap::assign(std::size_t first_slot, std::size_t last_slot, Place owner) {
+  const std::span<Place> run = std::span(owners).subspan(first_slot, last_slot + 1 - first_slot);
+  run[0] = owner;
+  for (std::size_t done = 1; done < run.size(); done *= 2)  // faster than a plain loop
+    std::ranges::copy(run.first(std::min(done, run.size() - done)), &run[done]);
+}
+
 void Routes::set(SlotMap map) {
   CHECK(map.owners.size() == kClusterSlots && map.self < map.places.size());
-  map_ = std::move(map);
-  at_hand_.reset();
-  if (!map_.is_ok || map_.self == 0) return;
-  for (std::size_t slot = 0; slot < kClusterSlots; ++slot)
-    at_hand_[slot] = map_.owners[slot] == map_.self;
+  const SlotMap old = std::exchange(map_, std::move(map));
+  if (!map_.is_ok || map_.self == 0) return void(at_hand_.reset());
+  const auto renew = [&](std::size_t slot) { at_hand_[slot] = map_.owners[slot] == map_.self; };
+  // Most changes concern a few slots, so runs of slots that are as before are passed over.
+  constexpr std::size_t kRun = 256;
+  const bool is_comparable = old.is_ok && old.self == map_.self;
+  for (std::size_t first = 0; first < kClusterSlots; first += kRun) {
+    if (is_comparable &&
+        std::memcmp(&old.owners[first], &map_.owners[first], kRun * sizeof(SlotMap::Place)) == 0)
+      continue;
+    for (std::size_t slot = first; slot < first + kRun; ++slot) renew(slot);
+  }
+  for (const auto& [slot, open] : old.open_slots) renew(slot);
   for (const auto& [slot, open] : map_.open_slots) at_hand_[slot] = false;
 }
 

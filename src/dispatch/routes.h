@@ -49,6 +49,7 @@ struct SlotMap {
   bool reads_when_down = false, messages_when_down = true;
   bool mixes_slots = false;  // one command may use keys of several slots that are at hand
   bool operator==(const SlotMap&) const = default;
+  void assign(std::size_t first_slot, std::size_t last_slot, Place owner);
 };
 
 class Routes {

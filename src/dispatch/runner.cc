@@ -11,7 +11,8 @@ using commands::SessionKind;
 // While writes are paused, the data set must not change, expired keys included.
 void Runner::restrict_expiry(const Session& session) {
   const Policy& policy = shared_.policy;
-  if (session.imports_slots) {  // the owner decides
+  if (session.imports_slots ||
+      (session.is_import_source && policy.imports && !policy.is_replica)) {  // the owner decides
     context_.expiry = ExpiryMode::ignore;
     return;
   }
@@ -30,14 +31,48 @@ Result<> Runner::invoke(Session& session, const Invocation& command, resp::Outpu
   return invoke_hot(session, command, output);
 }
 
-// Counted for the slot of the first key: most commands use only one slot. A command that must wait
-// is counted when it is served.
-void Runner::count_slot(const Invocation& command, std::size_t reply_bytes) {
-  if (command.keys.empty() || context_.wait) return;
+void Runner::invoke_once(Session& session, const Invocation& command, const ReceiptTicket& ticket,
+                         resp::Output& output) {
+  if (const auto kept = shared_.receipts.find(ticket)) return output.append(*kept);
+  resp::Output reply;
+  const bool is_done = invoke(session, command, reply).has_value() && !context_.wait;
+  const std::string text = reply.text();
+  output.append(text);
+  if (!is_done || context_.effects.dirty() == 0) return;
+  const resp::ReceiptNote note{ticket.owner, ticket.number, text};
+  // The log of an active site goes to the other sites, which read the arguments of its PINGs.
+  if (shared_.receipts.keep(note, host_.host_loop().now()) && context_.effects.wanted() &&
+      context_.site == nullptr)
+    context_.effects.before({"PING", note.text()});
+}
+
+// A command that must wait is looked at when it is served.
+void Runner::observe(const Session& session, const Invocation& command, std::size_t reply_bytes) {
+  if (context_.wait) return;
+  const Observation& wanted = shared_.observation;
+  const commands::CommandSpec& spec = *command.found.spec;
+  const std::size_t request_bytes = resp::command_size(command.words);
+  if (shared_.slow_commands != nullptr && session.kind == SessionKind::normal) {
+    if (request_bytes > wanted.large_request_bytes)
+      shared_.slow_commands->on_large(worker_, session, spec, command.words,
+                                      {false, request_bytes, context_.now});
+    if (reply_bytes > wanted.large_reply_bytes)
+      shared_.slow_commands->on_large(worker_, session, spec, command.words,
+                                      {true, reply_bytes, context_.now});
+  }
+  // The commands within a script or a transaction count by themselves.
+  const bool runs_others =
+      spec.group == commands::Group::scripting || has(spec.flags, commands::Flag::runs_queue);
+  if (wanted.tracks_keys && !runs_others && wanted.hot_keys->is_active(context_.now))
+    wanted.hot_keys->note(
+        worker_, has(spec.flags, commands::Flag::pubsub) ? command.keys.first(0) : command.keys,
+        {static_cast<std::uint64_t>(read_ticks() - last_ticks_), request_bytes + reply_bytes},
+        context_.rng);
+  if (stats_.slots.empty() || command.keys.empty()) return;
+  // Counted for the slot of the first key: most commands use only one slot.
   SlotStats& slot = stats_.slots.at(command.keys.front().table);
-  const bool writes = has(command.found.spec->flags, commands::Flag::write);
-  ++(writes ? slot.writes : slot.reads);
-  slot.bytes_in += resp::command_size(command.words);
+  ++(has(spec.flags, commands::Flag::write) ? slot.writes : slot.reads);
+  slot.bytes_in += request_bytes;
   slot.bytes_out += reply_bytes;
   slot.ticks += read_ticks() - last_ticks_;
 }

@@ -48,6 +48,10 @@ class Runner {
 
   // Runs the handler; an error is written as the reply, too, and counted.
   Result<> invoke(commands::Session& session, const Invocation& command, resp::Output& output);
+  // The same for a blocking command with a ticket. If the ticket has a receipt, that is the reply,
+  // and the handler does not run. Otherwise a command that takes something leaves a receipt.
+  void invoke_once(commands::Session& session, const Invocation& command,
+                   const ReceiptTicket& ticket, resp::Output& output);
   // What the command did, as one entry. `raw` is the command as received, or empty. Returns the
   // offset behind it, 0 if there was nothing to log.
   std::int64_t log(unsigned database, std::span<const Bytes> words, Bytes raw) {
@@ -96,13 +100,16 @@ class Runner {
       resp::ReplyWriter(output, session.protocol).error(result.error());
       count_failure(command.found, result.error());
     }
-    if (!stats_.slots.empty()) [[unlikely]]
-      count_slot(command, output.size_since(mark));
+    if (const std::size_t bytes = output.size_since(mark);
+        bytes >= shared_.observation.reply_bytes_min ||
+        command.words.size() > Observation::kPlainWordsMax || !context_.apart.empty()) [[unlikely]]
+      observe(session, command, bytes);
     return result;
   }
   [[gnu::always_inline]] inline void count_hot(commands::Session& session,
                                                const Invocation& command) {
     session.last_command = command.found.spec->name;
+    ++session.commands;
     ++stats_.commands;
     const Ticks now = read_ticks();
     const Ticks took = now - last_ticks_;
@@ -113,7 +120,8 @@ class Runner {
   }
 
  private:
-  void count_slot(const Invocation& command, std::size_t reply_bytes);
+  void observe(const commands::Session& session, const Invocation& command,
+               std::size_t reply_bytes);
   void restrict_expiry(const commands::Session& session);
   void end_slow(const commands::Session& session, const Invocation& command, Ticks took);
   std::int64_t append(unsigned database, std::span<const Bytes> words, Bytes raw);

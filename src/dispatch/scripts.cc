@@ -25,45 +25,42 @@ namespace {
 
 constexpr std::string_view kNoScript = "NOSCRIPT No matching script. Please use EVAL.";
 
-// XREAD and XREADGROUP: options come before the word STREAMS.
-bool asks_to_block(std::span<const Bytes> words) {
-  for (const Bytes word : words) {
-    if (equals_ignoring_case(word, "streams")) return false;
-    if (equals_ignoring_case(word, "block")) return true;
-  }
-  return false;
-}
-
 bool is_read_only(const CommandSpec& spec) { return has(spec.flags, Flag::readonly); }
 
-}  // namespace
-
-scripts::Interpreter& Scripts::interpreter() {
-  if (interpreter_ == nullptr) {
-    interpreter_ = std::make_unique<scripts::Interpreter>(static_cast<scripts::Host&>(*this),
-                                                          scripts::Interpreter::kBytesMax, worker_);
-    has_interpreter_ = true;
-  }
-  return *interpreter_;
+// A disabled library may be the one that had the function.
+std::unexpected<Error> function_not_found(const scripts::FunctionLibraries& libraries) {
+  for (const auto& [name, library] : libraries.all())
+    if (library->is_disabled()) return fail("Function not found. " + library->warning());
+  return fail("Function not found");
 }
+
+}  // namespace
 
 // What the node has forgotten, this worker forgets before it runs the next script.
 void Scripts::forget_old() {
   if (generation_ != shared_.script_cache.generation()) {
     generation_ = shared_.script_cache.generation();
-    for (const auto& [digest, program] : by_digest_) interpreter().forget(program.reference);
-    by_text_.clear();
-    by_digest_.clear();
+    std::erase_if(by_digest_, [this](const auto& each) {
+      const Program& program = each.second;
+      if (!program.script->is_dropped) return false;
+      interpreter().forget(program.reference);
+      by_text_.erase(program.script->text);
+      return true;
+    });
   }
   if (function_generation_ == shared_.functions.generation()) return;
   function_generation_ = shared_.functions.generation();
-  // Libraries that are unchanged keep their local variables.
-  std::erase_if(functions_, [this](const auto& each) {
-    const auto& [name, program] = each;
-    if (shared_.functions.owner_of(name) == program.library.get()) return false;
-    interpreter().forget(program.reference);
-    return true;
-  });
+  functions_.clear();
+}
+
+void Scripts::free_flushed() {
+  if (is_running() || interpreter_.memory_bytes() == 0) return;
+  forget_old();
+  interpreter().collect();
+}
+
+void Scripts::forget_old_libraries() {
+  if (!is_running()) shared_.compiled_functions.forget_old(*this, shared_.functions);
 }
 
 Result<const Scripts::Program*> Scripts::find(const Found& found, std::span<const Bytes> words) {
@@ -76,29 +73,34 @@ Result<const Scripts::Program*> Scripts::find(const Found& found, std::span<cons
 Result<const Scripts::Program*> Scripts::find_function(const std::string& name) {
   if (const auto known = functions_.find(name); known != functions_.end()) return &known->second;
   const scripts::Library* const library = shared_.functions.owner_of(name);
-  if (library == nullptr) return fail("Function not found");
-  TRY_DO(compile_library(shared_.functions.all().at(library->name)));
-  return &functions_.at(name);
-}
-
-// What a text registers can depend on memory and on addresses, which it finds in the texts of
-// tables. So it may not be what it was when the library came.
-Result<> Scripts::compile_library(const std::shared_ptr<const scripts::Library>& library) {
-  TRY(const auto functions,
-      register_functions(Bytes(library->text).substr(library->text.find('\n'))));
-  using scripts::Function;
-  if (!std::ranges::equal(functions, library->functions, {}, &Function::name, &Function::name)) {
-    for (const Function& function : functions) interpreter().forget(function.reference);
-    return fail(fmt::format("Library '{}' registers other functions each time", library->name));
-  }
-  for (const Function& function : functions)
+  if (library == nullptr) return function_not_found(shared_.functions);
+  std::size_t place = 0;
+  for (const scripts::Function& function : library->functions)
     functions_[lower(function.name)] = {.script = nullptr,
-                                        .library = library,
-                                        .reference = function.reference,
+                                        .library = shared_.functions.all().at(library->name),
+                                        .place = place++,
                                         .traits = function.traits,
                                         .is_function = true,
                                         .name = function.name};
-  return {};
+  return &functions_.at(name);
+}
+
+// The program is about to run, and has its hold.
+Result<scripts::Interpreter::Reference> Scripts::prepare(const Program& program) {
+  if (!program.is_function) {
+    shared_.script_cache.note_use(*program.script);
+    return program.reference;
+  }
+  CHECK(!shared_.keyspace.is_threaded() || shared_.gate.is_alone(worker_));
+  forget_old_libraries();
+  scripts::CompiledFunctions& compiled = shared_.compiled_functions;
+  if (compiled.find(program.library) == nullptr) {
+    begin(scripts::RunningScript::Kind::library);
+    Result<> result = compiled.compile(*this, program.library);
+    end();
+    TRY_DO(std::move(result));
+  }
+  return compiled.find(program.library)->at(program.place).reference;
 }
 
 Result<const Scripts::Program*> Scripts::find_text(Bytes text, bool is_kept) {
@@ -151,19 +153,21 @@ Result<std::string> Scripts::load(Bytes text) {
   return std::string(program->name);
 }
 
-Result<scripts::Library> Scripts::load_library(Bytes text) {
+Result<scripts::Library> Scripts::load_library(Bytes text, bool is_stored) {
   TRY(scripts::LibrarySource source, scripts::read_library(text));
-  TRY(auto functions, register_functions(source.code));
-  for (const auto& function : functions) interpreter().forget(function.reference);
-  return scripts::Library{
-      .name = std::move(source.name), .text = std::string(text), .functions = std::move(functions)};
-}
-
-Result<std::vector<scripts::Function>> Scripts::register_functions(Bytes code) {
   begin(scripts::RunningScript::Kind::library);
-  auto functions = interpreter().load_library(code);
+  auto functions = interpreter().load_library(source.code);
+  const bool was_stopped = state_.is_overdue() || state_.is_being_ended();  // no fault of its code
   end();
-  return functions;
+  if (functions) {
+    for (const auto& function : *functions) interpreter().forget(function.reference);
+  } else if (!is_stored || was_stopped) {
+    return std::unexpected(std::move(functions.error()));
+  }
+  scripts::Library library =
+      scripts::make_library(std::move(source.name), text, std::move(functions));
+  if (library.is_disabled()) log(LogLevel::warning, library.warning());
+  return library;
 }
 
 // Programs that say what they do are admitted by that; the others are asked command by command.
@@ -183,6 +187,7 @@ const CommandSpec& Scripts::spec_of(const Found& found, std::span<const Bytes> w
 
 bool Scripts::needs_all_keys(const Found& found, std::span<const Bytes> words) {
   if (!shared_.keyspace.is_threaded()) return false;
+  if (found.spec->name.starts_with("fcall")) return true;
   const auto program = find(found, words);
   return program && !(*program)->declares_keys;
 }
@@ -217,7 +222,9 @@ Result<> Scripts::run(Call& call) {
   const Found found = shared_.registry.resolve(call.words);
   TRY(const Program* const program, find(found, call.words));
   TRY_DO(check_program(*program, call.spec));
-  if (names_digest) program->script->note_use();
+  TRY(const scripts::Interpreter::Reference reference, prepare(*program));
+  scripts::LazyInterpreter& engine =
+      program->is_function ? shared_.compiled_functions.interpreter() : interpreter_;
 
   Session& session = call.session;
   commands::Context& context = runner_.context();
@@ -236,6 +243,7 @@ Result<> Scripts::run(Call& call) {
   session.last_command = call.spec.name;  // for what is reported of the client meanwhile
   const unsigned database = session.database;
   const bool may_wait = std::exchange(context.may_wait, false);
+  context.in_script = true;
   const std::span<BlobPtr> apart = std::exchange(context.apart, {});
   const Ticks began = runner_.last_ticks();
   const bool is_part = runner_.is_gathering();  // of a transaction
@@ -243,17 +251,19 @@ Result<> Scripts::run(Call& call) {
   const auto keys = static_cast<std::size_t>(*count);
   begin(program->is_function ? scripts::RunningScript::Kind::function
                              : scripts::RunningScript::Kind::script);
-  const auto outcome = interpreter().run({.reference = program->reference,
-                                          .is_function = program->is_function,
-                                          .name = program->name,
-                                          .keys = call.words.subspan(3, keys),
-                                          .arguments = call.words.subspan(3 + keys)},
-                                         call.reply);
+  const auto outcome = engine.for_host(*this).run({.reference = reference,
+                                                   .is_function = program->is_function,
+                                                   .name = program->name,
+                                                   .keys = call.words.subspan(3, keys),
+                                                   .arguments = call.words.subspan(3 + keys),
+                                                   .bytes_max = context.script_bytes_max},
+                                                  call.reply);
   end();
   if (!is_part)
     if (const std::int64_t end = runner_.end_block(); end != 0) session.last_write_offset = end;
   context.effects.begin(false);  // all is told: EVAL itself has none
   context.may_wait = may_wait;
+  context.in_script = false;
   context.apart = apart;
   session.database = database;
   running_.reset();
@@ -272,9 +282,6 @@ Result<> Scripts::admit_command(const Found& found, std::span<const Bytes> words
     return fail("Wrong number of args calling Redis command from script");
   if (has(spec->flags, Flag::no_script) && !allows_all_)
     return fail("This Redis command is not allowed from script");
-  if (spec->group == commands::Group::stream && has(spec->flags, Flag::blocking) &&
-      asks_to_block(words))
-    return fail(std::string(spec->name) + " command is not allowed with BLOCK option from scripts");
   const Policy& policy = shared_.policy;
   if (policy.is_replica && !policy.link_is_up && !policy.serve_stale_data &&
       !has(spec->flags, Flag::stale))
@@ -390,9 +397,11 @@ Result<> Scripts::run_command(std::span<const Bytes> words, resp::Protocol proto
 
 Result<bool> Scripts::may_run(std::span<const Bytes> words) {
   const Found found = shared_.registry.resolve(words);
-  if (found.spec == nullptr) return fail("there is no such command");
+  if (found.spec == nullptr) return fail("Invalid command passed to redis.acl_check_cmd()");
+  if (!found.spec->arity.accepts(words.size()))
+    return fail("Wrong number of args for redis.acl_check_cmd()");
   const Session& session = running_->session;
-  return !session.is_limited() || session.user->may_run(found, words, false);
+  return !session.is_limited() || session.user->may_run(found, words, session.database, false);
 }
 
 void Scripts::log(LogLevel level, Bytes text) {
@@ -400,13 +409,17 @@ void Scripts::log(LogLevel level, Bytes text) {
 }
 
 void Scripts::begin(scripts::RunningScript::Kind kind) {
-  (void)interpreter();
   state_.begin(kind);
   if (shared_.script_host != nullptr) shared_.script_host->on_begin();
 }
 
 void Scripts::end() {
+  constexpr std::size_t kKeysKept = 256;
   state_.end();
+  if (positions_.capacity() > kKeysKept) [[unlikely]] {
+    positions_ = decltype(positions_)();
+    keys_ = decltype(keys_)();
+  }
   if (!std::exchange(is_long_, false)) [[likely]]
     return;
   shared_.long_scripts.fetch_sub(1);

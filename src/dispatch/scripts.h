@@ -1,7 +1,8 @@
 // Scripts: runs EVAL, FCALL and their like for the clients of one worker. What a script calls runs
 // as the commands of a transaction do: under one hold, with one block of the log.
 //
-// Vocabulary   A *program* is a script or a function, compiled for this worker.
+// Vocabulary   A *program* is a script, which is compiled for this worker, or a function, which
+//              is compiled once for the node and always runs alone.
 // Invariants   A program runs under the locks of the keys that its caller names only if it
 //              seems to use no others; else alone on the node (needs_all_keys). If it uses another
 //              one all the same, it is run again, alone.
@@ -31,7 +32,8 @@ class Scripts final : private scripts::Host {
         runner_(runner),
         message_delivery_(message_delivery),
         invalidations_(invalidations),
-        worker_(worker) {}
+        worker_(worker),
+        interpreter_(worker) {}
 
   // EVAL and its like: commands whose second word names a program.
   static bool is_call(const commands::CommandSpec& spec) {
@@ -62,21 +64,31 @@ class Scripts final : private scripts::Host {
 
   // SCRIPT LOAD: the digest.
   Result<std::string> load(Bytes text);
-  // FUNCTION LOAD, up to the library's place among the others.
-  Result<scripts::Library> load_library(Bytes text);
+  // FUNCTION LOAD, up to the library's place among the others. `is_stored`: see
+  // function_libraries.h.
+  Result<scripts::Library> load_library(Bytes text, bool is_stored);
+  // Frees the variables of libraries that were replaced or deleted. Alone on the node.
+  void forget_old_libraries();
+  // After SCRIPT FLUSH, on this worker's thread.
+  void free_flushed();
 
-  // Any thread: the running script asks at once whether to go on.
+  // Any thread: the running script asks soon whether to go on.
   void interrupt() {
-    if (has_interpreter_) interpreter_->interrupt();
+    interpreter_.interrupt();
+    if (state_.is_function()) shared_.compiled_functions.interpreter().interrupt();
   }
-  // Any thread: of the interpreter.
-  std::size_t memory_bytes() const { return has_interpreter_ ? interpreter_->memory_bytes() : 0; }
+  // Any thread: of the interpreter. The main worker also counts that of the functions.
+  std::size_t memory_bytes() const {
+    return interpreter_.memory_bytes() +
+           (worker_ == 0 ? shared_.compiled_functions.interpreter().memory_bytes() : 0);
+  }
 
  private:
   struct Program {
     std::shared_ptr<const scripts::CachedScript> script;
-    std::shared_ptr<const scripts::Library> library = {};  // of a function
-    scripts::Interpreter::Reference reference = 0;
+    std::shared_ptr<const scripts::Library> library = {};  // of a function,
+    std::size_t place = 0;                                 // and which of its functions it is
+    scripts::Interpreter::Reference reference = 0;         // of a script
     scripts::Trait traits = scripts::Trait::undeclared;
     bool is_function = false;
     bool declares_keys = false;
@@ -96,14 +108,13 @@ class Scripts final : private scripts::Host {
     std::int64_t slot = -1;
   };
 
-  scripts::Interpreter& interpreter();
+  scripts::Interpreter& interpreter() { return interpreter_.for_host(*this); }
   void forget_old();
   Result<const Program*> find(const commands::Found& found, std::span<const Bytes> words);
   Result<const Program*> find_text(Bytes text, bool is_kept);
   Result<const Program*> find_digest(Bytes digest);
   Result<const Program*> find_function(const std::string& name);  // in lower case
-  Result<> compile_library(const std::shared_ptr<const scripts::Library>& library);
-  Result<std::vector<scripts::Function>> register_functions(Bytes code);
+  Result<scripts::Interpreter::Reference> prepare(const Program& program);
   const Program& remember(const std::shared_ptr<const scripts::CachedScript>& script,
                           scripts::Interpreter::Reference reference);
   Result<> check_program(const Program& program, const commands::CommandSpec& spec) const;
@@ -137,8 +148,7 @@ class Scripts final : private scripts::Host {
   MessageDelivery& message_delivery_;
   Invalidations& invalidations_;
   unsigned worker_;
-  std::unique_ptr<scripts::Interpreter> interpreter_;  // null until the first script
-  std::atomic<bool> has_interpreter_ = false;
+  scripts::LazyInterpreter interpreter_;
   std::uint64_t generation_ = 0;                  // of the cache, that the maps hold
   std::unordered_map<Bytes, Program> by_digest_;  // the names are in the scripts
   std::unordered_map<Bytes, const Program*> by_text_;

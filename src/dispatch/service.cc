@@ -51,6 +51,12 @@ Service service_of(const Shared& shared, Instant now) {
   if (service.reads && shared.policy.is_replica && shared.policy.lacks_data)
     service.reads =
         fail(Errc::custom, "LOADING This replica has not received the data of its primary yet.");
+  if (service.reads && !shared.policy.failed_write.empty())
+    service.reads =
+        fail(Errc::custom, "MASTERDOWN This replica could not apply " + shared.policy.failed_write);
+  if (service.reads && shared.policy.lacks_confirmation)
+    service.reads =
+        fail(Errc::custom, "UNCERTAIN No majority of the voters confirms this primary's data.");
   if (service.writes && shared.memory_limit != nullptr && shared.memory_limit->is_full(now))
     service.writes = fail(Errc::oom);
   return service;

@@ -18,16 +18,25 @@
 #include "dispatch/key_interest.h"
 #include "dispatch/keys_in_flight.h"
 #include "dispatch/memory_allowance.h"
+#include "dispatch/observation.h"
 #include "dispatch/policy.h"
 #include "dispatch/pubsub.h"
+#include "dispatch/receipts.h"
 #include "dispatch/routes.h"
 #include "dispatch/tracking.h"
+#include "scripts/compiled_functions.h"
 #include "scripts/function_libraries.h"
 #include "scripts/script_cache.h"
 #include "users/denial_log.h"
 #include "users/users.h"
 
 namespace banyan::dispatch {
+
+struct LargePart {
+  bool is_reply = false;
+  std::size_t bytes = 0;
+  UnixMs time = 0;
+};
 
 // Hears of commands that took long. Called by the worker that ran it, inside the gate, without
 // locks.
@@ -39,6 +48,11 @@ class SlowCommands {
   // The same for what is no command: an event of the LATENCY command.
   virtual void on_slow_event(unsigned /*worker*/, std::string_view /*event*/, Ticks /*took*/,
                              UnixMs /*now*/) {}
+
+  // The request or the reply of this command is larger than the settings of COMMANDLOG say.
+  virtual void on_large(unsigned /*worker*/, const commands::Session& /*session*/,
+                        const commands::CommandSpec& /*spec*/, std::span<const Bytes> /*words*/,
+                        const LargePart& /*part*/) {}
 
  protected:
   ~SlowCommands() = default;
@@ -108,6 +122,7 @@ struct Shared {
   std::size_t string_bytes_max = 512UL * 1024 * 1024;  // changed under the exclusive gate
   bool track_latency = true;                           // this too
   // Changed under the exclusive gate, as the settings say.
+  Observation observation = {};
   config::KeyEvents key_events = {};
   SlowCommands* slow_commands = nullptr;
   Refusals* refusals = nullptr;
@@ -116,8 +131,10 @@ struct Shared {
   OtherNodes* other_nodes = nullptr;  // in a cluster
   KeysInFlight keys_in_flight = {};
   TrackingTable tracking{keyspace.secret()};
+  Receipts receipts = {};
   scripts::ScriptCache script_cache = {};
   scripts::FunctionLibraries functions = {};
+  scripts::CompiledFunctions compiled_functions = {};
   ScriptHost* script_host = nullptr;
   // Scripts that have run for so long that clients are told to come again. Any thread.
   std::atomic<unsigned> long_scripts = 0;

@@ -72,4 +72,53 @@ std::optional<TrackingTable::Forgotten> TrackingTable::forget_one(unsigned parti
   }
 }
 
+void TrackingTable::join(std::uint64_t client) {
+  const std::lock_guard lock(clients_mutex_);
+  clients_.insert(client);
+}
+
+void TrackingTable::leave(std::uint64_t client) {
+  const std::lock_guard lock(clients_mutex_);
+  clients_.erase(client);
+  has_any_left_ = true;
+}
+
+std::optional<unsigned> TrackingTable::next_to_sweep() {
+  if (swept_partition_ == store::kPartitions) {
+    if (!has_any_left_.exchange(false) || keys() == 0) return std::nullopt;
+    swept_partition_ = 0;
+  }
+  return swept_partition_;
+}
+
+void TrackingTable::sweep() {
+  CHECK(swept_partition_ < store::kPartitions);
+  if (Part* const part = parts_[swept_partition_].get()) {
+    std::vector<std::pair<std::string, std::string>> changed;  // keys and their remaining readers
+    const std::lock_guard lock(clients_mutex_);
+    swept_cursor_ = part->scan(swept_cursor_, [&](const encodings::PackedItem& item) {
+      std::string remaining;
+      for (std::size_t at = 0; at < item.value.size(); at += sizeof(Reader))
+        if (clients_.contains(load<std::uint64_t>(&item.value[at])))
+          remaining += item.value.substr(at, sizeof(Reader));
+      if (remaining.size() != item.value.size())
+        changed.emplace_back(item.member, std::move(remaining));
+    });
+    for (const auto& [key, remaining] : changed) {
+      const Part::Slot slot = part->find(key);
+      readers_ -= (part->item(slot).value.size() - remaining.size()) / sizeof(Reader);
+      if (remaining.empty()) --keys_;
+      remaining.empty() ? part->erase(slot) : part->replace(slot, remaining);
+    }
+  }
+  if (swept_cursor_ == 0) ++swept_partition_;
+}
+
+std::size_t TrackingTable::memory_bytes() const {
+  std::size_t bytes = 0;
+  for (const std::unique_ptr<Part>& part : parts_)
+    if (part != nullptr) bytes += part->memory_bytes();
+  return bytes;
+}
+
 }  // namespace banyan::dispatch

@@ -3,17 +3,20 @@
 //
 // Vocabulary   A *reader* of a key is a client that has read it and may have cached it.
 // Invariants   A key has readers from their first read until it changes: then each of them gets one
-//              message, and the key is forgotten. Clients that have left stay readers until then.
-// Threads      Functions that take a key: under the lock of its partition. Sizes: any thread.
+//              message, and the key is forgotten. A sweep removes clients that have left.
+// Threads      Functions that take a key: under the lock of its partition. Sizes, join() and
+//              leave(): any thread. The sweep: the main worker.
 #pragma once
 
 #include <array>
 #include <atomic>
 #include <cstdint>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <span>
 #include <string>
+#include <unordered_set>
 #include <vector>
 
 #include "data/encodings/packed_table.h"
@@ -75,6 +78,15 @@ class TrackingTable {
     keys_max_.store(keys == 0 ? UINT64_MAX : keys, std::memory_order_relaxed);
   }
 
+  // A client begins or ends to track keys.
+  void join(std::uint64_t client);
+  void leave(std::uint64_t client);
+  // The partition whose lock the next sweep() needs; nothing if there is no need to sweep.
+  std::optional<unsigned> next_to_sweep();
+  // Removes the clients that have left from the readers of a few keys.
+  void sweep();
+
+  std::size_t memory_bytes() const;  // alone on the node
   std::uint64_t keys() const { return keys_.load(std::memory_order_relaxed); }
   std::uint64_t readers() const { return readers_.load(std::memory_order_relaxed); }
 
@@ -90,6 +102,11 @@ class TrackingTable {
   std::array<std::unique_ptr<Part>, store::kPartitions> parts_;  // null until they are needed
   std::atomic<std::uint64_t> keys_ = 0, readers_ = 0;
   std::atomic<std::uint64_t> keys_max_ = 1'000'000;
+  std::mutex clients_mutex_;
+  std::unordered_set<std::uint64_t> clients_;
+  std::atomic<bool> has_any_left_ = false;  // since the last sweep began
+  unsigned swept_partition_ = store::kPartitions;
+  std::uint64_t swept_cursor_ = 0;
 };
 
 }  // namespace banyan::dispatch

@@ -2,8 +2,8 @@
 // worker's thread.
 //
 // Vocabulary   Its *places* are where it stands in the queues of its keys (key_interest.h).
-// Threads      `waiting` and `places`: under the locks of all its keys (`locks`). `timer`: its own
-//              worker's. The rest does not change.
+// Threads      `waiting`, `places` and `retry_at`: under the locks of all its keys (`locks`).
+//              `timer`: its own worker's. The rest does not change.
 #pragma once
 
 #include <map>
@@ -15,6 +15,7 @@
 #include "commands/waiting.h"
 #include "data/store/keyspace.h"
 #include "dispatch/owned_words.h"
+#include "dispatch/receipts.h"
 #include "dispatch/write_guard.h"
 
 namespace banyan::dispatch {
@@ -33,6 +34,9 @@ struct Waiter {
     session.protocol = client.protocol;
     session.authenticated = client.authenticated;
     session.user = client.user;
+    session.reads_replica = client.reads_replica;
+    session.uses_ipv6 = client.uses_ipv6;
+    session.uses_tls = client.uses_tls;
     session.no_touch = client.no_touch;
     session.peer = client.peer;
     session.name = client.name;
@@ -47,6 +51,7 @@ struct Waiter {
   unsigned worker = 0;
   commands::Session session;                // as it was when it began to wait
   std::shared_ptr<const WriteGuard> guard;  // its client's, if the command is guarded
+  std::optional<ReceiptTicket> receipt;
   commands::Found found;
   OwnedWords words;
   std::vector<store::Key> keys;  // their texts are in `words`
@@ -61,6 +66,8 @@ struct Waiter {
 
   bool waiting = true;
   std::vector<KeyWaiters*> places;
+  std::optional<UnixMs> retry_at;
+  UnixMs deadline = commands::kWaitForever;
 
   TimerId timer = TimerId::none;
 };

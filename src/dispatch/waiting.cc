@@ -4,6 +4,7 @@
 
 #include "dispatch/admission.h"
 #include "dispatch/client_state.h"
+#include "dispatch/moved_keys.h"
 #include "dispatch/rights.h"
 
 namespace banyan::dispatch {
@@ -31,6 +32,15 @@ Error unblocked(WaitEnd end) {
                               "changed (master -> replica?)"};
 }
 
+Routes::Question question_of(const Waiter& waiter, Instant now) {
+  return {.keys = waiter.keys,
+          .flags = waiter.found.spec->flags,
+          .reads_replica = waiter.session.reads_replica,
+          .uses_ipv6 = waiter.session.uses_ipv6,
+          .uses_tls = waiter.session.uses_tls,
+          .now = now};
+}
+
 }  // namespace
 
 void WaitingClients::note(KeyName name) {
@@ -56,6 +66,8 @@ void WaitingClients::begin(Session& session, const commands::Found& found,
   (void)commands::find_keys(*found.spec, waiter->words.get(), positions_);
   for (const commands::KeyPosition& position : positions_)
     waiter->keys.push_back(shared_.keyspace.key(waiter->words.get()[position.word]));
+  constexpr std::size_t kPositionsKept = 1024;
+  if (positions_.capacity() > kPositionsKept) positions_ = decltype(positions_)();
   waiter->worker = worker_;
   waiter->locks = locks;
   waiter->awaited_keys = std::min(request.options.keys, waiter->keys.size());
@@ -63,27 +75,66 @@ void WaitingClients::begin(Session& session, const commands::Found& found,
   waiter->type = awaited_type(found.spec->group);
   waiter->silent = session.reply_mode != commands::ReplyMode::on;
   waiter->hears = state_of(session).subscriptions.hears();
-  if (has(found.spec->flags, commands::Flag::write)) waiter->guard = state_of(session).guard;
+  if (has(found.spec->flags, commands::Flag::write)) {
+    waiter->guard = state_of(session).guard;
+    waiter->receipt = state_of(session).receipt;
+  }
   for (const store::Key& key : waiter->keys)
     CHECK((store::Keyspace::lock_of(key) & ~waiter->locks) == 0);
   CHECK(state_of(session).waiter == nullptr);
   shared_.interest.add(waiter);
-  if (request.deadline != commands::kWaitForever) set_timer(*waiter, request.deadline);
+  waiter->deadline = request.deadline;
+  waiter->retry_at = request.options.retry_at;
+  set_timer(waiter);
   state_of(session).waiter = std::move(waiter);
 }
 
-void WaitingClients::set_timer(Waiter& waiter, UnixMs deadline) {
-  const std::int64_t wait_ms = deadline - runner_.context().now;
+// Requires: the waiter's locks are held.
+void WaitingClients::set_timer(const std::shared_ptr<Waiter>& waiter) {
+  const bool has_deadline = waiter->deadline != commands::kWaitForever;
+  const bool retries = waiter->retry_at && (!has_deadline || *waiter->retry_at < waiter->deadline);
+  if (!retries && !has_deadline) return;
+  const std::int64_t wait_ms =
+      (retries ? *waiter->retry_at : waiter->deadline) - runner_.context().now;
   if (wait_ms >= kTimerMsMax) return;
-  const auto on_time = [this, id = waiter.session.id] {
+  const auto on_time = [this, retries, id = waiter->session.id] {
     const Host::Client client = host_.find_client(id);
-    if (client.session == nullptr || !end(*client.session, WaitEnd::timeout)) return;
+    const ClientState* state = client.session != nullptr ? find_state(*client.session) : nullptr;
+    if (state == nullptr || state->waiter == nullptr) return;
+    if (retries) return retry(std::shared_ptr(state->waiter));
+    if (!end(*client.session, WaitEnd::timeout)) return;
     message_delivery_.leave_order();
     message_delivery_.send_out();
   };
   Loop& loop = host_.host_loop();
-  waiter.timer = loop.call_at(loop.precise_now() + std::chrono::milliseconds(wait_ms),
-                              [this, on_time] { host_.run_inside(on_time); });
+  waiter->timer = loop.call_at(loop.precise_now() + std::chrono::milliseconds(wait_ms),
+                               [this, on_time] { host_.run_inside(on_time); });
+}
+
+// No write of another client has passed the pause and the leases for it, so they are checked here.
+void WaitingClients::retry(const std::shared_ptr<Waiter>& waiter) {
+  constexpr UnixMs kPostponedMs = 100;
+  Loop& loop = host_.host_loop();
+  const bool may_write = shared_.policy.pause == PauseKind::none &&
+                         !shared_.policy.lease.is_over(loop.now()) &&
+                         (!shared_.routes.is_on() || shared_.routes.has_lease(loop.now()));
+  const Routes::Question question{
+      .keys = waiter->keys, .flags = waiter->found.spec->flags, .now = loop.now()};
+  const bool is_due = may_write && !(shared_.routes.is_on() && shared_.routes.must_wait(question));
+  shared_.keyspace.lock(waiter->locks);
+  runner_.context().now = loop.unix_ms();
+  if (waiter->waiting) {
+    waiter->retry_at = runner_.context().now + kPostponedMs;
+    resp::Output reply;
+    if (is_due && try_again(*waiter, reply)) {
+      message_delivery_.reply(waiter, reply.text());
+    } else {
+      set_timer(waiter);
+    }
+  }
+  message_delivery_.leave_order();
+  shared_.keyspace.unlock(waiter->locks);
+  message_delivery_.send_out();
 }
 
 // Null when it does not wait any more.
@@ -112,6 +163,12 @@ void WaitingClients::refuse(const std::shared_ptr<Waiter>& waiter, const Error& 
 bool WaitingClients::end(const Session& session, WaitEnd how) {
   const std::shared_ptr<Waiter> waiter = take(session);
   if (waiter == nullptr) return false;
+  // An earlier attempt, on a connection that its caller has given up, may have taken an element.
+  if (const auto kept = waiter->receipt ? shared_.receipts.find(*waiter->receipt) : std::nullopt;
+      kept && how != WaitEnd::demoted) {
+    message_delivery_.reply(waiter, *kept);
+    return true;
+  }
   if (how != WaitEnd::timeout) {
     waiter->closes = how == WaitEnd::demoted;
     refuse(waiter, unblocked(how));
@@ -127,12 +184,7 @@ void WaitingClients::redirect(const Session& session) {
   const ClientState* state = find_state(session);
   if (state == nullptr || state->waiter == nullptr) return;
   const Waiter& waiter = *state->waiter;
-  const Routes::Question question{.keys = waiter.keys,
-                                  .flags = waiter.found.spec->flags,
-                                  .reads_replica = session.reads_replica,
-                                  .uses_ipv6 = session.uses_ipv6,
-                                  .uses_tls = session.uses_tls,
-                                  .now = host_.host_loop().now()};
+  const Routes::Question question = question_of(waiter, host_.host_loop().now());
   if (shared_.routes.must_wait(question)) return;
   const Result<> is_here = shared_.routes.judge(question);
   if (is_here) return;
@@ -177,6 +229,9 @@ Result<> WaitingClients::admit(Waiter& waiter) {
     TRY_DO(admit_by_policy(
         shared_.policy, waiter.session,
         {.spec = *waiter.found.spec, .keys = waiter.keys, .now = host_.host_loop().now()}));
+  if (waiter.also_when_gone && shared_.routes.is_on())  // MIGRATE may have taken its stream
+    TRY_DO(judge_moved_keys(shared_, question_of(waiter, host_.host_loop().now()),
+                            waiter.session.database, runner_.context().now));
   if (waiter.guard != nullptr) TRY_DO(waiter.guard->admit());
   return check_rights(shared_, waiter.session, waiter.found, waiter.words.get(), Occasion::resumed);
 }
@@ -195,12 +250,18 @@ bool WaitingClients::try_again(Waiter& waiter, resp::Output& reply) {
   runner_.start_clock();
   const bool may_wait = std::exchange(context.may_wait, true);
   runner_.begin(waiter.session);
-  (void)runner_.invoke(waiter.session, command, reply);
+  if (waiter.receipt)
+    runner_.invoke_once(waiter.session, command, *waiter.receipt, reply);
+  else
+    (void)runner_.invoke(waiter.session, command, reply);
   context.may_wait = may_wait;
   // It may have changed something and wait all the same: XREADGROUP makes its consumer.
   const std::int64_t end = runner_.log(waiter.session.database, command.words, {});
   if (end != 0) waiter.session.last_write_offset = end;
-  if (std::exchange(context.wait, std::nullopt)) return false;
+  if (const auto again = std::exchange(context.wait, std::nullopt)) {
+    waiter.retry_at = again->options.retry_at;
+    return false;
+  }
   shared_.interest.remove(waiter);
   runner_.count(waiter.session, command);
   return true;

@@ -56,7 +56,8 @@ class WaitingClients {
   bool suits(const Waiter& waiter, const store::Key& key);
   Result<> admit(Waiter& waiter);
   bool try_again(Waiter& waiter, resp::Output& reply);
-  void set_timer(Waiter& waiter, UnixMs deadline);
+  void set_timer(const std::shared_ptr<Waiter>& waiter);
+  void retry(const std::shared_ptr<Waiter>& waiter);
   std::shared_ptr<Waiter> take(const commands::Session& session);
   void refuse(const std::shared_ptr<Waiter>& waiter, const Error& error);
 

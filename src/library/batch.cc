@@ -36,11 +36,11 @@ std::optional<Error> join_place(const client::Router& router, std::span<const ba
   const bool watches = facts != nullptr && (facts->name == "watch" || facts->name == "unwatch");
   if (facts != nullptr && facts->changes_connection && !(watches && may_watch))
     return Error(Code::misuse, "a transaction cannot contain " + std::string(words[0]), false);
-  banyan::Result<client::Place> found = client::kAnywhere;
-  if (facts != nullptr)
-    found = client::find_place(router, *facts, words);
-  else if (words.size() > 1)
-    found = router.place_of(words[1]);
+  const banyan::Result<client::Place> found = facts != nullptr
+                                                  ? client::find_place(router, *facts, words)
+                                                  : client::find_place_of_unknown(router, words);
+  if (!found && facts == nullptr)
+    return Error(Code::misuse, std::string(found.error().text()), false);
   if (!found || (*found != client::kAnywhere && place != client::kAnywhere && *found != place))
     return Error(Code::misuse, "the keys of a transaction must be in one slot: give them one {tag}",
                  false);
@@ -85,6 +85,12 @@ std::string Batch::key_of(std::size_t number) const {
   const std::size_t key =
       client::find_first_key(*items_[number].facts, std::vector<Bytes>(words.begin(), words.end()));
   return key == 0 ? "" : words[key];
+}
+
+std::string Batch::first_key() const {
+  std::string key;
+  for (std::size_t i = 0; i < items_.size() && key.empty(); ++i) key = key_of(i);
+  return key;
 }
 
 client::Place Batch::place_of(const client::Router& router, std::size_t number) const {
@@ -278,8 +284,9 @@ Batch::Committed Batch::commit(Engine& engine, const client::CallOptions& option
       return Committed::yes;
     }
   }
+  refusal_ = library::to_error(refusal);
   if (can_go_on(engine, refusal, nullptr)) return Committed::again;
-  fail_all(library::to_error(refusal));
+  fail_all(*refusal_);
   return Committed::yes;
 }
 
@@ -290,8 +297,7 @@ void Batch::run_atomic(Engine& engine, const client::CallOptions& options) {
     const Engine::Lock lock = engine.enter();
     if (const auto wrong = join_places(engine.router(), place)) return fail_all(*wrong);
   }
-  std::string key;  // of the first command that has one
-  for (std::size_t i = 0; i < items_.size() && key.empty(); ++i) key = key_of(i);
+  const std::string key = first_key();
   const Instant deadline = engine.loop().precise_now() + options.timeout;
   while (commit(engine, options, client::SessionId::none) == Committed::again) {
     // Any command for the same key finds its server again.

@@ -32,6 +32,7 @@ class Batch {
   Found find(std::size_t number) const;
   Outcome outcome_of(std::size_t number) const;
   std::vector<std::string> words_of(std::size_t number) const;
+  std::string first_key() const;  // of the first command that has one; else empty
 
   // For commands whose keys are where another one is, whatever they are called.
   void go_to(client::Place place) { place_ = place; }
@@ -43,6 +44,8 @@ class Batch {
   // One attempt. no: a key that `session` watches has changed. again: it could not run there.
   Committed commit(library::Engine& engine, const client::CallOptions& options,
                    client::SessionId session);
+  // The server's error, after commit() has returned `again`.
+  const Error& refusal() const { return *refusal_; }
 
  private:
   using Numbers = std::vector<std::size_t>;
@@ -73,6 +76,7 @@ class Batch {
   std::vector<Item> items_;
   std::vector<Node> replies_;  // empty until it has run
   std::map<std::size_t, Error> failures_;
+  std::optional<Error> refusal_;
   std::shared_ptr<std::vector<Owner>> storages_;
 };
 

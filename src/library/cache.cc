@@ -1,5 +1,7 @@
 #include "library/cache.h"
 
+#include <array>
+
 #include "client/command_facts.h"
 #include "library/batch.h"
 #include "resp/request_writer.h"
@@ -15,6 +17,21 @@ constexpr std::size_t kOverhead = 300;  // of an entry, about
 client::Login tracked(client::Login login) {
   login.protocol = 3;  // where invalidations come over the same connection
   return login;
+}
+
+// An entry is dropped only when its one key changes, so the reply must depend on nothing else.
+bool can_be_kept(std::span<const Bytes> words) {
+  const client::CommandFacts* const facts = client::find_command(words);
+  if (facts == nullptr || !facts->is_readonly || facts->blocks) return false;
+  const bool has_one_key =
+      words.size() == 2 || (facts->spread == client::Spread::none && !facts->has_many_keys());
+  return has_one_key && client::find_first_key(*facts, words) == 1;
+}
+
+// A script can write keys that it has not declared.
+bool may_change_any_key(const client::CommandFacts* facts) {
+  return facts == nullptr || client::runs_script(*facts) || facts->name.starts_with("flush") ||
+         facts->name == "swapdb" || facts->name == "debug";
 }
 
 }  // namespace
@@ -68,6 +85,8 @@ class Cache::Source final : private client::Link::Owner {
     if (is_open() && link_->is_silent(kProof)) on_ended(*link_, Errc::timed_out);
   }
 
+  std::uint64_t caught_up_to = 0;  // so many of the unanswered writes cannot be overtaken any more
+
  private:
   void on_open(client::Link&) override {}
   void on_ended(client::Link&, const Error&) override {
@@ -99,49 +118,69 @@ Cache::~Cache() {
 }
 
 Outcome Cache::read(std::span<const Bytes> words, const client::CallOptions& options) {
-  const client::CommandFacts* const facts = client::find_command(words);
-  const std::size_t key = facts == nullptr ? 0 : client::find_first_key(*facts, words);
-  const bool fits = facts != nullptr && facts->is_readonly && !facts->blocks && key == 1 &&
-                    (facts->spread == client::Spread::none || words.size() == 2);
-  if (!fits) return run_and_wait(engine_, words, options);
+  if (!can_be_kept(words)) {
+    Outcome outcome = run_and_wait(engine_, words, options);
+    on_command(words, answered(outcome));
+    return outcome;
+  }
   std::string command;
   resp::append_command(command, words);
-  Fill fill(engine_, words[key], std::move(command));
-  {
-    Engine::Lock lock = engine_.enter();
-    Source* const source = source_at(engine_.router().place_of(fill.key));
-    if (source == nullptr || !source->is_open()) {
-      lock.unlock();
-      return run_and_wait(engine_, words, options);
-    }
+  Fill fill(engine_, words[1], std::move(command));
+  Engine::Lock lock = engine_.enter();
+  Source* const source = source_at(engine_.router().place_of(fill.key));
+  if (source != nullptr && source->is_open()) {
     if (const Value* const value = find(fill.key, fill.command, *source))
       return {value->storage, value->node, {}};
     fill.source = source;
-    fill.sent = engine_.loop().now();
     fills_.push_back(&fill);
-    source->send(fill);
-    const TimerId limit = engine_.loop().call_after(kProof, [source] { source->end_if_silent(); });
-    engine_.await(fill, lock);
-    if (!lock.owns_lock()) lock = engine_.enter();
-    engine_.loop().cancel(limit);
+    const std::optional<v1::Error> error = catch_up(*source, fill.key, options, lock);
+    if (!error && source->is_open()) fetch(*source, fill, lock);
     std::erase(fills_, &fill);
-    if (fill.storage != nullptr) {
-      source->prove(fill.sent);
-      Bytes rest = fill.storage->bytes;
-      Node life;
-      Node& node = fill.storage->root;
-      if (fill.storage->build(rest, life) && fill.storage->build(rest, node) &&
-          node.kind != v1::Kind::error) {
-        const bool is_forever = life.integer < 0;
-        const Instant expires =
-            is_forever ? Instant::max() : fill.sent + std::chrono::milliseconds(life.integer);
-        if (life.kind == v1::Kind::integer && fill.may_be_kept)
-          keep(fill, {fill.storage, &node, source, expires});
-        return {fill.storage, &node, {}};
-      }
-    }
+    if (error) return {{}, nullptr, error};
+    if (const Node* const node = accept(*source, fill)) return {fill.storage, node, {}};
   }
+  lock.unlock();
   return run_and_wait(engine_, words, options);  // lost, moved, or an error that it will repeat
+}
+
+// Waits until the server has run what this client has sent on the shared connection.
+std::optional<v1::Error> Cache::catch_up(Source& source, Bytes key,
+                                         const client::CallOptions& options, Engine::Lock& lock) {
+  const std::uint64_t writes = unanswered_writes_;
+  if (source.caught_up_to == writes) return std::nullopt;
+  lock.unlock();
+  const Outcome outcome = run_and_wait(engine_, std::array<Bytes, 2>{"PTTL", key}, options);
+  lock = engine_.enter();
+  if (answered(outcome) == Answered::no) return outcome.error;
+  source.caught_up_to = std::max(source.caught_up_to, writes);
+  return std::nullopt;
+}
+
+void Cache::fetch(Source& source, Fill& fill, Engine::Lock& lock) {
+  fill.sent = engine_.loop().now();
+  source.send(fill);
+  const TimerId limit = engine_.loop().call_after(kProof, [&source] { source.end_if_silent(); });
+  engine_.await(fill, lock);
+  if (!lock.owns_lock()) lock = engine_.enter();
+  engine_.loop().cancel(limit);
+}
+
+// Returns the reply, and keeps it if it may be kept. Returns null if it is missing or an error.
+const Node* Cache::accept(Source& source, Fill& fill) {
+  if (fill.storage == nullptr) return nullptr;
+  source.prove(fill.sent);
+  Bytes rest = fill.storage->bytes;
+  Node life;
+  Node& node = fill.storage->root;
+  if (!fill.storage->build(rest, life) || !fill.storage->build(rest, node) ||
+      node.kind == v1::Kind::error)
+    return nullptr;
+  const bool is_forever = life.integer < 0;
+  const Instant expires =
+      is_forever ? Instant::max() : fill.sent + v1::detail::bounded(life.integer * 1ms);
+  if (life.kind == v1::Kind::integer && fill.may_be_kept)
+    keep(fill, {fill.storage, &node, &source, expires});
+  return &node;
 }
 
 const Cache::Value* Cache::find(Bytes key, Bytes command, const Source& source) {
@@ -198,7 +237,7 @@ void Cache::drop(Bytes key) {
 
 void Cache::drop_all() {
   for (Fill* fill : fills_) fill->may_be_kept = false;
-  entries_.clear();
+  entries_.erase(entries_.begin(), entries_.end());  // clear() would visit every empty bucket
   order_.clear();
   bytes_ = 0;
 }
@@ -213,20 +252,28 @@ void Cache::drop_source(const Source& source) {
   }
 }
 
-// Which words are keys does not matter: one too many costs a read.
-void Cache::on_command(std::span<const Bytes> words) {
+bool Cache::is_read(std::span<const Bytes> words) {
   const client::CommandFacts* const facts = client::find_command(words);
-  if (facts != nullptr && facts->is_readonly) return;
+  return facts != nullptr && facts->is_readonly;
+}
+
+void Cache::on_command(std::span<const Bytes> words, Answered answered) {
+  if (is_read(words)) return;
   const Engine::Lock lock = engine_.enter();
-  if (facts == nullptr || facts->name.starts_with("flush") || facts->name == "swapdb")
-    return drop_all();
+  on_write(words, answered);
+}
+
+// Which words are keys does not matter: one too many costs a read.
+void Cache::on_write(std::span<const Bytes> words, Answered answered) {
+  if (answered == Answered::no) ++unanswered_writes_;
+  if (may_change_any_key(client::find_command(words))) return drop_all();
   for (const Bytes word : words.subspan(1)) drop(word);
 }
 
 void Cache::on_batch(const v1::detail::Batch& batch) {
   for (std::size_t i = 0; i < batch.size(); ++i) {
     const std::vector<std::string> words = batch.words_of(i);
-    on_command(std::vector<Bytes>(words.begin(), words.end()));
+    on_command(std::vector<Bytes>(words.begin(), words.end()), answered(batch.outcome_of(i)));
   }
 }
 

@@ -7,6 +7,8 @@
 //              A reply is not kept if its key was changed, or its connection lost, while it was
 //              under way.
 // How it works Once a second, a read of any kept key goes to the server, and proves the source.
+//              A write whose reply is not awaited may still be on the shared connection, and a
+//              source could overtake it. So the next miss first makes a round trip there.
 // Threads      Any; all under the engine's lock.
 // Failure      What cannot be kept is read as without a cache.
 #pragma once
@@ -32,9 +34,20 @@ class Cache {
   ~Cache();
 
   v1::detail::Outcome read(std::span<const Bytes> words, const client::CallOptions& options);
-  // This program is about to send it, or has its reply: what it may change is dropped.
-  void on_command(std::span<const Bytes> words);
+
+  // Whether the server's reply to a command has arrived. If not, the command may yet run.
+  enum class Answered : std::uint8_t { yes, no };
+  static Answered answered(const v1::detail::Outcome& outcome) {
+    return !outcome.error || outcome.error->code() == v1::Code::server ? Answered::yes
+                                                                       : Answered::no;
+  }
+  static bool is_read(std::span<const Bytes> words);
+  // These drop what this client's commands may have changed. Every path that writes must call one
+  // of them before its caller learns the result.
+  void on_command(std::span<const Bytes> words, Answered answered);
   void on_batch(const v1::detail::Batch& batch);
+  // The caller holds the engine's lock. Empty `words` stand for a write to any key.
+  void on_write(std::span<const Bytes> words, Answered answered);
 
  private:
   class Fill;
@@ -58,6 +71,10 @@ class Cache {
   using Entries = std::unordered_map<std::string, Entry, TextHash, std::equal_to<>>;
 
   const Value* find(Bytes key, Bytes command, const Source& source);
+  std::optional<v1::Error> catch_up(Source& source, Bytes key, const client::CallOptions& options,
+                                    Engine::Lock& lock);
+  void fetch(Source& source, Fill& fill, Engine::Lock& lock);
+  const Node* accept(Source& source, Fill& fill);
   Source* source_at(client::Place place);
   void keep(const Fill& fill, Value value);
   void drop(Bytes key);
@@ -72,7 +89,8 @@ class Cache {
   Entries entries_;
   std::list<const std::string*> order_;  // keys; those that are asked for move to the end
   std::size_t bytes_ = 0;
-  std::list<Fill*> fills_;  // under way
+  std::uint64_t unanswered_writes_ = 0;  // only grows
+  std::list<Fill*> fills_;               // under way
 };
 
 }  // namespace banyan::library

@@ -15,6 +15,10 @@ Outcome Call::outcome() const {
   return {storage_, &root, {}};
 }
 
+Outcome inherited_outcome() {
+  return {{}, nullptr, v1::Error(v1::Code::closed, "the call belongs to the parent process", true)};
+}
+
 Outcome run_and_wait(Engine& engine, std::span<const Bytes> words,
                      const client::CallOptions& options, std::optional<client::Place> place) {
   Call call(engine);

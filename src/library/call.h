@@ -38,6 +38,9 @@ class Call : public Waiter, public client::Answer {
   std::optional<client::Failure> failure_;
 };
 
+// What a child process gets from a future or a transaction that its parent began.
+v1::detail::Outcome inherited_outcome();
+
 // Runs a command, and waits for it. `place`: where it goes, if not to its keys.
 v1::detail::Outcome run_and_wait(Engine& engine, std::span<const Bytes> words,
                                  const client::CallOptions& options,

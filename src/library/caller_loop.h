@@ -9,6 +9,7 @@
 #include <memory>
 #include <mutex>
 
+#include "library/forks.h"
 #include "net/mailbox.h"
 #include "net/poller.h"
 #include "net/polling_loop.h"
@@ -49,6 +50,8 @@ class CallerLoop final : public net::PollingLoop {
   net::Poller& poller() override { return poller_; }
   net::Resolver& resolver() override;
   net::Tls& tls() override { return tls_; }
+  void on_socket_opened(int socket) override { register_socket(socket); }
+  void on_socket_closing(int socket) override { retire_socket(socket); }
 
  private:
   net::Tls tls_;

@@ -1,21 +1,11 @@
 #include "library/core.h"
 
-#include <pthread.h>
-
 #include "library/cache.h"
 #include "library/loads.h"
 
 namespace banyan::v1::detail {
-namespace {
 
-std::atomic<unsigned> forks = 0;
-
-void watch_forks() {
-  static std::once_flag once;
-  std::call_once(once, [] { ::pthread_atfork(nullptr, nullptr, [] { forks.fetch_add(1); }); });
-}
-
-}  // namespace
+using library::count_forks;
 
 Core::Parts::Parts(const Settings& settings)
     : engine(std::make_unique<library::Engine>(settings)) {}
@@ -34,8 +24,6 @@ Core::~Core() {
   else
     delete parts;
 }
-
-unsigned Core::count_forks() { return forks.load(std::memory_order_relaxed); }
 
 void Core::begin_anew() {
   const std::lock_guard lock(renewal_);
@@ -85,7 +73,7 @@ Made make_core(const Settings& settings) {
   if (wrong.empty() && settings.deployment.finds_own_writes && settings.deployment.lag_max == 0us)
     wrong = "own_writes() needs the greatest lag that zone() takes";
   if (!wrong.empty()) return {nullptr, Error(Code::misuse, wrong, false)};
-  watch_forks();
+  library::watch_forks();
   return {std::make_shared<Core>(settings), std::nullopt};
 }
 

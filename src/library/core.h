@@ -2,7 +2,7 @@
 //
 // How it works  A process that was forked must not use the connections of its parent, nor locks
 //               that some thread of it may have held: it gets an Engine of its own. The old one is
-//               left as it was.
+//               never touched again; see forks.h.
 // Threads       Any.
 #pragma once
 
@@ -11,6 +11,7 @@
 #include <mutex>
 
 #include "library/engine.h"
+#include "library/forks.h"
 #include "library/settings.h"
 
 namespace banyan::library {
@@ -29,7 +30,7 @@ class Core : public std::enable_shared_from_this<Core> {
 
   const Settings& settings() const { return settings_; }
   library::Engine& engine() {
-    if (forks_.load(std::memory_order_relaxed) != count_forks()) begin_anew();
+    if (forks_.load(std::memory_order_relaxed) != library::count_forks()) begin_anew();
     return *parts_.load(std::memory_order_acquire)->engine;
   }
   // For subscriptions that call back: their thread leads all the time, and would slow calls down.
@@ -42,7 +43,8 @@ class Core : public std::enable_shared_from_this<Core> {
   library::Loads& loads();
 
   client::CallOptions options(const How& how) const {
-    return {.timeout = how.within.count() > 0 ? banyan::Duration(how.within) : settings_.timeout,
+    return {.timeout =
+                how.within.count() > 0 ? banyan::Duration(bounded(how.within)) : settings_.timeout,
             .from = static_cast<client::ReadFrom>(how.from)};
   }
 
@@ -57,7 +59,6 @@ class Core : public std::enable_shared_from_this<Core> {
     std::mutex mutex;  // of what is made late
   };
 
-  static unsigned count_forks();
   void begin_anew();
 
   const Settings settings_;

@@ -17,6 +17,9 @@ namespace {
 
 // How long a single caller may leave everything unseen but its own reply.
 constexpr Duration kUnseenMax = 5ms;
+// How long the library's thread leaves unattended work to the callers. The time doubles while they
+// stay busy, because each look competes with them for the lock.
+constexpr Duration kPatienceMin = 2ms, kPatienceMax = 32ms;
 constexpr unsigned kCrowdedCalls = 200;
 constexpr int kYieldsBeforeSleep = 3, kSleepingCalls = 10'000;
 
@@ -69,7 +72,7 @@ Engine::Lock Engine::enter() {
   Lock lock(mutex_, std::try_to_lock);
   const bool is_contended = !lock.owns_lock();
   if (is_contended) take(lock);
-  if (is_contended || has_leader_ || yielding_ > 0)
+  if (is_contended || (has_leader_ && !is_standing_in_) || yielding_ > 0)
     crowded_ = kCrowdedCalls;
   else if (crowded_ > 0)
     --crowded_;
@@ -88,6 +91,7 @@ void Engine::flush() {
 
 void Engine::await(Waiter& waiter, Lock& lock) {
   if (waiter.is_done) return;
+  if (unattended_ > 0) expects_caller_ = true;
   if (crowded_ > 0 && is_served_awake(waiter, lock)) return;
   if (has_leader_) {
     flush();
@@ -204,7 +208,7 @@ void Engine::resign() {
     heir.leads_ = true;
     has_leader_ = true;
     ::sem_post(&heir.wake_);
-  } else if (background_ > 0) {
+  } else if (background_ > 0 || (unattended_ > 0 && is_background_idle_)) {
     background_wake_.notify_one();
   }
 }
@@ -214,8 +218,21 @@ void Engine::begin_background() {
   wake_background();
 }
 
+void Engine::begin_unattended() {
+  ++unattended_;
+  if (!std::exchange(is_background_idle_, false)) return;
+  expects_caller_ = true;
+  wake_background();
+}
+
+void Engine::end_unattended() {
+  CHECK(unattended_ > 0);
+  --unattended_;
+}
+
 void Engine::call_back(std::function<void()> callback) {
   callbacks_.push_back(std::move(callback));
+  if (loop_.is_waiting()) loop_.stop();  // the library's thread may be the one that waits
   wake_background();
 }
 
@@ -234,25 +251,40 @@ void Engine::end_background() {
 
 void Engine::work_in_background() {
   Lock lock(mutex_);
-  while (!is_ending_) {
+  Duration patience = kPatienceMin;
+  while (!is_ending_ && !is_inherited()) {  // a callback may fork
+    is_background_idle_ = false;
     if (!callbacks_.empty()) {
-      std::vector<std::function<void()>> callbacks;
-      callbacks.swap(callbacks_);
-      lock.unlock();
-      for (auto& callback : callbacks) std::exchange(callback, nullptr)();
-      lock.lock();
-      continue;
-    }
-    if (background_ == 0 || has_leader_) {
+      run_callbacks(lock);
+    } else if (background_ == 0 && std::exchange(expects_caller_, false)) {
+      background_wake_.wait_for(lock, patience);
+      patience = expects_caller_ ? std::min(patience * 2, kPatienceMax) : kPatienceMin;
+    } else if (background_ + unattended_ == 0 || has_leader_) {
+      is_background_idle_ = true;
       background_wake_.wait(lock);
-      continue;
+    } else {
+      lead_in_background(lock);
     }
-    has_leader_ = true;
-    router_.flush();
-    turn(lock, true);
-    has_leader_ = false;  // no heir is needed while this goes on
-    if (background_ == 0 || is_ending_) hand_over();
   }
+}
+
+void Engine::run_callbacks(Lock& lock) {
+  std::vector<std::function<void()>> callbacks;
+  callbacks.swap(callbacks_);
+  lock.unlock();
+  for (auto& callback : callbacks) std::exchange(callback, nullptr)();
+  lock.lock();
+}
+
+// It hands over after each turn, so that sleeping callers do not depend on a slow callback.
+void Engine::lead_in_background(Lock& lock) {
+  has_leader_ = true;
+  is_standing_in_ = background_ == 0;
+  loop_.refresh();
+  router_.flush();
+  turn(lock, true);
+  is_standing_in_ = false;
+  hand_over();
 }
 
 }  // namespace banyan::library

@@ -4,6 +4,9 @@
 //              loop for all; the others sleep until they are served, or until the lead is theirs.
 // How it works A single caller sends and receives by itself: two calls of the kernel. Many callers
 //              share one send and one receive: each lets the others run before it leads or sleeps.
+//              Futures are *unattended* work: callers advance it along with their own, and the
+//              library's thread stands in only when they pause, because a call that another thread
+//              serves costs two context switches more.
 // Invariants   While threads sleep, another leads, and hands over when it leaves. If something
 //              has to go on though none waits, a thread of the library leads.
 // Threads      All; what is reached through the lock of enter(), only under it.
@@ -20,6 +23,7 @@
 
 #include "client/run_command.h"
 #include "library/caller_loop.h"
+#include "library/forks.h"
 #include "library/settings.h"
 
 namespace banyan::library {
@@ -53,6 +57,9 @@ class Engine {
   Engine(const Engine&) = delete;
   Engine& operator=(const Engine&) = delete;
 
+  // Whether it was made before a fork(), by the parent. Then nothing else may be called.
+  bool is_inherited() const { return forks_ != count_forks(); }
+
   // The time is fresh, and what has happened since the last turn is known.
   Lock enter();
   client::Router& router() { return router_; }
@@ -68,6 +75,9 @@ class Engine {
   // Something has to go on though nobody waits for it; once for each end_background().
   void begin_background();
   void end_background();
+  // The same for work that can wait briefly for a caller to lead. Under the lock.
+  void begin_unattended();
+  void end_unattended();
   // Runs it on the thread of the library, without the lock. Under the lock.
   void call_back(std::function<void()> callback);
   bool is_background_thread() const {
@@ -86,7 +96,10 @@ class Engine {
   void wake_served(Lock& lock);
   void wake_background();
   void work_in_background();
+  void run_callbacks(Lock& lock);
+  void lead_in_background(Lock& lock);
 
+  const unsigned forks_ = count_forks();
   std::mutex mutex_;
   CallerLoop loop_;
   client::Router router_;
@@ -96,7 +109,10 @@ class Engine {
   int credit_ = kCreditMax;  // of yielding: falls when waiters have to sleep after it
   int sleeping_calls_ = 0;   // so many more do not try it
   std::vector<Waiter*> sleepers_, served_;
-  std::size_t background_ = 0;
+  std::size_t background_ = 0, unattended_ = 0;
+  bool expects_caller_ = false;     // a caller is likely to advance the unattended work soon
+  bool is_background_idle_ = true;  // the library's thread does nothing until it is woken
+  bool is_standing_in_ = false;     // the library's thread leads, and only for unattended work
   std::vector<std::function<void()>> callbacks_;
   bool is_ending_ = false;
   std::condition_variable background_wake_;

@@ -6,6 +6,7 @@
 #include <thread>
 
 #include "library/batch.h"
+#include "library/cache.h"
 #include "library/core.h"
 #include "library/loads.h"
 
@@ -26,6 +27,9 @@ constexpr std::string_view kStore =
 constexpr std::string_view kRemember =
     "if redis.call('GET',KEYS[2])~=ARGV[1] then return 0 end "
     "redis.call('DEL',KEYS[1]) redis.call('SET',KEYS[2],ARGV[2],'PX',ARGV[3]) return 1";
+constexpr std::string_view kDiscard =
+    "if redis.call('GET',KEYS[2])~=ARGV[1] then return 0 end "
+    "return redis.call('DEL',KEYS[1],KEYS[2])";
 constexpr std::string_view kRenew =
     "if redis.call('GET',KEYS[2])~=ARGV[1] then return 0 end "
     "return redis.call('PEXPIRE',KEYS[2],ARGV[2])";
@@ -51,6 +55,15 @@ Outcome ask(Core& core, client::Place place, std::initializer_list<Word> words) 
   return library::run_and_wait(core.engine(), views, core.options({}), place);
 }
 
+// Runs a script that changes `key`. Unlike a caller's script, it leaves other cached keys valid.
+std::optional<Error> change_key(Core& core, client::Place place, std::string_view key,
+                                std::initializer_list<Word> words) {
+  const Outcome outcome = ask(core, place, words);
+  if (library::Cache* const cache = core.find_cache())
+    cache->on_command(std::array<banyan::Bytes, 2>{"DEL", key}, library::Cache::answered(outcome));
+  return outcome.error;
+}
+
 // One call of get_or_load().
 class Attempt {
  public:
@@ -60,9 +73,10 @@ class Attempt {
         key_(key),
         lease_(lease_of(key)),
         place_(core.engine().router().place_of(key)),
-        plan_(plan),
+        plan_{bounded(plan.ttl), bounded(plan.stale), bounded(plan.absent), bounded(plan.wait),
+              plan.filter},
         loader_(loader),
-        deadline_(Clock::now() + plan.wait) {}
+        deadline_(Clock::now() + plan_.wait) {}
 
   Loaded run() {
     if (auto found = look()) return *std::move(found);
@@ -70,7 +84,8 @@ class Attempt {
     if (!loads_.enter(key_, old_ ? Clock::now() : deadline_)) return old_ ? give_old() : give_up();
     Loaded loaded = run_alone();
     loads_.leave(key_);
-    return loaded;
+    // Nothing will be stored, so other threads would gain nothing by waiting for this loader.
+    return is_lease_refused_ ? load_without_lease(*loaded.error) : loaded;
   }
 
  private:
@@ -112,10 +127,14 @@ class Attempt {
     return static_cast<double>(left) < static_cast<double>(plan_.stale.count()) + early;
   }
 
-  // When Redis is gone, the database must not get all that it was spared.
   Loaded on_error(const Error& error) {
     const bool is_gone = error.code() != Code::server && error.code() != Code::misuse;
-    if (!is_gone || !loads_.enter_database()) return {{}, error};
+    return is_gone ? load_without_lease(error) : Loaded{{}, error};
+  }
+
+  // When Redis cannot help, the database must not get all that it was spared.
+  Loaded load_without_lease(const Error& error) {
+    if (!loads_.enter_database()) return {{}, error};
     Loaded loaded;
     if (!loader_(loaded.value)) loaded.value.reset();
     loads_.leave_database();
@@ -135,10 +154,15 @@ class Attempt {
       batch.run(core_.engine(), core_.options({}));
       Outcome holder = batch.outcome_of(1);
       std::optional<std::string> held;
-      if (const auto error = read_outcome(holder, held)) return on_error(*error);
+      const std::optional<Error> read_error = read_outcome(holder, held);
       if (held == token) return load(token);
-      if (old_) return give_old();  // another program loads the next
+      if (old_) return give_old();  // another program loads the next, or none can store it
       if (held == kNone) return {};
+      if (const std::optional<Error> refusal = batch.outcome_of(0).error) {
+        is_lease_refused_ = true;
+        return {{}, refusal};
+      }
+      if (read_error) return on_error(*read_error);
       if (Clock::now() >= deadline_) return give_up();
       std::this_thread::sleep_for(pause);
       pause = std::min(pause * 2, kLongestPause);
@@ -154,21 +178,37 @@ class Attempt {
     const bool is_loaded = loader_(loaded.value);
     loads_.end_renewing(key_);
     if (!is_loaded) {
-      ask(core_, place_, {"EVAL", kRelease, 2, key_, lease_, token});
+      release(token);
       return {};
     }
     loads_.note_cost(std::chrono::duration<double, std::milli>(Clock::now() - begun).count());
-    if (!loaded.value) {
-      ask(core_, place_, {"EVAL", kRemember, 2, key_, lease_, token, kNone, plan_.absent.count()});
-      return loaded;
-    }
+    const std::optional<Error> error = store(token, loaded.value);
+    if (error && error->code() == Code::server) release(token);
+    return loaded;
+  }
+
+  std::optional<Error> store(const std::string& token, const std::optional<std::string>& value) {
+    if ((value ? plan_.ttl + plan_.stale : plan_.absent) == 0ms)
+      return change_key(core_, place_, key_, {"EVAL", kDiscard, 2, key_, lease_, token});
+    if (!value)
+      return change_key(core_, place_, key_,
+                        {"EVAL", kRemember, 2, key_, lease_, token, kNone, plan_.absent.count()});
     // Values that were loaded together do not end together.
     const double life = static_cast<double>(plan_.ttl.count()) * (0.9 + 0.1 * loads_.draw()) +
                         static_cast<double>(plan_.stale.count());
-    ask(core_, place_,
-        {"EVAL", kStore, 2, key_, lease_, token, *loaded.value,
-         std::max<std::int64_t>(1, static_cast<std::int64_t>(life))});
-    return loaded;
+    return change_key(core_, place_, key_,
+                      {"EVAL", kStore, 2, key_, lease_, token, *value,
+                       std::max<std::int64_t>(1, static_cast<std::int64_t>(life))});
+  }
+
+  // A lease that stayed would make other callers wait for a loader that has ended.
+  void release(const std::string& token) {
+    const auto error = ask(core_, place_, {"EVAL", kRelease, 2, key_, lease_, token}).error;
+    if (!error || error->code() != Code::server) return;
+    // The server refuses scripts. If the lease changes hands between these two commands, its new
+    // holder merely does not store its value.
+    const Outcome holder = ask(core_, place_, {"GET", lease_});
+    if (!holder.error && holder.node->view() == token) ask(core_, place_, {"DEL", lease_});
   }
 
   Core& core_;
@@ -179,6 +219,7 @@ class Attempt {
   const Loader& loader_;
   const Clock::time_point deadline_;
   std::optional<std::string> old_;
+  bool is_lease_refused_ = false;
 };
 
 }  // namespace
@@ -189,7 +230,7 @@ Loaded get_or_load(Core& core, std::string_view key, const LoadPlan& plan, const
 
 std::optional<Error> forget(Core& core, std::string_view key) {
   const client::Place place = core.engine().router().place_of(key);
-  return ask(core, place, {"EVAL", kForget, 2, key, lease_of(key)}).error;
+  return change_key(core, place, key, {"EVAL", kForget, 2, key, lease_of(key)});
 }
 
 }  // namespace banyan::v1::detail

@@ -1,94 +1,71 @@
-#include "library/listener.h"
-
+// Listener: what a Subscription has asked for. Its Receiver does the work, and is replaced when a
+// forked process first uses the Subscription.
+#include <set>
 #include <utility>
 
-#include "client/subscriptions.h"
+#include "library/core.h"
+#include "library/receiver.h"
 
 namespace banyan::v1::detail {
-namespace {
 
-constexpr std::size_t kMessagesMax = 100'000;
+using library::Receiver;
 
-}  // namespace
+class Listener {
+ public:
+  explicit Listener(std::shared_ptr<Core> core) : core_(std::move(core)) {}
+  ~Listener() { abandon_if_inherited(); }
+  Listener(const Listener&) = delete;
+  Listener& operator=(const Listener&) = delete;
 
-Listener::~Listener() {
-  if (callback_ != nullptr) {
-    const std::lock_guard inside(callback_->mutex);  // waits for one that runs
-    callback_->to = nullptr;
+  void add(Channels kind, const Words& channels) { change(kind, channels, true); }
+  void remove(Channels kind, const Words& channels) { change(kind, channels, false); }
+  bool next(Duration wait, Message& message) { return receiver().next(bounded(wait), message); }
+  // Only before the first add().
+  void deliver(Receiver::OnMessage to) { on_message_ = std::move(to); }
+  void deliver_errors(Receiver::OnError to) {
+    on_error_ = std::move(to);
+    receiver().set_on_error(on_error_);
   }
-  if (engine_ == nullptr) return;
-  const library::Engine::Lock lock = engine_->enter();
-  subscribers_.clear();
-}
 
-void Listener::deliver(std::function<void(const Message&)> to) {
-  callback_ = std::make_shared<Callback>();
-  callback_->to = std::move(to);
-  engine_ = &core_->listening_engine();
-}
-
-void Listener::add(Channels kind, const Words& channels) {
-  if (engine_ == nullptr) engine_ = &core_->engine();
-  const auto way = static_cast<Way>(kind);
-  const library::Engine::Lock lock = engine_->enter();
-  for (std::size_t i = 0; i < channels.size(); ++i) {
-    const std::string channel(channels.data()[i].text());
-    for (const client::Place place : client::find_channel_places(engine_->router(), way, channel)) {
-      std::unique_ptr<client::Subscriber>& subscriber = subscribers_[place];
-      if (subscriber == nullptr)
-        subscriber = client::make_subscriber(
-            engine_->loop(), engine_->router(), place,
-            [this](const client::Message& message) { on_message(message); });
-      subscriber->add(way, channel);
+ private:
+  void change(Channels kind, const Words& channels, bool adds) {
+    const auto way = static_cast<Receiver::Way>(kind);
+    Receiver& current = receiver();
+    const std::lock_guard lock(mutex_);
+    for (std::size_t i = 0; i < channels.size(); ++i) {
+      const std::string name(channels.data()[i].text());
+      if (adds) {
+        channels_.emplace(way, name);
+        current.add(way, name);
+      } else {
+        channels_.erase({way, name});
+        current.remove(way, name);
+      }
     }
   }
-}
 
-void Listener::remove(Channels kind, const Words& channels) {
-  if (engine_ == nullptr) return;
-  const auto way = static_cast<Way>(kind);
-  const library::Engine::Lock lock = engine_->enter();
-  for (std::size_t i = 0; i < channels.size(); ++i) {
-    const std::string channel(channels.data()[i].text());
-    for (const auto& [place, subscriber] : subscribers_) subscriber->remove(way, channel);
+  // The parent's Receiver is leaked: its sockets are closed, and its locks may be held for ever.
+  void abandon_if_inherited() {
+    if (receiver_ != nullptr && receiver_->is_inherited()) std::ignore = receiver_.release();
   }
-}
 
-void Listener::on_message(const client::Message& message) {
-  Message told{static_cast<Message::Kind>(message.kind), message.channel, message.text,
-               message.pattern};
-  if (callback_ != nullptr)
-    return engine_->call_back([callback = callback_, told = std::move(told)] {
-      const std::lock_guard inside(callback->mutex);
-      const auto to = callback->to;  // it may end the subscription
-      if (to != nullptr) to(told);
-    });
-  if (messages_.size() >= kMessagesMax) {
-    messages_.clear();  // nobody reads them
-    told = {Message::Kind::gap, {}, {}, {}};
+  Receiver& receiver() {
+    abandon_if_inherited();
+    if (receiver_ != nullptr) return *receiver_;
+    library::Engine& engine = on_message_ != nullptr ? core_->listening_engine() : core_->engine();
+    receiver_ = std::make_unique<Receiver>(engine, on_message_, !channels_.empty());
+    receiver_->set_on_error(on_error_);
+    for (const auto& [way, name] : channels_) receiver_->add(way, name);
+    return *receiver_;
   }
-  messages_.push_back(std::move(told));
-  if (waiter_ != nullptr) engine_->finish(*std::exchange(waiter_, nullptr));
-}
 
-bool Listener::next(Duration wait, Message& message) {
-  if (engine_ == nullptr) return false;
-  library::Engine::Lock lock = engine_->enter();
-  if (messages_.empty() && wait.count() > 0) {
-    library::Waiter waiter;
-    waiter_ = &waiter;
-    const TimerId limit = engine_->loop().call_after(wait, [this] {
-      if (waiter_ != nullptr) engine_->finish(*std::exchange(waiter_, nullptr));
-    });
-    engine_->await(waiter, lock);
-    if (!lock.owns_lock()) lock = engine_->enter();
-    engine_->loop().cancel(limit);
-  }
-  if (messages_.empty()) return false;
-  message = std::move(messages_.front());
-  messages_.pop_front();
-  return true;
-}
+  const std::shared_ptr<Core> core_;
+  Receiver::OnMessage on_message_;
+  Receiver::OnError on_error_;
+  std::mutex mutex_;  // of `channels_`, which a handler may change as well as the owner
+  std::set<std::pair<Receiver::Way, std::string>> channels_;
+  std::unique_ptr<Receiver> receiver_;
+};
 
 std::shared_ptr<Listener> listen(const std::shared_ptr<Core>& core) {
   return std::make_shared<Listener>(core);
@@ -102,6 +79,9 @@ bool next(Listener& listener, Duration wait, Message& message) {
 }
 void deliver(Listener& listener, std::function<void(const Message&)> to) {
   listener.deliver(std::move(to));
+}
+void deliver_errors(Listener& listener, std::function<void(const Error&)> to) {
+  listener.deliver_errors(std::move(to));
 }
 
 }  // namespace banyan::v1::detail

@@ -8,7 +8,8 @@
 // How it works A thread renews the leases of loaders that take long; that of a program that has
 //              died ends within a second.
 // Threads      Any.
-// Failure      When no server can be reached, a few callers at once ask the database, others fail.
+// Failure      When no server can be reached, or the server refuses the lease, a few callers at
+//              once ask the database, and the others fail.
 #pragma once
 
 #include <chrono>

@@ -58,9 +58,9 @@ void set_name(Settings& settings, std::string_view name) {
   settings.deployment.login.client_name = name;
 }
 void set_timeouts(Settings& settings, Duration call, Duration connect) {
-  settings.timeout = call;
-  settings.deployment.login.connect_timeout = connect;
-  settings.deployment.sentinel_login.connect_timeout = connect;
+  settings.timeout = bounded(call);
+  settings.deployment.login.connect_timeout = bounded(connect);
+  settings.deployment.sentinel_login.connect_timeout = bounded(connect);
 }
 void set_protocol(Settings& settings, int version) {
   if (version != 2 && version != 3) settings.error = "the protocol is 2 or 3";
@@ -69,7 +69,8 @@ void set_protocol(Settings& settings, int version) {
 void set_replica_reads(Settings& settings, std::string_view zone, Duration lag_max) {
   settings.deployment.zone = zone;
   settings.deployment.login.asks_for_zone = !zone.empty();
-  settings.deployment.lag_max = lag_max;
+  // Zero would allow any lag.
+  settings.deployment.lag_max = lag_max < 0ms ? 1ms : bounded(lag_max);
 }
 void set_own_writes(Settings& settings, bool on) { settings.deployment.finds_own_writes = on; }
 void set_durability(Settings& settings, Durability level, Duration timeout, int nodes) {
@@ -77,10 +78,14 @@ void set_durability(Settings& settings, Durability level, Duration timeout, int 
   words.clear();
   if (level == Durability::async) return;
   words = {"CLIENT", "DURABILITY", level == Durability::quorum ? "QUORUM" : "FSYNC", "TIMEOUT",
-           std::to_string(timeout.count())};
+           std::to_string(std::max(bounded(timeout), 1ms).count())};
   if (nodes != 0) words.insert(words.end(), {"NODES", std::to_string(nodes)});
 }
 void set_repeat_writes(Settings& settings, bool on) { settings.deployment.repeats_writes = on; }
+void set_transaction_attempts(Settings& settings, int attempts) {
+  if (attempts < 1) settings.error = "a transaction needs at least one attempt";
+  settings.transaction_attempts = attempts;
+}
 void set_cache(Settings& settings, std::size_t bytes) { settings.cache_bytes = bytes; }
 
 void set_tls(Settings& settings, const TlsFiles& files) {

@@ -26,6 +26,7 @@
 #include "os/process_title.h"
 #include "os/program.h"
 #include "os/signals.h"
+#include "os/slab_mover.h"
 
 namespace banyan::net {
 
@@ -60,6 +61,7 @@ class KernelEnv final : public Env, public HostServices, private Source {
   SystemFacts system_facts() override;
   std::string allocator_report() override;
   void return_free_memory() override;
+  BlockMover* block_mover() override { return slab_mover_.get(); }
   Result<int> oom_score() override;
   Result<> set_oom_score(int score) override;
   void set_process_title(const std::string& title) override { title_.set(title); }
@@ -95,6 +97,7 @@ class KernelEnv final : public Env, public HostServices, private Source {
   std::map<std::int64_t, OnEnd> programs_;
   std::atomic<int> exit_code_ = 0;
   Resolver resolver_;  // ends before the loops it answers to
+  std::unique_ptr<os::SlabMover> slab_mover_ = os::SlabMover::make();
 };
 
 }  // namespace banyan::net

@@ -4,6 +4,7 @@
 #include <netinet/tcp.h>
 #include <sys/socket.h>
 #include <sys/uio.h>
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <utility>
@@ -39,6 +40,7 @@ KernelStream::KernelStream(PollingLoop& loop, StreamHandler& handler, const Addr
 
 KernelStream::~KernelStream() {
   if (loop_) loop_->poller().dismiss(id_);
+  drop_socket();
 }
 
 void KernelStream::attach(Loop& loop, StreamHandler& handler) {
@@ -177,15 +179,29 @@ void KernelStream::connect_to(const Address& to) {
   }
   Result<std::vector<IpAddress>> numeric = resolve(to.host, to.port, AF_UNSPEC, false);
   if (numeric) return on_resolved(std::move(numeric));
+  attempt_->name = to;
+  look_up(to, &KernelStream::on_resolved);
+}
+
+void KernelStream::look_up(const Address& name, void (KernelStream::*on_answer)(Candidates)) {
   loop_->resolver().resolve(
-      to.host, to.port, *loop_,
-      [loop = loop_, id = id_](Result<std::vector<IpAddress>> candidates) {
+      name.host, name.port, *loop_, [loop = loop_, id = id_, on_answer](Candidates candidates) {
         if (Source* source = loop->poller().find(id))
-          static_cast<KernelStream*>(source)->on_resolved(std::move(candidates));
+          (static_cast<KernelStream*>(source)->*on_answer)(std::move(candidates));
       });
 }
 
-void KernelStream::on_resolved(Result<std::vector<IpAddress>> candidates) {
+// A lookup that fails says nothing against the connection.
+void KernelStream::on_resolved_again(Candidates candidates) {
+  const auto is_peer = [this](const IpAddress& ip) { return ip.to_address() == peer(); };
+  if (!candidates || std::ranges::any_of(*candidates, is_peer)) return report_success();
+  drop_socket();
+  attempt_->next = 0;
+  on_resolved(std::move(candidates));
+}
+
+void KernelStream::on_resolved(Candidates candidates) {
+  attempt_->resolved_at = loop_->now();
   if (candidates) {
     attempt_->candidates = *std::move(candidates);
   } else {
@@ -227,6 +243,7 @@ Result<os::Descriptor> KernelStream::open_towards(const IpAddress& to) const {
 
 void KernelStream::adopt(os::Descriptor socket) {
   socket_ = std::move(socket);
+  loop_->on_socket_opened(socket_.get());
   registered_ = 0;
   if (has_no_delay_) set_no_delay(true);
   if (keep_alive_ > 0s) set_keep_alive(keep_alive_);
@@ -240,6 +257,17 @@ void KernelStream::finish_connecting() {
     drop_socket();
     return try_next();
   }
+  // TCP repeats its first packet after a second. If the address was silent until then, it may have
+  // passed to another machine meanwhile, and the name tells.
+  constexpr Duration kSilenceMin = 900ms;
+  if (!attempt_->name || loop_->now() - attempt_->resolved_at < kSilenceMin)
+    return report_success();
+  watch(0);
+  look_up(*attempt_->name, &KernelStream::on_resolved_again);
+  attempt_->name.reset();
+}
+
+void KernelStream::report_success() {
   state_ = State::connected;
   attempt_.reset();
   watch(wanted_);
@@ -260,6 +288,7 @@ int KernelStream::connect_error() {
 }
 
 void KernelStream::drop_socket() {
+  if (loop_ && socket_.is_open()) loop_->on_socket_closing(socket_.get());
   socket_.close();
   registered_ = 0;
 }

@@ -6,7 +6,7 @@
 // Vocabulary   A *candidate* is one of the addresses that a name has; they are tried in order.
 //              *Wanted* is what the owner watches for, *registered* what the kernel was told.
 //              *Unread*: the socket may hold bytes, or its end, of which the kernel has told.
-// Invariants   While connecting, the kernel watches for EPOLLOUT alone; when connected, registered
+// Invariants   While connecting, the kernel watches at most EPOLLOUT; when connected, registered
 //              equals wanted, once attached. When nothing is wanted the kernel forgets the socket,
 //              so that an unexpected hang-up does not spin the loop. Where only reading is wanted,
 //              which is nearly always, the kernel tells of edges: it would else look at every
@@ -16,6 +16,8 @@
 // Failure      A failure inside connect() is told on a later turn. If the kernel cannot watch the
 //              socket, the stream is shut down and read() tells.
 #pragma once
+
+#include <optional>
 
 #include "base/env.h"
 #include "net/poller.h"
@@ -65,13 +67,18 @@ class KernelStream final : public Stream, private Source {
     Address source;
     std::vector<IpAddress> candidates;
     std::size_t next = 0;
-    Error error = Errc::io;  // why the last candidate failed
+    Error error = Errc::io;       // why the last candidate failed
+    std::optional<Address> name;  // that the candidates are of, until it is looked up again
+    Instant resolved_at{};
   };
 
   void on_ready(std::uint32_t events) override;
 
   void connect_to(const Address& to);
-  void on_resolved(Result<std::vector<IpAddress>> candidates);
+  using Candidates = Result<std::vector<IpAddress>>;
+  void look_up(const Address& name, void (KernelStream::*on_answer)(Candidates));
+  void on_resolved(Candidates candidates);
+  void on_resolved_again(Candidates candidates);
   void try_next();
   Result<os::Descriptor> open_towards(const IpAddress& to) const;
   void adopt(os::Descriptor socket);
@@ -79,6 +86,7 @@ class KernelStream final : public Stream, private Source {
   int connect_error();
   void drop_socket();
   void report_failure();
+  void report_success();
 
   void want(std::uint32_t event, bool on);
   void remind_of_unread();

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <poll.h>
+#include <unistd.h>
 #include <future>
 
 #include "net/epoll_loop.h"
@@ -49,6 +51,56 @@ TEST_F(ResolverTest, the_addresses_of_a_name_are_tried_in_order_until_one_answer
   client.stream = loop.connect({.host = "many.example", .port = 7, .path = {}}, client, {});
   run();
   EXPECT_EQ(client.stream->peer(), server.address());
+}
+
+// An address whose queue of connections is full: it ignores the first packet of another one.
+struct AddressThatAnswersLate : ResolverTest {
+  os::Descriptor listener = open_socket(AF_INET).value();
+  os::Descriptor filler{::socket(AF_INET, SOCK_STREAM, 0)};
+  IpAddress late = numeric(any_port());
+  Peer client;
+  int lookups = 0;
+
+  void SetUp() override {
+    socklen_t size = late.size();
+    ASSERT_EQ(::bind(listener.get(), &late.any, size), 0);
+    ASSERT_EQ(::listen(listener.get(), 0), 0);
+    ASSERT_EQ(::getsockname(listener.get(), &late.any, &size), 0);
+    ASSERT_EQ(::connect(filler.get(), &late.any, size), 0);
+    pollfd queued{.fd = listener.get(), .events = POLLIN, .revents = 0};
+    ASSERT_EQ(::poll(&queued, 1, 60'000), 1);
+  }
+  void make_room() {
+    if (client.stream->descriptor() < 0) return void(loop.call_after(1ms, [this] { make_room(); }));
+    ::close(::accept(listener.get(), nullptr, nullptr));
+  }
+  Address peer_if_the_name_becomes(const Addresses& later) {
+    lookup = [this, later](const std::string&, std::uint16_t) -> Addresses {
+      if (++lookups == 1) return std::vector{late};
+      return later;
+    };
+    client.connected = [this] { loop.stop(); };
+    client.stream = loop.connect({.host = "moving.example", .port = 7, .path = {}}, client, {});
+    make_room();
+    run();
+    EXPECT_EQ(lookups, 2);
+    return client.stream->peer();
+  }
+  Address late_address() const { return late.to_address(); }
+};
+
+TEST_F(AddressThatAnswersLate, is_left_if_the_name_has_moved_meanwhile) {
+  EchoServer server(loop, any_port());
+  EXPECT_EQ(peer_if_the_name_becomes(std::vector{numeric(server.address())}), server.address());
+}
+
+TEST_F(AddressThatAnswersLate, is_used_if_the_name_still_has_it) {
+  EchoServer server(loop, any_port());
+  EXPECT_EQ(peer_if_the_name_becomes(std::vector{numeric(server.address()), late}), late_address());
+}
+
+TEST_F(AddressThatAnswersLate, is_used_if_the_name_cannot_be_looked_up_again) {
+  EXPECT_EQ(peer_if_the_name_becomes(fail(Errc::io, "no answer")), late_address());
 }
 
 TEST_F(ResolverTest, when_no_address_answers_the_last_error_is_told) {

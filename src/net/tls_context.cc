@@ -76,6 +76,10 @@ Result<> load_certificate(SSL_CTX* context, const OwnCertificate& own) {
     return failure("Failed to load certificate: " + own.file);
   if (SSL_CTX_use_PrivateKey_file(context, own.key_file.c_str(), SSL_FILETYPE_PEM) <= 0)
     return failure("Failed to load private key: " + own.key_file);
+  // OpenSSL keeps a pair for each type of key, and compares the two only if their types are equal.
+  if (SSL_CTX_check_private_key(context) <= 0)
+    return failure("The private key " + own.key_file + " does not match the certificate " +
+                   own.file);
   SSL_CTX_set_default_passwd_cb_userdata(context, nullptr);  // the password does not outlive this
   return {};
 }

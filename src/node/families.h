@@ -20,6 +20,7 @@ commands::Family connection_commands();
 commands::Family debug_commands();
 commands::Family flush_commands();
 commands::Family function_commands();
+commands::Family hotkeys_commands();
 commands::Family info_commands();
 commands::Family latency_commands();
 commands::Family memory_commands();

@@ -29,7 +29,9 @@ class ActiveExpiry;
 class ActiveSite;
 class Aof;
 class CertainReplies;
+class Certificates;
 class ClusterDriver;
+class Defragmentation;
 class Durability;
 class Eviction;
 class Listeners;
@@ -108,6 +110,7 @@ class Node : public commands::NodeBase, public NodeHooks {
   Aof& aof() { return *parts_.aof; }
   CertainReplies& certain_replies() { return *parts_.certain_replies; }
   ClusterDriver* cluster_driver() { return parts_.cluster_driver; }  // null: not in cluster mode
+  Defragmentation& defragmentation() { return *parts_.defragmentation; }
   Durability& durability() { return *parts_.durability; }
   Eviction& eviction() { return *parts_.eviction; }
   Listeners& listeners() { return *parts_.listeners; }
@@ -119,6 +122,7 @@ class Node : public commands::NodeBase, public NodeHooks {
   Replication& replication() { return *parts_.replication; }
   SentinelDriver* sentinel() { return parts_.sentinel; }  // null: this node holds data
   Shutdown& shutdown() { return *parts_.shutdown; }
+  Certificates& certificates() { return *parts_.certificates; }
   SlowLog& slow_log() { return *parts_.slow_log; }
   Snapshots& snapshots() { return *parts_.snapshots; }
 
@@ -140,7 +144,9 @@ class Node : public commands::NodeBase, public NodeHooks {
     ActiveSite* active_site = nullptr;
     Aof* aof = nullptr;
     CertainReplies* certain_replies = nullptr;
+    Certificates* certificates = nullptr;
     ClusterDriver* cluster_driver = nullptr;
+    Defragmentation* defragmentation = nullptr;
     Durability* durability = nullptr;
     Eviction* eviction = nullptr;
     Listeners* listeners = nullptr;

@@ -120,6 +120,15 @@ std::string mount_of(const std::string& path) {
   return {};
 }
 
+bool is_mount_point(const std::string& path, const std::string& directory) {
+  struct statx facts;
+  if (::statx(AT_FDCWD, path.c_str(), 0, 0, &facts) == 0 &&
+      (facts.stx_attributes_mask & STATX_ATTR_MOUNT_ROOT) != 0)
+    return (facts.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0;
+  const std::string mount = mount_of(path), around = mount_of(directory);  // before Linux 5.8
+  return mount != around && !mount.empty() && !around.empty();
+}
+
 // By rename: not a file that is a mount of its own, or in a directory that we may not write to.
 bool can_be_replaced(const std::string& path, const struct stat& file) {
   const std::string directory = directory_of(path);
@@ -130,8 +139,7 @@ bool can_be_replaced(const std::string& path, const struct stat& file) {
   const bool is_anothers = ::stat(directory.c_str(), &parent) == 0 &&
                            (parent.st_mode & S_ISVTX) != 0 && user != 0 && user != file.st_uid &&
                            user != parent.st_uid;
-  const std::string mount = mount_of(path), around = mount_of(directory);
-  return !is_anothers && (mount == around || mount.empty() || around.empty());
+  return !is_anothers && !is_mount_point(path, directory);
 }
 
 }  // namespace

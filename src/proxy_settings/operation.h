@@ -15,13 +15,15 @@ namespace banyan::proxy {
 struct Operation {
   std::optional<Address> metrics = {};  // where /metrics and /health are served
 
-  std::size_t clients_max = 0;  // at once; 0: any number
-  std::size_t reply_max = 0;    // bytes; 0: any size
+  std::size_t clients_max = 0;                   // at once; 0: any number
+  std::size_t reply_max = 0;                     // bytes; 0: any size
+  std::size_t memory_max = 512UL * 1024 * 1024;  // bytes that are held for all clients together
   std::vector<Limit> limits = {};
   TlsOptions tls = {};
   std::string acl_file = {};  // empty: the servers know the users
 
   std::optional<Duration> slower_than = {};  // for the slow log, which is off without it
+  bool coalesces = true;  // busy workers may sleep briefly, so that requests share a turn
 
   // An encoded error; it names the limit.
   std::string too_large() const {

@@ -5,6 +5,7 @@
 // Threads      Immutable once made; shared by all workers.
 #pragma once
 
+#include <map>
 #include <string>
 #include <vector>
 
@@ -36,13 +37,22 @@ struct Pool {
   // "ketama:fnv1a_64", "modula:murmur:{}" with a tag. servers.placement follows from both.
   topology::Members members = {};
   std::string scheme = {};
-  Duration timeout = 0us;       // of a request; 0: none
-  std::string password = {};    // that clients have to give; empty: none
-  bool connects_early = false;  // before the first request
+  std::optional<topology::Tag> tag = {};  // of --hash-tag
+  Duration timeout = 0us;                 // of a request; 0: none
+  std::string password = {};              // that clients have to give; empty: none
+  bool connects_early = false;            // before the first request
   client::ReadFrom reads = client::ReadFrom::primary;
   std::vector<std::string> readers = {};  // the users that `reads` is for; empty: all
   bool reads_own_writes = false;          // also from replicas; needs servers.lag_max
   HotLimits hot = {};                     // of values that the proxy answers itself
+
+  // The keys of a *pinned* client are all on the shard that its tag selects.
+  std::string pin = {};                                            // the tag; empty: none
+  std::map<std::string, std::string, std::less<>> user_pins = {};  // in its place, by user
+  const std::string& pin_of(Bytes user) const {
+    const auto found = user_pins.find(user);
+    return found == user_pins.end() ? pin : found->second;
+  }
 };
 
 struct Settings {

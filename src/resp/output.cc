@@ -91,7 +91,8 @@ std::string Output::text() const {
   all.reserve(size());
   for (std::size_t i = sealed_first_; i < sealed_.size(); ++i)
     all.append(sealed_[i].begin, sealed_[i].end);
-  return all.append(begin_, write_);
+  all.append(begin_, write_);
+  return all;
 }
 
 void Output::consume(std::size_t size) {
@@ -157,7 +158,7 @@ void Output::rollback(Mark mark) {
   write_ = mark.write != nullptr ? mark.write : begin_;
 }
 
-std::size_t Output::size_since(Mark mark) const {
+std::size_t Output::size_in_segments_since(Mark mark) const {
   CHECK(mark.sealed <= sealed_.size() && mark.sealed >= sealed_first_);
   if (is_cut()) return 0;  // none of it will be sent
   std::size_t size = last_size();

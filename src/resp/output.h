@@ -87,7 +87,11 @@ class Output {
   };
   Mark mark() const { return {sealed_.size(), write_}; }
   void rollback(Mark mark);
-  std::size_t size_since(Mark mark) const;
+  std::size_t size_since(Mark mark) const {
+    if (mark.sealed != sealed_.size() || mark.write == nullptr || is_cut()) [[unlikely]]
+      return size_in_segments_since(mark);
+    return static_cast<std::size_t>(write_ - mark.write);
+  }
 
   // A gap is room for a header of at most kGapMax bytes that is known only when what follows it is
   // written. Gaps nest; each is filled exactly once or rolled back, inner ones first.
@@ -108,6 +112,7 @@ class Output {
 
   std::size_t room() const { return static_cast<std::size_t>(limit_ - write_); }
   std::size_t last_size() const { return static_cast<std::size_t>(write_ - begin_); }
+  std::size_t size_in_segments_since(Mark mark) const;
   void append_split(Bytes bytes);
   void add_chunk(std::size_t size_min);
   void begin_chunk(std::size_t size);

@@ -35,7 +35,7 @@ namespace banyan::resp {
 
 struct Limits {
   std::size_t bulk_max = 512UL * 1024 * 1024;  // proto-max-bulk-len
-  std::size_t arguments_max = 1'048'576;       // at most INT_MAX, which is what Redis accepts
+  std::size_t arguments_max = INT32_MAX;       // which is what Redis accepts
   std::size_t inline_max = 64UL * 1024;        // an inline line, any header line; at least 32
   std::size_t apart_min = SIZE_MAX;            // words of so many bytes are gathered apart
   // If not: 10 words of 16 KiB, and 40 KiB for the whole command, whatever is above.

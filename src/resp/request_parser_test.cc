@@ -136,10 +136,10 @@ TEST(RequestParserTest, no_cut_changes_what_is_parsed) {
 TEST(RequestParserTest, counts_are_checked_as_redis_checks_them) {
   const std::string invalid = "Protocol error: invalid multibulk length";
   for (const Bytes bad : {"*a\r\n", "*\r\n", "*1x\r\n", "*+1\r\n", "* 1\r\n", "*01\r\n", "*-\r\n",
-                          "*2147483648\r\n", "*9223372036854775808\r\n", "*1048577\r\n"})
+                          "*2147483648\r\n", "*9223372036854775808\r\n"})
     EXPECT_EQ(error_of(bad), invalid) << bad;
-  EXPECT_EQ(error_of("*2147483647\r\n", {.arguments_max = INT32_MAX}), "");
-  EXPECT_EQ(error_of("*2147483648\r\n", {.arguments_max = INT32_MAX}), invalid);
+  EXPECT_EQ(error_of("*2147483647\r\n"), "");
+  EXPECT_EQ(error_of("*11\r\n", {.arguments_max = 10}), invalid);
   EXPECT_EQ(error_of(Bytes("*1\0\r\n", 5)), invalid);
   EXPECT_EQ(parse("*-5\r\n").commands, std::vector<Words>{{}});
 }
@@ -182,7 +182,7 @@ TEST(RequestParserTest, a_client_that_has_not_authenticated_is_kept_short) {
   EXPECT_EQ(error_of("*11\r\n", limits), "Protocol error: unauthenticated multibulk length");
   EXPECT_EQ(error_of("*1\r\n$16384\r\n", limits), "");
   EXPECT_EQ(error_of("*1\r\n$16385\r\n", limits), "Protocol error: unauthenticated bulk length");
-  EXPECT_EQ(error_of("*1048577\r\n", limits), "Protocol error: invalid multibulk length");
+  EXPECT_EQ(error_of("*2147483648\r\n", limits), "Protocol error: invalid multibulk length");
   const std::string big = encode_command({"AUTH", std::string(16385, 'x')});
   EXPECT_EQ(error_of(big, limits), "Protocol error: unauthenticated bulk length");
   EXPECT_EQ(parse(big).commands.size(), 1U);

@@ -111,8 +111,7 @@ class Reading {
 
   bool is_plain_name(std::size_t i) const {
     const Bytes name = at(i).text;
-    const bool is_label = i > 1 && at(i - 1).is_sign(":") && at(i - 2).is_sign(":");
-    const bool is_field = i > 0 && !is_label && (at(i - 1).is_sign(".") || at(i - 1).is_sign(":"));
+    const bool is_field = i > 0 && (at(i - 1).is_sign(".") || at(i - 1).is_sign(":"));
     if (is_field) return true;  // `redis` and `KEYS` are looked at as wholes
     constexpr Bytes kOpaque[] = {"_G", "loadstring", "load", "rawset", "setmetatable"};
     if (std::ranges::find(kOpaque, name) != std::end(kOpaque)) return false;

@@ -64,7 +64,6 @@ TEST(DeclaredKeys, whatever_may_use_another_key_is_not_plain) {
            "return redis.call('georadius', KEYS[1], 0, 0, 1, 'km', ARGV[1], 'other')",
            "return redis.call('xread', ARGV[1], 'other', 'streams', KEYS[1], '0')",
            "-- a comment\rreturn redis.call('GET', 'other')",
-           "::again:: redis.call('SET', 'other', 1)",
            "return redis.call([[\nGET]], 'other')",
        })
     EXPECT_FALSE(is_plain(code)) << code;

@@ -6,6 +6,19 @@
 
 namespace banyan::scripts {
 
+namespace {
+
+// Names within one library may differ only in case. Each of them counts as a function, so the
+// later ones get a key that is not in lower case, and which no call can therefore find.
+std::string key_of_namesake(const Function& function) { return "NAMESAKE " + function.name; }
+
+}  // namespace
+
+std::string Library::warning() const {
+  return fmt::format("Library '{}' is disabled until FUNCTION LOAD REPLACE corrects it: {}", name,
+                     failure);
+}
+
 Result<> FunctionLibraries::add(std::vector<Library> libraries, bool replaces) {
   FunctionLibraries changed = *this;
   for (const Library& library : libraries)
@@ -15,9 +28,13 @@ Result<> FunctionLibraries::add(std::vector<Library> libraries, bool replaces) {
     const auto added = std::make_shared<const Library>(std::move(library));
     if (!changed.libraries_.emplace(added->name, added).second)
       return fail(fmt::format("Library '{}' already exists", added->name));
-    for (const auto& function : added->functions)
-      if (!changed.owners_.emplace(lower(function.name), added->name).second)
+    for (const auto& function : added->functions) {
+      const auto [owner, is_new] = changed.owners_.emplace(lower(function.name), added->name);
+      if (is_new) continue;
+      if (owner->second != added->name)
         return fail(fmt::format("Function {} already exists", function.name));
+      changed.owners_.emplace(key_of_namesake(function), added->name);
+    }
   }
   changed.generation_ = generation_ + 1;
   *this = std::move(changed);
@@ -27,7 +44,10 @@ Result<> FunctionLibraries::add(std::vector<Library> libraries, bool replaces) {
 bool FunctionLibraries::remove(Bytes name) {
   const auto found = libraries_.find(name);
   if (found == libraries_.end()) return false;
-  for (const auto& function : found->second->functions) owners_.erase(lower(function.name));
+  for (const auto& function : found->second->functions) {
+    owners_.erase(lower(function.name));
+    owners_.erase(key_of_namesake(function));
+  }
   libraries_.erase(found);
   ++generation_;
   return true;
@@ -67,13 +87,22 @@ class NoHost final : public Host {
 
 }  // namespace
 
+Library make_library(std::string name, Bytes text, Result<std::vector<Function>> functions) {
+  Library library{.name = std::move(name), .text = std::string(text), .functions = {}};
+  if (functions) {
+    library.functions = *std::move(functions);
+  } else {
+    library.failure = functions.error().text();
+  }
+  return library;
+}
+
 Result<Library> read_library_alone(Bytes text) {
   TRY(LibrarySource source, read_library(text));
   NoHost host;
   Interpreter interpreter(host);
-  TRY(auto functions, interpreter.load_library(source.code));
-  return Library{
-      .name = std::move(source.name), .text = std::string(text), .functions = std::move(functions)};
+  auto functions = interpreter.load_library(source.code);
+  return make_library(std::move(source.name), text, std::move(functions));
 }
 
 }  // namespace banyan::scripts

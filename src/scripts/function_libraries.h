@@ -1,6 +1,9 @@
-// FunctionLibraries: what FUNCTION LOAD has brought: the texts, and the functions in them. Each
-// worker has them compiled for itself (scripts.h).
+// FunctionLibraries: what FUNCTION LOAD has brought: the texts, and the functions in them. They
+// run in CompiledFunctions.
 //
+// Vocabulary   A *stored* library comes from a file or from another node, so some server has
+//              accepted it before. If its code fails here, it is *disabled*: it has no functions,
+//              but it is listed, saved and replicated until a client replaces or deletes it.
 // Invariants   A function's name is that of one library only; it is found in any case.
 // Threads      Changed alone on the node; read inside the gate.
 #pragma once
@@ -18,6 +21,11 @@ struct Library {
   std::string name;
   std::string text;
   std::vector<Function> functions;
+  std::string failure = {};  // why it is disabled
+
+  bool is_disabled() const { return functions.empty(); }
+  // A sentence for the log and for errors, if it is disabled.
+  std::string warning() const;
 };
 
 class FunctionLibraries {
@@ -43,7 +51,9 @@ class FunctionLibraries {
   std::uint64_t generation_ = 0;
 };
 
-// Of a file or a primary, apart from any worker: only to see what is in it.
+// It is disabled if `functions` is an error.
+Library make_library(std::string name, Bytes text, Result<std::vector<Function>> functions);
+// Of a stored library, apart from any worker: only to see what is in it.
 Result<Library> read_library_alone(Bytes text);
 
 }  // namespace banyan::scripts

@@ -102,7 +102,7 @@ int register_function(lua_State* lua) {
       std::ranges::find(*functions, function.name, &Function::name) != functions->end())
     wrong = "Function already exists in the library";
   if (wrong != nullptr) {
-    luaL_unref(lua, LUA_REGISTRYINDEX, function.reference);
+    if (function.reference != 0) luaL_unref(lua, LUA_REGISTRYINDEX, function.reference);
     return raise_error(lua, wrong);
   }
   functions->push_back(std::move(function));

@@ -18,7 +18,7 @@ class Host {
   // Runs a command, whose reply is then in `reply`. An error: it was refused, and counted.
   virtual Result<> run_command(std::span<const Bytes> words, resp::Protocol protocol,
                                resp::Output& reply) = 0;
-  // Whether the user may run the command; an error when there is none of this name.
+  // Whether the user may run the command; an error if its name or its number of words is wrong.
   virtual Result<bool> may_run(std::span<const Bytes> words) = 0;
   virtual void log(LogLevel level, Bytes text) = 0;
   // Whether what follows goes to the log, that is to files and replicas.

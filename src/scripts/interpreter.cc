@@ -6,23 +6,33 @@
 
 #include "base/check.h"
 #include "data/encodings/allocation_class.h"
-#include "scripts/escapes.h"
 #include "scripts/libraries/libraries.h"
+#include "scripts/loading.h"
 #include "scripts/sandbox.h"
 #include "scripts/server_library.h"
-#include "scripts/tail_calls.h"
 #include "scripts/values.h"
 
 namespace banyan::scripts {
 
 namespace {
 
-constexpr std::size_t kUnlimited = ~std::size_t{0};
+// Few, because one instruction may copy a string of many megabytes.
+constexpr int kInstructionsPerHook = 200;
+
+// Lua's collector does a fixed amount of work for each new object, so it falls behind when these
+// are long strings, and their garbage alone would reach the limit. A full collection comes when the
+// memory has doubled, or is halfway to the limit, but not for small amounts.
+void plan_full_collection(RunState& state) {
+  const std::size_t limit = state.memory_limit;
+  const std::size_t used = std::min(state.memory_bytes.load(std::memory_order_relaxed), limit);
+  state.full_collection_at = used + std::max(limit / 16, std::min(used, (limit - used) / 2));
+}
 
 }  // namespace
 
 // Counts what the allocator sets aside, since `maxmemory` leaves exactly that out.
 void* Interpreter::allocate(void* state, void* block, std::size_t old_size, std::size_t new_size) {
+  if (block == nullptr && new_size == 0) return nullptr;  // the parts that a table does not have
   RunState& run = *static_cast<RunState*>(state);
   const auto taken = [](std::size_t size) {
     return size == 0 ? 0 : encodings::allocation_class(size);
@@ -33,8 +43,9 @@ void* Interpreter::allocate(void* state, void* block, std::size_t old_size, std:
   void* result = nullptr;
   if (new_size == 0) {
     std::free(block);
-  } else if (result = std::realloc(block, new_size); result == nullptr) {
-    return nullptr;
+  } else {
+    result = block == nullptr ? std::malloc(new_size) : std::realloc(block, new_size);
+    if (result == nullptr) return nullptr;
   }
   run.memory_bytes.store(bytes, std::memory_order_relaxed);
   return result;
@@ -47,33 +58,21 @@ int Interpreter::open(lua_State* lua) {
   return lua_gettop(lua);
 }
 
-Interpreter::Interpreter(Host& host, std::size_t bytes_max, unsigned worker)
-    : state_(*this, host, worker),
-      bytes_max_(bytes_max),
-      lua_(lua_newstate(allocate, static_cast<RunState*>(&state_))) {
-  CHECK(lua_ != nullptr);
+Interpreter::Interpreter(Host& host, std::size_t bytes_max, unsigned random_sequence)
+    : state_(host, random_sequence), bytes_max_(bytes_max), lua_(new_state(allocate, &state_)) {
   lua_atpanic(lua_, [](lua_State*) -> int { CHECK(false && "a Lua error outside of a script"); });
   lua_pushcfunction(lua_, open);
   const int status = lua_pcall(lua_, 0, LUA_MULTRET, 0);
   CHECK(status == 0 && lua_gettop(lua_) == kSandboxEnd);
+  lua_sethook(lua_, on_hook, LUA_MASKCOUNT, kInstructionsPerHook);  // coroutines inherit it
 }
 
 Interpreter::~Interpreter() { lua_close(lua_); }
 
-// Leaves the function on the stack, or the text of an error. Nothing is collected meanwhile: what
-// the parser holds is safe whatever it has forgotten to protect.
-bool Interpreter::load_code(Bytes text, const char* name) {
-  const std::string code = without_tail_calls(with_plain_escapes(text));
-  lua_gc(lua_, LUA_GCSTOP, 0);
-  const int status = luaL_loadbufferx(lua_, code.data(), code.size(), name, "t");
-  lua_gc(lua_, LUA_GCRESTART, 0);
-  return status == 0;
-}
-
 Result<Interpreter::Reference> Interpreter::compile(Bytes code) {
-  if (!load_code(code, "@user_script")) {
+  if (!push_compiled(lua_, code, "@user_script")) {
     const std::string text = lua_tostring(lua_, -1);
-    lua_settop(lua_, kSandboxEnd);
+    clean_up();
     return fail("Error compiling script (new function): " + text);
   }
   return luaL_ref(lua_, LUA_REGISTRYINDEX);
@@ -82,9 +81,9 @@ Result<Interpreter::Reference> Interpreter::compile(Bytes code) {
 void Interpreter::forget(Reference reference) { luaL_unref(lua_, LUA_REGISTRYINDEX, reference); }
 
 Result<std::vector<Function>> Interpreter::load_library(Bytes code) {
-  if (!load_code(code, "@user_function")) {
+  if (!push_compiled(lua_, code, "@user_function")) {
     const std::string text = lua_tostring(lua_, -1);
-    lua_settop(lua_, kSandboxEnd);
+    clean_up();
     return fail("Error compiling function: " + text);
   }
   lua_pushvalue(lua_, kFunctionEnvironment);
@@ -105,14 +104,14 @@ Result<std::vector<Function>> Interpreter::load_library(Bytes code) {
   } else if (functions.empty()) {
     wrong = "No functions registered";
   }
-  lua_settop(lua_, kSandboxEnd);
+  clean_up();
   if (wrong.empty()) return functions;
   for (const Function& function : functions) forget(function.reference);
   return fail(std::move(wrong));
 }
 
 void Interpreter::push_words(std::span<const Bytes> words) {
-  lua_createtable(lua_, static_cast<int>(words.size()), 0);
+  push_list_for(lua_, words.size());
   for (std::size_t i = 0; i < words.size(); ++i) {
     lua_pushlstring(lua_, words[i].data(), words[i].size());
     lua_rawseti(lua_, -2, static_cast<int>(i + 1));
@@ -121,10 +120,11 @@ void Interpreter::push_words(std::span<const Bytes> words) {
 
 // Calls what is on the stack, within the limits of scripts.
 int Interpreter::call(int argument_count, int result_count) {
-  state_.memory_limit = bytes_max_;
+  state_.memory_limit = run_bytes_max_;
+  plan_full_collection(state_);
   const int status = lua_pcall(lua_, argument_count, result_count, kErrorHandler);
-  state_.memory_limit = kUnlimited;
-  if (std::exchange(was_interrupted_, false)) hook(false);
+  state_.memory_limit = RunState::kUnlimited;
+  state_.is_interrupted.store(false, std::memory_order_relaxed);
   return status;
 }
 
@@ -143,7 +143,7 @@ int Interpreter::call_function(int argument_count, int result_count) {
 Interpreter::Outcome Interpreter::run(const Run& run, resp::ReplyWriter& reply) {
   CHECK(lua_gettop(lua_) == kSandboxEnd);
   state_.protocol = resp::Protocol::resp2;
-  state_.depth = 0;
+  run_bytes_max_ = std::min(bytes_max_, run.bytes_max);
   int status = 0;
   if (run.is_function) {
     lua_rawgeti(lua_, LUA_REGISTRYINDEX, run.reference);
@@ -161,7 +161,7 @@ Interpreter::Outcome Interpreter::run(const Run& run, resp::ReplyWriter& reply) 
   Outcome outcome;
   if (status == 0) {
     // Without tables or strings that it holds many times, a value stays below that.
-    const std::size_t effort_max = bytes_max_ + 8 * memory_bytes();
+    const std::size_t effort_max = run_bytes_max_ + 8 * memory_bytes();
     Written written =
         write_value(lua_, reply, state_.protocol == resp::Protocol::resp3, effort_max);
     outcome = {written.is_error, std::move(written.new_error)};
@@ -172,16 +172,31 @@ Interpreter::Outcome Interpreter::run(const Run& run, resp::ReplyWriter& reply) 
     outcome.has_failed = true;
     if (!is_counted) outcome.new_error = std::move(line);
   }
-  lua_settop(lua_, kSandboxEnd);
-  reset_json(lua_);
-  if (memory_bytes() > collected_above_) [[unlikely]]
-    collect();
+  run_bytes_max_ = bytes_max_;
+  clean_up();
   return outcome;
 }
 
-// What a script leaves behind goes at once if it is much. Lua's own buffers shrink by half each
-// time.
+// What a script leaves behind goes at once if it is much.
+void Interpreter::clean_up() {
+  constexpr std::size_t kWordsKept = 256;
+  lua_settop(lua_, kSandboxEnd);
+  reset_json(lua_);
+  state_.scratch.clear();
+  if (state_.words.capacity() > kWordsKept || state_.numbers.size() > kWordsKept) [[unlikely]] {
+    state_.words = decltype(state_.words)();
+    state_.numbers = decltype(state_.numbers)();
+  }
+  if (memory_bytes() > collected_above_) [[unlikely]]
+    collect();
+}
+
+// Lua's own buffers shrink by half in each collection.
 void Interpreter::collect() {
+  for (const char* const name : {"KEYS", "ARGV"}) {
+    lua_pushboolean(lua_, 0);
+    lua_setfield(lua_, kScriptGlobals, name);
+  }
   std::size_t before = 0;
   do {
     before = memory_bytes();
@@ -204,34 +219,31 @@ std::string Interpreter::error_line(std::string_view name) {
     return text;
   };
   std::string text = field("err");
-  if (text.empty()) text = "ERR the script raised a table without a text in its field 'err'";
-  // A function that ended by calling ours is forgotten (tail_calls.h).
+  if (text.empty()) text = "ERR unknown error";
   const std::string source = field("source"), line = field("line");
-  if (source.starts_with('@'))
-    return text + fmt::format(" script: {}, on {}:{}.", name, source, line);
-  text += fmt::format(" script: {}.", name);
-  return text;
+  if (source.empty() || line.empty()) return text;
+  return fmt::format("{} script: {}, on {}:{}.", text, name, source, line);
 }
 
-void Interpreter::hook(bool on) {
-  while (hook_lock_.test_and_set(std::memory_order_acquire)) {
+// A script that is to end stays interrupted, so whatever catches the error raises it again
+// (control_flow.h).
+void Interpreter::on_hook(lua_State* lua, lua_Debug* where) {
+  RunState& state = state_of(lua);
+  // Not for call_hook(), whose caller may be walking through a table with weak references.
+  if (where != nullptr &&
+      state.memory_bytes.load(std::memory_order_relaxed) > state.full_collection_at) {
+    lua_gc(lua, LUA_GCCOLLECT, 0);
+    plan_full_collection(state);
   }
-  lua_sethook(lua_, on ? on_hook : nullptr, on ? LUA_MASKCOUNT : 0, on ? 1 : 0);
-  hook_lock_.clear(std::memory_order_release);
-}
-
-void Interpreter::interrupt() { hook(true); }
-
-// Until the script has ended, the hook comes again before each instruction: no pcall() in it can go
-// on after the error.
-void Interpreter::on_hook(lua_State* lua, lua_Debug* /*where*/) {
-  Interpreter& self = static_cast<State&>(state_of(lua)).owner;
-  self.was_interrupted_ = true;
-  if (const Result<> goes_on = self.state_.host.on_interrupt(); !goes_on) {
-    push_error(lua, goes_on.error().reply_line(), false);
-    lua_error(lua);
-  }
-  self.hook(false);
+  if (!state.is_interrupted.load(std::memory_order_relaxed) ||
+      !state.is_interrupted.exchange(false))
+    return;
+  const Result<> goes_on = state.host->on_interrupt();
+  if (goes_on) return;
+  state.is_interrupted.store(true);
+  luaL_checkstack(lua, 4, "the script is being ended");
+  push_error(lua, goes_on.error().reply_line(), false);
+  lua_error(lua);
 }
 
 }  // namespace banyan::scripts

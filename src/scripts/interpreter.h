@@ -1,4 +1,4 @@
-// Interpreter: runs the Lua scripts and functions of one worker, each in a sandbox.
+// Interpreter: runs the Lua scripts and functions that it is given, each in a sandbox.
 //
 // Vocabulary   A *script* is a text that EVAL runs; a *library* is a text that registers functions,
 //              which FCALL runs. The *host* carries out what they ask of the server.
@@ -12,6 +12,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <memory>
 #include <span>
 #include <string>
 #include <vector>
@@ -27,17 +28,23 @@ namespace banyan::scripts {
 class Interpreter {
  public:
   static constexpr std::size_t kBytesMax = 1024UL * 1024 * 1024;
-  // `bytes_max`: what a running script may hold of memory.
-  explicit Interpreter(Host& host, std::size_t bytes_max = kBytesMax, unsigned worker = 0);
+  // `bytes_max`: what a running script may hold of memory. Interpreters with the same
+  // `random_sequence` draw the same random numbers.
+  explicit Interpreter(Host& host, std::size_t bytes_max = kBytesMax, unsigned random_sequence = 0);
   ~Interpreter();
   Interpreter(const Interpreter&) = delete;
   Interpreter& operator=(const Interpreter&) = delete;
+
+  // For an interpreter that serves several workers in turn.
+  void set_host(Host& host) { state_.host = &host; }
 
   using Reference = int;  // to a compiled script or a function
 
   // "ERR Error compiling script (new function): ..."
   Result<Reference> compile(Bytes code);
   void forget(Reference reference);
+  // Frees at once what is no longer used. Not while a script runs.
+  void collect();
 
   // Runs the text of a library, which registers its functions.
   Result<std::vector<Function>> load_library(Bytes code);
@@ -48,6 +55,7 @@ class Interpreter {
     std::string_view name;  // for errors
     std::span<const Bytes> keys;
     std::span<const Bytes> arguments;
+    std::size_t bytes_max = SIZE_MAX;  // lowers the limit of the interpreter
   };
   struct Outcome {
     bool has_failed = false;
@@ -56,39 +64,57 @@ class Interpreter {
   // Writes one reply.
   Outcome run(const Run& run, resp::ReplyWriter& reply);
 
-  // Any thread: a running script asks its host at once whether to go on.
-  void interrupt();
+  // Any thread: a running script asks its host soon whether to go on.
+  void interrupt() { state_.is_interrupted.store(true); }
 
   // Any thread.
-  std::size_t memory_bytes() const { return state_.memory_bytes.load(std::memory_order_relaxed); }
+  std::size_t memory_bytes() const {
+    return state_.memory_bytes.load(std::memory_order_relaxed) + state_.scratch.memory_bytes();
+  }
 
  private:
   static void* allocate(void* state, void* block, std::size_t old_size, std::size_t new_size);
   static void on_hook(lua_State* lua, lua_Debug* where);
   static int open(lua_State* lua);
 
-  bool load_code(Bytes text, const char* name);
   int call(int argument_count, int result_count);
   int call_function(int argument_count, int result_count);
   void push_words(std::span<const Bytes> words);
   std::string error_line(std::string_view name);
-  void hook(bool on);
-  void collect();
+  void clean_up();
 
-  static constexpr std::size_t kCollectedMin = 8UL * 1024 * 1024;
+  static constexpr std::size_t kCollectedMin = 2UL * 1024 * 1024;
 
-  struct State : RunState {
-    State(Interpreter& its_owner, Host& its_host, unsigned its_worker)
-        : RunState(its_host, its_worker), owner(its_owner) {}
-    Interpreter& owner;
-  };
-
-  State state_;
+  RunState state_;
   const std::size_t bytes_max_;
+  std::size_t run_bytes_max_ = bytes_max_;
   std::size_t collected_above_ = kCollectedMin;  // so much memory is collected at once
   lua_State* lua_ = nullptr;
-  std::atomic_flag hook_lock_;  // interrupt() comes from other threads
-  bool was_interrupted_ = false;
+};
+
+// An interpreter that takes no memory until it is needed.
+class LazyInterpreter {
+ public:
+  explicit LazyInterpreter(unsigned random_sequence) : random_sequence_(random_sequence) {}
+
+  Interpreter& for_host(Host& host) {
+    if (interpreter_ == nullptr) [[unlikely]] {
+      interpreter_ = std::make_unique<Interpreter>(host, Interpreter::kBytesMax, random_sequence_);
+      exists_ = true;
+    }
+    interpreter_->set_host(host);
+    return *interpreter_;
+  }
+  // These two: any thread.
+  void interrupt() {
+    if (exists_) interpreter_->interrupt();
+  }
+  std::size_t memory_bytes() const { return exists_ ? interpreter_->memory_bytes() : 0; }
+
+ private:
+  const unsigned random_sequence_;
+  std::unique_ptr<Interpreter> interpreter_;
+  std::atomic<bool> exists_ = false;
 };
 
 }  // namespace banyan::scripts

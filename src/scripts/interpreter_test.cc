@@ -29,6 +29,7 @@ class InterpreterTest : public testing::Test, private Host {
   std::string reply_ = "+OK\r\n";
   std::vector<std::string> words_;
   int interrupts_ = 0;
+  std::size_t bytes_with_reply_ = 0;
 
  private:
   Result<> run_command(std::span<const Bytes> words, resp::Protocol, resp::Output& reply) override {
@@ -36,6 +37,7 @@ class InterpreterTest : public testing::Test, private Host {
     if (words[0] == "refused") return fail("This Redis command is not allowed from script");
     if (words[0] == "interrupt") interpreter_.interrupt();
     reply.append(reply_);
+    bytes_with_reply_ = interpreter_.memory_bytes();
     return {};
   }
   Result<bool> may_run(std::span<const Bytes> words) override {
@@ -97,7 +99,8 @@ TEST_F(InterpreterTest, errors_tell_where_they_happened) {
   EXPECT_EQ(run("redis.call('x')"), "-WRONGTYPE no script: name, on @user_script:1.\r\n");
   EXPECT_TRUE(new_error_.empty());
   EXPECT_EQ(run("\nreturn redis.call('x')"), "-WRONGTYPE no script: name, on @user_script:2.\r\n");
-  EXPECT_EQ(run("local call = redis.call return call('x')"), "-WRONGTYPE no script: name.\r\n");
+  EXPECT_EQ(run("local call = redis.call return call('x')"),
+            "-WRONGTYPE no script: name, on @user_script:1.\r\n");
   EXPECT_EQ(run("return redis.pcall('x')"), "-WRONGTYPE no\r\n");
   EXPECT_EQ(run("return redis.pcall('refused').err"),
             "$49\r\nERR This Redis command is not allowed from script\r\n");
@@ -113,9 +116,8 @@ TEST_F(InterpreterTest, nothing_can_be_changed_for_other_scripts) {
        {"x = 1", "redis = 1", "redis.call = 1", "string.len = 1", "_G.x = 1", "KEYS = {}",
         "setmetatable(_G, {})", "getmetatable(_G).__index = {}", "rawset(redis, 'a', 1)",
         "table.insert(redis, 1)", "table.sort(redis)", "table.remove(_G)", "cjson.encode = nil",
-        "getmetatable('').__index = {}", "math.random = nil"})
+        "getmetatable('').__index = {}", "getmetatable('').__index.len = nil", "math.random = nil"})
     EXPECT_NE(run(text).find(kReadOnly), std::string::npos) << text << ": " << run(text);
-  EXPECT_EQ(run("return table.move == nil"), ":1\r\n");
   (void)run("for name, value in pairs(redis) do if name == 'call' then value = nil end end");
   (void)run("local _, all = pairs(redis) all.call = nil");
   EXPECT_EQ(run("return redis.call('x')"), "+OK\r\n");
@@ -125,22 +127,22 @@ TEST_F(InterpreterTest, nothing_can_be_changed_for_other_scripts) {
 }
 
 TEST_F(InterpreterTest, what_leads_out_of_the_sandbox_is_missing) {
-  for (const std::string name :
-       {"print", "dofile", "loadfile", "require", "package", "io", "debug", "jit", "ffi", "module",
-        "newproxy", "getfenv", "setfenv", "undefined"})
+  for (const std::string name : {"print", "dofile", "loadfile", "require", "package", "io", "debug",
+                                 "module", "newproxy", "getfenv", "setfenv", "undefined"})
     EXPECT_NE(run("return " + name)
                   .find("Script attempted to access nonexistent global variable '" + name + "'"),
               std::string::npos)
         << name;
   EXPECT_EQ(run("return (loadstring(string.dump(loadstring('return 1'))))"), "$-1\r\n");
-  EXPECT_EQ(run("return (loadstring('\\27LJ\\2'))"), "$-1\r\n");
+  EXPECT_EQ(run("return (loadstring('\\27LuaQ'))"), "$-1\r\n");
   EXPECT_EQ(run("return loadstring('return KEYS[1]')()", {"k"}), "$1\r\nk\r\n");
 }
 
 TEST_F(InterpreterTest, loaded_code_is_in_the_sandbox_whichever_function_loads_it) {
   for (const std::string loader :
        {"loadstring(code)", "select(2, pcall(loadstring, code))",
-        "table.foreach({[code] = 'name'}, loadstring)", "coroutine.wrap(loadstring)(code)",
+        "table.foreach({[code] = 'name'}, loadstring)",
+        "coroutine.wrap(function() return loadstring(code) end)()",
         "load(function() local piece = code code = nil return piece end)"}) {
     const auto run_loaded = [&](Bytes code) {
       return run("local code = ARGV[1] return (" + loader + ")()", {"k"}, {code});
@@ -151,7 +153,7 @@ TEST_F(InterpreterTest, loaded_code_is_in_the_sandbox_whichever_function_loads_i
   }
 }
 
-// A new version of LuaJIT may bring more; each must be judged before scripts get it.
+// Each must be judged before scripts get it.
 TEST_F(InterpreterTest, the_libraries_of_lua_have_only_known_functions) {
   const auto names_in = [&](const std::string& library) {
     const std::string reply = run("local all = {} for name in pairs(" + library +
@@ -159,10 +161,10 @@ TEST_F(InterpreterTest, the_libraries_of_lua_have_only_known_functions) {
                                   "return {ok = table.concat(all, ' ')}");
     return reply.substr(1, reply.size() - 3);
   };
-  EXPECT_EQ(names_in("table"), "concat foreach foreachi getn insert maxn remove sort");
+  EXPECT_EQ(names_in("table"), "concat foreach foreachi getn insert maxn remove setn sort");
   EXPECT_EQ(names_in("string"),
             "byte char dump find format gfind gmatch gsub len lower match rep reverse sub upper");
-  EXPECT_EQ(names_in("coroutine"), "create isyieldable resume running status wrap yield");
+  EXPECT_EQ(names_in("coroutine"), "create resume running status wrap yield");
 }
 
 TEST_F(InterpreterTest, no_metamethod_runs_after_the_script) {
@@ -179,8 +181,74 @@ TEST_F(InterpreterTest, a_reply_without_end_is_an_error) {
     EXPECT_EQ(run(text), "-ERR the reply of the script is too large\r\n") << text;
 }
 
-TEST_F(InterpreterTest, a_long_insert_can_be_ended) {
-  EXPECT_TRUE(run("table.insert({}, -2147483647, redis.call('interrupt'))").contains("killed"));
+TEST_F(InterpreterTest, long_functions_of_the_table_library_can_be_ended) {
+  for (const std::string call :
+       {"table.insert({}, -2147483647, 1)", "table.remove(many, 1)", "table.sort(many)",
+        "table.foreach(many, math.randomseed)", "table.foreachi(many, math.randomseed)"})
+    EXPECT_TRUE(run("local many = {} for i = 1, 1000001 do many[i] = -i end "
+                    "redis.call('interrupt') " +
+                    call)
+                    .contains("killed"))
+        << call;
+}
+
+TEST_F(InterpreterTest, nothing_that_catches_errors_keeps_a_script_from_ending) {
+  for (const std::string call :
+       {"coroutine.resume(coroutine.create(spin))", "pcall(coroutine.wrap(spin))", "load(spin)",
+        "xpcall(error, spin)", "redis.call('interrupt') branch(100)"})
+    EXPECT_TRUE(run("local function spin() redis.call('interrupt') while true do end end "
+                    "local function branch(n) for i = 1, n > 0 and 2 or 0 do "
+                    "coroutine.wrap(branch)(n - 1) end end "
+                    "while true do " +
+                    call + " end")
+                    .contains("killed"))
+        << call;
+}
+
+TEST_F(InterpreterTest, garbage_does_not_exhaust_the_memory) {
+  EXPECT_EQ(run("local kept, long = {}, ('x'):rep(1e5) for i = 1, 1e5 do kept[i] = {} end "
+                "for i = 1, 1500 do local garbage = long .. i end return 1"),
+            ":1\r\n");
+}
+
+TEST_F(InterpreterTest, byte_code_is_no_script) {
+  const std::string reply = run("return string.dump(function() return 1 end)");
+  EXPECT_TRUE(run(reply.substr(reply.find('\33'))).contains("unexpected symbol"));
+  EXPECT_EQ(run("return (load(string.dump(function() end):gmatch('.')))"), "$-1\r\n");
+}
+
+TEST_F(InterpreterTest, long_brackets_may_contain_an_opening_one) {
+  EXPECT_EQ(run("--[[ [[ ]] return '[[' .. [[a[[]=]b]=]] .. [=[[[]=]"), "$13\r\n[[a[[]=]b]=[[\r\n");
+}
+
+TEST_F(InterpreterTest, similar_strings_stay_unique_while_garbage_is_collected) {
+  EXPECT_EQ(run("for _, size in ipairs{1, 100, 600} do local pad, t = ('x'):rep(size), {} "
+                "for i = 1, 20000 do t[pad .. i % 5000 .. pad] = i % 3 > 0 and i or nil end "
+                "for key, i in pairs(t) do assert(key == pad .. i % 5000 .. pad and i > 15000) end "
+                "end return 1"),
+            ":1\r\n");
+}
+
+TEST_F(InterpreterTest, arguments_of_a_coroutine_may_exhaust_the_memory) {
+  for (const std::string body :
+       {"all[i] = coroutine.wrap(wait) all[i](unpack({}, 1, 7000))",
+        "all[i] = coroutine.create(wait) assert(coroutine.resume(all[i], unpack({}, 1, 7000)))"})
+    EXPECT_TRUE(run("local all, wait = {}, function(...) coroutine.yield((...)) end "
+                    "for i = 1, 1e4 do " +
+                    body + " end")
+                    .contains("not enough memory"))
+        << body;
+}
+
+TEST_F(InterpreterTest, replies_and_arguments_are_counted_and_do_not_outlive_the_script) {
+  const std::string large(8'000'000, 'x');
+  reply_ = "$8000000\r\n" + large + "\r\n";
+  EXPECT_EQ(run("return #redis.call('x')"), ":8000000\r\n");
+  EXPECT_GT(bytes_with_reply_, large.size());
+  EXPECT_EQ(run("return #cjson.encode(ARGV[1])", {}, {large}), ":8000002\r\n");
+  EXPECT_LT(interpreter_.memory_bytes(), 1'000'000U);
+  EXPECT_TRUE(run("local t = {} for i = 1, 20 do t[i] = ARGV[1] end cjson.encode(t)", {}, {large})
+                  .contains("not enough memory"));
 }
 
 TEST_F(InterpreterTest, escapes_are_those_of_lua_5_1) {

@@ -1,23 +1,62 @@
 #include "scripts/loading.h"
 
-#include <string>
+#include <utility>
 
-#include "scripts/escapes.h"
-#include "scripts/nested.h"
+#include "scripts/libraries/text.h"
+#include "scripts/tokens.h"
 
 namespace banyan::scripts {
 namespace {
 
-// Text only: byte code could do anything. The function gets the environment of the running script.
-int load_text(lua_State* lua, Bytes text, const char* name) {
-  const std::string code = with_plain_escapes(text);
-  if (luaL_loadbufferx(lua, code.data(), code.size(), name, "t") == 0) return 1;
+// Lua recognises byte code by the first byte that it reads, so that is always a blank.
+struct CodeReader {
+  Bytes next = " ";
+  Bytes rest;
+
+  static const char* read(lua_State* /*lua*/, void* context, std::size_t* size) {
+    CodeReader& self = *static_cast<CodeReader*>(context);
+    const Bytes piece = std::exchange(self.next, std::exchange(self.rest, {}));
+    *size = piece.size();
+    return piece.data();
+  }
+};
+
+// Returns nil and the error on the top of the stack.
+int return_failure(lua_State* lua) {
   lua_pushnil(lua);
   lua_insert(lua, -2);
   return 2;
 }
 
+int load_text(lua_State* lua, Bytes text, const char* name) {
+  return push_compiled(lua, text, name) ? 1 : return_failure(lua);
+}
+
+bool push_parsed(lua_State* lua, Bytes text, const char* name) {
+  // The lexer's count of the signs in a long bracket overflows at 2^30 (CVE-2025-46819).
+  constexpr std::size_t kTextBytesMax = 512UL * 1024 * 1024;
+  if (text.size() > kTextBytesMax) {
+    lua_pushliteral(lua, "the text is too long");
+    return false;
+  }
+  // The parser does not protect the name from the collector (CVE-2025-49844). Lua has one copy of
+  // each string, so this is the one that the parser will use.
+  lua_pushstring(lua, name);
+  CodeReader reader{.rest = text};
+  const int status = lua_load(lua, CodeReader::read, &reader, name);
+  lua_remove(lua, -2);
+  return status == 0;
+}
+
 }  // namespace
+
+bool push_compiled(lua_State* lua, Bytes text, const char* name) {
+  if (push_parsed(lua, text, name)) return true;
+  const char* const error = lua_tostring(lua, -1);
+  if (error == nullptr || !Bytes(error).contains("nesting of [[...]]")) return false;
+  lua_pop(lua, 1);
+  return push_parsed(lua, without_nested_brackets(text), name);
+}
 
 int load_string(lua_State* lua) {
   std::size_t size = 0;
@@ -25,27 +64,29 @@ int load_string(lua_State* lua) {
   return load_text(lua, {text, size}, luaL_optstring(lua, 2, text));
 }
 
-// The text comes in pieces, from a function. Lua's buffer counts for the limit of memory.
+// The text comes in pieces, from a function. They are gathered first, so that no script runs while
+// the parser does.
 int load_pieces(lua_State* lua) {
-  luaL_checktype(lua, 1, LUA_TFUNCTION);
   const char* const name = luaL_optstring(lua, 2, "=(load)");
-  luaL_Buffer pieces;
-  luaL_buffinit(lua, &pieces);
+  luaL_checktype(lua, 1, LUA_TFUNCTION);
+  Text text(lua);
   while (true) {
-    const Nested nested(lua);
     lua_pushvalue(lua, 1);
-    lua_call(lua, 0, 1);
-    if (lua_isnil(lua, -1)) break;
-    if (lua_isstring(lua, -1) == 0) return luaL_error(lua, "reader function must return a string");
-    if (lua_objlen(lua, -1) == 0) break;
-    luaL_addvalue(&pieces);
+    const int status = lua_pcall(lua, 0, 1, 0);
     call_hook(lua);
+    if (status != 0) return return_failure(lua);
+    std::size_t size = 0;
+    const char* const piece = lua_tolstring(lua, -1, &size);
+    if (piece == nullptr && !lua_isnil(lua, -1)) {
+      luaL_where(lua, 1);
+      lua_pushliteral(lua, "reader function must return a string");
+      lua_concat(lua, 2);
+      return return_failure(lua);
+    }
+    if (size == 0) return load_text(lua, text.bytes(), name);
+    text.add({piece, size});
+    lua_pop(lua, 1);
   }
-  lua_pop(lua, 1);
-  luaL_pushresult(&pieces);
-  std::size_t size = 0;
-  const char* const text = lua_tolstring(lua, -1, &size);
-  return load_text(lua, {text, size}, name);
 }
 
 }  // namespace banyan::scripts

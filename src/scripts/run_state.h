@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "scripts/host.h"
+#include "scripts/reply_scratch.h"
 #include "scripts/source.h"
 
 struct lua_State;
@@ -15,18 +16,22 @@ struct lua_State;
 namespace banyan::scripts {
 
 struct RunState {
-  RunState(Host& its_host, unsigned its_worker) : host(its_host), worker(its_worker) {}
+  static constexpr std::size_t kUnlimited = ~std::size_t{0};
 
-  Host& host;
-  const unsigned worker;
-  resp::Output scratch;                       // replies of commands
+  RunState(Host& its_host, unsigned its_sequence)
+      : host(&its_host), random_sequence(its_sequence) {}
+
+  Host* host;
+  const unsigned random_sequence;
+  ReplyScratch scratch;
   std::vector<Bytes> words;                   // of the command that is being called,
   std::vector<std::array<char, 48>> numbers;  // and the texts of those that are numbers
   resp::Protocol protocol = resp::Protocol::resp2;
   std::vector<Function>* registered = nullptr;  // while a library is loaded
-  int depth = 0;                                // of calls that take the thread's stack
   std::atomic<std::size_t> memory_bytes = 0;    // other threads read it
-  std::size_t memory_limit = ~std::size_t{0};
+  std::size_t memory_limit = kUnlimited;
+  std::size_t full_collection_at = kUnlimited;  // bytes, while a script runs
+  std::atomic<bool> is_interrupted = false;     // other threads set it
 };
 
 // Of the interpreter that `lua` belongs to, also as a coroutine.

@@ -1,13 +1,14 @@
 #include "scripts/sandbox.h"
 
-#include <algorithm>
-#include <string>
+#include <string_view>
 
 #include "base/check.h"
+#include "scripts/control_flow.h"
+#include "scripts/libraries/bounded.h"
 #include "scripts/libraries/libraries.h"
 #include "scripts/loading.h"
-#include "scripts/nested.h"
 #include "scripts/run_state.h"
+#include "scripts/values.h"
 
 namespace banyan::scripts {
 namespace {
@@ -20,7 +21,7 @@ int refuse_change(lua_State* lua) { return luaL_error(lua, kReadOnly); }
 // gives for all protected ones, which tells them.
 bool is_protected(lua_State* lua, int index) {
   if (!lua_istable(lua, index) || lua_getmetatable(lua, index) == 0) return false;
-  lua_getfield(lua, -1, "__metatable");
+  push_raw_field(lua, "__metatable");
   const bool result = lua_rawequal(lua, -1, lua_upvalueindex(1)) != 0;
   lua_pop(lua, 2);
   return result;
@@ -37,16 +38,6 @@ void push_hidden(lua_State* lua, int index) {
   lua_remove(lua, -2);
 }
 
-// Calls Lua's own function, the second upvalue, with the arguments of this one.
-int call_original(lua_State* lua) {
-  const Nested nested(lua);
-  const int count = lua_gettop(lua);
-  lua_pushvalue(lua, lua_upvalueindex(2));
-  lua_insert(lua, 1);
-  lua_call(lua, count, LUA_MULTRET);
-  return lua_gettop(lua);
-}
-
 int set_metatable(lua_State* lua) {
   luaL_checktype(lua, 1, LUA_TTABLE);
   luaL_argcheck(lua, lua_isnil(lua, 2) || lua_istable(lua, 2), 2, "nil or table expected");
@@ -60,6 +51,7 @@ int set_metatable(lua_State* lua) {
 
 int raw_set(lua_State* lua) {
   luaL_checktype(lua, 1, LUA_TTABLE);
+  luaL_checkany(lua, 2);
   luaL_checkany(lua, 3);
   check_writable(lua, 1);
   lua_settop(lua, 3);
@@ -104,7 +96,10 @@ int pairs(lua_State* lua) {
 
 // A script cannot end or slow down the collection for others.
 int collect_garbage(lua_State* lua) {
-  const std::string_view option = luaL_optstring(lua, 1, "collect");
+  constexpr const char* kOptions[] = {"collect", "count",    "step",       "stop",
+                                      "restart", "setpause", "setstepmul", nullptr};
+  const std::string_view option = kOptions[luaL_checkoption(lua, 1, "collect", kOptions)];
+  call_hook(lua);
   if (option == "count") {
     lua_pushnumber(lua, lua_gc(lua, LUA_GCCOUNT, 0) + lua_gc(lua, LUA_GCCOUNTB, 0) / 1024.0);
   } else if (option == "step") {
@@ -116,79 +111,21 @@ int collect_garbage(lua_State* lua) {
   return 1;
 }
 
-// As in Redis, the error of a command is its text here, not the table that redis.call() raises.
-int protected_call(lua_State* lua) {
-  luaL_checkany(lua, 1);
-  const Nested nested(lua);
-  lua_pushboolean(lua, 1);
-  lua_insert(lua, 1);
-  if (lua_pcall(lua, lua_gettop(lua) - 2, LUA_MULTRET, 0) == 0) return lua_gettop(lua);
-  if (lua_istable(lua, -1)) {
-    lua_getfield(lua, -1, "err");
-    lua_isstring(lua, -1) != 0 ? lua_replace(lua, -2) : lua_pop(lua, 1);
-  }
-  lua_pushboolean(lua, 0);
-  lua_insert(lua, -2);
-  return 2;
+// The second upvalue is Lua's table.sort().
+int sort_list(lua_State* lua) {
+  prepare_sort(lua);
+  return call_original(lua, 2);
 }
 
-// The handler comes after the error has unwound the function, so that a script which is being ended
-// cannot go on in it.
-int call_with_handler(lua_State* lua) {
-  luaL_checkany(lua, 2);
-  const Nested nested(lua);
-  lua_settop(lua, 2);
-  lua_pushboolean(lua, 1);
-  lua_pushvalue(lua, 1);
-  if (lua_pcall(lua, 0, LUA_MULTRET, 0) == 0) return lua_gettop(lua) - 2;
-  lua_pushvalue(lua, 2);
-  lua_insert(lua, -2);
-  (void)lua_pcall(lua, 1, 1, 0);
-  lua_pushboolean(lua, 0);
-  lua_replace(lua, 3);
-  return 2;
-}
-
-int replace_in_string(lua_State* lua) {
-  const Nested nested(lua);
-  return replace_matches(lua);
-}
-
-// coroutine.wrap(): the function that it returns takes the stack, too.
-int wrap_coroutine(lua_State* lua) {
-  (void)call_original(lua);
-  lua_pushvalue(lua, lua_upvalueindex(1));
-  lua_insert(lua, -2);
-  lua_pushcclosure(lua, call_original, 2);
-  return 1;
-}
-
-int insert(lua_State* lua) {
-  luaL_checktype(lua, 1, LUA_TTABLE);
-  check_writable(lua, 1);
-  const int count = lua_gettop(lua), end = static_cast<int>(lua_objlen(lua, 1)) + 1;
-  if (count != 2 && count != 3) return luaL_error(lua, "wrong number of arguments to 'insert'");
-  int at = end;
-  if (count == 3) {
-    at = static_cast<int>(luaL_checkinteger(lua, 2));
-    for (int i = std::max(end, at); i > at; --i) {
-      lua_rawgeti(lua, 1, i - 1);
-      lua_rawseti(lua, 1, i);
-      if (i % 4096 == 0) call_hook(lua);
-    }
-  }
-  lua_rawseti(lua, 1, at);
-  return 0;
-}
-
-// Where Lua's function may change its first argument.
+// For a function that changes its first argument.
+template <lua_CFunction Change>
 int change_table(lua_State* lua) {
   check_writable(lua, 1);
-  return call_original(lua);
+  return Change(lua);
 }
 
 int clock_seconds(lua_State* lua) {
-  lua_pushnumber(lua, state_of(lua).host.seconds());
+  lua_pushnumber(lua, state_of(lua).host->seconds());
   return 1;
 }
 
@@ -201,7 +138,8 @@ int refuse_missing(lua_State* lua) {
 int handle_error(lua_State* lua) {
   lua_settop(lua, 1);
   if (!lua_istable(lua, 1)) {
-    const char* const text = lua_tostring(lua, 1);
+    const char* text = lua_tostring(lua, 1);
+    if (lua_isboolean(lua, 1)) text = lua_toboolean(lua, 1) != 0 ? "true" : "false";
     lua_pushfstring(lua, "ERR %s", text == nullptr ? luaL_typename(lua, 1) : text);
     lua_createtable(lua, 0, 3);
     lua_insert(lua, -2);
@@ -236,7 +174,7 @@ class Builder {
   void set_functions();
   void set_libraries();
   void replace(const char* name, lua_CFunction by);
-  void add_alias(const char* alias, const char* name);
+  void protect_string_methods();
   void clear_first_globals();
   void push_protected();
   void push_copy(int of);
@@ -285,14 +223,14 @@ void Builder::push_guarded(lua_CFunction function, const char* original) {
 void Builder::set_functions() {
   for (const char* const name :
        {"tostring", "next", "assert", "tonumber", "rawequal", "getmetatable", "type", "select",
-        "unpack", "gcinfo", "ipairs", "_VERSION", "error"}) {
+        "gcinfo", "ipairs", "_VERSION", "error"}) {
     lua_getglobal(lua_, name);
     lua_setfield(lua_, kGlobals, name);
   }
   constexpr luaL_Reg kGuarded[] = {
       {"setmetatable", set_metatable},     {"rawset", raw_set},       {"rawget", raw_get},
       {"collectgarbage", collect_garbage}, {"pcall", protected_call}, {"xpcall", call_with_handler},
-      {"loadstring", load_string},         {"load", load_pieces}};
+      {"loadstring", load_string},         {"load", load_pieces},     {"unpack", unpack_list}};
   for (const luaL_Reg& function : kGuarded) {
     push_guarded(function.func);
     lua_setfield(lua_, kGlobals, function.name);
@@ -310,10 +248,17 @@ void Builder::replace(const char* name, lua_CFunction by) {
   lua_setfield(lua_, -2, name);
 }
 
-// In the library on the top of the stack: names of Lua 5.0 that Lua 5.1 still has.
-void Builder::add_alias(const char* alias, const char* name) {
-  lua_getfield(lua_, -1, name);
-  lua_setfield(lua_, -2, alias);
+// Methods of strings find the library through the metatable of all strings. Scripts that ask for it
+// get a protected one.
+void Builder::protect_string_methods() {
+  lua_pushliteral(lua_, "");
+  lua_getmetatable(lua_, -1);
+  lua_newtable(lua_);
+  lua_getfield(lua_, kGlobals, "string");
+  lua_setfield(lua_, -2, "__index");
+  push_protected();
+  lua_setfield(lua_, -2, "__metatable");
+  lua_pop(lua_, 2);
 }
 
 // The table into which Lua opened its libraries stays the environment of their functions. It has
@@ -333,30 +278,24 @@ void Builder::set_libraries() {
     push_protected();
     lua_setfield(lua_, kGlobals, name);
   };
-  lua_getglobal(lua_, "bit");
-  replace_to_hex(lua_);
+  push_bit(lua_);
   set("bit");
   lua_getglobal(lua_, "coroutine");
-  replace("resume", call_original);
-  replace("wrap", wrap_coroutine);
+  guard_coroutines(lua_);
   set("coroutine");
   lua_getglobal(lua_, "string");
   replace_search(lua_);
-  lua_pushcfunction(lua_, replace_in_string);
-  lua_setfield(lua_, -2, "gsub");
-  add_alias("gfind", "gmatch");
+  replace("rep", repeat_string);
   set("string");
   lua_getglobal(lua_, "table");
-  push_guarded(insert);
-  lua_setfield(lua_, -2, "insert");
-  replace_sort(lua_);
-  lua_pushnil(lua_);
-  lua_setfield(lua_, -2, "move");  // LuaJIT's, which writes into protected tables
-  for (const char* const name : {"remove", "sort"}) replace(name, change_table);
+  replace("insert", change_table<insert_element>);
+  replace("remove", change_table<remove_element>);
+  replace("sort", change_table<sort_list>);
+  replace("foreach", visit_pairs);
+  replace("foreachi", visit_elements);
   set("table");
   lua_getglobal(lua_, "math");
-  replace_random(lua_, state_of(lua_).worker);
-  add_alias("mod", "fmod");
+  replace_random(lua_, state_of(lua_).random_sequence);
   set("math");
   lua_newtable(lua_);
   lua_pushcfunction(lua_, clock_seconds);
@@ -368,12 +307,6 @@ void Builder::set_libraries() {
   set("cmsgpack");
   push_struct(lua_);
   set("struct");
-  // Methods of strings find the library through this.
-  lua_pushliteral(lua_, "");
-  lua_getmetatable(lua_, -1);
-  lua_pushvalue(lua_, kLock);
-  lua_setfield(lua_, -2, "__metatable");
-  lua_pop(lua_, 2);
 }
 
 void Builder::push_copy(int of) {
@@ -394,15 +327,17 @@ void Builder::refuse_missing_in(int index) {
 }
 
 void Builder::build() {
+  luaL_checkstack(lua_, 2 * LUA_MINSTACK, "sandbox");
   make_lock();
   lua_newtable(lua_);  // kGlobals
   open_library("", luaopen_base);
   open_library(LUA_TABLIBNAME, luaopen_table);
   open_library(LUA_STRLIBNAME, luaopen_string);
   open_library(LUA_MATHLIBNAME, luaopen_math);
-  open_library(LUA_BITLIBNAME, luaopen_bit);
   set_functions();
   set_libraries();
+  protect_string_methods();
+  keep_error_texts(lua_);
   clear_first_globals();
   lua_pushvalue(lua_, kScriptTable);
   push_protected();

@@ -1,6 +1,7 @@
 #include "scripts/server_library.h"
 
 #include "base/check.h"
+#include "base/version.h"
 #include "scripts/run_state.h"
 #include "scripts/values.h"
 
@@ -85,29 +86,30 @@ bool take_words(lua_State* lua, RunState& state) {
 }
 
 int call_command(lua_State* lua, bool raises) {
+  call_hook(lua);  // one command may take as long as millions of instructions
   RunState& state = state_of(lua);
   if (!take_words(lua, state)) return raises ? lua_error(lua) : 1;
-  resp::Output& output = state.scratch;
-  output.consume(output.size());
-  if (const Result<> ran = state.host.run_command(state.words, state.protocol, output); !ran) {
+  state.scratch.clear();  // an error may have left the last reply there
+  resp::Output& output = state.scratch.output();
+  if (const Result<> ran = state.host->run_command(state.words, state.protocol, output); !ran) {
+    call_hook(lua);  // the reason may be that the script is to end
     push_error(lua, ran.error().reply_line(), true);
     return raises ? lua_error(lua) : 1;
   }
   CHECK(!output.empty());
-  std::string copy;
-  if (!output.is_one_piece()) copy = output.text();
-  Bytes reply = output.is_one_piece() ? output.last_piece() : Bytes(copy);
+  Bytes reply = state.scratch.reply();
   const bool failed = reply.starts_with('-');
   lua_settop(lua, 0);  // there may be thousands of words
   push_reply(lua, reply);
+  state.scratch.clear();
   return failed && raises ? lua_error(lua) : 1;
 }
 
 int may_run(lua_State* lua) {
   RunState& state = state_of(lua);
   if (!take_words(lua, state)) return lua_error(lua);
-  const Result<bool> allowed = state.host.may_run(state.words);
-  if (!allowed) return raise_error(lua, "Invalid command passed to redis.acl_check_cmd()");
+  const Result<bool> allowed = state.host->may_run(state.words);
+  if (!allowed) return raise_error(lua, allowed.error().text());
   lua_pushboolean(lua, *allowed ? 1 : 0);
   return 1;
 }
@@ -125,7 +127,7 @@ int log(lua_State* lua) {
     if (i > 2) line += ' ';
     line += text_at(lua, i);
   }
-  state_of(lua).host.log(static_cast<LogLevel>(level), line);
+  state_of(lua).host->log(static_cast<LogLevel>(level), line);
   return 0;
 }
 
@@ -144,7 +146,7 @@ int set_logging(lua_State* lua) {
   if (targets < 0 || targets > 3)
     return raise_error(
         lua, "Invalid replication flags. Use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE.");
-  state_of(lua).host.set_logging(targets != 0);
+  state_of(lua).host->set_logging(targets != 0);
   return 0;
 }
 
@@ -159,9 +161,9 @@ void set_common(lua_State* lua) {
   set("LOG_VERBOSE", 1);
   set("LOG_NOTICE", 2);
   set("LOG_WARNING", 3);
-  lua_pushliteral(lua, "7.2.5");
+  lua_pushlstring(lua, kRedisVersion.data(), kRedisVersion.size());
   lua_setfield(lua, -2, "REDIS_VERSION");
-  set("REDIS_VERSION_NUM", 0x70205);
+  set("REDIS_VERSION_NUM", kRedisVersionNumber);
 }
 
 int call(lua_State* lua) { return call_command(lua, true); }

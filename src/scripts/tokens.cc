@@ -1,6 +1,7 @@
 #include "scripts/tokens.h"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 namespace banyan::scripts {
@@ -11,7 +12,9 @@ bool is_numeral(char c) { return c >= '0' && c <= '9'; }
 
 class Reader {
  public:
-  Reader(Bytes code, const std::function<void(const Token&)>& visit) : rest_(code), visit_(visit) {}
+  // `on_long` gets each string or comment in long brackets, with the brackets.
+  Reader(Bytes code, std::function<void(const Token&)> on_token, std::function<void(Bytes)> on_long)
+      : rest_(code), on_token_(std::move(on_token)), on_long_(std::move(on_long)) {}
 
   bool read() {
     while (skip_blanks(), !rest_.empty())
@@ -25,7 +28,7 @@ class Reader {
   }
 
   void add(Token::Kind kind, std::size_t size) {
-    visit_({kind, rest_.substr(0, size)});
+    on_token_({kind, rest_.substr(0, size)});
     rest_.remove_prefix(size);
   }
 
@@ -38,6 +41,7 @@ class Reader {
     if (at == Bytes::npos) return std::exchange(rest_, {});  // Lua will refuse it
     Bytes text = rest_.substr(second + 1, at - second - 1);
     if (text.starts_with('\n')) text.remove_prefix(1);
+    on_long_(rest_.substr(0, at + end.size()));
     rest_.remove_prefix(at + end.size());
     return text;
   }
@@ -53,15 +57,15 @@ class Reader {
     if (first == '"' || first == '\'') return read_string(first);
     if (first == '[') {
       if (const auto text = take_long()) {
-        visit_({Token::Kind::string, *text});
+        on_token_({Token::Kind::string, *text});
         return true;
       }
     }
     if (begins_name(first) || is_numeral(first)) {
-      const auto* const end = std::ranges::find_if_not(
-          rest_, [](char c) { return begins_name(c) || is_numeral(c) || c == '.'; });
-      auto size = static_cast<std::size_t>(end - rest_.begin());
-      if (begins_name(first)) size = std::min(rest_.find('.'), size);
+      const auto* const end = std::ranges::find_if_not(rest_, [first](char c) {
+        return begins_name(c) || is_numeral(c) || (c == '.' && is_numeral(first));
+      });
+      const auto size = static_cast<std::size_t>(end - rest_.begin());
       add(begins_name(first) ? Token::Kind::name : Token::Kind::number, size);
       return true;
     }
@@ -81,8 +85,8 @@ class Reader {
         has_escapes = true;
         ++at;
       } else if (rest_[at] == quote) {
-        visit_({has_escapes ? Token::Kind::escaped_string : Token::Kind::string,
-                rest_.substr(1, at - 1)});
+        on_token_({has_escapes ? Token::Kind::escaped_string : Token::Kind::string,
+                   rest_.substr(1, at - 1)});
         rest_.remove_prefix(at + 1);
         return true;
       }
@@ -91,20 +95,35 @@ class Reader {
   }
 
   Bytes rest_;
-  const std::function<void(const Token&)>& visit_;
+  std::function<void(const Token&)> on_token_;
+  std::function<void(Bytes)> on_long_;
 };
 
 }  // namespace
 
-bool visit_tokens(Bytes code, const std::function<void(const Token&)>& visit) {
-  return Reader(code, visit).read();
-}
-
 std::optional<std::vector<Token>> read_tokens(Bytes code) {
   std::vector<Token> tokens;
-  if (!visit_tokens(code, [&](const Token& token) { tokens.push_back(token); }))
-    return std::nullopt;
+  const auto keep = [&](const Token& token) { tokens.push_back(token); };
+  if (!Reader(code, keep, [](Bytes) {}).read()) return std::nullopt;
   return tokens;
+}
+
+std::string without_nested_brackets(Bytes code) {
+  std::string changed;
+  const char* copied = code.data();
+  const auto change = [&](Bytes whole) {
+    const Bytes inner = whole.substr(2, whole.size() - 4);
+    if (!whole.starts_with("[[") || !inner.contains("[[")) return;
+    const std::string signs(static_cast<std::size_t>(std::ranges::count(inner, '=')) + 1, '=');
+    changed.append(copied, whole.data());
+    changed.append('[' + signs + '[').append(inner).append(']' + signs + ']');
+    copied = whole.end();
+  };
+  (void)Reader(
+      code, [](const Token&) {}, change)
+      .read();
+  changed.append(copied, code.end());
+  return changed;
 }
 
 }  // namespace banyan::scripts

@@ -3,8 +3,8 @@
 // Threads   Pure functions.
 #pragma once
 
-#include <functional>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "base/bytes.h"
@@ -20,8 +20,11 @@ struct Token {
   bool is_name(Bytes name) const { return kind == Kind::name && text == name; }
 };
 
-// False, or nothing, when a string has no end. Comments are left out.
-bool visit_tokens(Bytes code, const std::function<void(const Token&)>& visit);
+// Nothing when a string has no end. Comments are left out.
 std::optional<std::vector<Token>> read_tokens(Bytes code);
+
+// The same code, where each string or comment in [[ ]] that contains [[ has brackets like [=[ ]=].
+// Lua 5.1.5 refuses the first form, and current versions of Redis accept it.
+std::string without_nested_brackets(Bytes code);
 
 }  // namespace banyan::scripts

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <bit>
 #include <charconv>
 #include <cmath>
 #include <cstdint>
@@ -9,6 +10,7 @@
 
 #include "base/check.h"
 #include "base/number.h"
+#include "scripts/run_state.h"
 
 namespace banyan::scripts {
 namespace {
@@ -47,7 +49,8 @@ void wrap(lua_State* lua, const char* name) {
 }
 
 void push_array(lua_State* lua, Bytes& replies, std::int64_t count) {
-  lua_createtable(lua, static_cast<int>(count), 0);
+  const bool may_have_nils = state_of(lua).protocol == resp::Protocol::resp3;
+  push_list_for(lua, may_have_nils ? 0 : static_cast<std::size_t>(count));
   for (int i = 1; i <= count; ++i) {
     push_reply(lua, replies);
     lua_rawseti(lua, -2, i);
@@ -55,7 +58,7 @@ void push_array(lua_State* lua, Bytes& replies, std::int64_t count) {
 }
 
 void push_map(lua_State* lua, Bytes& replies, std::int64_t pairs) {
-  lua_createtable(lua, 0, static_cast<int>(pairs));
+  lua_newtable(lua);
   for (std::int64_t i = 0; i < pairs; ++i) {
     push_reply(lua, replies);
     push_reply(lua, replies);
@@ -65,7 +68,7 @@ void push_map(lua_State* lua, Bytes& replies, std::int64_t pairs) {
 }
 
 void push_set(lua_State* lua, Bytes& replies, std::int64_t count) {
-  lua_createtable(lua, 0, static_cast<int>(count));
+  lua_newtable(lua);
   for (std::int64_t i = 0; i < count; ++i) {
     push_reply(lua, replies);
     lua_pushboolean(lua, 1);
@@ -89,6 +92,12 @@ double to_double(Bytes text) {
 }
 
 }  // namespace
+
+void push_list_for(lua_State* lua, std::size_t count) {
+  constexpr std::size_t kRoomMax = std::size_t{1} << 26;  // of Lua's arrays
+  lua_createtable(lua, count == 0 ? 0 : static_cast<int>(std::bit_ceil(std::min(count, kRoomMax))),
+                  0);
+}
 
 void push_reply(lua_State* lua, Bytes& replies) {
   luaL_checkstack(lua, 6, "the reply is nested too deeply");
@@ -136,7 +145,7 @@ void push_reply(lua_State* lua, Bytes& replies) {
 }
 
 void push_error(lua_State* lua, Bytes line, bool is_counted) {
-  lua_createtable(lua, 0, 4);
+  lua_newtable(lua);
   if (line.find(' ') == Bytes::npos) {
     lua_pushlstring(lua, "ERR ", 4);
     push_text(lua, line);

@@ -13,6 +13,10 @@
 
 namespace banyan::scripts {
 
+// Pushes a table for so many elements, none of which is nil. It has the room that it would have
+// after growing, as lists do in Redis, because the length of a list with holes depends on that.
+void push_list_for(lua_State* lua, std::size_t count);
+
 // Pushes the value of the reply that `replies` begins with, and takes the reply from it.
 void push_reply(lua_State* lua, Bytes& replies);
 

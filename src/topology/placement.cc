@@ -141,6 +141,12 @@ Placement Placement::codis(std::vector<std::uint32_t> owners) {
   return made;
 }
 
+Placement Placement::with_tag(Tag tag) const {
+  Placement made = *this;
+  made.tag_ = tag;
+  return made;
+}
+
 Placement Placement::with_prefix(Prefix prefix) const {
   Placement made = *this;
   made.prefixes_.push_back(std::move(prefix));

@@ -60,6 +60,8 @@ class Placement {
   static Placement cluster(std::vector<std::uint32_t> owners);
   static Placement codis(std::vector<std::uint32_t> owners);
 
+  Placement with_tag(Tag tag) const;
+
   // Of the keys that begin with a prefix, the longest one decides; the others lie as before.
   struct Prefix {
     std::string text;

@@ -4,17 +4,10 @@
 #include <functional>
 
 #include "base/number.h"
+#include "base/take_until.h"
 
 namespace banyan::topology {
 namespace {
-
-// What stands before the first `mark`, which goes, too.
-Bytes take_until(Bytes& text, char mark) {
-  const std::size_t end = std::min(text.find(mark), text.size());
-  const Bytes taken = text.substr(0, end);
-  text.remove_prefix(std::min(end + 1, text.size()));
-  return taken;
-}
 
 std::vector<SlotMap::Range> find_ranges(std::uint32_t slots,
                                         const std::function<bool(std::uint32_t slot)>& has) {

@@ -27,9 +27,18 @@ struct SlotMap {
   // Of the hash in database 0 of each group that has the map, in the fields "version" and "map";
   // each follower has a field, too.
   static constexpr Bytes kKey = "banyan:slots";
+  // The key at the target of a move that permits one copy to write there.
+  static constexpr Bytes kCopyKey = "banyan-relay:slots";
+  // A script that sets a field of kKey even if the server is at maxmemory. Every server lets a
+  // script go on once it has run a write command, and HDEL is one that a full server accepts. The
+  // flag allow-oom would have the same effect, but needs Redis 7.
+  static constexpr const char* kSetField =
+      "redis.call('HDEL', KEYS[1], '') return redis.call('HSET', KEYS[1], ARGV[1], ARGV[2])";
 
   struct Group {
-    std::string name, url;        // without spaces
+    // Neither has spaces. The name never changes. A URL without Sentinels lists the servers that
+    // may be the primary, and changes with them.
+    std::string name, url;
     std::vector<bool> left = {};  // by slot; empty: nothing
     bool operator==(const Group&) const = default;
   };
@@ -49,6 +58,9 @@ struct SlotMap {
 };
 
 Result<SlotMap> parse_slot_map(Bytes text);
+
+// Each group has these keys for itself. They belong to no slot and to no client.
+inline bool is_control_key(Bytes key) { return key == SlotMap::kKey || key == SlotMap::kCopyKey; }
 
 // In a deployment with so many slots: as Codis has them, or as Redis Cluster.
 inline std::uint32_t slot_of(Bytes key, std::uint32_t slots) {

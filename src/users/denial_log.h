@@ -12,8 +12,8 @@
 
 namespace banyan::users {
 
-enum class DenialReason : std::uint8_t { authentication, command, key, channel };
-inline constexpr std::size_t kDenialReasons = 4;
+enum class DenialReason : std::uint8_t { authentication, command, key, channel, database };
+inline constexpr std::size_t kDenialReasons = 5;
 // What was running when a command was refused.
 enum class DenialContext : std::uint8_t { top_level, transaction, script };
 

@@ -123,10 +123,10 @@ void Rights::set_password(Bytes password) {
 }
 
 Denial Rights::check(const commands::Found& command, std::span<const Bytes> words,
-                     std::span<const commands::KeyPosition> keys) const {
-  Denial told{.what = Denied::command};
+                     std::span<const commands::KeyPosition> keys, unsigned database) const {
+  Denial told;
   for (const Selector& selector : selectors_) {
-    const Denial denial = selector.check(command, words, keys);
+    const Denial denial = selector.check(command, words, keys, database);
     if (!denial) return {};
     if (std::pair(denial.what, denial.word) > std::pair(told.what, told.word)) told = denial;
   }

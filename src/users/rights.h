@@ -37,14 +37,23 @@ class Rights {
 
   // `keys` are those of the words (find_real_keys()).
   Denial check(const commands::Found& command, std::span<const Bytes> words,
-               std::span<const commands::KeyPosition> keys) const;
+               std::span<const commands::KeyPosition> keys, unsigned database = 0) const;
   bool allows(const commands::Found& command, Bytes key) const {
     for (const Selector& selector : selectors_)
       if (selector.allows(command, key)) return true;
     return false;
   }
+  // Without a database: in any.
+  bool may_read(Bytes key, std::optional<unsigned> database = {}) const {
+    return std::ranges::any_of(selectors_, [&](const Selector& each) {
+      return each.may_read(key) && (!database || each.has_database(*database));
+    });
+  }
   bool allows_channel(Bytes channel, bool is_pattern) const;
   bool has_all_channels() const;
+  bool limits_databases() const {
+    return !std::ranges::all_of(selectors_, &Selector::has_all_databases);
+  }
   // Whether these have a pattern for channels that `later` lacks.
   bool loses_channels(const Rights& later) const;
   bool is_unlimited() const { return std::ranges::any_of(selectors_, &Selector::is_unlimited); }

@@ -36,7 +36,7 @@ struct RightsTest : testing::Test {
     const User user("bob", rights);
     const Denial denial = user.check(found, words);
     const bool is_allowed = !denial;
-    EXPECT_EQ(user.may_run(found, words, false), is_allowed);
+    EXPECT_EQ(user.may_run(found, words, 0, false), is_allowed);
     if (found.only_key != 0 && rights.allows(found, words[found.only_key])) {
       EXPECT_TRUE(is_allowed) << "the quick check allows too much: " << command;
     }

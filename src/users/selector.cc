@@ -5,8 +5,10 @@
 #include <algorithm>
 #include <optional>
 
+#include "base/number.h"
 #include "commands/command_names.h"
 #include "config/words.h"
+#include "resp/foreign_commands.h"
 
 namespace banyan::users {
 
@@ -58,6 +60,7 @@ Result<> Selector::change(Bytes rule, const Grammar& grammar) {
   if (change_whole(rule)) return {};
   if (rule.starts_with('~') || rule.starts_with('%')) return add_keys(rule);
   if (rule.starts_with('&')) return add_channels(rule.substr(1));
+  if (equals_ignoring_case(rule.substr(0, 3), "db=")) return set_databases(rule.substr(3));
   if (!rule.starts_with('+') && !rule.starts_with('-')) return fail(std::string(kSyntaxError));
   const bool allow = rule.front() == '+';
   const Bytes name = rule.substr(1);
@@ -79,6 +82,8 @@ bool Selector::change_whole(Bytes rule) {
     channels_.clear();
   } else if (is("allcommands", "+@all") || is("nocommands", "-@all")) {
     set_all_commands(is("allcommands", "+@all"));
+  } else if (is("alldbs", "resetdbs")) {
+    is("alldbs", "alldbs") ? databases_.reset() : void(databases_.emplace());
   } else {
     return false;
   }
@@ -113,6 +118,21 @@ Result<> Selector::add_keys(Bytes rule) {
   return {};
 }
 
+// Replaces the list that there was.
+Result<> Selector::set_databases(Bytes list) {
+  std::set<std::int64_t> numbers;
+  for (std::size_t at = 0; at <= list.size();) {
+    const Bytes word = list.substr(at, list.find(',', at) - at);
+    const auto number = parse_int(word);
+    if (!number) return fail(std::string(kSyntaxError));
+    if (*number < 0 || *number > INT32_MAX) return fail("The provided database ID is out of range");
+    numbers.insert(*number);
+    at += word.size() + 1;
+  }
+  databases_ = std::move(numbers);
+  return {};
+}
+
 Result<> Selector::add_channels(Bytes pattern) {
   if (all_channels_) return fail_after_all("channels", "channels");
   if (!is_one_word(pattern)) return fail(std::string(kSyntaxError));
@@ -130,8 +150,8 @@ void Selector::set_command(const Registry& registry, std::uint32_t id, bool allo
 
 Result<> Selector::change_command(Bytes name, bool allow, const Grammar& grammar) {
   const auto id = find_command(grammar.registry, name);
-  if (!id) return fail(std::string(kUnknownCommand));
-  set_command(grammar.registry, *id, allow);
+  if (!id && !resp::is_foreign_command(lower(name))) return fail(std::string(kUnknownCommand));
+  if (id) set_command(grammar.registry, *id, allow);
   note(name, allow);
   return {};
 }
@@ -179,15 +199,40 @@ bool Selector::allows_first_argument(std::uint32_t id, std::span<const Bytes> wo
 }
 
 Denial Selector::check(const commands::Found& command, std::span<const Bytes> words,
-                       std::span<const commands::KeyPosition> keys) const {
+                       std::span<const commands::KeyPosition> keys, unsigned database) const {
   const CommandSpec& spec = *command.spec;
   if (!has(spec.flags, Flag::no_auth) && !commands_[command.id] &&
       !allows_first_argument(command.id, words))
     return {.what = Denied::command};
+  if (databases_)
+    if (const Denial denial = check_databases(spec, words, database)) return denial;
   for (const commands::KeyPosition& key : keys)
     if (!allows_key(words[key.word], commands::use_of(key.flags)))
       return {.what = Denied::key, .word = key.word};
   return check_channels(spec, words);
+}
+
+// A word that is no number is left to the command, which refuses it.
+Denial Selector::check_databases(const CommandSpec& spec, std::span<const Bytes> words,
+                                 unsigned database) const {
+  std::vector<std::size_t> named;
+  if (spec.name == "select" || spec.name == "swapdb") named.push_back(1);
+  if (spec.name == "swapdb" || spec.name == "move") named.push_back(2);
+  for (std::size_t i = 3; spec.name == "copy" && i + 1 < words.size(); ++i)
+    if (equals_ignoring_case(words[i], "db")) named.push_back(++i);
+  for (const std::size_t word : named)
+    if (const auto number = word < words.size() ? parse_int(words[word]) : std::nullopt;
+        number && !databases_->contains(*number))
+      return {.what = Denied::database, .word = word};
+  const bool uses_all =
+      spec.name == "flushall" || spec.name == "trimslots" || spec.name == "cluster|flushslot";
+  const bool uses_selected =
+      spec.name != "swapdb" && !has(spec.flags, Flag::pubsub) &&
+      (has(spec.flags, Flag::write | Flag::readonly) || commands::key_spec_count(spec) > 0 ||
+       spec.name.ends_with("keysinslot"));
+  if (uses_all || (uses_selected && !databases_->contains(database)))
+    return {.what = Denied::database};
+  return {};
 }
 
 Denial Selector::check_channels(const CommandSpec& spec, std::span<const Bytes> words) const {
@@ -231,6 +276,14 @@ std::string Selector::describe_channels() const {
   return text;
 }
 
+std::string Selector::describe_databases() const {
+  if (!databases_) return "alldbs";
+  std::string text;
+  for (const std::int64_t number : *databases_)
+    text += fmt::format("{}{}", text.empty() ? "db=" : ",", number);
+  return text;
+}
+
 std::string Selector::describe(bool is_nested) const {
   std::string text;
   const auto add_all = [&](Bytes words) {
@@ -243,6 +296,7 @@ std::string Selector::describe(bool is_nested) const {
   add_all(describe_keys());
   if (!all_channels_) add_all("resetchannels");
   add_all(describe_channels());
+  if (databases_) add_all(databases_->empty() ? "resetdbs" : describe_databases());
   add_all(describe_commands());
   return text;
 }

@@ -1,5 +1,5 @@
-// Selector: one set of permissions of a user: some commands, on some keys and channels. A user may
-// run a command if one of its selectors allows all of it.
+// Selector: one set of permissions of a user: some commands, on some keys, channels and databases.
+// A user may run a command if one of its selectors allows all of it.
 //
 // Vocabulary   A *rule* is a word that changes permissions: "+get", "-@admin", "%R~cache:*".
 // Invariants   describe() gives rules from which a new selector becomes equal to this one. Rules
@@ -10,6 +10,7 @@
 
 #include <bitset>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -28,10 +29,10 @@ struct Grammar {
 };
 
 // Why a command is refused. With several selectors a user hears of the last that comes here.
-enum class Denied : std::uint8_t { nothing, command, key, channel };
+enum class Denied : std::uint8_t { nothing, database, command, key, channel };
 struct Denial {
   Denied what = Denied::nothing;
-  std::size_t word = 0;  // of the command: the key or channel
+  std::size_t word = 0;  // of the command: the key, channel or database; 0: the selected one
 
   explicit operator bool() const { return what != Denied::nothing; }
 };
@@ -47,22 +48,26 @@ class Selector {
 
   // `keys` are those of the words (find_real_keys()).
   Denial check(const commands::Found& command, std::span<const Bytes> words,
-               std::span<const commands::KeyPosition> keys) const;
+               std::span<const commands::KeyPosition> keys, unsigned database = 0) const;
   // For a command with one key and nothing else to check. It may say no where check() does not.
   bool allows(const commands::Found& command, Bytes key) const {
-    return commands_[command.id] && command.key_use != commands::KeyUse::no_key &&
+    return commands_[command.id] && command.key_use != commands::KeyUse::no_key && !databases_ &&
            allows_key(key, command.key_use);
   }
   // A pattern of PSUBSCRIBE must be among those allowed, word for word.
   bool allows_channel(Bytes channel, bool is_pattern) const;
   bool may_read_all_keys() const;
+  bool may_read(Bytes key) const { return allows_key(key, commands::KeyUse::reads); }
   bool has_all_channels() const { return all_channels_; }
   std::span<const Pattern> channels() const { return channels_; }
-  bool is_unlimited() const { return all_keys_ && all_channels_ && commands_.all(); }
+  bool is_unlimited() const { return all_keys_ && all_channels_ && !databases_ && commands_.all(); }
+  bool has_all_databases() const { return !databases_; }
+  bool has_database(unsigned number) const { return !databases_ || databases_->contains(number); }
 
   std::string describe_commands() const;
   std::string describe_keys() const;
   std::string describe_channels() const;
+  std::string describe_databases() const;  // "alldbs", "db=0,1", or empty for none
   // All of it. `is_nested`: it will stand in parentheses.
   std::string describe(bool is_nested) const;
 
@@ -86,9 +91,12 @@ class Selector {
   }
   bool allows_first_argument(std::uint32_t id, std::span<const Bytes> words) const;
   Denial check_channels(const commands::CommandSpec& spec, std::span<const Bytes> words) const;
+  Denial check_databases(const commands::CommandSpec& spec, std::span<const Bytes> words,
+                         unsigned database) const;
 
   bool change_whole(Bytes rule);
   Result<> add_keys(Bytes rule);
+  Result<> set_databases(Bytes list);
   Result<> add_channels(Bytes pattern);
   Result<> change_command(Bytes name, bool allow, const Grammar& grammar);
   Result<> allow_argument(Bytes name, const Grammar& grammar);
@@ -102,6 +110,7 @@ class Selector {
   CommandSet commands_;
   std::vector<KeyPattern> keys_;
   std::vector<Pattern> channels_;
+  std::optional<std::set<std::int64_t>> databases_;  // nullopt: all
   // "+select|0": the first arguments with which a command is allowed that otherwise is not.
   std::map<std::uint32_t, std::set<std::string>> first_arguments_;  // in lower case
   std::vector<std::string> command_rules_;                          // behind "+@all" or "-@all"

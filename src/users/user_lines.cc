@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "config/typed_line.h"
+
 namespace banyan::users {
 namespace {
 
@@ -18,10 +20,19 @@ class FileReader {
  public:
   FileReader(Bytes path, const Grammar& grammar) : path_(path), grammar_(grammar) {}
 
+  // A line that fails is read again as it was probably meant, as in a configuration file.
   void read(Bytes line) {
     ++line_;
-    if (trim(line).empty()) return;
-    const std::vector<std::string> words = split_at_blanks(trim(line));
+    line = trim(line);
+    if (line.empty() || line.starts_with('#')) return;
+    const auto typed = config::read_as_typed(line);
+    FileReader trial(path_, grammar_);
+    if (typed) trial.read_words(split_at_blanks(line));
+    if (trial.errors_.empty()) return read_words(split_at_blanks(line));
+    if (!typed->words.empty() && !typed->words[0].starts_with('#')) read_words(typed->words);
+  }
+
+  void read_words(const std::vector<std::string>& words) {
     if (words[0] != "user" || words.size() < 2)
       return fail_line(" should start with user keyword followed by the username. ");
     if (!is_one_word(words[1]))

@@ -6,18 +6,20 @@
 
 namespace banyan::users {
 
-Denial User::check(const commands::Found& command, std::span<const Bytes> words) const {
+Denial User::check(const commands::Found& command, std::span<const Bytes> words,
+                   unsigned database) const {
   std::vector<commands::KeyPosition> keys;
   (void)commands::find_real_keys(*command.spec, words, keys);  // the handler refuses a bad count
-  return rights_.check(command, words, keys);
+  return rights_.check(command, words, keys, database);
 }
 
-bool User::may_run(const commands::Found& command, std::span<const Bytes> words,
+bool User::may_run(const commands::Found& command, std::span<const Bytes> words, unsigned database,
                    bool reads_all) const {
   std::vector<commands::KeyPosition> keys;
   (void)commands::find_real_keys(*command.spec, words, keys);
   return std::ranges::any_of(rights_.selectors(), [&](const Selector& selector) {
-    return !selector.check(command, words, keys) && (!reads_all || selector.may_read_all_keys());
+    return !selector.check(command, words, keys, database) &&
+           (!reads_all || selector.may_read_all_keys());
   });
 }
 
@@ -25,6 +27,14 @@ std::string describe(const Denial& denial, const User& user, const commands::Com
                      std::span<const Bytes> words, bool names_word) {
   if (denial.what == Denied::command)
     return fmt::format("User {} has no permissions to run the '{}' command", user.name, spec.name);
+  // No word names the selected database, or those of FLUSHALL.
+  if (denial.what == Denied::database && names_word && denial.word == 0)
+    return fmt::format("User {} has no permissions to access a database that '{}' uses", user.name,
+                       spec.name);
+  if (denial.what == Denied::database)
+    return names_word ? fmt::format("User {} has no permissions to access database {}", user.name,
+                                    words[denial.word])
+                      : "No permissions to access database";
   const std::string_view kind = denial.what == Denied::key ? "key" : "channel";
   if (!names_word) return fmt::format("No permissions to access a {}", kind);
   return fmt::format("User {} has no permissions to access the '{}' {}", user.name,

@@ -24,8 +24,9 @@ class User final : public commands::UserBase {
   }
 
   const Rights& rights() const { return rights_; }
-  Denial check(const commands::Found& command, std::span<const Bytes> words) const;
-  bool may_run(const commands::Found& command, std::span<const Bytes> words,
+  Denial check(const commands::Found& command, std::span<const Bytes> words,
+               unsigned database = 0) const;
+  bool may_run(const commands::Found& command, std::span<const Bytes> words, unsigned database,
                bool reads_all) const override;
   // As a line of an ACL file or of a configuration.
   std::string line() const { return "user " + name + ' ' + rights_.describe(); }

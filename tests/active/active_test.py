@@ -88,10 +88,11 @@ def test_a_site_that_lost_everything_copies_the_other(nodes: Nodes):
     ams.kill()
     ams.restart()
     ams.call("INCR", "count")
-    sites.mend()
     door = sites.doors["ams", "fra"]
     before = door.passed["down"]
     door.cut_after(2_500_000)
+    door.refuse(False)
+    sites.doors["fra", "ams"].resume()
     wait_until(lambda: door.passed["down"] >= before + 2_500_000, "a part has passed")
     fra.call("DEL", *[f"key:{key}" for key in range(0, 40, 2)])
     sites.wait_equal()

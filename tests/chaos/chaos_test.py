@@ -48,8 +48,8 @@ def test_a_cluster_keeps_its_promises(nodes: Nodes):
 
 
 def test_sharded_groups_keep_their_promises(nodes: Nodes):
-    holds(nodes, 1, "sharded aof-always no-relay lists counters streams failover move-slots",
-          "banyan-proxy", "banyan-dashboard")
+    holds(nodes, 1, "sharded aof-always no-relay lists counters streams failover move-slots "
+                    "proxy proxy-with-replica-reads", "banyan-proxy", "banyan-dashboard")
 
 
 def test_three_sites_keep_their_promises(nodes: Nodes):

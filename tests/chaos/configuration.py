@@ -76,6 +76,8 @@ def server(deployment: Deployment, site: Site, group: Group, member: Member,
     lines += [line for option in deployment.options for line in option.lines]
     if member.is_banyan:
         lines += own_lines(deployment, site, group, member)
+    elif plan.has("replica-reads"):
+        lines.append("repl-ping-replica-period 1")  # replica-max-lag has no other sign of life
     if deployment.maxmemory:
         lines.append(f"maxmemory {deployment.maxmemory}")
     if member.is_follower:
@@ -152,6 +154,10 @@ def proxy(deployment: Deployment, site: Site, member: Member) -> list[str]:
         words += ["--slots", str(deployment.slots.count)]
     if deployment.plan.has("proxy-with-replica-reads"):
         words += ["--reads", "prefer-replica", "--read-own-writes"]
+    if deployment.plan.has("pinned-proxy"):
+        words += ["--pin", deployment.slots.moving_tags()[0]]
+    if deployment.plan.has("repeating-proxy"):
+        words += ["--repeat-writes", "--max-memory", "64mb"]
     return [*words, "--timeout", str(PROXY_TIMEOUT_MS), *tls_options(deployment)]
 
 
@@ -168,6 +174,12 @@ def dashboard(deployment: Deployment, site: Site, member: Member) -> list[str]:
 
 def relay(deployment: Deployment, site: Site, group: Group) -> list[str]:
     words = [group_url(deployment, site, group), *tls_options(deployment)]
+    if deployment.is_cluster and not deployment.has_relay_per_group:
+        words[0] = site_url(deployment, site)
+    elif deployment.is_cluster and not deployment.plan.has("from-previous-banyan"):
+        words[0] = url(deployment, group.servers)
+    elif deployment.is_sharded and not deployment.has_relay_per_group:
+        words = [site_url(deployment, site), *words[1:], "--slots", str(deployment.slots.count)]
     if deployment.relay_target:
         return [words[0], url(deployment, [deployment.relay_target]), *words[1:],
                 "--name", group.name, "--flush"]

@@ -3,6 +3,8 @@ import json
 import re
 from typing import Any
 
+from lib.relay import slot_of
+
 from .deployment import Deployment, Group, Site
 from .member import Command, Member, raise_errors
 from .patience import require
@@ -100,18 +102,23 @@ def require_sent(group: Group) -> None:
 def require_relays_begun(deployment: Deployment) -> None:
     """Each relay empties its target when it begins, so the data are written only after that."""
     for group in deployment.sites[0].groups:
-        if group.relay and deployment.relay_target:
+        relay = group.relay or deployment.sites[0].groups[0].relay
+        if relay and deployment.relay_target:
             require("port=0,state=online" in " ".join(group.primary().info("replication").values()),
-                    f"{group.relay} does not follow its primary: {last_words(group.relay)}")
+                    f"{relay} does not follow the primary of {group.name}: {last_words(relay)}")
 
 
-def passed_on(relay: Member) -> dict[bytes, Any]:
+def passed_on(deployment: Deployment, relay: Member) -> dict[bytes, Any]:
     """The last value of each key, as a reader of the relay's file would keep it."""
     values: dict[bytes, Any] = {}
     path = relay.folder / "changes.json"
     for text in path.read_bytes().split(b"\n")[:-1] if path.exists() else []:
         line = json.loads(text)
-        if line.get("snapshot") == "begin" or "FLUSHALL" in line.get("command", [])[:1]:
+        if "slots" in line:
+            values = {key: value for key, value in values.items() if not any(
+                first <= slot_of(key, deployment.slots.count) <= last
+                for first, last in line["slots"])}
+        elif line.get("snapshot") == "begin" or "FLUSHALL" in line.get("command", [])[:1]:
             values.clear()
         elif line.get("type") == "none":
             values.pop(line["key"].encode(), None)
@@ -124,7 +131,8 @@ def require_relayed(deployment: Deployment, original: Content) -> None:
     if deployment.relay_target:
         require_equal(original, content(deployment.relay_target, False), "the relay's target")
     elif relays := deployment.sites[0].relays():
-        lines = {key: value for relay in relays for key, value in passed_on(relay).items()
+        lines = {key: value for relay in relays
+                 for key, value in passed_on(deployment, relay).items()
                  if not key.startswith(OWN_KEYS)}
         # The values of lists are compared, and of other types only that their keys exist.
         copy = {key: ("list", [each.encode() for each in value], original[key][2])

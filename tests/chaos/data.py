@@ -12,10 +12,12 @@ from .rows import Row, Table
 
 Call = Callable[..., Any]
 Marks = Counter[str]
-LIFETIME_MS, LONG_LIFETIME_MS = 2500, 3_600_000
+LIFETIME_MS = 2500
+LONG_LIFETIME_MS = 7 * 86_400_000  # much longer than any clock is wrong
 LARGE_VALUE = random.Random(0).randbytes(8000).hex()  # snapshots cannot compress it
 LARGE_ELEMENTS = 500
 DELETED_MEMBERS = 3000
+EARLIER = "with-previous-banyan from-previous-banyan"
 
 
 def counted(values: list[bytes]) -> Marks:
@@ -28,6 +30,18 @@ def summed(flat: list[bytes]) -> Marks:
 
 def read_list(call: Call, key: str, _: list[str]) -> Marks:
     return counted([each for each in call("LRANGE", key, 0, -1) if len(each) < len(LARGE_VALUE)])
+
+
+def read_counter(call: Call, key: str, _: list[str]) -> Marks:
+    return Counter(increment=int(call("GET", key) or 0))
+
+
+def read_hash(call: Call, key: str, _: list[str]) -> Marks:
+    return summed(call("HGETALL", key))
+
+
+def read_stream(call: Call, key: str, _: list[str]) -> Marks:
+    return counted([each[1][1] for each in call("XRANGE", key, "-", "+")])
 
 
 def read_filter(call: Call, key: str, marks: list[str]) -> Marks:
@@ -55,17 +69,23 @@ class Data(Row):
 TYPES = [
     Data("lists"),
     Data("counters", write=lambda key, _: ("INCR", key), mark=lambda _: "increment",
-         read=lambda call, key, _: Counter(increment=int(call("GET", key) or 0))),
+         read=read_counter),
     Data("strings", write=lambda key, mark: ("APPEND", key, mark + ";"), is_merged_by_copies=False,
          read=lambda call, key, _: counted((call("GET", key) or b"").split(b";")[:-1])),
-    Data("hashes", write=lambda key, mark: ("HINCRBY", key, mark, 1),
-         read=lambda call, key, _: summed(call("HGETALL", key))),
+    Data("hashes", write=lambda key, mark: ("HINCRBY", key, mark, 1), read=read_hash),
     Data("sets", write=lambda key, mark: ("SADD", key, mark),
          read=lambda call, key, _: counted(call("SMEMBERS", key))),
     Data("sorted-sets", write=lambda key, mark: ("ZINCRBY", key, 1, mark),
          read=lambda call, key, _: summed(call("ZRANGE", key, 0, -1, "WITHSCORES"))),
-    Data("streams", write=lambda key, mark: ("XADD", key, "*", "mark", mark),
-         read=lambda call, key, _: counted([each[1][1] for each in call("XRANGE", key, "-", "+")])),
+    Data("streams", write=lambda key, mark: ("XADD", key, "*", "mark", mark), read=read_stream),
+    Data("idempotent-streams", excludes=f"with-redis-7 with-valkey {EARLIER}", read=read_stream,
+         write=lambda key, mark: ("XADD", key, "ACKED", "IDMP", "chaos", mark, "*", "mark", mark),
+         weight=0.5),
+    Data("bounded-counters", excludes=f"with-redis-7 with-valkey {EARLIER}", read=read_counter,
+         write=lambda key, _: ("INCREX", key, "UBOUND", 10**9, "PX", LONG_LIFETIME_MS, "ENX"),
+         mark=lambda _: "increment", weight=0.5),
+    Data("expiring-fields", excludes="with-redis-7", read=read_hash, weight=0.5,
+         write=lambda key, mark: ("HSETEX", key, "PX", LONG_LIFETIME_MS, "FIELDS", 1, mark, 1)),
     Data("filters", excludes=setups.OTHER_PRODUCTS, read=read_filter, is_merged_by_copies=False,
          write=lambda key, mark: ("BF.INSERT", key, "CAPACITY", 5000, "ERROR", "0.0000000001",
                                   "ITEMS", mark)),

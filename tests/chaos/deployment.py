@@ -93,7 +93,8 @@ class Deployment:
         self.names = Counter[str]()
         self.sites: list[Site] = []
         self.strangers: list[Member] = []
-        self.relay_target = self.new_lone_server("target") if plan.has("relay-to-server") else None
+        self.relay_target = self.new_lone_server("target") \
+            if plan.has(*setups.RELAYS_TO_SERVER.split()) else None
         for _ in range(setups.SITE_COUNTS.among(plan.setup)[0].count):
             self.new_site()
 
@@ -129,6 +130,11 @@ class Deployment:
 
     def site_of(self, member: Member) -> Site:
         return next((site for site in self.sites if member in site.members()), self.sites[0])
+
+    @property
+    def has_relay_per_group(self) -> bool:
+        """The earlier version follows only one primary."""
+        return self.plan.has("relay-per-shard", "from-previous-banyan")
 
     def first_program(self, name: str) -> Path:
         """The program of this name with which a member begins."""
@@ -186,7 +192,8 @@ class Deployment:
             self.new_server(site, group, first, other_program if is_other else None)
         if other_program and (only_follows or self.layout.servers == 1):
             self.new_server(site, group, first, other_program).is_follower = True
-        if site is self.sites[0] and self.plan.has(*setups.RELAYS.split()):
+        if site is self.sites[0] and self.plan.has(*setups.RELAYS.split()) and \
+                (group is site.groups[0] or self.has_relay_per_group):
             group.relay = self.new_member("relay", Kind.relay, self.first_program("banyan-relay"))
         return group
 

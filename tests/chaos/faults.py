@@ -47,6 +47,8 @@ def absent(scene: Scene) -> Iterator[None]:
         deployment.network.plug(member.host)
     for member in members:
         member.start()
+    for member in members:
+        scene.comeback.settle(deployment, member)
 
 
 @contextmanager
@@ -235,7 +237,7 @@ TARGETS = Table("target", [
            choose=one_of(lambda _, site, __: [site.proxy])),
     Target("a-relay", (*STRUCK, setups.RELAYS), weight=2,
            choose=one_of(lambda deployment, *_: [*deployment.sites[0].relays()])),
-    Target("the-relay-target", (*STRUCK, "relay-to-server"), weight=2,
+    Target("the-relay-target", (*STRUCK, setups.RELAYS_TO_SERVER), weight=2,
            choose=one_of(lambda deployment, *_: [deployment.relay_target])),
     Target("the-dashboard", (*STRUCK, setups.SHARDED),
            choose=one_of(lambda _, site, __: [site.dashboard])),

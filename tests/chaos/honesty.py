@@ -25,6 +25,15 @@ LOOKS = 3  # in a row
 DASHBOARD_DELAY_S = 3  # beyond the failure timeout
 
 
+def has_unfinished_copy(member: Member, replication: dict[str, str]) -> bool:
+    """A full synchronisation is under way, or the last one of this process was interrupted."""
+    if replication.get("master_link_status") == "up":
+        return False
+    log = member.log.read_bytes()
+    return replication.get("master_sync_in_progress") == "1" or log.rfind(b"Full resync from") > \
+        max(map(log.rfind, (b"Finished with success", b"Successful partial", b"is starting")))
+
+
 def probe(member: Member, group: Group, has_stock: bool) -> tuple[bool, str] | None:
     """Whether it leads, and SERVES or what it does instead. None: the probe says nothing."""
     try:
@@ -46,9 +55,9 @@ def probe(member: Member, group: Group, has_stock: bool) -> tuple[bool, str] | N
             replication.get("master_link_status") == "down"
         if not value and (has_stock or is_new):
             return False, EMPTY
-        # During a full copy, the manual calls it ready only if it has been in step with this
-        # primary before, which the probe cannot tell.
-        return None if replication.get("master_sync_in_progress") == "1" else (False, SERVES)
+        # Once a full copy has begun, the manual calls it ready only if it has been in step with
+        # this primary before, which the probe cannot tell.
+        return None if has_unfinished_copy(member, replication) else (False, SERVES)
     except ReplyError as error:
         word = str(error).split()[0]
         return (leads, f"answers {word}") if word in (*UNHEALTHY, "OOM") else None

@@ -10,6 +10,7 @@ from chaos.findings import Finding
 from chaos.ledger import Account, Allowance, Outcome, Write
 from chaos.plan import Event, Plan
 from chaos.shrink import shrink
+from chaos.story import Blow, Story
 from lib.nodes import Nodes
 
 ACKNOWLEDGED, REFUSED, UNKNOWN = Outcome.acknowledged, Outcome.refused, Outcome.unknown
@@ -20,6 +21,17 @@ def account_with(data, *writes):
     account = Account("key", "tag", DATA.rows[data])
     account.writes = [Write(mark, began, began + 0.1, outcome) for mark, began, outcome in writes]
     return account
+
+
+def test_only_a_server_from_before_a_fault_must_have_kept_the_data(nodes: Nodes):
+    class Server:
+        def __init__(self, copy_since):
+            self.copy_since = copy_since
+    struck, spared, added = Server(1), Server(1), Server(6)
+    story = Story([Blow("kill", [struck], [struck], began=5, forgetful=[struck])])
+    assert story.has_wiped([struck, added])
+    assert not story.has_wiped([struck, spared]) and not story.has_wiped([added])
+    assert not Story().has_wiped([struck])
 
 
 def test_only_acknowledged_writes_outside_the_window_must_stay(nodes: Nodes):
@@ -135,10 +147,23 @@ def test_a_known_failure_excuses_only_its_own_circumstances(nodes: Nodes):
         ["some_case", None, None, None]
 
 
+def probed(nodes: Nodes, keys: int, offset: str, link: str, log: str = ""):
+    info = {"role": "slave", "slave_repl_offset": offset, "master_link_status": link}
+    replica = SimpleNamespace(info=lambda _: info, pipeline=lambda _: ["OK", None, keys],
+                              log=nodes.folder / "log")
+    replica.log.write_text(log)
+    return honesty.probe(replica, SimpleNamespace(resident_tag="t"), has_stock=False)
+
+
 def test_only_a_replica_that_never_had_its_data_counts_as_empty(nodes: Nodes):
     def state(keys: int, offset: str, link: str) -> str:
-        info = {"role": "slave", "slave_repl_offset": offset, "master_link_status": link}
-        replica = SimpleNamespace(info=lambda _: info, pipeline=lambda _: ["OK", None, keys])
-        return honesty.probe(replica, SimpleNamespace(resident_tag="t"), has_stock=False)[1]
+        return probed(nodes, keys, offset, link)[1]
     assert state(0, "0", "down") == honesty.EMPTY
     assert state(5, "0", "down") == state(0, "70", "down") == state(0, "0", "up") == honesty.SERVES
+
+
+def test_a_replica_is_not_judged_while_its_last_copy_is_unfinished(nodes: Nodes):
+    begun = "Full resync from master\n"
+    assert probed(nodes, 5, "70", "down", begun) is None
+    for later in ("Finished with success", "Banyan is starting"):
+        assert probed(nodes, 5, "70", "down", begun + later) == (False, honesty.SERVES)

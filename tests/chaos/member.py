@@ -4,6 +4,7 @@ import signal
 import ssl
 import subprocess
 import threading
+import time
 from collections.abc import Callable, Sequence
 from contextlib import nullcontext
 from dataclasses import dataclass, field
@@ -74,6 +75,7 @@ class Member:
     is_wanted: bool = False  # it should run, so a supervisor starts it again if it ends
     is_frozen: bool = False
     starts: int = 0
+    copy_since: float = field(default_factory=time.monotonic)  # see Story.has_wiped
     processes: list[subprocess.Popen[bytes]] = field(default_factory=list)
     connections: threading.local = field(default_factory=threading.local)
     lock: threading.RLock = field(default_factory=threading.RLock)

@@ -145,6 +145,8 @@ def add_node(operator: Operator) -> Group:
     primary, others = operator.insist(group.primary), list(group.servers)
     member = deployment.new_server(site, group, primary)
     operator.note(f"{member} joins {group.name}")
+    if deployment.is_quorum:
+        member.copy_since = float("inf")
     assembly.start_all([member], operator.time_left)
     if deployment.is_cluster:
         assembly.replicate(member, group, operator.time_left)
@@ -152,6 +154,7 @@ def add_node(operator: Operator) -> Group:
         operator.insist(partial(follow_primary, operator, member, group))
     if deployment.is_quorum:
         tell_voters(operator, group, others)
+        member.copy_since = time.monotonic()
     return group
 
 
@@ -250,7 +253,7 @@ class Operation(Row):
 ALONE = FAULTS.names()  # an operator would not go on with these while something is broken
 # The dashboard moves no slots to a group that evicts keys.
 SHARDS = (f"{setups.CLUSTERS} {setups.SHARDED}",
-          f"{setups.CLUSTERS} no-memory-limit near-maxmemory")
+          f"{setups.CLUSTERS} no-memory-limit near-maxmemory defragmenting")
 OPERATIONS = Table("operation", [
     Operation("failover", excludes="servers", weight=2),
     Operation("rolling-upgrade", excludes=ALONE, run=upgrade_some),

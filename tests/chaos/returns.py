@@ -7,12 +7,13 @@ from pathlib import Path
 from . import setups
 from .deployment import Deployment
 from .member import Kind, Member
-from .patience import insist
+from .patience import insist, require
 from .rows import Row, Table
 
 STOPPING = "kill power-loss sigterm"
 WITH_DATA = "a-primary a-replica a-machine the-relay-target"
 DATA_FILES = ("dump.rdb", "appendonlydir")
+WITHOUT_HISTORY = "without-history"  # marks a backup of the append-only files of another product
 STRANGERS_KEY = "belongs-to-a-stranger"
 
 
@@ -27,6 +28,17 @@ def copy(source: Path, target: Path) -> None:
         shutil.copy(source, target)
 
 
+def copy_between_rewrites(member: Member, target: Path) -> None:
+    def rewrites() -> str:
+        facts = member.info("persistence")
+        require(facts["aof_rewrite_in_progress"] == "0", f"{member} rewrites its files")
+        return facts["aof_rewrites"]
+    shutil.rmtree(target, ignore_errors=True)
+    before = rewrites()
+    copy(member.folder / "appendonlydir", target)
+    require(rewrites() == before, f"{member} has rewritten its files")
+
+
 def back_up(deployment: Deployment, member: Member) -> None:
     """While nothing is written. Only the first backup of a server is kept."""
     backup = backup_of(member)
@@ -36,8 +48,13 @@ def back_up(deployment: Deployment, member: Member) -> None:
     if not has_log:
         insist(lambda: member.call("SAVE", timeout_s=10), 10)
     backup.mkdir()
-    for name in ("appendonlydir" if has_log else "dump.rdb", "nodes.conf"):
-        copy(member.folder / name, backup / name)
+    if has_log:
+        insist(lambda: copy_between_rewrites(member, backup / "appendonlydir"), 30)
+    else:
+        copy(member.folder / "dump.rdb", backup / "dump.rdb")
+    copy(member.folder / "nodes.conf", backup / "nodes.conf")
+    if has_log and not member.is_banyan:
+        (backup / WITHOUT_HISTORY).touch()
     if deployment.plan.has("no-persistence"):
         (member.folder / "dump.rdb").unlink(missing_ok=True)
 
@@ -62,6 +79,21 @@ def restore(deployment: Deployment, member: Member) -> None:
     empty(deployment, member)
     for name in DATA_FILES:
         copy(backup_of(member) / name, member.folder / name)
+
+
+def introduce(deployment: Deployment, member: Member) -> None:
+    """A primary whose files name no history is a stranger to the Sentinels. They leave it alone
+    until an operator tells it whom to follow (docs/protocols/sentinel.md)."""
+    def follow() -> None:
+        if member.info("replication")["role"] != "master":
+            return
+        others = [each for each in deployment.site_of(member).group_of(member).servers
+                  if each is not member and each.leads()]
+        require(len(others) == 1, f"no primary has taken the place of {member}")
+        member.call("REPLICAOF", deployment.host_of(others[0]), others[0].port)
+    if deployment.has_sentinels and member.is_banyan and \
+            (backup_of(member) / WITHOUT_HISTORY).exists():
+        insist(follow, deployment.failure_timeout_s + 40)
 
 
 def reconfigure(_: Deployment, member: Member) -> None:
@@ -96,13 +128,15 @@ def give_address_to_stranger(deployment: Deployment, member: Member) -> None:
 @dataclass(frozen=True)
 class Return(Row):
     prepare: Callable[[Deployment, Member], None] = lambda deployment, member: None
+    settle: Callable[[Deployment, Member], None] = lambda deployment, member: None  # once it runs
     forgets: bool = False
 
 
 RETURNS = Table("a node returns", [
     Return("as-it-was", needs=(STOPPING,), weight=2),
     Return("empty", needs=(STOPPING, WITH_DATA), prepare=empty, forgets=True),
-    Return("from-old-backup", needs=(STOPPING, WITH_DATA), prepare=restore, forgets=True),
+    Return("from-old-backup", needs=(STOPPING, WITH_DATA), prepare=restore, settle=introduce,
+           forgets=True),
     Return("with-old-configuration", prepare=reconfigure, excludes="sharded-without-sentinels",
            needs=(STOPPING, "a-primary a-replica a-sentinel a-machine")),
     Return("at-new-address", needs=(STOPPING, "host-names"), prepare=readdress),

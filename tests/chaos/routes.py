@@ -262,6 +262,9 @@ ROUTES = Table("route", [
     Path("direct", excludes=setups.SHARDED, weight=2),
     Path("proxy", route=ThroughProxy, weight=1.5),
     Path("proxy-with-replica-reads", route=ThroughProxy, excludes="servers", weight=0.7),
+    Path("pinned-proxy", route=ThroughProxy, needs=(setups.CLUSTERS, "one-site", "no-relay"),
+         excludes="from-previous-banyan functions replica-reads large-keys", weight=0.5),
+    Path("repeating-proxy", route=ThroughProxy, excludes="from-previous-banyan", weight=0.5),
     Path("library", route=ThroughLibrary, excludes=setups.SHARDED),
 ])
 

@@ -32,9 +32,11 @@ def check_atomicity(workload: Workload, found: dict[Account, Marks]) -> None:
 def check_writes(workload: Workload, allowance: Allowance) -> None:
     deployment, journal = workload.deployment, workload.deployment.journal
     route = routes.for_checks(deployment, deployment.sites[0])
-    found = {account: insist(partial(account.data.read, partial(route.call, account.tag),
-                                     account.key, account.marks()), READ_LIMIT_S)
-             for account in workload.all_accounts()}
+    found: dict[Account, Marks] = {}
+    for account in workload.all_accounts():
+        tag, key = workload.place_of(account)
+        found[account] = insist(partial(account.data.read, partial(route.call, tag), key,
+                                        account.marks()), READ_LIMIT_S)
     route.close()
     lost = [text for account, marks in found.items() if (text := account.lost(marks, allowance))]
     repeated = [text for account, marks in found.items()

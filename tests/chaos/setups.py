@@ -10,9 +10,10 @@ QUORUMS = "quorum quorum-cluster"
 SITES = "two-sites three-sites"
 OTHER_PRODUCTS = "with-redis-7 with-redis-8 with-valkey"
 AOF = "aof-everysec aof-always"
-PROXIES = "proxy proxy-with-replica-reads"
-RELAYS = "relay-to-server relay-to-file"
-MEMORY_LIMITS = "near-maxmemory full-cache"
+PROXIES = "proxy proxy-with-replica-reads pinned-proxy repeating-proxy"
+RELAYS_TO_SERVER = "relay-to-server relay-per-shard"
+RELAYS = f"{RELAYS_TO_SERVER} relay-to-file"
+MEMORY_LIMITS = "near-maxmemory full-cache defragmenting"
 FAILURE_TIMEOUT_S = 2  # down-after-milliseconds and cluster-node-timeout, unless all are defaults
 
 
@@ -62,8 +63,8 @@ SITE_COUNTS = Table("sites", [
 MIXTURES = Table("programs", [
     Mixture("banyan-only", weight=12),
     Mixture("with-redis-7", peer="redis-7"),
-    Mixture("with-redis-8", peer="redis-8", weight=0.3),
-    Mixture("with-valkey", peer="valkey", weight=0.3),
+    Mixture("with-redis-8", peer="redis-8"),
+    Mixture("with-valkey", peer="valkey"),
     Mixture("with-previous-banyan", peer="previous"),
     # All programs begin as the earlier version, and each round changes the version.
     Mixture("from-previous-banyan", needs=("change-version",)),
@@ -85,6 +86,10 @@ OPTIONS = [
         Option("no-memory-limit", weight=3),
         Option("near-maxmemory"),
         Option("full-cache", lines=("maxmemory-policy volatile-lru",), excludes="renewed-expiry"),
+        # As near-maxmemory, with a derived limit above that one, and any waste begins a pass.
+        Option("defragmenting", excludes="with-previous-banyan from-previous-banyan", own_lines=(
+            "maxmemory-auto yes", "active-defrag-ignore-bytes 1",
+            "active-defrag-threshold-lower 0")),
     ]),
     Table("backlog", [
         Option("default-backlog", weight=2),
@@ -104,6 +109,7 @@ OPTIONS = [
     Table("relay", [
         Option("no-relay", weight=3),
         Option("relay-to-server", weight=1.5),
+        Option("relay-per-shard", needs=(CLUSTERS,), weight=0.5),  # all write to one server
         Option("relay-to-file", excludes="large-keys", weight=0.7),  # each change sends the value
     ]),
     Table("settings", [

@@ -1,5 +1,6 @@
 """What has happened in a round, and which losses the promises allow for it."""
 import time
+from collections.abc import Iterable
 from dataclasses import dataclass, field
 
 from . import setups
@@ -46,6 +47,14 @@ class Story:
     def forgetful(self) -> set[Member]:
         return {member for blow in self.blows for member in blow.forgetful}
 
+    def has_wiped(self, servers: Iterable[Member]) -> bool:
+        """Whether all of them return with less than they had. A server that an operation adds
+        after the last such fault has begun may have found nothing to copy. In quorum mode, it
+        counts only once it is a voter."""
+        began = max((blow.began for blow in self.blows if blow.forgetful), default=float("inf"))
+        earlier = {each for each in servers if each.copy_since < began}
+        return bool(earlier) and earlier <= self.forgetful()
+
     def endangers_primary(self) -> bool:
         """While several things happen, any server may have become a primary."""
         is_crowded = len(self.blows) + len(self.operations) > 1
@@ -56,7 +65,7 @@ class Story:
 
 def loses_everything(deployment: Deployment, story: Story, promise: Promise) -> bool:
     plan, forgetful = deployment.plan, story.forgetful()
-    if plan.has("no-persistence") and forgetful >= set(deployment.servers()):
+    if plan.has("no-persistence") and story.has_wiped(deployment.servers()):
         return True
     # Replicas copy a primary that returns with less, unless Banyan's failover prevents it. Without
     # leases or voters, a second fault may keep it from doing so.
@@ -70,11 +79,11 @@ def loses_everything(deployment: Deployment, story: Story, promise: Promise) -> 
 def window_of(deployment: Deployment, story: Story, promise: Promise) -> tuple[float, float] | None:
     if not story.blows:
         return None
-    first, forgetful = min(story.blows, key=lambda blow: blow.began), story.forgetful()
+    first = min(story.blows, key=lambda blow: blow.began)
     is_alone = len(story.blows) + len(story.operations) == 1
-    if any(forgetful.issuperset(each for each in group.servers if not each.is_follower)
+    if any(story.has_wiped(each for each in group.servers if not each.is_follower)
            for site in deployment.sites for group in site.groups):
-        if len(deployment.sites) == 1 or forgetful >= set(deployment.servers()):
+        if len(deployment.sites) == 1 or story.has_wiped(deployment.servers()):
             return story.began, story.settled  # the files are as old as the round
         if promise.loss is Loss.unsaved:
             return first.began - LAST_MOMENT_S, max(blow.struck for blow in story.blows
@@ -95,9 +104,10 @@ def allowance_for(deployment: Deployment, story: Story, promise: Promise) -> All
         (deployment.plan.has("small-backlog") or bool(story.forgetful()))
     # Three sites are exact as long as all but one stay connected.
     struck_sites = {deployment.site_of(member) for blow in story.blows for member in blow.members}
+    proxy_repeats = deployment.plan.has("repeating-proxy") and bool(story.blows or story.operations)
     return Allowance(window_of(deployment, story, promise),
                      is_all_lost=loses_everything(deployment, story, promise),
-                     may_repeat=has_copied and sites > 2 and
+                     may_repeat=proxy_repeats or has_copied and sites > 2 and
                      (len(struck_sites) > 1 or story.has("one-way-cut")),
                      has_empty_site=sites > 1 and any(blow.is_emptying for blow in story.blows),
                      has_copied_sites=has_copied, has_wrong_clock=story.has("wrong-clock"))

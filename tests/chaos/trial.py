@@ -89,6 +89,10 @@ class Trial:
                 if member.is_wanted and (code := member.collect()) is not None:
                     ended[member.name] = time.monotonic()
                     self.journal.note(f"{member} has ended with {code}: {last_words(member)}")
+                    if not member.is_banyan and "Bad file format" in last_words(member):
+                        # Redis can damage its own append-only file when its disk is full.
+                        self.journal.note(f"the damaged files of {member} are deleted")
+                        returns.empty(self.deployment, member)
                     if code < 0 and member.is_banyan:
                         report = end_of(member.log.read_text(errors="replace"), 300)
                         self.journal.find("safety/crash", f"{member} crashed with signal {-code}: "

@@ -142,6 +142,7 @@ class ReplicaReader(Client):
 
 class RegisterClient(Client):
     """It reads and writes at any server that calls itself the leader (lib/registers.py)."""
+    untried: list[Member] | None = None
     connection: resp.Client | None = None
 
     def may_fail(self, error: str) -> bool:
@@ -150,15 +151,17 @@ class RegisterClient(Client):
     def perform(self, duty: str) -> None:
         client, self.connection = self.connection, None
         if not client:
-            server = self.chance.choice([each for each in self.site.servers()
-                                         if not each.is_follower])
+            if not self.untried:  # by chance alone, it could miss the leader for a long time
+                self.untried = [each for each in self.site.servers() if not each.is_follower]
+                self.chance.shuffle(self.untried)
+            server = self.untried.pop()
             client = connect(server.host.address, server.port, server.tls, server.login, 3)
         try:
             self.journal.result.writes += use_register(client, self.workload.registers, self.chance)
         except TROUBLE:
             client.close()
             raise
-        self.connection = client
+        self.connection, self.untried = client, None
 
 
 class StockClients(Client):

@@ -55,6 +55,12 @@ class Workload:
         return [*self.accounts, *self.witnesses.values(), *self.queues.values(),
                 *self.sums.values()]
 
+    def place_of(self, account: Account) -> tuple[str, str]:
+        """The hash tag and the name that its key has on the servers."""
+        if self.deployment.plan.has("pinned-proxy"):
+            return self.tags[0], f"{{{self.tags[0]}}}{account.key}"
+        return account.tag, account.key
+
     def load_functions(self, site: Site) -> None:
         for group in site.groups:
             group.primary().call("FUNCTION", "LOAD", "REPLACE", FUNCTIONS)
@@ -64,8 +70,9 @@ class Workload:
         commands: list[tuple[str, Command]] = [
             (tag, ("SET", f"fixed:{{{tag}}}", "fixed")) for tag in [
                 *self.tags, *map(self.deployment.slots.resident_tag, range(len(self.tags)))]]
-        commands += [(account.tag, command) for account in self.accounts
-                     for command in account.data.stock(account.key)]
+        for account in self.accounts:
+            tag, key = self.place_of(account)
+            commands += [(tag, command) for command in account.data.stock(key)]
         if plan.has(*setups.MEMORY_LIMITS.split()):
             commands += [(resident, ("SET", f"ballast:{{{resident}}}:{number}", LARGE_VALUE,
                                      *("EX", 3600) * plan.has("full-cache")))

@@ -16,8 +16,7 @@ FETCHING = """cmake_minimum_required(VERSION 3.18)
 project(first LANGUAGES CXX)
 set(CMAKE_CXX_STANDARD 17)
 include(FetchContent)
-FetchContent_Declare(banyan GIT_REPOSITORY {url} GIT_TAG main GIT_SHALLOW ON
-                     SOURCE_SUBDIR src/library)
+{declaration}
 FetchContent_MakeAvailable(banyan)
 add_executable(first first.cc)
 target_link_libraries(first banyan::client)
@@ -84,7 +83,9 @@ def test_strangers_can_use_the_library_as_the_page_says(nodes: Nodes):
     folder = ROOT / "build/strangers"
     shutil.rmtree(folder, ignore_errors=True)
     url = publish(folder / "published")
-    first = build(folder / "first", FETCHING.format(url=url), {"first.cc": programs[0]})
+    declaration = re.findall(r"FetchContent_Declare\(.*?\)", PAGES[0].read_text())[0]
+    project = FETCHING.format(declaration=declaration.replace("<url>", url))
+    first = build(folder / "first", project, {"first.cc": programs[0]})
     run("cmake", "--install", first, "--prefix", folder / "installed", folder=first)
 
     # All programs are compiled as one: what they include is read once.

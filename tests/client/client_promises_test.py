@@ -195,7 +195,7 @@ def test_the_greatest_lag_can_be_set_while_servers_run(nodes: Nodes):
 def test_a_write_is_answered_when_a_majority_has_it(nodes: Nodes):
     primary, one, other = make_group(nodes, replicas=2)
     client = primary.client()
-    assert client.call("CLIENT", "DURABILITY", "QUORUM", "TIMEOUT", 500) == "OK"
+    assert client.call("CLIENT", "DURABILITY", "QUORUM", "TIMEOUT", 5000) == "OK"
     for number in range(100):
         assert client.call("SET", "k", number) == "OK"
         offset = int(client.call("CLIENT", "POSITION").split(b":")[1])
@@ -203,20 +203,34 @@ def test_a_write_is_answered_when_a_majority_has_it(nodes: Nodes):
     one.pause()
     assert client.call("INCR", "n") == 1, "the other is enough"
     other.pause()
+    client.call("CLIENT", "DURABILITY", "QUORUM", "TIMEOUT", 500)
     assert error_of(client, "INCR", "n").startswith("UNCERTAIN ")
     assert client.call("GET", "n") == b"2", "reads do not wait"
     assert primary.call("SET", "else", 1) == "OK", "other clients do not wait"
     one.resume()
+    client.call("CLIENT", "DURABILITY", "QUORUM", "TIMEOUT", 5000)
     wait_until(lambda: error_of(client, "INCR", "n").startswith("no error"), "it is confirmed")
     client.send("MULTI"), client.send("SET", "a", 1), client.send("GET", "a"), client.send("EXEC")
     assert [client.read().plain() for _ in range(4)] == ["OK", "QUEUED", "QUEUED", ["OK", b"1"]]
     other.resume()
+    client.call("CLIENT", "DURABILITY", "QUORUM", "TIMEOUT", 500)
     one.kill(), other.kill()
     wait_until(lambda: error_of(client, "SET", "a", 2).startswith("NOREPLICAS "), "it is refused")
     assert error_of(client, "SET", "b", 1).startswith("NOREPLICAS ")
     assert client.call("GET", "b") is None, "it was not run"
     assert client.call("CLIENT", "DURABILITY", "ASYNC") == "OK"
     assert client.call("SET", "a", 2) == "OK"
+
+
+def test_an_aborted_transaction_is_not_reported_as_one_that_has_run(nodes: Nodes):
+    primary, replica = make_group(nodes)
+    client = primary.client()
+    client.call("CLIENT", "DURABILITY", "QUORUM", "TIMEOUT", 50)
+    assert client.pipeline([("MULTI",), ("SET", "a", 1)]) == ["OK", "QUEUED"]
+    assert error_of(client, "NOSUCH").startswith("ERR unknown command")
+    replica.pause()
+    primary.call("SET", "unconfirmed", 1)
+    assert error_of(client, "EXEC").startswith("EXECABORT ")
 
 
 def test_no_way_in_confirms_a_write_that_no_replica_has(nodes: Nodes):

@@ -12,6 +12,7 @@ from lib.fake import Talk
 from lib.nodes import Node, Nodes, Skip, redis_path, server_path
 from lib.tls import Certificates
 from lib.wait import wait_until
+from proxy.proxy_routes_test import wait_all_read_at
 from sentinel.sentinel_test import port_told_by, sentinel, wait_known
 
 
@@ -106,6 +107,8 @@ def follow_a_cluster(primaries: list[Node], replicas: list[Node]) -> None:
         for number in range(100):
             assert driver.ask(f"set scanned{number} x") == "OK"
         assert set(scan(driver)) >= {f"scanned{number}" for number in range(100)}
+        wait_until(lambda: all(replica.offset() == primary.offset() for primary, replica
+                               in zip(primaries, replicas)), "the replicas have the keys")
         assert driver.ask("nearest get scanned7") == "x"
         assert driver.ask("cached get scanned7") == driver.ask("cached get scanned7") == "x"
         slot = slot_of("scanned7")
@@ -247,14 +250,13 @@ def test_reads_from_replicas_are_near_and_fresh(nodes: Nodes):
     servers = ",".join(node.address for node in (primary, near, far))
     with Driver(f"redis://{servers}", "--zone", "b:300", "ask") as driver:
         assert driver.ask("set k 0") == "OK"
-        wait_until(lambda: driver.ask("nearest get k") and reads(near), "it is read there")
-        before = reads(far) + reads(primary)
-        for _ in range(50):
-            assert driver.ask("nearest get k") == "0"
-        assert reads(far) + reads(primary) == before
+        nodes.wait_in_step(primary, near, far)
+        wait_all_read_at(near, lambda: driver.ask("nearest get k"), "0")
         link.stall()
         assert driver.ask("set k 1") == "OK"
-        wait_until(lambda: driver.ask("nearest get k") == "1", "old data are refused", 2)
+        too_old_at = time.monotonic() + 0.3  # until then, any server may answer
+        wait_until(lambda: driver.ask("nearest get k") == "1" and time.monotonic() > too_old_at,
+                   "old data are refused", 2)
         for _ in range(50):
             assert driver.ask("nearest get k") == "1"
 
@@ -300,7 +302,7 @@ def test_one_caller_loads_for_all(nodes: Nodes):
     assert other.ask("forget {odd}user}:2") == "OK"
     assert one.ask("fetch {odd}user}:2 Bob 0").startswith("Bob")
     # What was read before a change is not stored after it.
-    one.process.stdin.write("fetch user:3 old 300\n")
+    one.process.stdin.write("fetch user:3 old 2000\n")
     one.process.stdin.flush()
     wait_until(lambda: redis.call("EXISTS", "{user:3}~load"), "it loads")
     assert other.ask("forget user:3") == "OK"

@@ -1,6 +1,7 @@
 // banyan-client-driver SERVERS [--authority FILE] [--zone NAME:LAG_MS] [--own-writes]
-//                      [--quorum-of NODES] ask
+//                      [--quorum-of NODES] [--timeout MS] ask
 // banyan-client-driver SERVERS ... load SECONDS THREADS
+// banyan-client-driver SERVERS ... scenario NAME
 //
 // The client library, for tests/client/client_test.py. SERVERS is an address, or
 // ring:PLACES,ADDRESS*WEIGHT,...
@@ -13,6 +14,7 @@
 //          that begin with `now` run before its MULTI. `listen names|sharded CHANNEL` subscribes,
 //          and `hear` prints the next message, or `gap`.
 //   load   reads and counts as fast as it can, and prints what became of the calls.
+//   scenario  runs a function of scenarios.h, and prints nothing unless it fails.
 #include <banyan/client.h>
 
 #include <atomic>
@@ -20,6 +22,8 @@
 #include <sstream>
 #include <thread>
 #include <utility>
+
+#include "scenarios.h"
 
 namespace {
 
@@ -215,6 +219,13 @@ int main(int argc, char** argv) {
                          std::stoi(words[at + 1]));
       at += 2;
     }
+    if (words[at] == "--timeout" && words.size() > at + 2) {
+      options.timeout(std::chrono::milliseconds(std::stoi(words[at + 1])));
+      at += 2;
+    }
+    if (words[at] == "scenario")
+      scenarios::run(words.at(at + 1),
+                     options.timeout(std::chrono::minutes(1), std::chrono::minutes(1)));
     banyan::Client client(options);
     if (words[at] == "ask") ask(client);
     if (words[at] == "load") load(client, std::stod(words.at(at + 1)), std::stoi(words.at(at + 2)));

@@ -138,9 +138,10 @@ def test_a_cluster(nodes: Nodes):
     with Driver(url, "ask") as driver:
         assert check_keys(driver.ask) == 36
         check_all(driver.ask, primaries)
+    began = time.monotonic()
     with Driver(url.replace("//", "//nobody:wrong@"), "ask") as driver:
         assert "WRONGPASS" in driver.ask("get a")
-    assert time.monotonic() < began + 15
+    assert time.monotonic() < began + 10
 
 
 def test_what_a_transaction_reads_and_watches_has_to_be_on_its_server(nodes: Nodes):

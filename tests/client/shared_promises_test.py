@@ -6,7 +6,9 @@ import signal
 from client.client_promises_test import error_of, make_group
 from client.client_test import Driver, reads
 from lib.nodes import Nodes
+from lib.ports import free_port
 from lib.proxy import start_proxy, url_of
+from lib.resp import ReplyError
 from lib.wait import wait_until
 from proxy.proxy_routes_test import make_group as make_pair
 from proxy.proxy_succession_test import replace
@@ -77,6 +79,7 @@ def test_the_library_asks_for_certain_writes(nodes: Nodes):
 
 def test_a_position_travels_between_proxies_and_the_library(nodes: Nodes):
     primary, replica, link = make_pair(nodes)
+    primary.call("CONFIG", "SET", "repl-ping-replica-period", 3600)  # a ping moves the position
     url = url_of(primary, replica)
     first, second = (start_proxy(nodes, url, *REPLICAS, "--read-own-writes") for _ in range(2))
     with (first.client() as writer, second.client() as reader,
@@ -89,7 +92,8 @@ def test_a_position_travels_between_proxies_and_the_library(nodes: Nodes):
         nodes.wait_in_step(primary, replica)
         link.stall()
         writer.call("SET", "v", "new")
-        assert reader.call("GET", "v") == b"old" and driver.ask("replica get v") == "old"
+        wait_until(lambda: reader.call("GET", "v") == b"old" and
+                   driver.ask("replica get v") == "old", "both read from the replica")
         before = writer.call("CLIENT", "POSITION")
         _, position = writer.pipeline([("BLPOP", "k", 0), ("CLIENT", "POSITION")])
         assert position != before, "it is behind a write that took another connection"
@@ -102,6 +106,48 @@ def test_a_position_travels_between_proxies_and_the_library(nodes: Nodes):
         assert error_of(reader, "CLIENT", "READ-AFTER", "a" * 40 + ":5").startswith("UNCERTAIN ")
         link.resume()
         assert replica.call("CLIENT", "READ-AFTER", position, 20_000) == "OK"
+
+
+def test_the_position_of_a_write_that_may_be_lost_is_confirmed_nowhere(nodes: Nodes):
+    def restart(old, new):
+        old.kill()
+        old.start()
+        return old
+
+    def replace_after_its_death(old, new):
+        new.call("REPLICAOF", "NO", "ONE")
+        old.kill()
+        return new
+
+    def demote(old, new):
+        new.call("REPLICAOF", "NO", "ONE")
+        old.follow(new)
+        return new
+
+    for lose in (restart, replace_after_its_death, demote):
+        old, new = make_group(nodes)
+        url = url_of(old, new)
+        proxy = start_proxy(nodes, url, "--workers", "1")
+        with proxy.client() as writer, proxy.client() as idle, Driver(url, "ask") as driver:
+            assert writer.call("SET", "k", 0) == driver.ask("set k 0") == "OK"
+            # It misses the next writes. As a primary it would attract the clients while the old one
+            # restarts.
+            new.call("REPLICAOF", "127.0.0.1", free_port())
+            assert writer.call("SET", "k", 1) == driver.ask("set k 1") == "OK"
+            primary = lose(old, new)
+            for position in (writer.call("CLIENT", "POSITION"), driver.ask("client position")):
+                refusal = primary.error_of("CLIENT", "READ-AFTER", position, 0)
+                assert refusal.startswith("UNCERTAIN "), (lose.__name__, refusal)
+            assert primary.call("CLIENT", "READ-AFTER", idle.call("CLIENT", "POSITION"), 0) == "OK"
+            wait_until(lambda: writer.call("SET", "k", 2) and confirms(primary, writer),
+                       "a new write has a position")
+
+
+def confirms(server, writer):
+    try:
+        return server.call("CLIENT", "READ-AFTER", writer.call("CLIENT", "POSITION"), 0) == "OK"
+    except ReplyError:
+        return False
 
 
 def test_positions_that_would_promise_nothing_are_refused(nodes: Nodes):

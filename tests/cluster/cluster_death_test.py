@@ -6,8 +6,8 @@ import os
 import statistics
 import time
 
-from lib.cluster import (ClusterClient, cluster_info, join, make_cluster, my_id, slot_of, table,
-                         wait_ok)
+from lib.cluster import (ClusterClient, RedirectionLoop, cluster_info, join, make_cluster, my_id,
+                         slot_of, table, wait_ok)
 from lib.nodes import Node, Nodes, Skip
 from lib.resp import ReplyError
 from lib.wait import wait_until
@@ -97,6 +97,13 @@ def test_a_dead_primary_is_replaced_at_once_beside_servers_of_redis(nodes: Nodes
     wait_ok([*primaries[2:], *replicas])
 
 
+def is_served(client: ClusterClient, key: str) -> bool:
+    try:
+        return client.call("GET", key) == b"v"
+    except RedirectionLoop:  # a new owner sends clients back until a majority has heard of it
+        return False
+
+
 def test_keys_stay_when_the_target_of_a_slot_migration_dies_at_the_handover(nodes: Nodes):
     """All were on two nodes before, so none may be lost, nor stay without an owner."""
     primaries, replicas = make_cluster(nodes)
@@ -118,7 +125,7 @@ def test_keys_stay_when_the_target_of_a_slot_migration_dies_at_the_handover(node
         wait_until(lambda: heir.call("ROLE")[0] == b"master", "the replica leads", 20)
         client = ClusterClient(source, heir, primaries[2])
         for key in keys:
-            wait_until(lambda: client.call("GET", key) == b"v", f"{key} is there, {delay_ms} ms")
+            wait_until(lambda: is_served(client, key), f"{key} is there, {delay_ms} ms")
         client.close()
         source.call("CLUSTER", "CANCELSLOTMIGRATIONS")
         target.start()

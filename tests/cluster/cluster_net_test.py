@@ -3,7 +3,8 @@ import time
 from contextlib import contextmanager
 
 from cluster.cluster_test import Writer
-from lib.cluster import SLOTS, cluster_info, join, my_id, slot_of, table, wait_ok
+from lib.cluster import (SLOTS, cluster_info, join, my_id, owners, slot_of, table, wait_agreed,
+                         wait_ok)
 from lib.net import Network, Resident
 from lib.nodes import Nodes, Skip, redis_path, server_path
 from lib.wait import wait_until
@@ -32,18 +33,6 @@ def cluster(nodes: Nodes, makes: str, spare: int = 0, replicas: int = 1, **setti
 
 def leads(node: Resident) -> bool:
     return node.call("ROLE")[0] == b"master"
-
-
-def owners(node: Resident) -> dict[str, list[str]]:
-    """The owners of the slots, as this node sees them."""
-    return {name: words[7:] for name, words in table(node).items() if words[7:]}
-
-
-def wait_agreed(members: list[Resident]) -> None:
-    wait_ok(members)
-    wait_until(lambda: all(owners(node) == owners(members[0]) for node in members)
-               and cluster_info(members[0])["cluster_slots_assigned"] == str(SLOTS),
-               "all see the same owners of all slots")
 
 
 def wait_followed(old: Resident) -> None:

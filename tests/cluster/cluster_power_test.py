@@ -8,8 +8,8 @@ import time
 from contextlib import contextmanager
 
 from cluster.cluster_death_test import key_of
-from cluster.cluster_net_test import leads, wait_agreed, wait_followed
-from lib.cluster import cluster_info, join
+from cluster.cluster_net_test import leads, wait_followed
+from lib.cluster import cluster_info, join, wait_agreed
 from lib.net import Network, Resident
 from lib.nodes import Nodes, server_path
 from lib.wait import wait_until

@@ -47,13 +47,17 @@ def test_an_empty_primary_names_the_remedy_if_its_replica_must_not_take_over(nod
     expect_takeover(primary, replica, key)
 
 
-def test_a_former_primary_takes_over_from_a_successor_that_returns_empty(nodes: Nodes):
-    old, heir = nodes.banyan(appendonly="yes", **OPTIONS), nodes.banyan(**OPTIONS)
+def check_return_of_former_primary(nodes: Nodes, hands_over: bool) -> None:
+    old = nodes.banyan(appendonly="yes", appendfsync="always", **OPTIONS)
+    heir = nodes.banyan(**OPTIONS)
     join([old], [heir])
     key = key_of(old)
     old.call("SET", key, "kept")
     nodes.wait_in_step(old, heir)
-    old.stop()
+    if hands_over:
+        old.stop()
+    else:
+        old.kill()
     heir.error_of("CLUSTER", "FAILOVER", "TAKEOVER")  # unless the slots were handed over
     wait_until(lambda: leads(heir), "the replica leads")
     heir.kill()
@@ -63,13 +67,42 @@ def test_a_former_primary_takes_over_from_a_successor_that_returns_empty(nodes: 
     expect_takeover(heir, old, key)
 
 
+def test_a_former_primary_takes_over_from_a_successor_that_returns_empty(nodes: Nodes):
+    check_return_of_former_primary(nodes, hands_over=True)
+
+
+def test_a_crashed_primary_takes_over_from_a_successor_that_returns_empty(nodes: Nodes):
+    check_return_of_former_primary(nodes, hands_over=False)
+
+
+def test_a_replica_keeps_its_data_after_a_failover_between_empty_nodes(nodes: Nodes):
+    first, second, keeper = (nodes.banyan(**OPTIONS) for _ in range(3))
+    join([first], [second, keeper])
+    first.call("SET", "k", "kept" * 1000)
+    nodes.wait_in_step(first, keeper)
+    wait_until(lambda: "loading" not in str(first.call("CLUSTER", "SHARDS")), "both have the data")
+    keeper.pause()
+    second.kill()
+    first.kill()
+    first.start()
+    second.start().wait_link_up()
+    first.kill()
+    second.call("CLUSTER", "FAILOVER", "TAKEOVER")
+    wait_until(lambda: leads(second), "the other empty node leads")
+    keeper.resume()
+    wait_until(lambda: "keeps its data" in keeper.log(), "it refuses the copy", 30)
+    keeper.call("CLUSTER", "FAILOVER", "FORCE")
+    wait_until(lambda: keeper.call("GET", "k") == b"kept" * 1000, "it serves", 20)
+    wait_until(lambda: second.call("DBSIZE") == 1, "the empty node copies it", 20)
+
+
 def test_a_replica_takes_over_from_a_primary_that_returns_as_its_replica(nodes: Nodes):
     first, second = nodes.banyan(**OPTIONS), nodes.banyan(**OPTIONS)
     join([first], [second])
     file = second.folder / "nodes.conf"
     backup = file.read_text()
-    second.call("CLUSTER", "FAILOVER")
     key = key_of(first)
+    second.call("CLUSTER", "FAILOVER")
     wait_until(lambda: leads(second) and second.call("SET", key, "kept"), "it has the slots", 20)
     wait_until(lambda: not leads(first) and first.call("DBSIZE") == 1, "the other one follows", 20)
     second.kill()

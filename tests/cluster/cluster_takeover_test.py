@@ -219,3 +219,27 @@ def test_clients_are_not_sent_to_a_replica_that_gets_its_data(nodes: Nodes):
 for slow in (test_the_heir_of_a_source_goes_on_with_a_half_moved_slot,
              test_the_heir_of_a_target_goes_on_with_a_half_moved_slot):
     slow.limit_s = 90
+
+
+def take_half_moved_slot(nodes: Nodes) -> list[Node]:
+    """Returns the source, which has heard of it, and the target."""
+    (source, target), _ = make_cluster(nodes, 2, 0, cluster_node_timeout=5000)
+    start_move(source, target)
+    target.call("CLUSTER", "SETSLOT", SLOT, "NODE", my_id(target))
+    wait_until(lambda: str(SLOT) in table(source)[my_id(target)][7:], "the source knows")
+    return [source, target]
+
+
+def test_a_source_keeps_the_keys_of_a_half_moved_slot_for_the_tool(nodes: Nodes):
+    """These are the steps of `redis-cli --cluster fix` if the target has most of the keys."""
+    source, target = take_half_moved_slot(nodes)
+    source.call("CLUSTER", "SETSLOT", SLOT, "IMPORTING", my_id(target))
+    source.call("CLUSTER", "DELSLOTS", SLOT)
+    source.call("CLUSTER", "SETSLOT", SLOT, "NODE", my_id(target))
+    assert source.call("MIGRATE", target.host, target.port, "", 0, 5000, "KEYS", *KEYS) == "OK"
+    check_all_reachable(source, target)
+
+
+def test_a_source_deletes_these_keys_if_no_tool_comes(nodes: Nodes):
+    source, _ = take_half_moved_slot(nodes)
+    wait_until(lambda: source.call("DBSIZE") == 0, "the keys are deleted", 30)

@@ -8,7 +8,7 @@ import threading
 import time
 
 from lib.cluster import (ClusterClient, cluster_info, join, make_cluster, my_id, slot_of, table,
-                         wait_ok)
+                         wait_agreed, wait_ok)
 from lib.nodes import Node, Nodes, Skip
 from lib.ports import free_port
 from lib.resp import Client, ReplyError
@@ -86,6 +86,7 @@ def test_redis_cli_makes_a_cluster_and_moves_its_slots(nodes: Nodes):
         writer.go_on()
     assert writer.lost() == []
     assert not [each for each in writer.errors if "TRYAGAIN" not in each], writer.errors[:3]
+    wait_agreed(members)
     assert "[OK] All 16384 slots covered" in redis_cli("--cluster", "check", places[0])
 
 
@@ -98,12 +99,14 @@ def test_redis_cli_adds_nodes_and_removes_them(nodes: Nodes):
     members = [*primaries, *replicas, *added]
 
     def move(source: str, target: str) -> None:
+        wait_agreed(members)  # or redis-cli refuses to begin
         redis_cli("--cluster", "reshard", place, "--cluster-from", source, "--cluster-to", target,
                   "--cluster-slots", 50, "--cluster-yes")
 
     with Writer(*members) as writer:
         redis_cli("--cluster", "add-node", f"127.0.0.1:{added[0].port}", place)
         wait_until(lambda: all(new in table(node) for node in members[:-1]), "all know it", 20)
+        wait_agreed(members[:-1])
         redis_cli("--cluster", "add-node", f"127.0.0.1:{added[1].port}", place, "--cluster-slave",
                   "--cluster-master-id", new)
         wait_until(lambda: all(table(node).get(its_replica, "--")[2] == new for node in members),
@@ -191,6 +194,7 @@ def test_a_new_leader_that_dies_at_once_is_replaced(nodes: Nodes):
     reader = new.client()
     reader.call("READONLY")
     reader.send("XREAD", "BLOCK", 0, "STREAMS", f"{{{key}}}s", "$")
+    wait_until(lambda: new.info("clients")["blocked_clients"] == "1", "the reader waits")
     new.call("CLUSTER", "FAILOVER")
     wait_until(lambda: new.error_of("XADD", f"{{{key}}}s", 1, "a", "b").startswith("no error"),
                "it leads", 5, 0.001)
@@ -206,8 +210,8 @@ def test_a_replica_leads_with_what_its_disk_has_if_so_told(nodes: Nodes):
         client.call("SET", key, 1)
         assert client.call("WAITAOF", 0, 1, 0)[1] == 1, "the replica's disk has it"
     name = my_id(primaries[0])
+    replica.kill()  # first, or it could be elected
     primaries[0].kill()
-    replica.kill()
     replica.start()
     wait_until(lambda: "fail" in table(replica)[name][1].split(","),
                "its primary has failed", 20)
@@ -281,7 +285,7 @@ def test_all_nodes_come_back_from_their_files(nodes: Nodes):
     for number in range(50):
         client.call("SET", f"k{number}", number)
     client.close()
-    for node in primaries + replicas:
+    for node in replicas + primaries:  # in this order no replica is elected
         node.kill()
     for node in primaries + replicas:
         node.start()
@@ -323,6 +327,7 @@ def test_clients_are_sent_to_where_their_keys_are(nodes: Nodes):
         moved, cross, "'OK'"]
     assert errors_of(first, ("MULTI",), ("SET", here, 1), ("GET", there), ("EXEC",)) == [
         "'OK'", "'QUEUED'", moved, "EXECABORT Transaction discarded because of previous errors."]
+    first.call("SET", here, 1)
     waiting = first.client()
     waiting.send("BLPOP", f"{{{here}}}list", 0)
     second.kill()

@@ -7,8 +7,9 @@ import threading
 import time
 from contextlib import ExitStack
 
-from cluster.cluster_net_test import cluster, wait_agreed
-from lib.cluster import ClusterClient, make_cluster, my_id, slot_of, table, wait_ok
+from cluster.cluster_net_test import cluster
+from lib.cluster import (ClusterClient, RedirectionLoop, make_cluster, my_id, slot_of, table,
+                         wait_agreed, wait_ok)
 from lib.net import Network
 from lib.nodes import Node, Nodes, Skip
 from lib.resp import ReplyError
@@ -42,7 +43,7 @@ class SafeWriter:
                 if with_it.call("WAIT", 1, 1000) >= 1:
                     self.last[key] = number
                     self.maybe[key].clear()
-            except (OSError, ReplyError):
+            except (OSError, ReplyError, RedirectionLoop):
                 time.sleep(0.01)
 
     def stop(self) -> None:

@@ -7,6 +7,8 @@ from lib.nodes import Node, Nodes
 from lib.resp import ReplyError
 from lib.wait import wait_until
 
+HELD_US = 1_000_000  # a delay for each key with which a copy lasts until the test lets it go on
+
 
 def moves(node: Node) -> list[dict[str, object]]:
     """CLUSTER GETSLOTMIGRATIONS, the newest first."""
@@ -32,6 +34,28 @@ def keys_in(node: Node, first: int, last: int) -> int:
     with node.client() as client:
         return sum(client.call("CLUSTER", "COUNTKEYSINSLOT", slot)
                    for slot in range(first, last + 1))
+
+
+def test_a_primary_that_stays_without_slots_deletes_their_keys(nodes: Nodes):
+    for setting in ({"cluster_allow_replica_migration": "no"}, {"repl_ack_mode": "quorum"}):
+        (source, target), _ = make_cluster(nodes, 2, 0, cluster_node_timeout=10_000, **setting)
+        wait_until(lambda: source.call("SET", "b", 1) and target.call("SET", "a", 1), "they serve")
+        move(source, target, 0, 8191)
+        wait_over(source)
+        wait_until(lambda: source.call("DBSIZE") == 0, "the source deletes the keys", 20)
+        assert target.call("DBSIZE") == 2 and source.call("ROLE")[0] == b"master"
+
+
+def test_a_consumer_that_waits_for_a_stream_follows_it_to_another_node(nodes: Nodes):
+    (source, target), _ = make_cluster(nodes, 2, 0, cluster_node_timeout=10_000)
+    source.call("XGROUP", "CREATE", "b", "group", "$", "MKSTREAM")
+    consumer = source.client()
+    consumer.send("XREADGROUP", "GROUP", "group", "me", "BLOCK", 0, "STREAMS", "b", ">")
+    wait_until(lambda: source.info("clients")["blocked_clients"] == "1", "the consumer waits")
+    target.call("CLUSTER", "SETSLOT", slot_of("b"), "IMPORTING", my_id(source))
+    source.call("CLUSTER", "SETSLOT", slot_of("b"), "MIGRATING", my_id(target))
+    source.call("MIGRATE", target.host, target.port, "b", 0, 10_000)
+    assert str(consumer.read().plain()) == f"ASK {slot_of('b')} {target.address}"
 
 
 def test_slots_move_whole_under_load(nodes: Nodes):
@@ -103,8 +127,11 @@ def test_all_databases_move(nodes: Nodes):
         assert "out of range" in source.error_of("SELECT", 3)
         refusal = source.error_of("CLUSTER", "SETSLOT", first, "MIGRATING", my_id(target))
         assert "keys in other databases" in refusal, "redis-cli would lose them"
+        source.call("CONFIG", "SET", "rdb-key-save-delay", HELD_US)
         move(source, target, first, first)
-        count = 0
+        wait_until(lambda: moves(source)[0]["state"] == "snapshotting", "it copies")
+        count = client.call("INCR", "{x}count")
+        source.call("CONFIG", "SET", "rdb-key-save-delay", 0)
         try:
             while True:
                 count = client.call("INCR", "{x}count")  # in the last database
@@ -114,6 +141,7 @@ def test_all_databases_move(nodes: Nodes):
     for node in (target, replicas[primaries.index(target)]):
         with node.client() as client:
             client.call("READONLY")
+            wait_until(lambda: client.call("EXISTS", "{x}"), "it knows the new owner")
             for database, other in enumerate((b"{x}copy", b"{x}moved", b"{x}count")):
                 client.call("SELECT", database)
                 assert client.call("GET", "{x}") == b"in %d" % database
@@ -169,16 +197,18 @@ def test_a_move_can_be_cancelled_and_leaves_nothing(nodes: Nodes):
     source, target = primaries
     source.populate(300_000)
     keys = source.call("DBSIZE")
+    source.call("CONFIG", "SET", "rdb-key-save-delay", 100)  # 15 seconds for all
     move(source, target, 0, 8000)
     assert "on its way already" in source.error_of(
         "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", 5, 5, "NODE", my_id(target))
     wait_until(lambda: target.call("DBSIZE") > 0, "something arrives")
-    assert 0 <= moves(source)[0]["seconds_left"] < 60, moves(source)[0]
+    wait_until(lambda: 0 < moves(source)[0]["seconds_left"] < 60, "it estimates the rest")
     assert source.call("CLUSTER", "CANCELSLOTMIGRATIONS") == "OK"
     wait_over(source, "cancelled")
     wait_until(lambda: target.call("DBSIZE") == 0, "the target has forgotten it")
     assert moves(target)[0]["state"] == "failed"
     assert source.call("DBSIZE") == keys
+    source.call("CONFIG", "SET", "rdb-key-save-delay", 0)
     move(source, target, 0, 8000)
     wait_over(source)
     wait_until(lambda: target.call("DBSIZE") + source.call("DBSIZE") == keys, "it moves after all")
@@ -229,8 +259,7 @@ def test_a_move_does_not_let_writers_go_on_while_a_replica_takes_over(nodes: Nod
 
 def test_a_slow_copy_keeps_only_what_concerns_it(nodes: Nodes):
     (source, target), _ = make_cluster(nodes, 2, 0)
-    names = slow_move(source, target)
-    source.call("CONFIG", "SET", "rdb-key-save-delay", 1_000_000)
+    names = slow_move(source, target, delay_us=HELD_US)
     other = next(f"b{n}" for n in range(5000) if 100 < slot_of(f"b{n}") < 8000)
     before = int(source.info("memory")["used_memory"])
     with source.client() as client:
@@ -247,9 +276,9 @@ def test_a_target_that_is_flushed_gets_all_again(nodes: Nodes):
     (source, target), replicas = make_cluster(nodes, 2, 2)
     replica = next(node for node in replicas if node.info("replication")["master_port"]
                    == str(target.port))
-    names = slow_move(source, target)
-    source.call("CONFIG", "SET", "rdb-key-save-delay", 0)
+    names = slow_move(source, target, delay_us=HELD_US)
     replica.pause()
+    source.call("CONFIG", "SET", "rdb-key-save-delay", 0)
     wait_until(lambda: moves(source)[0]["message"], "it waits for the replica")
     target.call("FLUSHALL")
     replica.resume()
@@ -259,12 +288,13 @@ def test_a_target_that_is_flushed_gets_all_again(nodes: Nodes):
 
 def test_slots_move_in_one_way_at_a_time(nodes: Nodes):
     (source, target), _ = make_cluster(nodes, 2, 0)
-    slow_move(source, target)
+    slow_move(source, target, delay_us=HELD_US)
     slot, end = slot_of("a1"), "CLUSTER CANCELSLOTMIGRATIONS at its master ends that"
     told = f"ERR Slot 5 is being migrated: {end}"
     assert target.error_of("CLUSTER", "SETSLOT", 5, "IMPORTING", my_id(source)) == told
     assert source.error_of("CLUSTER", "SETSLOT", 5, "MIGRATING", my_id(target)) == told
     source.call("CLUSTER", "DELSLOTS", 5)
+    source.call("CONFIG", "SET", "rdb-key-save-delay", 0)
     assert "own" in wait_over(source, "failed")["message"]
     source.call("CLUSTER", "ADDSLOTS", 5)
     wait_ok([source, target])
@@ -410,6 +440,7 @@ def test_it_is_undone_when_either_side_dies(nodes: Nodes):
     with Writer(*primaries, *replicas) as writer:
         for victim in (target, source):
             source.populate(100_000)
+            source.call("CONFIG", "SET", "rdb-key-save-delay", 200)  # the copy takes five seconds
             move(source, target, 0, 4000)
             wait_until(lambda: moves(source)[0]["state"] != "waiting", "the move has begun")
             victim.kill()

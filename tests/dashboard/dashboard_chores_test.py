@@ -20,7 +20,7 @@ def refusal(page: Dashboard, path: str, **fields) -> str:
 
 def remove(page: Dashboard, node: Node) -> None:
     wait_job(page, carry_out(page, "/api/nodes/remove", node=node.address))
-    assert not node.is_running()
+    wait_until(lambda: not node.is_running(), "its process has ended")
     wait_until(lambda: node.address not in [each["address"] for each in page.deployment()["nodes"]],
                "it is not shown any more")
 

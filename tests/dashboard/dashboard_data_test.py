@@ -155,11 +155,13 @@ def counted(page: Dashboard, prefix: str = "") -> dict:
 
 
 def start_filled_cluster(nodes: Nodes, keys: list[str]) -> Dashboard:
-    primaries, _ = make_cluster(nodes)
+    primaries, replicas = make_cluster(nodes)
     page = start(nodes, primaries[0], "redis+cluster", 3)
     page.wait_headline("Serving, but 127.0.0.1 must not fail.")
     for key in keys:
         assert change(page, key, "string", "", "", "v") is None
+    for primary, replica in zip(primaries, replicas):  # keys are counted and searched at replicas
+        nodes.wait_in_step(primary, replica)
     return page
 
 

@@ -120,7 +120,7 @@ def test_a_leader_that_was_replaced_writes_nothing(nodes: Nodes):
     order["plan"] = leader.post("/api/promote", **order)["plan"]
     leader.pause()
     etcd = next(node for node in nodes.nodes if isinstance(node, Etcd))
-    etcd.put("/test/leader", etcd.closed_address)
+    etcd.put("/test/leader", etcd.closed_address, lease_s=600)
     with ThreadPoolExecutor() as pool:
         answer = pool.submit(leader.fetch, "/api/promote", body=order)
         wait_until(lambda: has_unread(leader.port), "the order waits for the frozen process")

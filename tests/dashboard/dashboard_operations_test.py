@@ -36,6 +36,8 @@ def wait_roles(page: Dashboard, *nodes: Node) -> None:
 
 def check_promotion(primary: Node, replica: Node, nodes: Nodes) -> None:
     replica.follow(primary)
+    wait_until(lambda: "state=online" in primary.info("replication")["slave0"],
+               "the primary knows that its replica has the data")
     audit = nodes.folder / "audit"
     page = start_dashboard(nodes, url_of(primary), "--audit-file", str(audit))
     wait_roles(page, primary, replica)
@@ -120,6 +122,14 @@ def test_slots_move_between_groups(nodes: Nodes):
     assert job["text"].startswith("122 of 122 slots have moved")
     assert all(owns(primaries[1], slot) for slot in (0, 120, 16000))
     assert owns(primaries[0], 121)
+
+
+def test_a_move_is_planned_with_the_owners_that_the_last_move_has_left(nodes: Nodes):
+    primaries, _ = make_cluster(nodes)
+    page = start_cluster_page(nodes, primaries[0])
+    for target in (primaries[1], primaries[2], primaries[0]) * 2:
+        wait_job(page, carry_out(page, "/api/slots/move", slots="5", to=target.address))
+        assert owns(target, 5)
 
 
 def test_a_cancelled_move_leaves_the_slots_where_they_are(nodes: Nodes):

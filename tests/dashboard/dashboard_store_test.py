@@ -25,8 +25,9 @@ def start_several(nodes: Nodes, url: str, count: int = 2) -> tuple[Dashboard, li
     """With one etcd, the last one of `nodes`: the one that leads, and the others."""
     kept = ["--store", start_etcd(nodes).url]
     pages = [start_dashboard(nodes, url, *kept) for _ in range(count)]
-    wait_until(lambda: all(store(page)["leader"] for page in pages), "one leads")
-    leader = next(page for page in pages if store(page)["leads"])
+    wait_until(lambda: all(store(page)["leader"] for page in pages), "all know the leader")
+    leader = wait_until(lambda: next((page for page in pages if store(page)["leads"]), None),
+                        "one leads")
     pages.remove(leader)
     return leader, pages
 

@@ -34,9 +34,11 @@ def test_keys_of_all_types_and_names_move_and_are_found_equal(nodes: Nodes):
             client.call(verb, f"{name}{{{TAG}}}", *more)
         before = read(client)
         for source, target in ((first, second), (second, first)):
+            source.call("CONFIG", "RESETSTAT")
             wait_job(page, carry_out(page, "/api/slots/move", slots=SLOT, to=target.address))
             assert read(client) == before
-            assert "cmdstat_dump" not in source.info("commandstats"), "none was copied twice"
+            dumps = source.info("commandstats")["cmdstat_dump"]
+            assert dumps.startswith(f"calls={len(VALUES)},"), "each is compared, none copied twice"
 
 
 def test_the_target_gets_the_functions_that_it_lacks(nodes: Nodes):

@@ -1,6 +1,7 @@
 """Groups without cluster mode that share the keys by slots, behind banyan-proxy: the dashboard
 assigns the slots and moves them while clients go on."""
 import json
+import os
 import re
 import threading
 import time
@@ -136,21 +137,49 @@ def test_slots_move_between_groups_under_load(nodes: Nodes):
 test_slots_move_between_groups_under_load.limit_s = 120
 
 
+def test_a_large_key_that_differs_in_one_element_is_copied_again(nodes: Nodes):
+    """It is spoiled at the target while the copy waits for its last key."""
+    first, second = nodes.banyan(**NO_DELAY), nodes.banyan(**NO_DELAY)
+    page, proxy = start_groups(nodes, first, second)
+    tag = next(key for key in map(str, range(1000)) if slot_of(key) < 100)
+    keys = [f"{{{tag}}}{number}" for number in range(40)]
+    for key in keys:
+        proxy.call("RPUSH", key, *(os.urandom(40) for _ in range(1000)))
+    contents = {key: proxy.call("LRANGE", key, 0, -1) for key in keys}
+    first.call("CONFIG", "SET", "rdb-key-save-delay", 50_000)
+    job = carry_out(page, "/api/slots/move", slots=str(slot_of(tag)), to=second.address)
+    arrived = wait_until(lambda: second.call("KEYS", "{*"), "the first keys arrive", 30)
+    # The script does nothing if a slow test has let the copy end.
+    spoiled = second.call("EVAL", "return redis.call('DBSIZE') < 40 and "
+                          "redis.call('LSET', KEYS[1], 500, 'spoiled')", 1, arrived[0])
+    wait_job(page, job)
+    assert {key: second.call("LRANGE", key, 0, -1) for key in keys} == contents, spoiled
+
+
+def test_a_move_ends_if_the_source_refuses_a_snapshot(nodes: Nodes):
+    first, second = nodes.redis(repl_diskless_sync="no"), nodes.banyan(**NO_DELAY)
+    page, _ = start_groups(nodes, first, second)
+    (first.folder / "dump.rdb").mkdir()  # no snapshot can take its place
+    first.call("CONFIG", "SET", "stop-writes-on-bgsave-error", "no")
+    carry_out(page, "/api/slots/move", slots="0", to=second.address)
+    job = wait_until(lambda: [each for each in jobs(page) if each["ended"]], "it ends", 50)[0]
+    assert job["state"] == "failed" and "cannot deliver a snapshot" in job["text"], job
+    assert int(first.info("stats")["sync_full"]) == 3
+
+
 def test_slots_leave_a_server_without_newer_commands(nodes: Nodes):
     """As Redis 3.2 has neither UNLINK nor CLIENT UNBLOCK."""
     first, second = nodes.redis(**NO_DELAY), nodes.banyan(**NO_DELAY)
     page, proxy = start_groups(nodes, first, second)
     first.call("ACL", "SETUSER", "default", "-unlink", "-client|unblock")
     keys = [key for key in (f"key{number}" for number in range(3000)) if slot_of(key) < 100]
-    errors: list[str] = []
-    waiting = threading.Thread(target=lambda: errors.append(proxy.error_of("BLPOP", keys[0], 30)))
     with proxy.client() as client:
         client.call("MSET", *(word for key in keys[1:] for word in (key, key)))
-        waiting.start()
+        client.send("BLPOP", keys[0], 0)
         wait_until(lambda: b"cmd=blpop" in first.call("CLIENT", "LIST"), "it waits")
         wait_job(page, carry_out(page, "/api/slots/move", slots="0-99", to=second.address))
-        waiting.join(10)
-        assert "may have run" in errors[0] or "ended" in errors[0] or "closed" in errors[0], errors
+        proxy.call("RPUSH", keys[0], "x")
+        assert client.answer() == [keys[0].encode(), b"x"]
         check_place(keys[1:], first, second, 0)
 
 
@@ -275,7 +304,8 @@ def check_fault(nodes: Nodes, fault: Callable[[Dashboard, Proxy, list[tuple[Node
     counting = Counting(*proxies[:2], pause_s=0.001)
     number = carry_out(page, "/api/slots/move", slots="0-511",
                        to=pairs[1][0].address)
-    wait_until(lambda: "0-127" in slot_map(page).partition("group g1")[2], "a step has ended", 30)
+    wait_until(lambda: re.search(r"\b0-\d", slot_map(page).partition("group g1")[2]),
+               "a step has ended", 30)
     fault(page, proxies[2], pairs)
     wait_until(lambda: jobs(page)[number - 1]["state"] != "running", "the move has ended", 60)
     print(jobs(page)[number - 1]["text"], f"longest request: {counting.longest_s:.2f} s")

@@ -69,9 +69,11 @@ def test_redis_is_refused_while_there_are_filters_and_follows_without_them(nodes
     wait_until(lambda: "Can't SYNC" in replica.log()[length:], "it is refused again", 20)
     assert replica.call("GET", "text") == b"before", "it keeps its data"
     assert "unknown command" not in replica.log()
+    assert primary.info("replication")["refused_replica0"] == f"ip=127.0.0.1,port={replica.port}"
     primary.call("SET", "cuckoo", "text")
     replica.wait_link_up()
     nodes.wait_in_step(primary, replica)
     assert first_difference(primary.client(), replica.client()) == ""
-    assert int(primary.info("stats")["sync_full"]) == 1, "the log still had what it lacked"
-    assert primary.log().count("is refused: this server has filters") == 1, "not each second"
+    assert int(primary.info("stats")["sync_full"]) == 2, "it would skip commands of the log"
+    assert primary.log().count("is refused: this server has filters") <= 2, "once for each lockout"
+    wait_until(lambda: "refused_replica0" not in primary.info("replication"), "it counts again")

@@ -181,13 +181,15 @@ def check_expiry(nodes: Nodes, primary: Node, replica: Node) -> None:
     client.pipeline([("SET", f"before{i}", i, "PX", 400 + i) for i in range(50)])
     replica.follow(primary)
     client.pipeline([("SET", f"after{i}", i, "PX", 200 + i) for i in range(50)])
-    client.pipeline([("PSETEX", "late", 500_000, "x"), ("SET", "kept", 1, "PX", 100),
-                     ("PERSIST", "kept"), ("SET", "sooner", 1), ("EXPIRE", "sooner", 400),
-                     ("GETEX", "sooner", "PX", 100), ("SET", "past", 1),
+    client.pipeline([("PSETEX", "late", 500_000, "x"),
+                     ("MULTI",), ("SET", "kept", 1, "PX", 100), ("PERSIST", "kept"), ("EXEC",),
+                     ("SET", "sooner", 1), ("EXPIRE", "sooner", 400),
+                     ("GETEX", "sooner", "PX", 300_000), ("SET", "past", 1),
                      ("PEXPIREAT", "past", 1)])
     nodes.wait_in_step(primary, replica)
     for key in ("late", "kept", "sooner", "past"):
         assert primary.call("PEXPIRETIME", key) == replica.call("PEXPIRETIME", key), key
+    client.call("GETEX", "sooner", "PX", 100)
     wait_until(lambda: primary.call("DBSIZE") == 2, "the primary expires")
     nodes.wait_in_step(primary, replica)
     assert sorted(replica.call("KEYS", "*")) == [b"kept", b"late"]

@@ -87,7 +87,8 @@ def test_random_rules_mean_the_same_as_in_redis(nodes: Nodes):
     ours, theirs = (node.client(timeout_s=30) for node in (nodes.banyan(), nodes.redis()))
     commands = same_in_both(ours, theirs)
     assert len(commands) > 250, len(commands)
-    categories, denied, allowed = ours.call("ACL", "CAT"), 0, 0
+    categories = [name for name in ours.call("ACL", "CAT") if name in theirs.call("ACL", "CAT")]
+    denied, allowed = 0, 0
     for seed in range(SEED, SEED + ROUNDS):
         rules, generator = Rules(commands, categories, seed).draw(), Generator(commands, seed)
         order = [b"ACL", b"SETUSER", b"u", b"reset", *(rule.encode() for rule in rules)]

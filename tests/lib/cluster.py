@@ -9,9 +9,9 @@ SLOTS = 16384
 
 
 def slot_of(key: str | bytes) -> int:
-    """The slot of a key without braces."""
-    crc = 0
-    for byte in key.encode() if isinstance(key, str) else key:
+    crc, name = 0, key.encode() if isinstance(key, str) else key
+    tag, closed, _ = name.partition(b"{")[2].partition(b"}")
+    for byte in tag if tag and closed else name:
         crc ^= byte << 8
         for _ in range(8):
             crc = (crc << 1 ^ 0x1021 if crc & 0x8000 else crc << 1) & 0xffff
@@ -36,6 +36,18 @@ def my_id(node: Node) -> str:
 def wait_ok(members: list[Node], within_s: float = 30) -> None:
     wait_until(lambda: all(cluster_info(node)["cluster_state"] == "ok" for node in members),
                "the cluster works, as all see it", within_s)
+
+
+def owners(node: Node) -> dict[str, list[str]]:
+    """The owners of the slots, as this node sees them."""
+    return {name: words[7:] for name, words in table(node).items() if words[7:]}
+
+
+def wait_agreed(members: list[Node]) -> None:
+    wait_ok(members)
+    wait_until(lambda: all(owners(node) == owners(members[0]) for node in members)
+               and cluster_info(members[0])["cluster_slots_assigned"] == str(SLOTS),
+               "all see the same owners of all slots")
 
 
 def join(primaries: list[Node], replicas: list[Node]) -> None:
@@ -69,6 +81,9 @@ def make_cluster(nodes: Nodes, primaries: int = 3, replicas: int = 3,
     options = {name: value for name, value in chosen.items() if value is not None}
     members = [nodes.banyan(**options) for _ in range(primaries + replicas)]
     join(members[:primaries], members[primaries:])
+    # CLUSTER SLOTS leaves a replica out until a ping has said that it has its data.
+    wait_until(lambda: not any("loading" in str(node.call("CLUSTER", "SHARDS"))
+                               for node in members), "all offer the replicas to clients", 40)
     return members[:primaries], members[primaries:]
 
 
@@ -76,6 +91,10 @@ class Addressed(Protocol):
     """A server by its host and port, "127.0.0.1:6379"."""
     @property
     def address(self) -> str: ...
+
+
+class RedirectionLoop(AssertionError):
+    """Nodes send a client to each other. After a fault they may do so for a moment."""
 
 
 class ClusterClient:
@@ -87,6 +106,7 @@ class ClusterClient:
         self.connections: dict[str, Client] = {}  # by address
         self.owners: dict[int, str] = {}  # slot: address
         self.redirections: list[str] = []
+        self.last: Client | None = None  # the connection of the last command
 
     def close(self) -> None:
         for client in self.connections.values():
@@ -108,7 +128,7 @@ class ClusterClient:
         address, asks = self.owners.get(slot, self.addresses[0]), False
         for _ in range(16):
             try:
-                client = self.connection(address)
+                client = self.last = self.connection(address)
                 if asks:
                     client.call("ASKING")
                 return client.call(command, key, *words)
@@ -125,4 +145,4 @@ class ClusterClient:
                 self.owners.pop(slot, None)
                 self.addresses = self.addresses[1:] + self.addresses[:1]
                 raise
-        raise AssertionError(f"too many redirections: {self.redirections[-3:]}")
+        raise RedirectionLoop(f"too many redirections: {self.redirections[-3:]}")

@@ -1,7 +1,7 @@
 """What a server holds, as text and as a digest that does not depend on the server or on order."""
 import hashlib
 
-from .resp import Client, info
+from .resp import Client, ReplyError, info
 
 
 def content(client: Client, with_expiry: bool = True) -> list[tuple]:
@@ -12,6 +12,9 @@ def content(client: Client, with_expiry: bool = True) -> list[tuple]:
         client.call("SELECT", database)
         for key in all_keys(client):
             row = (database, key, *value_of(client, key))
+            if row[2] == "hash":
+                expiring = expiring_fields(client, key, [field for field, _ in row[3]])
+                row += tuple(each if with_expiry else each[0] for each in expiring)
             rows.append((*row, client.call("PEXPIRETIME", key)) if with_expiry else row)
     client.call("SELECT", 0)
     return sorted(rows, key=repr)
@@ -46,12 +49,22 @@ def value_of(client: Client, key: bytes) -> tuple:
     return kind, client.call("DUMP", key)
 
 
+def expiring_fields(client: Client, key: bytes, fields: list[bytes]) -> list[tuple]:
+    """Each field that expires, with its moment."""
+    try:
+        moments = client.call("HPEXPIRETIME", key, "FIELDS", len(fields), *fields)
+    except ReplyError:  # the server is too old for that, or the hash has just expired
+        return []
+    return sorted((field, moment) for field, moment in zip(fields, moments) if moment >= 0)
+
+
 def groups_of(client: Client, key: bytes) -> list:
-    """Name, pending entries and last delivered id of each consumer group."""
+    """Name, pending entries with their consumers, and last delivered id of each consumer group."""
     groups = []
     for flat in client.call("XINFO", "GROUPS", key):
         group = dict(zip(flat[::2], flat[1::2]))
-        groups.append((group[b"name"], group[b"pending"], group[b"last-delivered-id"]))
+        pending = client.call("XPENDING", key, group[b"name"], "-", "+", group[b"pending"])
+        groups.append((group[b"name"], [row[:2] for row in pending], group[b"last-delivered-id"]))
     return groups
 
 

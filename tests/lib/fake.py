@@ -1,4 +1,5 @@
 """Primaries and replicas that are scripts: they say what no honest server would."""
+import select
 import socket
 import threading
 from collections.abc import Callable
@@ -67,6 +68,10 @@ class FakePrimary:
                 except OSError:
                     pass  # the replica has closed, as it should
             self.served += 1
+
+    def has_caller(self) -> bool:
+        """Whether a connection waits that no script has taken."""
+        return bool(select.select([self.listener], [], [], 0)[0])
 
     def close(self) -> None:
         self.listener.close()

@@ -127,7 +127,9 @@ class Generator:
     """Makes one command after the other; the same ones for the same seed."""
 
     def __init__(self, commands: list[Command], seed: int, payloads: Sequence[bytes] = (),
-                 draws_odd: bool = False):
+                 draws_odd: bool = False,
+                 avoids: Callable[[Command, list[bytes]], bool] = lambda command, words: False):
+        self.avoids = avoids
         self.draws_odd = draws_odd  # empty, enormous and extreme words
         self.random = random.Random(seed)
         self.payloads = payloads
@@ -143,6 +145,12 @@ class Generator:
         return self.random.random() < probability
 
     def command(self) -> tuple[Command, list[bytes]]:
+        while True:
+            command, words = self.any_command()
+            if not self.avoids(command, words):
+                return command, words
+
+    def any_command(self) -> tuple[Command, list[bytes]]:
         command = self.random.choice(self.commands)
         self.group, self.numkeys = command.group, 0
         words = list(command.words)
@@ -188,7 +196,7 @@ class Generator:
         times = 1
         if "multiple" in flags:
             times = self.random.choice((1, 1, 2, 2, 3, 5))
-            if argument["type"] == "key" and self.numkeys:
+            if self.numkeys:  # of keys, fields or ids
                 times, self.numkeys = self.numkeys, 0
         for i in range(times):
             token = argument.get("token")
@@ -303,6 +311,10 @@ class Generator:
             payload[self.random.randrange(len(payload))] ^= 1 << self.random.randrange(8)
         return bytes(payload)
 
+    def digest(self) -> bytes:
+        """That of the empty string, of "a", or of none of the texts."""
+        return self.random.choice((b"2d06800538d394c2", b"E6C632B61E964E1F", b"0" * 16, b"x"))
+
     def moment(self, long: int) -> bytes:
         return self.random.choice((b"1", b"1000", b"0", b"-1", b"x")) if self.chance(0.3) \
             else b"%d" % long
@@ -345,6 +357,10 @@ BY_NAME: dict[str, Make] = {
                                            b"u64", b"i65", b"u0", b"x8")),
     "milliseconds": lambda g: g.lifetime(LONG_MS),
     "numkeys": Generator.number_of_keys,
+    "numfields": Generator.number_of_keys,
+    "numids": Generator.number_of_keys,
+    "ifdeq-digest": Generator.digest,
+    "ifdne-digest": Generator.digest,
     "offset": lambda g: g.random.choice((b"#1", b"#3", b"100", b"1000")) if g.chance(0.2)
     else g.integer(0, 40),
     "seconds": lambda g: g.lifetime(LONG_S),

@@ -1,9 +1,11 @@
 """Brokers of Kafka for tests: the mock cluster that librdkafka brings along, and a consumer."""
 import ctypes
 import time
-from ctypes import POINTER, Structure, c_char_p, c_int, c_int32, c_int64, c_size_t, c_void_p
+from ctypes import (POINTER, Structure, c_char_p, c_int, c_int16, c_int32, c_int64, c_size_t,
+                    c_void_p)
 
 from .nodes import Skip
+from .wait import wait_until
 
 
 class Message(Structure):
@@ -23,6 +25,15 @@ FUNCTIONS = {  # name: (type of the result, types of the arguments)
     "mock_topic_create": (c_int, [c_void_p, c_char_p, c_int, c_int]),
     "mock_broker_set_down": (c_int, [c_void_p, c_int32]),
     "mock_broker_set_up": (c_int, [c_void_p, c_int32]),
+    "mock_push_request_errors_array": (None, [c_void_p, c_int16, c_size_t, POINTER(c_int)]),
+    "mock_clear_request_errors": (None, [c_void_p, c_int16]),
+    "query_watermark_offsets": (c_int, [c_void_p, c_char_p, c_int32, POINTER(c_int64),
+                                        POINTER(c_int64), c_int]),
+    "topic_new": (c_void_p, [c_void_p, c_char_p, c_void_p]),
+    "topic_destroy": (None, [c_void_p]),
+    "consume_start": (c_int, [c_void_p, c_int32, c_int64]),
+    "consume": (POINTER(Message), [c_void_p, c_int32, c_int]),
+    "consume_stop": (c_int, [c_void_p, c_int32]),
     "topic_partition_list_new": (c_void_p, [c_int]),
     "topic_partition_list_add": (c_void_p, [c_void_p, c_char_p, c_int32]),
     "topic_partition_list_destroy": (None, [c_void_p]),
@@ -32,6 +43,7 @@ FUNCTIONS = {  # name: (type of the result, types of the arguments)
     "consumer_close": (c_int, [c_void_p]),
 }
 PRODUCER, CONSUMER = 0, 1
+PRODUCE_REQUEST = 0
 
 
 class Brokers:
@@ -73,6 +85,37 @@ class Brokers:
         for broker in (1, 2, 3):
             self._call("mock_broker_set_up" if is_up else "mock_broker_set_down", self.cluster,
                        broker)
+
+    def answer_producers(self, *codes: int) -> None:
+        """The next requests with messages get these error codes; one that gets 0 succeeds."""
+        self._call("mock_push_request_errors_array", self.cluster, PRODUCE_REQUEST, len(codes),
+                   (c_int * len(codes))(*codes))
+
+    def stop_refusing(self) -> None:
+        self._call("mock_clear_request_errors", self.cluster, PRODUCE_REQUEST)
+
+    def partition(self, topic: str, number: int = 0) -> list[tuple[bytes | None, bytes]]:
+        """Key and text of exactly the messages that this partition has now."""
+        consumer = self._client(CONSUMER, {"bootstrap.servers": self.addresses,
+                                           "fetch.wait.max.ms": "10"})
+        handle = self._call("topic_new", consumer, topic.encode(), None)
+        first, end = c_int64(), c_int64()
+        wait_until(lambda: self._call("query_watermark_offsets", consumer, topic.encode(), number,
+                                      first, end, 20_000) == 0, "the partition's size", 60)
+        assert first.value == 0, "the mock cluster has dropped old messages"
+        assert self._call("consume_start", handle, number, 0) == 0
+        found: list[tuple[bytes | None, bytes]] = []
+        while len(found) < end.value:
+            message = self._call("consume", handle, number, 60_000)
+            assert message, f"only {len(found)} of {end.value} messages can be read"
+            if (it := message.contents).error == 0:
+                found.append((ctypes.string_at(it.key, it.key_size) if it.key else None,
+                              ctypes.string_at(it.payload, it.size)))
+            self._call("message_destroy", message)
+        self._call("consume_stop", handle, number)
+        self._call("topic_destroy", handle)
+        self._call("destroy", consumer)
+        return found
 
     def read(self, topic: str, quiet_s: float = 1.0) -> list[tuple[str, str]]:
         """Key and text of all messages of its first partition, until no more come."""

@@ -172,3 +172,27 @@ def fill_filters(client: Client, prefix: str) -> None:
         ("TOPK.INCRBY", prefix + "top", *counted)])
     errors = [each for each in replies if isinstance(each, ReplyError)]
     assert not errors, errors
+
+
+LIBRARY = "#!lua name=sample\nredis.register_function('answer', function() return 42 end)"
+
+
+def fill_current(node: Node, peer: str) -> None:
+    """Every type, with all that this peer, "redis" or "valkey", saves in a form of its own."""
+    fill(node)
+    fill_types(node)
+    commands: list[tuple] = [("FUNCTION", "LOAD", "REPLACE", LIBRARY)]
+    for size in (3, 700):
+        key = f"fields{size}"
+        commands += [("HSET", key, *[word for n in range(size) for word in (f"f{n}", n)]),
+                     ("HPEXPIRE", key, 3_600_000, "FIELDS", 2, "f0", "f2")]
+    if peer == "redis":
+        commands += [("XGROUP", "CREATE", "jobs", "workers", 0, "MKSTREAM"),
+                     ("XCFGSET", "jobs", "IDMP-DURATION", 3600, "IDMP-MAXSIZE", 7),
+                     *[("XADD", "jobs", "IDMP", "shop", n, "*", "order", n) for n in range(3)],
+                     ("XADD", "jobs", "9999999999999-1", "order", "last"),
+                     ("XREADGROUP", "GROUP", "workers", "ann", "STREAMS", "jobs", ">"),
+                     ("XNACK", "jobs", "workers", "FAIL", "IDS", 1, "9999999999999-1")]
+    with Client(node.port, timeout_s=30) as client:
+        errors = [each for each in client.pipeline(commands) if isinstance(each, ReplyError)]
+    assert not errors, errors

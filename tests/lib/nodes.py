@@ -161,7 +161,10 @@ class Node:
         return self.start()
 
     def pause(self) -> None:
+        """Returns when all threads stand still. They run on until one has taken the signal."""
         self.process.send_signal(signal.SIGSTOP)
+        if self.is_running():
+            os.waitid(os.P_PID, self.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
 
     def resume(self) -> None:
         self.process.send_signal(signal.SIGCONT)

@@ -25,7 +25,8 @@ def is_certain(command: Command) -> bool:
     """Whether its replies are the same on both servers."""
     return command.name not in BY_CLOCK | STEPS and \
         not any(tip.startswith("nondeterministic") for tip in command.tips) and \
-        not any(re.fullmatch(known.command, command.name) for known in ALLOWED)
+        not any(re.fullmatch(known.command, command.name)
+                for allowed in ALLOWED.values() for known in allowed)
 
 
 class Writer:

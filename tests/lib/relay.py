@@ -1,7 +1,12 @@
 """banyan-relay behind servers under test."""
+import binascii
 import json
 import os
+import signal
 import subprocess
+import zlib
+from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 
 from .nodes import Nodes, Skip, server_path
@@ -10,6 +15,13 @@ from .nodes import Nodes, Skip, server_path
 def relay_path() -> Path:
     """BANYAN_RELAY, or the program beside our server."""
     return Path(os.environ.get("BANYAN_RELAY", server_path().parent / "banyan-relay"))
+
+
+def slot_of(key: bytes, slots: int) -> int:
+    """In a cluster, or in sharded groups with 1024 slots."""
+    tag, end, _ = key.partition(b"{")[2].partition(b"}")
+    hashed = tag if tag and end else key
+    return zlib.crc32(hashed) % slots if slots == 1024 else binascii.crc_hqx(hashed, 0) % slots
 
 
 class Relay:
@@ -44,6 +56,14 @@ class Relay:
 
     def log(self) -> str:
         return self.log_path.read_text()
+
+    @contextmanager
+    def frozen(self) -> Iterator[None]:
+        self.process.send_signal(signal.SIGSTOP)
+        try:
+            yield
+        finally:
+            self.process.send_signal(signal.SIGCONT)
 
 
 def changes_in(lines: list[str]) -> list[dict]:

@@ -13,8 +13,9 @@ JAVA = ["-Xmx128m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", f"{JAR
 class ZooKeeper(Node):
     """A Node for its life: it starts, stops, pauses and is killed; its data stay."""
 
-    def __init__(self, java: str, folder: Path):
+    def __init__(self, java: str, folder: Path, properties: list[str]):
         super().__init__(java, folder, {})
+        self.properties = properties
         self.closed = socket.socket()  # which never listens
         self.closed.bind((self.host, 0))
 
@@ -22,7 +23,7 @@ class ZooKeeper(Node):
         # With Debian's tick, a session lasts 4 s at least.
         with open(self.log_path, "a") as log:
             self.process = subprocess.Popen(
-                [self.program, *JAVA,
+                [self.program, *JAVA, *(f"-Dzookeeper.{each}" for each in self.properties),
                  "-Dzookeeper.admin.enableServer=false", "-Dzookeeper.forceSync=no",
                  "org.apache.zookeeper.server.ZooKeeperServerMain", str(self.port),
                  str(self.folder / "data"), "2000", *more],
@@ -40,12 +41,20 @@ class ZooKeeper(Node):
         closed = f"{self.host}:{self.closed.getsockname()[1]}"
         return f"zookeeper://{closed},{self.address}/test"
 
+    def run(self, *commands: str) -> str:
+        """Returns what ZooKeeper's own client prints for these commands, errors included."""
+        return subprocess.run(
+            [self.program, *JAVA, "org.apache.zookeeper.ZooKeeperMain", "-server", self.address],
+            input="\n".join([*commands, "quit\n"]), stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT, text=True, timeout=90).stdout
 
-def start_zookeeper(nodes: Nodes) -> ZooKeeper:
+
+def start_zookeeper(nodes: Nodes, *properties: str) -> ZooKeeper:
+    """`properties`: further settings, as in "enforceQuota=true"."""
     java = shutil.which("java")
     if java is None or not (JARS / "zookeeper.jar").exists():
         raise Skip("ZooKeeper is not installed (Debian's zookeeper)")
-    made = ZooKeeper(java, nodes.folder / f"zookeeper{len(nodes.nodes) + 1}")
+    made = ZooKeeper(java, nodes.folder / f"zookeeper{len(nodes.nodes) + 1}", list(properties))
     nodes.nodes.append(made)
     made.start()
     return made

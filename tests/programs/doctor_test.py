@@ -2,9 +2,11 @@
 import os
 import subprocess
 
+from lib.cluster import make_cluster
 from lib.nodes import Nodes, server_path
 from lib.switches import start_sentinel
 from lib.wait import wait_until
+from quorum.quorum_cluster_test import wait_voters
 from quorum.quorum_test import Group
 
 
@@ -83,6 +85,17 @@ def test_doctor_tells_that_a_quorum_cannot_be_reached(nodes: Nodes):
     assert "g has no replica that could take its place" in said, said
 
 
+def test_doctor_names_a_replica_that_a_sentinel_counts_as_down(nodes: Nodes):
+    primary, replica = nodes.banyan(repl_diskless_sync_delay=0), nodes.banyan()
+    replica.follow(primary)
+    sentinel = start_sentinel(nodes, primary)
+    sentinel.call("SENTINEL", "SET", "g", "down-after-milliseconds", 1000)
+    wait_until(lambda: sentinel.call("SENTINEL", "REPLICAS", "g"), "it knows the replica", 20)
+    replica.kill()
+    wait_until(lambda: "s_down" in str(sentinel.call("SENTINEL", "REPLICAS", "g")), "it is down")
+    assert f"{replica.address} of g counts as down" in banyan("doctor", sentinel.port, status=1)
+
+
 def test_doctor_tells_what_voters_lack(nodes: Nodes):
     group = Group(nodes, appendonly="yes", appendfsync="always")
     leader = group.wait_leader()
@@ -104,3 +117,14 @@ def test_doctor_tells_what_voters_lack(nodes: Nodes):
     said = banyan("doctor", leader.port, status=1)
     assert "2 of 3 voters answer, and 2 must: when one more fails, writes are" in said, said
     assert f"systemctl restart banyan     # on the machine of {last.address}" in said, said
+
+
+def test_doctor_asks_the_voters_that_a_cluster_names(nodes: Nodes):
+    (primary,), replicas = make_cluster(nodes, 1, 2, repl_ack_mode="quorum", appendonly="yes",
+                                        appendfsync="always", cluster_node_timeout=5000)
+    wait_voters([primary, *replicas])
+    said = banyan("doctor", "127.0.0.1", primary.port, status=None)
+    assert "voter" not in said, said
+    replicas[0].kill()
+    said = banyan("doctor", "127.0.0.1", primary.port, status=1)
+    assert "2 of 3 voters answer" in said and f"machine of {replicas[0].address}" in said, said

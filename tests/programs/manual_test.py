@@ -81,7 +81,8 @@ def test_a_refused_command_line_does_not_show_its_password(nodes: Nodes):
     file = nodes.folder / "proxy.conf"
     file.write_text("listen 1 redis://127.0.0.1:1\npassword my petunia\n")
     for words in (["banyan-proxy", file], ["banyan-proxy", "--password=petunia"],
-                  ["banyan-proxy", "--listen", url, "1"], ["banyan-relay", url, "file"],
+                  ["banyan-proxy", "--listen", url, "1"],
+                  ["banyan-relay", url.replace("cluster", "clutter"), "file"],
                   ["banyan-dashboard", f"--servers={url}"], ["banyan", url],
                   ["banyan", "takeover", "redis.conf", url]):
         done = run(*words)

@@ -3,6 +3,7 @@ import os
 import re
 import shutil
 import signal
+import socket
 from pathlib import Path
 
 from programs.doctor_test import banyan
@@ -15,12 +16,12 @@ from lib.wait import wait_until
 class Old:
     """A Redis that runs with a file as people write it, and what is taken over from it."""
 
-    def __init__(self, nodes: Nodes, *lines: str):
-        if not redis_path():
+    def __init__(self, nodes: Nodes, *lines: str, program: Path | None = None):
+        if not program and not redis_path():
             raise Skip("redis-server is not installed")
         self.nodes, self.folder = nodes, nodes.folder / "redis"
         self.folder.mkdir()
-        self.redis = Node(redis_path(), self.folder, {})
+        self.redis = Node(program or redis_path(), self.folder, {})
         self.file = self.folder / "redis.conf"
         self.file.write_text("\n".join([f"port {self.redis.port}", f"dir {self.folder}",
                                         'save ""', "repl-diskless-sync-delay 0", *lines, ""]))
@@ -88,6 +89,47 @@ def test_redis_is_taken_over_and_gets_its_place_back_without_losing_a_write(node
             old.end()
 
 
+def test_users_settings_and_renamed_commands_pass_in_both_directions(nodes: Nodes):
+    users = nodes.folder / "redis.acl"
+    users.write_text("user default on -@all +ping +info nopass\nuser admin on >top ~* &* +@all\n"
+                     "user app on >old ~* +@all\nuser gone on >old ~* +@all\n")
+    old = Old(nodes, f"aclfile {users}", 'rename-command FLUSHALL ""', "rename-command DEL REMOVE")
+
+    def told(user: str, password: str, *commands: tuple) -> list[str]:
+        replies = old.redis.client().pipeline([("AUTH", user, password), *commands])
+        return [str(reply).split(" ")[0] for reply in replies]
+
+    assert "REDISCLI_AUTH" in old.take_over("--user", "admin", "--yes", status=1)
+    try:
+        old.take_over("--user", "admin", "--yes", REDISCLI_AUTH="top")
+        assert told("app", "old", ("FLUSHALL",), ("DEL", "k"), ("REMOVE", "k")) == [
+            "OK", "ERR", "ERR", "0"]
+        told("admin", "top", ("ACL", "SETUSER", "app", "resetpass", ">new"),
+             ("ACL", "DELUSER", "gone"), ("CONFIG", "SET", "maxmemory", "300mb"),
+             ("ACL", "SETUSER", "admin", "resetpass", ">other"))
+        said = old.take_over("--back", "--user", "admin", "--yes", REDISCLI_AUTH="other")
+        assert [line for line in said.splitlines() if line.startswith("Note")] == [
+            "Note: Redis has Banyan's value of maxmemory"]
+        assert "Banyan follows it" in said and "banyan_version" not in old.redis.info("server")
+        assert [told(*login) for login in (("app", "new"), ("app", "old"), ("gone", "old"))] == [
+            ["OK"], ["WRONGPASS"], ["WRONGPASS"]]
+        assert "gone" not in users.read_text() and "maxmemory 300mb" in old.file.read_text()
+    finally:
+        old.end()
+
+
+def test_the_data_are_saved_before_redis_gives_up_its_place(nodes: Nodes):
+    old = Old(nodes, "save 3600 1")
+    old.redis.call("SET", "k", "saved-value")
+    said = banyan("takeover", old.file, "--to", old.ours, "--data", old.folder, "--yes", status=1)
+    assert "another folder" in said and not old.ours.exists(), said
+    try:
+        old.take_over("--yes")
+        assert b"saved-value" in (old.data / "dump.rdb").read_bytes()
+    finally:
+        old.end()
+
+
 def test_redis_goes_on_when_the_takeover_fails_half_way(nodes: Nodes):
     old = Old(nodes)
     old.redis.call("SET", "k", "v")
@@ -122,3 +164,101 @@ def test_what_cannot_be_taken_over_is_named_before_anything_changes(nodes: Nodes
     assert "Which Redis?" in banyan("takeover", "--yes", status=2)
     assert not old.ours.exists() and not old.data.exists()
     shutil.rmtree(old.data, ignore_errors=True)
+
+
+def test_the_append_only_file_has_the_data_before_a_server_gets_the_port(nodes: Nodes):
+    old = Old(nodes, "rdb-key-save-delay 1000", "appendonly yes", "aof-use-rdb-preamble yes")
+    old.redis.client().pipeline([("SET", f"k{i}", "v") for i in range(700)])
+    try:
+        old.take_over("--yes")
+        old.end()
+        assert nodes.banyan(dir=old.data, appendonly="yes").call("DBSIZE") == 700
+    finally:
+        old.end()
+
+
+def test_redis_has_written_the_files_that_banyan_had_when_it_gets_the_port_back(nodes: Nodes):
+    old = Old(nodes, "repl-diskless-load swapdb")
+    old.redis.call("SET", "k", "saved-value")
+    try:
+        old.take_over("--yes")
+        old.redis.call("CONFIG", "SET", "save", "3600 1")
+        (old.folder / "dump.rdb").mkdir()
+        assert "cannot write its snapshot" in old.take_over("--back", "--yes", status=1)
+        assert "banyan_version" in old.redis.info("server")
+        (old.folder / "dump.rdb").rmdir()
+        old.take_over("--back", "--yes")
+        assert b"saved-value" in (old.folder / "dump.rdb").read_bytes()
+    finally:
+        old.end()
+
+
+def test_data_that_exceed_maxmemory_move_only_if_keys_may_be_evicted(nodes: Nodes):
+    # Redis holds these as a few compact blocks. The lower threshold applies only to the copy.
+    old = Old(nodes, "zset-max-listpack-entries 128")
+    members = [word for i in range(120) for word in (i, i)]
+    old.redis.client().pipeline([("ZADD", f"z{i}", *members) for i in range(3000)])
+    limit = int(old.redis.info("memory")["used_memory"]) + 2_000_000
+    old.redis.call("CONFIG", "SET", "zset-max-listpack-entries", 0, "maxmemory", limit)
+    try:
+        said = old.take_over("--yes", "--allow-eviction", status=1)
+        assert f"maxmemory is {limit}" in said and "refuse writes" in said, said
+        old.redis.call("CONFIG", "SET", "maxmemory-policy", "allkeys-lru")
+        said = old.take_over("--yes", status=1)
+        assert "--allow-eviction" in said and "as before" in said, said
+        assert old.redis.call("DBSIZE") == 3000
+        said = old.take_over("--yes", "--allow-eviction")
+        assert "evicts keys" in said and "all data" not in said, said
+    finally:
+        old.end()
+
+
+def test_the_server_that_follows_refuses_the_writes_of_its_socket(nodes: Nodes):
+    path = nodes.folder / "r.sock"
+    old = Old(nodes, "replica-read-only no", f"unixsocket {path}")
+
+    def write_to(place: Path) -> bytes:
+        with socket.socket(socket.AF_UNIX) as client:
+            client.settimeout(20)
+            client.connect(str(place))
+            client.sendall(b"SET k v\r\n")
+            return client.makefile("rb").readline().split()[0]
+
+    try:
+        assert f"{path} stays with Redis" in old.take_over("--yes")
+        assert [write_to(path), write_to(old.data / "banyan.sock")] == [b"-READONLY", b"+OK"]
+        assert f"must connect to {path} again" in old.take_over("--back", "--yes")
+        assert [write_to(path), write_to(old.data / "banyan.sock")] == [b"+OK", b"-READONLY"]
+        assert old.redis.call("CONFIG", "GET", "replica-read-only")[1] == b"no"
+    finally:
+        old.end()
+
+
+def test_the_way_back_is_open_if_an_included_file_sets_the_port(nodes: Nodes):
+    included = nodes.folder / "included.conf"
+    included.write_text("")
+    old = Old(nodes, f"include {included}")
+    text = f"port {old.redis.port}\nmaxmemory 50mb\n"
+    included.write_text(text)
+    try:
+        old.take_over("--yes")
+        old.take_over("--back", "--yes")
+        old.redis.stop()
+        old.redis.start()
+        assert old.redis.info("memory")["maxmemory"] == "0" and included.read_text() == text
+    finally:
+        old.end()
+
+
+def test_redis_can_restart_if_an_included_file_defines_a_user(nodes: Nodes):
+    included = nodes.folder / "included.conf"
+    included.write_text("user shared on >secret ~* +@all\n")
+    old = Old(nodes, f"include {included}", "user own on >secret ~* +@all")
+    try:
+        old.take_over("--yes")
+        assert "includes: shared." in old.take_over("--back", "--yes")
+        old.redis.stop()
+        old.redis.start()
+        assert old.redis.call("ACL", "USERS") == [b"default", b"own", b"shared"]
+    finally:
+        old.end()

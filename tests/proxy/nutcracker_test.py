@@ -125,7 +125,9 @@ def test_statistics_have_the_same_names(nodes: Nodes):
         theirs, ours = twins.theirs.statistics(), twins.ours.statistics()
         assert names(theirs) == names(ours)
         for name in ("client_connections", "s0", "s1"):
-            assert theirs["alpha"][name] == ours["alpha"][name], name
+            # Nutcracker may have gathered the last requests without their replies.
+            wait_until(lambda: twins.theirs.statistics()["alpha"][name] == ours["alpha"][name],
+                       f"nutcracker has {ours['alpha'][name]} for {name}")
         assert ours["alpha"]["fragments"] == 2  # nutcracker has 0, whatever it splits
         for client in clients:
             client.close()
@@ -218,37 +220,33 @@ def test_a_changed_file_drops_nobody(nodes: Nodes):
 def test_a_failed_server_is_left_out(nodes: Nodes):
     """Its keys go to the same servers as with nutcracker; no other key moves."""
     servers = [nodes.banyan() for _ in range(4)]
-    more = ("  hash: murmur\n  timeout: 400\n  auto_eject_hosts: true\n"
+    more = ("  hash: murmur\n  timeout: 5000\n  auto_eject_hosts: true\n"
             "  server_failure_limit: 2\n  server_retry_timeout: 15000\n")  # it outlasts the checks
     text = file_of(servers, more)
     keys = [f"k{number}" for number in range(200)]
     with Twins(nodes, text, text) as twins:
         client = twins.ours.client()
-        for key in keys:
-            client.call("SET", key, "before")
+        assert client.pipeline([("SET", key, "before") for key in keys]) == ["OK"] * len(keys)
         servers[1].kill()
+        reads = [("GET", key) for key in keys]
         for proxy in (twins.theirs, twins.ours):
-            wait_until(lambda proxy=proxy: all(answers(proxy, key) for key in keys),
-                       "all keys have a server")
-        kept = [key for key in keys if client.call("GET", key) == b"before"]
+            wait_until(lambda proxy=proxy: answers(proxy, reads), "all keys have a server")
+        values = client.pipeline(reads)
+        assert set(values) == {b"before", None}, values
+        kept = [key for key, value in zip(keys, values) if value]
         assert 100 < len(kept) < 190, len(kept)
+        assert client.pipeline([("SET", key, key) for key in keys]) == ["OK"] * len(keys)
         with twins.theirs.client() as other:
-            for key in keys:
-                client.call("SET", key, key)
-                assert other.call("GET", key) == key.encode(), key
+            assert other.pipeline(reads) == [key.encode() for key in keys]
         assert twins.ours.statistics()["alpha"]["server_ejects"] == 1
         servers[1].start()
-        wait_until(lambda: [client.call("SET", key, "after") for key in keys] and
+        wait_until(lambda: client.pipeline([("SET", key, "after") for key in keys]) and
                    servers[1].call("DBSIZE") == len(keys) - len(kept), "it is back", 30)
 
 
-def answers(proxy: Twemproxy, key: str) -> bool:
+def answers(proxy: Twemproxy, commands: list[tuple]) -> bool:
     with proxy.client() as client:
-        try:
-            client.call("GET", key)
-            return True
-        except (ReplyError, ConnectionError, EOFError):
-            return False
+        return not any(isinstance(reply, ReplyError) for reply in client.pipeline(commands))
 
 
 def test_servers_may_be_groups_of_sentinels(nodes: Nodes):

@@ -58,6 +58,7 @@ class SilentServer:
 
     def __init__(self):
         self.value, self.reads = b"0", 0
+        self.renewal = threading.Lock()  # while the test holds it, no hot value is renewed
         self.listener = socket.create_server(("127.0.0.1", 0))
         self.port = self.listener.getsockname()[1]
         threading.Thread(target=self.accept, daemon=True).start()
@@ -74,7 +75,8 @@ class SilentServer:
                 value = b"$%d\r\n%s\r\n" % (len(self.value), self.value)
                 reply = b"+OK\r\n"
                 if words[0] == b"EXEC":
-                    is_queuing, reply = False, b"*2\r\n:-1\r\n" + value
+                    with self.renewal:
+                        is_queuing, reply = False, b"*2\r\n:-1\r\n" + value
                 elif is_queuing:
                     reply = b"+QUEUED\r\n"
                 elif words[0] == b"GET":
@@ -94,8 +96,10 @@ def test_a_client_finds_its_own_write_before_the_server_tells_of_it(nodes: Nodes
             other.pipeline([("GET", "k")] * 200)
             return server.reads == before
         wait_until(is_hot, "it is answered from memory")
-        assert writer.call("SET", "k", "1") == "OK"
-        assert other.call("GET", "k") == b"0"  # or else this shows nothing
+        with server.renewal:
+            assert writer.call("SET", "k", "1") == "OK"
+            assert other.call("GET", "k") == b"0"  # or else this shows nothing
+            assert writer.call("GET", "k") == b"1"
         wait_until(lambda: writer.call("GET", "k") == b"1" == other.call("GET", "k"),
                    "its reads have renewed it")
         wait_until(is_hot, "it is answered from memory again")
@@ -143,12 +147,18 @@ def test_a_hot_key_ends_in_time(nodes: Nodes):
     proxy = start_proxy(nodes, url_of(server), *HOT)
     with proxy.client() as client, proxy.client() as modern:
         modern.call("HELLO", 3)
-        client.call("SET", "k", "v", "PX", 1500)
-        ends = time.monotonic() + 1.5
+        client.call("SET", "k", "v", "PX", 4000)
+        ends = time.monotonic() + 4
         warm_up(client, [server])
         assert modern.call("GET", "k") == b"v"
-        wait_until(lambda: client.call("GET", "k") is None, "it has expired", 3)
-        assert time.monotonic() < ends + 0.2
+
+        def has_expired() -> bool:
+            asked = time.monotonic()
+            is_gone = client.call("GET", "k") is None
+            assert is_gone or asked < ends + 0.2, "it has outlived its time"
+            return is_gone
+
+        wait_until(has_expired, "it has expired")
 
 
 def test_memory_for_hot_keys_is_limited(nodes: Nodes):

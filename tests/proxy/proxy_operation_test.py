@@ -83,7 +83,10 @@ def error_of(client: Client, *words) -> str:
 def test_clients_and_replies_have_limits(nodes: Nodes):
     server = nodes.banyan()
     proxy = start_proxy(nodes, url_of(server), "--max-clients", "3", "--max-reply", "10kb")
-    with Client(proxy.port) as first, Client(proxy.port) as second, Client(proxy.port) as third:
+    first = proxy.client()
+    # The client that checked whether the proxy is up may still be connected.
+    wait_until(lambda: b"connected_clients:1\r" in first.call("INFO"), "it is alone")
+    with first, Client(proxy.port) as second, Client(proxy.port) as third:
         for client in (first, second, third):
             assert client.call("SET", "big", "x" * 10_000) == "OK"
         with Client(proxy.port) as fourth:
@@ -107,12 +110,15 @@ def test_limits_say_when_a_client_may_go_on(nodes: Nodes):
                         "--limit", "key:slow:=20/s", "--limit", "key:wide:=100kb/s")
     with Client(proxy.port) as free, Client(proxy.port) as one, Client(proxy.port) as other:
         # A key's limit holds for all clients, and other keys are free.
-        refused = [error_of(free, "GET", f"slow:{i}") for i in range(25)]
+        # The requests go in one piece, since each pause of 50 ms would allow one more.
+        *slow, mixed, fast = free.pipeline([*(("GET", f"slow:{i}") for i in range(25)),
+                                            ("MGET", "a", "slow:1"), ("GET", "fast")])
+        refused = [str(reply or "") for reply in slow]
         assert refused[:20] == [""] * 20, refused
         assert "LIMIT key:slow:=20/s is reached; try again in " in refused[-1], refused
         assert 0 < int(refused[-1].split()[-2]) <= 50, refused
-        assert "LIMIT" in error_of(free, "MGET", "a", "slow:1")
-        assert error_of(free, "GET", "fast") == ""
+        assert "LIMIT" in str(mixed)
+        assert fast is None
         wait_until(lambda: error_of(free, "GET", "slow:1") == "", "the limit lets it go on")
         # Replies count, too; what is too much is waited for.
         server.call("SET", "wide:1", "x" * 300_000)
@@ -135,17 +141,21 @@ def test_limits_say_when_a_client_may_go_on(nodes: Nodes):
 
 def test_the_slow_log_tells_where_the_time_went(nodes: Nodes):
     server = nodes.banyan()
-    proxy = start_proxy(nodes, url_of(server), "--workers", "2", "--slowlog-slower-than", "200000")
+    port = free_ports(1)
+    proxy = start_proxy(nodes, url_of(server), "--workers", "2", "--slowlog-slower-than", "1000000",
+                        "--metrics", str(port), "--timeout", "20000")
     with Client(proxy.port) as client, Client(proxy.port) as leaving:
         for each in (client, leaving):
             each.call("GET", "fast")
         assert client.call("SLOWLOG", "LEN") == 0
         client.call("CLIENT", "SETNAME", "patient")
         server.pause()
-        began = time.monotonic()
         client.send("GET", "patience")
         leaving.send("GET", "slow")
-        wait_until(lambda: time.monotonic() > began + 0.5, "half a second passes")
+        wait_until(lambda: metrics(port)["banyan_proxy_server_pending_requests"].one() == 2,
+                   "both requests are under way")
+        began = time.monotonic()
+        wait_until(lambda: time.monotonic() > began + 1.5, "they become slow")
         leaving.close()
         server.resume()
         assert client.answer() is None
@@ -153,9 +163,9 @@ def test_the_slow_log_tells_where_the_time_went(nodes: Nodes):
         entries = {entry[3][1]: entry for entry in client.call("SLOWLOG", "GET")}
     assert set(entries) == {b"patience", b"slow"}, entries
     entry = entries[b"patience"]
-    assert entry[5] == b"patient" and entry[2] > 400_000, entry
+    assert entry[5] == b"patient" and entry[2] > 1_000_000, entry
     times = entry[3][-1].decode().split()
-    assert times[0] == "(server" and int(times[1]) > 400_000 > int(times[4]), entry
+    assert times[0] == "(server" and int(times[1]) > 1_000_000 > int(times[4]), entry
     proxy.call("SLOWLOG", "RESET")
     assert proxy.call("SLOWLOG", "GET") == []
 
@@ -165,6 +175,18 @@ user admin on >root ~* &* +@all
 user app on >secret ~app:* %R~shared:* &news:* +@all -@dangerous +acl|whoami
 user reader on nopass ~* resetchannels -@all +get +mget +sort
 """
+
+
+def test_a_user_of_the_file_hears_only_of_keys_that_it_may_read(nodes: Nodes):
+    server, users = nodes.banyan(), nodes.folder / "users.acl"
+    users.write_text("user default on nopass ~app:* +@read +@connection\n")
+    proxy = start_proxy(nodes, f"redis://{server.address}", "--acl-file", str(users))
+    with Client(proxy.port, protocol=3) as app:
+        app.call("CLIENT", "TRACKING", "ON", "BCAST")
+        app.call("GET", "app:0")
+        server.call("SET", "session:1", 1)
+        server.call("MSET", "app:1", 1, "session:2", 1)
+        assert app.read_push() == [b"invalidate", [b"app:1"]]
 
 
 def test_users_of_a_file_stand_before_those_of_the_servers(nodes: Nodes):

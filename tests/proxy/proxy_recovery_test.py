@@ -2,7 +2,7 @@
 from contextlib import suppress
 
 from cluster.cluster_net_test import cluster, leads
-from lib.cluster import SLOTS, make_cluster, my_id, slot_of
+from lib.cluster import SLOTS, cluster_info, make_cluster, my_id, slot_of
 from lib.nodes import Node, Nodes, server_path
 from lib.proxy import Proxy, start_proxy, url_of
 from lib.resp import ReplyError
@@ -124,6 +124,7 @@ def test_a_proxy_leaves_a_primary_that_only_the_other_nodes_have_lost(nodes: Nod
             assert client.call("SET", key, "old") == "OK"
             network.cut_off(old.machine)
             wait_until(lambda: leads(others[-1]), "its replica leads")
+            wait_until(lambda: cluster_info(old)["cluster_state"] == "fail", "it knows it is alone")
             assert old.error_of("SET", key, "lost") == "CLUSTERDOWN The cluster is down"
             wait_until(lambda: client.call("SET", key, "new") == "OK", "the proxy finds it")
         assert others[-1].call("GET", key) == b"new"

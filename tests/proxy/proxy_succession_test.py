@@ -61,13 +61,14 @@ def replace(proxy: Proxy) -> int:
     """Returns the successor's process, which is no child of ours."""
     before = int(proxy.info("server")["process_id"])
 
-    def is_replaced() -> bool:
-        if int(proxy.info("server")["process_id"]) != before:
-            return True
+    # For a moment both processes accept clients, so a further question could reach the old one.
+    def successor() -> int | None:
+        if (answering := int(proxy.info("server")["process_id"])) != before:
+            return answering
         os.kill(before, signal.SIGUSR1)  # without effect while the last replacement is under way
-        return False
-    wait_until(is_replaced, "the successor serves", every_s=0.1)
-    return int(proxy.info("server")["process_id"])
+        return None
+
+    return wait_until(successor, "the successor serves", 30, every_s=0.1)
 
 
 def test_clients_notice_nothing_of_a_new_process(nodes: Nodes):
@@ -90,7 +91,7 @@ def test_clients_notice_nothing_of_a_new_process(nodes: Nodes):
             waiting.send("BLPOP", "queue", 0)
             three.send_raw(half)
             wait_until(lambda: server.info("clients")["blocked_clients"] == "1", "it waits")
-            last = replace(proxy)
+            before, last = last, replace(proxy)
             load.wait()
             assert block.call("EXEC") == ["OK"]
             server.call("RPUSH", "queue", "job")
@@ -99,6 +100,8 @@ def test_clients_notice_nothing_of_a_new_process(nodes: Nodes):
             assert three.answer() == b"hello" and three.call("GET", "none") is None
             assert idle.call("CLIENT", "GETNAME") == b"sleeper"
             assert b" db=3 " in idle.call("CLIENT", "LIST")
+            wait_until(lambda: not Path(f"/proc/{before}/exe").exists(),
+                       "the old process has ended, and its subscription with it", 20)
             wait_until(lambda: proxy.call("PUBLISH", "news", "rain") == 1, "it is subscribed")
             assert subscriber.answer() == [b"message", b"news", b"rain"]
         load.stop()
@@ -175,7 +178,7 @@ def test_encrypted_clients_stay_with_their_process(nodes: Nodes):
     waiting = proxy.client()
     try:
         with Client(port, tls=certificates.context()) as client:
-            waiting.send("BLPOP", "queue", 0)
+            waiting.call("MULTI")
             last = replace(proxy)
             wait_until(waiting.is_closed_by_peer, "others may stay for a minute", 90, every_s=1)
             assert client.pipeline([("SET", "k", "v"), ("GET", "k")]) == ["OK", b"v"]

@@ -12,6 +12,7 @@ from lib.ports import free_ports
 from lib.proxy import Proxy, start_proxy, url_of
 from lib.resp import Client, ReplyError
 from lib.wait import wait_until
+from proxy.proxy_blocking_test import wait_blocked
 from proxy.proxy_succession_test import replace
 from sentinel.sentinel_test import port_told_by, sentinel, wait_known
 from cluster.slot_migration_test import move, wait_over
@@ -296,13 +297,16 @@ def test_commands_for_all_servers(nodes: Nodes):
 
 
 def test_a_client_that_leaves_takes_nothing_from_a_queue(nodes: Nodes):
-    proxy = start_proxy(nodes, url_of(nodes.banyan()))
+    server = nodes.banyan()
+    proxy = start_proxy(nodes, url_of(server))
     waiting = proxy.client()
     waiting.send("BLPOP", "queue", 0)
     wait_until(lambda: b"flags=b" in proxy.call("CLIENT", "LIST"), "it waits")
+    wait_blocked(server, 1)
     assert proxy.call("SET", "other", 1) == "OK"
     waiting.close()
     wait_until(lambda: b"flags=b" not in proxy.call("CLIENT", "LIST"), "it has gone")
+    wait_blocked(server, 0)
     proxy.call("RPUSH", "queue", "job")
     assert proxy.call("LPOP", "queue") == b"job"
 

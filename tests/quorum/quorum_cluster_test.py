@@ -114,6 +114,35 @@ def test_replicas_become_voters_without_waiting_for_a_regular_ping(nodes: Nodes)
     wait_voters(primaries + replicas)
 
 
+def test_a_node_that_is_removed_and_added_again_at_once_becomes_a_voter(nodes: Nodes):
+    (primary,), (stays, removed) = make_cluster(nodes, 1, 2, repl_ack_mode="quorum")
+    wait_voters([primary, stays, removed])
+    for node in (primary, stays):
+        node.call("CLUSTER", "FORGET", my_id(removed))
+    removed.call("CLUSTER", "RESET")
+    wait_voters([primary, stays])
+    removed.call("CLUSTER", "MEET", primary.host, primary.port)
+    wait_until(lambda: removed.call("CLUSTER", "REPLICATE", my_id(primary)), "they have met", 20)
+    wait_until(lambda: my_id(removed) in table(stays), "it is known before the ban ends", 30)
+    wait_voters([primary, stays, removed])
+
+
+def test_a_primary_serves_after_all_its_replicas_have_moved_away(nodes: Nodes):
+    primaries, replicas = make_cluster(nodes, 2, 4, repl_ack_mode="quorum")
+    first, second = ([primaries[at], *replicas[at::2]] for at in range(2))
+    wait_voters(first)
+    wait_voters(second)
+    while len(first) > 1:
+        second.append(first.pop())
+        second[-1].call("CLUSTER", "REPLICATE", my_id(second[0]))
+        wait_voters(first)
+        wait_voters(second)
+    primary_of(first)
+
+
+test_a_primary_serves_after_all_its_replicas_have_moved_away.limit_s = 120
+
+
 def test_takeover_gives_up_the_voters_that_are_gone(nodes: Nodes):
     (primary,), (heir, other) = make_cluster(nodes, 1, 2, repl_ack_mode="quorum")
     wait_voters([primary, heir, other])

@@ -113,6 +113,24 @@ def test_a_leader_without_a_majority_steps_down_and_comes_back_with_it(nodes: No
     assert group.wait_leader() is leader
 
 
+def test_a_leader_from_which_the_voters_cannot_replicate_is_replaced(nodes: Nodes):
+    group = bound_group(nodes, **QUICK, **{"linearizable-reads": "yes", "repl-ack-timeout": 5000})
+    leader, *others = group.nodes
+    assert leader.call("SET", "k", "kept") == "OK"
+    leader.call("ACL", "SETUSER", "default", "-psync", "-sync")
+    leader.call("CLIENT", "KILL", "TYPE", "replica")
+    seen = wait_until(lambda: (info := leader.info())["serves_reads"] == "0" and info,
+                      "it reports that it serves no reads", 30)
+    assert seen["quorum_state"] == "leading", "it says so before it steps down"
+    successor = wait_until(lambda: next((node for node in others
+                                         if field(node, "majority") == "1"), None),
+                           "another voter leads", 60)
+    assert wait_until(lambda: successor.call("GET", "k"), "it serves") == b"kept"
+
+
+test_a_leader_from_which_the_voters_cannot_replicate_is_replaced.limit_s = 120
+
+
 def test_voters_that_follow_each_other_elect_a_leader(nodes: Nodes):
     group = bound_group(nodes, 2, **QUICK)
     leader, other = group.nodes

@@ -8,15 +8,14 @@ from quorum.quorum_test import Group
 
 
 def test_a_candidate_keeps_its_data_when_the_voter_with_more_restarts_without_any(nodes: Nodes):
-    group = Group(nodes, **{"repl-diskless-sync-delay": 0, "repl-backlog-size": 16384,
-                            "repl-ack-timeout": 100})
+    group = Group(nodes, **{"repl-diskless-sync-delay": 0, "repl-backlog-size": 16384})
     leader = group.wait_leader()
     group.wait_complete()
     _, heir, third = group.nodes
     third.kill()
     assert leader.call("SET", "k", "certain") == "OK"
     heir.pause()
-    leader.call("CONFIG", "SET", "repl-diskless-sync-delay", 60)
+    leader.call("CONFIG", "SET", "repl-diskless-sync-delay", 60, "repl-ack-timeout", 100)
     leader.call("CLIENT", "KILL", "TYPE", "replica")
     with leader.client() as client:
         client.pipeline([("MULTI",), *[("SET", "large", "x" * 100_000)] * 20])

@@ -69,6 +69,7 @@ def test_another_voter_has_all_that_was_confirmed(nodes: Nodes):
     leader = group.wait_leader()
     for number in range(200):
         assert leader.call("SET", f"key:{number}", number) == "OK"
+    group.wait_complete()  # or the election needs all three
     leader.kill()
     heir = group.nodes[1]
     assert heir.call("REPLICAOF", "NO", "ONE") == "OK"
@@ -222,16 +223,23 @@ def set_voters(voters: list[str], *nodes: Node) -> None:
                    f"{node.address} takes the new list")
 
 
+def wait_members(voters: list[str], *nodes: Node) -> None:
+    wait_until(lambda: all(set(node.info("replication")["quorum_members"].split()) == set(voters)
+                           for node in nodes), "the new list is in force")
+
+
 def test_voters_are_removed_one_by_one(nodes: Nodes):
     group = Group(nodes, 5)
     leader, first, second, third, fourth = group.nodes
     names = [f"127.0.0.1:{node.port}" for node in group.nodes]
     group.wait_leader()
+    group.wait_complete()
     assert "one voter at a time" in leader.error_of("CONFIG", "SET", "repl-voters",
                                                     " ".join(names[:3]))
     set_voters(names[:4], leader)
     set_voters(names[:4], first, second, third)
     set_voters(names[:3], leader, first, second)
+    wait_members(names[:3], leader, first, second)
     third.kill()
     fourth.kill()
     assert leader.call("SET", "x", 1) == "OK", "all of the three are left"
@@ -253,7 +261,9 @@ def test_a_group_grows_from_one_voter(nodes: Nodes):
     nodes.nodes.append(second)
     second.start()
     set_voters(both, leader)
+    wait_members(both, leader)
     wait_until(lambda: second.info("replication")["quorum_complete"] == "1", "it has all")
+    group.wait_leader()
     assert leader.call("SET", "later", "1") == "OK"
     assert second.call("MGET", "first", "later") == [b"1", b"1"]
     second.pause()
@@ -273,6 +283,20 @@ def test_failover_hands_the_role_to_a_voter_only(nodes: Nodes):
     wait_until(lambda: heir.call("SET", "later", 1) == "OK", "it leads", 20)
     assert heir.call("GET", "x") == b"kept"
     wait_until(lambda: leader.call("GET", "later") == b"1", "the old leader follows", 20)
+
+
+def test_an_election_ends_a_handover_whose_target_does_not_answer(nodes: Nodes):
+    group = Group(nodes, **{"repl-diskless-sync-delay": 0})
+    leader, (target, third) = group.wait_leader(), group.nodes[1:]
+    group.wait_complete()
+    wait_until(lambda: str(leader.info("replication")).count("state=online") == 2, "both follow")
+    target.pause()
+    leader.call("SET", "x", "kept")
+    leader.call("FAILOVER", "TO", "127.0.0.1", target.port)
+    third.call("REPLICAOF", "NO", "ONE")
+    wait_until(lambda: third.call("SET", "later", 1) == "OK", "the third voter leads", 30)
+    assert leader.info("replication")["master_failover_state"] == "no-failover"
+    wait_until(lambda: leader.call("MGET", "x", "later") == [b"kept", b"1"], "it follows", 20)
 
 
 def test_sentinel_promotes_a_voter_only(nodes: Nodes):
@@ -341,8 +365,8 @@ test_the_demo_of_a_split_loses_nothing.limit_s = 120
 
 
 def test_a_linearizable_read_needs_a_majority_though_all_writes_are_certain(nodes: Nodes):
-    group = Group(nodes, **{"linearizable-reads": "yes", "repl-ack-timeout": 300,
-                            "repl-ping-replica-period": 3600, "repl-diskless-sync-delay": 0})
+    group = Group(nodes, **{"linearizable-reads": "yes", "repl-ping-replica-period": 3600,
+                            "repl-diskless-sync-delay": 0})
     leader = group.wait_leader()
     group.wait_complete()
     with leader.client() as client:

@@ -30,12 +30,13 @@ def lines_of(file: Path) -> list[str]:
 def check_file(nodes: Nodes, source: Node) -> None:
     file = nodes.folder / "changes.json"
     with Relay(nodes, f"redis://{source.address}", str(file)) as relay, Writer(source) as writer:
+        wait_until(Path(f"{file}.position").read_text, "it has noted the end of the snapshot", 30)
         for _ in range(5):
             lines = len(writer.acknowledged)
             size = file.stat().st_size if file.exists() else 0
             wait_until(lambda: file.exists() and file.stat().st_size > size + 20_000,
                        "changes arrive", 30)
-            assert len(writer.acknowledged) > lines
+            wait_until(lambda: len(writer.acknowledged) > lines, "writes go on")
             relay.kill()
             relay.start()
         writer.stop()
@@ -151,6 +152,9 @@ def check_failover(nodes: Nodes, *words: str) -> None:
         old = group.nodes[0]
         with Relay(nodes, f"redis+sentinel://{sentinels}/{NAME}", str(file), *words) as relay:
             assert old.ask(lambda client: client.call("SET", "before", "1")) == "OK"
+            wait_until(lambda: all(node.ask(lambda client: client.call("GET", "before")) == b"1"
+                                   for node in group.nodes[1:]), "the replicas have it", 20)
+            wait_until(lambda: "the snapshot is complete" in relay.log(), relay.log, 20)
             wait_until(lambda: file.exists() and "before" in file.read_text(), relay.log, 20)
             old.stop(how=9)
 
@@ -216,9 +220,10 @@ def test_it_goes_on_when_a_full_disk_has_room_again(nodes: Nodes):
     try:
         file = disk / "changes.json"
         with Relay(nodes, f"redis://{source.address}", str(file)) as relay, \
-                Writer(source) as writer:
+                Writer(source, value_bytes=500) as writer:
             wait_until(lambda: "No space left" in relay.log(), "the disk is full", 60)
-            json.loads(lines_of(file)[-1])
+            # Each further attempt leaves a part of a line for a moment.
+            wait_until(lambda: json.loads(lines_of(file)[-1]), "the last line is whole")
             run(["mount", "-o", "remount,size=200m", disk], check=True)
             writer.stop()
             wait_until(lambda: strings_after(changes_in(lines_of(file))) == strings_of(source),
@@ -242,7 +247,8 @@ def test_a_pipe_that_is_closed_ends_it(nodes: Nodes):
 
 def test_wrong_arguments_are_explained(nodes: Nodes):
     for words, error in ((["redis://a"], "expected a source"),
-                         (["redis+cluster://a", "f"], "one for each of the cluster's"),
+                         (["redis://a", "redis+cluster://b"], "not a target"),
+                         (["redis://a", "f", "--verify"], "needs a server"),
                          (["redis://a", "f", "--key"], "--key needs a value"),
                          (["redis://a", "f", "--colour", "red"], "unknown argument '--colour'"),
                          (["redis://127.0.0.1:1", str(Path("/absent/f"))], "No such file")):
@@ -313,6 +319,7 @@ def test_values_after_databases_were_swapped(nodes: Nodes):
         wait_until(lambda: file.exists() and '"end"' in file.read_text(), relay.log, 20)
         with source.client() as client:
             client.pipeline([("SET", "a", "0"), ("SELECT", 1), ("SET", "a", "1"), ("SWAPDB", 0, 1)])
+        wait_until(lambda: relay.log().count("a snapshot begins") > 1, relay.log, 20)
         wait_until(lambda: values_after(all_lines(file)) == held_by(nodes, source), relay.log, 20)
         assert relay.log().count("a snapshot begins") == 2, relay.log()
 

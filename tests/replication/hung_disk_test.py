@@ -6,6 +6,7 @@ from lib.nodes import Node, Nodes, Skip, redis_path, server_path
 from lib.ports import free_port
 from lib.trouble import slow_syncs
 from lib.wait import wait_until
+from quorum.quorum_cluster_test import wait_voters
 
 ALWAYS = {"appendonly": "yes", "appendfsync": "always", "repl_diskless_sync_delay": 0}
 SILENT = "MISCONF The disk of the append-only file does not answer"
@@ -77,6 +78,29 @@ def test_a_cluster_replaces_a_primary_whose_disk_hangs(nodes: Nodes):
     wait_until(lambda: not leads(primary), "the old primary knows it")
     (primary.folder / "hung-disk").unlink()
     primary.wait_link_up()
+
+
+def test_the_voters_replace_primaries_whose_disks_hang_together(nodes: Nodes):
+    control_disks(nodes)
+    primaries, replicas = make_cluster(nodes, 3, 5, repl_ack_mode="quorum",
+                                       cluster_node_timeout=3000, **ALWAYS)
+    heirs = {"b": replicas[0::3], "c": replicas[1::3]}  # by a key of their shard
+    for primary, key in zip(primaries, heirs):
+        wait_voters([primary, *heirs[key]])
+        wait_until(lambda: primary.call("SET", key, "kept"), "the shard takes writes", 20)
+    for primary, key in zip(primaries, heirs):
+        (primary.folder / "hung-disk").touch()
+        primary.client().send("SET", f"{{{key}}}waits", 1)
+    for key, shard in heirs.items():
+        assert wait_until(lambda: [node.call("GETSET", key, "kept") for node in shard
+                                   if leads(node)], "a replica takes writes", 60) == [b"kept"]
+    for primary in primaries[:2]:
+        (primary.folder / "hung-disk").unlink()
+        wait_until(lambda: not leads(primary), "the old primary knows it", 20)
+        primary.wait_link_up()
+
+
+test_the_voters_replace_primaries_whose_disks_hang_together.limit_s = 180
 
 
 def test_a_write_that_waits_for_the_disk_is_not_acknowledged_once_it_is_lost(nodes: Nodes):

@@ -28,6 +28,7 @@ def check_liar(nodes: Nodes, script, tries: int = 1) -> list[str]:
     with FakePrimary(script, tries) as liar:
         node.call("REPLICAOF", "127.0.0.1", liar.port)
         wait_until(lambda: liar.served == tries, f"{tries} tries", 10 + 3 * tries)
+        wait_until(liar.has_caller, "the node is done with the last try, and begins another", 40)
         wait_until(lambda: node.info("replication")["master_link_status"] == "down", "link down")
         assert node.call("DEBUG", "DIGEST") == digest
         assert node.is_running() and node.call("PING") == "PONG"

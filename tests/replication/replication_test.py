@@ -65,6 +65,7 @@ def test_a_replica_restarted_from_its_file_continues(nodes: Nodes):
     assert replica.stop() == 0
     primary.call("SET", "while", "down")
     replica.start().wait_link_up()
+    nodes.wait_in_step(primary, replica)
     assert replica.call("GET", "while") == b"down"
     assert syncs(primary) == (1, 1)
     replica.kill()
@@ -97,6 +98,7 @@ def test_wait_counts_replicas(nodes: Nodes):
     assert all(replica.call("GET", "k") == b"1" for replica in replicas)
     replicas[0].pause()
     client.call("SET", "k", 2)
+    assert client.call("WAIT", 1, 10000) == 1
     started = time.monotonic()
     assert client.call("WAIT", 2, 300) == 1
     assert 0.29 < time.monotonic() - started < 5
@@ -253,7 +255,7 @@ def test_links_are_listed_and_killed_as_clients(nodes: Nodes):
     def link(node: Node, kind: str) -> dict[str, str]:
         """The only link of this kind, as CLIENT LIST shows it."""
         line, = node.call("CLIENT", "LIST", "TYPE", kind).decode().splitlines()
-        assert line in node.call("CLIENT", "LIST").decode().splitlines()
+        assert line.split(" age=")[0] in node.call("CLIENT", "LIST").decode()
         return dict(field.split("=", 1) for field in line.split(" "))
 
     feed, upstream = link(primary, "replica"), link(replica, "master")
@@ -261,8 +263,10 @@ def test_links_are_listed_and_killed_as_clients(nodes: Nodes):
     assert (feed["addr"], feed["laddr"]) == (upstream["laddr"], upstream["addr"])
     for node, kind in ((primary, "replica"), (replica, "master")):
         number = link(node, kind)["id"]
+        before = syncs(primary)
         assert node.call("CLIENT", "KILL", "ID", number) == 1
         wait_until(lambda: node.call("CLIENT", "LIST", "ID", number) == b"", "it is gone")
+        wait_until(lambda: syncs(primary) != before, "the replica asks again")
         wait_until(lambda: replica.info("replication")["master_link_status"] == "up", "it is back")
         nodes.wait_in_step(primary, replica)
 
@@ -367,3 +371,12 @@ def test_a_replica_names_its_primary_to_clients_that_follow_redirections(nodes: 
     assert str(client.pipeline([("SET", "a", 1)])[0]) == where
     primary.client().call("CLIENT", "CAPA", "REDIRECT")
     assert primary.call("SET", "a", 1) == "OK"
+
+
+def test_a_transaction_that_spans_a_change_of_role_is_redirected(nodes: Nodes):
+    node, other = nodes.banyan(), nodes.banyan()
+    client = node.client()
+    client.pipeline([("CLIENT", "CAPA", "REDIRECT"), ("RESET",), ("MULTI",), ("SET", "a", 1)])
+    node.follow(other)
+    assert str(client.pipeline([("EXEC",)])[0]) == f"REDIRECT 127.0.0.1:{other.port}"
+    assert "without MULTI" in str(client.pipeline([("EXEC",)])[0])

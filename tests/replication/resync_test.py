@@ -28,14 +28,28 @@ def assert_same(nodes: Nodes, primary: Node, replica: Node) -> None:
 
 def test_a_sync_does_not_start_over_though_more_is_written_meanwhile_than_the_limit(nodes: Nodes):
     primary = nodes.banyan(client_output_buffer_limit=["replica", "2mb", "1mb", "1"], **FAST)
-    replica = nodes.banyan(key_load_delay=100, **FAST)  # two seconds for all keys
+    replica = nodes.banyan(key_load_delay=2000, **FAST)  # forty seconds for all keys
     primary.populate(20_000)
     with Writer(primary, value_bytes=10_000, every_s=0.002):
-        replica.follow(primary)
-    assert "is kept on disk" in primary.log()
+        replica.call("REPLICAOF", primary.host, primary.port)
+        wait_until(lambda: "is kept on disk" in primary.log(), "the writes exceed the limit", 30)
+        replica.call("CONFIG", "SET", "key-load-delay", 100)
+        replica.wait_link_up()
     assert syncs(primary) == (1, 0)
     assert not list(primary.folder.glob("temp-*"))
     assert_same(nodes, primary, replica)
+
+
+def test_a_demoted_primary_sends_no_snapshot_that_was_asked_for_before(nodes: Nodes):
+    """Two servers are told to follow each other. The former primary must not wipe the other."""
+    old, new = nodes.banyan(repl_diskless_sync_delay=600), nodes.banyan()
+    new.call("SET", "k", "new")
+    new.call("REPLICAOF", old.host, old.port)
+    wait_until(lambda: syncs(old) == (1, 0), "a snapshot is asked for")
+    old.call("REPLICAOF", new.host, new.port)
+    old.call("CONFIG", "SET", "repl-diskless-sync-delay", 0)
+    wait_until(lambda: "NOMASTERLINK" in new.log(), "the request is repeated, and refused")
+    assert new.call("GET", "k") == b"new" and "Starting BGSAVE" not in old.log()
 
 
 def stalled_sync(nodes: Nodes) -> Node:
@@ -157,8 +171,9 @@ def test_a_primary_that_dies_in_a_sync_costs_no_key_wherever_it_was(nodes: Nodes
     for share in (0.02, 0.3, 0.6, 0.9, 0.98):
         primary.call("DEBUG", "CHANGE-REPL-ID")
         before = syncs(primary)[0]
-        link.cut()
+        link.refuse()
         link.cut_after(int(size * share))
+        link.refuse(False)
         wait_until(lambda: syncs(primary)[0] > before and not link.budget, "it was cut", 20)
         link.refuse()
         assert replica.call("DEBUG", "DIGEST") == digest, share

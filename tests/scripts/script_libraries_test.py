@@ -2,7 +2,6 @@
 random values what those of Redis do: the same texts, bytes, values and errors."""
 import json
 import random
-import re
 import struct
 from collections.abc import Callable
 
@@ -10,9 +9,8 @@ from lib.nodes import Nodes, Skip
 from lib.resp import Client
 
 ROUNDS, BATCH = 40, 100
-POSITION = re.compile(rb"^user_script:\d+: ")
 
-# Shows values as text, the same on both sides: the order in which Lua walks through a table is not.
+# Shows values as text. With a table as a key, the order of pairs() depends on its address.
 SHOW = """
 local function show(value)
   if value == cjson.null then return 'null' end
@@ -265,12 +263,6 @@ def search_input(values: Values) -> bytes:
                     choose.choice([100, 1, 2, 0])])
 
 
-def without_order(result: bytes | list) -> list:
-    if isinstance(result, bytes):
-        return sorted(POSITION.sub(b"", result))
-    return [without_order(part) for part in result]
-
-
 def compare(nodes: Nodes, script: str, draw: Callable[[Values], bytes], keys_max: int = 4) -> None:
     ours, theirs = nodes.banyan().client(), nodes.redis().client()
     skip_without_scripts(ours)
@@ -279,8 +271,7 @@ def compare(nodes: Nodes, script: str, draw: Callable[[Values], bytes], keys_max
         inputs = [draw(values) for _ in range(BATCH)]
         results = [client.call("EVAL", script, 0, *inputs) for client in (ours, theirs)]
         for given, our, their in zip(inputs, *results, strict=True):
-            is_same = our == their or keys_max > 1 and without_order(our) == without_order(their)
-            assert is_same, f"{given!r}\nours:  {our!r}\nRedis: {their!r}"
+            assert our == their, f"{given!r}\nours:  {our!r}\nRedis: {their!r}"
 
 
 def skip_without_scripts(client: Client) -> None:
@@ -307,7 +298,7 @@ def test_values_are_encoded_as_in_redis(nodes: Nodes):
     compare(nodes, ENCODE, lambda values: message(values.value()), keys_max=1)
 
 
-def test_values_with_many_keys_are_encoded_as_in_redis_but_for_their_order(nodes: Nodes):
+def test_values_with_many_keys_are_encoded_as_in_redis(nodes: Nodes):
     compare(nodes, ENCODE, lambda values: message(values.value()))
 
 

@@ -5,7 +5,7 @@ import threading
 from lib.cluster import make_cluster
 from lib.digest import digest
 from lib.nodes import Node, Nodes
-from lib.resp import Client, ReplyError
+from lib.resp import Client, ReplyError, encode
 from lib.wait import wait_until
 
 FOR_EVER = "while true do end"
@@ -104,14 +104,74 @@ def test_memory_of_a_running_script_evicts_no_keys(nodes: Nodes):
     assert node.call("DBSIZE") == 1000
 
 
-def test_a_script_that_evalsha_uses_outlives_newer_ones(nodes: Nodes):
+def test_the_replies_that_a_script_has_read_do_not_outlive_it(nodes: Nodes):
+    node = nodes.banyan(threads=4)
+    node.call("RPUSH", "long", *(f"{number:01000}" for number in range(8000)))
+    clients = [node.client() for _ in range(4)]
+    before = int(node.info("memory")["used_memory"])
+    for client in clients:
+        assert client.call("EVAL", "return #redis.call('LRANGE', KEYS[1], 0, -1)", 1,
+                           "long") == 8000
+    wait_until(lambda: int(node.info("memory")["used_memory"]) < before + 4_000_000,
+               "the memory is free again")
+
+
+def test_a_script_that_is_in_use_outlives_newer_ones(nodes: Nodes):
     node = nodes.banyan()
-    node.call("EVAL", "return 7", 0)
-    name = hashlib.sha1(b"return 7").hexdigest()
-    assert node.call("EVALSHA", name, 0) == 7
-    node.client().pipeline([("EVAL", f"return 'once {number}'", 0) for number in range(500)])
-    wait_until(lambda: int(node.info("memory")["number_of_cached_scripts"]) <= 250, "old ones go")
-    assert node.call("EVALSHA", name, 0) == 7
+    texts = ["return 'by text'", "return 'by digest'", "return 'unused'"]
+    names = [hashlib.sha1(text.encode()).hexdigest() for text in texts]
+    client = node.client()
+    client.pipeline([("EVAL", text, 0) for text in texts])
+    client.pipeline([("EVAL", f"return {number}", 0) for number in range(400)])
+    client.pipeline([("EVAL", texts[0], 0), ("EVALSHA", names[1], 0)])
+    client.pipeline([("EVAL", f"return {number}", 0) for number in range(400, 800)])
+    wait_until(lambda: node.info("memory")["number_of_cached_scripts"] == "500", "old ones go")
+    assert client.call("SCRIPT", "EXISTS", *names) == [1, 1, 0]
+    assert error_of(client, "EVALSHA", names[2], 0).startswith("NOSCRIPT")
+
+
+def test_all_workers_share_the_variables_of_a_library(nodes: Nodes):
+    node = nodes.banyan(threads=4)
+    node.call("FUNCTION", "LOAD", "#!lua name=tickets\nlocal n = 0 redis.register_function("
+              "'take', function() n = n + 1 return tonumber(redis.call('ECHO', n)) end)")
+    clients = [node.client() for _ in range(8)]
+    for client in clients * 50:
+        client.send("FCALL", "take", 0)
+    assert sorted(client.answer() for client in clients * 50) == list(range(1, 401))
+
+
+def test_a_function_can_be_ended_on_any_worker(nodes: Nodes):
+    node = nodes.banyan(threads=4, busy_reply_threshold=50)
+    node.call("FUNCTION", "LOAD",
+              f"#!lua name=loops\nredis.register_function('spin', function() {FOR_EVER} end)")
+    for client in [node.client() for _ in range(4)]:
+        client.send("FCALL", "spin", 0)
+        wait_until(lambda: is_busy(node), "the function keeps the server busy")
+        assert node.client().call("FUNCTION", "KILL") == "OK"
+        assert "Script killed by user" in error_of(client, "PING")
+
+
+def test_a_stored_library_that_does_not_compile_is_kept_but_disabled(nodes: Nodes):
+    """The previous version accepted `goto`. The library passes through a file of commands, a full
+    sync and a snapshot."""
+    old = LIBRARY.replace("  return", "goto done ::done:: return")
+    node = nodes.banyan(appendonly="yes")
+    assert "Error compiling function" in node.error_of("FUNCTION", "LOAD", old)
+    node.stop()
+    (increment,) = (node.folder / "appendonlydir").glob("*.incr.aof")
+    increment.write_bytes(encode("FUNCTION", "LOAD", old) + encode("SET", "n", 5))
+    node.start()
+    replica = nodes.banyan()
+    replica.follow(node)
+    replica.call("REPLICAOF", "NO", "ONE")
+    replica.call("SAVE")
+    replica.restart()
+    for each in (node, replica):
+        wait_until(lambda: "Library 'counters' is disabled" in each.log(), "the log warns")
+        assert "Library 'counters' is disabled" in each.error_of("FCALL", "bump", 1, "n", 1)
+        assert each.call("FUNCTION", "LIST", "WITHCODE")[0][-1] == old.encode()
+        each.call("FUNCTION", "LOAD", "REPLACE", LIBRARY)
+        assert each.call("FCALL", "bump", 1, "n", 1) == 6
 
 
 def test_a_library_keeps_its_variables_when_another_one_comes(nodes: Nodes):

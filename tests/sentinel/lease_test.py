@@ -2,11 +2,13 @@
 import signal
 import threading
 import time
+from contextlib import suppress
 from contextlib import nullcontext
 
 from lib.net import Machine, Network
 from lib.nodes import Node, Nodes, Skip, server_path
 from lib.ports import free_port
+from lib.relay import Relay
 from lib.resp import Client, ReplyError
 from lib.wait import wait_until
 
@@ -95,10 +97,11 @@ class Group:
 
     def wait_whole(self) -> int:
         """Until all know each other and a primary takes writes. Returns that."""
-        wait_until(lambda: all(self.others_known(at) == 2 for at in range(3))
-                   and self.primary() is not None
-                   and self.call(self.primary(), "SET", "whole", 1) == "OK", "all is well", SWITCH)
-        return self.primary()
+        def writable() -> list[int]:
+            at = self.primary()
+            return [at] if at is not None and self.call(at, "SET", "whole", 1) == "OK" else []
+        return wait_until(lambda: all(self.others_known(at) == 2 for at in range(3)) and writable(),
+                          "all is well", SWITCH)[0]
 
 
 class Beside(threading.Thread):
@@ -186,19 +189,56 @@ def test_a_primary_that_only_hears_stops_too(nodes: Nodes):
     cut_off(nodes, cut)
 
 
+def test_a_former_leader_that_follows_without_an_order_closes_its_clients(nodes: Nodes):
+    """A client that only publishes gets no error from a replica, and nobody would hear it."""
+    network = Network(3)
+    group = Group(nodes, network.machines, has_quorum=True)
+    old = group.wait_whole()
+    with group.on(old):
+        publisher = Client(group.data[old].port, timeout_s=20)
+    assert publisher.call("PUBLISH", "news", "first") == 0
+    wait_until(lambda: all(group.info(at)["quorum_complete"] == "1" for at in range(3)),
+               "all are complete", SWITCH)
+    network.cut_off(network.machines[old])
+    chosen, _ = wait_promotion(group, *(at for at in range(3) if at != old))
+    wait_until(lambda: group.call(chosen, "SET", "k", "new") == "OK", "it takes writes", SWITCH)
+    for sentinel in group.sentinels:
+        sentinel.kill()
+    network.mend()
+
+    def is_closed() -> bool:
+        try:
+            with suppress(ReplyError):
+                publisher.call("PUBLISH", "news", "later")
+        except (ConnectionError, EOFError):
+            return True
+        return False
+    wait_until(is_closed, "the publisher must connect again", SWITCH)
+    wait_until(lambda: group.call(old, "GET", "k") == b"new", "the old leader follows", SWITCH)
+
+
 def test_a_frozen_primary_acknowledges_nothing_when_it_thaws(nodes: Nodes):
-    group = Group(nodes, threads=2)
-    beside = [Beside(group) for _ in range(4)]
-    wait_until(lambda: all(len(each.acknowledged) > 100 for each in beside), "they write")
+    """One write has run when the process freezes, and others arrive later. No reply is being sent
+    at that moment, since no check could hold that one back."""
+    group = Group(nodes, threads=2, **{"enable-debug-command": "yes"})
+    wait_until(lambda: group.call(0, "SET", "k", "old") == "OK", "it takes writes")
+    with group.on(0):
+        clients = [Client(group.data[0].port, timeout_s=20) for _ in range(4)]
+    assert all(each.call("PING") == "PONG" for each in clients)
+    clients[0].pipeline([("MULTI",), ("INCR", "n"), ("DEBUG", "LOG", "has run"),
+                         ("DEBUG", "SLEEP", 3)])
+    clients[0].send("EXEC")
+    wait_until(lambda: "has run" in group.data[0].log(), "the first write has run")
     group.data[0].pause()
+    for each in clients[1:]:
+        each.send("INCR", "n")
     chosen, _ = wait_promotion(group, 1, 2)
     wait_until(lambda: group.call(chosen, "SET", "k", "new") == "OK", "the new one takes writes")
-    thawed = time.monotonic()
     group.data[0].resume()
     assert group.wait_whole() == chosen
-    for each in beside:
-        each.stop()
-        assert each.acknowledged[-1][1] < thawed, "a write that is lost was acknowledged"
+    for each in clients:
+        with suppress(ReplyError, ConnectionError, EOFError):
+            raise AssertionError(f"a write that is lost was acknowledged: {each.answer()}")
 
 
 def test_an_empty_primary_does_not_wipe_its_replicas(nodes: Nodes):
@@ -207,13 +247,36 @@ def test_an_empty_primary_does_not_wipe_its_replicas(nodes: Nodes):
     for key in range(100):
         group.call(0, "SET", f"key{key}", key)
     nodes.wait_in_step(*group.data)
+    for node in group.sentinels:  # or they could replace it before it is seen to be behind
+        node.call("SENTINEL", "SET", "g", "quorum", 4)
     group.data[0].kill()
     group.data[0].launch()
     wait_until(lambda: "LOADING" in group.data[0].error_of("GET", "key1"), "it asks the Sentinels")
     wait_until(lambda: group.data[0].error_of("PING").startswith("STALE"), "it is behind")
+    for node in group.sentinels:
+        node.call("SENTINEL", "SET", "g", "quorum", 2)
     assert group.wait_whole() != 0
     for node in group.data:
         assert node.call("GET", "key99") == b"99"
+
+
+def test_a_relay_does_not_hold_up_a_group_that_restarts_without_data(nodes: Nodes):
+    group = Group(nodes)
+    lines = nodes.folder / "changes.json"
+    with Relay(nodes, "redis://{}:{}".format(*group.addresses[0]), str(lines)) as relay:
+        wait_until(lambda: group.call(0, "INCR", "before") and lines.exists()
+                   and "before" in lines.read_text(), relay.log)
+        # Without Sentinels the primary goes on asking, so the relay is sure to meet it doing so.
+        for node in group.sentinels + group.data:
+            node.kill()
+        for snapshot in nodes.folder.rglob("dump.rdb"):
+            snapshot.unlink()
+        for node in group.data:
+            node.launch()
+        wait_until(lambda: "NOMASTERLINK" in relay.log(), relay.log)
+        for node in group.sentinels:
+            node.launch("--sentinel")
+        assert group.call(group.wait_whole(), "GET", "before") is None
 
 
 def test_a_replaced_primary_that_returns_serves_no_clients(nodes: Nodes):
@@ -226,8 +289,9 @@ def test_a_replaced_primary_that_returns_serves_no_clients(nodes: Nodes):
     group.data[0].launch()
     beside = Beside(group)
     assert group.wait_whole() == chosen
+    wait_until(lambda: beside.errors, "its client is refused")
     beside.stop()
-    assert beside.acknowledged == [] and beside.errors
+    assert beside.acknowledged == []
 
 
 def test_writes_need_a_majority_of_sentinels_as_long_as_leases_are_wanted(nodes: Nodes):

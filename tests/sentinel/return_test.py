@@ -60,6 +60,25 @@ def test_a_primary_that_returns_with_all_writes_keeps_its_role(nodes: Nodes):
     assert group.wait_whole() == 0
 
 
+def test_a_replica_that_no_sentinel_knows_yet_takes_over_with_the_only_copy(nodes: Nodes):
+    group = Group(nodes, down_ms=1000)
+    fill(nodes, group, "key")
+    for sentinel in group.sentinels:
+        sentinel.kill()
+    newcomer = nodes.banyan(primary_lease=1000)
+    newcomer.follow(group.data[0])
+    for node in group.data:
+        node.kill()
+        (node.folder / "dump.rdb").unlink(missing_ok=True)
+    for node in group.data:
+        node.launch()
+    wait_until(lambda: group.info(0).get("primary_is_behind"), "the primary steps down", 30)
+    for sentinel in group.sentinels:
+        sentinel.launch("--sentinel")
+    wait_until(lambda: all(node.call("GET", "key99") == b"99" for node in group.data),
+               "all have the data again", 90)
+
+
 def test_replicas_that_cannot_lead_keep_their_data_until_a_person_decides(nodes: Nodes):
     group = Group(nodes, down_ms=60000, lines=PATIENT, **NO_LEASES, **{"replica-priority": 0})
     fill(nodes, group, "key")
@@ -207,6 +226,7 @@ def test_sigterm_hands_the_role_over_and_loses_no_write(nodes: Nodes):
                "the group is complete")
     beside = Beside(group)
     wait_until(lambda: len(beside.acknowledged) > 100, "it writes")
+    group.data[0].call("CLIENT", "KILL", "TYPE", "pubsub")  # they miss the first announcement
     assert group.data[0].stop() == 0
     beside.stop()
     assert "No replica has taken over" not in group.data[0].log()

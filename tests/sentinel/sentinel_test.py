@@ -48,6 +48,11 @@ def wait_known(sentinels: list[Node], replicas: int) -> None:
     wait_until(lambda: all(is_complete(node) for node in sentinels), "all know all", SWITCH)
 
 
+def wait_replaced(sentinels: list[Node], old: Node) -> None:
+    wait_until(lambda: len(ports := {port_told_by(node) for node in sentinels}) == 1
+               and old.port not in ports, "all name a new primary", SWITCH)
+
+
 def fail_over(nodes: Nodes, data: list[Node], sentinels: list[Node]) -> Node:
     """Kills the first of `data`; returns the new primary, which all Sentinels name."""
     primary, replicas = data[0], data[1:]
@@ -57,8 +62,7 @@ def fail_over(nodes: Nodes, data: list[Node], sentinels: list[Node]) -> Node:
     primary.call("SET", "k", "v")
     nodes.wait_in_step(primary, *replicas)
     primary.kill()
-    wait_until(lambda: len({port_told_by(node) for node in sentinels} | {primary.port}) == 2
-               and port_told_by(sentinels[0]) != primary.port, "all name a new primary", SWITCH)
+    wait_replaced(sentinels, primary)
     chosen = next(node for node in replicas if node.port == port_told_by(sentinels[0]))
     for replica in replicas:
         if replica is not chosen:
@@ -193,7 +197,8 @@ def test_a_coordinated_failover_loses_nothing(nodes: Nodes):
     for replica in data[1:]:
         replica.follow(data[0])
     wait_known(sentinels, 2)
-    writer, acknowledged = data[0].client(), 0
+    writer = data[0].client()
+    acknowledged = writer.call("INCR", "counter")
     order = ("SENTINEL", "FAILOVER", "g", "COORDINATED")
     wait_until(lambda: "no error" in sentinels[0].error_of(*order), "it knows a good replica")
     try:
@@ -203,7 +208,7 @@ def test_a_coordinated_failover_loses_nothing(nodes: Nodes):
         pass  # it is a replica now, or has ended the connection
     wait_until(lambda: port_told_by(sentinels[1]) != data[0].port, "there is a new primary", SWITCH)
     chosen = next(node for node in data if node.port == port_told_by(sentinels[1]))
-    assert acknowledged > 0 and int(chosen.call("GET", "counter")) >= acknowledged
+    assert int(chosen.call("GET", "counter")) >= acknowledged
 
 
 def test_a_primary_takes_its_role_back_from_a_successor_that_died_unseen(nodes: Nodes):
@@ -232,8 +237,7 @@ def test_the_king_returns_without_a_lost_write(nodes: Nodes):
                   "publish-period", 300)
     wait_known(sentinels, 2)
     king.kill()
-    wait_until(lambda: len({port_told_by(node) for node in sentinels} | {king.port}) == 2
-               and port_told_by(sentinels[0]) != king.port, "all name a regent", SWITCH)
+    wait_replaced(sentinels, king)
     counters = Counters(4, [port_told_by(sentinels[0])], [node.port for node in sentinels])
     counters.run_for(0.5)
     king.start()
@@ -249,7 +253,7 @@ def test_scripts_hear_of_events_and_get_no_files_of_ours(nodes: Nodes):
     script.write_text(f'#!/bin/sh\necho "$@" $(ls /proc/self/fd) >> {heard}\n')
     script.chmod(0o755)
     node = sentinel(nodes, server_path(), primary, f"sentinel notification-script g {script}")
-    wait_until(heard.exists, "the script has run")
+    wait_until(heard.read_text, "the script has run")
     said = f"+monitor master g 127.0.0.1 {primary.port} quorum 2 0 1 2"
     assert heard.read_text().startswith(said), heard.read_text()
     assert node.call("SENTINEL", "PENDING-SCRIPTS") is not None

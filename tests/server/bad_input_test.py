@@ -141,13 +141,13 @@ def test_a_line_without_an_end_costs_no_memory(nodes: Nodes):
 def test_lengths_that_are_claimed_cost_no_memory(nodes: Nodes):
     node = nodes.banyan()
     before = node.memory_peak_bytes()
-    claims = [b"*1048576\r\n", b"*2\r\n$3\r\nGET\r\n$536870912\r\n", b"*1\r\n$500000000\r\nxyz"]
+    claims = [b"*2147483647\r\n", b"*2\r\n$3\r\nGET\r\n$536870912\r\n", b"*1\r\n$500000000\r\nxyz"]
     clients = [node.client() for _ in range(60)]
     for number, client in enumerate(clients):
         client.send_raw(claims[number % len(claims)])
     assert node.call("PING") == "PONG"
     assert node.memory_peak_bytes() < before + 32 * MB
-    for wrong in (b"*1048577\r\n", b"*1\r\n$536870913\r\n", b"*1\r\n$-2\r\n", b"*x\r\n"):
+    for wrong in (b"*2147483648\r\n", b"*1\r\n$536870913\r\n", b"*1\r\n$-2\r\n", b"*x\r\n"):
         client = node.client()
         client.send_raw(wrong)
         assert client.read().value.startswith("ERR Protocol error")
@@ -224,6 +224,7 @@ def test_a_node_killed_while_it_saves_leaves_the_old_file(nodes: Nodes):
     node.call("SAVE")
     old = (node.folder / "dump.rdb").read_bytes()
     node.populate(1_000_000)
+    node.call("CONFIG", "SET", "rdb-key-save-delay", 100)  # the save outlasts the test
     node.call("BGSAVE")
     wait_until(lambda: list(node.folder.glob("temp-*.rdb")), "it writes")
     node.kill()
@@ -293,8 +294,8 @@ def test_replicas_are_synced_though_the_disk_is_bad(nodes: Nodes):
     node.call("SET", "k", "v")
     data.rmdir()
     replica = nodes.banyan()
-    replica.call("REPLICAOF", "127.0.0.1", node.port)
     started = time.monotonic()
+    replica.call("REPLICAOF", "127.0.0.1", node.port)
     wait_until(lambda: node.log().count("Failed opening the temp RDB file") >= 2, "two tries", 20)
     assert time.monotonic() - started > 0.9, "no busy loop"
     node.call("CONFIG", "SET", "repl-diskless-sync", "yes")

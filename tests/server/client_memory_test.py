@@ -10,7 +10,7 @@ from lib.wait import wait_until
 MB = 1 << 20
 
 
-def clients_of(node: Node) -> dict[str, dict[str, str]]:
+def clients_of(node: Node | Client) -> dict[str, dict[str, str]]:
     """The lines of CLIENT LIST, by the names of the clients."""
     rows = node.call("CLIENT", "LIST").decode().splitlines()
     fields = [dict(word.partition("=")[::2] for word in row.split(" ")) for row in rows]
@@ -45,16 +45,17 @@ def test_protected_clients_replicas_and_primaries_are_never_closed(nodes: Nodes)
     primary, replica = nodes.banyan(threads=2, maxmemory="20mb", maxmemory_clients="10%"), \
         nodes.banyan(maxmemory_clients="128kb")
     replica.follow(primary)
-    safe = primary.client()
+    safe, admin = primary.client(), primary.client()
+    admin.call("CLIENT", "NO-EVICT", "ON")  # over the limit, any other client may be closed
     safe.call("CLIENT", "SETNAME", "safe")
     safe.call("CLIENT", "NO-EVICT", "ON")
     safe.send_raw(b"*2\r\n$%d\r\n" % (9 * MB) + b"x" * 3 * MB)
     wait_until(lambda: "Over client maxmemory after evicting all" in primary.log(),
                "there is nothing to close but the protected client")
-    primary.call("SET", "big", "x" * MB)
-    nodes.wait_in_step(primary, replica)
+    admin.call("SET", "big", "x" * MB)
+    wait_until(lambda: replica.call("STRLEN", "big") == MB, "the replica has it", 30)
     assert replica.info("replication")["master_link_status"] == "up"
-    assert clients_of(primary)["safe"]["flags"] == "e"
+    assert clients_of(admin)["safe"]["flags"] == "e"
     safe.send_raw(b"x" * 6 * MB + b"\r\n$1\r\nk\r\n")
     assert isinstance(safe.read_reply().plain(), ReplyError), "its command was run"
 

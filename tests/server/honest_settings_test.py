@@ -94,8 +94,8 @@ def test_other_settings_without_effect_are_named_in_the_log(nodes: Nodes):
     node = unstarted(nodes, "active-expire-effort 5", "hz 10").start()
     assert f"line 2 of {node.config}: 'active-expire-effort 5' has no effect" in node.log()
     assert "'hz" not in node.log(), "the default is what happens"
-    node.call("CONFIG", "SET", "activedefrag", "yes")
-    assert "'activedefrag yes' has no effect" in node.log()
+    node.call("CONFIG", "SET", "activerehashing", "no")
+    assert "'activerehashing no' has no effect" in node.log()
 
 
 def test_an_error_names_the_line_also_when_it_is_found_late(nodes: Nodes):

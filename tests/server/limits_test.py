@@ -5,16 +5,16 @@ import time
 from pathlib import Path
 
 from lib.nodes import Node, Nodes
-from lib.resp import Client, ReplyError, encode
+from lib.resp import ReplyError, encode
 from lib.wait import wait_until
 
 MB = 1 << 20
 CLOSED = "overcoming of output buffer limits"
 
 
-def errors(client: Client, code: str) -> int:
-    """How often the node has answered with this error."""
-    stats = client.call("INFO", "errorstats").decode()
+def errors(reply: bytes, code: str) -> int:
+    """How often the node has answered with this error, by its reply to INFO errorstats."""
+    stats = reply.decode()
     lines = [line for line in stats.splitlines() if line.startswith(f"errorstat_{code}:")]
     return int(lines[0].partition("count=")[2]) if lines else 0
 
@@ -31,7 +31,8 @@ def costs_no_more_than_its_limit(node: Node, requests: bytes) -> None:
     client.send_raw(requests)
     wait_until(lambda: node.log().count(CLOSED) > closed, "the client is closed")
     assert node.memory_peak_bytes() - before < 12 * MB, requests[:40]
-    assert int(node.info("stats")["client_output_buffer_limit_disconnections"]) == closed + 1
+    wait_until(lambda: int(node.info("stats")["client_output_buffer_limit_disconnections"])
+               == closed + 1, "it is counted")
 
 
 def test_unread_replies_end_with_the_limit_not_with_the_batch(nodes: Nodes):
@@ -154,14 +155,15 @@ def test_strangers_with_long_pipelines_let_others_go_first(nodes: Nodes):
     node = nodes.banyan(requirepass="secret", threads=1)
     known, strangers = node.client(), [node.client() for _ in range(100)]
     known.call("AUTH", "secret")
-    assert errors(known, "NOAUTH") < 100
+    assert errors(known.call("INFO", "errorstats"), "NOAUTH") < 100
     node.pause()
     for stranger in strangers:
         stranger.send_raw(encode("GET", "k") * 2000)
-    known.send("INFO", "errorstats")
+    # INFO runs in a later turn of the worker, however late the test reads the first reply.
+    known.send_raw(encode("BLPOP", "none", 0.001) + encode("INFO", "errorstats"))
     node.resume()
     known.answer()
-    assert errors(known, "NOAUTH") < 100 * 2000 / 4, "it waited for what they had sent"
+    assert errors(known.answer(), "NOAUTH") < 100 * 2000 / 4, "it waited for what they had sent"
 
 
 def test_a_stranger_that_reads_gets_an_answer_to_each_command(nodes: Nodes):

@@ -1,10 +1,10 @@
 """Many clients at once, on four workers: idle ones, busy ones, and one that deletes everything."""
 import os
 import threading
-import time
+from pathlib import Path
 
 from lib.nodes import Node, Nodes
-from lib.resp import Client, ReplyError, info
+from lib.resp import Client, ReplyError, encode, info
 from lib.wait import wait_until
 
 IDLE = 10_000 if os.environ.get("BANYAN_SOAK") else 2000
@@ -122,6 +122,8 @@ def test_a_crowd_that_waits_for_a_stream_costs_nothing_to_join(nodes: Nodes):
     crowd = [node.client() for _ in range(IDLE)]
     for number, client in enumerate(crowd):
         client.send("XREADGROUP", "GROUP", "g", f"c{number}", "BLOCK", 0, "STREAMS", "s", ">")
+        if number == 0:  # or the client of another worker could get ahead of it
+            wait_until(lambda: node.info("clients")["blocked_clients"] == "1", "the first waits")
     wait_until(lambda: int(node.info("clients")["blocked_clients"]) == IDLE, "all wait", 50)
     cpu_s = float(node.info("cpu")["used_cpu_user"])
     assert cpu_s < IDLE / 2000, f"{cpu_s} s: does each new client make all others look again?"
@@ -176,13 +178,11 @@ def test_the_log_has_the_order_of_all_workers(nodes: Nodes):
     wait_until(equal, "both hold the same")  # keys may expire between the two digests
 
 
-def worst_latency_s(client: Client, until) -> float:
-    worst = 0.0
-    while not until():
-        started = time.monotonic()
-        client.call("GET", "present")
-        worst = max(worst, time.monotonic() - started)
-    return worst
+def foreground_cpu_s(node: Node) -> float:
+    """The processor time of the threads that clients may have to wait for."""
+    return sum(int((thread / "schedstat").read_text().split()[0])
+               for thread in Path(f"/proc/{node.pid}/task").iterdir()
+               if (thread / "comm").read_text() != "background\n") / 1e9
 
 
 def test_deleting_everything_in_the_background_stalls_no_client(nodes: Nodes):
@@ -193,10 +193,18 @@ def test_deleting_everything_in_the_background_stalls_no_client(nodes: Nodes):
     for _ in range(3):
         deleter.call("DEBUG", "POPULATE", 1_000_000, "key", 16)
         other.call("SET", "present", "x")
-        deleter.send("FLUSHALL", "ASYNC")
-        end = time.monotonic() + 0.3
-        measured.append(worst_latency_s(other, lambda: time.monotonic() > end))
-        assert deleter.answer() == "OK" and node.call("DBSIZE") == 0
-        if measured[-1] < 0.05:
+        other.send_raw(encode("BLPOP", "go", 0) + encode("GET", "present") +
+                       encode("INFO", "memory"))
+        wait_until(lambda: info(deleter, "clients")["blocked_clients"] == "1", "the other waits")
+        before_s = foreground_cpu_s(node)
+        assert deleter.pipeline([("FLUSHALL", "ASYNC"), ("RPUSH", "go", 1)]) == ["OK", 1]
+        assert [other.answer(), other.answer()] == [[b"go", b"1"], None]
+        was_served_meanwhile = b"lazyfree_pending_objects:0\r" not in other.answer()
+        wait_until(lambda: info(other, "memory")["lazyfree_pending_objects"] == "0",
+                   "all is freed", 30, every_s=0.1)
+        spent_s = foreground_cpu_s(node) - before_s
+        assert node.call("DBSIZE") == 0
+        if was_served_meanwhile and spent_s < 0.05:
             return
-    raise AssertionError(f"another client waited {measured} seconds")
+        measured.append((was_served_meanwhile, spent_s))
+    raise AssertionError(f"whether a client was served meanwhile, and seconds of work: {measured}")

@@ -130,15 +130,16 @@ def test_a_message_that_was_counted_arrives_before_the_subscriber_leaves(nodes: 
     node = nodes.banyan(threads=4)
     publisher = node.client()
     for turn in range(ROUNDS):
-        for leave in (("UNSUBSCRIBE", "ch"), ("RESET",), ("QUIT",)):
+        for leave in ("UNSUBSCRIBE", "RESET", "QUIT"):
+            channel = f"{leave}{turn}".encode()  # the subscriber before may not have left yet
             client = node.client()
-            client.call("SUBSCRIBE", "ch")
+            client.call("SUBSCRIBE", channel)
             counted = []
-            meanwhile(lambda: counted.append(publisher.call("PUBLISH", "ch", turn)),
-                      lambda: client.send(*leave))
+            meanwhile(lambda: counted.append(publisher.call("PUBLISH", channel, turn)),
+                      lambda: client.send(leave))
             replies = [client.read().plain()]
             if counted == [1]:
-                assert replies[0] == [b"message", b"ch", b"%d" % turn], (leave, replies)
+                assert replies[0] == [b"message", channel, b"%d" % turn], (leave, replies)
             client.close()
 
 

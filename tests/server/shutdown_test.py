@@ -72,10 +72,16 @@ def test_shutdown_saves_as_told(nodes: Nodes):
     assert node.error_of("SHUTDOWN", "ABORT") == "ERR No shutdown in progress."
 
 
+def pause_once_counted(replica: Node, primary: Node) -> None:
+    """A replica's link is up before its primary has the first acknowledgement."""
+    wait_until(lambda: primary.call("WAIT", 1, 100) == 1, "the primary counts its replica")
+    replica.pause()
+
+
 def test_shutdown_waits_for_replicas_and_can_be_aborted(nodes: Nodes):
     primary, replica = nodes.banyan(repl_diskless_sync_delay=0), nodes.banyan()
     replica.follow(primary)
-    replica.pause()
+    pause_once_counted(replica, primary)
     primary.call("SET", "k", "v")
     client = primary.client(timeout_s=20)
     client.send("SHUTDOWN")
@@ -93,10 +99,25 @@ def test_shutdown_waits_for_replicas_and_can_be_aborted(nodes: Nodes):
     assert replica.call("GET", "k") == b"late", "nothing was lost"
     primary.start()
     replica.wait_link_up()
-    replica.pause()
+    pause_once_counted(replica, primary)
     primary.call("SET", "k", "lost")
     assert end_by(primary, "NOW") == 0
     assert "0 of 1 replicas are in sync when shutting down" in primary.log()
+
+
+def test_shutdown_waits_for_a_replica_that_has_just_received_its_snapshot(nodes: Nodes):
+    primary = nodes.banyan(repl_diskless_sync_delay=0, shutdown_timeout=60)
+    replica = primary.client()
+    replica.call("REPLCONF", "capa", "eof")
+    replica.send("PSYNC", "?", -1)
+    wait_until(lambda: "Waiting for REPLCONF ACK" in primary.log(), "the snapshot is sent")
+    primary.call("SET", "k", "v")
+    client = primary.client()
+    client.send("SHUTDOWN")
+    wait_until(lambda: "Waiting for replicas" in primary.log(), "it waits")
+    assert primary.info("server")["serves_writes"] == "0"
+    replica.send("REPLCONF", "ACK", primary.offset())
+    assert primary.process.wait(20) == 0
 
 
 def test_a_node_that_cannot_save_does_not_end_unless_forced(nodes: Nodes):
@@ -184,7 +205,7 @@ def test_what_is_acknowledged_while_a_node_ends_is_saved(nodes: Nodes):
 def test_a_second_signal_ends_the_wait_for_replicas(nodes: Nodes):
     primary, replica = nodes.banyan(repl_diskless_sync_delay=0, shutdown_timeout=60), nodes.banyan()
     replica.follow(primary)
-    replica.pause()
+    pause_once_counted(replica, primary)
     primary.call("SET", "k", "v")
     primary.process.send_signal(signal.SIGINT)
     wait_until(lambda: "Waiting for replicas" in primary.log(), "it waits")
@@ -211,5 +232,5 @@ def test_a_signal_waits_for_a_node_with_paused_ticks(nodes: Nodes):
     assert node.call("SHUTDOWN", "ABORT") == "OK"
     assert "Shutdown manually aborted" in node.log()
     node.process.terminate()
-    node.call("DEBUG", "PAUSE-CRON", 0)
+    node.client().send("DEBUG", "PAUSE-CRON", 0)  # the node may end before it has replied
     assert node.process.wait(20) == 0

@@ -195,6 +195,15 @@ def test_a_server_does_not_start_with_tls_that_cannot_work(nodes: Nodes):
         assert len(said) == 1 and "Failed to configure TLS. " + reason in said[0], said
 
 
+def test_a_certificate_for_another_type_of_key_is_refused(nodes: Nodes):
+    ours, other = Certificates(nodes.folder / "ec"), Certificates(nodes.folder / "rsa", "rsa")
+    node = nodes.banyan(tls_port=free_port(), **ours.settings())
+    for setting, file in (("tls-cert-file", "server.crt"), ("tls-key-file", "server.key")):
+        assert "Unable to update TLS" in node.error_of("CONFIG", "SET", setting, other.path(file))
+        assert node.call("CONFIG", "GET", setting)[1].decode() == ours.path(file)
+    assert "does not match the certificate" in node.log()
+
+
 def test_tls_is_turned_on_and_off_while_the_server_runs(nodes: Nodes):
     node, port = nodes.banyan(), free_port()
     certificates = Certificates(nodes.folder / "tls")

@@ -98,9 +98,46 @@ def test_monitor_shows_the_commands_of_all_workers_in_order(nodes: Nodes):
 
 
 def test_a_flush_forgets_the_keys_of_clients_that_track_no_more(nodes: Nodes):
-    node = nodes.banyan()
+    node = nodes.banyan(enable_debug_command="yes")
+    node.call("DEBUG", "PAUSE-CRON", 1)  # or the sweep would forget them first
     node.client().pipeline([("CLIENT", "TRACKING", "ON"), ("GET", "a"),
                             ("CLIENT", "TRACKING", "OFF")])
     assert node.info("stats")["tracking_total_keys"] == "1"
     node.call("FLUSHALL")
     assert node.info("stats")["tracking_total_keys"] == "0"
+
+
+def test_clients_that_have_left_are_forgotten_and_the_others_are_not(nodes: Nodes):
+    node, keys = nodes.banyan(threads=4), [f"key{number}" for number in range(300)]
+    staying = caching(node)
+    staying.pipeline([("CLIENT", "TRACKING", "OFF"), ("CLIENT", "TRACKING", "ON"),
+                      ("MGET", *keys[:100])])
+    for _ in range(20):
+        with caching(node) as leaving:
+            leaving.call("MGET", *keys)
+    wait_until(lambda: node.info("stats")["tracking_total_items"] == "100", "they are gone", 30)
+    assert node.info("stats")["tracking_total_keys"] == "100"
+    node.call("SET", "key7", 1)
+    assert staying.read_push() == [b"invalidate", [b"key7"]]
+
+
+def test_broadcasts_name_only_keys_that_the_user_may_read(nodes: Nodes):
+    node = nodes.banyan(threads=4)
+    node.call("ACL", "SETUSER", "shop", "on", ">pw", "+@all", "~shop:*", "%W~log:*",
+              "(+get %R~price:*)")
+    reader = node.client(protocol=3)
+    reader.pipeline([("AUTH", "shop", "pw"), ("CLIENT", "TRACKING", "ON", "BCAST")])
+    node.call("SET", "session:1", 1)
+    node.call("MSET", "session:2", 1, "log:1", 1, "price:1", 1, "shop:1", 1)
+    assert reader.read_push() == [b"invalidate", [b"price:1", b"shop:1"]]
+
+
+def test_broadcasts_name_no_keys_of_forbidden_databases(nodes: Nodes):
+    node = nodes.banyan()
+    node.call("ACL", "SETUSER", "shop", "on", ">pw", "+@all", "~*", "db=0")
+    reader = node.client(protocol=3)
+    reader.pipeline([("AUTH", "shop", "pw"), ("CLIENT", "TRACKING", "ON", "BCAST")])
+    node.client().pipeline([("MULTI",), ("SET", "both", 1), ("SELECT", 1),
+                            ("MSET", "both", 1, "secret", 1), ("EXEC",)])
+    node.call("SET", "last", 1)
+    assert [reader.read_push()[1] for _ in range(2)] == [[b"both"], [b"last"]]

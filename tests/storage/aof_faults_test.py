@@ -33,7 +33,9 @@ def test_a_node_killed_again_and_again_while_it_rewrites_loses_nothing(nodes: No
             checked = max(0, len(known) - 100)
     assert writer.missing(node, writer.acknowledged) == []
     wait_rewritten(node)
-    assert len(list(folder(node).iterdir())) == 3, "nothing is left of what was interrupted"
+    # The last writes may start one more rewrite.
+    wait_until(lambda: len(list(folder(node).iterdir())) == 3,
+               "nothing is left of what was interrupted")
 
 
 test_a_node_killed_again_and_again_while_it_rewrites_loses_nothing.limit_s = 600 if IS_SOAK else 60
@@ -53,8 +55,8 @@ def lost_by_power_cuts(nodes: Nodes, policy: str, age_s: float) -> int:
                     times.append((time.monotonic(), len(writer.acknowledged)))
                     time.sleep(0.01)
                 known = len(writer.acknowledged)
-                disk.cut_power()
                 cut_at = time.monotonic()
+                disk.cut_power()
                 node.kill()
             if age_s > 0:
                 known = max((count for at, count in times if at < cut_at - age_s), default=0)

@@ -7,6 +7,7 @@ from pathlib import Path
 
 from lib.nodes import Node, Nodes, Skip, server_path
 from lib.ports import free_port
+from lib.trouble import slow_syncs
 from lib.wait import wait_until
 
 
@@ -97,6 +98,20 @@ def test_a_cluster_keeps_its_state_in_a_file_that_nothing_can_lie_beside(nodes: 
     assert "is used by another node" in other.start_in_vain()[-1]
     assert node.restart().call("CLUSTER", "MYID") == myself
     assert "connected 0-100" in real.read_text()
+
+
+def test_a_cluster_node_saves_its_last_changes_before_it_ends(nodes: Nodes):
+    node = configured(nodes, "cluster-enabled yes")
+    node.environment = slow_syncs(nodes.folder, "slow-disk")
+    node.start()
+    (node.folder / "hung-disk").touch()
+    for slot in (0, 1):  # the second change comes while the first is being written
+        assert node.call("CLUSTER", "ADDSLOTS", slot) == "OK"
+    node.client().send("SHUTDOWN")
+    wait_until(lambda: "ready to exit" in node.log(), "the node ends")
+    (node.folder / "hung-disk").unlink()
+    wait_until(lambda: not node.is_running(), "the process has ended", 30)
+    assert "connected 0-1\n" in (node.folder / "nodes.conf").read_text()
 
 
 def test_a_password_stays_in_a_file_that_only_its_owner_reads(nodes: Nodes):

@@ -94,7 +94,9 @@ def test_a_restored_backup_is_loaded_though_the_file_is_newer(nodes: Nodes):
 
 def test_of_the_files_of_redis_the_newer_one_is_loaded(nodes: Nodes):
     for newer in ("snapshot", "append-only file"):
-        redis, node = nodes.redis(appendonly="yes", **SETTINGS), nodes.banyan(**SETTINGS)
+        # With everysec, Redis replies before it writes while its disk is busy.
+        redis = nodes.redis(appendonly="yes", appendfsync="always", **SETTINGS)
+        node = nodes.banyan(**SETTINGS)
         node.stop()
         redis.call("SET", "before", 1)
         if newer == "snapshot":

@@ -27,7 +27,8 @@ INDIRECT_AREAS = {"programs", "packages"}
 SHORT_NAMES = {"banyan-proxy": "prox"}
 ALL_PROGRAMS = {"manual_test", "dependencies_test", "install_test"}
 # Files that tests read or run, but that are neither compiled nor imported.
-DATA = {"web/": {"dashboard"}, "packaging/": {"packages", "proxy"}, "dev": {"programs"},
+DATA = {"docs/proxy/applications.md": {"proxy"},
+        "web/": {"dashboard"}, "packaging/": {"packages", "proxy"}, "dev": {"programs"},
         "tools/devkit/": {"programs"}, "tools/install": {"programs"},
         "tests/clients/": {"interop", "proxy", "chaos"}, "tests/chaos/": {"chaos", "quorum"},
         "docs/promises.md": {"chaos"}}

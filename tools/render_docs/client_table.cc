@@ -32,6 +32,7 @@ void add_keys(std::string& out, const KeySpec& key) {
   } else if (key.begin == KeySpec::Begin::index && key.find == KeySpec::Find::count) {
     out += fmt::format(", .first_key = {}, .count_at = {}", key.index + key.first_at,
                        key.index + key.count_at);
+    if (key.step != 1) out += fmt::format(", .step = {}", key.step);
   } else if (key.begin == KeySpec::Begin::index) {
     out += fmt::format(", .first_key = {}", key.index);
     if (key.step != 1) out += fmt::format(", .step = {}", key.step);
@@ -59,6 +60,10 @@ std::string_view find_spread(std::string_view name) {
       {"bgsave", "all_ok"},
       {"client|pause", "all_ok"},
       {"client|unpause", "all_ok"},
+      {"hotkeys|get", "list"},
+      {"hotkeys|reset", "all_ok"},
+      {"hotkeys|start", "all_ok"},
+      {"hotkeys|stop", "all_ok"},
       {"lastsave", "least"},
       {"pubsub|channels", "names"},
       {"pubsub|numpat", "sum"},
@@ -89,7 +94,7 @@ void add_spread(std::string& out, std::string_view name, std::string_view tips) 
   }
   if (has("agg_sum")) {
     out += ", .gather = Gather::sum";
-  } else if (has("agg_min")) {
+  } else if (has("agg_min") || name == "msetex") {  // whose reply is 1, not OK
     out += ", .gather = Gather::least";
   } else if (has("all_succeeded")) {
     out += ", .gather = Gather::all_ok";

@@ -42,6 +42,8 @@ std::string functions_of(const CommandSpec& spec) {
   if (spec.more_keys == commands::add_sort_target) out += ", .more_keys = add_sort_target";
   if (spec.more_keys == commands::leave_out_migrated_key)
     out += ", .more_keys = leave_out_migrated_key";
+  if (spec.more_keys == commands::leave_out_first_cursor)
+    out += ", .more_keys = leave_out_first_cursor";
   CHECK(spec.more_keys == nullptr || !out.empty());
   if (spec.reads_any_key == commands::sorts_by_any_key)
     out += ", .reads_any_key = sorts_by_any_key";

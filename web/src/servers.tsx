@@ -51,10 +51,13 @@ export function Field({ role, name, example, label, run }: FieldProps) {
 }
 
 export function Troubles({ store }: { store: Store }) {
-  const kept = usePoll<{ trouble: string }>("/api/store");
+  const kept = usePoll<{ leads: boolean; trouble: string }>("/api/store");
   const map = usePoll<{ trouble: string }>(hasMap(store) ? "/api/slots/map" : "");
+  const effect = kept?.leads
+    ? "The store has a problem:"
+    : "Operations are refused; clients notice nothing.";
   const texts = [
-    kept?.trouble && `Operations are refused; clients notice nothing. ${kept.trouble}.`,
+    kept?.trouble && `${effect} ${kept.trouble}.`,
     !kept?.trouble && map?.trouble && `The map of the slots: ${map.trouble}.`,
   ].filter(Boolean);
   if (texts.length === 0) return null;

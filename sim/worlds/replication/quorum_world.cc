@@ -25,6 +25,7 @@ struct Habits {
   std::size_t voters = kVotersMin;  // at the beginning
   double changes_per_s = 0;         // of the voters; then there are kVotersMax nodes
   double restores_per_s = 0;        // of nodes with disks, from a backup
+  double handovers_per_s = 0;       // FAILOVER at the leader
 };
 
 Faults draw_quorum_faults(Rng& rng, const Habits& habits) {
@@ -129,7 +130,8 @@ class Scenario {
                 .deaths_per_s = rng_.chance(0.5) ? 0.3 : 5,
                 .voters = rng_.chance(0.3) ? kVotersMax : kVotersMin,
                 .changes_per_s = rng_.chance(0.4) ? 4 * rng_.unit() : 0,
-                .restores_per_s = rng_.chance(0.5) ? 3.0 : 0.0},
+                .restores_per_s = rng_.chance(0.5) ? 3.0 : 0.0,
+                .handovers_per_s = seed % 3 == 0 ? 1.0 : 0.0},
         world_(rng_.next(), {.faults = draw_quorum_faults(rng_, habits_), .trace = trace}) {
     for (std::size_t i = 1; i <= (habits_.changes_per_s > 0 ? kVotersMax : habits_.voters); ++i)
       world_.add_node(fmt::format("node{}", i), [this, i](Env& env) { return start(env, i); });
@@ -203,6 +205,30 @@ class Scenario {
     if (!is_healed_ && rng_.chance(habits_.changes_per_s * seconds)) change_voters();
     if (habits_.has_disks && !is_healed_ && rng_.chance(habits_.restores_per_s * seconds))
       back_up_or_restore();
+    if (habits_.handovers_per_s > 0 && !is_healed_ &&
+        rng_.chance(habits_.handovers_per_s * seconds))
+      hand_over();
+  }
+
+  // Often the target is cut off meanwhile, and a third voter is elected.
+  void hand_over() {
+    server::Server* const leader = find_leader();
+    if (leader == nullptr) return;
+    const std::vector<NodeId> all = voters();
+    const NodeId target = all[rng_.below(all.size())], rival = all[rng_.below(all.size())];
+    leader->env().main_loop().post([leader, target] {
+      const node::Worker::Inside inside(leader->main_worker());
+      leader->main_worker().alone([&] {
+        (void)leader->replication().failover().begin(
+            {.target = replication::Address{ip_of(target), ServerNode::kPort}, .timeout = 1s});
+      });
+    });
+    if (rng_.chance(0.5)) return;
+    world_.after(draw_up_to(rng_, 50ms), [this, from = node_of(*leader), target, rival] {
+      if (is_healed_) return;
+      part(from, target);
+      order(rival, std::nullopt);
+    });
   }
 
   // Adds or removes a node, mostly at the leader, and often while that is cut off from some voters.
@@ -361,6 +387,7 @@ class Scenario {
     return roster.is_bound && std::ranges::all_of(voters(), [&](NodeId node) {
              server::Server* const server = find_server(world_, node);
              return server != nullptr && find_group(node)->core().electorate().roster() == roster &&
+                    !server->replication().failover().core().is_on() &&
                     server->log().next() == leader->log().next() &&
                     server->log_history().now().id == leader->log_history().now().id;
            });

@@ -113,7 +113,7 @@ constexpr CommandSpec kTable[] = {
      .replaced_by = "`GEOSEARCH` with the `BYRADIUS` and `FROMMEMBER` arguments",
      .run = georadiusbymember_ro},
     {.name = "geosearch",
-     .summary = "Finds the places inside a circle or a box.",
+     .summary = "Finds the places inside a circle, a box or a polygon.",
      .complexity = "O(N + log(M)) for N places in the area's box and M in the index.",
      .since = "6.2.0",
      .group = Group::geo,
@@ -121,22 +121,24 @@ constexpr CommandSpec kTable[] = {
      .flags = Flag::readonly,
      .keys = {key_at(1, kReads)},
      .syntax =
-         "key <from: FROMMEMBER member | FROMLONLAT longitude:double latitude:double> <by: "
+         "key [from: FROMMEMBER member | FROMLONLAT longitude:double latitude:double] <by: "
          "BYRADIUS radius:double <M | KM | FT | MI> | BYBOX width:double height:double <M | KM | "
-         "FT | MI>> [order: ASC | DESC] [COUNT count [ANY]] [WITHCOORD] [WITHDIST] [WITHHASH]",
+         "FT | MI> | BYPOLYGON num-vertices:integer <vertices: longitude:double latitude:double> "
+         "...> [order: ASC | DESC] [COUNT count [ANY]] [WITHCOORD] [WITHDIST] [WITHHASH]",
      .run = geosearch},
     {.name = "geosearchstore",
-     .summary = "Stores the places inside a circle or a box.",
+     .summary = "Stores the places inside a circle, a box or a polygon.",
      .complexity = "O(N + log(M)) for N places in the area's box and M in the index.",
      .since = "6.2.0",
      .group = Group::geo,
      .arity = at_least(8),
      .flags = Flag::write | Flag::deny_oom,
      .keys = {key_at(1, KeyFlag::ow | KeyFlag::update), key_at(2, kReads)},
-     .syntax =
-         "destination:key source:key <from: FROMMEMBER member | FROMLONLAT longitude:double "
-         "latitude:double> <by: BYRADIUS radius:double <M | KM | FT | MI> | BYBOX width:double "
-         "height:double <M | KM | FT | MI>> [order: ASC | DESC] [COUNT count [ANY]] [STOREDIST]",
+     .syntax = "destination:key source:key [from: FROMMEMBER member | FROMLONLAT longitude:double "
+               "latitude:double] <by: BYRADIUS radius:double <M | KM | FT | MI> | BYBOX "
+               "width:double height:double <M | KM | FT | MI> | BYPOLYGON num-vertices:integer "
+               "<vertices: longitude:double latitude:double> ...> [order: ASC | DESC] [COUNT count "
+               "[ANY]] [STOREDIST]",
      .run = geosearchstore},
 };
 static_assert(valid(kTable));

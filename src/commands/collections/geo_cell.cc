@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 #include <numbers>
+#include <utility>
 
 namespace banyan::collections::geo {
 namespace {
@@ -202,7 +203,50 @@ double distance_metres(const Point& a, const Point& b) {
   return 2.0 * kEarthRadiusMetres * std::asin(std::sqrt(std::min(haversine, 1.0)));
 }
 
+Shape shape_of_polygon(std::vector<Point> vertices) {
+  constexpr double kRadiansPerDegree = std::numbers::pi / 180;
+  double x = 0, y = 0, z = 0;
+  for (const Point& vertex : vertices) {
+    const double east = vertex.longitude * kRadiansPerDegree,
+                 north = vertex.latitude * kRadiansPerDegree;
+    x += std::cos(north) * std::cos(east);
+    y += std::cos(north) * std::sin(east);
+    z += std::sin(north);
+  }
+  Shape shape{.centre = {std::atan2(y, x) / kRadiansPerDegree,
+                         std::clamp(std::atan2(z, std::hypot(x, y)) / kRadiansPerDegree,
+                                    -kLatitudeMax, kLatitudeMax)}};
+  // No place inside is further away than the way along the meridian and then along the equator.
+  double east = 0, north = 0;
+  for (const Point& vertex : vertices) {
+    east = std::max(east, std::abs(vertex.longitude - shape.centre.longitude));
+    north = std::max(north, std::abs(vertex.latitude - shape.centre.latitude));
+  }
+  shape.radius = std::min(east + north, 180.0) * distance_metres({0, 0}, {1, 0});
+  shape.polygon = std::move(vertices);
+  return shape;
+}
+
+// A line from the point to the east crosses an odd number of edges.
+static bool is_in_polygon(const std::vector<Point>& vertices, const Point& point) {
+  bool is_inside = false;
+  const Point* from = &vertices.back();
+  for (const Point& to : vertices) {
+    if ((from->latitude > point.latitude) != (to.latitude > point.latitude)) {
+      const double share = (point.latitude - to.latitude) / (from->latitude - to.latitude);
+      if (point.longitude < to.longitude + share * (from->longitude - to.longitude))
+        is_inside = !is_inside;
+    }
+    from = &to;
+  }
+  return is_inside;
+}
+
 bool is_within(const Shape& shape, const Point& point, double& distance) {
+  if (!shape.polygon.empty()) {
+    distance = distance_metres(shape.centre, point);
+    return is_in_polygon(shape.polygon, point);
+  }
   if (shape.is_box) {
     if (distance_of_latitudes(point.latitude, shape.centre.latitude) > shape.height / 2)
       return false;

@@ -8,6 +8,7 @@
 
 #include <array>
 #include <cstdint>
+#include <vector>
 
 namespace banyan::collections::geo {
 
@@ -41,6 +42,7 @@ struct Shape {
   double radius = 0;
   double width = 0;
   double height = 0;
+  std::vector<Point> polygon = {};  // if there is one, it lies within the radius
 };
 
 bool is_on_map(const Point& point);
@@ -50,6 +52,10 @@ double score_of(const Point& point);
 Point point_of(double score);
 // The geohash that others use, on a map of latitudes from -90 to 90: eleven letters.
 std::array<char, 11> text_of(const Point& point);
+
+// The edges are straight lines on the map of longitudes and latitudes. The centre is the mean
+// direction of the vertices. Requires: there are some.
+Shape shape_of_polygon(std::vector<Point> vertices);
 
 double distance_metres(const Point& a, const Point& b);
 // False when `point` is outside; else `distance` is that to the centre.

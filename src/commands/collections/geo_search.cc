@@ -64,6 +64,20 @@ Result<> parse_box(const Call& call, std::size_t i, Search& search) {
   return {};
 }
 
+// Words: the number of vertices, and two for each. Returns how many words these are.
+Result<std::size_t> parse_polygon(const Call& call, std::size_t i, Search& search) {
+  const auto count = parse_int(call.arg(i));
+  if (!count) return fail("invalid number of vertices");
+  if (*count < 3 || static_cast<std::uint64_t>(*count) > (call.size() - i - 1) / 2)
+    return fail("GEOSEARCH BYPOLYGON must have at least 3 vertices");
+  std::vector<Point> vertices(static_cast<std::size_t>(*count));
+  for (std::size_t n = 0; n < vertices.size(); ++n) {
+    TRY(vertices[n], geo::point_arg(call, i + 1 + 2 * n));
+  }
+  search.shape = geo::shape_of_polygon(std::move(vertices));
+  return 1 + 2 * search.shape.polygon.size();
+}
+
 // Of a missing sorted set, nothing is asked.
 Result<> centre_on_member(Search& search, Bytes member) {
   if (search.entry == nullptr) return {};
@@ -76,7 +90,16 @@ Result<> centre_on_member(Search& search, Bytes member) {
 // An option of GEOSEARCH at word `i`, which becomes its last word. False when it is none.
 Result<bool> parse_search_option(const Call& call, std::size_t& i, Search& s) {
   const std::size_t behind = call.size() - i - 1;
-  if (call.is(i, "frommember") && behind >= 1 && !s.from_point) {
+  if (call.is(i, "storedist") && s.must_store) {
+    s.store_distance = true;
+    return true;
+  }
+  if (!s.shape.polygon.empty()) return false;  // it is both the centre and the shape
+  if (call.is(i, "bypolygon") && behind >= 1 && !s.from_point && !s.from_member && !s.by_radius &&
+      !s.by_box) {
+    TRY(const std::size_t words, parse_polygon(call, i + 1, s));
+    i += words;
+  } else if (call.is(i, "frommember") && behind >= 1 && !s.from_point) {
     TRY_DO(centre_on_member(s, call.arg(i + 1)));
     s.from_member = true;
     i += 1;
@@ -92,8 +115,6 @@ Result<bool> parse_search_option(const Call& call, std::size_t& i, Search& s) {
     TRY_DO(parse_box(call, i + 1, s));
     s.by_box = true;
     i += 3;
-  } else if (call.is(i, "storedist") && s.must_store) {
-    s.store_distance = true;
   } else {
     return false;
   }
@@ -146,10 +167,11 @@ Result<> check_options(const Call& call, const Search& s) {
   if (s.target && tells_more)
     return fail(std::string(s.must_store ? "GEOSEARCHSTORE" : "STORE option in GEORADIUS") +
                 " is not compatible with WITHDIST, WITHHASH and WITHCOORD options");
-  if (s.form == Form::search && !s.from_member && !s.from_point)
+  const bool needs_shape = s.form == Form::search && s.shape.polygon.empty();
+  if (needs_shape && !s.from_member && !s.from_point)
     return fail("exactly one of FROMMEMBER or FROMLONLAT can be specified for " +
                 std::string(call.arg(0)));
-  if (s.form == Form::search && !s.by_radius && !s.by_box)
+  if (needs_shape && !s.by_radius && !s.by_box)
     return fail("exactly one of BYRADIUS and BYBOX can be specified for " +
                 std::string(call.arg(0)));
   if (s.any && s.count == 0) return fail("the ANY argument requires COUNT argument");
@@ -261,6 +283,7 @@ Result<> run_search(Call& call, Search s) {
   if (!hits.empty()) call.effects().changed(hits.size() - 1);
   store_members(call, *target, members,
                 s.form == Form::search ? "geosearchstore" : "georadiusstore");
+  if (!s.shape.polygon.empty()) log_stored_members(call, *target);
   return {};
 }
 

@@ -53,7 +53,7 @@ constexpr CommandSpec sets_expiry(std::string_view name, std::string_view summar
           .since = "7.4.0",
           .group = Group::hash,
           .arity = at_least(6),
-          .flags = kGrow | Flag::fast,
+          .flags = Flag::write | Flag::fast,
           .keys = {key_at(1, kUpdates)},
           .syntax = syntax,
           .run = run};
@@ -239,7 +239,8 @@ constexpr CommandSpec kTable[] = {
      .arity = at_least(6),
      .flags = kGrow | Flag::fast,
      .keys = {key_at(1, kUpdates)},
-     .syntax = "key [condition: FNX | FXX] [expiration: EX seconds | PX milliseconds | EXAT"
+     .syntax = "key [key-condition: NX | XX] [condition: FNX | FXX] [expiration: EX seconds | PX "
+               "milliseconds | EXAT"
                " unix-time-seconds | PXAT unix-time-milliseconds | KEEPTTL] <fields: FIELDS"
                " numfields:integer <data: field value ...>>",
      .run = hsetex},

@@ -24,6 +24,7 @@ void drop_field(Call& call, Bytes field) {
   ++context.counters.expired_fields;
   context.effects.before({resp::by_server("HDEL"), key.text, field});
   call.db.notify(key, EventKind::hash, "hexpired");
+  call.db.notify_fields(key, "hexpired", {&field, 1});
   erase_if_empty(call.db, key);
 }
 
@@ -42,13 +43,16 @@ std::size_t expire_fields(Database& db, const Key& key, std::size_t count) {
   const Database::Place place = db.place(key);
   if (!place || place.entry()->type() != values::Type::hash) return 0;
   std::size_t expired = 0;
+  std::vector<std::string> told;
   HashEdit(db, key, db.writable(place))->expire(context.now, count, [&](Bytes field) {
     context.effects.before({resp::by_server("HDEL"), key.text, field});
     ++expired;
+    if (context.tells_fields) told.emplace_back(field);
   });
   if (expired == 0) return 0;
   context.counters.expired_fields += expired;
   db.notify(key, EventKind::hash, "hexpired");
+  db.notify_fields(key, "hexpired", std::vector<Bytes>(told.begin(), told.end()));
   erase_if_empty(db, key);
   return expired;
 }

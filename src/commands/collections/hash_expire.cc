@@ -19,30 +19,33 @@ constexpr std::int64_t kNotMet = 0;
 constexpr std::int64_t kDone = 1;
 constexpr std::int64_t kErased = 2;
 
-enum class Condition : std::uint8_t { none, nx, xx, gt, lt };
+// Valkey takes XX together with GT or LT.
+struct Condition {
+  bool nx = false, xx = false, gt = false, lt = false;
+};
 
-Condition condition_of(const Call& call) {
-  if (call.is(3, "nx")) return Condition::nx;
-  if (call.is(3, "xx")) return Condition::xx;
-  if (call.is(3, "gt")) return Condition::gt;
-  return call.is(3, "lt") ? Condition::lt : Condition::none;
+// Reads the words from `i` on, and moves `i` past the last one.
+Result<Condition> read_condition(const Call& call, std::size_t& i) {
+  Condition c;
+  for (; i < call.size(); ++i) {
+    bool* const flag = call.is(i, "nx")   ? &c.nx
+                       : call.is(i, "xx") ? &c.xx
+                       : call.is(i, "gt") ? &c.gt
+                       : call.is(i, "lt") ? &c.lt
+                                          : nullptr;
+    if (flag == nullptr) break;
+    *flag = true;
+  }
+  if ((c.nx && (c.xx || c.gt || c.lt)) || (c.gt && c.lt))
+    return fail("Multiple condition flags specified");
+  return c;
 }
 
+// A field without an expiry counts as one that expires infinitely late.
 bool holds(Condition condition, UnixMs current, UnixMs wanted) {
-  const bool expires = current != kNoExpiry;
-  switch (condition) {
-    case Condition::none:
-      return true;
-    case Condition::nx:
-      return !expires;
-    case Condition::xx:
-      return expires;
-    case Condition::gt:  // no expiry is one infinitely far away
-      return expires && wanted > current;
-    case Condition::lt:
-      return !expires || wanted < current;
-  }
-  return false;
+  if (current == kNoExpiry) return !condition.xx && !condition.gt;
+  return !condition.nx && !(condition.gt && wanted <= current) &&
+         !(condition.lt && wanted >= current);
 }
 
 void reply_missing(Call& call, std::size_t count) {
@@ -78,9 +81,10 @@ template <Unit unit, Origin origin>
 Result<> expire(Call& call) {
   TRY(const Database::Place place, call.db.place(call.key(), values::Type::hash));
   TRY(const UnixMs at, field_time(call, call.arg(2), unit, origin));
-  const Condition condition = condition_of(call);
-  TRY(const auto fields, fields_arg(call, condition == Condition::none ? 3 : 4,
-                                    "Parameter `numFields` should be greater than 0"));
+  std::size_t fields_at = 3;
+  TRY(const Condition condition, read_condition(call, fields_at));
+  TRY(const auto fields,
+      fields_arg(call, fields_at, "Parameter `numFields` should be greater than 0"));
   if (!place) {
     reply_missing(call, fields.size());
     return {};
@@ -96,6 +100,8 @@ Result<> expire(Call& call) {
   log_fields(call, "HDEL", {}, expiring.erased);
   log_expiry(call, at, expiring.changed);
   call.db.changed(call.key(), EventKind::hash, expiring.erased.empty() ? "hexpire" : "hdel");
+  call.db.notify_fields(call.key(), "hexpire", expiring.changed);
+  call.db.notify_fields(call.key(), "hdel", expiring.erased);
   call.effects().changed(changes - 1);
   call.db.context().counters.expired_fields += expiring.erased.size();
   erase_if_empty(call.db, call.key());
@@ -129,10 +135,18 @@ Result<> tell(Call& call) {
 
 }  // namespace
 
-Result<> hexpire(Call& call) { return expire<Unit::seconds, Origin::now>(call); }
-Result<> hpexpire(Call& call) { return expire<Unit::milliseconds, Origin::now>(call); }
-Result<> hexpireat(Call& call) { return expire<Unit::seconds, Origin::epoch>(call); }
-Result<> hpexpireat(Call& call) { return expire<Unit::milliseconds, Origin::epoch>(call); }
+Result<> hexpire(Call& call) {
+  return with_options_first(call, 1, expire<Unit::seconds, Origin::now>);
+}
+Result<> hpexpire(Call& call) {
+  return with_options_first(call, 1, expire<Unit::milliseconds, Origin::now>);
+}
+Result<> hexpireat(Call& call) {
+  return with_options_first(call, 1, expire<Unit::seconds, Origin::epoch>);
+}
+Result<> hpexpireat(Call& call) {
+  return with_options_first(call, 1, expire<Unit::milliseconds, Origin::epoch>);
+}
 
 Result<> httl(Call& call) { return tell<Unit::seconds, Origin::now>(call); }
 Result<> hpttl(Call& call) { return tell<Unit::milliseconds, Origin::now>(call); }
@@ -167,6 +181,7 @@ Result<> hpersist(Call& call) {
   if (persisted.empty()) return {};
   log_persist(call, persisted);
   call.db.changed(call.key(), EventKind::hash, "hpersist");
+  call.db.notify_fields(call.key(), "hpersist", persisted);
   return {};
 }
 

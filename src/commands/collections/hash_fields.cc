@@ -1,10 +1,16 @@
 #include "commands/collections/hash_fields.h"
 
+#include <algorithm>
+#include <utility>
+
 #include <fmt/core.h>
+
+#include "data/values/field_expiry.h"
 
 namespace banyan::collections {
 
 using namespace commands;
+using values::kFieldExpiryMax;
 
 Result<std::span<const Bytes>> fields_arg(const Call& call, std::size_t at, Bytes bad_number) {
   if (at >= call.size() || !call.is(at, "fields"))
@@ -16,6 +22,26 @@ Result<std::span<const Bytes>> fields_arg(const Call& call, std::size_t at, Byte
   return call.words.subspan(at + 2);
 }
 
+Result<> with_options_first(Call& call, std::size_t words_per_field, Result<> (*handler)(Call&)) {
+  constexpr Bytes kOptions[] = {"nx", "xx", "gt",   "lt",   "fnx",     "fxx",
+                                "ex", "px", "exat", "pxat", "keepttl", "persist"};
+  std::size_t at = 2;
+  while (at + 1 < call.size() && !call.is(at, "fields")) ++at;
+  const std::int64_t number = at + 1 < call.size() ? parse_int(call.arg(at + 1)).value_or(0) : 0;
+  if (number < 1 || static_cast<std::uint64_t>(number) >= call.size()) return handler(call);
+  const std::size_t end = at + 2 + static_cast<std::size_t>(number) * words_per_field;
+  if (end >= call.size() ||
+      std::ranges::none_of(kOptions, [&](Bytes name) { return call.is(end, name); }))
+    return handler(call);
+  std::vector<Bytes> words(call.words.begin(), call.words.end());
+  std::rotate(words.begin() + static_cast<std::ptrdiff_t>(at),
+              words.begin() + static_cast<std::ptrdiff_t>(end), words.end());
+  const std::span<const Bytes> received = std::exchange(call.words, words);
+  Result<> result = handler(call);
+  call.words = received;
+  return result;
+}
+
 Result<UnixMs> field_time(const Call& call, Bytes text, FieldTimeUnit unit,
                           FieldTimeOrigin origin) {
   const auto amount = parse_int(text);
@@ -23,8 +49,10 @@ Result<UnixMs> field_time(const Call& call, Bytes text, FieldTimeUnit unit,
   if (*amount < 0) return fail("invalid expire time, must be >= 0");
   const UnixMs base = origin == FieldTimeOrigin::now ? call.now() : 0;
   const auto factor = static_cast<std::int64_t>(unit);
-  if (*amount > kFieldExpiryMax / factor || *amount * factor > kFieldExpiryMax - base)
+  if (*amount > kFieldExpiryMax / factor || *amount * factor > kFieldExpiryMax - base) {
+    if (call.is_replayed()) return kFieldExpiryMax;
     return fail(fmt::format("invalid expire time in '{}' command", call.spec.name));
+  }
   return *amount * factor + base;
 }
 

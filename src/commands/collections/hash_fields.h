@@ -13,14 +13,16 @@ using commands::Call;
 enum class FieldTimeUnit : std::int64_t { milliseconds = 1, seconds = 1000 };
 enum class FieldTimeOrigin : std::uint8_t { now, epoch };
 
-// Beyond this no field's expiry may be set.
-inline constexpr UnixMs kFieldExpiryMax = 0x3fffffffffff;
-
 // The fields behind the word FIELDS, which must be number `at`; `bad_number` is what is wrong with
 // a number below 1.
 Result<std::span<const Bytes>> fields_arg(const Call& call, std::size_t at, Bytes bad_number);
 
-// When `text` is, in ms: "invalid expire time" beyond what is possible.
+// Redis 8 takes options after the fields, too. This runs `handler` with such options moved in front
+// of FIELDS. `words_per_field` is 2 for pairs of field and value.
+Result<> with_options_first(Call& call, std::size_t words_per_field, Result<> (*handler)(Call&));
+
+// When `text` is, in ms: "invalid expire time" beyond what is possible. A replayed write gets the
+// latest possible time instead.
 Result<UnixMs> field_time(const Call& call, Bytes text, FieldTimeUnit unit, FieldTimeOrigin origin);
 
 // What a command did, for the log: `name`, the key, `middle`, and the fields that it changed, if

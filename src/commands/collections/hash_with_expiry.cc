@@ -82,6 +82,7 @@ std::size_t erase_fields(Call& call, std::span<const Bytes> fields) {
   if (erased.empty()) return 0;
   log_fields(call, "HDEL", {}, erased);
   call.db.changed(call.key(), EventKind::hash, "hdel");
+  call.db.notify_fields(call.key(), "hdel", erased);
   call.effects().changed(erased.size() - 1);
   erase_if_empty(call.db, call.key());
   return erased.size();
@@ -114,12 +115,14 @@ void apply_lifetime(Call& call, const Lifetime& lifetime, std::span<const Bytes>
   if (changed.empty()) return;
   persists ? log_persist(call, changed) : log_expiry(call, lifetime.at, changed);
   call.db.changed(call.key(), EventKind::hash, persists ? "hpersist" : "hexpire");
+  call.db.notify_fields(call.key(), persists ? "hpersist" : "hexpire", changed);
   call.effects().changed(changed.size() - 1);
 }
 
 struct SetexOptions {
-  bool only_new = false;    // FNX: none of the fields may exist
-  bool only_there = false;  // FXX: all of them must
+  bool only_new = false;           // FNX: none of the fields may exist
+  bool only_there = false;         // FXX: all of them must
+  std::optional<bool> key_exists;  // XX, NX
   Lifetime lifetime;
   std::span<const Bytes> pairs;
 };
@@ -160,6 +163,9 @@ Result<SetexOptions> parse_setex(const Call& call) {
       if (options.only_new || options.only_there)
         return fail("Only one of FXX or FNX arguments can be specified");
       (call.is(i, "fnx") ? options.only_new : options.only_there) = true;
+    } else if (call.is(i, "nx") || call.is(i, "xx")) {
+      if (options.key_exists == call.is(i, "nx")) return fail(Errc::syntax);
+      options.key_exists = call.is(i, "xx");
     } else {
       return fail("unknown argument: " + std::string(call.arg(i)));
     }
@@ -168,6 +174,7 @@ Result<SetexOptions> parse_setex(const Call& call) {
 }
 
 bool condition_holds(Call& call, const SetexOptions& options) {
+  if (options.key_exists == (call.db.peek(call.key()) == nullptr)) return false;
   if (!options.only_new && !options.only_there) return true;
   for (std::size_t i = 0; i < options.pairs.size(); i += 2) {
     HashRoom room;
@@ -210,24 +217,15 @@ Result<> set_pairs(Call& call, const SetexOptions& options) {
   }
   log_setex(call, options);
   call.db.changed(call.key(), EventKind::hash, "hset");
+  call.db.notify_fields(call.key(), "hset", options.pairs, 2);
   call.effects().changed(options.pairs.size() / 2 - 1);
-  if (options.lifetime.kind == Lifetime::Kind::at)
-    call.db.notify(call.key(), EventKind::hash, "hexpire");
+  if (options.lifetime.kind != Lifetime::Kind::at) return {};
+  call.db.notify(call.key(), EventKind::hash, "hexpire");
+  call.db.notify_fields(call.key(), "hexpire", options.pairs, 2);
   return {};
 }
 
-}  // namespace
-
-Result<> hgetdel(Call& call) {
-  TRY(const Database::Place place, call.db.place(call.key(), values::Type::hash));
-  TRY(const auto fields, fields_arg(call, 2, "Number of fields must be a positive integer"));
-  const Read read = reply_values(call, place ? place.entry() : nullptr, fields, true);
-  drop_over(call, read);
-  erase_fields(call, read.live);
-  return {};
-}
-
-Result<> hgetex(Call& call) {
+Result<> get_with_lifetime(Call& call) {
   TRY(const Database::Place place, call.db.place(call.key(), values::Type::hash));
   Lifetime lifetime;
   std::size_t at = 2;
@@ -249,7 +247,7 @@ Result<> hgetex(Call& call) {
   return {};
 }
 
-Result<> hsetex(Call& call) {
+Result<> set_with_lifetime(Call& call) {
   TRY(const SetexOptions options, parse_setex(call));
   TRY_DO(call.db.place(call.key(), values::Type::hash));
   if (!condition_holds(call, options)) {
@@ -262,12 +260,28 @@ Result<> hsetex(Call& call) {
   std::vector<Bytes> fields;
   for (std::size_t i = 0; i < options.pairs.size(); i += 2) fields.push_back(options.pairs[i]);
   call.db.notify(call.key(), EventKind::hash, "hset");
+  call.db.notify_fields(call.key(), "hset", fields);
   const std::size_t erased = erase_fields(call, fields);
   call.db.context().counters.expired_fields += erased;
   if (erased > 0) return {};
   call.db.notify(call.key(), EventKind::hash, "hdel");
+  call.db.notify_fields(call.key(), "hdel", fields);
   if (call.db.peek(call.key()) == nullptr) call.db.notify(call.key(), EventKind::generic, "del");
   return {};
 }
+
+}  // namespace
+
+Result<> hgetdel(Call& call) {
+  TRY(const Database::Place place, call.db.place(call.key(), values::Type::hash));
+  TRY(const auto fields, fields_arg(call, 2, "Number of fields must be a positive integer"));
+  const Read read = reply_values(call, place ? place.entry() : nullptr, fields, true);
+  drop_over(call, read);
+  erase_fields(call, read.live);
+  return {};
+}
+
+Result<> hgetex(Call& call) { return with_options_first(call, 1, get_with_lifetime); }
+Result<> hsetex(Call& call) { return with_options_first(call, 2, set_with_lifetime); }
 
 }  // namespace banyan::collections

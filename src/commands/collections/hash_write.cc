@@ -25,6 +25,7 @@ Result<std::size_t> set_pairs(Call& call) {
       created += hash->set(call.arg(i), call.arg(i + 1), limits) ? 1 : 0;
   }
   call.db.changed(call.key(), EventKind::hash, "hset");
+  call.db.notify_fields(call.key(), "hset", call.words.subspan(2), 2);
   call.effects().changed(call.size() / 2 - 2);
   return created;
 }
@@ -41,6 +42,7 @@ Result<> put(Call& call, Bytes value, Bytes event) {
   HashEdit(call.db, call.key(), entry)
       ->set(call.arg(2), value, call.db.context().limits, Hash::kKeepExpiry);
   call.db.changed(call.key(), EventKind::hash, event);
+  call.db.notify_fields(call.key(), event, call.words.subspan(2, 1));
   return {};
 }
 
@@ -69,6 +71,7 @@ Result<> hsetnx(Call& call) {
       hash->set(call.arg(2), call.arg(3), call.db.context().limits);
     }
     call.db.changed(call.key(), EventKind::hash, "hset");
+    call.db.notify_fields(call.key(), "hset", call.words.subspan(2, 1));
   }
   call.reply.integer(field ? 0 : 1);
   return {};
@@ -77,12 +80,18 @@ Result<> hsetnx(Call& call) {
 Result<> hdel(Call& call) {
   TRY(const Database::Place place, call.db.place(call.key(), values::Type::hash));
   std::uint64_t deleted = 0;
+  std::vector<Bytes> told;
   if (place) {
     HashEdit hash(call.db, call.key(), call.db.writable(place));
-    for (std::size_t i = 2; i < call.size(); ++i) deleted += hash->erase(call.arg(i)) ? 1 : 0;
+    for (const Bytes field : call.words.subspan(2)) {
+      if (!hash->erase(field)) continue;
+      ++deleted;
+      if (call.db.context().tells_fields) told.push_back(field);
+    }
   }
   if (deleted != 0) {
     call.db.changed(call.key(), EventKind::hash, "hdel");
+    call.db.notify_fields(call.key(), "hdel", told);
     call.effects().changed(deleted - 1);
     erase_if_empty(call.db, call.key());
   }

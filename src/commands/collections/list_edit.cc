@@ -66,6 +66,8 @@ Result<> lrem(Call& call) {
     const std::size_t count_max = limit == 0 ? std::numeric_limits<std::size_t>::max() : limit;
     removed = list.remove(count < 0 ? ListEnd::tail : ListEnd::head, count_max,
                           ListpackValue::of(call.arg(3)));
+    if (removed != 0 && count == std::numeric_limits<std::int64_t>::min())  // Redis 8 refuses it
+      call.effects().instead({"LREM", call.arg(1), "0", call.arg(3)});
     if (removed != 0) note_loss(call, open, "lrem", removed, list.size() == 0);
   }
   call.reply.integer(static_cast<std::int64_t>(removed));

@@ -225,7 +225,7 @@ TEST_F(SetsTest, sinter_walks_any_mix_of_encodings) {
   EXPECT_EQ(events, (Events{"new to", "sinterstore to"}));
   EXPECT_EQ(encoding("to"), "listpack");
   EXPECT_EQ(run("SINTERSTORE to ints few"), ":10\r\n");
-  EXPECT_EQ(events, Events{"sinterstore to"});
+  EXPECT_EQ(events, (Events{"overwritten to", "sinterstore to"}));
   EXPECT_EQ(encoding("to"), "intset");
   EXPECT_EQ(run("SINTERSTORE to ints nobody"), ":0\r\n");
   EXPECT_EQ(events, Events{"del to"});

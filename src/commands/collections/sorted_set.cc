@@ -201,7 +201,8 @@ constexpr CommandSpec kTable[] = {
      .arity = at_least(3),
      .flags = Flag::readonly | Flag::shares_keys,
      .keys = {counted_keys(1, kReads)},
-     .syntax = "numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE <SUM | MIN | MAX>] "
+     .syntax = "numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE <SUM | MIN | MAX | "
+               "COUNT>] "
                "[WITHSCORES]",
      .run = zinter},
     {.name = "zintercard",
@@ -223,7 +224,7 @@ constexpr CommandSpec kTable[] = {
      .flags = kGrow,
      .keys = {key_at(1, kOverwrites), counted_keys(2, kReads)},
      .syntax = "destination:key numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE "
-               "<SUM | MIN | MAX>]",
+               "<SUM | MIN | MAX | COUNT>]",
      .run = zinterstore},
     counts("zlexcount", "2.8.9", "Tells how many members are within a range of texts.",
            "key min:string max:string", zlexcount),
@@ -350,7 +351,8 @@ constexpr CommandSpec kTable[] = {
      .arity = at_least(3),
      .flags = Flag::readonly | Flag::shares_keys,
      .keys = {counted_keys(1, kReads)},
-     .syntax = "numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE <SUM | MIN | MAX>] "
+     .syntax = "numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE <SUM | MIN | MAX | "
+               "COUNT>] "
                "[WITHSCORES]",
      .run = zunion},
     {.name = "zunionstore",
@@ -362,7 +364,7 @@ constexpr CommandSpec kTable[] = {
      .flags = kGrow,
      .keys = {key_at(1, kOverwrites), counted_keys(2, kReads)},
      .syntax = "destination:key numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE "
-               "<SUM | MIN | MAX>]",
+               "<SUM | MIN | MAX | COUNT>]",
      .run = zunionstore},
 };
 static_assert(valid(kTable));

@@ -18,7 +18,7 @@ using encodings::MemberGatherer;
 using store::Entry;
 
 enum class Operation : std::uint8_t { unite, intersect, subtract };
-enum class Aggregate : std::uint8_t { sum, min, max };
+enum class Aggregate : std::uint8_t { sum, min, max, count };
 using Sources = std::vector<SortedSetSource>;
 
 struct Job {
@@ -35,6 +35,7 @@ Result<Aggregate> parse_aggregate(Bytes word) {
   if (equals_ignoring_case(word, "sum")) return Aggregate::sum;
   if (equals_ignoring_case(word, "min")) return Aggregate::min;
   if (equals_ignoring_case(word, "max")) return Aggregate::max;
+  if (equals_ignoring_case(word, "count")) return Aggregate::count;
   return fail(Errc::syntax);
 }
 
@@ -84,6 +85,11 @@ double weighted(double score, double weight) {
   return std::isnan(result) ? 0 : result;
 }
 
+// With COUNT, a member counts once for each source that has it.
+double counted(double score, const Job& job) {
+  return job.aggregate == Aggregate::count ? 1 : score;
+}
+
 double aggregated(double score, double other, Aggregate how) {
   switch (how) {
     case Aggregate::min:
@@ -91,6 +97,7 @@ double aggregated(double score, double other, Aggregate how) {
     case Aggregate::max:
       return other > score ? other : score;
     case Aggregate::sum:
+    case Aggregate::count:
       break;
   }
   const double sum = score + other;
@@ -100,7 +107,7 @@ double aggregated(double score, double other, Aggregate how) {
 void unite(const Job& job, MemberGatherer& result) {
   for (const SortedSetSource& source : job.sources) {
     source.visit([&](Bytes text, double score) {
-      score = weighted(score, source.weight);
+      score = weighted(counted(score, job), source.weight);
       const std::uint64_t hash = result.hash(text);
       if (Member* member = result.find(text, hash)) {
         member->set_score(aggregated(member->score(), score, job.aggregate));
@@ -117,11 +124,11 @@ void unite(const Job& job, MemberGatherer& result) {
 template <class Found>
 void intersect(const Job& job, const Found& found) {
   job.sources[0].visit([&](Bytes text, double score) {
-    score = weighted(score, job.sources[0].weight);
+    score = weighted(counted(score, job), job.sources[0].weight);
     for (std::size_t i = 1; i < job.sources.size(); ++i) {
       const auto other = job.sources[i].score(text);
       if (!other) return true;
-      score = aggregated(score, *other * job.sources[i].weight, job.aggregate);
+      score = aggregated(score, counted(*other, job) * job.sources[i].weight, job.aggregate);
     }
     return found(text, score);
   });
@@ -217,6 +224,7 @@ Result<> combine(Call& call, Job job) {
   compute(job, result);
   if (job.is_store) {
     store_members(call, call.key(0), result, event_of(job.operation));
+    if (job.aggregate == Aggregate::count) log_stored_members(call, call.key(0));
     return {};
   }
   const auto sorted = result.sort();

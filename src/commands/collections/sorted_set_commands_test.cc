@@ -80,7 +80,7 @@ TEST_F(SortedSetCommands, storing_replaces_whatever_was_there) {
   run("ZADD to 1 x");
   run("PEXPIRE to 5000");
   run("ZUNIONSTORE to 1 z");
-  EXPECT_EQ(events, "to zunionstore");
+  EXPECT_EQ(events, "to overwritten, to zunionstore");
   EXPECT_EQ(dirty(), 1U);
   EXPECT_EQ(run("PTTL to"), ":-1\r\n");
   run("ZRANGESTORE to z 5 9");
@@ -129,7 +129,7 @@ TEST_F(SortedSetCommands, places_are_logged_as_scores) {
   run("GEOSEARCHSTORE to g FROMMEMBER Palermo BYRADIUS 1 km");
   EXPECT_EQ(events, "to geosearchstore");
   run("GEORADIUS g 13 38 200 km STORE to");
-  EXPECT_EQ(events, "to georadiusstore");
+  EXPECT_EQ(events, "to overwritten, to georadiusstore");
   EXPECT_EQ(h.logged(), "verbatim");
 }
 

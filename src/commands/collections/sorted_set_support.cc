@@ -3,6 +3,8 @@
 #include <cmath>
 #include <cstdlib>
 
+#include "commands/whole_value.h"
+
 namespace banyan::collections {
 
 using namespace commands;
@@ -103,6 +105,11 @@ void store_members(Call& call, const store::Key& target, encodings::MemberGather
   SortedSet(entry->body()).assign(members, call.db.context().limits);
   call.db.put(target, entry);
   call.db.changed(target, EventKind::sorted_set, event);
+}
+
+void log_stored_members(Call& call, const store::Key& target) {
+  if (const Entry* const stored = call.db.peek(target)) return log_as_commands(call, *stored);
+  if (call.effects().dirty() > 0) call.effects().instead({"DEL", target.text});
 }
 
 }  // namespace banyan::collections

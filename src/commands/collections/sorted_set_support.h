@@ -66,4 +66,7 @@ class MemberReply {
   bool in_pairs_;
 };
 
+// After store_members(), for a command that some replicas would not understand.
+void log_stored_members(Call& call, const store::Key& target);
+
 }  // namespace banyan::collections

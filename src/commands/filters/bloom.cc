@@ -68,7 +68,7 @@ Result<BloomFilter::Options> bloom_options(const Call& call) {
 Result<BloomFilter*> create_bloom(Call& call, const BloomFilter::Options& options) {
   auto made = BloomFilter::make(options);
   if (!made) return fail("could not create filter");
-  return &create_filter<BloomBody>(call, *std::move(made));
+  return create_filter<BloomBody>(call, *std::move(made));
 }
 
 Result<> bf_reserve(Call& call) {
@@ -92,7 +92,8 @@ Result<> bf_add(Call& call) {
   if (filter == nullptr) {
     TRY(filter, create_bloom(call, {}));
   }
-  const Added added = filter->add(call.arg(2));
+  const Added added = filter->add(call.arg(2), filter_bytes_max(call));
+  if (added == Added::over_limit) return std::unexpected(filter_over_limit());
   if (added == Added::full || added == Added::too_large)
     return std::unexpected(bloom_refusal(added));
   if (added == Added::yes) call.db.changed_quietly(call.key());
@@ -105,7 +106,12 @@ void add_all(Call& call, BloomFilter& filter, std::size_t first) {
   const auto array = call.reply.begin_array();
   std::size_t answers = 0;
   for (std::size_t i = first; i < call.size(); ++i) {
-    const Added added = filter.add(call.arg(i));
+    const Added added = filter.add(call.arg(i), filter_bytes_max(call));
+    if (added == Added::over_limit) {
+      refuse_items_from(call, i, i > first);
+      answers = call.size() - first;
+      break;
+    }
     ++answers;
     if (added == Added::yes || added == Added::exists) {
       call.reply.boolean(added == Added::yes);
@@ -281,7 +287,7 @@ Result<> bf_loadchunk(Call& call) {
     if (*position != 1) return fail("not found");
     auto made = sketches::bloom_of_header(data);
     if (!made) return fail("received bad data");
-    create_filter<BloomBody>(call, *std::move(made));
+    TRY_DO(create_filter<BloomBody>(call, *std::move(made)));
     call.reply.ok();
     return {};
   }

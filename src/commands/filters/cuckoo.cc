@@ -60,7 +60,7 @@ Result<CuckooFilter*> create_cuckoo(Call& call, std::uint64_t capacity,
                                     const CuckooFilter::Options& options) {
   auto made = CuckooFilter::make(capacity, options);
   if (!made) return fail("Insufficient memory to create filter");
-  return &create_filter<CuckooBody>(call, *std::move(made));
+  return create_filter<CuckooBody>(call, *std::move(made));
 }
 
 Result<std::uint64_t> capacity_arg(const Call& call, std::size_t i, std::uint16_t bucket_size) {
@@ -101,7 +101,8 @@ Result<CuckooFilter*> filter_to_fill(Call& call, std::uint64_t capacity, bool cr
 }
 
 Added add_item(Call& call, CuckooFilter& filter, Bytes item) {
-  const Added added = adds_new_only(call) ? filter.add_new(item) : filter.add(item);
+  const std::size_t limit = filter_bytes_max(call);
+  const Added added = adds_new_only(call) ? filter.add_new(item, limit) : filter.add(item, limit);
   if (added == Added::yes) call.db.changed_quietly(call.key());
   return added;
 }
@@ -111,6 +112,7 @@ Result<> cf_add(Call& call) {
   const Added added = add_item(call, *filter, call.arg(2));
   if (added == Added::full) return fail_plainly("Filter is full");
   if (added == Added::too_large) return fail_plainly("Memory allocation failure");
+  if (added == Added::over_limit) return std::unexpected(filter_over_limit());
   call.reply.boolean(added == Added::yes);
   return {};
 }
@@ -150,9 +152,15 @@ void reply_added(Call& call, Added added) {
 Result<> cf_insert(Call& call) {
   TRY(const CuckooInsertion wanted, cuckoo_insertion(call));
   TRY(CuckooFilter * filter, filter_to_fill(call, wanted.capacity, wanted.creates));
-  const auto items = call.words.subspan(wanted.first_item);
-  call.reply.array(items.size());
-  for (const Bytes item : items) reply_added(call, add_item(call, *filter, item));
+  call.reply.array(call.size() - wanted.first_item);
+  for (std::size_t i = wanted.first_item; i < call.size(); ++i) {
+    const Added added = add_item(call, *filter, call.arg(i));
+    if (added == Added::over_limit) {
+      refuse_items_from(call, i, i > wanted.first_item);
+      break;
+    }
+    reply_added(call, added);
+  }
   return {};
 }
 
@@ -254,7 +262,7 @@ Result<> cf_loadchunk(Call& call) {
     if (filter != nullptr) return fail("item exists");
     auto made = sketches::cuckoo_of_header(data);
     if (!made) return fail_plainly("Invalid header");
-    create_filter<CuckooBody>(call, *std::move(made));
+    TRY_DO(create_filter<CuckooBody>(call, *std::move(made)));
     call.reply.ok();
     return {};
   }

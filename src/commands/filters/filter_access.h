@@ -65,23 +65,43 @@ Result<> run_mexists(commands::Call& call) {
   return {};
 }
 
-// The same, to be changed.
+// A filter takes its memory as it fills, and a few thousand items touch all of its pages. So it is
+// judged by its reserved size: one that can never fit would evict all other keys.
+inline std::size_t filter_bytes_max(const commands::Call& call) {
+  return call.session.is_client() && !call.is_replayed() ? call.db.context().memory_limit
+                                                         : SIZE_MAX;
+}
+inline Error filter_over_limit() {
+  return Error(Errc::custom, "OOM the filter would need more memory than 'maxmemory' allows");
+}
+// Answers the items from word `first` on with that error. The log gets only the items before them,
+// because a replica does not apply the limit.
+inline void refuse_items_from(commands::Call& call, std::size_t first, bool has_added) {
+  for (std::size_t i = first; i < call.size(); ++i) call.reply.error(filter_over_limit());
+  has_added ? call.effects().instead(call.words.first(first)) : call.effects().nothing();
+}
+
+// As find_filter(), for a command that adds to the filter.
 template <class Body>
 auto open_filter(commands::Call& call) -> Result<decltype(&Body::of(values::Body()))> {
   TRY(const commands::Database::Place place, call.db.place(call.key(), Body::kType));
-  return place ? &Body::of(call.db.writable(place)->body()) : nullptr;
+  if (!place) return nullptr;
+  if (Body::of(place.entry()->body()).reserved_bytes() > filter_bytes_max(call))
+    return std::unexpected(filter_over_limit());
+  return &Body::of(call.db.writable(place)->body());
 }
 
 // Requires: the key is missing. Clients that watch it are told; there is no keyspace event, as
 // modules send none.
 template <class Body, class Filter>
-Filter& create_filter(commands::Call& call, Filter filter) {
+Result<Filter*> create_filter(commands::Call& call, Filter filter) {
+  if (filter.reserved_bytes() > filter_bytes_max(call)) return std::unexpected(filter_over_limit());
   store::Entry* const entry = store::Entry::make_collection(call.key().text, Body::kType);
   Filter& created = Body::of(entry->body());
   created = std::move(filter);
   call.db.insert(call.key(), entry);
   call.db.changed_quietly(call.key());
-  return created;
+  return &created;
 }
 
 }  // namespace banyan::filters

@@ -33,7 +33,7 @@ Result<> create_sketch(Call& call, std::uint64_t width, std::uint64_t depth) {
   if (!made)
     return fail_plainly(
         "CMS: invalid init arguments: 1 to 1000 rows and up to 64 GiB are possible");
-  create_filter<SketchBody>(call, *std::move(made));
+  TRY_DO(create_filter<SketchBody>(call, *std::move(made)));
   call.reply.ok();
   return {};
 }

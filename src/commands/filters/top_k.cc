@@ -51,7 +51,7 @@ Result<> topk_reserve(Call& call) {
     return fail(
         "Insufficient memory to create topk data structure: at most 1048576 items, 1000 rows and "
         "64 GiB are possible");
-  create_filter<TopKBody>(call, *std::move(made));
+  TRY_DO(create_filter<TopKBody>(call, *std::move(made)));
   call.reply.ok();
   return {};
 }

@@ -7,6 +7,9 @@
 #include "commands/keys/dump_codec.h"
 #include "commands/keys/families.h"
 #include "commands/lfu.h"
+#include "commands/whole_value.h"
+#include "data/persist/dump.h"
+#include "data/persist/values.h"
 
 namespace banyan::keys {
 
@@ -18,7 +21,8 @@ using store::Entry;
 
 Result<> dump(Call& call) {
   const Entry* entry = call.db.find(call.key());
-  entry == nullptr ? call.reply.null() : call.reply.bulk(dump_value(*entry));
+  entry == nullptr ? call.reply.null()
+                   : call.reply.bulk(dump_value(*entry, call.db.context().rdb_format));
   return {};
 }
 
@@ -75,16 +79,19 @@ void set_access(Entry& entry, const RestoreOptions& options, const Context& cont
   }
 }
 
-// A replica must not reckon with its own clock: the time to live is logged as a moment, and of a
-// hash's fields that expire those are logged that were still there.
+// A replica must not use its own clock, so the time to live is logged as a moment. A replica may be
+// of another kind than the server that made the payload, so a newer payload is written again. Redis
+// and Valkey have no common payload for expiring fields: such a hash is logged as commands.
 void log_restore(Call& call, bool absolute, UnixMs expiry, const Entry& restored) {
   const bool is_relative = expiry != kNoExpiry && !absolute;
-  const bool has_lost = may_lose_fields(call.arg(3));
-  if (!call.effects().wanted() || !(is_relative || has_lost)) return;
+  const bool is_newer = persist::dump_version(call.arg(3)) > persist::kRdbVersionWritten;
+  if (!call.effects().wanted() || !(is_relative || is_newer)) return;
+  if (persist::has_expiring_fields(persist::rdb_type(restored)))
+    return log_as_commands(call, restored);
   std::vector<Bytes> words(call.words.begin(), call.words.end());
   const std::string at = std::to_string(expiry);
-  const std::string payload = has_lost ? dump_value(restored) : "";
-  if (has_lost) words[3] = payload;
+  const std::string payload = is_newer ? dump_value(restored) : "";
+  if (is_newer) words[3] = payload;
   if (is_relative) {
     words[2] = at;
     words.push_back("ABSTTL");
@@ -104,6 +111,8 @@ Result<> restore(Call& call) {
                                   .keep_expired = call.db.context().expiry == ExpiryMode::ignore};
   TRY(Entry * entry, restore_value(key.text, call.arg(3), load));
 
+  const Entry* const old = options.replace ? call.db.peek(key) : nullptr;
+  const values::Type old_type = old != nullptr ? old->type() : values::Type::string;
   const bool replaced = options.replace && call.db.erase(key);
   call.reply.ok();
   const bool is_over = expiry != kNoExpiry && call.db.is_past(expiry);
@@ -118,6 +127,7 @@ Result<> restore(Call& call) {
   call.db.insert(key, entry);
   set_access(*entry, options, call.db.context());
   call.db.changed(key, EventKind::generic, "restore");
+  if (replaced) call.db.notify_overwritten(key, old_type, entry->type());
   log_restore(call, options.absolute, expiry, *entry);
   return {};
 }

@@ -81,7 +81,9 @@ TEST_F(DumpTest, a_field_that_had_expired_is_not_logged_for_a_replica_to_keep) {
   store::Entry::destroy(entry);
   h.advance(11);
   EXPECT_EQ(restore({"h", "0", payload}), "+OK\r\n");
-  EXPECT_EQ(h.logged(), request({"RESTORE", "h", "0", dump("h")}));
+  const std::string at = std::to_string(h.context.now + 989);
+  EXPECT_EQ(h.logged(), request({"DEL", "h"}) + request({"HSET", "h", "here", "2"}) +
+                            request({"HPEXPIREAT", "h", at, "FIELDS", "1", "here"}));
   EXPECT_LT(dump("h").size(), payload.size());
 }
 

@@ -68,9 +68,12 @@ Result<> copy(Call& call) {
     return {};
   }
   Entry* duplicate = Entry::make_copy(*entry, target.text, entry->expiry());
+  const std::optional<values::Type> replaced =
+      taken ? std::optional(taken.entry()->type()) : std::nullopt;
   if (taken) to.erase(taken);
   to.insert(target, duplicate);
   to.changed(target, EventKind::generic, "copy_to");
+  if (replaced) to.notify_overwritten(target, *replaced, duplicate->type());
   call.reply.integer(1);
   return {};
 }
@@ -101,15 +104,19 @@ Result<bool> rename_key(Call& call, Existing existing) {
   const store::Key& to = call.key(1);
   if (!call.db.place(from)) return fail(Errc::no_such_key);
   if (from.text == to.text) return existing == Existing::overwrite;
+  std::optional<values::Type> replaced;
   if (const Database::Place taken = call.db.place(to)) {
     if (existing == Existing::keep) return false;
+    replaced = taken.entry()->type();
     call.db.erase(taken);
   }
   // Looked up again: a removal makes other places of its table invalid.
   Entry* entry = call.db.take(call.db.place(from));
+  const values::Type type = entry->type();
   call.db.insert(to, Entry::renamed(entry, to.text));
   call.db.changed(from, EventKind::generic, "rename_from");
   call.db.notify(to, EventKind::generic, "rename_to");
+  if (replaced) call.db.notify_overwritten(to, *replaced, type);
   return true;
 }
 

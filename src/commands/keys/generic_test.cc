@@ -59,7 +59,7 @@ TEST_F(GenericTest, rename_takes_value_and_expiry_along) {
   EXPECT_EQ(run("RENAME a b"), "+OK\r\n");
   EXPECT_EQ(h.logged(), "verbatim");
   EXPECT_EQ(h.context.effects.dirty(), 1U);
-  EXPECT_EQ(events, (Events{"0 a rename_from", "0 b rename_to"}));
+  EXPECT_EQ(events, (Events{"0 a rename_from", "0 b rename_to", "0 b overwritten"}));
   EXPECT_EQ(get("a"), "(nil)");
   EXPECT_EQ(get("b"), std::string(5000, 'x'));
   EXPECT_EQ(expiry("b"), at);

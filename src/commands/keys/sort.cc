@@ -27,6 +27,7 @@ struct SortOptions {
   std::int64_t offset = 0;
   std::int64_t count = -1;  // negative: all
   bool keeps_order = false;
+  bool logs_result = false;  // a replica might refuse the command itself
   std::optional<SortPattern> by = std::nullopt;
   std::vector<SortPattern> get = {};
   bool stores = false;  // then the target is the call's last key
@@ -35,12 +36,24 @@ struct SortOptions {
 // Its patterns may name any key.
 bool may_read_all(const Call& call) {
   return !call.session.is_limited() ||
-         call.session.user->may_run(call.registry.resolve_in_stream(call.words), call.words, true);
+         call.session.user->may_run(call.registry.resolve_in_stream(call.words), call.words,
+                                    call.session.database, true);
+}
+
+// In a cluster, a pattern needs a tag before its star, and that must give the slot of the list.
+Result<> check_slot(const Call& call, Bytes option, Bytes pattern) {
+  if (!call.db.context().keyspace.has_slots() || pattern == "#") return {};
+  const Bytes fixed = pattern.substr(0, pattern.find_first_of("*?[\\"));
+  const std::size_t open = fixed.find('{'), close = fixed.find('}', open);
+  const bool has_one_slot = fixed == pattern || (close != Bytes::npos && close > open + 1);
+  if (has_one_slot && store::slot_of(fixed) == store::slot_of(call.arg(1))) return {};
+  return fail(std::string(option) +
+              " option of SORT denied in Cluster mode when keys formed by the pattern may be in "
+              "different slots.");
 }
 
 Result<SortOptions> parse_options(const Call& call) {
   const bool may_store = has(call.spec.flags, Flag::write);
-  const bool has_slots = call.db.context().keyspace.has_slots();
   SortOptions options;
   for (std::size_t i = 2; i < call.size(); ++i) {
     const std::size_t left = call.size() - i - 1;
@@ -59,13 +72,13 @@ Result<SortOptions> parse_options(const Call& call) {
       options.by.emplace(call.arg(++i));
       if (!options.by->names_keys()) {
         options.keeps_order = true;
-      } else if (has_slots) {
-        return fail("BY option of SORT denied in Cluster mode.");
-      } else if (!may_read_all(call)) {
-        return fail("BY option of SORT denied due to insufficient ACL permissions.");
+        continue;
       }
+      TRY_DO(check_slot(call, "BY", call.arg(i)));
+      if (!may_read_all(call))
+        return fail("BY option of SORT denied due to insufficient ACL permissions.");
     } else if (call.is(i, "get") && left >= 1) {
-      if (has_slots) return fail("GET option of SORT denied in Cluster mode.");
+      TRY_DO(check_slot(call, "GET", call.arg(i + 1)));
       if (!may_read_all(call))
         return fail("GET option of SORT denied due to insufficient ACL permissions.");
       options.get.emplace_back(call.arg(++i));
@@ -73,6 +86,9 @@ Result<SortOptions> parse_options(const Call& call) {
       return fail(Errc::syntax);
     }
   }
+  // Cluster nodes of Redis 7.0 refuse all patterns, also those of their primary.
+  const bool has_patterns = !options.get.empty() || (options.by && options.by->names_keys());
+  options.logs_result = options.stores && has_patterns && call.db.context().keyspace.has_slots();
   return options;
 }
 
@@ -85,25 +101,33 @@ Range wanted_range(const SortOptions& options, std::size_t size) {
   return {static_cast<std::size_t>(first), static_cast<std::size_t>(count)};
 }
 
+// Redis 8 and Valkey refuse some weights that Redis 7.2 takes for numbers, such as the empty
+// string.
+bool is_plain_number(Bytes text) {
+  return !text.empty() && text.find_first_not_of("0123456789+-.eE") == Bytes::npos;
+}
+
 // The weights, by key or of the elements themselves.
 Result<SortWeights> weights_of(Call& call, SortOptions& options, const SortElements& elements) {
   SortWeights weights{.alpha = options.alpha};
   if (options.alpha && !options.by) return weights;
   bool all_numbers = true;
   for (std::size_t i = 0; i < elements.size(); ++i) {
+    IntegerText room;
     if (!options.by) {
       const auto number = elements.number(i);
+      if (options.stores && !is_plain_number(elements.text(i, room))) options.logs_result = true;
       all_numbers = all_numbers && number;
       weights.numbers.push_back(number.value_or(0));
       continue;
     }
-    IntegerText room;
     const auto found = options.by->look_up(call, elements.text(i, room));
     if (options.alpha) {
       weights.texts.emplace_back(found);
       continue;
     }
     const auto number = found ? sort_number(*found) : 0;
+    if (options.stores && found && !is_plain_number(*found)) options.logs_result = true;
     all_numbers = all_numbers && number;
     weights.numbers.push_back(number.value_or(0));
   }
@@ -135,6 +159,7 @@ void reply_values(Call& call, SortOptions& options, const SortElements& elements
 void store_values(Call& call, SortOptions& options, const SortElements& elements,
                   std::span<const std::uint32_t> order) {
   const store::Key& target = call.keys.back();
+  if (options.logs_result) call.effects().instead({"DEL", target.text});
   if (order.empty()) {
     if (call.db.erase(target)) call.db.changed(target, EventKind::generic, "del");
     call.reply.integer(0);
@@ -145,6 +170,7 @@ void store_values(Call& call, SortOptions& options, const SortElements& elements
   for_each_value(call, options, elements, order, [&](std::optional<Bytes> value) {
     const Bytes text = value.value_or(Bytes());
     list.push(encodings::ListEnd::tail, {&text, 1});
+    if (options.logs_result) call.effects().instead({"RPUSH", target.text, text});
   });
   const std::size_t size = list.size();
   call.db.put(target, entry);
@@ -160,7 +186,8 @@ Result<> sort(Call& call) {
       entry->type() != Type::sorted_set)
     return fail(Errc::wrong_type);
   // A set has no order that replicas, or a script run again, would agree with.
-  const bool must_agree = options.stores || call.session.kind == SessionKind::internal;
+  const bool must_agree =
+      options.stores || call.db.context().in_script || call.session.kind == SessionKind::internal;
   if (options.keeps_order && entry != nullptr && entry->type() == Type::set && must_agree) {
     options.keeps_order = false;
     options.alpha = true;

@@ -7,6 +7,7 @@
 #include "commands/harness.h"
 #include "commands/keys/families.h"
 #include "commands/keys/sort_elements.h"
+#include "resp/request_writer.h"
 
 namespace banyan::keys {
 
@@ -149,6 +150,14 @@ TEST_F(SortTest, store_makes_a_list_and_no_element_none) {
   EXPECT_EQ(run("LLEN other"), ":0\r\n");
   EXPECT_EQ(run("SORT nobody STORE to"), ":0\r\n");
   EXPECT_EQ(run("LLEN to"), ":0\r\n");
+}
+
+TEST_F(SortTest, the_result_is_logged_if_later_versions_would_refuse_a_weight) {
+  run("RPUSH l 0x10 2");
+  EXPECT_EQ(run("SORT l STORE to"), ":2\r\n");
+  EXPECT_EQ(h.logged(), resp::encode_command({"DEL", "to"}) +
+                            resp::encode_command({"RPUSH", "to", "2"}) +
+                            resp::encode_command({"RPUSH", "to", "0x10"}));
 }
 
 TEST_F(SortTest, keys_named_by_patterns_need_all_locks) {

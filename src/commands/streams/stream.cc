@@ -103,16 +103,25 @@ constexpr CommandSpec kTable[] = {
     about({"xack", "5.0.0", "O(1) for each entry.",
            "Acknowledges entries: they are no longer pending.", "key group id...", at_least(4),
            Flag::write | Flag::fast, key_at(1, kUpdates), xack}),
+    about({"xackdel", "8.2.0", "O(1) for each entry and group.",
+           "Acknowledges entries and deletes them.",
+           "key group [condition: KEEPREF | DELREF | ACKED] <ids: IDS numids:integer id...>",
+           at_least(6), Flag::write | Flag::fast, key_at(1, kUpdates | kErases), xackdel}),
     about({"xadd", "5.0.0",
            "O(1) for the new entry, O(N) for trimming, N being the number of entries dropped.",
            "Appends an entry to a stream; a key that is missing is created.",
-           "key [NOMKSTREAM] [trim: <strategy: MAXLEN | MINID> [operator: = | ~] threshold "
+           "key [NOMKSTREAM] [condition: KEEPREF | DELREF | ACKED] [idmp: IDMPAUTO pid | IDMP pid "
+           "iid] [trim: <strategy: MAXLEN | MINID> [operator: = | ~] threshold "
            "[LIMIT count]] <id-selector: * | id> <data: field value> ...",
            at_least(5), kGrow | Flag::fast, key_at(1, kUpdates), xadd, "nondeterministic_output"}),
     about({"xautoclaim", "6.2.0", "O(1) when COUNT is small.",
            "Hands entries that are pending for too long to another consumer.",
            "key group consumer min-idle-time start [COUNT count] [JUSTID]", at_least(6),
            Flag::write | Flag::fast, key_at(1, kErases), xautoclaim, "nondeterministic_output"}),
+    about({"xcfgset", "8.6.0", "O(N), N being the number of remembered IDs.",
+           "Sets how long a stream remembers the IDs that producers give, and how many.",
+           "key [IDMP-DURATION idmp-duration:integer] [IDMP-MAXSIZE idmp-maxsize:integer]",
+           at_least(2), Flag::write | Flag::fast, key_at(1, kUpdates), xcfgset}),
     about({"xclaim", "5.0.0", "O(log N), N being the number of entries pending in the group.",
            "Hands pending entries to another consumer.",
            "key group consumer min-idle-time id... [IDLE ms] [TIME unix-time-milliseconds] "
@@ -121,10 +130,23 @@ constexpr CommandSpec kTable[] = {
            "nondeterministic_output"}),
     about({"xdel", "5.0.0", "O(1) for each entry.", "Removes entries from a stream.", "key id...",
            at_least(3), Flag::write | Flag::fast, key_at(1, kErases), xdel}),
+    about({"xdelex", "8.2.0", "O(1) for each entry and group.",
+           "Deletes entries from a stream, with regard to its consumer groups.",
+           "key [condition: KEEPREF | DELREF | ACKED] <ids: IDS numids:integer id...>", at_least(5),
+           Flag::write | Flag::fast, key_at(1, kErases), xdelex}),
     container("xgroup", "Manages consumer groups.", kGroupSubcommands),
+    about({"xidmprecord", "8.6.2", "O(1)",
+           "Records which entry a producer's message became (for internal use).",
+           "key pid iid stream-id", exactly(5), kGrow | Flag::fast, key_at(1, kUpdates),
+           xidmprecord}),
     container("xinfo", "Tells about streams and their consumer groups.", kInfoSubcommands),
     about({"xlen", "5.0.0", "O(1)", "Tells how many entries a stream has.", "key", exactly(2),
            Flag::readonly | Flag::fast, key_at(1, KeyFlag::ro), xlen}),
+    about({"xnack", "8.8.0", "O(log N) for each entry, N being the number of pending entries.",
+           "Releases pending entries, so that any consumer can claim them at once.",
+           "key group <mode: SILENT | FAIL | FATAL> <ids: IDS numids:integer id...> [RETRYCOUNT "
+           "count] [FORCE]",
+           at_least(7), Flag::write | Flag::fast, key_at(1, kUpdates), xnack}),
     about({"xpending", "5.0.0", "O(N), N being the number of entries looked at.",
            "Tells what is pending in a consumer group.",
            "key group [filters: [IDLE min-idle-time] start end count [consumer]]", at_least(3),
@@ -138,7 +160,8 @@ constexpr CommandSpec kTable[] = {
            kReadNow, streams_from(1), xread}),
     about({"xreadgroup", "5.0.0", "O(N), N being the number of entries told.",
            "Gives a consumer of a group entries that no other has got, or those pending for it.",
-           "<group-block: GROUP group consumer> [COUNT count] [BLOCK milliseconds] [NOACK] "
+           "<group-block: GROUP group consumer> [COUNT count] [BLOCK milliseconds] [CLAIM "
+           "min-idle-time] [NOACK] "
            "<streams: STREAMS key... id...>",
            at_least(7), kTakeNow, streams_from(4), xreadgroup}),
     about({"xrevrange", "5.0.0", "O(N), N being the number of entries told.",
@@ -150,7 +173,8 @@ constexpr CommandSpec kTable[] = {
            kGrow | Flag::fast, key_at(1, kUpdates), xsetid}),
     about({"xtrim", "5.0.0", "O(N), N being the number of entries dropped.",
            "Drops the first entries of a stream.",
-           "key <trim: <strategy: MAXLEN | MINID> [operator: = | ~] threshold [LIMIT count]>",
+           "key <trim: <strategy: MAXLEN | MINID> [operator: = | ~] threshold [LIMIT count] "
+           "[condition: KEEPREF | DELREF | ACKED]>",
            at_least(4), Flag::write, key_at(1, kErases), xtrim, "nondeterministic_output"}),
 };
 static_assert(valid(kTable));

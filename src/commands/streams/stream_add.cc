@@ -1,6 +1,8 @@
 // Commands that put entries into streams and take them out.
 #include "commands/streams/stream_args.h"
+#include "commands/streams/stream_delete.h"
 #include "commands/streams/stream_handlers.h"
+#include "commands/streams/stream_marks.h"
 #include "commands/streams/stream_reply.h"
 
 namespace banyan::streams {
@@ -16,14 +18,15 @@ using values::StreamValue;
 using values::Type;
 
 // The ID that XADD's entry gets.
-Result<StreamId> new_id(const Call& call, const StreamAddOptions& options, StreamId last) {
+Result<StreamId> new_id(const Call& call, const StreamAddOptions& options, StreamId last,
+                        std::optional<StreamId> chosen) {
   if (last == values::kStreamIdMax)
     return fail("The stream has exhausted the last possible ID, unable to add more items");
   // It is not the highest, so there is a next one.
-  if (!options.has_id)
+  if (!options.has_id && !chosen)
     return StreamValue::next_id(last, static_cast<std::uint64_t>(call.now())).value();
-  StreamId id = options.id;
-  if (!options.has_seq && id.ms == last.ms) {
+  StreamId id = chosen.value_or(options.id);
+  if (!chosen && !options.has_seq && id.ms == last.ms) {
     const auto next = last.next();
     if (next->ms == id.ms) id = *next;
   }
@@ -57,10 +60,46 @@ void log_add(Call& call, const StreamValue& stream, const StreamAddOptions& opti
   call.effects().instead(exact_words(call, options, threshold, id));
 }
 
+// With options of Redis 8, each part of the command is logged by itself.
+void finish_recent_add(Call& call, store::Entry& entry, const StreamAddOptions& options,
+                       Bytes message) {
+  StreamValue& stream = Stream::of(entry.body());
+  const StreamIdText id(stream.last_id());
+  std::vector<Bytes> words = {"XADD", call.key().text, id.text()};
+  words.insert(words.end(), call.words.begin() + static_cast<std::ptrdiff_t>(options.id_word) + 1,
+               call.words.end());
+  call.effects().instead(words);
+  if (!options.producer.empty())
+    record_message(call, entry, options.producer, message, stream.last_id());
+  if (options.trim.by != StreamTrim::By::nothing &&
+      trim_with_references(call, stream, options.trim,
+                           options.references.value_or(References::keep)) > 0)
+    call.db.notify(call.key(), EventKind::stream, "xtrim");
+}
+
+// True if the producer has sent this message before; then the command has its reply. Redis
+// replicates a repetition with "*", and a new message with its ID.
+bool answers_repetition(Call& call, const Database::Place& place, const StreamAddOptions& options,
+                        Bytes message) {
+  if (options.has_id) return false;
+  const values::StreamProducers* const producers =
+      place ? Stream::of(place.entry()->body()).producers() : nullptr;
+  const auto known =
+      producers ? producers->find(options.producer, message, call.now()) : std::nullopt;
+  if (!known && !call.is_replayed()) return false;
+  if (producers != nullptr) ++open_producers(call, *call.db.writable(place)).duplicates;
+  call.reply.bulk(StreamIdText(known.value_or(StreamId{})).text());
+  return true;
+}
+
 }  // namespace
 
 Result<> xadd(Call& call) {
   TRY(const StreamAddOptions options, parse_xadd(call));
+  return add_entry(call, options, std::nullopt);
+}
+
+Result<> add_entry(Call& call, const StreamAddOptions& options, std::optional<StreamId> chosen) {
   const std::span<const Bytes> pairs = call.words.subspan(options.id_word + 1);
   if (options.has_id && options.has_seq && options.id.is_zero())
     return fail("The ID specified in XADD must be greater than 0-0");
@@ -69,8 +108,15 @@ Result<> xadd(Call& call) {
     call.reply.null();
     return {};
   }
+  std::string message;
+  if (!options.producer.empty()) [[unlikely]] {
+    message =
+        options.message.empty() ? values::name_by_content(pairs) : std::string(options.message);
+    if (answers_repetition(call, place, options, message)) return {};
+    TRY_DO(check_format(call, "XADD with IDMP"));
+  }
   const StreamId last = place ? Stream::of(place.entry()->body()).last_id() : StreamId{};
-  TRY(const StreamId id, new_id(call, options, last));
+  TRY(const StreamId id, new_id(call, options, last, chosen));
   TRY_DO(check_size(pairs));
 
   store::Entry* entry = nullptr;
@@ -84,6 +130,10 @@ Result<> xadd(Call& call) {
   const StreamIdText text(id);
   call.reply.bulk(text.text());
   call.db.changed(call.key(), EventKind::stream, "xadd");
+  if (options.references || !options.producer.empty()) [[unlikely]] {
+    finish_recent_add(call, *entry, options, message);
+    return {};
+  }
   if (options.trim.by != StreamTrim::By::nothing) trim_after_add(call, stream, options);
   log_add(call, stream, options, text.text());
   return {};
@@ -113,8 +163,12 @@ Result<> xtrim(Call& call) {
     return {};
   }
   StreamValue& stream = Stream::of(call.db.writable(place)->body());
-  const std::uint64_t dropped = stream.trim(options.trim);
-  if (dropped > 0) {
+  const std::uint64_t dropped =
+      options.references ? trim_with_references(call, stream, options.trim, *options.references)
+                         : stream.trim(options.trim);
+  if (dropped > 0 && options.references) {
+    call.db.notify(call.key(), EventKind::stream, "xtrim");
+  } else if (dropped > 0) {
     call.db.changed(call.key(), EventKind::stream, "xtrim");
     call.effects().changed(dropped - 1);
     if (options.trim.approximate)

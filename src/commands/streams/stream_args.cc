@@ -63,6 +63,10 @@ Result<> parse_threshold(const Call& call, StreamTrim::By by, StreamAddOptions& 
 
 // True when the word at `i` is one of the options that XADD and XTRIM share.
 Result<bool> parse_trim_option(const Call& call, StreamAddOptions& options, std::size_t& i) {
+  if (const auto references = references_arg(call, i); references && !options.references) {
+    options.references = references;
+    return true;
+  }
   if (i + 1 == call.size()) return false;
   if (call.is(i, "MAXLEN")) {
     TRY_DO(parse_threshold(call, StreamTrim::By::length, options, i));
@@ -76,6 +80,22 @@ Result<bool> parse_trim_option(const Call& call, StreamAddOptions& options, std:
   } else {
     return false;
   }
+  return true;
+}
+
+// True when the word at `i` is IDMP or IDMPAUTO.
+Result<bool> parse_producer(const Call& call, StreamAddOptions& options, std::size_t& i) {
+  const bool is_named = call.is(i, "IDMP") && i + 2 < call.size();
+  if (!is_named && !(call.is(i, "IDMPAUTO") && i + 1 < call.size())) return false;
+  if (!options.producer.empty())
+    return fail("syntax error, IDMP/IDMPAUTO specified multiple times");
+  options.producer = call.arg(++i);
+  if (options.producer.empty())
+    return fail(fmt::format("syntax error, {} requires a non-empty producer ID",
+                            is_named ? "IDMP" : "IDMPAUTO"));
+  if (!is_named) return true;
+  options.message = call.arg(++i);
+  if (options.message.empty()) return fail("syntax error, IDMP requires a non-empty idempotent ID");
   return true;
 }
 
@@ -112,16 +132,25 @@ std::unexpected<Error> invalid_stream_id() {
   return fail("Invalid stream ID specified as stream command argument");
 }
 
+std::optional<References> references_arg(const Call& call, std::size_t i) {
+  if (call.is(i, "KEEPREF")) return References::keep;
+  if (call.is(i, "DELREF")) return References::drop;
+  if (call.is(i, "ACKED")) return References::respect;
+  return std::nullopt;
+}
+
 Result<StreamId> stream_id_arg(const Call& call, std::size_t i) { return parse_id(call.arg(i), 0); }
 
 Result<StreamId> stream_id_or_edge_arg(const Call& call, std::size_t i) {
   return parse_end(call.arg(i), 0);
 }
 
-Result<std::vector<StreamId>> stream_id_args(const Call& call, std::size_t first) {
+Result<std::vector<StreamId>> stream_id_args(const Call& call, std::size_t first,
+                                             std::size_t count) {
+  count = std::min(count, call.size() - first);
   std::vector<StreamId> ids;
-  ids.reserve(call.size() - first);
-  for (std::size_t i = first; i < call.size(); ++i) {
+  ids.reserve(count);
+  for (std::size_t i = first; i < first + count; ++i) {
     TRY(const StreamId id, stream_id_arg(call, i));
     ids.push_back(id);
   }
@@ -152,6 +181,8 @@ Result<StreamAddOptions> parse_xadd(const Call& call) {
   for (; i < call.size() && call.arg(i) != "*"; ++i) {
     TRY(const bool is_known, parse_trim_option(call, options, i));
     if (is_known) continue;
+    TRY(const bool names_producer, parse_producer(call, options, i));
+    if (names_producer) continue;
     if (!call.is(i, "NOMKSTREAM")) {
       TRY_DO(parse_new_id(call.arg(i), options));
       break;
@@ -159,6 +190,8 @@ Result<StreamAddOptions> parse_xadd(const Call& call) {
     options.may_create = false;
   }
   options.id_word = i;
+  if (!options.producer.empty() && options.has_id && !call.is_replayed())
+    return fail("syntax error, IDMP/IDMPAUTO can be used only with auto-generated IDs");
   TRY_DO(settle_limit(call, options));
   if (i >= call.size() || call.size() - i < 3 || (call.size() - i) % 2 == 0)
     return fail("wrong number of arguments for 'xadd' command");

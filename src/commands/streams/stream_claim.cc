@@ -109,18 +109,24 @@ Result<Claiming> open_group(Call& call, const Database::Place& place) {
 void give(Call& call, const Claiming& from, const Claim& claim, StreamId id,
           StreamConsumer& consumer) {
   StreamPending& pending = from.group.assign(id, consumer);
-  pending.delivered = claim.delivered.value_or(call.now());
+  from.group.stamp(pending, claim.delivered.value_or(call.now()));
   if (claim.deliveries)
     pending.deliveries = *claim.deliveries;
   else if (!claim.just_id)
-    ++pending.deliveries;
+    pending.count_delivery();
   consumer.active = call.now();
   log_claim(call, from.name, from.group, pending);
 }
 
 // The entry was deleted from the stream, so it is not pending any more.
 void drop(Call& call, const Claiming& from, const StreamPending& pending) {
-  log_claim(call, from.name, from.group, pending);
+  if (from.group.is_released(pending)) {
+    call.effects().changed();
+    call.effects().instead(
+        {"XACK", from.name.key.text, from.name.group, values::StreamIdText(pending.id).text()});
+  } else {
+    log_claim(call, from.name, from.group, pending);
+  }
   from.group.acknowledge(pending.id);
 }
 

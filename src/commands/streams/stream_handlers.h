@@ -4,6 +4,7 @@
 #pragma once
 
 #include "commands/call.h"
+#include "commands/streams/stream_args.h"
 
 namespace banyan::streams {
 
@@ -11,9 +12,22 @@ using commands::Call;
 
 // stream_add.cc
 Result<> xadd(Call& call);
+// XADD with the ID that an active site has chosen in place of "*".
+Result<> add_entry(Call& call, const StreamAddOptions& options, std::optional<StreamId> chosen);
 Result<> xdel(Call& call);
 Result<> xsetid(Call& call);
 Result<> xtrim(Call& call);
+
+// stream_delete.cc
+Result<> xackdel(Call& call);
+Result<> xdelex(Call& call);
+
+// stream_marks.cc
+Result<> xcfgset(Call& call);
+Result<> xidmprecord(Call& call);
+
+// stream_release.cc
+Result<> xnack(Call& call);
 
 // stream_range.cc
 Result<> xlen(Call& call);

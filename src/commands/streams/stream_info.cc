@@ -48,7 +48,27 @@ std::optional<std::int64_t> entries_read(const StreamGroup& group) {
   return group.entries_read;
 }
 
-void reply_head(Call& call, const StreamValue& stream) {
+void reply_producers(Call& call, const values::StreamProducers& producers) {
+  std::uint64_t known = 0, records = 0;
+  for (const auto& [name, producer] : producers.all()) {
+    const auto count = std::ranges::count_if(producer.records, [&](const auto& record) {
+      return !producers.has_expired(record.id, call.now());
+    });
+    known += count > 0 ? 1 : 0;
+    records += static_cast<std::uint64_t>(count);
+  }
+  integer(call, "idmp-duration", producers.limits().seconds);
+  integer(call, "idmp-maxsize", producers.limits().size);
+  integer(call, "pids-tracked", known);
+  integer(call, "iids-tracked", records);
+  integer(call, "iids-added", producers.added);
+  integer(call, "iids-duplicates", producers.duplicates);
+}
+
+// Begins a map with `more` further fields. Clients of Redis 7 refuse fields that they do not know,
+// so those of Redis 8 are there only for a stream that uses their feature.
+void reply_head(Call& call, const StreamValue& stream, std::size_t more) {
+  call.reply.map((stream.producers() != nullptr ? 13 : 7) + more);
   const std::size_t blocks = stream.blocks().size();
   integer(call, "length", stream.size());
   integer(call, "radix-tree-keys", blocks);
@@ -57,6 +77,7 @@ void reply_head(Call& call, const StreamValue& stream) {
   id(call, "max-deleted-entry-id", stream.max_deleted_id());
   integer(call, "entries-added", stream.entries_added());
   id(call, "recorded-first-entry-id", stream.first_id());
+  if (stream.producers() != nullptr) reply_producers(call, *stream.producers());
 }
 
 void reply_edge(Call& call, Bytes name, const StreamValue& stream, bool last) {
@@ -96,12 +117,13 @@ void reply_full_consumer(Call& call, const StreamGroup& group, const StreamConsu
 
 void reply_full_group(Call& call, const StreamValue& stream, Bytes name, const StreamGroup& group,
                       std::uint64_t count_max) {
-  call.reply.map(7);
+  call.reply.map(stream.has_released() ? 8 : 7);
   text(call, "name", name);
   id(call, "last-delivered-id", group.last_id);
   integer_or_null(call, "entries-read", entries_read(group));
   integer_or_null(call, "lag", stream.lag(group));
   integer(call, "pel-count", group.pending().size());
+  if (stream.has_released()) integer(call, "nacked-count", group.released_count());
   reply_list(call, "pending", group.pending(), count_max, [&](const values::StreamPending& each) {
     call.reply.array(4);
     reply_id(call, each.id);
@@ -116,8 +138,7 @@ void reply_full_group(Call& call, const StreamValue& stream, Bytes name, const S
 }
 
 void reply_full(Call& call, const StreamValue& stream, std::uint64_t count_max) {
-  call.reply.map(9);
-  reply_head(call, stream);
+  reply_head(call, stream, 2);
   call.reply.bulk("entries");
   StreamReader reader(stream, values::kStreamIdMin, values::kStreamIdMax);
   reply_entries(call, reader, count_max);
@@ -147,8 +168,7 @@ Result<> xinfo_stream(Call& call) {
     reply_full(call, *stream, *full);
     return {};
   }
-  call.reply.map(10);
-  reply_head(call, *stream);
+  reply_head(call, *stream, 3);
   integer(call, "groups", stream->groups().size());
   reply_edge(call, "first-entry", *stream, false);
   reply_edge(call, "last-entry", *stream, true);

@@ -72,11 +72,13 @@ Result<PendingQuery> parse_query(const Call& call) {
   return query;
 }
 
-void reply_pending(Call& call, const StreamPending& pending) {
+void reply_pending(Call& call, const StreamGroup& group, const StreamPending& pending) {
   call.reply.array(4);
   reply_id(call, pending.id);
   call.reply.bulk(pending.consumer->name);
-  call.reply.integer(std::max<std::int64_t>(idle_ms(call, pending.delivered), 0));
+  call.reply.integer(group.is_released(pending)
+                         ? -1
+                         : std::max<std::int64_t>(idle_ms(call, pending.delivered), 0));
   call.reply.integer(static_cast<std::int64_t>(pending.deliveries));
 }
 
@@ -92,7 +94,7 @@ void reply_matching(Call& call, const StreamGroup& group, const values::OrderedB
     if (id > query.to) break;
     const StreamPending* pending = group.pending().find(id);
     if (query.idle_ms_min != 0 && idle_ms(call, pending->delivered) < query.idle_ms_min) continue;
-    reply_pending(call, *pending);
+    reply_pending(call, group, *pending);
     ++count;
   }
   call.reply.end_array(array, count);

@@ -12,8 +12,8 @@ using values::StreamReader;
 using values::StreamValue;
 using values::Type;
 
-void reply_entry(Call& call, StreamEntry& entry) {
-  call.reply.array(2);
+void reply_entry(Call& call, StreamEntry& entry, std::size_t more) {
+  call.reply.array(2 + more);
   reply_id(call, entry.id);
   call.reply.array(2 * entry.pairs);
   StreamEntry::Room room;

@@ -1,6 +1,9 @@
 // XREAD and XREADGROUP: what came into streams since, for one reader or for a group that shares it.
+#include <algorithm>
+
 #include "commands/streams/stream_args.h"
 #include "commands/streams/stream_handlers.h"
+#include "commands/streams/stream_idle.h"
 #include "commands/streams/stream_log.h"
 #include "commands/streams/stream_reply.h"
 
@@ -24,6 +27,7 @@ struct ReadOptions {
   std::optional<UnixMs> deadline;  // BLOCK
   std::uint64_t count = 0;         // of each stream at most; 0: no limit
   bool no_ack = false;
+  std::optional<std::int64_t> claim_idle_ms;  // CLAIM
   std::optional<Bytes> group;
   Bytes consumer = {};
   std::size_t first_key = 0;  // a word; 0: no STREAMS
@@ -55,6 +59,11 @@ Result<> parse_read_option(const Call& call, bool for_group, std::size_t& i, Rea
     options.group = call.arg(i + 1);
     options.consumer = call.arg(i + 2);
     i += 2;
+  } else if (call.is(i, "CLAIM") && more >= 1) {
+    if (!for_group) return needs_xreadgroup("CLAIM");
+    options.claim_idle_ms = parse_int(call.arg(++i));
+    if (!options.claim_idle_ms) return fail("min-idle-time is not an integer or out of range");
+    if (*options.claim_idle_ms < 0) return fail("min-idle-time must be a positive integer");
   } else if (call.is(i, "NOACK")) {
     if (!for_group) return needs_xreadgroup("NOACK");
     options.no_ack = true;
@@ -225,8 +234,8 @@ void reply_history(Call& call, const GroupRead& read, const StreamConsumer& cons
     const StreamId id = ids.at(at);
     if (reply_entry_with_id(call, read.stream, id)) {
       StreamPending* pending = read.group.find_pending(id);
-      pending->delivered = call.now();
-      ++pending->deliveries;
+      read.group.stamp(*pending, call.now());
+      pending->count_delivery();
     } else {
       call.reply.array(2);
       reply_id(call, id);
@@ -239,8 +248,53 @@ void reply_history(Call& call, const GroupRead& read, const StreamConsumer& cons
 
 void deliver(Call& call, const GroupRead& read, StreamConsumer& consumer, StreamId id) {
   StreamPending& pending = read.group.assign(id, consumer);
-  pending.delivered = call.now();
+  read.group.stamp(pending, call.now());
   pending.deliveries = 1;
+  consumer.active = call.now();
+  log_claim(call, read.name, read.group, pending);
+}
+
+// With CLAIM, an entry comes with its idle time and the number of its earlier deliveries.
+void reply_delivery(Call& call, const ReadOptions& options, values::StreamEntry& entry,
+                    const StreamPending* pending) {
+  if (!options.claim_idle_ms) return reply_entry(call, entry);
+  reply_entry(call, entry, 2);
+  call.reply.integer(pending != nullptr ? idle_ms(call, pending->delivered) : 0);
+  call.reply.integer(pending != nullptr ? static_cast<std::int64_t>(pending->deliveries) : 0);
+}
+
+void reply_delivery_of(Call& call, const GroupRead& read, const ReadOptions& options, StreamId id,
+                       const StreamPending* pending) {
+  StreamReader reader(read.stream, id, id);
+  CHECK(reader.next());
+  reply_delivery(call, options, reader.entry(), pending);
+}
+
+// The entries that CLAIM takes, from the longest idle on. Lowers `next` to the time at which one
+// more will have been idle long enough.
+std::vector<StreamId> idle_entries(const Call& call, const GroupRead& read,
+                                   const ReadOptions& options, UnixMs& next) {
+  std::vector<StreamId> ids;
+  if (!options.claim_idle_ms || read.history) return ids;
+  for (const auto& [age, id] : read.group.by_age()) {
+    const std::int64_t idle = idle_ms(call, age.first);
+    if (idle < *options.claim_idle_ms && !read.group.is_released(*read.group.find_pending(id))) {
+      if (idle >= 0 && *options.claim_idle_ms - idle < next - call.now())
+        next = call.now() + *options.claim_idle_ms - idle;
+      break;
+    }
+    if (read.stream.contains(id)) ids.push_back(id);
+    if (options.count != 0 && ids.size() == options.count) break;
+  }
+  return ids;
+}
+
+void reply_idle(Call& call, const GroupRead& read, const ReadOptions& options,
+                StreamConsumer& consumer, StreamId id) {
+  StreamPending& pending = read.group.assign(id, consumer);
+  reply_delivery_of(call, read, options, id, &pending);
+  read.group.stamp(pending, call.now());
+  pending.count_delivery();
   consumer.active = call.now();
   log_claim(call, read.name, read.group, pending);
 }
@@ -257,12 +311,11 @@ std::optional<StreamId> first_late(const Call& call, const GroupRead& read) {
 }
 
 std::size_t reply_late(Call& call, const GroupRead& read, const ReadOptions& options,
-                       StreamConsumer& consumer) {
-  std::size_t count = 0;
+                       StreamConsumer& consumer, std::size_t count) {
   for (; options.count == 0 || count < options.count; ++count) {
     const std::optional<StreamId> id = first_late(call, read);
     if (!id || consumer.name == kLateConsumer) break;
-    (void)reply_entry_with_id(call, read.stream, *id);
+    reply_delivery_of(call, read, options, *id, nullptr);
     deliver(call, read, consumer, *id);
     if (!options.no_ack) continue;
     read.group.acknowledge(*id);
@@ -273,14 +326,16 @@ std::size_t reply_late(Call& call, const GroupRead& read, const ReadOptions& opt
 }
 
 void reply_new(Call& call, const GroupRead& read, const ReadOptions& options,
-               StreamConsumer& consumer) {
+               StreamConsumer& consumer, std::span<const StreamId> idle) {
   const auto array = call.reply.begin_array();
-  std::size_t count = reply_late(call, read, options, consumer);
+  for (const StreamId id : idle) reply_idle(call, read, options, consumer, id);
+  std::size_t count = reply_late(call, read, options, consumer, idle.size());
   StreamReader reader(read.stream, read.group.last_id.next().value_or(kStreamIdMax), kStreamIdMax);
-  while ((options.count == 0 || count < options.count) && reader.next()) {
+  while ((options.count == 0 || count < options.count) && reader.next() &&
+         reader.entry().id > read.group.last_id) {
     const StreamId id = reader.entry().id;
     read.stream.note_delivery(read.group, id);
-    reply_entry(call, reader.entry());
+    reply_delivery(call, options, reader.entry(), nullptr);
     if (!options.no_ack) deliver(call, read, consumer, id);
     ++count;
   }
@@ -300,21 +355,28 @@ Result<> xreadgroup(Call& call) {
   }
   call.effects().nothing();  // but for what is logged below
   StreamsReply reply(call);
+  // An entry that is delivered from now on cannot be claimed earlier.
+  constexpr std::int64_t kRetryMsMin = 100, kRetryMsMax = 1000;
+  UnixMs retry_at =
+      call.now() + std::clamp(options.claim_idle_ms.value_or(0), kRetryMsMin, kRetryMsMax);
   for (const GroupRead& read : reads) {
+    const std::vector<StreamId> idle = idle_entries(call, read, options, retry_at);
     StreamConsumer& consumer = seen_consumer(call, read.name, read.group, options.consumer);
     if (read.history) {
       reply.add(read.name.key.text);
       reply_history(call, read, consumer, options.count);
     } else if ((read.stream.size() > 0 && read.stream.last_live_id() > read.group.last_id) ||
-               first_late(call, read)) {
+               !idle.empty() || first_late(call, read)) {
       reply.add(read.name.key.text);
-      reply_new(call, read, options, consumer);
+      reply_new(call, read, options, consumer, idle);
     }
   }
   if (reply.end()) return {};
   if (options.deadline)
-    return call.wait_for_keys(*options.deadline, TimeoutReply::null_array,
-                              {.also_when_gone = true});
+    return call.wait_for_keys(
+        *options.deadline, TimeoutReply::null_array,
+        {.also_when_gone = true,
+         .retry_at = options.claim_idle_ms ? std::optional(retry_at) : std::nullopt});
   call.reply.null_array();
   return {};
 }

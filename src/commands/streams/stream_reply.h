@@ -14,8 +14,8 @@ inline void reply_id(Call& call, values::StreamId id) {
   call.reply.bulk(values::StreamIdText(id).text());
 }
 
-// [id, [field, value, ...]]
-void reply_entry(Call& call, values::StreamEntry& entry);
+// [id, [field, value, ...]], with room for `more` elements that the caller writes.
+void reply_entry(Call& call, values::StreamEntry& entry, std::size_t more = 0);
 // The entry with that ID. False, and no reply, when it is not there.
 bool reply_entry_with_id(Call& call, const values::StreamValue& stream, values::StreamId id);
 // An array of those in the range, at most `count_max`; 0: no limit.

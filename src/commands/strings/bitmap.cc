@@ -54,7 +54,8 @@ constexpr CommandSpec kTable[] = {
      .arity = at_least(4),
      .flags = kGrow,
      .keys = {key_at(2, KeyFlag::ow | KeyFlag::update), keys_from(3, kReads)},
-     .syntax = "<operation: AND | OR | XOR | NOT> destkey:key key [key ...]",
+     .syntax =
+         "<operation: AND | OR | XOR | NOT | DIFF | DIFF1 | ANDOR | ONE> destkey:key key [key ...]",
      .run = bitop},
     {.name = "bitpos",
      .summary = "Finds the first bit of a string that is one, or zero.",

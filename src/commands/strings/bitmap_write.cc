@@ -19,6 +19,10 @@ Result<BitOperation> operation_of(Bytes word) {
   if (equals_ignoring_case(word, "OR")) return BitOperation::bit_or;
   if (equals_ignoring_case(word, "XOR")) return BitOperation::bit_xor;
   if (equals_ignoring_case(word, "NOT")) return BitOperation::bit_not;
+  if (equals_ignoring_case(word, "DIFF")) return BitOperation::only_first;
+  if (equals_ignoring_case(word, "DIFF1")) return BitOperation::only_others;
+  if (equals_ignoring_case(word, "ANDOR")) return BitOperation::first_and_other;
+  if (equals_ignoring_case(word, "ONE")) return BitOperation::exactly_one;
   return fail(Errc::syntax);
 }
 
@@ -68,6 +72,10 @@ Result<> bitop(Call& call) {
   if (operation == BitOperation::bit_not && call.size() != 4)
     return fail("BITOP NOT must be called with a single source key.");
   const std::size_t count = call.keys.size() - 1;
+  // Valkey and Redis 7 lack these operations, so the result is logged.
+  const bool is_recent = operation > BitOperation::bit_not;
+  if (is_recent && operation != BitOperation::exactly_one && count < 2)
+    return fail("BITOP " + upper(call.arg(1)) + " must be called with at least two source keys.");
   const auto rooms = std::make_unique<IntegerText[]>(count);
   std::vector<Bytes> texts;
   std::size_t size = 0;
@@ -80,8 +88,10 @@ Result<> bitop(Call& call) {
     const auto result = std::make_unique_for_overwrite<char[]>(size);
     values::combine_bits(operation, texts, result.get());
     store_result(call, {result.get(), size});
+    if (is_recent) call.effects().instead({"SET", call.key(0).text, {result.get(), size}});
   } else if (call.db.erase(call.key(0))) {
     call.db.changed(call.key(0), EventKind::generic, "del");
+    if (is_recent) call.effects().instead({"DEL", call.key(0).text});
   }
   call.reply.integer(static_cast<std::int64_t>(size));
   return {};

@@ -23,7 +23,8 @@ Lifetime lifetime_of(Bytes word) {
   return Lifetime::none;
 }
 
-// Reads the lifetime at word `i`, and moves `i` to its last word.
+}  // namespace
+
 Result<> read_lifetime(const Call& call, Lifetime forbidden, SetOptions& options, std::size_t& i) {
   const Lifetime lifetime = lifetime_of(call.arg(i));
   if (lifetime == Lifetime::none || lifetime == forbidden) return fail(Errc::syntax);
@@ -35,16 +36,34 @@ Result<> read_lifetime(const Call& call, Lifetime forbidden, SetOptions& options
   return {};
 }
 
-}  // namespace
+Result<SetOptions> parse_msetex_options(const Call& call, std::size_t first) {
+  SetOptions options;
+  for (std::size_t i = first; i < call.size(); ++i) {
+    if (call.is(i, "NX") && !options.xx) {
+      options.nx = true;
+    } else if (call.is(i, "XX") && !options.nx) {
+      options.xx = true;
+    } else {
+      TRY_DO(read_lifetime(call, Lifetime::persist, options, i));
+    }
+  }
+  return options;
+}
 
+// Redis takes the same comparison twice, and NX or XX after one, and replicates these words as they
+// are. Valkey refuses them, and so do we for clients.
 Result<SetOptions> parse_set_options(const Call& call) {
   SetOptions options;
+  const bool is_lenient = call.is_replayed();
   for (std::size_t i = 3; i < call.size(); ++i) {
-    if (call.is(i, "IFEQ") && !options.has_condition() && i + 1 < call.size()) {
-      options.if_equal = call.arg(++i);
-    } else if (call.is(i, "NX") && !options.xx && !options.if_equal) {
+    const auto comparison =
+        i + 1 < call.size() ? Comparison::of(call.arg(i), call.arg(i + 1)) : std::nullopt;
+    if (comparison && (is_lenient || !options.has_condition())) {
+      options.comparison = comparison;
+      ++i;
+    } else if (call.is(i, "NX") && !options.xx && (is_lenient || !options.comparison)) {
       options.nx = true;
-    } else if (call.is(i, "XX") && !options.nx && !options.if_equal) {
+    } else if (call.is(i, "XX") && !options.nx && (is_lenient || !options.comparison)) {
       options.xx = true;
     } else if (call.is(i, "GET")) {
       options.get = true;

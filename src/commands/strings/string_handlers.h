@@ -16,11 +16,14 @@ Result<> mget(Call& call);
 Result<> strlen_of(Call& call);
 
 // string_set.cc
+Result<> delex(Call& call);
 Result<> delifeq(Call& call);
+Result<> digest(Call& call);
 Result<> getdel(Call& call);
 Result<> getex(Call& call);
 Result<> getset(Call& call);
 Result<> mset(Call& call);
+Result<> msetex(Call& call);
 Result<> msetnx(Call& call);
 Result<> psetex(Call& call);
 Result<> set(Call& call);
@@ -37,6 +40,9 @@ Result<> decrby(Call& call);
 Result<> incr(Call& call);
 Result<> incrby(Call& call);
 Result<> incrbyfloat(Call& call);
+
+// string_bounded.cc
+Result<> increx(Call& call);
 
 // lcs.cc
 Result<> lcs(Call& call);

@@ -36,22 +36,27 @@ void put(Call& call, const Key& key, Bytes value, UnixMs expiry = kNoExpiry) {
   call.db.changed(key, EventKind::string, "set");
 }
 
-// Replicas must neither add up their own time nor answer GET, and not all of them know IFEQ; an
+// Replicas must neither add up their own time nor answer GET, and not all of them can compare; an
 // absolute time in ms says the same everywhere, so those words stay.
 void log_set(Call& call, const SetOptions& options, Bytes value, UnixMs expiry) {
   const Bytes key = call.key().text;
-  if (options.lifetime == Lifetime::pxat && !options.if_equal) return;
+  if (options.lifetime == Lifetime::pxat && !options.comparison) return;
   if (options.has_time())
     return call.effects().instead({"SET", key, value, "PXAT", TimeText(expiry).text()});
-  if (!options.get && !options.if_equal) return;
+  if (!options.get && !options.comparison) return;
   if (options.lifetime == Lifetime::keep)
     return call.effects().instead({"SET", key, value, "KEEPTTL"});
   call.effects().instead({"SET", key, value});
 }
 
-bool holds(const Database::Place& place, Bytes text) {
-  IntegerText room;
-  return place && place.entry()->text(room) == text;
+Result<bool> holds(const Database::Place& place, const Comparison& comparison) {
+  return comparison.holds(place ? place.entry() : nullptr);
+}
+
+void delete_key(Call& call, const Key& key) {
+  if (!call.db.erase(key)) return;
+  call.db.changed(key, EventKind::generic, "del");
+  call.effects().instead({call.db.context().expiry_deletion, key.text});
 }
 
 // True when the value was stored. With GET, the old value is the reply.
@@ -68,11 +73,15 @@ Result<bool> put_with(Call& call, const SetOptions& options, Bytes value) {
   if (options.has_condition() || options.lifetime == Lifetime::keep) {
     const Database::Place place = call.db.place(key);
     if (place ? options.nx : options.xx) return false;
-    if (options.if_equal) {
-      if (place && !place.entry()->is_string()) return fail(Errc::wrong_type);
-      if (!holds(place, *options.if_equal)) return false;
+    if (options.comparison) {
+      TRY(const bool is_met, holds(place, *options.comparison));
+      if (!is_met) return false;
     }
     if (place && options.lifetime == Lifetime::keep) expiry = place.entry()->expiry();
+  }
+  if (options.has_time() && call.db.is_past(expiry)) [[unlikely]] {
+    delete_key(call, key);
+    return true;
   }
   put(call, key, value, expiry);
   if (options.has_time()) call.db.notify(key, EventKind::generic, "expire");
@@ -163,22 +172,38 @@ Result<> getdel(Call& call) {
   const Key& key = call.key();
   TRY(const Entry* old, call.db.find_string(key));
   reply_value(call, old);
-  if (old == nullptr || !call.db.erase(key)) return {};
-  call.db.changed(key, EventKind::generic, "del");
-  call.effects().instead({call.db.context().expiry_deletion, key.text});
+  if (old != nullptr) delete_key(call, key);
   return {};
 }
 
 Result<> delifeq(Call& call) {
-  const Key& key = call.key();
-  TRY(const Database::Place place, call.db.string_place(key));
-  const bool is_equal = holds(place, call.arg(2));
-  if (is_equal) {
-    call.db.erase(place);
-    call.db.changed(key, EventKind::generic, "del");
-    call.effects().instead({call.db.context().expiry_deletion, key.text});
-  }
+  TRY(const bool is_equal, holds(call.db.place(call.key()), {.operand = call.arg(2)}));
+  if (is_equal) delete_key(call, call.key());
   call.reply.integer(is_equal ? 1 : 0);
+  return {};
+}
+
+Result<> delex(Call& call) {
+  if (call.size() != 2 && call.size() != 4)
+    return fail("wrong number of arguments for 'delex' command");
+  const Database::Place place = call.db.place(call.key());
+  bool deletes = static_cast<bool>(place);
+  if (place && call.size() == 4) {
+    if (!place.entry()->is_string())
+      return fail("Key should be of string type if conditions are specified");
+    const auto comparison = Comparison::of(call.arg(2), call.arg(3));
+    if (!comparison) return fail("Invalid condition. Use IFEQ, IFNE, IFDEQ, or IFDNE");
+    TRY(deletes, holds(place, *comparison));
+  }
+  if (deletes) delete_key(call, call.key());
+  call.reply.integer(deletes ? 1 : 0);
+  return {};
+}
+
+Result<> digest(Call& call) {
+  TRY(const Entry* entry, call.db.find_string(call.key()));
+  IntegerText room;
+  entry == nullptr ? call.reply.null() : call.reply.bulk(digest_of(entry->text(room)));
   return {};
 }
 
@@ -198,6 +223,44 @@ Result<> mset(Call& call) {
   TRY_DO(check_pairs(call));
   put_pairs(call);
   call.reply.ok();
+  return {};
+}
+
+// It is logged as one SET for each key, which every version knows.
+Result<> msetex(Call& call) {
+  const auto count = parse_int(call.arg(1));
+  if (!count || *count < 1 || *count > INT32_MAX) return fail("invalid numkeys value");
+  const std::size_t first_option = 2 + 2 * static_cast<std::size_t>(*count);
+  if (first_option > call.size()) return fail("wrong number of key-value pairs");
+  TRY(const SetOptions options, parse_msetex_options(call, first_option));
+  UnixMs expiry = kNoExpiry;
+  if (options.has_time()) {
+    TRY(expiry, expiry_of(call, options));
+  }
+  const auto is_refused = [&](const Key& key) {
+    return call.db.place(key) ? options.nx : options.xx;
+  };
+  // Also without a condition: expired keys must be logged before the first SET.
+  const bool stores = std::ranges::count_if(call.keys, is_refused) == 0;
+  call.reply.integer(stores ? 1 : 0);
+  call.db.context().apart = {};  // a key may be named twice
+  for (std::size_t i = 0; stores && i < call.keys.size(); ++i) {
+    const Key& key = call.key(i);
+    const Bytes value = call.arg(2 * i + 3);
+    if (options.has_time() && call.db.is_past(expiry)) {
+      delete_key(call, key);
+      continue;
+    }
+    if (options.lifetime == Lifetime::keep) {
+      const Entry* const old = call.db.peek(key);
+      expiry = old != nullptr ? old->expiry() : kNoExpiry;
+    }
+    if (options.has_time()) call.db.notify(key, EventKind::generic, "expire");
+    put(call, key, value, expiry);
+    expiry == kNoExpiry
+        ? call.effects().instead({"SET", key.text, value})
+        : call.effects().instead({"SET", key.text, value, "PXAT", TimeText(expiry).text()});
+  }
   return {};
 }
 

@@ -77,7 +77,7 @@ TEST_F(StringSet, a_lifetime_is_one_change_with_two_events) {
   EXPECT_EQ(node.context.effects.dirty(), 1U);
   observer.heard.clear();
   run("SET k v");
-  EXPECT_EQ(observer.heard, "k:set ");
+  EXPECT_EQ(observer.heard, "k:overwritten k:set ");
 }
 
 TEST_F(StringSet, plain_set_takes_the_expiry_away_and_keepttl_does_not) {
@@ -101,11 +101,13 @@ TEST_F(StringSet, keepttl_does_not_bring_back_the_expiry_of_an_expired_key) {
   EXPECT_EQ(expiry("k"), kNoExpiry);
 }
 
-TEST_F(StringSet, a_past_time_is_accepted_and_the_key_is_gone_at_the_next_look) {
+TEST_F(StringSet, a_past_time_is_accepted_and_deletes_the_key) {
   EXPECT_EQ(run("SET k v EXAT 1"), kOk);
-  EXPECT_EQ(logged(), request("SET k v PXAT 1000"));
+  EXPECT_EQ(logged(), "");
+  run("SET k old");
+  EXPECT_EQ(run("SET k v EXAT 1"), kOk);
+  EXPECT_EQ(logged(), request("DEL k"));
   EXPECT_EQ(run("GET k"), kNull);
-  EXPECT_EQ(logged(), request("dEL k"));
 }
 
 TEST_F(StringSet, nx_and_xx_decide_by_existence) {

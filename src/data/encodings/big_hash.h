@@ -14,11 +14,14 @@
 
 namespace banyan::encodings {
 
-class BigHash {
+class BigHash : public Movable<BigHash> {
  public:
   explicit BigHash(const HashSecret& secret) : table_(PackedTable::Kind::hash, secret) {}
   std::unique_ptr<BigHash> clone() const;
   Loan* loan() const { return table_.loan(); }
+  std::uint64_t defragment(BlockMover& mover, std::uint64_t cursor) {
+    return table_.defragment(mover, cursor);
+  }
   // See PackedTable. The reader knows its soonest expiry, but no other.
   std::shared_ptr<Loan> share_with(BigHash& reader) {
     if (!heap_.empty()) reader.heap_ = {heap_.front()};

@@ -96,7 +96,7 @@ ListNode& ListNode::operator=(ListNode&& other) noexcept {
 
 ListNode::~ListNode() {
   if (is_reader_) return;
-  loan_ != nullptr && loan_->is_on() ? loan_->keep(block_) : std::free(block_);
+  loan_ != nullptr && loan_->is_on() ? loan_->keep(block_, capacity_) : std::free(block_);
 }
 
 ListNode ListNode::reader(Loan& loan) {
@@ -119,7 +119,7 @@ void ListNode::own_lent() {
   char* const old = block_;
   block_ = allocate(capacity_);
   std::memcpy(block_ + gap_, old + gap_, is_compressed() ? compressed_bytes_ : bytes_);
-  loan->keep(old);
+  loan->keep(old, capacity_);
 }
 
 ListNode ListNode::copy() const {

@@ -11,6 +11,7 @@
 
 #include <memory>
 
+#include "base/block_mover.h"
 #include "data/encodings/listpack.h"
 #include "data/encodings/loan.h"
 
@@ -40,6 +41,7 @@ class ListNode {
   ListNode copy() const;
   // Reads what is in the node now, whatever becomes of it. `loan` is on, and outlives the node.
   ListNode reader(Loan& loan);
+  void defragment(BlockMover& mover) { mover.offer(block_); }
 
   bool is_plain() const { return plain_; }
   bool is_compressed() const { return compressed_bytes_ != 0; }

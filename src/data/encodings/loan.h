@@ -15,9 +15,12 @@
 #include <memory>
 #include <vector>
 
+#include "base/blob.h"
+#include "data/encodings/allocation_class.h"
+
 namespace banyan::encodings {
 
-class Loan {
+class Loan final : public BlobReaders, public std::enable_shared_from_this<Loan> {
  public:
   // For one more reader: of the loan that is on, or of a new one.
   static void begin(std::shared_ptr<Loan>& loan) {
@@ -29,21 +32,35 @@ class Loan {
   // True when that was the last reader.
   bool end() { return --readers_ == 0; }
 
+  // `count` is called with the size of everything that is left to the loan, and is destroyed when
+  // that has been freed. The function of the first reader stays.
+  void count_with(std::move_only_function<void(std::size_t)> count) {
+    if (!count_) count_ = std::move(count);
+  }
+
   // The value gives up a block of malloc()'s.
-  void keep(void* block) { blocks_.push_back(block); }
+  void keep(void* block, std::size_t bytes) override {
+    blocks_.push_back(block);
+    if (count_) count_(allocation_class(bytes) + sizeof block);
+  }
   // The same for what takes more to be freed.
-  void keep_value(std::move_only_function<void()> free) { values_.push_back(std::move(free)); }
+  void keep_value(std::move_only_function<void()> free, std::size_t bytes) {
+    values_.push_back(std::move(free));
+    if (count_) count_(bytes);
+  }
   void free_kept() {
     for (void* block : blocks_) std::free(block);
     std::deque<void*>().swap(blocks_);
     for (auto& free : values_) free();
     values_.clear();
+    count_ = nullptr;
   }
 
  private:
   unsigned readers_ = 0;
   std::deque<void*> blocks_;  // a vector of a million would take long to grow
   std::vector<std::move_only_function<void()>> values_;
+  std::move_only_function<void(std::size_t)> count_;
 };
 
 }  // namespace banyan::encodings

@@ -1,7 +1,7 @@
 // Member: one member of a big sorted set, in one allocation: its score, its length, its bytes.
 //
-// Invariants   Never moves: the tree that orders the members and the index that finds them both
-//              point to it.
+// Invariants   The tree that orders the members and the index that finds them both point to it, so
+//              only MemberTree::defragment() moves it.
 // Threads      None of its own: the thread that holds the lock of the set's entry.
 // Failure      Allocation failure terminates.
 #pragma once

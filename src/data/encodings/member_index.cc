@@ -184,4 +184,18 @@ void MemberIndex::shrink_by_one() {
   drop_last_bucket();
 }
 
+Member* MemberIndex::defragment(BlockMover& mover, Member* member) {
+  const std::uint64_t hash = hash_of(member->text());
+  for (Bucket* b = head(number_of(hash));; b = b->next()) {
+    for (std::uint64_t hits = b->matches(tag_of(hash)); hits != 0; hits &= hits - 1) {
+      if (b->member(slot_of(hits)) != member) continue;
+      if (mover.offer(member)) b->put(slot_of(hits), tag_of(hash), member);
+      return member;
+    }
+    Bucket* next = b->next();
+    CHECK(next != nullptr);
+    if (mover.offer(next)) b->set_next(next);
+  }
+}
+
 }  // namespace banyan::encodings

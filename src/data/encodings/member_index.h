@@ -16,6 +16,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "base/block_mover.h"
 #include "base/hash.h"
 #include "base/touch.h"
 #include "data/encodings/member.h"
@@ -50,6 +51,11 @@ class MemberIndex {
   void insert(Member* member, std::uint64_t hash);
   // Requires that it is there.
   void erase(const Member* member);
+  // Offers a member, and the chained buckets on the way to it. Returns the member's address.
+  Member* defragment(BlockMover& mover, Member* member);
+  void defragment_first_segment(BlockMover& mover) {  // the others are too large for slabs
+    if (!segments_.empty()) mover.offer(segments_[0]);
+  }
   // Calls visit(const Member&) for the members of one bucket and returns the next cursor; 0 when
   // the index is through.
   template <class Visit>

@@ -12,7 +12,7 @@ MemberTree::~MemberTree() {
 
 void MemberTree::free_member(Member* member) {
   if (Loan* lent = loan()) {
-    lent->keep(member);
+    lent->keep(member, member->memory_bytes());
   } else {
     Member::destroy(member);
   }
@@ -45,14 +45,14 @@ void MemberTree::add(Bytes text, std::uint64_t hash, double score) {
 void MemberTree::erase(Member* member) {
   order_.erase(member);
   index_.erase(member);
-  member_bytes_ -= member->memory_bytes();
+  member_bytes_ -= allocation_class(member->memory_bytes());
   free_member(member);
 }
 
 void MemberTree::erase_ranks(std::size_t first, std::size_t count) {
   order_.erase_ranks(first, count, [this](Member* member) {
     index_.erase(member);
-    member_bytes_ -= member->memory_bytes();
+    member_bytes_ -= allocation_class(member->memory_bytes());
     free_member(member);
   });
 }
@@ -60,13 +60,13 @@ void MemberTree::erase_ranks(std::size_t first, std::size_t count) {
 Member* MemberTree::gather(Bytes text, std::uint64_t hash, double score) {
   Member* member = Member::make(text, score);
   index_.insert(member, hash);
-  member_bytes_ += member->memory_bytes();
+  member_bytes_ += allocation_class(member->memory_bytes());
   return member;
 }
 
 void MemberTree::ungather(Member* member) {
   index_.erase(member);
-  member_bytes_ -= member->memory_bytes();
+  member_bytes_ -= allocation_class(member->memory_bytes());
 }
 
 MemberTree* MemberTree::copy() const {
@@ -78,6 +78,14 @@ MemberTree* MemberTree::copy() const {
   });
   tree->arrange(members);
   return tree;
+}
+
+std::uint64_t MemberTree::defragment(BlockMover& mover, std::uint64_t cursor) {
+  if (cursor >= size()) return 0;
+  if (cursor == 0) index_.defragment_first_segment(mover);
+  cursor = order_.defragment(mover, cursor,
+                             [&](Member* member) { return index_.defragment(mover, member); });
+  return cursor < size() ? cursor : 0;
 }
 
 }  // namespace banyan::encodings

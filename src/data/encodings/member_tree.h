@@ -14,7 +14,7 @@
 
 namespace banyan::encodings {
 
-class MemberTree {
+class MemberTree : public Movable<MemberTree> {
  public:
   explicit MemberTree(const HashSecret& secret) : index_(secret) {}
   MemberTree(const MemberTree&) = delete;
@@ -23,7 +23,7 @@ class MemberTree {
 
   std::size_t size() const { return order_.size(); }
   const RankedTree& order() const { return order_; }
-  // Its own; text bytes are counted as the allocator was asked for them.
+  // Taken from the allocator.
   std::size_t memory_bytes() const;
 
   std::uint64_t hash(Bytes text) const { return index_.hash_of(text); }
@@ -48,6 +48,8 @@ class MemberTree {
   // (loan.h). It finds no member by its text. The loan is for the caller to end.
   std::shared_ptr<Loan> share_with(MemberTree& reader);
   Loan* loan() const { return Loan::is_on(loan_) ? loan_.get() : nullptr; }
+  // See base/block_mover.h. No reader may share the value.
+  std::uint64_t defragment(BlockMover& mover, std::uint64_t cursor);
 
   const MemberIndex& index() const { return index_; }
 

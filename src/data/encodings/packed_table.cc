@@ -98,12 +98,12 @@ void PackedTable::leave_to_loan(PackedBucket* block) {
   block->for_each([&](const char* bytes, Mark mark) {
     LongItem* const item = PackedBucket::long_item(bytes, mark);
     if (item == nullptr) return;
-    block_bytes_ -= item->block_size();
+    block_bytes_ -= allocation_class(item->block_size());
     --long_items_;
-    loan.keep(item);
+    loan.keep(item, item->block_size());
   });
   block_bytes_ -= block->block_size();
-  loan.keep(block);
+  loan.keep(block, block->block_size());
 }
 
 std::size_t PackedTable::directory_size() const {
@@ -196,13 +196,13 @@ LongItem* PackedTable::make_long_item(const PackedItem& item) {
   auto* made = new (memory) LongItem{item.member.size(), item.value.size(), item.expiry};
   copy_bytes(made->bytes(), item.member);
   copy_bytes(made->bytes() + item.member.size(), item.value);
-  block_bytes_ += size;
+  block_bytes_ += allocation_class(size);
   ++long_items_;
   return made;
 }
 
 void PackedTable::free_long_item(LongItem* item) {
-  block_bytes_ -= item->block_size();
+  block_bytes_ -= allocation_class(item->block_size());
   --long_items_;
   std::free(item);
 }
@@ -471,6 +471,23 @@ PackedTable::Slot PackedTable::random_slot(Rng& rng) const {
     const PackedBucket* block = head(number);
     if (block != nullptr && index < block->count()) return {number, index};
   }
+}
+
+std::uint64_t PackedTable::defragment(BlockMover& mover, std::uint64_t cursor) {
+  constexpr std::uint32_t kBucketsAtOnce = 4;
+  if (cursor >= bucket_count_) return 0;
+  auto number = static_cast<std::uint32_t>(cursor);
+  for (const std::uint32_t end = std::min(number + kBucketsAtOnce, bucket_count_); number < end;
+       ++number) {
+    if (number % kSegmentBuckets == 0) mover.offer(segments_[number / kSegmentBuckets]);
+    mover.offer(head(number));
+    if (head(number) == nullptr || long_items_ == 0) continue;
+    head(number)->for_each([&](const char* bytes, Mark mark) {
+      LongItem* item = PackedBucket::long_item(bytes, mark);
+      if (mover.offer(item)) store_to(const_cast<char*>(bytes) + 1, item);
+    });
+  }
+  return number < bucket_count_ ? number : 0;
 }
 
 }  // namespace banyan::encodings

@@ -22,6 +22,7 @@
 #include <memory>
 #include <vector>
 
+#include "base/block_mover.h"
 #include "base/hash.h"
 #include "base/rng.h"
 #include "base/touch.h"
@@ -30,7 +31,7 @@
 
 namespace banyan::encodings {
 
-class PackedTable {
+class PackedTable : public Movable<PackedTable> {
  public:
   enum class Kind : std::uint8_t { set, hash };
 
@@ -55,6 +56,8 @@ class PackedTable {
   Loan* loan() const {
     return lending_ != nullptr && lending_->loan->is_on() ? lending_->loan.get() : nullptr;
   }
+  // See base/block_mover.h. No reader may share the value.
+  std::uint64_t defragment(BlockMover& mover, std::uint64_t cursor);
   const HashSecret& secret() const { return secret_; }
 
   std::uint64_t size() const { return size_; }

@@ -272,4 +272,11 @@ Listpack Quicklist::release_only_pack() {
   return pack;
 }
 
+std::uint64_t Quicklist::defragment(BlockMover& mover, std::uint64_t cursor) {
+  constexpr int kNodesAtOnce = 8;
+  for (int i = 0; i < kNodesAtOnce && cursor < nodes_.size(); ++i)
+    nodes_[cursor++].defragment(mover);
+  return cursor < nodes_.size() ? cursor : 0;
+}
+
 }  // namespace banyan::encodings

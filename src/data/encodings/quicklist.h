@@ -16,7 +16,7 @@
 
 namespace banyan::encodings {
 
-class Quicklist {
+class Quicklist : public Movable<Quicklist> {
  public:
   explicit Quicklist(const ListLimits& limits) : limits_(limits) {}
   Quicklist(const Quicklist& other);
@@ -25,6 +25,8 @@ class Quicklist {
   // loan is for the caller to end.
   std::shared_ptr<Loan> share_with(Quicklist& reader);
   Loan* loan() const { return Loan::is_on(loan_) ? loan_.get() : nullptr; }
+  // See base/block_mover.h. No reader may share the value.
+  std::uint64_t defragment(BlockMover& mover, std::uint64_t cursor);
 
   std::size_t size() const { return size_; }
   std::span<const ListNode> nodes() const { return nodes_.all(); }

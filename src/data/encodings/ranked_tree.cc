@@ -477,4 +477,24 @@ std::vector<RankedTree::Node*> RankedTree::build_level(const std::vector<Node*>&
   return level;
 }
 
+// --- Moving in memory.
+
+std::size_t RankedTree::defragment(BlockMover& mover, std::size_t rank,
+                                   const std::function<Member*(Member*)>& offer_member) {
+  Path path = path_to_rank(rank);
+  Node** place = &root_;
+  for (unsigned depth = 0; depth < height_; ++depth) {
+    Step& step = path.steps[depth];
+    if (step.child == 0 && mover.offer(*place)) step.node = static_cast<Inner*>(*place);
+    place = &step.node->children[step.child];
+  }
+  mover.offer(*place);
+  Leaf* const leaf = static_cast<Leaf*>(*place);
+  if (leaf->previous != nullptr) leaf->previous->next = leaf;
+  if (leaf->next != nullptr) leaf->next->previous = leaf;
+  for (unsigned i = 0; i < leaf->count; ++i) leaf->members[i] = offer_member(leaf->members[i]);
+  renew_firsts(path, height_);
+  return rank - path.index + leaf->count;
+}
+
 }  // namespace banyan::encodings

@@ -17,10 +17,12 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <span>
 #include <type_traits>
 #include <vector>
 
+#include "base/block_mover.h"
 #include "base/touch.h"
 #include "data/encodings/loan.h"
 #include "data/encodings/member.h"
@@ -54,6 +56,11 @@ class RankedTree {
   template <class Visit>
   void erase_ranks(std::size_t first, std::size_t count, const Visit& visit);
 
+  // Offers the leaf with this rank and the nodes above it, and replaces each of its members by
+  // what `offer_member` returns. Returns the first rank after the leaf. Requires: rank < size().
+  std::size_t defragment(BlockMover& mover, std::size_t rank,
+                         const std::function<Member*(Member*)>& offer_member);
+
   std::size_t rank_of(const Member* member) const;
   // How many members come before the first for which before(score, member) is false; it must be
   // true for a beginning of the order and false for the rest.
@@ -76,15 +83,11 @@ class RankedTree {
   static constexpr unsigned kHeightMax = 16;
   static constexpr unsigned kPrefetch = 6;  // members ahead of the one being visited
 
-  struct Node {
+  struct Node : Movable<Node> {  // a loan frees it as a block of malloc()'s
     std::uint32_t count = 0;
     std::uint32_t shares = 0;  // shares_ when it was made
     double scores[kNodeMax];
     Member* members[kNodeMax];
-
-    // A loan frees what it keeps as a block of malloc()'s.
-    static void* operator new(std::size_t bytes);
-    static void operator delete(void* node) { std::free(node); }
   };
   struct Leaf : Node {
     Leaf* previous = nullptr;

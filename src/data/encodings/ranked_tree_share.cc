@@ -1,15 +1,8 @@
 // How a tree shares its nodes with readers: copy-on-write. A change copies the nodes on its way
 // from the root, so that the old root still leads to everything as it was.
-#include "base/panic.h"
 #include "data/encodings/ranked_tree.h"
 
 namespace banyan::encodings {
-
-void* RankedTree::Node::operator new(std::size_t bytes) {
-  void* memory = std::malloc(bytes);
-  require_memory(memory, bytes);
-  return memory;
-}
 
 void RankedTree::share_with(RankedTree& reader, Loan& loan) {
   CHECK(reader.root_ == nullptr);
@@ -47,7 +40,7 @@ void RankedTree::renew(Node*& place, bool is_leaf) {
     place = new Inner(static_cast<const Inner&>(*old));
   }
   place->shares = shares_;
-  loan_->keep(old);
+  loan_->keep(old, is_leaf ? sizeof(Leaf) : sizeof(Inner));
 }
 
 }  // namespace banyan::encodings

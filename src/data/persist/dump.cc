@@ -24,7 +24,7 @@ void append_raw(std::string& out, T value) {
 
 void begin_dump(std::string& out, RdbType type) {
   CHECK(out.empty());
-  out.push_back(static_cast<char>(type));
+  out.push_back(static_cast<char>(type_byte(type)));
 }
 
 void end_dump(std::string& out, int version) {
@@ -34,14 +34,19 @@ void end_dump(std::string& out, int version) {
 
 Error bad_data_format() { return Error(Errc::corrupt, "DUMP payload integrity check failed"); }
 
+int dump_version(Bytes dump) {
+  return load<std::uint16_t>(dump.data() + dump.size() - kChecksumBytes - kVersionBytes);
+}
+
 Result<Bytes> dump_content(Bytes dump, bool verify_checksum) {
   const Error wrong_footer(Errc::err, "DUMP payload version or checksum are wrong");
   if (dump.size() < kVersionBytes + kChecksumBytes) return std::unexpected(wrong_footer);
   const std::size_t summed = dump.size() - kChecksumBytes;
-  if (load<std::uint16_t>(dump.data() + summed - kVersionBytes) > kRdbVersionMax)
-    return std::unexpected(wrong_footer);
-  if (verify_checksum &&
-      load<std::uint64_t>(dump.data() + summed) != crc64(0, dump.substr(0, summed)))
+  if (!is_known_rdb_version(dump_version(dump))) return std::unexpected(wrong_footer);
+  // Redis 8 leaves the checksum out of the payloads with which it moves a slot.
+  const auto checksum = load<std::uint64_t>(dump.data() + summed);
+  const bool has_none = checksum == 0 && dump_version(dump) >= 12 && dump_version(dump) <= 14;
+  if (verify_checksum && !has_none && checksum != crc64(0, dump.substr(0, summed)))
     return std::unexpected(wrong_footer);
   return dump.substr(0, summed - kVersionBytes);
 }
@@ -49,14 +54,15 @@ Result<Bytes> dump_content(Bytes dump, bool verify_checksum) {
 Result<DumpedValue> parse_dump(Bytes dump, bool verify_checksum) {
   TRY(const Bytes value, dump_content(dump, verify_checksum));
   if (value.empty()) return std::unexpected(bad_data_format());
-  const RdbType type{static_cast<std::uint8_t>(value[0])};
+  const int version = dump_version(dump);
+  const RdbType type = type_of_byte(static_cast<std::uint8_t>(value[0]), version);
   const auto shape = payload_shape(type);
   if (!shape) return std::unexpected(bad_data_format());
   ShapeScanner scanner;
   scanner.start(1, *shape);
   const auto size = scanner.scan(value, 0);
   if (!size || *size != value.size()) return std::unexpected(bad_data_format());
-  return DumpedValue{.type = type, .payload = value.substr(1)};
+  return DumpedValue{.type = type, .version = version, .payload = value.substr(1)};
 }
 
 }  // namespace banyan::persist

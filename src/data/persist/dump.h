@@ -15,12 +15,16 @@ namespace banyan::persist {
 
 struct DumpedValue {
   RdbType type = RdbType::string;
+  int version = kRdbVersionWritten;
   Bytes payload;  // to be taken apart with RdbReader; whole, but its inside is not checked
 };
 
 // Starts a payload in the empty `out`: append the value as in RDB, then end_dump().
 void begin_dump(std::string& out, RdbType type);
 void end_dump(std::string& out, int version = kRdbVersionWritten);
+
+// The version in the footer. Requires: dump_content() accepts the payload.
+int dump_version(Bytes dump);
 
 // What stands before the footer; "ERR DUMP payload version or checksum are wrong".
 Result<Bytes> dump_content(Bytes dump, bool verify_checksum);

@@ -1,3 +1,5 @@
+#include <array>
+
 #include "data/persist/dump.h"
 
 #include <gtest/gtest.h>
@@ -47,10 +49,12 @@ TEST(DumpTest, comes_back) {
   EXPECT_EQ(reader.string(scratch), text);
 }
 
-TEST(DumpTest, versions_up_to_12_are_read) {
-  EXPECT_EQ(error_of(dump_of(RdbType::string, b("\x01x"), 1)), "");
-  EXPECT_EQ(error_of(dump_of(RdbType::string, b("\x01x"), 12)), "");
-  EXPECT_EQ(error_of(dump_of(RdbType::string, b("\x01x"), 13)), kWrongFooter);
+TEST(DumpTest, versions_up_to_14_and_that_of_valkey_are_read) {
+  for (const std::uint16_t version : std::to_array<std::uint16_t>({1, 12, 13, 14, 80}))
+    EXPECT_EQ(error_of(dump_of(RdbType::string, b("\x01x"), version)), "") << version;
+  for (const std::uint16_t version : std::to_array<std::uint16_t>({15, 79, 81}))
+    EXPECT_TRUE(error_of(dump_of(RdbType::string, b("\x01x"), version)).starts_with(kWrongFooter))
+        << version;
 }
 
 TEST(DumpTest, any_flipped_bit_or_missing_byte_is_found) {

@@ -151,7 +151,7 @@ void append_resize_db(std::string& out, std::uint64_t keys, std::uint64_t keys_w
 void append_key(std::string& out, RdbType type, Bytes key, const RdbKeyMeta& meta,
                 Compression compression) {
   append_with(out, kMetaBytesMax + 1 + string_room(key), [&](char* to) {
-    to = put_byte(put_meta(to, meta), static_cast<std::uint8_t>(type));
+    to = put_byte(put_meta(to, meta), type_byte(type));
     return put_string(to, key, compression);
   });
 }

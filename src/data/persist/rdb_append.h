@@ -13,11 +13,23 @@
 
 #include "base/bytes.h"
 #include "base/time.h"
+#include "config/choices.h"
 #include "data/persist/rdb_format.h"
 
 namespace banyan::persist {
 
 enum class Compression : std::uint8_t { off, lzf };
+
+// How values are written. In the formats `redis_7` and `valkey`, a stream forgets its producers,
+// and its released entries become pending for a consumer named "released".
+struct ValueForm {
+  ValueForm(Compression how,  // NOLINT(google-explicit-constructor): most callers need no format
+            config::RdbFormat readers = config::RdbFormat::automatic)
+      : compression(how), format(readers) {}
+
+  Compression compression;
+  config::RdbFormat format;
+};
 
 // What precedes a key. Idle time and frequency are written when the eviction policy asks for them.
 struct RdbKeyMeta {

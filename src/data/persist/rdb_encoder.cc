@@ -13,13 +13,18 @@
 
 namespace banyan::persist {
 
+std::string rdb_header(int version) {
+  return version < kRdbVersionOfValkey ? fmt::format("{}{:04}", kRdbMagic, version)
+                                       : fmt::format("{}{:03}", kValkeyMagic, version);
+}
+
 RdbEncoder::RdbEncoder(std::string& out, Options options)
     : out_(out), options_(options), summed_(out.size()) {
-  CHECK(options.version >= kRdbVersionWrittenMin && options.version <= kRdbVersionMax);
+  CHECK(options.version >= kRdbVersionWrittenMin && is_known_rdb_version(options.version));
 }
 
 void RdbEncoder::begin(const RdbInfo& info) {
-  fmt::format_to(std::back_inserter(out_), "{}{:04}", kRdbMagic, options_.version);
+  out_ += rdb_header(options_.version);
   aux("redis-ver", kRedisVersion);
   aux_int("redis-bits", 64);
   aux_int("ctime", info.created_unix_seconds);

@@ -42,12 +42,16 @@ struct RdbInfo {
   std::optional<UnixMs> as_of_ms = std::nullopt;
 };
 
+// The first nine bytes of a file.
+std::string rdb_header(int version);
+
 class RdbEncoder {
  public:
   struct Options {
     int version = kRdbVersionWritten;
     Compression compression = Compression::lzf;
     bool checksum = true;  // false writes zero, which readers take for "not checked"
+    config::RdbFormat format = config::RdbFormat::automatic;  // must suit the version
   };
 
   // What `out` holds already stays in front, outside the checksum. `out` must outlive this.
@@ -65,7 +69,9 @@ class RdbEncoder {
   void key(RdbType type, Bytes key, const RdbKeyMeta& meta) {
     append_key(out_, type, key, meta, options_.compression);
   }
-  void value(const store::Entry& entry) { append_value(out_, entry, options_.compression); }
+  void value(const store::Entry& entry) {
+    append_value(out_, entry, {options_.compression, options_.format});
+  }
   void encode_length(std::uint64_t length) { append_length(out_, length); }
   void encode_string(Bytes text) { append_string(out_, text, options_.compression); }
   void encode_int(std::int64_t value) { append_int_string(out_, value); }

@@ -1,10 +1,12 @@
 // The RDB format in names: what a byte at the start of an item, a type byte and a length byte mean.
 //
-// Vocabulary   A file is "REDIS" and a version of four digits, then *items*, then an end item with
-//              a checksum. An item starts with one byte: an opcode (244 and up), or the type of a
-//              value, which is followed by the key and the value's *payload*. A *length* is 1, 2, 5
-//              or 9 bytes; a *string* is a length and its bytes, or one of the special encodings
-//              (small integers, LZF).
+// Vocabulary   A file is "REDIS" and a version of four digits, or "VALKEY" and one of three, then
+//              *items*, then an end item with a checksum. An item starts with one byte: an opcode
+//              (243 and up), or the type of a value, which is followed by the key and the value's
+//              *payload*. A *length* is 1, 2, 5 or 9 bytes; a *string* is a length and its bytes,
+//              or one of the special encodings (small integers, LZF).
+//              After version 11 the formats of Redis and Valkey differ: the same number may name
+//              different types and opcodes. Valkey's versions begin at 80.
 // Threads      None; constants and pure functions.
 #pragma once
 
@@ -16,19 +18,26 @@ namespace banyan::persist {
 
 inline constexpr std::string_view kRdbMagic = "REDIS";
 inline constexpr std::size_t kRdbHeaderBytes = 9;
-// From Valkey 9 on: then a version of three digits, which none of ours has.
 inline constexpr std::string_view kValkeyMagic = "VALKEY";
 constexpr bool begins_as_rdb(std::string_view bytes) {
   return bytes.starts_with(kRdbMagic) || bytes.starts_with(kValkeyMagic);
 }
 inline constexpr int kRdbVersionMin = 1;
-inline constexpr int kRdbVersionMax = 12;              // what we read
+inline constexpr int kRdbVersionMax = 14;              // of Redis, that we read
 inline constexpr int kRdbVersionWritten = 10;          // what a Redis 7.0 can still read
 inline constexpr int kRdbVersionWrittenMin = 9;        // what a Redis 5 can: all opcodes we write
 inline constexpr int kRdbVersionWithFieldExpiry = 12;  // Redis 7.4: hashes whose fields expire
+inline constexpr int kRdbVersionWithProducers = 13;    // Redis 8.6: XADD IDMP
+inline constexpr int kRdbVersionWithReleased = 14;     // Redis 8.8: XNACK
 inline constexpr int kRdbVersionWithChecksum = 5;
+inline constexpr int kRdbVersionOfValkey = 80;  // Valkey 9: hashes whose fields expire
+
+constexpr bool is_known_rdb_version(int version) {
+  return version <= kRdbVersionMax || version == kRdbVersionOfValkey;
+}
 
 enum class RdbOpcode : std::uint8_t {
+  slot_import = 243,  // in Valkey; in Redis, data of modules about the next key
   slot_info = 244,
   function2 = 245,
   function_pre_ga = 246,
@@ -69,7 +78,37 @@ enum class RdbType : std::uint8_t {
   hash_listpack_ex_pre_ga = 23,
   hash_metadata = 24,
   hash_listpack_ex = 25,
+  stream_with_producers = 26,
+  stream_with_released = 27,
+  array = 28,
+  valkey_hash_with_expiry = 29,  // 22 in Valkey's files: see type_byte()
+  unknown = 30,
 };
+
+// The byte that stands for a type in a file or payload, and back.
+constexpr std::uint8_t type_byte(RdbType type) {
+  return static_cast<std::uint8_t>(
+      type == RdbType::valkey_hash_with_expiry ? RdbType::hash_metadata_pre_ga : type);
+}
+constexpr RdbType type_of_byte(std::uint8_t byte, int version) {
+  const RdbType type{byte};
+  if (version < kRdbVersionOfValkey) return type <= RdbType::array ? type : RdbType::unknown;
+  if (type == RdbType::hash_metadata_pre_ga) return RdbType::valkey_hash_with_expiry;
+  return type <= RdbType::stream_listpacks_3 ? type : RdbType::unknown;
+}
+
+constexpr bool has_expiring_fields(RdbType type) {
+  return type == RdbType::hash_metadata || type == RdbType::hash_listpack_ex ||
+         type == RdbType::valkey_hash_with_expiry;
+}
+
+// The oldest version that has a type which we write.
+constexpr int rdb_version_for(RdbType type) {
+  if (type == RdbType::valkey_hash_with_expiry) return kRdbVersionOfValkey;
+  if (type == RdbType::stream_with_released) return kRdbVersionWithReleased;
+  if (type == RdbType::stream_with_producers) return kRdbVersionWithProducers;
+  return has_expiring_fields(type) ? kRdbVersionWithFieldExpiry : kRdbVersionWritten;
+}
 
 // The first byte of a length: its top two bits choose the form.
 inline constexpr std::uint8_t kLengthForm6Bits = 0x00;

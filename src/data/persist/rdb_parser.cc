@@ -10,11 +10,12 @@
 namespace banyan::persist {
 namespace {
 
-// Values of types have numbers below the opcodes'; 26 to 243 are neither yet.
-bool is_opcode(std::uint8_t byte) { return byte >= std::to_underlying(RdbOpcode::slot_info); }
+bool is_opcode(std::uint8_t byte) { return byte >= std::to_underlying(RdbOpcode::slot_import); }
 
 std::string_view opcode_shape(RdbOpcode opcode, int version) {
   switch (opcode) {
+    case RdbOpcode::slot_import:
+      return "s(ll)";
     case RdbOpcode::slot_info:
       return "lll";
     case RdbOpcode::function2:
@@ -71,24 +72,24 @@ Result<const RdbItem*> RdbParser::next(Bytes& input) {
 }
 
 Result<> RdbParser::take_header(Bytes& input) {
-  if (!input.empty() && kValkeyMagic.starts_with(input.substr(0, kValkeyMagic.size()))) {
-    needed_ = kRdbHeaderBytes;
-    if (input.size() < kRdbHeaderBytes) return fail(Errc::need_more);
-    return corrupt(fmt::format("Can't handle RDB format version {} of Valkey: it is too new",
-                               input.substr(0, kRdbHeaderBytes)));
-  }
-  const Bytes magic = input.substr(0, kRdbMagic.size());
-  if (magic != kRdbMagic.substr(0, magic.size()))
+  const bool is_valkey = input.starts_with(kValkeyMagic.front());
+  const Bytes magic = is_valkey ? kValkeyMagic : kRdbMagic;
+  if (!magic.starts_with(input.substr(0, magic.size())))
     return corrupt("Wrong signature trying to load DB from file");
   needed_ = kRdbHeaderBytes;
   if (input.size() < kRdbHeaderBytes) return fail(Errc::need_more);
   int version = 0;
-  for (const char c : input.substr(kRdbMagic.size(), kRdbHeaderBytes - kRdbMagic.size())) {
+  for (const char c : input.substr(magic.size(), kRdbHeaderBytes - magic.size())) {
     if (c < '0' || c > '9') return corrupt("Wrong signature trying to load DB from file");
     version = version * 10 + (c - '0');
   }
-  if (version < kRdbVersionMin || version > kRdbVersionMax)
-    return corrupt(fmt::format("Can't handle RDB format version {}", version));
+  if (is_valkey && version != kRdbVersionOfValkey)
+    return corrupt(
+        fmt::format("Can't handle RDB format version {} of Valkey ({}); the newest known one is {}",
+                    version, input.substr(0, kRdbHeaderBytes), kRdbVersionOfValkey));
+  if (!is_valkey && (version < kRdbVersionMin || version > kRdbVersionMax))
+    return corrupt(fmt::format("Can't handle RDB format version {}; the newest known one is {}",
+                               version, kRdbVersionMax));
   input.remove_prefix(kRdbHeaderBytes);
   offset_ += kRdbHeaderBytes;
   version_ = version;
@@ -98,9 +99,14 @@ Result<> RdbParser::take_header(Bytes& input) {
 
 Result<> RdbParser::start_item(std::uint8_t first) {
   if (!is_opcode(first)) {
-    auto shape = payload_shape(RdbType{first});
+    const RdbType type = type_of_byte(first, version_);
+    if (type == RdbType::unknown)
+      return corrupt(fmt::format("unknown value type or opcode {}", first));
+    auto shape = payload_shape(type);
     if (!shape) return corrupt(shape.error().text());
     scanner_.start(1, "s", *shape);
+  } else if (RdbOpcode{first} == RdbOpcode::slot_import && version_ < kRdbVersionOfValkey) {
+    return corrupt("opcode 243 (data that a module keeps about a key) is not supported");
   } else if (RdbOpcode{first} == RdbOpcode::function_pre_ga) {
     return corrupt("functions of a pre-release are not supported");
   } else {
@@ -114,7 +120,7 @@ Result<bool> RdbParser::decode(Bytes item) {
   RdbReader reader(item, offset_);
   TRY(const std::uint8_t first, reader.byte());
   if (!is_opcode(first)) {
-    TRY_DO(decode_key(reader, RdbType{first}));
+    TRY_DO(decode_key(reader, type_of_byte(first, version_)));
     return true;
   }
   switch (RdbOpcode{first}) {
@@ -165,6 +171,8 @@ Result<bool> RdbParser::decode(Bytes item) {
     case RdbOpcode::expire_ms:
     case RdbOpcode::expire_seconds:
       TRY_DO(decode_meta(reader, RdbOpcode{first}));
+      break;
+    case RdbOpcode::slot_import:  // the keys that have arrived follow like all others
       break;
     case RdbOpcode::function_pre_ga:
       CHECK(false);  // start_item() refused it

@@ -9,8 +9,8 @@ namespace {
 
 const std::string kHeader = "REDIS0011";
 
-TEST(RdbParserTest, names_the_format_of_a_newer_valkey) {
-  for (const Bytes file : {"VALKEY080\xfa", "REDIS0013\xfa"}) {
+TEST(RdbParserTest, names_the_format_of_a_later_version) {
+  for (const Bytes file : {"VALKEY081\xfa", "REDIS0015\xfa"}) {
     RdbParser parser;
     Bytes input = file;
     const auto header = parser.next(input);
@@ -189,11 +189,12 @@ TEST(RdbParserTest, says_what_is_wrong_and_where) {
       {"RUDIS0011", "Wrong signature trying to load DB from file (at byte 0)"},
       {"X", "Wrong signature trying to load DB from file (at byte 0)"},
       {"REDIS00x1", "Wrong signature trying to load DB from file (at byte 0)"},
-      {"REDIS0013", "Can't handle RDB format version 13 (at byte 0)"},
-      {"REDIS0000", "Can't handle RDB format version 0 (at byte 0)"},
+      {"REDIS0015", "Can't handle RDB format version 15; the newest known one is 14 (at byte 0)"},
+      {"REDIS0000", "Can't handle RDB format version 0; the newest known one is 14 (at byte 0)"},
       {kHeader + b("\x08"), "unknown value type or opcode 8 (at byte 9)"},
-      {kHeader + b("\x1a"), "unknown value type or opcode 26 (at byte 9)"},
-      {kHeader + b("\xf3"), "unknown value type or opcode 243 (at byte 9)"},
+      {kHeader + b("\x30"), "unknown value type or opcode 48 (at byte 9)"},
+      {kHeader + b("\xf3"),
+       "opcode 243 (data that a module keeps about a key) is not supported (at byte 9)"},
       {kHeader + b("\x06"), "type 6 (pre-release module value) is not supported (at byte 9)"},
       {kHeader + b("\xf6"), "functions of a pre-release are not supported (at byte 9)"},
       {kHeader + b("\x00\x82"), "unknown length encoding 130 (at byte 11)"},

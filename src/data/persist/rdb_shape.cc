@@ -42,6 +42,10 @@ constexpr TypeFacts kTypes[] = {
     {"pre-release hash with expiring fields (listpack)", "s"},
     {"hash with expiring fields", "8(lss)"},
     {"hash with expiring fields (listpack)", "8s"},
+    {"stream 4", "(ss)llllllll(slll(i8l)(s88(i)))ll(s(sll))ll"},
+    {"stream 5", "(ss)llllllll(slll(i8l)(s88(i))(i))ll(s(sll))ll"},
+    {"array", "n(l)[lv]"},
+    {"hash with expiring fields (Valkey)", "(ss8)"},
 };
 
 constexpr TypeFacts kNoType;
@@ -56,12 +60,12 @@ const TypeFacts& facts_of(RdbType type) {
   return index < std::size(kTypes) ? kTypes[index] : kNoType;
 }
 
-// The step behind the ')' that belongs to the '(' at `open`.
+// The step after the bracket that closes the one at `open`.
 std::size_t behind_round(std::string_view steps, std::size_t open) {
   std::size_t depth = 0;
   for (std::size_t at = open;; ++at) {
-    if (steps[at] == '(') ++depth;
-    if (steps[at] == ')' && --depth == 0) return at + 1;
+    if (steps[at] == '(' || steps[at] == '[') ++depth;
+    if ((steps[at] == ')' || steps[at] == ']') && --depth == 0) return at + 1;
   }
 }
 
@@ -138,22 +142,32 @@ Result<> ShapeScanner::step(RdbReader& reader) {
       TRY_DO(reader.text_double());
       break;
     case '1':
-      TRY_DO(reader.raw(1));
-      break;
     case '4':
-      TRY_DO(reader.raw(4));
-      break;
     case '8':
-      TRY_DO(reader.raw(8));
+      TRY_DO(reader.raw(static_cast<std::size_t>(steps_[at_] - '0')));
       break;
     case 'i':
       TRY_DO(reader.raw(16));
       break;
     case 'm':
       return module_pair(reader);
-    case '(':
-      return open_round(reader);
+    case 'n': {
+      TRY(remembered_, reader.length());
+      break;
+    }
+    case 'v':
+      TRY_DO(array_value(reader));
+      break;
+    case '(': {
+      TRY(const std::uint64_t count, reader.length());
+      open_round(count);
+      return {};
+    }
+    case '[':
+      open_round(remembered_);
+      return {};
     case ')':
+    case ']':
       close_round();
       return {};
     default:
@@ -163,15 +177,22 @@ Result<> ShapeScanner::step(RdbReader& reader) {
   return {};
 }
 
-Result<> ShapeScanner::open_round(RdbReader& reader) {
-  TRY(const std::uint64_t count, reader.length());
+Result<> ShapeScanner::array_value(RdbReader& reader) {
+  constexpr std::uint64_t kText = 0, kShortText = 3;  // between them: an integer and a double
+  TRY(const std::uint64_t kind, reader.length());
+  if (kind > kShortText) return reader.corrupt(fmt::format("unknown kind {} in an array", kind));
+  if (kind == kText || kind == kShortText) return reader.skip_string();
+  TRY_DO(reader.raw(8));
+  return {};
+}
+
+void ShapeScanner::open_round(std::uint64_t count) {
   if (count == 0) {
     at_ = behind_round(steps_, at_);
-    return {};
+    return;
   }
   CHECK(depth_ < kDepthMax);
   rounds_[depth_++] = {.first_step = ++at_, .left = count};
-  return {};
 }
 
 void ShapeScanner::close_round() {

@@ -5,6 +5,8 @@
 //                d      a double as text               1 4 8  that many bytes
 //                i      16 bytes (a stream id)         m      what a module wrote, with its end
 //                (...)  a length n, then the steps inside, n times
+//                n      a length, remembered           [...]  the steps inside, that many times
+//                v      a value of an array: its kind, then a string or 8 bytes
 // Invariants   Every round of a (...) takes at least one byte, so a claimed count costs nothing
 //              until its bytes are there. A scan continues where the last one had to stop: a long
 //              item that comes in pieces is walked once.
@@ -61,14 +63,16 @@ class ShapeScanner {
   static constexpr std::size_t kDepthMax = 3;
 
   Result<> step(RdbReader& reader);
-  Result<> open_round(RdbReader& reader);
+  void open_round(std::uint64_t count);
   void close_round();
   Result<> module_pair(RdbReader& reader);
+  static Result<> array_value(RdbReader& reader);
 
   std::string_view steps_, tail_;
   std::size_t at_ = 0;  // in steps_
   std::array<Round, kDepthMax> rounds_{};
   std::size_t depth_ = 0;
+  std::uint64_t remembered_ = 0;
   std::size_t position_ = 0;  // in bytes
   std::size_t needed_ = 0;
 };

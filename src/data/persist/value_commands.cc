@@ -88,27 +88,54 @@ void append_group(std::string& out, Bytes key, Bytes name, const StreamGroup& gr
   const auto& pending = group.pending();
   for (auto at = pending.begin(); !pending.is_end(at); at = pending.next(at)) {
     const values::StreamPending& entry = pending.at(at);
+    if (group.is_released(entry)) continue;
     const StreamIdText id(entry.id);
     append_command(out, {"XCLAIM", key, name, entry.consumer->name, "0", id.text(), "TIME",
                          std::to_string(entry.delivered), "RETRYCOUNT",
                          std::to_string(entry.deliveries), "JUSTID", "FORCE"});
   }
+  for (const StreamId id : group.released_ids())
+    append_command(out, {"XNACK", key, name, "FAIL", "IDS", "1", StreamIdText(id).text(),
+                         "RETRYCOUNT", std::to_string(pending.find(id)->deliveries), "FORCE"});
 }
 
-// Delivered and not acknowledged, and deleted since.
-std::set<StreamId> pending_without_entry(const StreamValue& stream) {
+// Calls visit(producer, record) for the records whose entry can exist.
+template <class Visit>
+void for_each_record(const StreamValue& stream, const Visit& visit) {
+  if (stream.producers() == nullptr) return;
+  for (const auto& [name, producer] : stream.producers()->all())
+    for (const values::StreamProducers::Record& record : producer.records)
+      if (!record.id.is_zero() && record.id <= stream.last_id()) visit(name, record);
+}
+
+void append_producers(std::string& out, Bytes key, const StreamValue& stream) {
+  if (stream.producers() == nullptr) return;
+  const values::StreamProducers::Limits limits = stream.producers()->limits();
+  append_command(out, {"XCFGSET", key, "IDMP-DURATION", std::to_string(limits.seconds),
+                       "IDMP-MAXSIZE", std::to_string(limits.size)});
+  for_each_record(stream, [&](Bytes producer, const values::StreamProducers::Record& record) {
+    append_command(out,
+                   {"XIDMPRECORD", key, producer, record.name, StreamIdText(record.id).text()});
+  });
+}
+
+// The deleted entries that are still pending, or that a producer may send again.
+std::set<StreamId> named_without_entry(const StreamValue& stream) {
   std::set<StreamId> found;
   for (const auto& [name, group] : stream.groups()) {
     const auto& pending = group.pending();
     for (auto at = pending.begin(); !pending.is_end(at); at = pending.next(at))
       if (!stream.contains(pending.at(at).id)) found.insert(pending.at(at).id);
   }
+  for_each_record(stream, [&](Bytes, const values::StreamProducers::Record& record) {
+    if (!stream.contains(record.id)) found.insert(record.id);
+  });
   return found;
 }
 
 void append_stream(std::string& out, Bytes key, const StreamValue& stream) {
-  // XCLAIM takes none but what is there: so they are, meanwhile.
-  const std::set<StreamId> deleted = pending_without_entry(stream);
+  // XCLAIM, XNACK and XIDMPRECORD need their entry, so it is added and deleted again.
+  const std::set<StreamId> deleted = named_without_entry(stream);
   auto next = deleted.begin();
   const auto stand_in_before = [&](StreamId id) {
     for (; next != deleted.end() && *next < id; ++next)
@@ -135,6 +162,7 @@ void append_stream(std::string& out, Bytes key, const StreamValue& stream) {
     append_command(out, {"XADD", key, "MAXLEN", "0", StreamIdText(last).text(), "x", "y"});
   }
   for (const auto& [name, group] : stream.groups()) append_group(out, key, name, group);
+  append_producers(out, key, stream);
   for (const StreamId id : deleted) append_command(out, {"XDEL", key, StreamIdText(id).text()});
   append_command(out, {"XSETID", key, StreamIdText(stream.last_id()).text(), "ENTRIESADDED",
                        std::to_string(stream.entries_added()), "MAXDELETEDID",

@@ -153,6 +153,12 @@ bool append_filter(std::string& out, const Entry& entry, Compression compression
   return writer.end();
 }
 
+bool is_filter_module(std::uint64_t id) {
+  const std::string name = module_name(id);
+  return std::ranges::any_of(kKinds,
+                             [&](const Kind& kind) { return name == values::name_of(kind.type); });
+}
+
 Result<Entry*> load_filter(RdbReader& reader, std::uint64_t id, Bytes key) {
   const std::string name = module_name(id);
   const std::uint64_t version = module_version(id);

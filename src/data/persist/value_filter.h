@@ -22,6 +22,8 @@ namespace banyan::persist {
 bool append_filter(std::string& out, const store::Entry& entry, Compression compression,
                    ValueProgress& progress);
 
+bool is_filter_module(std::uint64_t module_id);
+
 // What follows the number `module_id`.
 Result<store::Entry*> load_filter(RdbReader& reader, std::uint64_t module_id, Bytes key);
 

@@ -7,6 +7,7 @@
 #include "data/persist/owned_entry.h"
 #include "data/persist/ziplist.h"
 #include "data/persist/zipmap.h"
+#include "data/values/field_expiry.h"
 #include "data/values/hash_value.h"
 
 namespace banyan::persist {
@@ -24,6 +25,7 @@ namespace {
 
 // What Redis can hold: 48 bits.
 constexpr std::uint64_t kExpiryMax = 0xffffffffffff;
+constexpr UnixMs kValkeyNoExpiry = -1;
 
 // A hash that is being read, field by field.
 class Loading {
@@ -41,6 +43,7 @@ class Loading {
   Result<> add(Bytes field, Bytes value, UnixMs expiry = kNoExpiry) {
     const bool is_over = expiry != kNoExpiry && expiry < options_.now && !options_.keep_expired;
     if (is_over) return {};
+    if (expiry != kNoExpiry) expiry = std::min(expiry, values::kFieldExpiryMax);
     if (!Hash(entry_->body()).set(field, value, options_.limits, expiry))
       return reader_.corrupt("a field is in a hash twice");
     return {};
@@ -107,6 +110,24 @@ Result<Entry*> load_triples(RdbReader& reader, RdbType type, Bytes key,
   return hash.finish();
 }
 
+// Valkey's pairs: each is followed by its expiry, or by -1.
+Result<Entry*> load_valkey_triples(RdbReader& reader, Bytes key, const LoadOptions& options) {
+  TRY(const std::uint64_t count, reader.length());
+  Loading hash(key, reader, options);
+  hash.prepare(count, reader.rest().size());
+  std::string field_room;
+  std::string value_room;
+  for (std::uint64_t i = 0; i < count; ++i) {
+    TRY(const Bytes field, reader.string(field_room));
+    TRY(const Bytes value, reader.string(value_room));
+    TRY(const UnixMs time, reader.milliseconds());
+    if (time < kValkeyNoExpiry) return reader.corrupt("the expiry of a field is out of range");
+    const UnixMs expiry = std::clamp<UnixMs>(time, 1, kExpiryMax);
+    TRY_DO(hash.add(field, value, time == kValkeyNoExpiry ? kNoExpiry : expiry));
+  }
+  return hash.finish();
+}
+
 // One element at a time; a text that `room` keeps.
 struct ElementReader {
   const ListpackView& pack;
@@ -161,7 +182,7 @@ Result<Entry*> load_from(const ListpackView& pack, std::size_t width, Bytes key,
   return hash.finish();
 }
 
-// That every third element is an expiry; whether they are in order and none is over.
+// That every third element is an expiry; whether they are in order and none is over or too late.
 struct Times {
   bool are_valid = true;
   bool can_stay = true;
@@ -177,6 +198,7 @@ Times check_times(const ListpackView& pack, const LoadOptions& options) {
       return {.are_valid = false, .can_stay = false};
     const UnixMs key = time.integer == 0 ? std::numeric_limits<UnixMs>::max() : time.integer;
     if (key < before || (key < options.now && !options.keep_expired)) times.can_stay = false;
+    if (time.integer > values::kFieldExpiryMax) times.can_stay = false;
     before = key;
   }
   return times;
@@ -228,36 +250,41 @@ bool is_packed(const Entry& entry) {
           HashView(entry.body()).soonest_expiry() != kNoExpiry);
 }
 
+void append_expiry(std::string& out, UnixMs expiry) {
+  char time[sizeof expiry];
+  store_to(time, expiry);
+  out.append(time, sizeof time);
+}
+
 }  // namespace
 
-RdbType hash_rdb_type(const Entry& entry) {
+RdbType hash_rdb_type(const Entry& entry, config::RdbFormat format) {
   const bool expires = HashView(entry.body()).soonest_expiry() != kNoExpiry;
+  if (expires && format == config::RdbFormat::valkey) return RdbType::valkey_hash_with_expiry;
   if (is_packed(entry)) return expires ? RdbType::hash_listpack_ex : RdbType::hash_listpack;
   return expires ? RdbType::hash_metadata : RdbType::hash;
 }
 
-bool append_hash(std::string& out, const Entry& entry, Compression compression,
-                 ValueProgress& progress) {
+bool append_hash(std::string& out, const Entry& entry, ValueForm form, ValueProgress& progress) {
   const HashView hash(entry.body());
   const UnixMs soonest = hash.soonest_expiry();
-  if (progress.next == 0 && soonest != kNoExpiry) {
-    char time[sizeof soonest];
-    store_to(time, soonest);
-    out.append(time, sizeof time);
-  }
-  if (is_packed(entry)) {
-    append_string(out, hash.listpack().bytes(), compression);
+  const bool expires_as_in_valkey =
+      soonest != kNoExpiry && form.format == config::RdbFormat::valkey;
+  const bool expires_as_in_redis = soonest != kNoExpiry && !expires_as_in_valkey;
+  if (progress.next == 0 && expires_as_in_redis) append_expiry(out, soonest);
+  if (is_packed(entry) && !expires_as_in_valkey) {
+    append_string(out, hash.listpack().bytes(), form.compression);
     progress.spend(hash.listpack().bytes().size());
     return true;
   }
   if (progress.next == 0) append_length(out, hash.size());
   const auto append_field = [&](const HashField& field) {
-    if (soonest != kNoExpiry) {
-      const bool expires = field.expiry != kNoExpiry;
+    const bool expires = field.expiry != kNoExpiry;
+    if (expires_as_in_redis)
       append_length(out, expires ? static_cast<std::uint64_t>(field.expiry - soonest + 1) : 0);
-    }
-    append_string(out, field.member, compression);
-    append_string(out, field.value, compression);
+    append_string(out, field.member, form.compression);
+    append_string(out, field.value, form.compression);
+    if (expires_as_in_valkey) append_expiry(out, expires ? field.expiry : kValkeyNoExpiry);
     progress.spend(field.member.size() + field.value.size());
   };
   if (hash.encoding() != Encoding::hashtable) {
@@ -282,6 +309,7 @@ Result<Entry*> load_hash(RdbReader& reader, RdbType type, Bytes key, const LoadO
   }
   if (type == RdbType::hash_listpack_ex_pre_ga) return load_hash_listpack(reader, 3, key, options);
   if (type == RdbType::hash) return load_pairs(reader, key, options);
+  if (type == RdbType::valkey_hash_with_expiry) return load_valkey_triples(reader, key, options);
   return load_triples(reader, type, key, options);
 }
 

@@ -1,4 +1,4 @@
-// Hashes in RDB: their seven types.
+// Hashes in RDB: their eight types.
 //
 // Threads   None; pure functions. Failure: see data/persist/values.h.
 #pragma once
@@ -13,13 +13,13 @@
 
 namespace banyan::persist {
 
-RdbType hash_rdb_type(const store::Entry& entry);
+RdbType hash_rdb_type(const store::Entry& entry, config::RdbFormat format);
 // A piece of it; see value_progress.h.
-bool append_hash(std::string& out, const store::Entry& entry, Compression compression,
+bool append_hash(std::string& out, const store::Entry& entry, ValueForm form,
                  ValueProgress& progress);
 constexpr bool is_hash(RdbType type) {
   return type == RdbType::hash || type == RdbType::hash_zipmap || type == RdbType::hash_ziplist ||
-         type == RdbType::hash_listpack ||
+         type == RdbType::hash_listpack || type == RdbType::valkey_hash_with_expiry ||
          (type >= RdbType::hash_metadata_pre_ga && type <= RdbType::hash_listpack_ex);
 }
 // Requires: is_hash(type).

@@ -3,6 +3,7 @@
 #include <memory>
 #include <vector>
 
+#include "base/block_mover_for_test.h"
 #include "base/rng.h"
 #include "data/persist/owned_entry.h"
 #include "data/persist/values.h"
@@ -324,6 +325,28 @@ TEST_P(ValuePiecesTest, a_reader_has_the_value_of_its_moment_whatever_becomes_of
           << static_cast<int>(writing.type) << " of " << writing.expected.size();
     }
     for (Writing& writing : writings) writing.reader.end();
+  }
+}
+
+TEST_P(ValuePiecesTest, a_value_may_change_between_the_steps_of_its_defragmentation) {
+  std::vector<OwnedEntry> all = everything();
+  all.push_back(sorted_set_of(10'000));
+  all.push_back(stream_of(20'000, 2, 3));
+  for (OwnedEntry& entry : all) {
+    if (entry->is_string() || entry->encoding() == values::Encoding::filter ||
+        (entry->type() == Type::stream && entry->free_effort() < 2))
+      continue;
+    OwnedEntry twin(Entry::make_copy(*entry, "key", kNoExpiry));
+    EagerMover mover;
+    std::uint64_t cursor = 0;
+    for (int step = 0; step < 300; ++step) {
+      cursor = entry->defragment(mover, cursor);
+      Rng same = rng;
+      change(*entry, rng, limits);
+      change(*twin, same, limits);
+    }
+    EXPECT_GT(mover.hits, 0U);
+    EXPECT_EQ(whole(*entry, Compression::off), whole(*twin, Compression::off));
   }
 }
 

@@ -1,5 +1,8 @@
 #include "data/persist/value_stream.h"
 
+#include <algorithm>
+#include <vector>
+
 #include <fmt/core.h>
 
 namespace banyan::persist {
@@ -13,6 +16,7 @@ using values::StreamEntry;
 using values::StreamGroup;
 using values::StreamId;
 using values::StreamPending;
+using values::StreamProducers;
 using values::StreamValue;
 
 // --- Writing.
@@ -55,9 +59,12 @@ bool append_row(const values::OrderedById<T>& items, ValueProgress& progress, co
 class Writer {
  public:
   using Row = ValueProgress::Row;
-  Writer(std::string& out, const StreamValue& stream, Compression compression,
-         ValueProgress& progress)
-      : out_(out), stream_(stream), compression_(compression), progress_(progress) {}
+  Writer(std::string& out, const StreamValue& stream, ValueForm form, ValueProgress& progress)
+      : out_(out),
+        stream_(stream),
+        type_(stream_rdb_type(stream, form.format)),
+        compression_(form.compression),
+        progress_(progress) {}
 
   // False when the piece was over first.
   bool write() {
@@ -75,6 +82,7 @@ class Writer {
       if (!write_group(progress_.group->first, progress_.group->second)) return false;
       enter(Row::group);
     }
+    if (type_ != kStreamTypeWritten) write_producers();
     return true;
   }
 
@@ -113,7 +121,7 @@ class Writer {
     }
     if (progress_.row == Row::pending) {
       if (!write_pending(group)) return false;
-      append_length(out_, group.consumers().size());
+      append_length(out_, group.consumers().size() + (needs_stand_in(group) ? 1 : 0));
       progress_.consumer = group.consumers().begin();
       enter(Row::consumer);
     }
@@ -121,7 +129,51 @@ class Writer {
       if (!write_consumer(*progress_.consumer->second)) return false;
       enter(Row::consumer);
     }
+    write_released(group);
     return true;
+  }
+
+  bool needs_stand_in(const StreamGroup& group) const {
+    return type_ != RdbType::stream_with_released && group.released_count() > 0;
+  }
+
+  // In older types they belong to a consumer that stands in for nobody. They have been idle since
+  // 1970, so XAUTOCLAIM takes them at once.
+  void write_released(const StreamGroup& group) {
+    std::vector<StreamId> ids = group.released_ids();
+    if (needs_stand_in(group)) {
+      std::string name = "released";
+      while (group.find_consumer(name) != nullptr) name += '+';
+      append_string(out_, name, compression_);
+      append_time(out_, 0);
+      if (type_ != kStreamTypeWritten) append_time(out_, 0);
+      std::ranges::sort(ids);
+    } else if (type_ != RdbType::stream_with_released) {
+      return;
+    }
+    append_length(out_, ids.size());
+    for (const StreamId id : ids) append_raw_id(out_, id);
+    progress_.spend(ids.size() * sizeof(StreamId));
+  }
+
+  void write_producers() {
+    const config::Encodings defaults;
+    const StreamProducers none({defaults.stream_idmp_seconds, defaults.stream_idmp_size});
+    const StreamProducers& producers = stream_.producers() ? *stream_.producers() : none;
+    append_length(out_, producers.limits().seconds);
+    append_length(out_, producers.limits().size);
+    append_length(out_, producers.all().size());
+    for (const auto& [name, producer] : producers.all()) {
+      append_string(out_, name, compression_);
+      append_length(out_, producer.records.size());
+      for (const StreamProducers::Record& record : producer.records) {
+        append_string(out_, record.name, compression_);
+        append_id(out_, record.id);
+        progress_.spend(record.name.size());
+      }
+    }
+    append_length(out_, producers.added);
+    append_length(out_, producers.duplicates);
   }
 
   bool write_pending(const StreamGroup& group) {
@@ -137,6 +189,7 @@ class Writer {
     if (progress_.row == Row::consumer) {
       append_string(out_, consumer.name, compression_);
       append_time(out_, consumer.seen);
+      if (type_ != kStreamTypeWritten) append_time(out_, consumer.active);
       append_length(out_, consumer.pending.size());
       progress_.spend(consumer.name.size());
       enter(Row::consumer_pending);
@@ -149,6 +202,7 @@ class Writer {
 
   std::string& out_;
   const StreamValue& stream_;
+  RdbType type_;
   Compression compression_;
   ValueProgress& progress_;
 };
@@ -247,7 +301,7 @@ Result<> read_consumer(RdbReader& reader, RdbType type, StreamGroup& group,
   if (consumer == nullptr) return reader.corrupt("Duplicate stream consumer detected");
   TRY(consumer->seen, reader.milliseconds());
   consumer->active = consumer->seen;
-  if (type == RdbType::stream_listpacks_3) {
+  if (type >= RdbType::stream_listpacks_3) {
     TRY(consumer->active, reader.milliseconds());
   }
   TRY(std::uint64_t left, reader.length());
@@ -257,6 +311,18 @@ Result<> read_consumer(RdbReader& reader, RdbType type, StreamGroup& group,
     if (found == nullptr || found->consumer != nullptr)
       return reader.corrupt("stream: a consumer has what is not pending, or another's");
     found->consumer = consumer;
+  }
+  return {};
+}
+
+Result<> read_released(RdbReader& reader, StreamGroup& group) {
+  TRY(std::uint64_t left, reader.length());
+  for (; left > 0; --left) {
+    TRY(const StreamId id, read_raw_id(reader));
+    const StreamPending* const found = group.find_pending(id);
+    if (found == nullptr || found->consumer != nullptr)
+      return reader.corrupt("stream: a released entry is not pending, or has a consumer");
+    group.release(id);
   }
   return {};
 }
@@ -278,15 +344,58 @@ Result<> read_group(RdbReader& reader, RdbType type, StreamValue& stream) {
   TRY(OrderedById<StreamPending> pending, read_pending(reader));
   TRY(std::uint64_t consumers, reader.length());
   for (; consumers > 0; --consumers) TRY_DO(read_consumer(reader, type, *group, pending));
-  for (auto at = pending.begin(); !pending.is_end(at); at = pending.next(at)) {
-    if (pending.at(at).consumer == nullptr)
-      return reader.corrupt("stream: a pending entry has no consumer");
+  for (auto at = pending.begin(); !pending.is_end(at); at = pending.next(at))
     group->append_pending(pending.at(at));
+  if (type == RdbType::stream_with_released) TRY_DO(read_released(reader, *group));
+  if (group->released_count() > 0) stream.mark_released();
+  const OrderedById<StreamPending>& all = group->pending();
+  for (auto at = all.begin(); !all.is_end(at); at = all.next(at))
+    if (all.at(at).consumer == nullptr)
+      return reader.corrupt("stream: a pending entry has no consumer");
+  return {};
+}
+
+// Redis writes this part for every stream. It is kept only if it says something, so that other
+// streams can be written in an older type again.
+Result<> read_producers(RdbReader& reader, StreamValue& stream, const config::Encodings& settings) {
+  using Limits = StreamProducers::Limits;
+  Limits limits;
+  TRY(limits.seconds, reader.length());
+  TRY(limits.size, reader.length());
+  if (limits.seconds < 1 || limits.seconds > Limits::kSecondsMax || limits.size < 1 ||
+      limits.size > Limits::kSizeMax)
+    return reader.corrupt("stream: the limits for its producers are out of range");
+  StreamProducers producers(limits);
+  std::string producer_room, name_room;
+  TRY(std::uint64_t left, reader.length());
+  for (; left > 0; --left) {
+    TRY(const Bytes producer, reader.string(producer_room));
+    TRY(std::uint64_t records, reader.length());
+    for (; records > 0; --records) {
+      TRY(const Bytes name, reader.string(name_room));
+      TRY(const StreamId id, read_id(reader));
+      if (producer.empty() || name.empty())
+        return reader.corrupt("stream: a producer without a name");
+      producers.remember(producer, name, id);
+    }
   }
+  TRY(producers.added, reader.length());
+  TRY(producers.duplicates, reader.length());
+  const config::Encodings defaults;
+  const bool has_own_limits =
+      limits != Limits{settings.stream_idmp_seconds, settings.stream_idmp_size} &&
+      limits != Limits{defaults.stream_idmp_seconds, defaults.stream_idmp_size};
+  if (has_own_limits || !producers.all().empty()) stream.set_producers(std::move(producers));
   return {};
 }
 
 }  // namespace
+
+RdbType stream_rdb_type(const StreamValue& stream, config::RdbFormat format) {
+  if (format != config::RdbFormat::automatic) return kStreamTypeWritten;
+  if (stream.has_released()) return RdbType::stream_with_released;
+  return stream.producers() != nullptr ? RdbType::stream_with_producers : kStreamTypeWritten;
+}
 
 void go_on_with(const StreamValue& copy, const StreamValue& stream, ValueProgress& progress) {
   using Row = ValueProgress::Row;
@@ -303,15 +412,17 @@ void go_on_with(const StreamValue& copy, const StreamValue& stream, ValueProgres
   if (progress.row == Row::consumer_pending) renumber(consumer.pending, progress.next);
 }
 
-bool append_stream(std::string& out, const StreamValue& stream, Compression compression,
+bool append_stream(std::string& out, const StreamValue& stream, ValueForm form,
                    ValueProgress& progress) {
-  return Writer(out, stream, compression, progress).write();
+  return Writer(out, stream, form, progress).write();
 }
 
-Result<StreamValue> load_stream(RdbReader& reader, RdbType type, std::string* remark) {
+Result<StreamValue> load_stream(RdbReader& reader, RdbType type, std::string* remark,
+                                const config::Encodings& settings) {
   TRY(StreamValue stream, read_entries(reader, type, remark));
   TRY(std::uint64_t groups, reader.length());
   for (; groups > 0; --groups) TRY_DO(read_group(reader, type, stream));
+  if (type >= RdbType::stream_with_producers) TRY_DO(read_producers(reader, stream, settings));
   return stream;
 }
 

@@ -8,6 +8,7 @@
 #include <string>
 
 #include "base/result.h"
+#include "config/encodings.h"
 #include "data/persist/rdb_append.h"
 #include "data/persist/rdb_format.h"
 #include "data/persist/rdb_reader.h"
@@ -22,11 +23,15 @@ inline constexpr RdbType kStreamTypeWritten = RdbType::stream_listpacks_2;
 
 constexpr bool is_stream(RdbType type) {
   return type == RdbType::stream_listpacks || type == RdbType::stream_listpacks_2 ||
-         type == RdbType::stream_listpacks_3;
+         type == RdbType::stream_listpacks_3 || type == RdbType::stream_with_producers ||
+         type == RdbType::stream_with_released;
 }
 
+// kStreamTypeWritten, unless the stream needs a type of Redis 8 and the format allows that.
+RdbType stream_rdb_type(const values::StreamValue& stream, config::RdbFormat format);
+
 // A piece of it; see value_progress.h.
-bool append_stream(std::string& out, const values::StreamValue& stream, Compression compression,
+bool append_stream(std::string& out, const values::StreamValue& stream, ValueForm form,
                    ValueProgress& progress);
 
 // See values.h.
@@ -35,6 +40,7 @@ void go_on_with(const values::StreamValue& copy, const values::StreamValue& stre
 
 // Requires: is_stream(type). `remark`: see LoadOptions.
 Result<values::StreamValue> load_stream(RdbReader& reader, RdbType type,
-                                        std::string* remark = nullptr);
+                                        std::string* remark = nullptr,
+                                        const config::Encodings& settings = {});
 
 }  // namespace banyan::persist

@@ -51,7 +51,7 @@ Result<Entry*> load_text(RdbReader& reader, Bytes key) {
 
 Result<Entry*> load_stream_entry(RdbReader& reader, RdbType type, Bytes key,
                                  const LoadOptions& options) {
-  TRY(values::StreamValue stream, load_stream(reader, type, options.remark));
+  TRY(values::StreamValue stream, load_stream(reader, type, options.remark, options.limits));
   Entry* entry = Entry::make_collection(key, values::Type::stream);
   values::Stream::of(entry->body()) = std::move(stream);
   return entry;
@@ -59,7 +59,7 @@ Result<Entry*> load_stream_entry(RdbReader& reader, RdbType type, Bytes key,
 
 }  // namespace
 
-RdbType rdb_type(const Entry& entry) {
+RdbType rdb_type(const Entry& entry, config::RdbFormat format) {
   switch (entry.type()) {
     case values::Type::string:
       return RdbType::string;
@@ -70,9 +70,9 @@ RdbType rdb_type(const Entry& entry) {
     case values::Type::sorted_set:
       return sorted_set_rdb_type(entry);
     case values::Type::hash:
-      return hash_rdb_type(entry);
+      return hash_rdb_type(entry, format);
     case values::Type::stream:
-      return kStreamTypeWritten;
+      return stream_rdb_type(values::Stream::of(entry.body()), format);
     case values::Type::bloom_filter:
     case values::Type::cuckoo_filter:
     case values::Type::count_min_sketch:
@@ -82,13 +82,13 @@ RdbType rdb_type(const Entry& entry) {
   return RdbType::string;
 }
 
-void append_value(std::string& out, const Entry& entry, Compression compression) {
+void append_value(std::string& out, const Entry& entry, ValueForm form) {
   ValueProgress progress;
-  CHECK(append_value(out, entry, compression, progress));
+  CHECK(append_value(out, entry, form, progress));
 }
 
-bool append_value(std::string& out, const Entry& entry, Compression compression,
-                  ValueProgress& progress) {
+bool append_value(std::string& out, const Entry& entry, ValueForm form, ValueProgress& progress) {
+  const Compression compression = form.compression;
   switch (entry.type()) {
     case values::Type::string:
       return append_text(out, entry, compression, progress);
@@ -99,9 +99,9 @@ bool append_value(std::string& out, const Entry& entry, Compression compression,
     case values::Type::sorted_set:
       return append_sorted_set(out, entry, compression, progress);
     case values::Type::hash:
-      return append_hash(out, entry, compression, progress);
+      return append_hash(out, entry, form, progress);
     case values::Type::stream:
-      return append_stream(out, values::Stream::of(entry.body()), compression, progress);
+      return append_stream(out, values::Stream::of(entry.body()), form, progress);
     case values::Type::bloom_filter:
     case values::Type::cuckoo_filter:
     case values::Type::count_min_sketch:
@@ -137,7 +137,7 @@ static Result<Entry*> load_checked(RdbReader& reader, RdbType type, Bytes key,
   if (is_sorted_set(type)) return load_sorted_set(reader, type, key, options.limits);
   if (is_hash(type)) return load_hash(reader, type, key, options);
   if (is_stream(type)) return load_stream_entry(reader, type, key, options);
-  return fail(Errc::corrupt, fmt::format("value type {} is not supported", static_cast<int>(type)));
+  return fail(Errc::corrupt, fmt::format("value type {} is not supported", type_byte(type)));
 }
 
 Result<Entry*> load_value(RdbReader& reader, RdbType type, Bytes key, const LoadOptions& options) {

@@ -20,11 +20,12 @@
 namespace banyan::persist {
 
 // What it is written as: a type that Redis 7.0 can read, unless the value needs a newer one.
-RdbType rdb_type(const store::Entry& entry);
+RdbType rdb_type(const store::Entry& entry,
+                 config::RdbFormat format = config::RdbFormat::automatic);
 // All of the value.
-void append_value(std::string& out, const store::Entry& entry, Compression compression);
+void append_value(std::string& out, const store::Entry& entry, ValueForm form);
 // A piece of it, from where `progress` is. True when it was the last.
-bool append_value(std::string& out, const store::Entry& entry, Compression compression,
+bool append_value(std::string& out, const store::Entry& entry, ValueForm form,
                   ValueProgress& progress);
 // The rest will be written from `copy` instead, which holds the same.
 void go_on_with(const store::Entry& copy, const store::Entry& entry, ValueProgress& progress);

@@ -52,8 +52,8 @@ bool BloomFilter::add_layer(std::uint64_t capacity, double error_rate) {
   if (error_rate <= 0) return false;  // halved too often
   const double bits_per_item = -std::log(error_rate) / kLn2Squared;
   const double bits = static_cast<double>(capacity) * bits_per_item;
-  std::size_t left = PagedBytes::kBytesMax;
-  for (const Layer& each : layers_) left -= std::min(left, each.bits.size());
+  const std::size_t left =
+      PagedBytes::kBytesMax - std::min(PagedBytes::kBytesMax, reserved_bytes());
   if (bits >= static_cast<double>(left) * 8) return false;
   const std::uint64_t words =
       std::max<std::uint64_t>(static_cast<std::uint64_t>(bits) + 63, 64) / 64;
@@ -122,7 +122,7 @@ void BloomFilter::prefetch(Bytes item) const {
   }
 }
 
-Added BloomFilter::add(Bytes item) {
+Added BloomFilter::add(Bytes item, std::size_t bytes_max) {
   const Hashes hashes = hashes_of(item);
   const bool is_full = layers_.back().figures.items >= layers_.back().figures.capacity;
   // While there is room in the last layer, setting the bits tells whether they were set.
@@ -134,10 +134,20 @@ Added BloomFilter::add(Bytes item) {
     const Figures last = layers_.back().figures;
     const auto capacity = checked_multiply(last.capacity, growth_);
     if (!capacity || !add_layer(*capacity, last.error_rate / 2)) return Added::too_large;
+    if (reserved_bytes() > bytes_max) {
+      layers_.pop_back();
+      return Added::over_limit;
+    }
   }
   if (!set(layers_.back(), hashes)) return Added::exists;
   ++layers_.back().figures.items;
   return Added::yes;
+}
+
+std::size_t BloomFilter::reserved_bytes() const {
+  std::size_t sum = 0;
+  for (const Layer& each : layers_) sum += each.bits.size();
+  return sum;
 }
 
 std::uint64_t BloomFilter::items() const {

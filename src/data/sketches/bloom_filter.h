@@ -78,7 +78,8 @@ class BloomFilter : public Lender<BloomFilter> {
   static std::optional<Layer> layer(const Figures& figures, std::size_t bytes);
   static std::optional<Layer> layer(const Figures& figures, Bytes bits);
 
-  Added add(Bytes item);
+  // The filter does not grow beyond `bytes_max` reserved bytes.
+  Added add(Bytes item, std::size_t bytes_max = SIZE_MAX);
   bool contains(Bytes item) const;
   // Brings what contains() will read into the cache, if that is much.
   void prefetch(Bytes item) const;
@@ -94,6 +95,7 @@ class BloomFilter : public Lender<BloomFilter> {
   bool load_bits(std::uint64_t at, Bytes bits);
 
   std::size_t memory_bytes() const;
+  std::size_t reserved_bytes() const;  // what it takes when it is full, and in a file
   std::size_t page_count() const;
 
  private:

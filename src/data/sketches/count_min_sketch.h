@@ -47,6 +47,7 @@ class CountMinSketch : public Lender<CountMinSketch> {
   void load(std::uint64_t count, Bytes counters);
 
   std::size_t memory_bytes() const { return sizeof *this + counters_.memory_bytes(); }
+  std::size_t reserved_bytes() const { return counters_.size(); }
   std::size_t page_count() const { return counters_.page_count(); }
 
  private:

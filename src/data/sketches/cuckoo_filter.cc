@@ -73,10 +73,16 @@ std::optional<CuckooFilter> CuckooFilter::from_layers(const Options& options,
   return filter;
 }
 
+std::size_t CuckooFilter::reserved_bytes() const {
+  std::size_t sum = 0;
+  for (const PagedBytes& layer : layers_) sum += layer.size();
+  return sum;
+}
+
 bool CuckooFilter::add_layer() {
   const auto size = checked_multiply(layers_.back().size(), options_.expansion);
-  std::size_t left = PagedBytes::kBytesMax;
-  for (const PagedBytes& layer : layers_) left -= std::min(left, layer.size());
+  const std::size_t left =
+      PagedBytes::kBytesMax - std::min(PagedBytes::kBytesMax, reserved_bytes());
   if (!size || *size > left || layers_.size() >= kLayersMax) return false;
   layers_.emplace_back(*size);
   return true;
@@ -139,20 +145,26 @@ bool CuckooFilter::put_by_moving(PagedBytes& layer, Place place) {
   return false;
 }
 
-Added CuckooFilter::insert(const Place& place) {
+Added CuckooFilter::insert(const Place& place, std::size_t bytes_max) {
   bool is_in = std::any_of(layers_.rbegin(), layers_.rend(),
                            [&](PagedBytes& layer) { return put(layer, place); }) ||
                put_by_moving(layers_.back(), place);
   if (!is_in) {
     if (options_.expansion == 0) return Added::full;
     if (!add_layer()) return Added::too_large;
+    if (reserved_bytes() > bytes_max) {
+      layers_.pop_back();
+      return Added::over_limit;
+    }
     is_in = put(layers_.back(), place);
   }
   ++counters_.items;
   return Added::yes;
 }
 
-Added CuckooFilter::add_new(Bytes item) { return contains(item) ? Added::exists : add(item); }
+Added CuckooFilter::add_new(Bytes item, std::size_t bytes_max) {
+  return contains(item) ? Added::exists : add(item, bytes_max);
+}
 
 bool CuckooFilter::remove(Bytes item) {
   const Place place = place_of(item);

@@ -45,8 +45,11 @@ class CuckooFilter : public Lender<CuckooFilter> {
   static std::optional<CuckooFilter> empty(std::uint64_t buckets, std::uint64_t layers,
                                            const Options& options, const Counters& counters);
 
-  Added add(Bytes item) { return insert(place_of(item)); }
-  Added add_new(Bytes item);
+  // The filter does not grow beyond `bytes_max` reserved bytes.
+  Added add(Bytes item, std::size_t bytes_max = SIZE_MAX) {
+    return insert(place_of(item), bytes_max);
+  }
+  Added add_new(Bytes item, std::size_t bytes_max = SIZE_MAX);
   bool remove(Bytes item);
   bool contains(Bytes item) const { return count(item, 1) != 0; }
   // How often it was added and not removed; no less, perhaps more. Looks no further than `enough`.
@@ -65,6 +68,7 @@ class CuckooFilter : public Lender<CuckooFilter> {
   bool load_slots(std::uint64_t at, Bytes slots);
 
   std::size_t memory_bytes() const;
+  std::size_t reserved_bytes() const;  // what it takes when it is full, and in a file
   std::size_t page_count() const;
 
  private:
@@ -85,7 +89,7 @@ class CuckooFilter : public Lender<CuckooFilter> {
   };
   static Place place_of(Bytes item);
   bool add_layer();
-  Added insert(const Place& place);
+  Added insert(const Place& place, std::size_t bytes_max);
   // The first slot of the bucket that holds `fingerprint`; nullopt: none.
   std::optional<std::size_t> find(const PagedBytes& layer, const Place& place,
                                   std::uint8_t fingerprint) const;

@@ -17,9 +17,10 @@ namespace banyan::sketches {
 // What became of an item that was to be added.
 enum class Added : std::uint8_t {
   yes,
-  exists,     // probably
-  full,       // and the filter does not grow
-  too_large,  // the next layer would be
+  exists,      // probably
+  full,        // and the filter does not grow
+  too_large,   // the next layer would be
+  over_limit,  // the next layer would exceed the caller's limit
 };
 
 template <class Filter>

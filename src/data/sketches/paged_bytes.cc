@@ -32,7 +32,7 @@ PagedBytes::~PagedBytes() {
   for (std::size_t page = 0; page < pages_.size(); ++page) {
     if (is_zero(page)) continue;
     if (!ours_[page] && Loan::is_on(loan_)) {
-      loan_->keep(pages_[page]);
+      loan_->keep(pages_[page], bytes_of(page));
     } else {
       std::free(pages_[page]);
     }
@@ -85,7 +85,7 @@ void PagedBytes::own(std::size_t page) {
   require_memory(fresh, bytes);
   if (is_lent) {
     std::memcpy(fresh, old, bytes);
-    loan_->keep(old);
+    loan_->keep(old, bytes);
   }
   pages_[page] = static_cast<char*>(fresh);
 }

@@ -57,6 +57,7 @@ class TopK : public Lender<TopK> {
   void load(Bytes cells, std::vector<Kept> heap, std::uint64_t random_state);
 
   std::size_t memory_bytes() const;
+  std::size_t reserved_bytes() const { return cells_.size(); }
   std::size_t page_count() const { return cells_.page_count() + heap_.size(); }
 
  private:

@@ -165,7 +165,10 @@ Entry* Entry::make_reader(Entry& entry, std::shared_ptr<encodings::Loan>& loan) 
     reader->set_kind(Encoding::raw);
     reader->access_ = entry.access();
     store_to(reader->payload(), blob);
-    ++blob->readers;
+    if (blob->readers != nullptr)
+      loan = static_cast<encodings::Loan*>(blob->readers)->shared_from_this();
+    encodings::Loan::begin(loan);
+    blob->readers = loan.get();
     return reader;
   }
   if (entry.is_string()) return make_copy(entry, entry.key(), entry.expiry());
@@ -176,10 +179,10 @@ Entry* Entry::make_reader(Entry& entry, std::shared_ptr<encodings::Loan>& loan) 
   return reader;
 }
 
-void Entry::end_reading() {
+void Entry::end_reading(bool is_last) {
   if (encoding() != Encoding::raw) return;
-  // Unless it is the last to need the blob, and frees it: something of the same size instead.
-  if (!load<Blob*>(payload())->end_reader()) set_kind(Encoding::integer);
+  if (is_last) load<Blob*>(payload())->readers = nullptr;
+  set_kind(Encoding::integer);  // the blob is its owner's or the loan's, and must not be freed here
 }
 
 Entry* Entry::renamed(Entry* entry, Bytes new_key) {
@@ -268,7 +271,7 @@ Entry* Entry::resized(Entry* entry, std::size_t size) {
   const std::size_t capacity = blob_capacity(size);
   if (entry->encoding() == Encoding::raw) {
     Blob* blob = load<Blob*>(entry->payload());
-    if (size > blob->capacity || blob->readers != 0) {
+    if (size > blob->capacity || blob->readers != nullptr) {
       BlobPtr owned(blob);
       set_capacity(owned, capacity);
       blob = owned.release();
@@ -304,6 +307,15 @@ std::size_t Entry::memory_bytes(std::size_t samples) const {
 
 std::size_t Entry::free_effort() const {
   return is_string() ? 1 : values::free_effort(type(), body());
+}
+
+std::uint64_t Entry::defragment(BlockMover& mover, std::uint64_t cursor) {
+  if (!is_string()) return values::defragment(type(), body(), mover, cursor);
+  if (encoding() != Encoding::raw) return 0;
+  Blob* blob = load<Blob*>(payload());
+  CHECK(blob->readers == nullptr);
+  if (mover.offer(blob)) store_to(payload(), blob);
+  return 0;
 }
 
 }  // namespace banyan::store

@@ -24,6 +24,7 @@
 #include <string>
 
 #include "base/blob.h"
+#include "base/block_mover.h"
 #include "base/bytes.h"
 #include "base/integer_text.h"
 #include "base/time.h"
@@ -63,7 +64,7 @@ class Entry {
   static Entry* make_copy(const Entry& other, Bytes new_key, UnixMs expiry);
   // For EntryReader.
   static Entry* make_reader(Entry& entry, std::shared_ptr<encodings::Loan>& loan);
-  void end_reading();
+  void end_reading(bool is_last);
   // `entry` under another name; the value moves, however large. Frees `entry`.
   static Entry* renamed(Entry* entry, Bytes new_key);
   static void destroy(Entry* entry);
@@ -124,6 +125,8 @@ class Entry {
   std::size_t memory_bytes(std::size_t samples = values::kAllBlocks) const;
   // About how many allocations destroy() gives back.
   std::size_t free_effort() const;
+  // Offers the blocks of the value, not the entry itself (base/block_mover.h).
+  std::uint64_t defragment(BlockMover& mover, std::uint64_t cursor);
 
  private:
   static constexpr std::uint8_t kHasExpiry = 1;

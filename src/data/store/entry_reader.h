@@ -5,10 +5,12 @@
 //           alone on the node, before it is destroyed.
 #pragma once
 
+#include <optional>
 #include <utility>
 
 #include "data/encodings/loan.h"
 #include "data/store/entry.h"
+#include "data/store/transfer_memory.h"
 #include "data/values/collection.h"
 
 namespace banyan::store {
@@ -17,7 +19,8 @@ class EntryReader {
  public:
   explicit EntryReader(Entry& entry) : copy_(Entry::make_reader(entry, loan_)) {}
   EntryReader(EntryReader&& other) noexcept
-      : loan_(std::move(other.loan_)),
+      : copied_(std::move(other.copied_)),
+        loan_(std::move(other.loan_)),
         copy_(std::exchange(other.copy_, nullptr)),
         frees_(std::exchange(other.frees_, false)) {}
   EntryReader& operator=(EntryReader&&) = delete;
@@ -28,11 +31,21 @@ class EntryReader {
 
   const Entry& entry() const { return *copy_; }
   void end() {
-    copy_->end_reading();
     frees_ = loan_ != nullptr && loan_->end();
+    copy_->end_reading(frees_);
+  }
+  // Charges the memory that only readers need. Called where the reader was made.
+  void charge_to(const std::shared_ptr<TransferMemory>& memory) {
+    constexpr std::size_t kSharingBytes = 1536;  // about what a loan and its reader take
+    copied_.emplace(memory, loan_ == nullptr ? copy_->memory_bytes() : kSharingBytes);
+    if (loan_ == nullptr) return;
+    loan_->count_with([charge = Charge(memory)](std::size_t bytes) mutable {
+      charge.add(static_cast<std::int64_t>(bytes));
+    });
   }
 
  private:
+  std::optional<Charge> copied_;
   std::shared_ptr<encodings::Loan> loan_;  // null: everything was copied
   Entry* copy_;
   bool frees_ = false;  // it was the last reader

@@ -63,6 +63,7 @@ std::shared_ptr<TableSet> Keyspace::detach(unsigned database) {
   CHECK(database < databases_.size());
   std::shared_ptr<TableSet> fresh = make_table_set();
   fresh.swap(databases_[database]);
+  guard_.on_detached(*fresh);
   return fresh;
 }
 
@@ -74,6 +75,7 @@ std::vector<std::shared_ptr<TableSet>> Keyspace::exchange(
     tables->join(context_);
   }
   databases_.swap(content);
+  for (const auto& tables : content) guard_.on_detached(*tables);
   return content;
 }
 

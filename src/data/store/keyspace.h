@@ -127,10 +127,8 @@ class Keyspace {
     });
   }
 
-  // Whether there are keys that a Redis without RedisBloom cannot hold.
-  bool has_filters() const {
-    return std::ranges::any_of(databases_,
-                               [](const auto& tables) { return tables->has_filters(); });
+  bool has(Rarity rarity) const {
+    return std::ranges::any_of(databases_, [&](const auto& tables) { return tables->has(rarity); });
   }
 
   // The old content, which the caller frees (in the background, if it is large).

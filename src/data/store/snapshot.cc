@@ -40,6 +40,16 @@ void SnapshotGuard::abandon(Walk& walk) {
   walk.sink_ = nullptr;
 }
 
+void SnapshotGuard::on_detached(const TableSet& tables) {
+  std::shared_ptr<Charge> charge;
+  const auto is_it = [&](const Walk::Part& part) { return part.tables.get() == &tables; };
+  for (const std::shared_ptr<Walk>& walk : walks_) {
+    if (std::ranges::none_of(walk->parts_, is_it)) continue;
+    if (charge == nullptr) charge = std::make_shared<Charge>(memory_, tables.estimated_bytes());
+    walk->detached_.push_back(charge);
+  }
+}
+
 void SnapshotGuard::preserve(Table& table, std::uint32_t number) {
   if (table.bucket_head(number).version == context_.version) return;
   const std::lock_guard lock(lock_);

@@ -34,6 +34,7 @@
 
 #include "base/yield_point.h"
 #include "data/store/table_set.h"
+#include "data/store/transfer_memory.h"
 
 namespace banyan::store {
 
@@ -102,6 +103,7 @@ class Walk {
   static void fetch(const Bucket& chain);
   void go_to_next_table();
 
+  std::vector<std::shared_ptr<Charge>> detached_;  // for parts that the keyspace has given up
   std::vector<Part> parts_;
   Yielding<std::mutex>& lock_;  // the guard's, over sink_, keys_done_ and halt_
   SnapshotSink* sink_;
@@ -125,6 +127,11 @@ class SnapshotGuard final : public Preserver {
   // The sink is not called any more. The owner must still step() the walk to its end and call
   // finish().
   void abandon(Walk& walk);
+  bool is_walking() const { return context_.walking; }
+
+  const std::shared_ptr<TransferMemory>& memory() const { return memory_; }
+  // The keyspace gives up these tables. If a walk has them, they are charged until it is destroyed.
+  void on_detached(const TableSet& tables);
 
   // Saves the chain of bucket `number` for every walk that has not got it.
   void preserve(Table& table, std::uint32_t number) override;
@@ -139,6 +146,7 @@ class SnapshotGuard final : public Preserver {
   TableContext& context_;
   Yielding<std::mutex> lock_;
   std::vector<std::shared_ptr<Walk>> walks_;
+  std::shared_ptr<TransferMemory> memory_ = std::make_shared<TransferMemory>();
 };
 
 }  // namespace banyan::store

@@ -78,9 +78,9 @@ class alignas(64) Table {
   // Takes the entry out; the caller owns it.
   Entry* remove(const Slot& slot);
 
-  // Values that the table keeps account of: hashes with fields that expire, and filters. Code that
-  // changes the soonest expiry of a hash in place, or replaces the value of an entry in the table,
-  // must report it; insert() and remove() do so by themselves.
+  // Values that the table keeps account of: hashes with fields that expire, and each Rarity. Code
+  // that changes the soonest expiry of a hash or the marks of a stream in place, or replaces the
+  // value of an entry in the table, must report it; insert() and remove() do so by themselves.
   const FieldExpiries& field_expiries() const { return field_expiries_; }
   void move_field_expiry(Bytes key, UnixMs before, UnixMs after);
   void note_value(const Entry& entry);
@@ -126,6 +126,11 @@ class alignas(64) Table {
   // Any entry, each about as likely. The table must not be empty.
   Entry* random_entry(Rng& rng) const;
 
+  // Offers the chain of bucket `number` (base/block_mover.h), and replaces each of its entries by
+  // what `offer_entry` returns. No walk may be active.
+  void defragment(std::uint32_t number, BlockMover& mover,
+                  const std::function<Entry*(Entry*)>& offer_entry);
+
   // For snapshots.
   Bucket& bucket_head(std::uint32_t number) const { return *head(number); }
 
@@ -159,6 +164,7 @@ class alignas(64) Table {
   static unsigned split_bits_of(std::uint64_t hash, unsigned level) {
     return static_cast<unsigned>(hash >> split_base(level)) % (1U << Bucket::kSplitBits);
   }
+  void count_rarities(const Entry& entry, std::int64_t more) const;
   void renew_split_bits(std::uint32_t number);
   void preserve(std::uint32_t number) {
     if (context_->walking) [[unlikely]]

@@ -2,6 +2,7 @@
 #include "data/store/bucket_chain.h"
 #include "data/store/table_set.h"
 #include "data/values/hash_value.h"
+#include "data/values/stream.h"
 
 namespace banyan::store {
 
@@ -23,13 +24,20 @@ void Table::move_field_expiry(Bytes key, UnixMs before, UnixMs after) {
   owner_->lower_soonest(*this, after);
 }
 
+void Table::count_rarities(const Entry& entry, std::int64_t more) const {
+  if (is_filter(entry.type())) return owner_->count_rarity(Rarity::filter, more);
+  const values::StreamValue& stream = values::Stream::of(entry.body());
+  if (stream.producers() != nullptr) owner_->count_rarity(Rarity::stream_with_producers, more);
+  if (stream.has_released()) owner_->count_rarity(Rarity::stream_with_released, more);
+}
+
 void Table::note_value(const Entry& entry) {
-  if (is_filter(entry.type())) return owner_->count_filter(1);
+  if (entry.type() > values::Type::hash) return count_rarities(entry, 1);
   move_field_expiry(entry.key(), kNoExpiry, soonest_field_expiry(entry.type(), entry.body()));
 }
 
 void Table::forget_value(const Entry& entry) {
-  if (is_filter(entry.type())) return owner_->count_filter(-1);
+  if (entry.type() > values::Type::hash) return count_rarities(entry, -1);
   move_field_expiry(entry.key(), soonest_field_expiry(entry.type(), entry.body()), kNoExpiry);
 }
 

@@ -180,4 +180,14 @@ void Table::shrink_by_one() {
   if (split_base(level - 1) != split_base(level)) renew_split_bits(into);
 }
 
+void Table::defragment(std::uint32_t number, BlockMover& mover,
+                       const std::function<Entry*(Entry*)>& offer_entry) {
+  CHECK(!context_->walking && number < bucket_count_);
+  if (number == 0) mover.offer(first_segment_);  // the others are too large for slabs
+  for (Bucket* b = head(number); b != nullptr; b = b->next())
+    if (Bucket* next = b->next(); mover.offer(next)) b->set_next(next);
+  for_each_slot(head(number),
+                [&](Bucket& b, unsigned slot) { b.set_entry(slot, offer_entry(b.entry(slot))); });
+}
+
 }  // namespace banyan::store

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <bit>
 
+#include "data/encodings/allocation_class.h"
+
 namespace banyan::store {
 
 namespace {
@@ -78,6 +80,13 @@ bool TableSet::has_expiring_fields() const {
   return false;
 }
 
+std::uint64_t TableSet::hashes_with_expiry() const {
+  std::uint64_t count = 0;
+  for (std::uint32_t i = next_used(0); i < count_; i = next_used(i + 1))
+    count += table(i).field_expiries().size();
+  return count;
+}
+
 std::size_t TableSet::overhead_bytes() const {
   if (!is_open()) return 0;
   if (content()->totals != nullptr) return sum(&Totals::bytes);
@@ -92,7 +101,7 @@ std::size_t TableSet::estimated_bytes() const {
   for (std::uint32_t t = next_used(0); t < count_ && keys < kEnough; t = next_used(t + 1)) {
     table(t).visit_bucket(0, false, [&](const Entry& entry) {
       ++keys;
-      bytes += entry.memory_bytes(5);
+      bytes += encodings::allocation_class(entry.memory_bytes(5));
     });
   }
   return overhead_bytes() + (keys == 0 ? 0 : bytes * size() / keys);

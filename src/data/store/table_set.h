@@ -7,14 +7,20 @@
 // Threads      As for Table; the totals may be read by any thread and are then a little old.
 #pragma once
 
+#include <array>
 #include <atomic>
 #include <cstdint>
 #include <memory>
+#include <utility>
 
 #include "data/store/lock.h"
 #include "data/store/table.h"
 
 namespace banyan::store {
+
+// Values that not every server can hold.
+enum class Rarity : std::uint8_t { filter, stream_with_producers, stream_with_released };
+inline constexpr std::size_t kRarities = 3;
 
 class TableSet {
  public:
@@ -47,9 +53,11 @@ class TableSet {
 
   std::uint64_t size() const;
   std::uint64_t expiring_count() const;
-  bool has_expiring_fields() const;  // of hashes
-  bool has_filters() const {
-    return is_open() && content()->filters.load(std::memory_order_relaxed) != 0;
+  bool has_expiring_fields() const;          // of hashes
+  std::uint64_t hashes_with_expiry() const;  // nothing may change meanwhile
+  bool has(Rarity rarity) const {
+    return is_open() &&
+           content()->rarities[std::to_underlying(rarity)].load(std::memory_order_relaxed) != 0;
   }
   std::size_t overhead_bytes() const;
   // With keys and values, as a few keys of each table suggest. Nothing may change meanwhile.
@@ -80,7 +88,7 @@ class TableSet {
     std::unique_ptr<std::atomic<std::uint64_t>[]> used;  // a bit for each table: it has keys
     std::unique_ptr<std::atomic<UnixMs>[]> soonest;      // of each table: see next_due()
     std::unique_ptr<Totals[]> totals;
-    mutable std::atomic<std::uint64_t> filters = 0;  // keys of these types
+    mutable std::array<std::atomic<std::uint64_t>, kRarities> rarities{};  // numbers of keys
   };
 
   const Content* content() const { return content_.load(std::memory_order_acquire); }
@@ -104,8 +112,9 @@ class TableSet {
   void count_bytes(const Table& table, std::size_t more) const {
     if (Totals* totals = totals_of(table)) add(totals->bytes, more);
   }
-  void count_filter(std::int64_t more) const {
-    content()->filters.fetch_add(static_cast<std::uint64_t>(more), std::memory_order_relaxed);
+  void count_rarity(Rarity rarity, std::int64_t more) const {
+    content()->rarities[std::to_underlying(rarity)].fetch_add(static_cast<std::uint64_t>(more),
+                                                              std::memory_order_relaxed);
   }
   void set_used(const Table& table, bool is_used) const;
   void lower_soonest(const Table& table, UnixMs at) const {

@@ -137,28 +137,65 @@ void set_field(char* text, std::size_t size, std::uint64_t offset, unsigned bits
   std::memcpy(text + at, bytes, std::min(size - at, kFieldBytesMax));
 }
 
+namespace {
+
+// `result` has `size` bytes. It begins as zeros, and ends as the bits that any of `sources` has.
+void unite_bits(std::span<const Bytes> sources, char* result, std::size_t size) {
+  std::memset(result, 0, size);
+  for (const Bytes source : sources)
+    apply(result, source, [](std::uint64_t a, std::uint64_t b) { return a | b; });
+}
+
+void compare_with_first(BitOperation operation, std::span<const Bytes> sources, char* result,
+                        std::size_t size) {
+  const Bytes first = sources.front();
+  unite_bits(sources.subspan(1), result, size);
+  if (operation == BitOperation::only_others)
+    return apply(result, first, [](std::uint64_t others, std::uint64_t b) { return others & ~b; });
+  const std::uint64_t flip = operation == BitOperation::only_first ? ~std::uint64_t{0} : 0;
+  apply(result, first,
+        [flip](std::uint64_t others, std::uint64_t b) { return (others ^ flip) & b; });
+  std::memset(result + first.size(), 0, size - first.size());
+}
+
+// Works in pieces, so that the bits seen twice need little room.
+void keep_single_bits(std::span<const Bytes> sources, char* result, std::size_t size) {
+  constexpr std::size_t kPiece = 4096;
+  unite_bits(sources, result, size);
+  for (std::size_t at = 0; at < size; at += kPiece) {
+    char seen[kPiece] = {};
+    for (const Bytes source : sources) {
+      const Bytes piece = source.substr(std::min(at, source.size()), kPiece);
+      for (std::size_t i = 0; i < piece.size(); ++i) {
+        result[at + i] = static_cast<char>(result[at + i] & ~(seen[i] & piece[i]));
+        seen[i] = static_cast<char>(seen[i] | piece[i]);
+      }
+    }
+  }
+}
+
+}  // namespace
+
 void combine_bits(BitOperation operation, std::span<const Bytes> sources, char* result) {
   std::size_t size = 0;
   for (const Bytes source : sources) size = std::max(size, source.size());
+  if (size == 0) return;
+  if (operation == BitOperation::exactly_one) return keep_single_bits(sources, result, size);
+  if (operation > BitOperation::bit_not)
+    return compare_with_first(operation, sources, result, size);
   const Bytes first = sources.front();
   if (!first.empty()) std::memcpy(result, first.data(), first.size());
   if (size > first.size()) std::memset(result + first.size(), 0, size - first.size());
   if (operation == BitOperation::bit_not)
     return apply(result, first, [](std::uint64_t, std::uint64_t b) { return ~b; });
   for (const Bytes source : sources.subspan(1)) {
-    switch (operation) {
-      case BitOperation::bit_and:
-        apply(result, source, [](std::uint64_t a, std::uint64_t b) { return a & b; });
-        if (size > source.size()) std::memset(result + source.size(), 0, size - source.size());
-        break;
-      case BitOperation::bit_or:
-        apply(result, source, [](std::uint64_t a, std::uint64_t b) { return a | b; });
-        break;
-      case BitOperation::bit_xor:
-        apply(result, source, [](std::uint64_t a, std::uint64_t b) { return a ^ b; });
-        break;
-      case BitOperation::bit_not:
-        break;
+    if (operation == BitOperation::bit_and) {
+      apply(result, source, [](std::uint64_t a, std::uint64_t b) { return a & b; });
+      if (size > source.size()) std::memset(result + source.size(), 0, size - source.size());
+    } else if (operation == BitOperation::bit_or) {
+      apply(result, source, [](std::uint64_t a, std::uint64_t b) { return a | b; });
+    } else {
+      apply(result, source, [](std::uint64_t a, std::uint64_t b) { return a ^ b; });
     }
   }
 }

@@ -31,7 +31,16 @@ std::uint64_t field_at(Bytes text, std::uint64_t offset, unsigned bits);
 void set_field(char* text, std::size_t size, std::uint64_t offset, unsigned bits,
                std::uint64_t value);
 
-enum class BitOperation : std::uint8_t { bit_and, bit_or, bit_xor, bit_not };
+enum class BitOperation : std::uint8_t {
+  bit_and,
+  bit_or,
+  bit_xor,
+  bit_not,
+  only_first,   // the bit is set in the first source, and in no other
+  only_others,  // it is set in another source, but not in the first
+  first_and_other,
+  exactly_one,
+};
 
 // Writes to `result` as many bytes as the longest source has; shorter ones are filled up with zero
 // bytes. bit_not takes the first source alone. `result` overlaps no source. Requires: a source.

@@ -102,9 +102,10 @@ std::unique_ptr<PackedTable> make_reader(const PackedTable& set) {
 
 void create_body(Type type, Body& body) { operations(type).create(body); }
 void destroy_body(Type type, Body body) {
+  constexpr std::size_t kSamples = 64;
   const auto destroy = [type, body] { operations(type).destroy(body); };
   if (Loan* loan = loan_of(type, body)) [[unlikely]]
-    return loan->keep_value(destroy);
+    return loan->keep_value(destroy, memory_bytes(type, body, kSamples));
   destroy();
 }
 void copy_body(Type type, Body from, Body& to) { operations(type).copy(from, to); }
@@ -124,6 +125,21 @@ std::shared_ptr<Loan> share_body(Type type, Body from, Body& to) {
   });
   if (loan == nullptr) copy_body(type, from, to);
   return loan;
+}
+
+std::uint64_t defragment(Type type, Body& body, BlockMover& mover, std::uint64_t cursor) {
+  CHECK(loan_of(type, body) == nullptr);
+  if (cursor == 0 && body.encoding() == Encoding::stream)
+    body.set(Encoding::stream, mover.offer_object(body.as<StreamValue>()));
+  // The other bodies are plain blocks, or Movable.
+  const bool is_fixed = body.encoding() == Encoding::stream || body.encoding() == Encoding::filter;
+  if (void* block = body.pointer(); cursor == 0 && !is_fixed && mover.offer(block))
+    body.set(body.encoding(), block);
+  return with_big(type, body, [&](auto& value) -> std::uint64_t {
+    if constexpr (requires { value.defragment(mover, cursor); })
+      return value.defragment(mover, cursor);
+    return 0;
+  });
 }
 
 MemberProbe prefetch_member(Type type, Body body, Bytes member) {

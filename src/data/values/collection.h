@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <memory>
 
+#include "base/block_mover.h"
 #include "data/encodings/loan.h"
 #include "data/values/body.h"
 #include "data/values/type.h"
@@ -27,6 +28,8 @@ std::size_t memory_bytes(Type type, Body body, std::size_t samples = kAllBlocks)
 // About how many allocations destroy_body() gives back: beyond a few it belongs in the background.
 // (A value that readers have is left to them, at once.)
 std::size_t free_effort(Type type, Body body);
+// See base/block_mover.h. No reader may share the value.
+std::uint64_t defragment(Type type, Body& body, BlockMover& mover, std::uint64_t cursor);
 
 // For pipelines: bring what a search for `member` reads into the cache, in three steps, each for
 // all members of a batch before the next. Nothing to do for small collections.

@@ -92,7 +92,7 @@ StreamBlock& StreamBlock::operator=(StreamBlock&& other) noexcept {
 
 StreamBlock::~StreamBlock() {
   if (is_reader_) return;
-  loan_ != nullptr && loan_->is_on() ? loan_->keep(bytes_) : std::free(bytes_);
+  loan_ != nullptr && loan_->is_on() ? loan_->keep(bytes_, capacity_) : std::free(bytes_);
 }
 
 StreamBlock StreamBlock::reader(encodings::Loan& loan) {
@@ -111,7 +111,7 @@ void StreamBlock::own_lent() {
   char* const old = std::exchange(bytes_, nullptr);
   set_capacity(capacity_);
   std::memcpy(bytes_, old, load<std::uint32_t>(old));
-  loan->keep(old);
+  loan->keep(old, capacity_);
 }
 
 StreamBlock StreamBlock::copy() const {

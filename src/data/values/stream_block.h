@@ -13,6 +13,7 @@
 
 #include <span>
 
+#include "base/block_mover.h"
 #include "base/result.h"
 #include "data/encodings/listpack_entry.h"
 #include "data/encodings/loan.h"
@@ -68,6 +69,7 @@ class StreamBlock {
   StreamBlock without_tombstones() const;  // requires: live() > 0
   // Reads what is in the block now, whatever becomes of it. `loan` is on, and outlives the block.
   StreamBlock reader(encodings::Loan& loan);
+  void defragment(BlockMover& mover) { mover.offer(bytes_); }
   // From outside: everything is checked. `corrupt` says what is wrong. Only the head's two counts
   // are put right.
   static Result<StreamBlock> decode(StreamId id, Bytes bytes);

@@ -1,5 +1,7 @@
 #include "data/values/stream_groups.h"
 
+#include <algorithm>
+
 namespace banyan::values {
 
 StreamGroup StreamGroup::copy() const {
@@ -10,9 +12,11 @@ StreamGroup StreamGroup::copy() const {
   }
   for (auto at = pending_.begin(); !pending_.is_end(at); at = pending_.next(at)) {
     StreamPending pending = pending_.at(at);
-    pending.consumer = result.find_consumer(pending.consumer->name);
+    pending.consumer =
+        is_released(pending) ? &result.nobody() : result.find_consumer(pending.consumer->name);
     result.append_pending(pending);
   }
+  result.turns_ = turns_;
   return result;
 }
 
@@ -34,7 +38,11 @@ std::optional<std::size_t> StreamGroup::erase_consumer(Bytes name) {
   if (found == consumers_.end()) return std::nullopt;
   const OrderedById<StreamId>& ids = found->second->pending;
   const std::size_t count = ids.size();
-  for (auto at = ids.begin(); !ids.is_end(at); at = ids.next(at)) pending_.erase(ids.at(at));
+  for (auto at = ids.begin(); !ids.is_end(at); at = ids.next(at)) {
+    const auto pending = pending_.lower_bound(ids.at(at));
+    drop_from_index(pending_.at(pending));
+    pending_.erase(pending);
+  }
   consumers_.erase(found);
   return count;
 }
@@ -50,7 +58,9 @@ StreamPending& StreamGroup::assign(StreamId id, StreamConsumer& consumer) {
 }
 
 void StreamGroup::append_pending(const StreamPending& pending) {
-  pending_.append(pending);
+  StreamPending& added = pending_.append(pending);
+  if (added.turn == 0) added.turn = ++turns_;
+  by_age_.reset();
   if (pending.consumer != nullptr) pending.consumer->pending.append(pending.id);
 }
 
@@ -58,12 +68,60 @@ bool StreamGroup::acknowledge(StreamId id) {
   const auto at = pending_.lower_bound(id);
   if (pending_.is_end(at) || pending_.at(at).id != id) return false;
   pending_.at(at).consumer->pending.erase(id);
+  drop_from_index(pending_.at(at));
   pending_.erase(at);
   return true;
 }
 
+void StreamGroup::drop_from_index(const StreamPending& pending) {
+  if (by_age_ != nullptr) by_age_->erase({pending.delivered, pending.turn});
+}
+
+void StreamGroup::stamp(StreamPending& pending, UnixMs delivered) {
+  drop_from_index(pending);
+  pending.delivered = delivered;
+  pending.turn = ++turns_;
+  if (by_age_ != nullptr) by_age_->emplace(std::pair(delivered, pending.turn), pending.id);
+}
+
+StreamConsumer& StreamGroup::nobody() {
+  if (released_ == nullptr) released_ = std::make_unique<StreamConsumer>("", 0);
+  return *released_;
+}
+
+StreamPending& StreamGroup::release(StreamId id) {
+  StreamPending& pending = assign(id, nobody());
+  stamp(pending, 0);
+  return pending;
+}
+
+std::vector<StreamId> StreamGroup::released_ids() const {
+  std::vector<StreamId> result;
+  if (released_ == nullptr) return result;
+  std::vector<std::pair<std::uint64_t, StreamId>> by_turn;
+  const OrderedById<StreamId>& ids = released_->pending;
+  for (auto at = ids.begin(); !ids.is_end(at); at = ids.next(at))
+    by_turn.emplace_back(pending_.find(ids.at(at))->turn, ids.at(at));
+  std::ranges::sort(by_turn);
+  result.reserve(by_turn.size());
+  for (const auto& [turn, id] : by_turn) result.push_back(id);
+  return result;
+}
+
+const StreamGroup::ByAge& StreamGroup::by_age() {
+  if (by_age_ != nullptr) return *by_age_;
+  by_age_ = std::make_unique<ByAge>();
+  for (auto at = pending_.begin(); !pending_.is_end(at); at = pending_.next(at)) {
+    const StreamPending& pending = pending_.at(at);
+    by_age_->emplace(std::pair(pending.delivered, pending.turn), pending.id);
+  }
+  return *by_age_;
+}
+
 std::size_t StreamGroup::memory_bytes() const {
   std::size_t bytes = pending_.memory_bytes();
+  if (released_ != nullptr) bytes += sizeof(StreamConsumer) + released_->pending.memory_bytes();
+  if (by_age_ != nullptr) bytes += by_age_->size() * (sizeof(ByAge::value_type) + 32);
   for (const auto& [name, consumer] : consumers_)
     bytes += sizeof(Consumers::value_type) + 32 + name.size() + sizeof(StreamConsumer) +
              consumer->pending.memory_bytes();

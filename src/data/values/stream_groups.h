@@ -2,9 +2,10 @@
 // to them and not acknowledged yet.
 //
 // Vocabulary   A *pending* entry is one that a consumer of the group got and has not acknowledged;
-//              the entry itself may have been deleted from the stream since.
-// Invariants   A group's pending entries are exactly those of its consumers together; each has one
-//              consumer. Consumers stay where they are while they exist.
+//              the entry itself may have been deleted from the stream since. A *released* entry is
+//              pending for nobody (XNACK), and any consumer may claim it at once.
+// Invariants   A group's pending entries are exactly those of its consumers and of released()
+//              together; each has one consumer. Consumers stay where they are while they exist.
 // Threads      None.
 #pragma once
 
@@ -12,6 +13,8 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "base/time.h"
 #include "data/values/ordered_by_id.h"
@@ -29,10 +32,14 @@ struct StreamConsumer {
 };
 
 struct StreamPending {
+  static constexpr std::uint64_t kDeliveriesMax = INT64_MAX;
+  void count_delivery() { deliveries += deliveries < kDeliveriesMax ? 1 : 0; }
+
   StreamId id;
   UnixMs delivered = 0;
   std::uint64_t deliveries = 0;
   StreamConsumer* consumer = nullptr;
+  std::uint64_t turn = 0;  // orders the entries that were delivered in the same millisecond
 };
 
 class StreamGroup {
@@ -62,12 +69,33 @@ class StreamGroup {
   // A pending entry from outside, in ascending order: requires an ID above all others.
   void append_pending(const StreamPending& pending);
   bool acknowledge(StreamId id);
+  // The only way to change the time of delivery.
+  void stamp(StreamPending& pending, UnixMs delivered);
+
+  // Makes the entry a released one, whether it was pending or not.
+  StreamPending& release(StreamId id);
+  // Holds the released entries. It has no name, and is not one of consumers(). May be null.
+  const StreamConsumer* released() const { return released_.get(); }
+  std::size_t released_count() const { return released_ ? released_->pending.size() : 0; }
+  bool is_released(const StreamPending& pending) const { return pending.consumer == released(); }
+  // In the order of their release.
+  std::vector<StreamId> released_ids() const;
+
+  // The pending entries, from the longest idle on. The first call builds this index.
+  using ByAge = std::map<std::pair<UnixMs, std::uint64_t>, StreamId>;
+  const ByAge& by_age();
 
   std::size_t memory_bytes() const;
 
  private:
+  StreamConsumer& nobody();
+  void drop_from_index(const StreamPending& pending);
+
   Consumers consumers_;
   OrderedById<StreamPending> pending_;
+  std::unique_ptr<StreamConsumer> released_;
+  std::unique_ptr<ByAge> by_age_;
+  std::uint64_t turns_ = 0;
 };
 
 }  // namespace banyan::values

@@ -23,6 +23,8 @@ StreamValue StreamValue::copy_but_blocks() const {
   result.first_id_ = first_id_;
   result.counters_ = counters_;
   for (const auto& [name, group] : groups_) result.groups_.emplace(name, group.copy());
+  if (producers_ != nullptr) result.set_producers(*producers_);
+  result.has_released_ = has_released_;
   return result;
 }
 
@@ -140,6 +142,47 @@ std::uint64_t StreamValue::trim(const StreamTrim& trim) {
   return dropped;
 }
 
+std::vector<StreamId> StreamValue::choose_trimmed(const StreamTrim& trim,
+                                                  bool spares_referenced) const {
+  const bool by_length = trim.by == StreamTrim::By::length;
+  StreamId read_by_all = kStreamIdMax;
+  if (spares_referenced)
+    for (const auto& [name, group] : groups_) read_by_all = std::min(read_by_all, group.last_id);
+  std::vector<StreamId> chosen;
+  for (auto at = blocks_.begin(); !blocks_.is_end(at); at = blocks_.next(at)) {
+    const StreamBlock& block = blocks_.at(at);
+    if (trim.limit != 0 && chosen.size() + block.live() > trim.limit) break;
+    StreamEntry entry;
+    block.last(entry);
+    const bool is_whole =
+        by_length ? size_ - chosen.size() - block.live() >= trim.length : entry.id < trim.below;
+    for (bool more = block.first(entry); more; more = block.next(entry)) {
+      const bool is_done =
+          by_length ? size_ - chosen.size() <= trim.length : entry.id >= trim.below;
+      if (is_done || entry.id > read_by_all) return chosen;
+      if (!entry.is_deleted && !(spares_referenced && is_referenced(entry.id)))
+        chosen.push_back(entry.id);
+    }
+    if (!is_whole) break;
+  }
+  return chosen;
+}
+
+void StreamValue::erase_trimmed(std::span<const StreamId> ids) {
+  for (const StreamId id : ids) (void)erase_one(id);
+  find_first_id();
+}
+
+bool StreamValue::is_referenced(StreamId id) const {
+  return std::ranges::any_of(groups_, [&](const auto& named) {
+    return id > named.second.last_id || named.second.pending().find(id) != nullptr;
+  });
+}
+
+void StreamValue::set_producers(StreamProducers producers) {
+  producers_ = std::make_unique<StreamProducers>(std::move(producers));
+}
+
 void StreamValue::find_first_id() {
   StreamReader reader(*this, kStreamIdMin, kStreamIdMax);
   first_id_ = reader.next() ? reader.entry().id : kStreamIdMin;
@@ -238,11 +281,13 @@ std::size_t StreamValue::memory_bytes(std::size_t samples) const {
     ++seen;
   }
   if (seen < groups_.size()) groups = estimated_bytes(groups, seen, groups_.size());
-  return sizeof *this + blocks_.memory_bytes() + blocks + groups;
+  return sizeof *this + blocks_.memory_bytes() + blocks + groups +
+         (producers_ != nullptr ? producers_->memory_bytes() : 0);
 }
 
 std::size_t StreamValue::free_effort() const {
   std::size_t effort = 1 + blocks_.size();
+  if (producers_ != nullptr) effort += producers_->all().size() * producers_->limits().size;
   for (const auto& [name, group] : groups_)
     effort += 1 + 2 * group.consumers().size() + group.pending().size() / 64;
   return effort;
@@ -278,6 +323,15 @@ bool StreamReader::next() {
     if (is_inside && !entry_.is_deleted) return true;
   }
   return false;
+}
+
+// The cursor is the number of a run of blocks.
+std::uint64_t StreamValue::defragment(BlockMover& mover, std::uint64_t cursor) {
+  const std::size_t run = std::max<std::size_t>(cursor, blocks_.begin().run);
+  Blocks::Cursor at{.run = run};
+  for (; !blocks_.is_end(at) && at.run == run; at = blocks_.next(at))
+    blocks_.at(at).defragment(mover);
+  return blocks_.is_end(at) ? 0 : at.run;
 }
 
 }  // namespace banyan::values

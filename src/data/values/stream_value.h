@@ -4,6 +4,7 @@
 //              Appending writes into the last block; trimming drops blocks at the front.
 // Vocabulary   A *tombstone* is a deleted entry whose place remains. `entries_added` counts what
 //              was ever added, so that `entries_read` of a group can be told as a distance.
+//              An entry is *referenced* while some group has not read it, or has it pending.
 // Invariants   Blocks and entries ascend and none is above last_id(); no block is without live
 //              entries; size() counts the live ones; first_id() is the first live one, or 0-0.
 // Threads      None.
@@ -11,12 +12,15 @@
 
 #include <map>
 #include <string>
+#include <vector>
 
+#include "base/block_mover.h"
 #include "base/result.h"
 #include "data/values/body.h"
 #include "data/values/ordered_by_id.h"
 #include "data/values/stream_block.h"
 #include "data/values/stream_groups.h"
+#include "data/values/stream_producers.h"
 
 namespace banyan::values {
 
@@ -30,7 +34,7 @@ struct StreamTrim {
   std::uint64_t limit = 0;   // at most so many entries; 0: no limit
 };
 
-class StreamValue {
+class StreamValue : public Movable<StreamValue> {
  public:
   using Blocks = OrderedById<StreamBlock>;
   using Groups = std::map<std::string, StreamGroup, std::less<>>;
@@ -47,6 +51,8 @@ class StreamValue {
   // (data/encodings/loan.h); groups are copied. The loan is for the caller to end.
   std::shared_ptr<encodings::Loan> share_with(StreamValue& reader);
   encodings::Loan* loan() const { return encodings::Loan::is_on(loan_) ? loan_.get() : nullptr; }
+  // See base/block_mover.h. No reader may share the value.
+  std::uint64_t defragment(BlockMover& mover, std::uint64_t cursor);
   // Requires: the blocks ascend and are below each other. Blocks without live entries are dropped.
   // Counters that the entries prove wrong are put right.
   static StreamValue load(Blocks blocks, const Counters& counters);
@@ -69,6 +75,11 @@ class StreamValue {
   // How many of them were there.
   std::uint64_t erase(std::span<const StreamId> ids);
   std::uint64_t trim(const StreamTrim& trim);
+  // The entries that a trim drops when it must look at each of them, in ascending order. It stops
+  // in the same block as Redis, because a primary of Redis replicates only the threshold.
+  std::vector<StreamId> choose_trimmed(const StreamTrim& trim, bool spares_referenced) const;
+  // As erase(), but max_deleted_id() stays.
+  void erase_trimmed(std::span<const StreamId> ids);
   bool contains(StreamId id) const;
   // The last live entry's ID, or 0-0.
   StreamId last_live_id() const;
@@ -89,6 +100,16 @@ class StreamValue {
   // How many entries were added up to `id`, or kReadUnknown.
   std::int64_t entries_up_to(StreamId id) const;
 
+  bool is_referenced(StreamId id) const;
+
+  // --- What only Redis 8.6 and 8.8 can store. A stream that has used one of these features keeps
+  // its mark until it is loaded again. The key's table counts the marks (store::Table::note_value).
+  const StreamProducers* producers() const { return producers_.get(); }
+  StreamProducers* producers() { return producers_.get(); }
+  void set_producers(StreamProducers producers);
+  bool has_released() const { return has_released_; }
+  void mark_released() { has_released_ = true; }
+
   // Estimated from the first `samples` blocks and groups.
   std::size_t memory_bytes(std::size_t samples = kAllBlocks) const;
   // About how many allocations it is made of.
@@ -108,6 +129,8 @@ class StreamValue {
   std::shared_ptr<encodings::Loan> loan_;  // before the blocks, which point to it
   Blocks blocks_;
   Groups groups_;
+  std::unique_ptr<StreamProducers> producers_;
+  bool has_released_ = false;
 };
 
 // Walks over the live entries from `from` to `to`, or from `to` back to `from`. Valid until the

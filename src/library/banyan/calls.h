@@ -13,12 +13,12 @@
 #include <string_view>
 #include <utility>
 
+#include <banyan/interval.h>
+#include <banyan/pairs.h>
 #include <banyan/reply.h>
 #include <banyan/words.h>
 
 namespace banyan::v1 {
-
-using Duration = std::chrono::milliseconds;
 
 enum class ReadFrom : unsigned char { primary, replica, nearest };
 
@@ -93,6 +93,7 @@ template <class Style, template <class> class R>
 class Commands {
  public:
 #include <banyan/commands.inc>
+#include <banyan/overloads.inc>
 
   // Any command: call("OBJECT", "FREQ", key), call<std::int64_t>(...)
   template <class T = Reply, class... Rest>

@@ -53,10 +53,15 @@ BANYAN_API void add(Listener& listener, Channels kind, const Words& channels);
 BANYAN_API void remove(Listener& listener, Channels kind, const Words& channels);
 BANYAN_API bool next(Listener& listener, Duration wait, Message& message);
 BANYAN_API void deliver(Listener& listener, std::function<void(const Message&)> to);
+BANYAN_API void deliver_errors(Listener& listener, std::function<void(const Error&)> to);
 
 BANYAN_API std::shared_ptr<Session> open_session(Core& core, const Words& watched);
 BANYAN_API Outcome call(Session& session, const Line& line);
-// Nil when a watched key has changed.
+// Watches the keys for the next attempt, or returns why there will be none.
+BANYAN_API std::optional<Error> begin_attempt(Session& session, const Words& watched);
+// Whether a server has refused a command of this attempt that a later attempt may be able to run.
+BANYAN_API bool is_interrupted(const Session& session);
+// Nil when another attempt is needed.
 BANYAN_API Outcome commit(Session& session, Batch& batch);
 
 }  // namespace detail
@@ -67,11 +72,17 @@ class Subscription {
   explicit Subscription(std::shared_ptr<detail::Listener> listener)
       : listener_(std::move(listener)) {}
 
-  // The next message; nothing when none comes in time.
-  std::optional<Message> next(Duration wait) {
+  // The next message; nothing when none comes in time. If a server has refused a channel or the
+  // login, it throws that error once, and the subscription remains usable.
+  std::optional<Message> next(Interval wait) {
     Message message;
-    if (!detail::next(*listener_, wait, message)) return std::nullopt;
+    if (!detail::next(*listener_, wait.length(), message)) return std::nullopt;
     return message;
+  }
+  // Passes refusals to `to` on a thread of the client, including those that have already arrived.
+  // Then next() does not throw them.
+  void on_error(std::function<void(const Error&)> to) {
+    detail::deliver_errors(*listener_, std::move(to));
   }
   void add(const Words& channels, Channels kind = Channels::names) {
     detail::add(*listener_, kind, channels);
@@ -116,7 +127,8 @@ class Client : public Commands<Client, Plain> {
     return detail::take<T>(detail::call(*core_, line, {}));
   }
 
-  View within(Duration time) { return View(*core_, {time, ReadFrom::primary, false}); }
+  // Zero or less stands for the timeout of the options.
+  View within(Interval time) { return View(*core_, {time.length(), ReadFrom::primary, false}); }
   View replica() { return View(*core_, {Duration(0), ReadFrom::replica, false}); }
   View nearest() { return View(*core_, {Duration(0), ReadFrom::nearest, false}); }
   // Reads come from this program's memory while the server vouches for them.
@@ -130,11 +142,21 @@ class Client : public Commands<Client, Plain> {
   void run_atomic(Pipeline& pipeline) { detail::run(*core_, pipeline.batch(), true, {}); }
 
   // Calls `change` again when a watched key was changed meanwhile. False when it left then() empty.
+  // Fails with Code::timeout when Options::transaction_attempts() or the timeout is exhausted.
   bool transaction(const Words& watched, const std::function<void(Transaction&)>& change) {
+    const std::shared_ptr<detail::Session> session = detail::open_session(*core_, {});
     while (true) {
-      const std::shared_ptr<detail::Session> session = detail::open_session(*core_, watched);
+      if (const auto error = detail::begin_attempt(*session, watched)) detail::raise(*error);
       Transaction transaction(*session);
+#ifdef __cpp_exceptions
+      try {
+        change(transaction);
+      } catch (const Error&) {
+        if (!detail::is_interrupted(*session)) throw;
+      }
+#else
       change(transaction);
+#endif
       const auto done =
           detail::take<std::optional<bool>>(detail::commit(*session, transaction.then().batch()));
       if (done) return *done;
@@ -179,7 +201,7 @@ class Client : public Commands<Client, Plain> {
     return std::move(loaded.value);
   }
   std::optional<std::string> get_or_load(
-      std::string_view key, Duration ttl,
+      std::string_view key, Interval ttl,
       const std::function<std::optional<std::string>()>& loader) {
     return get_or_load(key, Load(ttl), loader);
   }

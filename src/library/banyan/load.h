@@ -33,20 +33,20 @@ BANYAN_API std::optional<Error> forget(Core& core, std::string_view key);
 // How get_or_load() keeps what it loads.
 class Load {
  public:
-  explicit Load(Duration ttl) { plan_.ttl = ttl; }
+  explicit Load(Interval ttl) { plan_.ttl = ttl.length(); }
   // So long after its time, a value is still given while one caller loads the next.
-  Load& stale(Duration length) {
-    plan_.stale = length;
+  Load& stale(Interval time) {
+    plan_.stale = time.length();
     return *this;
   }
   // How long it is remembered that a key does not exist.
-  Load& absent(Duration length) {
-    plan_.absent = length;
+  Load& absent(Interval time) {
+    plan_.absent = time.length();
     return *this;
   }
   // How long callers wait for another one's loader.
-  Load& wait(Duration length) {
-    plan_.wait = length;
+  Load& wait(Interval time) {
+    plan_.wait = time.length();
     return *this;
   }
   // A Bloom filter of all keys that exist: others are not loaded. docs/client.md says how it is

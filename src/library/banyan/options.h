@@ -34,6 +34,7 @@ BANYAN_API void set_replica_reads(Settings& settings, std::string_view zone, Dur
 BANYAN_API void set_own_writes(Settings& settings, bool on);
 BANYAN_API void set_durability(Settings& settings, Durability level, Duration timeout, int nodes);
 BANYAN_API void set_repeat_writes(Settings& settings, bool on);
+BANYAN_API void set_transaction_attempts(Settings& settings, int attempts);
 BANYAN_API void set_cache(Settings& settings, std::size_t bytes);
 struct TlsFiles {
   std::string_view authority, certificate, key, name;
@@ -69,8 +70,8 @@ class Options {
     return *this;
   }
   // Of each call, repeats and redirections included (10 s); and of each attempt to connect (2 s).
-  Options& timeout(Duration call, Duration connect = Duration(2000)) {
-    detail::set_timeouts(*settings_, call, connect);
+  Options& timeout(Interval call, Interval connect = Duration(2000)) {
+    detail::set_timeouts(*settings_, call.length(), connect.length());
     return *this;
   }
   Options& protocol(int version) {  // 2 or 3; 2 unless it is said
@@ -78,8 +79,8 @@ class Options {
     return *this;
   }
   // For nearest() and replica(): where this program is, and how old the data may be (0: any age).
-  Options& zone(std::string_view name, Duration lag_max = Duration(0)) {
-    detail::set_replica_reads(*settings_, name, lag_max);
+  Options& zone(std::string_view name, Interval lag_max = Duration(0)) {
+    detail::set_replica_reads(*settings_, name, lag_max.length());
     return *this;
   }
   // nearest() and replica() find what this client has written: until a replica is known to have it,
@@ -91,13 +92,18 @@ class Options {
   // As CLIENT DURABILITY; the servers must be Banyan. A write that is not confirmed within
   // `timeout` fails, and may have run. `nodes`: of the group, for quorum; 0: as many as the primary
   // has seen.
-  Options& durability(Durability level, Duration timeout = Duration(1000), int nodes = 0) {
-    detail::set_durability(*settings_, level, timeout, nodes);
+  Options& durability(Durability level, Interval timeout = Duration(1000), int nodes = 0) {
+    detail::set_durability(*settings_, level, timeout.length(), nodes);
     return *this;
   }
   // Also repeat writes that may have run. Only for programs whose writes do no harm twice.
   Options& repeat_writes(bool on) {
     detail::set_repeat_writes(*settings_, on);
+    return *this;
+  }
+  // transaction() gives up when a watched key has changed in so many attempts (1000).
+  Options& transaction_attempts(int attempts) {
+    detail::set_transaction_attempts(*settings_, attempts);
     return *this;
   }
   Options& cache(std::size_t bytes) {  // the most that cached() keeps; 64 MiB

@@ -19,6 +19,9 @@ void reply_selector(resp::ReplyWriter& reply, const users::Selector& selector) {
   reply.bulk(selector.describe_keys());
   reply.bulk("channels");
   reply.bulk(selector.describe_channels());
+  if (selector.has_all_databases()) return;  // clients of Redis do not know the field
+  reply.bulk("databases");
+  reply.bulk(selector.describe_databases());
 }
 
 std::string_view denial_name(users::DenialReason reason) {
@@ -31,6 +34,8 @@ std::string_view denial_name(users::DenialReason reason) {
       return "key";
     case users::DenialReason::channel:
       return "channel";
+    case users::DenialReason::database:
+      return "database";
   }
   return "unknown";
 }
@@ -105,7 +110,7 @@ Result<> acl_dryrun(Call& call) {
     return fail(fmt::format("Command '{}' not found", words[0]));
   if (!found.spec->arity.accepts(words.size()))
     return fail(fmt::format("wrong number of arguments for '{}' command", found.spec->name));
-  if (const users::Denial denial = user->check(found, words)) {
+  if (const users::Denial denial = user->check(found, words, call.session.database)) {
     call.reply.bulk(users::describe(denial, *user, *found.spec, words, true));
   } else {
     call.reply.ok();
@@ -135,7 +140,7 @@ Result<> acl_getuser(Call& call) {
     return {};
   }
   const users::Rights& rights = user->rights();
-  call.reply.map(6);
+  call.reply.map(rights.selectors().front().has_all_databases() ? 6 : 7);
   call.reply.bulk("flags");
   call.reply.set(rights.flags().size());
   for (const std::string_view flag : rights.flags()) call.reply.bulk(flag);
@@ -146,7 +151,7 @@ Result<> acl_getuser(Call& call) {
   call.reply.bulk("selectors");
   call.reply.array(rights.selectors().size() - 1);
   for (const users::Selector& selector : rights.selectors().subspan(1)) {
-    call.reply.map(3);
+    call.reply.map(selector.has_all_databases() ? 3 : 4);
     reply_selector(call.reply, selector);
   }
   return {};

@@ -6,6 +6,7 @@
 #include <fmt/core.h>
 
 #include "dispatch/handlers.h"
+#include "node/admin/client_filter.h"
 #include "node/clients/access.h"
 #include "node/clients/all_workers.h"
 #include "node/clients/client_handlers.h"
@@ -18,31 +19,6 @@ using commands::Call;
 using commands::Session;
 
 namespace {
-
-enum class ClientType : std::uint8_t { normal, replica, primary, pubsub };
-
-Result<ClientType> parse_type(Bytes word) {
-  if (equals_ignoring_case(word, "normal")) return ClientType::normal;
-  if (equals_ignoring_case(word, "slave")) return ClientType::replica;
-  if (equals_ignoring_case(word, "replica")) return ClientType::replica;
-  if (equals_ignoring_case(word, "master")) return ClientType::primary;
-  if (equals_ignoring_case(word, "pubsub")) return ClientType::pubsub;
-  return fail(fmt::format("Unknown client type '{}'", word));
-}
-
-// A connected peer: exactly one of the three pointers is set.
-struct ConnectedPeer {
-  ClientType type;
-  const Session* session;
-  Connection* client = nullptr;
-  const Feed* replica = nullptr;
-  const Upstream* primary = nullptr;
-
-  Address local() const {
-    if (client != nullptr) return client->local();
-    return replica != nullptr ? replica->local() : primary->local();
-  }
-};
 
 ConnectedPeer peer_of(Connection& client) {
   const auto type = client.is_subscribed() ? ClientType::pubsub : ClientType::normal;
@@ -113,73 +89,16 @@ class Describer {
   std::string text_;
 };
 
-// The filters of CLIENT KILL; a client must match all of them.
-struct KillFilter {
-  std::uint64_t id = 0;  // 0 = any, and so for the others
-  std::optional<Bytes> address, local_address, user;
-  std::optional<ClientType> type;
-  std::int64_t age_seconds_min = 0;
-  bool skips_self = true;
-
-  bool matches(const ConnectedPeer& peer, Instant now) const {
-    const Session& session = *peer.session;
-    if (id != 0 && session.id != id) return false;
-    if (address && session.peer != *address) return false;
-    if (local_address && peer.local().to_string() != *local_address) return false;
-    if (user && user_name(session) != *user) return false;
-    if (type && peer.type != *type) return false;
-    const auto age = std::chrono::floor<std::chrono::seconds>(now - session.created);
-    return age_seconds_min == 0 || age.count() >= age_seconds_min;
-  }
-};
-
-Result<std::int64_t> positive(Bytes word, std::string_view not_positive,
-                              std::string_view no_number) {
-  const auto value = parse_int(word);
-  if (!value) return fail(std::string(no_number));
-  if (*value < 1) return fail(std::string(not_positive));
-  return *value;
-}
-
-Result<> parse_option(const users::Users& users, Bytes name, Bytes value, KillFilter& filter) {
-  if (equals_ignoring_case(name, "id")) {
-    constexpr std::string_view kError = "client-id should be greater than 0";
-    TRY(const std::int64_t id, positive(value, kError, kError));
-    filter.id = static_cast<std::uint64_t>(id);
-  } else if (equals_ignoring_case(name, "type")) {
-    TRY(filter.type, parse_type(value));
-  } else if (equals_ignoring_case(name, "addr")) {
-    filter.address = value;
-  } else if (equals_ignoring_case(name, "laddr")) {
-    filter.local_address = value;
-  } else if (equals_ignoring_case(name, "user")) {
-    if (users.find(value) == nullptr) return fail(fmt::format("No such user '{}'", value));
-    filter.user = value;
-  } else if (equals_ignoring_case(name, "maxage")) {
-    TRY(filter.age_seconds_min, positive(value, "maxage should be greater than 0",
-                                         "maxage is not an integer or out of range"));
-  } else if (equals_ignoring_case(name, "skipme") && equals_ignoring_case(value, "yes")) {
-    filter.skips_self = true;
-  } else if (equals_ignoring_case(name, "skipme") && equals_ignoring_case(value, "no")) {
-    filter.skips_self = false;
-  } else {
-    return fail(Errc::syntax);
-  }
-  return {};
-}
-
-Result<KillFilter> parse_filter(const Call& call) {
-  KillFilter filter;
-  if (call.size() == 3) {
-    filter.address = call.arg(2);
-    filter.skips_self = false;
-    return filter;
-  }
-  for (std::size_t i = 2; i < call.size(); i += 2) {
-    if (i + 1 == call.size()) return fail(Errc::syntax);
-    TRY_DO(parse_option(node_of(call).shared().users, call.arg(i), call.arg(i + 1), filter));
-  }
-  return filter;
+std::vector<ConnectedPeer> matching_peers(Node& node, const ClientFilter& filter,
+                                          const Connection* skipped) {
+  std::vector<ConnectedPeer> peers =
+      filter.ids.empty() ? all_peers(node) : std::vector<ConnectedPeer>();
+  for (const std::uint64_t id : filter.ids)
+    for (const ConnectedPeer& peer : peers_with(node, id)) peers.push_back(peer);
+  std::erase_if(peers, [&](const ConnectedPeer& peer) {
+    return (skipped != nullptr && peer.client == skipped) || !filter.matches(peer);
+  });
+  return peers;
 }
 
 // Kills the links to our replicas and our primary, which belong to the main worker.
@@ -239,37 +158,32 @@ Result<> client_info(Call& call) {
 Result<> client_list(Call& call) {
   TRY(ClientSession * self, client_of(call));
   Describer describer(call, *self);
-  Node& node = node_of(call);
-  if (call.size() > 3 && call.is(2, "id")) {
-    for (std::size_t i = 3; i < call.size(); ++i) {
-      const auto id = parse_int(call.arg(i));
-      if (!id) return fail("Invalid client ID");
-      if (*id <= 0) continue;
-      for (const ConnectedPeer& peer : peers_with(node, static_cast<std::uint64_t>(*id)))
-        describer.add(peer);
-    }
-  } else if (call.size() == 4 && call.is(2, "type")) {
-    TRY(const ClientType type, parse_type(call.arg(3)));
-    for (const ConnectedPeer& peer : all_peers(node))
-      if (peer.type == type) describer.add(peer);
-  } else if (call.size() == 2) {
-    for (const ConnectedPeer& peer : all_peers(node)) describer.add(peer);
-  } else {
-    return fail(Errc::syntax);
-  }
+  TRY(const ClientFilter filter,
+      ClientFilter::parse(call, self->connection->worker().loop().now()));
+  const Connection* const skipped = filter.skips_self.value_or(false) ? self->connection : nullptr;
+  for (const ConnectedPeer& peer : matching_peers(node_of(call), filter, skipped))
+    describer.add(peer);
   call.reply.verbatim("txt", describer.text());
   return {};
 }
 
 Result<> client_kill(Call& call) {
   TRY(ClientSession * self, client_of(call));
-  TRY(const KillFilter filter, parse_filter(call));
-  const Instant now = self->connection->worker().loop().now();
+  ClientFilter filter;
+  if (call.size() == 3) {
+    filter.skips_self = false;
+    filter.conditions.emplace_back(
+        [&](const ConnectedPeer& peer) { return peer.session->peer == call.arg(2); });
+  } else {
+    TRY(filter, ClientFilter::parse(call, self->connection->worker().loop().now()));
+  }
+  std::ranges::sort(filter.ids);
+  filter.ids.erase(std::unique(filter.ids.begin(), filter.ids.end()), filter.ids.end());
   std::int64_t killed = 0;
   Node& node = node_of(call);
-  for (const ConnectedPeer& peer : filter.id != 0 ? peers_with(node, filter.id) : all_peers(node)) {
+  const Connection* const skipped = filter.skips_self.value_or(true) ? self->connection : nullptr;
+  for (const ConnectedPeer& peer : matching_peers(node, filter, skipped)) {
     const bool is_self = peer.client == self->connection;
-    if ((is_self && filter.skips_self) || !filter.matches(peer, now)) continue;
     ++killed;
     if (is_self) {
       self->close_after_reply = true;

@@ -9,6 +9,7 @@
 #include "node/families.h"
 #include "node/replication/replication.h"
 #include "node/storage/active_expiry.h"
+#include "node/storage/defragmentation.h"
 #include "node/storage/eviction.h"
 #include "node/storage/snapshots.h"
 
@@ -83,6 +84,7 @@ Result<> reset_statistics(Call& call) {
   node.metrics().reset();
   node.active_expiry().reset_statistics();
   node.eviction().reset_statistics();
+  node.defragmentation().reset_statistics();
   node.snapshots().stats().saves = 0;
   node.replication().counters() = {};
   call.reply.ok();

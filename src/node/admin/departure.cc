@@ -44,7 +44,9 @@ void Departure::tick() {
   const bool goes_on = ours.failover().core().is_on()
                            ? waited < node_.settings().process.shutdown_timeout
                            : !ours.is_replica() && waited < kElectionTime;
-  if (!goes_on) end();
+  if (!goes_on) return end();
+  // A Sentinel that was connecting has missed the first announcement.
+  if (!ours.failover().core().is_on()) node_.on_role();
 }
 
 void Departure::end() {

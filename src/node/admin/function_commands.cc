@@ -21,9 +21,18 @@ scripts::FunctionLibraries& libraries_of(Call& call) {
   return dispatcher_of(call).shared().functions;
 }
 
+Result<scripts::Library> read_library(Call& call, Bytes text) {
+  return dispatcher_of(call).scripts().load_library(text, !call.session.is_client());
+}
+
+void note_changed_libraries(Call& call) {
+  dispatcher_of(call).scripts().forget_old_libraries();
+  call.effects().changed();
+}
+
 Result<> reply_changed(Call& call, Result<> changed) {
   TRY_DO(std::move(changed));
-  call.effects().changed();
+  note_changed_libraries(call);
   call.reply.ok();
   return {};
 }
@@ -32,14 +41,14 @@ Result<> load_library(Call& call) {
   const bool replaces = call.size() == 4;
   if (call.size() > 4 || (replaces && !call.is(2, "replace")))
     return fail(fmt::format("Unknown option given: {}", call.arg(replaces ? 2 : 3).substr(0, 128)));
-  TRY(scripts::Library library, dispatcher_of(call).scripts().load_library(call.words.back()));
+  TRY(scripts::Library library, read_library(call, call.words.back()));
   const std::string name = library.name;
   if (!replaces && libraries_of(call).all().contains(name))
     return fail(fmt::format("Library '{}' already exists", name));
   std::vector<scripts::Library> libraries;
   libraries.push_back(std::move(library));
   TRY_DO(libraries_of(call).add(std::move(libraries), replaces));
-  call.effects().changed();
+  note_changed_libraries(call);
   call.reply.bulk(name);
   return {};
 }
@@ -131,10 +140,20 @@ Result<std::vector<scripts::Library>> read_payload(Call& call, Bytes payload) {
   TRY(const std::vector<std::string> texts, scripts::parse_function_dump(payload));
   std::vector<scripts::Library> libraries;
   for (const std::string& text : texts) {
-    TRY(scripts::Library library, dispatcher_of(call).scripts().load_library(text));
+    TRY(scripts::Library library, read_library(call, text));
     libraries.push_back(std::move(library));
   }
   return libraries;
+}
+
+// Replicas of another kind refuse the version of the payload, although they can read its content.
+void log_old_payload(Call& call) {
+  if (persist::dump_version(call.arg(2)) <= persist::kRdbVersionWritten) return;
+  std::string payload(persist::dump_content(call.arg(2), false).value());
+  persist::end_dump(payload);
+  std::vector<Bytes> words(call.words.begin(), call.words.end());
+  words[2] = payload;
+  call.effects().instead(words);
 }
 
 Result<> restore_libraries(Call& call) {
@@ -148,11 +167,15 @@ Result<> restore_libraries(Call& call) {
     return fail("Wrong restore policy given, value should be either FLUSH, APPEND or REPLACE.");
   TRY(std::vector<scripts::Library> libraries, read_payload(call, call.arg(2)));
   scripts::FunctionLibraries& all = libraries_of(call);
-  if (!flushes) return reply_changed(call, all.add(std::move(libraries), replaces));
-  scripts::FunctionLibraries restored = all;
-  restored.clear();
-  TRY_DO(restored.add(std::move(libraries), false));
-  all = std::move(restored);
+  if (flushes) {
+    scripts::FunctionLibraries restored = all;
+    restored.clear();
+    TRY_DO(restored.add(std::move(libraries), false));
+    all = std::move(restored);
+  } else {
+    TRY_DO(all.add(std::move(libraries), replaces));
+  }
+  log_old_payload(call);
   return reply_changed(call, {});
 }
 

@@ -1,5 +1,6 @@
 // The INFO command, and the choice of its sections.
 #include "node/active/active_site.h"
+#include "node/admin/certificates.h"
 #include "node/admin/info_sections.h"
 #include "node/clients/access.h"
 #include "node/families.h"
@@ -19,10 +20,12 @@ struct Section {
 
 std::string no_lines(Node&) { return {}; }
 std::string active_info(Node& node) { return node.active_site().info(); }
+std::string tls_info(Node& node) { return node.certificates().info(node.env().unix_ms()); }
 
 using enum Section::Shown;
 constexpr Section kSections[] = {
     {"server", "Server", by_default, server_info},
+    {"tls", "TLS", if_any, tls_info},
     {"clients", "Clients", by_default, clients_info},
     {"memory", "Memory", by_default, memory_info},
     {"persistence", "Persistence", by_default, persistence_info},
@@ -37,6 +40,7 @@ constexpr Section kSections[] = {
     {"cluster", "Cluster", by_default, cluster_info},
     {"workers", "Workers", with_all, workers_info},
     {"keyspace", "Keyspace", by_default, keyspace_info},
+    {"keysizes", "Keysizes", by_name, keysizes_info},
     {"debug", "Debug", by_name, debug_info},
 };
 constexpr Section kSentinelSections[] = {

@@ -57,4 +57,7 @@ Distribution distribution_of(const CommandTotals& totals, const Metrics& metrics
 // The mean remaining time of a sample of a database's keys with an expiry.
 std::int64_t mean_ttl_ms(const store::TableSet& database, UnixMs now);
 
+// info_keysizes.cc
+std::string keysizes_info(Node& node);
+
 }  // namespace banyan::node

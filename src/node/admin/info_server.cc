@@ -75,12 +75,15 @@ std::string server_info(Node& node) {
 }
 
 std::string clients_info(Node& node) {
-  std::size_t clients = 0, held = 0, input_max = 0, output_max = 0;
+  std::size_t clients = 0, held = 0, input_max = 0, output_max = 0, subscribed = 0, watching = 0;
   for (const auto& worker : node.workers()) {
     for (const auto& [id, connection] : worker->connections()) {
       if (connection->session().kind != commands::SessionKind::normal) continue;
       ++clients;
       if (connection->is_blocked()) ++held;
+      if (connection->is_subscribed()) ++subscribed;
+      if (const auto* state = dispatch::find_state(connection->session()))
+        watching += state->watches.keys.empty() ? 0 : 1;
       input_max = std::max(input_max, connection->input_capacity());
       output_max = std::max(output_max, connection->output().memory_bytes());
     }
@@ -90,14 +93,16 @@ std::string clients_info(Node& node) {
   return fmt::format(
       "connected_clients:{}\r\ncluster_connections:{}\r\nmaxclients:{}\r\n"
       "client_recent_max_input_buffer:{}\r\nclient_recent_max_output_buffer:{}\r\n"
-      "blocked_clients:{}\r\ntracking_clients:{}\r\nclients_in_timeout_table:0\r\n"
+      "blocked_clients:{}\r\ntracking_clients:{}\r\npubsub_clients:{}\r\nwatching_clients:{}"
+      "\r\nclients_in_timeout_table:0\r\ntotal_watched_keys:{}\r\n"
       "total_blocking_keys:{}\r\ntotal_blocking_keys_on_nokey:{}\r\n"
       "paused_reason:{}\r\npaused_actions:{}\r\npaused_timeout_milliseconds:{}\r\n",
       clients,
       node.cluster_driver() == nullptr ? 0 : node.cluster_driver()->links().figures().links.load(),
       node.settings().network.clients_max, input_max, output_max, held,
-      node.pubsub().count(dispatch::Topic::cached_keys), keys.all, keys.when_gone, pause.reason,
-      pause.actions, pause.left_ms);
+      node.pubsub().count(dispatch::Topic::cached_keys), subscribed, watching,
+      node.interest().count_watched_keys(), keys.all, keys.when_gone, pause.reason, pause.actions,
+      pause.left_ms);
 }
 
 std::string cpu_info(Node& node) {

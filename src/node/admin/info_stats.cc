@@ -5,6 +5,7 @@
 #include "node/clients/worker.h"
 #include "node/replication/replication.h"
 #include "node/storage/active_expiry.h"
+#include "node/storage/defragmentation.h"
 #include "node/storage/eviction.h"
 
 namespace banyan::node {
@@ -120,21 +121,22 @@ std::string keys_lines(Node& node, const NodeTotals& totals) {
   return fmt::format(
       "sync_full:{}\r\nsync_partial_ok:{}\r\nsync_partial_err:{}\r\nexpired_keys:{}\r\n"
       "expired_subkeys:{}\r\nexpired_stale_perc:{:.2f}\r\nexpired_time_cap_reached_count:{}\r\n"
-      "expire_cycle_cpu_milliseconds:0\r\nevicted_keys:{}\r\nevicted_clients:{}\r\n"
+      "expire_cycle_cpu_milliseconds:0\r\nevicted_keys:{}\r\nevicted_clients:{}\r\nevicted_scripts:"
+      "{}\r\n"
       "total_eviction_exceeded_time:{}\r\ncurrent_eviction_exceeded_time:{}\r\n"
       "keyspace_hits:{}\r\nkeyspace_misses:{}\r\npubsub_channels:{}\r\npubsub_patterns:{}\r\n"
       "pubsubshard_channels:{}\r\nlatest_fork_usec:0\r\ntotal_forks:0\r\n"
-      "migrate_cached_sockets:0\r\nslave_expires_tracked_keys:0\r\nactive_defrag_hits:0\r\n"
-      "active_defrag_misses:0\r\nactive_defrag_key_hits:0\r\nactive_defrag_key_misses:0\r\n"
-      "total_active_defrag_time:0\r\ncurrent_active_defrag_time:0\r\n"
+      "migrate_cached_sockets:0\r\nslave_expires_tracked_keys:0\r\n{}"
       "tracking_total_keys:{}\r\ntracking_total_items:{}\r\ntracking_total_prefixes:{}\r\n",
       syncs.full, syncs.partial_ok, syncs.partial_error, totals.keys.expired,
       totals.keys.expired_fields, node.active_expiry().stale_percent(),
       node.active_expiry().cycles_cut_short(), totals.keys.evicted,
-      std::uint64_t{node.metrics().clients_evicted}, exceeded.total / 1ms, exceeded.present / 1ms,
-      totals.keys.hits, totals.keys.misses, node.pubsub().active_count(dispatch::Topic::channel),
+      std::uint64_t{node.metrics().clients_evicted}, node.shared().script_cache.size().dropped,
+      exceeded.total / 1ms, exceeded.present / 1ms, totals.keys.hits, totals.keys.misses,
+      node.pubsub().active_count(dispatch::Topic::channel),
       node.pubsub().active_count(dispatch::Topic::pattern),
-      node.pubsub().active_count(dispatch::Topic::shard_channel), node.shared().tracking.keys(),
+      node.pubsub().active_count(dispatch::Topic::shard_channel),
+      node.defragmentation().info_lines(), node.shared().tracking.keys(),
       node.shared().tracking.readers(), node.pubsub().active_count(dispatch::Topic::key_prefix));
 }
 
@@ -170,9 +172,10 @@ std::string denial_lines(Node& node) {
     using users::DenialReason;
     return fmt::format(
         "acl_access_denied_auth:{}\r\nacl_access_denied_cmd:{}\r\nacl_access_denied_key:{}\r\n"
-        "acl_access_denied_channel:{}\r\n",
+        "acl_access_denied_channel:{}\r\nacl_access_denied_db:{}\r\n",
         log.count(DenialReason::authentication), log.count(DenialReason::command),
-        log.count(DenialReason::key), log.count(DenialReason::channel));
+        log.count(DenialReason::key), log.count(DenialReason::channel),
+        log.count(DenialReason::database));
   });
 }
 
@@ -232,8 +235,9 @@ std::string keyspace_info(Node& node) {
   for (unsigned number = 0; number < node.keyspace().database_count(); ++number) {
     const store::TableSet& database = node.keyspace().database(number);
     if (database.size() == 0) continue;
-    text += fmt::format("db{}:keys={},expires={},avg_ttl={}\r\n", number, database.size(),
-                        database.expiring_count(), mean_ttl_ms(database, node.env().unix_ms()));
+    text += fmt::format("db{}:keys={},expires={},avg_ttl={},subexpiry={}\r\n", number,
+                        database.size(), database.expiring_count(),
+                        mean_ttl_ms(database, node.env().unix_ms()), database.hashes_with_expiry());
   }
   return text;
 }

@@ -6,8 +6,10 @@
 #include "node/clients/metrics.h"
 #include "node/clients/worker.h"
 #include "node/cluster/cluster_driver.h"
+#include "node/log/log_history.h"
 #include "node/replication/replication.h"
 #include "node/storage/aof.h"
+#include "node/storage/defragmentation.h"
 #include "node/storage/eviction.h"
 
 namespace banyan::node {
@@ -20,7 +22,7 @@ std::uint64_t MemoryFigures::tables() const {
 
 std::uint64_t MemoryFigures::overhead() const {
   return startup + backlog + clients_replicas + clients_normal + cluster_links + scripts +
-         functions + tables();
+         functions + transfers + tracking + site + tables();
 }
 
 double MemoryFigures::dataset_percent() const {
@@ -50,12 +52,17 @@ MemoryFigures memory_figures(Node& node) {
   figures.active = process.allocator_active_bytes;
   figures.allocator_resident = process.allocator_resident_bytes;
   figures.total_of_machine = process.total_memory_bytes;
-  figures.limit = static_cast<std::uint64_t>(node.settings().memory.max_bytes);
+  figures.limit = static_cast<std::uint64_t>(node.eviction().budget().limit);
 
   const log::Figures log = node.log().figures();
   const auto backlog_size = static_cast<std::uint64_t>(log.backlog_size_bytes);
   figures.replication_buffers = log.all_bytes();
   figures.not_counted = node.eviction().bytes_not_counted();
+  figures.transfers = node.keyspace().snapshots().memory()->bytes();
+  figures.tracking = node.shared().tracking.memory_bytes();
+  figures.receipts = node.shared().receipts.memory_bytes();
+  if (const HistoryObserver* const site = node.log_history().observer())
+    figures.site = site->memory_bytes();
   figures.aof_buffer = static_cast<std::uint64_t>(node.aof().figures().waiting_bytes);
   if (ClusterDriver* const driver = node.cluster_driver())
     figures.cluster_links = driver->links().figures().bytes.load();
@@ -108,21 +115,21 @@ std::string used_lines(const MemoryFigures& m) {
 
 std::string script_lines(Node& node, const MemoryFigures& m) {
   const scripts::FunctionLibraries& functions = node.shared().functions;
-  // An interpreter runs both scripts and functions.
-  const std::uint64_t interpreters = node.eviction().interpreter_bytes();
+  const std::uint64_t of_functions = node.shared().compiled_functions.interpreter().memory_bytes();
+  const std::uint64_t interpreters = std::max(node.eviction().interpreter_bytes(), of_functions);
+  const std::uint64_t of_scripts = interpreters - of_functions;
   return fmt::format(
       "used_memory_lua:{0}\r\nused_memory_vm_eval:{0}\r\nused_memory_lua_human:{1}\r\n"
       "used_memory_scripts_eval:{2}\r\nnumber_of_cached_scripts:{3}\r\nnumber_of_functions:{4}\r\n"
-      "number_of_libraries:{5}\r\nused_memory_vm_functions:0\r\nused_memory_vm_total:{0}\r\n"
-      "used_memory_vm_total_human:{1}\r\nused_memory_functions:{6}\r\nused_memory_scripts:{7}\r\n"
+      "number_of_libraries:{5}\r\nused_memory_vm_functions:{9}\r\nused_memory_vm_total:{10}\r\n"
+      "used_memory_vm_total_human:{11}\r\nused_memory_functions:{6}\r\nused_memory_scripts:{7}\r\n"
       "used_memory_scripts_human:{8}\r\n",
-      interpreters, human_bytes(interpreters), m.scripts, node.shared().script_cache.size().scripts,
+      of_scripts, human_bytes(of_scripts), m.scripts, node.shared().script_cache.size().scripts,
       functions.function_count(), functions.all().size(), m.functions, m.scripts + m.functions,
-      human_bytes(m.scripts + m.functions));
+      human_bytes(m.scripts + m.functions), of_functions, interpreters, human_bytes(interpreters));
 }
 
-std::string limit_lines(const config::Settings& all) {
-  const auto limit = static_cast<std::uint64_t>(all.memory.max_bytes);
+std::string limit_lines(const config::Settings& all, std::uint64_t limit) {
   return fmt::format("maxmemory:{}\r\nmaxmemory_human:{}\r\nmaxmemory_policy:{}\r\n", limit,
                      human_bytes(limit),
                      config::to_text(*config::find_setting("maxmemory-policy"), all));
@@ -145,16 +152,20 @@ std::string ratio_lines(const MemoryFigures& m) {
 
 std::string memory_info(Node& node) {
   const MemoryFigures m = memory_figures(node);
-  return used_lines(m) + script_lines(node, m) + limit_lines(node.settings()) + ratio_lines(m) +
+  return used_lines(m) + script_lines(node, m) + limit_lines(node.settings(), m.limit) +
+         ratio_lines(m) +
          fmt::format(
              "mem_not_counted_for_evict:{}\r\nmem_replication_backlog:{}\r\n"
              "mem_total_replication_buffers:{}\r\nmem_clients_slaves:{}\r\n"
              "mem_clients_normal:{}\r\nmem_cluster_links:{}\r\nmem_aof_buffer:{}\r\n"
-             "mem_allocator:jemalloc-5.3.0\r\nactive_defrag_running:0\r\n"
+             "mem_transfer_buffers:{}\r\nmem_tracking_table:{}\r\nmem_active_site:{}\r\n"
+             "mem_receipts:{}\r\nmem_lazyfree_pending:{}\r\n"
+             "mem_allocator:jemalloc-5.3.0\r\nactive_defrag_running:{}\r\n"
              "lazyfree_pending_objects:{}\r\nlazyfreed_objects:{}\r\n",
              m.not_counted, m.backlog, m.replication_buffers, m.clients_replicas, m.clients_normal,
-             m.cluster_links, m.aof_buffer, node.metrics().keys_to_free.load(),
-             node.metrics().keys_freed.load());
+             m.cluster_links, m.aof_buffer, m.transfers, m.tracking, m.site, m.receipts,
+             node.metrics().bytes_to_free.load(), node.defragmentation().effort(),
+             node.metrics().keys_to_free.load(), node.metrics().keys_freed.load());
 }
 
 }  // namespace banyan::node

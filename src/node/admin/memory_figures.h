@@ -19,9 +19,10 @@ struct MemoryFigures {
 
   std::uint64_t backlog = 0, replication_buffers = 0, clients_replicas = 0, clients_normal = 0;
   std::uint64_t aof_buffer = 0, cluster_links = 0;
+  std::uint64_t transfers = 0, tracking = 0, receipts = 0, site = 0;
   std::uint64_t scripts = 0, functions = 0;  // their texts
   std::uint64_t limit = 0;                   // maxmemory; 0: none
-  std::uint64_t not_counted = 0;             // for it, of the replication buffers
+  std::uint64_t not_counted = 0;             // for that limit
   struct Database {
     unsigned number = 0;
     std::uint64_t keys = 0, table_bytes = 0;

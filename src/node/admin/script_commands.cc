@@ -26,6 +26,8 @@ Result<> flush_scripts(Call& call) {
   if (call.size() > 3 || (call.size() == 3 && !call.is(2, "async") && !call.is(2, "sync")))
     return fail("SCRIPT FLUSH only support SYNC|ASYNC option");
   dispatcher_of(call).shared().script_cache.clear();
+  for (dispatch::Dispatcher* const each : dispatcher_of(call).shared().dispatchers)
+    each->post([each] { each->scripts().free_flushed(); });
   call.reply.ok();
   return {};
 }

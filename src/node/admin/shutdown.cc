@@ -1,5 +1,7 @@
 #include "node/admin/shutdown.h"
 
+#include <algorithm>
+
 #include "node/clients/pause.h"
 #include "node/cluster/cluster_driver.h"
 #include "node/node.h"
@@ -20,6 +22,14 @@ void Shutdown::begin(const ShutdownRequest& request, std::move_only_function<voi
 }
 
 void Shutdown::start(const ShutdownRequest& request, std::move_only_function<void()> failed) {
+  ClusterDriver* const driver = node_.cluster_driver();
+  if (request.is_safe && !request.force && state_ == State::idle && driver != nullptr &&
+      !node_.policy().loading && !driver->state().self().slots.empty()) {
+    node_.logger().warning(
+        "The safe shutdown is refused: this master has slots, and no replica has taken them over.");
+    if (failed) failed();
+    return;
+  }
   if (failed) failed_.push_back(std::move(failed));
   if (state_ == State::saving || state_ == State::over || (is_waiting() && !request.now)) return;
   request_ = request;
@@ -43,12 +53,15 @@ void Shutdown::pause_writes() {
   });
 }
 
+// A replica that has been sent its whole snapshot may already report that its link is up.
 bool Shutdown::replicas_lag() const {
-  for (const auto& [id, feed] : node_.replication().replicas().all())
-    if (feed->core().state() == replication::ReplicaFeed::State::online &&
-        !feed->core().is_in_doubt() && feed->core().acked() < end_)
-      return true;
-  return false;
+  using FeedState = replication::ReplicaFeed::State;
+  return std::ranges::any_of(node_.replication().replicas().all(), [&](const auto& each) {
+    const replication::ReplicaFeed& replica = each.second->core();
+    return (replica.state() == FeedState::online ||
+            replica.state() == FeedState::rdb_transmitted) &&
+           !replica.is_in_doubt() && replica.acked() < end_;
+  });
 }
 
 Duration Shutdown::left() const {
@@ -81,9 +94,10 @@ void Shutdown::report_replicas() const {
                           feeds.size());
 }
 
-// A node that is still loading has incomplete data: the file must stay as it is.
+// A node that is still loading, or is torn, has incomplete data: the file must stay as it is.
 bool Shutdown::must_save() const {
-  if (node_.policy().loading || node_.config().is_sentinel()) return false;
+  if (node_.policy().loading || node_.snapshots().is_torn() || node_.config().is_sentinel())
+    return false;
   if (request_.save == ShutdownRequest::Save::no) return false;
   return request_.save == ShutdownRequest::Save::yes ||
          !node_.settings().persistence.save_points.empty();

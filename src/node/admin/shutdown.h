@@ -25,6 +25,7 @@ struct ShutdownRequest {
   Save save = Save::by_settings;
   bool now = false;         // do not wait for replicas
   bool force = false;       // stop even if saving fails
+  bool is_safe = false;     // go on if this node still has slots, unless forced
   bool hands_over = false;  // also under Sentinels
   bool by_signal = false;   // see insist()
   bool at_tick = false;     // wait for the next tick, even if no replica lags

@@ -27,6 +27,8 @@ Result<> shutdown(Call& call) {
       request.force = true;
     } else if (call.is(i, "failover")) {
       request.hands_over = true;
+    } else if (call.is(i, "safe")) {
+      request.is_safe = true;
     } else if (call.is(i, "abort")) {
       abort = true;
     } else {
@@ -65,7 +67,7 @@ constexpr CommandSpec kTable[] = {
      .arity = at_least(1),
      .flags = Flag::admin | Flag::no_script | Flag::loading | Flag::stale | Flag::no_multi |
               Flag::sentinel | Flag::allow_busy | Flag::ends_batch,
-     .syntax = "[NOSAVE|SAVE] [NOW] [FORCE] [ABORT] [FAILOVER]",
+     .syntax = "[NOSAVE|SAVE] [NOW] [FORCE] [ABORT] [FAILOVER] [SAFE]",
      .run = shutdown},
 };
 static_assert(valid(kTable));

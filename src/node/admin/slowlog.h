@@ -1,5 +1,6 @@
-// SlowLog: the last commands that took longer than slowlog-log-slower-than. It also reports
-// commands that took longer than latency-monitor-threshold to the latency monitor.
+// SlowLog: the last commands that took longer than slowlog-log-slower-than, and the last ones
+// with a large request or reply. It also reports commands that took longer than
+// latency-monitor-threshold to the latency monitor.
 //
 // Invariants   Secrets among the arguments are replaced (redacted()). Long arguments and long lists
 //              of them are cut, so that an entry stays small.
@@ -7,6 +8,7 @@
 //              exclusive gate.
 #pragma once
 
+#include <array>
 #include <atomic>
 #include <deque>
 #include <string>
@@ -20,10 +22,13 @@ namespace banyan::node {
 struct SlowEntry {
   std::uint64_t id = 0;
   UnixMs time = 0;
-  Ticks took = 0;
+  Ticks took = 0;  // of a large request or reply: its bytes
   std::vector<std::string> words;
   std::string peer, client_name;
 };
+
+enum class CommandLog : std::uint8_t { slow, large_request, large_reply };
+inline constexpr std::size_t kCommandLogs = 3;
 
 class SlowLog final : public dispatch::SlowCommands {
  public:
@@ -44,24 +49,29 @@ class SlowLog final : public dispatch::SlowCommands {
                std::span<const Bytes> words, Ticks took, UnixMs now) override;
   void on_slow_event(unsigned worker, std::string_view event, Ticks took, UnixMs now) override;
 
-  void set_length_max(std::uint64_t entries) { length_max_ = entries; }
-  std::size_t size() const;
-  std::vector<const SlowEntry*> newest(std::size_t count) const;
-  void clear();
+  void on_large(unsigned worker, const commands::Session& session,
+                const commands::CommandSpec& spec, std::span<const Bytes> words,
+                const dispatch::LargePart& part) override;
+
+  void set_lengths_max(const std::array<std::uint64_t, kCommandLogs>& entries) {
+    lengths_max_ = entries;
+  }
+  std::size_t size(CommandLog log = CommandLog::slow) const;
+  std::vector<const SlowEntry*> newest(std::size_t count, CommandLog log = CommandLog::slow) const;
+  void clear(CommandLog log = CommandLog::slow);
 
  private:
   struct alignas(64) List {
-    std::deque<SlowEntry> entries;  // oldest first
+    std::array<std::deque<SlowEntry>, kCommandLogs> entries;  // oldest first
   };
 
-  void add(unsigned worker, const commands::Session& session, const commands::CommandSpec& spec,
-           std::span<const Bytes> words, Ticks took, UnixMs now);
+  void add(unsigned worker, CommandLog log, SlowEntry entry);
 
   std::atomic<Ticks> slow_ticks_ = 0, latency_ticks_ = 0;
   std::atomic<double> ticks_per_ms_ = 1e6;
   LatencyMonitor latency_;
-  std::uint64_t length_max_ = 128;
-  std::atomic<std::uint64_t> next_id_ = 0;
+  std::array<std::uint64_t, kCommandLogs> lengths_max_ = {128, 128, 128};
+  std::array<std::atomic<std::uint64_t>, kCommandLogs> next_ids_{};
   std::vector<List> lists_;
 };
 

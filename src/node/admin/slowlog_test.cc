@@ -42,12 +42,12 @@ TEST_F(SlowLogTest, shows_the_newest_of_all_workers_first) {
 }
 
 TEST_F(SlowLogTest, keeps_as_many_entries_as_it_may) {
-  log.set_length_max(2);
+  log.set_lengths_max({2, 2, 2});
   for (unsigned i = 0; i < 4; ++i) run(i % 2, {"get", "a"});
   EXPECT_EQ(log.size(), 2U);
   ASSERT_EQ(log.newest(10).size(), 2U);
   EXPECT_EQ(log.newest(10)[1]->id, 2U);
-  log.set_length_max(0);
+  log.set_lengths_max({0, 0, 0});
   EXPECT_TRUE(log.newest(10).empty());
   run(0, {"get", "a"});
   EXPECT_EQ(log.size(), 0U);

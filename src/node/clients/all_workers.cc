@@ -27,6 +27,15 @@ void end_waiting(Node& node) {
                                                           dispatch::WaitEnd::demoted);
 }
 
+void send_clients_away(Node& node) {
+  node.main_worker().alone([&] {
+    for (const auto& worker : node.workers())
+      for (const auto& [id, connection] : worker->connections())
+        if (!connection->session().close_asap)
+          kill_client(node.main_worker().dispatcher(), *connection);
+  });
+}
+
 void redirect_clients(Node& node) {
   for (const auto& worker : node.workers()) {
     for (const auto& [id, connection] : worker->connections())

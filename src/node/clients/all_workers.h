@@ -16,6 +16,9 @@ std::uint64_t count_changes(Node& node);
 std::vector<Loop*> loading_helpers(Node& node);
 // Ends the waiting of all clients for keys, because this node is now a replica. Alone on the node.
 void end_waiting(Node& node);
+// Closes the connections of all clients, so that they look for the primary again. Main worker,
+// outside any command.
+void send_clients_away(Node& node);
 // After slots of a cluster have moved: redirects clients that wait for keys in them, or subscribe
 // to their shard channels. Alone on the node.
 void redirect_clients(Node& node);

@@ -1,10 +1,12 @@
-// CLIENT CAPA, GETNAME, ID, NO-EVICT, NO-TOUCH, REPLY, SETINFO, SETNAME: what the calling client
-// says of itself.
+// CLIENT CAPA, GETNAME, ID, NO-EVICT, NO-TOUCH, RECEIPT, REPLY, SETINFO, SETNAME: what the calling
+// client says of itself.
 #include <algorithm>
 
 #include <fmt/core.h>
 
+#include "base/number.h"
 #include "node/clients/client_handlers.h"
+#include "node/node.h"
 
 namespace banyan::node {
 
@@ -26,10 +28,33 @@ Result<bool> parse_switch(const Call& call) {
 
 }  // namespace
 
+Result<> client_import_source(Call& call) {
+  TRY(const bool is_on, parse_switch(call));
+  if (is_on && !node_of(call).policy().imports) return fail("Server is not in import mode");
+  call.session.is_import_source = is_on;
+  call.reply.ok();
+  return {};
+}
+
 // What a client is able to do beyond the protocol. Unknown words are for later versions.
 Result<> client_capa(Call& call) {
   for (std::size_t i = 2; i < call.size(); ++i)
     if (call.is(i, "redirect")) dispatch::state_of(call.session).follows_redirects = true;
+  call.reply.ok();
+  return {};
+}
+
+// The user is a part of the owner, so that nobody gets the reply to a command of another user.
+Result<> client_receipt(Call& call) {
+  constexpr std::size_t kCallerBytesMax = 64;
+  const Bytes caller = call.arg(2);
+  if (caller.empty() || caller.size() > kCallerBytesMax || !is_printable(caller))
+    return fail("the caller must have 1 to 64 printable characters without spaces");
+  const auto number = parse_unsigned(call.arg(3));
+  if (!number) return fail("the number must be an integer that is not negative");
+  const Bytes user = call.session.user == nullptr ? Bytes() : Bytes(call.session.user->name);
+  dispatch::state_of(call.session).receipt =
+      dispatch::ReceiptTicket{.owner = fmt::format("{} {}", user, caller), .number = *number};
   call.reply.ok();
   return {};
 }

@@ -106,6 +106,16 @@ constexpr CommandSpec kSubcommands[] = {
      .flags = kOwn,
      .categories = Category::connection,
      .run = client_id},
+    {.name = "client|import-source",
+     .summary = "Lets this connection see expired keys, while import-mode is on.",
+     .complexity = "O(1)",
+     .since = "8.1.0",
+     .group = Group::connection,
+     .arity = exactly(3),
+     .flags = kOwn,
+     .categories = Category::connection,
+     .syntax = "<enabled: ON | OFF>",
+     .run = client_import_source},
     {.name = "client|info",
      .summary = "Describes this connection.",
      .complexity = "O(1)",
@@ -124,9 +134,14 @@ constexpr CommandSpec kSubcommands[] = {
      .arity = at_least(3),
      .flags = kOthers,
      .categories = Category::connection,
-     .syntax = "<filter: old-format | <new-format: ID client-id:integer | "
-               "TYPE <client-type: NORMAL | MASTER | SLAVE | REPLICA | PUBSUB> | USER username | "
-               "ADDR addr | LADDR laddr | SKIPME <skipme: YES | NO> | MAXAGE maxage:integer> ...>",
+     .syntax =
+         "<filter: old-format | <new-format: ID client-id:integer | TYPE <client-type: NORMAL | "
+         "MASTER | PRIMARY | SLAVE | REPLICA | PUBSUB> | USER username | ADDR addr | LADDR laddr | "
+         "SKIPME <skipme: YES | NO> | MAXAGE maxage:integer | IDLE idle:integer | NAME name | "
+         "FLAGS flags | LIB-NAME lib-name | LIB-VER lib-ver | DB db | CAPA capa | IP ip | NOT-ID "
+         "not-id | NOT-TYPE not-type | NOT-USER not-user | NOT-ADDR not-addr | NOT-LADDR not-laddr "
+         "| NOT-NAME not-name | NOT-FLAGS not-flags | NOT-LIB-NAME not-lib-name | NOT-LIB-VER "
+         "not-lib-ver | NOT-DB not-db | NOT-CAPA not-capa | NOT-IP not-ip> ...>",
      .run = client_kill},
     {.name = "client|list",
      .summary = "Describes the open connections.",
@@ -136,8 +151,13 @@ constexpr CommandSpec kSubcommands[] = {
      .arity = at_least(2),
      .flags = kOthers,
      .categories = Category::connection,
-     .syntax = "[TYPE <client-type: NORMAL | MASTER | REPLICA | PUBSUB>] "
-               "[ID client-id:integer [client-id:integer ...]]",
+     .syntax = "[<filter: ID client-id:integer | TYPE <client-type: NORMAL | MASTER | PRIMARY | "
+               "SLAVE | REPLICA | PUBSUB> | USER username | ADDR addr | LADDR laddr | SKIPME "
+               "<skipme: YES | NO> | MAXAGE maxage:integer | IDLE idle:integer | NAME name | FLAGS "
+               "flags | LIB-NAME lib-name | LIB-VER lib-ver | DB db | CAPA capa | IP ip | NOT-ID "
+               "not-id | NOT-TYPE not-type | NOT-USER not-user | NOT-ADDR not-addr | NOT-LADDR "
+               "not-laddr | NOT-NAME not-name | NOT-FLAGS not-flags | NOT-LIB-NAME not-lib-name | "
+               "NOT-LIB-VER not-lib-ver | NOT-DB not-db | NOT-CAPA not-capa | NOT-IP not-ip> ...]",
      .tips = "nondeterministic_output",
      .run = client_list},
     {.name = "client|no-evict",
@@ -191,6 +211,16 @@ constexpr CommandSpec kSubcommands[] = {
      .categories = Category::connection,
      .syntax = "position [timeout:integer]",
      .run = client_read_after},
+    {.name = "client|receipt",
+     .summary = "Names the next blocking command, so that a repetition gets the same reply.",
+     .complexity = "O(1)",
+     .since = "8.6.0",
+     .group = Group::connection,
+     .arity = exactly(4),
+     .flags = kAlways | Flag::no_script | Flag::no_multi,
+     .categories = Category::connection,
+     .syntax = "caller number:integer",
+     .run = client_receipt},
     {.name = "client|reply",
      .summary = "Decides whether this connection gets replies.",
      .complexity = "O(1)",

@@ -33,10 +33,12 @@ std::int64_t redirection_of(const commands::Session& session);
 
 // Of the client itself: client_attributes.cc.
 Result<> client_capa(commands::Call& call);
+Result<> client_import_source(commands::Call& call);
 Result<> client_getname(commands::Call& call);
 Result<> client_id(commands::Call& call);
 Result<> client_no_evict(commands::Call& call);
 Result<> client_no_touch(commands::Call& call);
+Result<> client_receipt(commands::Call& call);
 Result<> client_reply(commands::Call& call);
 Result<> client_setinfo(commands::Call& call);
 Result<> client_setname(commands::Call& call);

@@ -12,6 +12,13 @@ namespace {
 // Redis keeps replies up to this size in the client itself, and longer ones in its reply list.
 constexpr std::size_t kOwnBufferBytes = 16 * 1024;
 
+std::string_view events_of(const Connection& connection) {
+  if (connection.is_closing()) return "";
+  return connection.awaits_room() ? "rw" : "r";
+}
+
+}  // namespace
+
 std::string flags_of(const Connection& connection) {
   const ClientSession& s = connection.session();
   std::string flags;
@@ -32,15 +39,9 @@ std::string flags_of(const Connection& connection) {
   if (s.reads_replica) flags += 'r';
   if (s.no_evict) flags += 'e';
   if (s.no_touch) flags += 'T';
+  if (s.is_import_source) flags += 'I';
   return flags.empty() ? "N" : flags;
 }
-
-std::string_view events_of(const Connection& connection) {
-  if (connection.is_closing()) return "";
-  return connection.awaits_room() ? "rw" : "r";
-}
-
-}  // namespace
 
 std::string describe_client(const Connection& connection, Instant now, std::size_t argument_bytes) {
   const ClientSession& s = connection.session();
@@ -56,12 +57,15 @@ std::string describe_client(const Connection& connection, Instant now, std::size
       .output_bytes = connection.output().size(),
       .output_capacity = buffer,
       .memory_bytes = connection.memory_bytes() + argument_bytes,
+      .bytes_in = s.bytes_in,
+      .bytes_out = s.bytes_out,
   };
   if (const dispatch::ClientState* state = dispatch::find_state(s)) {
     figures.channels = state->subscriptions.of(dispatch::Topic::channel).size();
     figures.patterns = state->subscriptions.of(dispatch::Topic::pattern).size();
     figures.shard_channels = state->subscriptions.of(dispatch::Topic::shard_channel).size();
     figures.queued_bytes = state->transaction.memory_bytes;
+    figures.watched_keys = state->watches.keys.size();
     if (state->transaction.open)
       figures.queued_commands = static_cast<std::int64_t>(state->transaction.commands.size());
   }
@@ -76,17 +80,20 @@ std::string describe_client(const commands::Session& s, const ClientFigures& f, 
   const bool fits = f.output_bytes <= kOwnBufferBytes;
   return fmt::format(
       "id={} addr={} laddr={} fd={} name={} age={} idle={} flags={} db={} sub={} psub={} ssub={} "
-      "multi={} qbuf={} qbuf-free={} argv-mem={} multi-mem={} rbs={} rbp={} obl={} oll={} omem={} "
-      "tot-mem={} events={} cmd={} user={} redir={} resp={} lib-name={} lib-ver={}",
+      "multi={} watch={} qbuf={} qbuf-free={} argv-mem={} multi-mem={} rbs={} rbp={} obl={} oll={} "
+      "omem={} "
+      "tot-mem={} events={} cmd={} user={} redir={} resp={} lib-name={} lib-ver={} tot-net-in={} "
+      "tot-net-out={} tot-cmds={}",
       s.id, s.peer, f.local_address, f.descriptor, s.name, seconds(s.created), seconds(s.last_used),
       f.flags, s.database, f.channels, f.patterns, f.shard_channels, f.queued_commands,
-      f.input_bytes, f.input_free_bytes, f.argument_bytes, f.queued_bytes,
+      f.watched_keys, f.input_bytes, f.input_free_bytes, f.argument_bytes, f.queued_bytes,
       std::min(f.output_capacity, kOwnBufferBytes), std::min(f.output_bytes, kOwnBufferBytes),
       fits ? f.output_bytes : 0,
       fits ? 0 : (f.output_capacity + kOwnBufferBytes - 1) / kOwnBufferBytes,
       fits ? 0 : f.output_capacity, f.memory_bytes, f.events,
       s.last_command.empty() ? "NULL" : s.last_command, user_name(s), redirection_of(s),
-      static_cast<int>(s.protocol), s.library_name, s.library_version);
+      static_cast<int>(s.protocol), s.library_name, s.library_version, f.bytes_in, f.bytes_out,
+      s.commands);
 }
 
 }  // namespace banyan::node

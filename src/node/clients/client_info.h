@@ -21,13 +21,19 @@ struct ClientFigures {
   std::string flags = {};
   std::string_view events = "r";
   std::size_t channels = 0, patterns = 0, shard_channels = 0;
+  std::size_t watched_keys = 0;
   std::int64_t queued_commands = -1;  // in a transaction
   std::size_t queued_bytes = 0;
   std::size_t argument_bytes = 0;
   std::size_t input_bytes = 0, input_free_bytes = 0;
   std::size_t output_bytes = 0, output_capacity = 0;
   std::size_t memory_bytes = 0;
+  std::uint64_t bytes_in = 0, bytes_out = 0;
 };
+
+class Connection;
+// The letters of the field `flags`.
+std::string flags_of(const Connection& connection);
 
 std::string describe_client(const commands::Session& session, const ClientFigures& figures,
                             Instant now);

@@ -46,6 +46,12 @@ void ClientMemory::check(WorkerBase& worker) {
   worker.dispatcher().change_alone([&] {
     if (is_over()) close_largest(worker.dispatcher(), now);
   });
+  // The rest of this turn may need the memory that the evicted clients hold.
+  for (const auto& [id, connection] : static_cast<Worker&>(worker).connections()) {
+    if (!connection->session().close_asap) continue;
+    connection->close();
+    connection->output().release();
+  }
 }
 
 // Alone on the node.

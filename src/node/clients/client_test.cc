@@ -27,7 +27,7 @@ TEST(Hello, answers_in_the_protocol_that_was_asked_for) {
   TestWorld w;
   sim::Client& c = w.client();
   EXPECT_EQ(w.send(c, "HELLO 3 SETNAME me"),
-            "%7\r\n$6\r\nserver\r\n$5\r\nredis\r\n$7\r\nversion\r\n$5\r\n7.2.5\r\n"
+            "%7\r\n$6\r\nserver\r\n$5\r\nredis\r\n$7\r\nversion\r\n$5\r\n8.6.2\r\n"
             "$5\r\nproto\r\n:3\r\n$2\r\nid\r\n:1\r\n$4\r\nmode\r\n$10\r\nstandalone\r\n"
             "$4\r\nrole\r\n$6\r\nmaster\r\n$7\r\nmodules\r\n*0\r\n");
   EXPECT_EQ(w.send(c, "GET missing"), "_\r\n");
@@ -385,8 +385,8 @@ TEST(Documentation, is_shown_to_people_without_types) {
   sim::Client& c = w.client();
   const std::string help = w.send(c, "CLIENT HELP");
   EXPECT_NE(help.find("+PAUSE timeout [WRITE | ALL]\r\n"), std::string::npos) << help;
-  EXPECT_NE(help.find("+LIST [TYPE <NORMAL | MASTER | REPLICA | PUBSUB>] "
-                      "[ID client-id [client-id ...]]\r\n"),
+  EXPECT_NE(help.find("+TRACKING <ON | OFF> [REDIRECT client-id] "
+                      "[PREFIX prefix [PREFIX prefix ...]] [BCAST] [OPTIN] [OPTOUT] [NOLOOP]\r\n"),
             std::string::npos)
       << help;
 }

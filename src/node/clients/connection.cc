@@ -11,6 +11,7 @@ namespace {
 constexpr std::size_t kReadAtOnceMax = 1024 * 1024;
 // There may be thousands of unauthenticated clients, each with half a command.
 constexpr std::size_t kUnauthenticatedReadMax = 16 * 1024;
+constexpr std::size_t kLargeReplyBytes = 256 * 1024;
 }  // namespace
 
 Connection::Connection(WorkerBase& worker, std::unique_ptr<Stream> stream, std::uint64_t id)
@@ -75,6 +76,7 @@ std::size_t Connection::read(std::span<char> room) {
     return 0;
   }
   worker_.count_input(got.count);
+  session_.bytes_in += got.count;
   session_.last_used = worker_.loop().now();
   return got.count;
 }
@@ -89,12 +91,16 @@ void Connection::receive_more() {
   }
   if (closing_) return;
   if (is_input_over_limit()) return close();
-  if (worker_.limits().clients_bytes != 0) [[unlikely]] {
-    count_memory();
-    worker_.client_total().check(worker_);
-    if (is_closing()) return;
-  }
+  if (is_evicted()) return;
   if (!blocked_ && !parser_.gathers_apart()) run(pending(), true);
+}
+
+// Applies maxmemory-clients, and returns whether that has closed this client.
+bool Connection::is_evicted() {
+  if (worker_.limits().clients_bytes == 0) return false;
+  count_memory();
+  worker_.client_total().check(worker_);
+  return is_closing();
 }
 
 // Appends to the pending input.
@@ -157,6 +163,8 @@ void Connection::run(Bytes input, bool in_pending) {
   if (session_.close_asap || (session_.state != nullptr && is_input_over_limit())) return close();
   // Not only when the socket is full: as in Redis, the limit is one for replies, too.
   if (output_.size() > resp::Output::kAskedFrom && close_if_over_limit()) return close();
+  // Many clients may each get a large reply before the turn ends.
+  if (output_.size() > kLargeReplyBytes && is_evicted()) return;
   flush_later();
   if (outcome.served_enough && !pending_.empty()) yield();
 }
@@ -204,6 +212,7 @@ void Connection::go_on() {
 }
 
 void Connection::protocol_error(const std::string& text, Bytes input) {
+  if (session_.close_after_reply) return;  // it has had its last reply
   if (resp::looks_like_other_protocol(input)) {
     log_security_attack();
     return close();
@@ -246,6 +255,7 @@ void Connection::send_output() {
     CHECK(sent.count > 0);  // or this would never end
     bytes_out_ += sent.count;
     worker_.count_output(sent.count);
+    session_.bytes_out += sent.count;
     session_.last_used = worker_.loop().now();
     output_.consume(sent.count);
   }

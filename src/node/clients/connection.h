@@ -39,6 +39,7 @@ struct EarlierWrite {
 // A session that has a connection.
 struct ClientSession : commands::Session {
   Connection* connection = nullptr;
+  std::uint64_t bytes_in = 0, bytes_out = 0;
   Instant unauthenticated_since{};  // only while it is one
   bool has_logged_in = false;       // or came when that was not needed
   unsigned failed_logins = 0;
@@ -140,6 +141,7 @@ class Connection final : public StreamHandler, private resp::OutputOwner {
   void receive_more();
   void receive_rest();
   void gather();
+  bool is_evicted();
   void yield();
   Bytes pending() const { return Bytes(pending_).substr(pending_begin_); }
   void drop_pending(std::size_t count);

@@ -35,6 +35,9 @@ void Denials::on_failed_login(const commands::Call& call, Bytes user, Bytes comm
 }
 
 void Denials::add(users::DenialEntry entry) {
+  constexpr std::size_t kNameBytesMax = 4096;
+  for (std::string* const name : {&entry.object, &entry.user})
+    if (name->size() > kNameBytesMax) name->substr(0, kNameBytesMax).swap(*name);
   const UnixMs now = env_.unix_ms();
   with_log([&](users::DenialLog& log) { log.add(std::move(entry), now); });
 }

@@ -18,6 +18,8 @@ void Pause::begin(PausePurpose purpose, Instant now, Duration length, PauseKind 
   One& pause = all_[static_cast<std::size_t>(purpose)];
   if (pause.kind == PauseKind::none && length <= Duration::zero()) return;
   if (node_.policy().pause == PauseKind::none) node_.policy().paused_since = now;
+  // This pause is no mere delay, so the node reports at once that it takes no writes.
+  if (purpose == PausePurpose::shutdown) node_.policy().paused_since = {};
   // So long that the sum would overflow: pause for ever.
   const Instant until = length > Instant::max() - now ? Instant::max() : now + length;
   pause.until = pause.kind == PauseKind::none ? until : std::max(pause.until, until);

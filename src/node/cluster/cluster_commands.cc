@@ -1,8 +1,9 @@
-// CLUSTER, READONLY, READWRITE, ASKING.
+// CLUSTER, CLUSTERSCAN, TRIMSLOTS, READONLY, READWRITE, ASKING.
 //
 // Threads   Commands that ask the core run on the main worker; those that read the keys of a slot
 //           run alone on the node.
 #include "commands/help.h"
+#include "commands/option_keys.h"
 #include "node/cluster/cluster_handlers.h"
 #include "node/families.h"
 
@@ -70,6 +71,8 @@ constexpr std::string_view kHelp[] = {
     "    Introduce a node: the two clusters become one.",
     "MIGRATESLOTS SLOTSRANGE <first> <last> [<first> <last> ...] NODE <node-id> [SLOTSRANGE ...]",
     "    Move slots of this node to others, with all their keys at once.",
+    "MIGRATION (IMPORT <first> <last> [...]|STATUS (ID <id>|ALL)|CANCEL (ID <id>|ALL))",
+    "    Move slots of another node to this one, with all their keys at once.",
     "MYID",
     "    Tell the id of this node.",
     "MYSHARDID",
@@ -79,8 +82,8 @@ constexpr std::string_view kHelp[] = {
     "<epoch> <link> <slot> ...",
     "REPLICAS <node-id>",
     "    List the replicas of a node.",
-    "REPLICATE <node-id>",
-    "    Make this node a replica.",
+    "REPLICATE (<node-id>|NO ONE)",
+    "    Make this node a replica, or an empty master.",
     "RESET [HARD|SOFT]",
     "    Leave the cluster; HARD: under a new id.",
     "SAVECONFIG",
@@ -113,7 +116,8 @@ struct Text {
 };
 
 constexpr CommandSpec entry(std::string_view name, std::string_view since, Arity arity, Flag flags,
-                            Text text, Result<> (*run)(Call&)) {
+                            Text text, Result<> (*run)(Call&),
+                            Category categories = Category::none) {
   return {.name = name,
           .summary = text.summary,
           .complexity = text.complexity,
@@ -121,6 +125,7 @@ constexpr CommandSpec entry(std::string_view name, std::string_view since, Arity
           .group = Group::cluster,
           .arity = arity,
           .flags = flags,
+          .categories = categories,
           .syntax = text.syntax,
           .run = run};
 }
@@ -156,10 +161,10 @@ constexpr CommandSpec kSubcommands[] = {
     entry("cluster|failover", "3.0.0", at_least(2), kOrder,
           {"Has this replica take the place of its primary.", "O(1)", "[FORCE|TAKEOVER]"},
           in_cluster<cluster_fail_over>),
-    entry("cluster|flushslot", "9.0.0", at_least(3), kOrder,
+    entry("cluster|flushslot", "9.0.0", at_least(3), kOrder | Flag::in_stream,
           {"Deletes the keys that this node has in a slot.", "O(N) in the keys of the slot.",
            "slot [ASYNC | SYNC]"},
-          in_cluster<cluster_flush_slot>),
+          cluster_flush_slot, Category::keyspace),
     entry("cluster|flushslots", "3.0.0", exactly(2), kOrder,
           {"Unassigns all slots of this node.", kBySlots}, in_cluster<cluster_flush_slots>),
     entry("cluster|forget", "3.0.0", exactly(3), kOrder,
@@ -187,6 +192,11 @@ constexpr CommandSpec kSubcommands[] = {
            "<SLOTSRANGE <start-slot end-slot> [<start-slot end-slot> ...] NODE node-id> "
            "[<SLOTSRANGE <start-slot end-slot> [<start-slot end-slot> ...] NODE node-id> ...]"},
           in_cluster<cluster_migrate_slots>),
+    entry("cluster|migration", "8.4.0", at_least(4), kOrder,
+          {"Imports whole slots from another node, or lists or cancels such migrations.", kBySlots,
+           "<subcommand: IMPORT <start-slot end-slot> ... | CANCEL <ID task-id | ALL> | STATUS <ID "
+           "task-id | ALL>>"},
+          in_cluster<cluster_migration>),
     entry("cluster|myid", "3.0.0", exactly(2), kLook, {"Tells the id of this node."},
           in_cluster<cluster_my_id>),
     entry("cluster|myshardid", "7.2.0", exactly(2), kLook, {"Tells the id of this node's shard."},
@@ -195,8 +205,9 @@ constexpr CommandSpec kSubcommands[] = {
           in_cluster<cluster_nodes>),
     entry("cluster|replicas", "5.0.0", exactly(3), kList,
           {"Lists the replicas of a node.", kByNodes, "node-id"}, in_cluster<cluster_replicas>),
-    entry("cluster|replicate", "3.0.0", exactly(3), kOrder,
-          {"Makes this node a replica of another.", "O(1)", "node-id"},
+    entry("cluster|replicate", "3.0.0", at_least(3), kOrder,
+          {"Makes this node a replica of another, or an empty primary.", "O(1)",
+           "<node-id | <no-one: NO ONE>>"},
           in_cluster<cluster_replicate>),
     entry("cluster|reset", "3.0.0", at_least(2), kOrder | Flag::no_script,
           {"Leaves the cluster.", "O(N) in the nodes, and the keys of a replica.", "[HARD|SOFT]"},
@@ -208,7 +219,7 @@ constexpr CommandSpec kSubcommands[] = {
           in_cluster<cluster_set_config_epoch>),
     entry("cluster|setslot", "3.0.0", at_least(4), kOrder | Flag::may_replicate,
           {"Opens a slot, to move it key by key; closes it; or assigns it.", "O(1)",
-           "slot <IMPORTING node-id|MIGRATING node-id|NODE node-id|STABLE>"},
+           "slot <IMPORTING node-id|MIGRATING node-id|NODE node-id|STABLE> [TIMEOUT timeout]"},
           in_cluster<cluster_set_slot>),
     entry("cluster|shards", "7.0.0", exactly(2), kLook,
           {"Lists the shards, with their slots and nodes.", kByNodes}, in_cluster<cluster_shards>),
@@ -231,7 +242,8 @@ static_assert(valid(kSubcommands));
 
 constexpr CommandSpec kTable[] = {
     entry("asking", "3.0.0", exactly(1), Flag::fast | Flag::ends_batch,
-          {"Lets the next command use a slot that this node is importing."}, in_cluster<ask>),
+          {"Lets the next command use a slot that this node is importing."}, in_cluster<ask>,
+          Category::connection),
     {.name = "cluster",
      .summary = "Contains the commands of the cluster.",
      .complexity = "Depends on the subcommand.",
@@ -239,9 +251,36 @@ constexpr CommandSpec kTable[] = {
      .group = Group::cluster,
      .arity = at_least(2),
      .subcommands = kSubcommands},
+    {.name = "clusterscan",
+     .summary =
+         "Lists the keys of the whole cluster piece by piece; the cursor is routed like a key.",
+     .complexity = "O(1) for a call, O(N) in the keys of the cluster for all of them.",
+     .since = "9.1.0",
+     .group = Group::cluster,
+     .arity = at_least(2),
+     .flags = Flag::readonly | Flag::touches_arbitrary_keys,
+     .categories = Category::keyspace,
+     .keys = {key_at(1, KeyFlag::not_key)},
+     .syntax = "cursor [MATCH pattern] [COUNT count] [TYPE type] [SLOT slot]",
+     .tips = "nondeterministic_output,request_policy:special,response_policy:special",
+     .more_keys = commands::leave_out_first_cursor,
+     .reads_any_key = always,
+     .run = in_cluster<cluster_scan>},
     entry("readonly", "3.0.0", exactly(1), kMode, {"Lets this connection read what a replica has."},
-          read_replica),
-    entry("readwrite", "3.0.0", exactly(1), kMode, {"Ends READONLY."}, read_primary),
+          read_replica, Category::connection),
+    entry("readwrite", "3.0.0", exactly(1), kMode, {"Ends READONLY."}, read_primary,
+          Category::connection),
+    {.name = "trimslots",
+     .summary = "Deletes the keys of slots that this node does not serve.",
+     .complexity = "O(N) in the keys of the slots.",
+     .since = "8.4.0",
+     .group = Group::server,
+     .arity = at_least(5),
+     .flags =
+         Flag::write | Flag::no_script | Flag::exclusive | Flag::main_worker | Flag::ends_batch,
+     .categories = Category::keyspace | Category::dangerous,
+     .syntax = "RANGES numranges:integer <slots: start-slot end-slot> ...",
+     .run = trim_slots},
 };
 static_assert(valid(kTable));
 

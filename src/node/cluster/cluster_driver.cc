@@ -20,7 +20,9 @@ NodeId fresh_id(Env& env) { return NodeId::parse(random_hex(env, NodeId::kBytes)
 // mode itself knows such a shard by its replication id.
 bool may_take_over(Node& node) {
   const config::Settings& s = node.settings();
-  if (s.cluster.replica_no_failover || s.replication.priority == 0) return false;
+  if (s.cluster.replica_no_failover || s.replication.priority == 0 ||
+      !node.policy().failed_write.empty())
+    return false;
   if (s.replication.needs_quorum()) return node.replication().quorum().is_voter();
   return replication::epoch_of(node.log_history().now().id.text()) == 0;
 }
@@ -114,7 +116,9 @@ cluster::Settings ClusterDriver::cluster_settings() const {
                      .node_name = s.announce_human_nodename,
                      .zone = node_.settings().process.availability_zone,
                      .client_ipv4 = s.announce_client_ipv4,
-                     .client_ipv6 = s.announce_client_ipv6}};
+                     .client_ipv6 = s.announce_client_ipv6,
+                     .client_port = s.announce_client_port,
+                     .client_tls_port = s.announce_client_tls_port}};
 }
 
 Configuration ClusterDriver::fresh_configuration() const {
@@ -227,7 +231,30 @@ void ClusterDriver::reset(bool is_hard) {
   run([](Cluster& core, Time time, Actions& out) { core.tick(time, out); });
 }
 
+Result<> ClusterDriver::leave_shard() {
+  if (state().self().is_primary()) return {};
+  if (node_.settings().replication.needs_quorum())
+    return fail("A voter cannot leave its shard this way. Use CLUSTER RESET");
+  Configuration changed = configuration();
+  cluster::KnownNode& me = *std::ranges::find(changed.nodes, state().id, &cluster::KnownNode::id);
+  cluster::KnownNode alone = fresh_configuration().nodes[0];
+  alone.id = me.id;
+  alone.address = me.address;
+  me = std::move(alone);
+  lead();
+  delete_all_keys();
+  begin(changed);
+  node_.logger().notice("This node has left its shard, and is an empty master");
+  run([](Cluster& core, Time time, Actions& out) { core.tick(time, out); });
+  return {};
+}
+
 void ClusterDriver::leave(Task over) { core_ ? shutdown_failover_.begin(std::move(over)) : over(); }
+
+// The core writes one state at a time, and would begin the next write only in a later turn.
+void ClusterDriver::save_before_exit() {
+  if (core_ && !state().promises.all_kept()) nodes_conf_.save([](const Result<>&) {});
+}
 
 void ClusterDriver::on_settings() {
   routes_.forget();  // they follow from settings, too
@@ -263,7 +290,9 @@ void ClusterDriver::tick() {
   shard_voters_.tick();
   leftover_keys_.tick();
   shutdown_failover_.tick();
-  links_.hold_back(must_fall_silent(*this));
+  const bool is_silent = must_fall_silent(*this);
+  links_.hold_back(is_silent);
+  node_.replication().quorum().links().set_silent(is_silent);
   if (node_.settings().cluster.slot_stats) slot_sizes_.step();
 }
 
@@ -299,7 +328,7 @@ void ClusterDriver::carry_out(const Action& action) {
                  [&](const Lead&) { lead(); },
                  [&](const PauseWrites& a) { pause(a.length); },
                  [&](const ResumeWrites&) { resume(); },
-                 [&](const DropSlots& a) { delete_keys(a.slots); },
+                 [&](const DropSlots& a) { drop_slots(*this, leftover_keys_, a); },
                  [&](const Deliver& a) { deliver(a); },
                  [&](const LogLine& a) { node_.logger().write(a); },
              },
@@ -382,13 +411,15 @@ void ClusterDriver::delete_keys(const SlotSet& slots) {
 // A replica's data belonged to its primary. Its own replicas need a full resync.
 void ClusterDriver::delete_all_keys() {
   Worker& main = node_.main_worker();
-  auto old = std::make_shared<std::shared_ptr<store::TableSet>>();
+  auto old = std::make_shared<std::vector<std::shared_ptr<store::TableSet>>>();
   main.dispatcher().change_alone([&] {
-    main.dispatcher().context().observer->on_replace(0, nullptr);
-    *old = node_.keyspace().detach(0);
+    for (unsigned number = 0; number < node_.keyspace().database_count(); ++number) {
+      main.dispatcher().context().observer->on_replace(number, nullptr);
+      old->push_back(node_.keyspace().detach(number));
+    }
     node_.log_history().change_id();
   });
-  main.loop().offload([old] { old->reset(); }, [] {});
+  main.loop().offload([old] { old->clear(); }, [] {});
 }
 
 void ClusterDriver::on_replaced_data() {

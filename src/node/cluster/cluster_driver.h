@@ -13,7 +13,7 @@
 #include "node/clients/listeners.h"
 #include "node/cluster/bus_links.h"
 #include "node/cluster/data_status.h"
-#include "node/cluster/function_copies.h"
+#include "node/cluster/errands.h"
 #include "node/cluster/leftover_keys.h"
 #include "node/cluster/nodes_conf.h"
 #include "node/cluster/shard_voters.h"
@@ -41,8 +41,11 @@ class ClusterDriver final : public Membership, private dispatch::OtherNodes {
   bool on_turn();
   // CLUSTER RESET: forgets the cluster. `is_hard`: also takes a new node id and epoch 0.
   void reset(bool is_hard);
+  // A replica becomes an empty primary of a new shard.
+  Result<> leave_shard();
   // Before a shutdown: see ShutdownFailover::begin().
   void leave(Task over);
+  void save_before_exit();
 
   cluster::Configuration configuration() const;
   cluster::NodeId peer_of(const BusLinks::Link& link) const;  // none: a stranger
@@ -53,7 +56,7 @@ class ClusterDriver final : public Membership, private dispatch::OtherNodes {
   NodesConf& nodes_conf() { return nodes_conf_; }
   const SlotKeys& slot_keys() const { return slot_keys_; }
   const SlotSizes& slot_sizes() const { return slot_sizes_; }
-  FunctionCopies& function_copies() { return function_copies_; }
+  Errands& errands() { return errands_; }
   LeftoverKeys& leftover_keys() { return leftover_keys_; }
   ShardVoters& shard_voters() { return shard_voters_; }
   SlotMigrations& slot_migrations() { return slot_migrations_; }
@@ -108,7 +111,7 @@ class ClusterDriver final : public Membership, private dispatch::OtherNodes {
   LeftoverKeys leftover_keys_;
   SlotSizes slot_sizes_;
   SlotRoutes routes_;
-  FunctionCopies function_copies_{node_};
+  Errands errands_{node_};
   ShardVoters shard_voters_{*this};
   bool uses_tls_ = false;  // the bus
 };

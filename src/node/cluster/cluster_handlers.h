@@ -26,7 +26,13 @@ Result<const cluster::Node*> node_arg(const commands::Call& call, std::size_t wo
 Result<> cluster_cancel_slot_migrations(commands::Call& call, ClusterDriver& driver);
 Result<> cluster_get_slot_migrations(commands::Call& call, ClusterDriver& driver);
 Result<> cluster_migrate_slots(commands::Call& call, ClusterDriver& driver);
+Result<> cluster_migration(commands::Call& call, ClusterDriver& driver);
 Result<> cluster_sync_slots(commands::Call& call, ClusterDriver& driver);
+
+// slot_contents.cc: commands on all keys of a slot.
+Result<> cluster_flush_slot(commands::Call& call);
+Result<> trim_slots(commands::Call& call);
+Result<> cluster_scan(commands::Call& call, ClusterDriver& driver);
 
 // queries.cc: subcommands that only read.
 Result<> cluster_count_failure_reports(commands::Call& call, ClusterDriver& driver);
@@ -53,7 +59,6 @@ Result<> cluster_bump_epoch(commands::Call& call, ClusterDriver& driver);
 Result<> cluster_delete_slots(commands::Call& call, ClusterDriver& driver);
 Result<> cluster_delete_slot_ranges(commands::Call& call, ClusterDriver& driver);
 Result<> cluster_fail_over(commands::Call& call, ClusterDriver& driver);
-Result<> cluster_flush_slot(commands::Call& call, ClusterDriver& driver);
 Result<> cluster_flush_slots(commands::Call& call, ClusterDriver& driver);
 Result<> cluster_forget(commands::Call& call, ClusterDriver& driver);
 Result<> cluster_meet(commands::Call& call, ClusterDriver& driver);

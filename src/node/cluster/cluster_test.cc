@@ -102,6 +102,37 @@ TEST_F(ClusterOfServers, is_known_again_after_a_restart_of_all) {
   for (std::size_t i = 0; i < 4; ++i) EXPECT_EQ(state(i).id.str(), ids[i]);
 }
 
+TEST_F(ClusterOfServers, writes_a_burst_of_setslot_together_but_not_late) {
+  w.world.run_for(2s);
+  const auto open = [&](int slot) {
+    return fmt::format("CLUSTER SETSLOT {} IMPORTING {}", slot, state(0).id.text());
+  };
+  sim::Client tool(w.world, "tool");
+  tool.connect(nodes[1], 6379);
+  ASSERT_TRUE(tool.wait_connected());
+  const Instant began = w.world.now();
+  for (int slot = 0; slot < 100 && state(1).writing.open_slots.empty(); ++slot) {
+    tool.send(open(slot) + "\r\n");
+    w.world.run_for(1ms);
+  }
+  EXPECT_GT(state(1).writing.open_slots.size(), 2u);
+  EXPECT_LT(w.world.now() - began, 2 * NodesConf::kGatherTime);
+}
+
+TEST_F(ClusterOfServers, does_not_postpone_the_write_that_says_where_keys_go) {
+  w.world.run_for(2s);
+  EXPECT_EQ(ask(2, "SET foo 1"), "+OK\r\n");  // slot 12182
+  sim::Client tool(w.world, "tool");
+  tool.connect(nodes[2], 6379);
+  ASSERT_TRUE(tool.wait_connected());
+  for (const int slot : {12181, 12182})
+    tool.send(fmt::format("CLUSTER SETSLOT {} MIGRATING {}\r\n", slot, state(1).id.text()));
+  ASSERT_TRUE(w.world.run_until([&] { return state(2).open_slots.size() == 2; }, 1s));
+  EXPECT_FALSE(state(2).writing.open_slots.empty()) << "the gathered change is being written";
+  ASSERT_TRUE(w.world.run_until([&] { return !state(2).told.open_slots.empty(); }, 1s));
+  EXPECT_EQ(state(2).writing.open_slots.size(), 2u) << "and the next write follows it at once";
+}
+
 TEST_F(ClusterOfServers, does_without_hostile_bytes_on_the_bus) {
   sim::Client stranger(w.world, "stranger");
   stranger.connect(nodes[0], 16379);

@@ -35,6 +35,8 @@ cluster::DataSeen DataStatus::look() {
                     link.state() == LinkState::receiving_snapshot ||
                     link.state() == LinkState::loading_snapshot;
   const Instant time = member_.now().instant;
+  const std::optional<replication::Claim> claim = link.safekeeping().claim(time);
+  seen.has_claim = claim && claim->last_write;
   seen.silence = time - link.down_since().value_or(link.last_io());
   if (std::exchange(offset_seen_, offset) != offset) fed_at_ = time;
   // If the data come from another replica, its link stays up while our primary is silent, but

@@ -17,6 +17,13 @@ inline const std::string& client_host(const cluster::Address& address,
   return announced.empty() ? address.host : announced;
 }
 
+// The node's port, or the one that it announces to clients.
+inline int port_for_clients(const cluster::Address& address, const cluster::Labels& labels,
+                            bool uses_tls) {
+  const int announced = uses_tls ? labels.client_tls_port : labels.client_port;
+  return announced != 0 ? announced : address.client_port(uses_tls);
+}
+
 // What cluster-preferred-endpoint-type says.
 inline std::string endpoint(const cluster::Node& node, config::EndpointType preferred,
                             bool uses_ipv6) {

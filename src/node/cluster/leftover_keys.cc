@@ -16,7 +16,7 @@ SlotSet LeftoverKeys::wanted() const {
   SlotSet wanted;
   wanted.add({0, cluster::kSlots - 1});
   for (const auto& [id, node] : state.nodes)
-    if (id != leader) node.slots.for_each([&](Slot slot) { wanted.remove(slot); });
+    if (id != leader) wanted = wanted.without(node.slots);
   target_.slots().for_each([&](Slot slot) { wanted.add(slot); });
   for (const cluster::OpenSlot& open : state.open_slots)
     if (open.is_importing) wanted.add(open.slot);
@@ -45,10 +45,7 @@ void LeftoverKeys::tick() {
 }
 
 void LeftoverKeys::forget_wanted() {
-  const SlotSet wanted = this->wanted();
-  emptied_.for_each([&](Slot slot) {
-    if (wanted.has(slot)) emptied_.remove(slot);
-  });
+  if (!emptied_.empty()) emptied_ = emptied_.without(wanted());
 }
 
 SlotSet LeftoverKeys::all() const {

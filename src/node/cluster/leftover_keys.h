@@ -36,10 +36,10 @@ class LeftoverKeys {
   void forget_wanted();  // before each time that nodes.conf is written
 
   bool has(cluster::Slot slot) const { return slots_.has(slot); }
-  cluster::SlotSet all() const;  // the emptied, too
+  cluster::SlotSet all() const;     // the emptied, too
+  cluster::SlotSet wanted() const;  // ours, unassigned, or about to be ours
 
  private:
-  cluster::SlotSet wanted() const;  // ours, unassigned, or about to be ours
   void delete_some();
   void delete_keys(cluster::Slot slot);
 

@@ -64,7 +64,20 @@ void NodesConf::store(quorum::Promises::Number number) {
   });
 }
 
+void NodesConf::gather() {
+  if (gathering_ != TimerId::none || !waiting_.empty()) return;
+  gathering_ = member_.node().env().main_loop().call_after(kGatherTime, [this] { flush(); });
+  member_.run([](auto& core, auto now, auto& out) { core.postpone_writes(true, now, out); });
+}
+
+void NodesConf::flush() {
+  if (gathering_ == TimerId::none) return;
+  member_.node().env().main_loop().cancel(std::exchange(gathering_, TimerId::none));
+  member_.run([](auto& core, auto now, auto& out) { core.postpone_writes(false, now, out); });
+}
+
 void NodesConf::when_known(Duration patience, OnSaved done) {
+  flush();
   waiting_.push_back(
       {member_.state().promises.last(), member_.now().instant + patience, std::move(done)});
   answer_waiting();

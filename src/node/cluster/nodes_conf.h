@@ -19,6 +19,7 @@ class NodesConf {
   using OnSaved = std::move_only_function<void(const Result<>&)>;
   // How long replicas may take to confirm which slots are being moved; as in Valkey.
   static constexpr Duration kReplicaAnswerTime = 2s;
+  static constexpr Duration kGatherTime = 10ms;
 
   // `content` returns what is to be written.
   NodesConf(Membership& member, std::function<cluster::Configuration()> content)
@@ -31,6 +32,10 @@ class NodesConf {
   void save(OnSaved done);
   // For the action Persist.
   void store(quorum::Promises::Number number);
+  // The changes of the next kGatherTime are written together, unless flush() or when_known() asks
+  // for them sooner. Further calls do not prolong that time.
+  void gather();
+  void flush();
   // Calls `done` when the present state is on disk, is being sent to others, and our replicas know
   // which slots are being moved or have not answered for `patience`; or when the disk refuses it.
   void when_known(Duration patience, OnSaved done);
@@ -51,6 +56,7 @@ class NodesConf {
   std::unique_ptr<File> lock_;    // two nodes with one file would have one vote each
   std::uint64_t generation_ = 0;  // of the core: an answer of the disk to another one is none
   std::vector<Waiting> waiting_;
+  TimerId gathering_ = TimerId::none;
 };
 
 }  // namespace banyan::node

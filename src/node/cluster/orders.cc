@@ -116,7 +116,7 @@ Result<NodesConf::OnSaved> reply_when_saved(Call& call) {
 Result<> reply_behind_functions(Call& call, ClusterDriver& driver, const cluster::Node& target,
                                 Duration patience) {
   TRY(auto reply, reply_when_saved(call));
-  driver.function_copies().start(target, [&driver, patience, reply = std::move(reply)]() mutable {
+  driver.errands().copy_functions(target, [&driver, patience, reply = std::move(reply)]() mutable {
     driver.nodes_conf().when_known(patience, std::move(reply));
   });
   return {};
@@ -135,16 +135,6 @@ Result<> cluster_delete_slots(Call& call, ClusterDriver& driver) {
 }
 Result<> cluster_delete_slot_ranges(Call& call, ClusterDriver& driver) {
   return remove(call, driver, range_args(call));
-}
-
-Result<> cluster_flush_slot(Call& call, ClusterDriver& driver) {
-  TRY(const cluster::Slot slot, slot_arg(call, 2));
-  const bool says_how = call.size() == 4 && (call.is(3, "sync") || call.is(3, "async"));
-  if (call.size() > 3 && !says_how) return fail(Errc::syntax);
-  if (!driver.state().self().is_primary()) return fail(Errc::read_only);
-  driver.leftover_keys().flush(slot);
-  call.reply.ok();
-  return {};
 }
 
 Result<> cluster_flush_slots(Call& call, ClusterDriver& driver) {
@@ -188,6 +178,9 @@ Result<> cluster_forget(Call& call, ClusterDriver& driver) {
 }
 
 Result<> cluster_replicate(Call& call, ClusterDriver& driver) {
+  if (call.size() == 4 && call.is(2, "no") && call.is(3, "one"))
+    return reply_ok(call, driver.leave_shard());
+  if (call.size() != 3) return fail("wrong number of arguments for 'cluster|replicate' command");
   TRY(const cluster::Node* node, node_arg(call, 2, driver));
   const cluster::NodeId id = node->id;
   TRY_DO(driver.shard_voters().check_primary(*node));
@@ -294,10 +287,14 @@ Result<> cluster_set_slot(Call& call, ClusterDriver& driver) {
                     slot));
   const bool was_left = action == Action::importing && driver.leftover_keys().make_room(slot);
   const bool has_keys = driver.has_keys(slot);
+  // A tool sends several of these commands for each slot. If keys are about to leave, a restarted
+  // node must know where they went, so that change is not postponed.
+  has_keys&& action == Action::migrating ? driver.nodes_conf().flush()
+                                         : driver.nodes_conf().gather();
   TRY_DO(driver.run([&](Cluster& core, Time now, Actions& out) {
     return core.set_slot(slot, *action, other, has_keys, now, out);
   }));
-  if (action == Action::migrating && driver.function_copies().is_due(*driver.state().find(other)))
+  if (action == Action::migrating && driver.errands().lacks_functions(*driver.state().find(other)))
     return reply_behind_functions(call, driver, *driver.state().find(other), patience);
   // Reply only when this is on disk. Other nodes learn that a slot is ours when it is on our disk,
   // and should know it before the client asks them. After a crash, arriving keys must not be

@@ -56,7 +56,7 @@ cluster::Configuration known_to(const Call& call, const ClusterDriver& driver) {
   cluster::Configuration known = driver.configuration();
   for (cluster::KnownNode& node : known.nodes) {
     node.address.host = client_host(node.address, node.labels, call.session.uses_ipv6);
-    node.address.port = node.address.client_port(call.session.uses_tls);
+    node.address.port = port_for_clients(node.address, node.labels, call.session.uses_tls);
   }
   return known;
 }

@@ -74,6 +74,17 @@ bool ShardVoters::is_in_shard(const cluster::Node& node) const {
   return !node.has(cluster::kHandshake) && state.shard_of(node) == state.shard_of(state.self());
 }
 
+// The cluster may only seem to have moved a voter, so the voter's own word is needed too.
+bool ShardVoters::has_left(const std::string& voter) {
+  const cluster::Node* const node = node_named(member_.state(), voter);
+  if (node == nullptr) return true;
+  if (is_in_shard(*node)) return false;
+  const quorum_mode::Voter& core = quorum().core();
+  const auto* const its = core.peers().recent_answer(voter, member_.now().instant);
+  return (its != nullptr && its->roster && its->roster->group.empty()) ||
+         quorum().probe_for_stranger(voter);
+}
+
 // ---- Written lists.
 
 // If the list does not even know this node by its address in the cluster, it names nodes in another
@@ -183,7 +194,8 @@ void ShardVoters::leave_other_group() {
 }
 
 // Without a roster, a primary needs the promises of its whole shard, which may have one. With a
-// roster, CLUSTER FORGET is the operator's word that a voter is gone for good.
+// roster, CLUSTER FORGET is the operator's word that a voter is gone for good. A replica does not
+// give up the voters that have moved, since its shard may have gone on without it.
 void ShardVoters::tell_names() {
   const cluster::State& state = member_.state();
   quorum_mode::Names shard, remaining;
@@ -191,8 +203,9 @@ void ShardVoters::tell_names() {
     if (is_in_shard(node)) shard.push_back(id.str());
   if (quorum().core().electorate().roster().has_stamp() &&
       !state.leader_of(state.self()).slots.empty())
-    for (const std::string& voter : quorum().core().voters())
-      if (node_named(state, voter) != nullptr) remaining.push_back(voter);
+    for (const std::string& voter : quorum_mode::Names(quorum().core().voters()))
+      if (state.self().is_primary() ? !has_left(voter) : node_named(state, voter) != nullptr)
+        remaining.push_back(voter);
   quorum().set_names(state.id.str(), std::move(shard), std::move(remaining));
 }
 
@@ -204,12 +217,9 @@ void ShardVoters::keep_roster() {
   if (!quorum().leads() || !state.self().is_primary()) return;
   const quorum_mode::Names voters = quorum().core().voters();
   for (const std::string& voter : voters) {
-    const cluster::Node* const node = node_named(state, voter);
-    const bool is_gone =
-        node == nullptr || (!is_in_shard(*node) && quorum().probe_for_stranger(voter));
     quorum_mode::Names fewer = voters;
     std::erase(fewer, voter);
-    if (is_gone && quorum().order_voters(fewer)) return;
+    if (has_left(voter) && quorum().order_voters(fewer)) return;
   }
   const bool is_empty = !SlotKeys(member_.node().keyspace()).has_any();
   for (const auto& [id, feed] : member_.node().replication().replicas().all()) {

@@ -48,6 +48,7 @@ class ShardVoters {
   std::string voter_name(const cluster::Node& node) const;
   const cluster::Node* owner_among_voters() const;  // of slots; may be null
   bool is_in_shard(const cluster::Node& node) const;
+  bool has_left(const std::string& voter);
   void await_answers(Instant asked_at, Task then);
   void join_own_shard();
   void leave_other_group();

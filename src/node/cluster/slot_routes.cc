@@ -22,10 +22,11 @@ class Places {
         places_.emplace(node.id, static_cast<dispatch::SlotMap::Place>(map_.places.size()));
     if (!is_new) return known->second;
     const auto place_for = [&](bool uses_ipv6) {
-      return fmt::format("{}:{}", endpoint(node, preferred_, uses_ipv6), node.address.port);
+      return fmt::format("{}:{}", endpoint(node, preferred_, uses_ipv6),
+                         port_for_clients(node.address, node.labels, false));
     };
     map_.places.push_back(place_for(false));
-    map_.tls_ports.push_back(node.address.tls_port);
+    map_.tls_ports.push_back(port_for_clients(node.address, node.labels, true));
     if (place_for(true) != map_.places.back()) map_.ipv6_places[known->second] = place_for(true);
     return known->second;
   }
@@ -50,7 +51,7 @@ dispatch::SlotMap SlotRoutes::draw() const {
   for (const auto& [id, node] : state.nodes) {
     if (node.slots.empty()) continue;
     const dispatch::SlotMap::Place place = places.of(node);
-    node.slots.for_each([&](Slot slot) { map.owners[slot] = place; });
+    for (const auto [first, last] : node.slots.ranges()) map.assign(first, last, place);
   }
   // A replica has no keys that a client could use with ASKING.
   for (const cluster::OpenSlot& open : state.open_slots)

@@ -84,7 +84,7 @@ Result<Order> order_args(const Call& call, std::span<const Metric> metrics) {
 // SLOTSRANGE first last | ORDERBY metric [LIMIT n] [ASC|DESC]
 Result<> cluster_slot_stats(Call& call, ClusterDriver& driver) {
   const Metrics& measured = driver.node().metrics();
-  const bool is_counting = driver.node().settings().cluster.slot_stats;
+  const bool is_counting = driver.node().settings().cluster.slot_stats.bits != 0;
   const std::span<const Metric> metrics(kMetrics, is_counting ? std::size(kMetrics) : 1);
   std::vector<Figures> found;
   if (call.size() == 5 && call.is(2, "slotsrange")) {

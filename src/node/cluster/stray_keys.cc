@@ -1,6 +1,7 @@
 #include "node/cluster/stray_keys.h"
 
 #include "base/check.h"
+#include "node/clients/worker.h"
 
 namespace banyan::node {
 
@@ -33,6 +34,19 @@ void claim_stray_keys(Membership& member, const SlotKeys& keys, const LeftoverKe
   CHECK(member.run([&](cluster::Cluster& core, cluster::Time now, cluster::Actions& out) {
     return core.add_slots(unassigned, now, out);
   }));
+}
+
+void drop_slots(Membership& member, const LeftoverKeys& leftovers, const cluster::DropSlots& lost) {
+  constexpr Duration kTimeForTool = 5s;
+  cluster::SlotSet spared;
+  for (const cluster::Slot slot : lost.migrating)
+    if (member.has_keys(slot)) spared.add(slot);
+  member.delete_keys(lost.slots.without(spared));
+  if (spared.empty()) return;
+  member.node().env().main_loop().call_after(kTimeForTool, [&member, &leftovers, spared] {
+    const Worker::Inside inside(member.node().main_worker());
+    member.delete_keys(spared.without(leftovers.wanted()));
+  });
 }
 
 }  // namespace banyan::node

@@ -47,7 +47,7 @@ void reply_place(const Call& call, ClusterDriver& driver, const cluster::Node& n
   const EndpointType preferred = driver.node().settings().cluster.preferred_endpoint;
   reply.array(4);
   reply_endpoint(call, driver, node);
-  reply.integer(node.address.client_port(call.session.uses_tls));
+  reply.integer(port_for_clients(node.address, node.labels, call.session.uses_tls));
   reply.bulk(node.id.text());
   const bool shows_ip = preferred != EndpointType::ip;
   const bool shows_name = preferred != EndpointType::hostname && !node.labels.hostname.empty();
@@ -71,8 +71,8 @@ void reply_member(const Call& call, ClusterDriver& driver, const cluster::Node& 
     reply.integer(port);
     ++ports;
   };
-  reply_port("port", node.address.port);
-  reply_port("tls-port", node.address.tls_port);
+  reply_port("port", port_for_clients(node.address, node.labels, false));
+  reply_port("tls-port", port_for_clients(node.address, node.labels, true));
   reply_field(reply, "ip", ip_of(call, node));
   reply.bulk("endpoint");
   reply_endpoint(call, driver, node);

@@ -1,8 +1,8 @@
 // MIGRATE.
-#include "commands/keys/dump_codec.h"
 #include "commands/option_keys.h"
 #include "node/clients/access.h"
 #include "node/families.h"
+#include "node/migration/key_copy.h"
 #include "node/migration/migration.h"
 
 namespace banyan::node {
@@ -48,9 +48,12 @@ Result<> migrate(Call& call) {
   Node& node = node_of(call);
   request.in_cluster = node.shared().routes.is_on();
   std::vector<migration::KeyCopy> copies;
-  for (const store::Key& key : call.keys)
-    if (const store::Entry* entry = call.db.find(key))
-      copies.push_back({std::string(key.text), keys::dump_value(*entry), entry->expiry()});
+  store::Charge charge(node.keyspace().snapshots().memory());
+  charge.measure(node.env().thread_memory(), [&] {
+    for (const store::Key& key : call.keys)
+      if (const store::Entry* entry = call.db.find(key))
+        copies.push_back(copy_of(*entry, call.db.context().rdb_format));
+  });
   if (copies.empty()) {
     call.reply.simple("NOKEY");
     return {};

@@ -1,7 +1,8 @@
 #include "node/migration/migration.h"
 
 #include "base/overloaded.h"
-#include "commands/keys/dump_codec.h"
+#include "data/encodings/allocation_class.h"
+#include "node/migration/key_copy.h"
 #include "resp/by_server.h"
 
 namespace banyan::node {
@@ -17,8 +18,10 @@ Migration::Migration(Node& node, DeferredReply client, const Address& to, unsign
         for (const migration::KeyCopy& copy : copies) names.push_back(copy.key);
         return names;
       }()),
+      charge_(node.keyspace().snapshots().memory()),
       core_(std::move(request), std::move(copies)),
       on_over_(std::move(on_over)) {
+  charge_.set(core_.memory_bytes());
   connection_.emplace(
       client_.worker->loop(), to, static_cast<client::ConnectionHandler&>(*this),
       client::ConnectionSettings{.connect = node.connect_options(node.settings().tls.cluster)});
@@ -35,9 +38,12 @@ void Migration::watch_time() {
 }
 
 void Migration::tell(const migration::Event& event) {
-  migration::Actions actions;
-  core_.on(event, client_.worker->loop().unix_ms(), actions);
-  carry_out(std::move(actions));
+  store::Charge scratch(node_.keyspace().snapshots().memory());
+  scratch.measure(node_.env().thread_memory(), [&] {
+    migration::Actions actions;
+    core_.on(event, client_.worker->loop().unix_ms(), actions);
+    carry_out(std::move(actions));
+  });
 }
 
 void Migration::carry_out(migration::Actions actions) {
@@ -51,6 +57,7 @@ void Migration::carry_out(migration::Actions actions) {
 }
 
 void Migration::send(migration::Send& action) {
+  charge_.set(core_.memory_bytes() + encodings::allocation_class(action.commands.capacity() + 1));
   connection_->send_encoded(std::move(action.commands), action.replies,
                             [this](const resp::Value& reply) {
                               tell(migration::Replied{reply.is_error() ? reply.text : ""});
@@ -71,11 +78,9 @@ void Migration::compare(const std::string& name) {
     if (node_.policy().is_replica) return void(core_.on_present(nullptr, now, actions));
     commands::Database database(dispatcher.context(), database_);
     const store::Entry* entry = database.peek(key);
-    migration::KeyCopy present{.key = name, .is_gone = entry == nullptr};
-    if (entry != nullptr) {
-      present.payload = keys::dump_value(*entry);
-      present.expiry = entry->expiry();
-    }
+    const migration::KeyCopy present = entry != nullptr
+                                           ? copy_of(*entry, dispatcher.context().rdb_format)
+                                           : migration::KeyCopy{.key = name, .is_gone = true};
     if (core_.on_present(&present, now, actions)) {
       if (entry != nullptr && database.erase(key)) {
         database.changed(key, commands::EventKind::generic, "del");

@@ -40,6 +40,7 @@ class Migration final : private client::ConnectionHandler {
   const DeferredReply client_;
   const unsigned database_;
   std::vector<std::string> names_;  // of all keys
+  store::Charge charge_;            // for the copies, and the commands that carry them
   migration::KeyMigration core_;
   std::optional<client::Connection> connection_;
   std::move_only_function<void()> on_over_;

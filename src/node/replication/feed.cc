@@ -197,7 +197,8 @@ void Feed::move_log_to_disk(std::int64_t left, const std::string& path) {
         "Replica {} lags during its synchronization: what it still needs of the writes "
         "since is kept on disk.",
         core_->name());
-    disk_ = std::make_unique<LogOnDisk>(worker_.loop(), worker_.files(), path);
+    disk_ = std::make_unique<LogOnDisk>(worker_.loop(), worker_.files(), path,
+                                        worker_.shared().keyspace.snapshots().memory());
   }
   write_to_disk(left);
 }
@@ -253,8 +254,8 @@ void Feed::pump() {
       return;
     }
     // Now and not before: the commands that were read may have made such keys.
-    if (!core_->profile().capa_filters) [[unlikely]] {
-      owner_.check_filters(*this);
+    if (!core_->profile().capa_rdb_14) [[unlikely]] {
+      owner_.check_extensions(*this);
       if (over_) return;
     }
     const IoResult result = stream_->write_pieces(std::span(pieces).first(count));

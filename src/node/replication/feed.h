@@ -22,7 +22,7 @@ class FeedOwner {
  public:
   virtual void request_snapshot(Feed& feed) = 0;
   // Ends the feed if our data have keys that the replica cannot hold.
-  virtual void check_filters(Feed& feed) = 0;
+  virtual void check_extensions(Feed& feed) = 0;
   virtual void on_acks(Feed& feed) = 0;
   virtual void on_feed_over(Feed& feed) = 0;
   virtual void on_counter(replication::feed::Counter counter) = 0;

@@ -7,6 +7,7 @@ namespace banyan::node {
 
 namespace feed = replication::feed;
 namespace plan = replication::plan;
+using config::RdbFormat;
 
 namespace {
 
@@ -27,7 +28,11 @@ void FullSyncs::on_settings() { plan_.set_settings(plan_settings(node_.settings(
 void FullSyncs::request(Feed& feed) {
   history_.activate();
   const replication::ReplicaProfile& profile = feed.core().profile();
-  tell(plan::ReplicaWaiting{feed.id(), profile.capa_eof, profile.rdb_only, profile.filter});
+  replication::SnapshotFilter filter = profile.filter;
+  const bool saves_for_valkey = node_.settings().persistence.rdb_format == RdbFormat::valkey;
+  filter.is_for_other_family = profile.capa_eof && !profile.capa_rdb_14 && !profile.rdb_only &&
+                               profile.is_valkey_9() != saves_for_valkey;
+  tell(plan::ReplicaWaiting{feed.id(), profile.capa_eof, profile.rdb_only, filter});
 }
 
 void FullSyncs::forget(const Feed& feed) { tell(plan::ReplicaGone{feed.id()}); }
@@ -64,7 +69,7 @@ void FullSyncs::carry_out() {
 void FullSyncs::join(std::uint64_t id) {
   Feed* const feed = replicas_.find(id);
   if (feed == nullptr) return;
-  if (has_filters_) replicas_.tell_of_filters(*feed);
+  replicas_.check_extensions(*feed, extensions_);
   if (feed->is_over()) return;
   sharing_.push_back(id);
   feed->on(feed::SnapshotStarted{cut_, target_, ""});
@@ -80,19 +85,22 @@ void FullSyncs::start(const plan::StartSnapshot& action) {
     return;
   }
   std::vector<RdbTarget*> targets;
-  node_.snapshots().start_sockets(
-      targets, *this, [&] { targets = tell_start(); }, !action.filter.exclude_data);
+  RdbFormat format = node_.settings().persistence.rdb_format;
+  if (action.filter.is_for_other_family)
+    format = format == RdbFormat::valkey ? RdbFormat::redis_7 : RdbFormat::valkey;
+  node_.snapshots().start_sockets(targets, *this, [&] { targets = tell_start(); },
+                                  {.with_keys = !action.filter.exclude_data, .format = format});
 }
 
 // Called at the cut. Returns the replicas that get the snapshot through their sockets.
 std::vector<RdbTarget*> FullSyncs::tell_start() {
   std::vector<RdbTarget*> targets;
   cut_ = history_.position();
-  has_filters_ = node_.keyspace().has_filters();
+  extensions_ = replicas_.extensions();
   for (const std::uint64_t id : sharing_) {
     Feed* const feed = replicas_.find(id);
     if (feed == nullptr) continue;
-    if (has_filters_) replicas_.tell_of_filters(*feed);
+    replicas_.check_extensions(*feed, extensions_);
     if (feed->is_over()) continue;
     std::string mark;
     if (target_ == replication::SnapshotTarget::socket)

@@ -45,7 +45,7 @@ class FullSyncs final : private SocketSnapshotOwner {
   std::vector<std::uint64_t> sharing_;
   replication::SnapshotTarget target_ = replication::SnapshotTarget::socket;
   replication::Position cut_;
-  bool has_filters_ = false;  // at the cut
+  std::vector<replication::Extension> extensions_;  // at the cut
 };
 
 }  // namespace banyan::node

@@ -14,8 +14,9 @@ void Guardian::start() {
 
 void Guardian::tick() {
   const config::Settings& settings = node_.settings();
-  core_.set_may_lead(settings.cluster.enabled ? !settings.cluster.replica_no_failover
-                                              : settings.replication.priority != 0);
+  core_.set_may_lead(node_.policy().failed_write.empty() &&
+                     (settings.cluster.enabled ? !settings.cluster.replica_no_failover
+                                               : settings.replication.priority != 0));
   if (node_.shared().has_heard_sentinel.exchange(false) || settings.cluster.enabled)
     core_.on_watched(node_.main_worker().loop().now());
 }
@@ -35,7 +36,7 @@ void Guardian::on_start_as_replica() {
 }
 
 void Guardian::on_new_data() {
-  const bool has_data = has_keys() || node_.shared().functions.function_count() > 0;
+  const bool has_data = has_keys() || !node_.shared().functions.all().empty();
   core_.set_last_write(has_data ? std::optional(node_.log().next().bytes()) : std::nullopt);
 }
 
@@ -53,8 +54,7 @@ std::optional<replication::Claim> Guardian::claim_of(const replication::ReplicaP
   if (replica.claim) return replica.claim;
   tick();
   const quorum::Lineage theirs = quorum::Lineage::of(request.replid);
-  // What has no port is a tool, such as the relay, and cannot take over.
-  if (!theirs.is_marked || replica.listening_port == 0 || request.first_wanted < 1 ||
+  if (!theirs.is_marked || request.first_wanted < 1 ||
       !core_.is_watched(node_.main_worker().loop().now()))
     return std::nullopt;
   // A person may have sent it here from another group: that must not cost this node any keys.

@@ -56,6 +56,8 @@ std::string link_lines(Node& node, Instant now) {
   if (const quorum::Shortfall why = link.safekeeping().refusal(); why != quorum::Shortfall::none)
     out += fmt::format("master_copy_refused:{}\r\n",
                        why == quorum::Shortfall::writes ? "lacks_writes" : "other_group");
+  if (!link.fault().empty()) out += fmt::format("replica_failed_write:{}\r\n", link.fault());
+  if (!link.load_error().empty()) out += fmt::format("master_sync_error:{}\r\n", link.load_error());
   if (link.safekeeping().has_only_loaded()) out += "replica_only_loaded:1\r\n";
   if (!up)
     out += fmt::format("master_link_down_since_seconds:{}\r\n",
@@ -64,7 +66,8 @@ std::string link_lines(Node& node, Instant now) {
                    "slave_priority:{}\r\n"
                    "slave_read_only:{}\r\n"
                    "replica_announced:{}\r\n",
-                   settings.priority, settings.read_only ? 1 : 0, settings.announced ? 1 : 0);
+                   link.fault().empty() ? settings.priority : 0, settings.read_only ? 1 : 0,
+                   settings.announced ? 1 : 0);
 }
 
 std::string feed_lines(Node& node, Instant now) {
@@ -79,6 +82,9 @@ std::string feed_lines(Node& node, Instant now) {
                        core.state() == ReplicaFeed::State::online ? seconds(core.lag(now)) : 0,
                        node.replication().replicas().lag_ms(core));
   }
+  number = 0;
+  for (const auto& [name, replica] : node.replication().replicas().refused())
+    out += fmt::format("refused_replica{}:{}\r\n", number++, replica.address);
   return out;
 }
 
@@ -91,12 +97,15 @@ std::string lease_lines(Node& node, Instant now) {
                      std::max<std::int64_t>((leadership.until() - now) / 1ms, 0));
 }
 
-// What Sentinels must know about a primary. The last two lines are absent unless they apply.
+// What Sentinels must know about a primary. The lines after the first are absent unless they apply.
 std::string standing_lines(Replication& replication) {
   if (replication.is_replica()) return "";
   std::string out =
       fmt::format("primary_started_empty:{:d}\r\n", replication.lease().began_empty());
-  if (replication.lease().is_behind()) out += "primary_is_behind:1\r\n";
+  if (const PrimaryLease& lease = replication.lease(); lease.is_behind()) {
+    out += "primary_is_behind:1\r\n";
+    if (!lease.better_replica().empty()) out += "better_replica:" + lease.better_replica() + "\r\n";
+  }
   if (replication.failover().is_wanted()) out += "primary_is_leaving:1\r\n";
   return out;
 }

@@ -4,7 +4,9 @@
 
 namespace banyan::node {
 
-LogOnDisk::LogOnDisk(Loop& loop, Files& files, const std::string& path) : loop_(loop) {
+LogOnDisk::LogOnDisk(Loop& loop, Files& files, const std::string& path,
+                     std::shared_ptr<store::TransferMemory> memory)
+    : loop_(loop), memory_(std::move(memory)) {
   auto created = files.create(path);
   if (created) target_ = *std::move(created);
   auto opened = files.open_read(path);
@@ -16,10 +18,12 @@ LogOnDisk::LogOnDisk(Loop& loop, Files& files, const std::string& path) : loop_(
 void LogOnDisk::take(log::Reader& reader, std::int64_t left, Task done) {
   if (is_writing_ || has_failed_ || reader.lag_bytes() <= left) return;
   struct Work {
-    std::string bytes;
-    Result<> result;
+    store::Charge charge;
+    std::string bytes{};
+    Result<> result{};
   };
-  const auto work = std::make_shared<Work>();
+  const auto work = std::make_shared<Work>(Work{store::Charge(memory_, kWriteMax)});
+  work->bytes.reserve(kWriteMax);
   std::array<Bytes, 64> pieces;
   while (work->bytes.size() < kWriteMax) {
     const std::size_t count = reader.read(pieces, kWriteMax - work->bytes.size());

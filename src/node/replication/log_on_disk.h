@@ -13,14 +13,16 @@
 
 #include "base/env.h"
 #include "data/log/reader.h"
+#include "data/store/transfer_memory.h"
 
 namespace banyan::node {
 
 class LogOnDisk {
  public:
-  static constexpr std::size_t kWriteMax = 4UL * 1024 * 1024;  // at once
+  static constexpr std::size_t kWriteMax = 4UL * 1024 * 1024 - 1;  // at once; a string of 4 MiB
 
-  LogOnDisk(Loop& loop, Files& files, const std::string& path);
+  LogOnDisk(Loop& loop, Files& files, const std::string& path,
+            std::shared_ptr<store::TransferMemory> memory);
   ~LogOnDisk() { *is_gone_ = true; }
   LogOnDisk(const LogOnDisk&) = delete;
   LogOnDisk& operator=(const LogOnDisk&) = delete;
@@ -35,6 +37,7 @@ class LogOnDisk {
 
  private:
   Loop& loop_;
+  std::shared_ptr<store::TransferMemory> memory_;
   std::shared_ptr<File> target_;  // shared with the background task
   std::unique_ptr<File> source_;
   std::uint64_t written_ = 0, read_ = 0;

@@ -25,6 +25,10 @@ void PlannedFailover::on_acks() {
   if (failover_.is_on()) on(failover::AcksMoved{});
 }
 
+void PlannedFailover::on_other_role() {
+  if (failover_.is_on()) on(failover::Overtaken{});
+}
+
 // Runs after the link's other events, because it may end the link.
 void PlannedFailover::on_hand_over(replication::HandOver to) {
   node_.env().main_loop().post([this, to] {
@@ -54,6 +58,7 @@ void PlannedFailover::carry_out() {
                    [&](const LogLine& a) { node_.logger().write(a); },
                    [&](const failover::PauseWrites&) {
                      main.alone([&] {
+                       node_.policy().hands_over = true;
                        node_.pause().begin(PausePurpose::failover, main.loop().now(),
                                            Pause::kForEver, dispatch::PauseKind::write);
                        owner_.still_log(true);
@@ -61,7 +66,10 @@ void PlannedFailover::carry_out() {
                      });
                    },
                    [&](const failover::ResumeWrites&) {
-                     main.alone([&] { node_.pause().end(PausePurpose::failover); });
+                     main.alone([&] {
+                       node_.policy().hands_over = false;
+                       node_.pause().end(PausePurpose::failover);
+                     });
                      owner_.still_log(false);
                    },
                    [&](const failover::RequestAcks&) { owner_.append_ack_request(); },

@@ -33,6 +33,7 @@ class PlannedFailover {
   Result<> begin(const replication::failover::Request& request);
   Result<> abort();
   void on_acks();
+  void on_other_role();
   void on_hand_over(replication::HandOver to);
   void tick();
 

@@ -85,7 +85,7 @@ void PrimaryLease::insist() {
   change([&](Instant) { leadership_.end_probation(); });
 }
 
-void PrimaryLease::hear_replica(const replication::PsyncRequest& request,
+void PrimaryLease::hear_replica(std::string address, const replication::PsyncRequest& request,
                                 const std::optional<replication::Claim>& claim,
                                 const replication::LogWindow& own, bool has_keys) {
   const quorum::Lineage theirs = quorum::Lineage::of(request.replid);
@@ -103,7 +103,9 @@ void PrimaryLease::hear_replica(const replication::PsyncRequest& request,
     if (is_ahead) leadership_.see_newer_data();
     if (outdoes) leadership_.hear_claim(has_more, now);
   });
-  if (is_behind()) better_history_ = request.replid;
+  if (!is_behind()) return;
+  better_history_ = request.replid;
+  better_replica_ = std::move(address);
 }
 
 bool PrimaryLease::has_sentinel() const {

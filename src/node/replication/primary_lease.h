@@ -38,13 +38,15 @@ class PrimaryLease {
   // REPLICAOF NO ONE for a primary: makes it serve, and no replica can make it step down any more.
   void insist();
   // A replica wants to continue, and `own` describes our log.
-  void hear_replica(const replication::PsyncRequest& request,
+  void hear_replica(std::string address, const replication::PsyncRequest& request,
                     const std::optional<replication::Claim>& claim,
                     const replication::LogWindow& own, bool has_keys);
   bool is_behind() const { return leadership_.state() == replication::Leadership::State::behind; }
   bool began_empty() const { return began_empty_; }
   // The history of the last replica that was better than this node; empty: there was none.
   const std::string& better_history() const { return better_history_; }
+  // That replica's address, as INFO has it.
+  const std::string& better_replica() const { return better_replica_; }
   // Whether one of Banyan's Sentinels regards this node as the primary.
   bool has_sentinel() const;
   // No replica may take data from this node.
@@ -63,7 +65,7 @@ class PrimaryLease {
   replication::Leadership leadership_;
   std::atomic<Instant> heard_at_{};  // a Sentinel
   bool began_empty_ = false;
-  std::string better_history_;
+  std::string better_history_, better_replica_;
 };
 
 }  // namespace banyan::node

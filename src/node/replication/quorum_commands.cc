@@ -56,7 +56,8 @@ Result<> ask_in_group(Call& call) {
   std::optional<quorum_mode::Roster> roster = quorum_mode::parse_roster(call.arg(6));
   if (!roster) return fail("invalid roster");
   if (call.is(2, "state"))
-    return ask(call, quorum_mode::StateAsked{.asker = std::string(call.arg(4))}, false);
+    return ask(call, quorum_mode::StateAsked{.asker = std::string(call.arg(4)), .roster = roster},
+               false);
   if (!call.is(2, "promise") && !call.is(2, "leads")) return fail(Errc::syntax);
   TRY(quorum_mode::LeaderHeard heard, parse_leader(call, 3));
   heard.roster = roster;

@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "base/overloaded.h"
+#include "dispatch/admission.h"
 #include "node/clients/all_workers.h"
 #include "node/log/acknowledgements.h"
 #include "node/log/certain_replies.h"
@@ -138,6 +139,8 @@ Voter::Circumstances QuorumGroup::circumstances() const {
     for (const std::string& voter : core_->voters())
       if (links_.is_same(voter, replication::format_address(primary->host, primary->port)))
         now.upstream = voter;
+  for (const auto& [id, feed] : replicas_.all())
+    if (voter_of(feed->core()) != nullptr) ++now.linked;
   return now;
 }
 
@@ -232,6 +235,9 @@ void QuorumGroup::send(const quorum_mode::Names& voters, VoterQuestion question)
 }
 
 void QuorumGroup::ask(const DeferredReply& client, quorum_mode::Event question, bool is_short) {
+  if (links_.is_silent())
+    return answer(client,
+                  [](resp::ReplyWriter& reply) { reply.error(dispatch::disk_is_silent()); });
   const std::uint64_t token = ++last_token_;
   clients_.emplace(token, Asker{client, is_short});
   std::visit(overloaded{
@@ -470,6 +476,9 @@ void QuorumGroup::publish() {
   }
   const bool has = has_majority();
   if (std::exchange(had_majority_, has) != has) replicas_.set_lacks_majority(leads() && !has);
+  node_.policy().lacks_confirmation =
+      leads() && !has &&
+      (core_->certain() < ours.rank.offset || node_.settings().replication.linearizable_reads);
   const dispatch::Standing next = standing();
   if (next == node_.policy().standing) return;
   node_.main_worker().alone([&] {

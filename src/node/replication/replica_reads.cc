@@ -40,6 +40,8 @@ void publish_freshness(Node& node, Upstream& upstream) {
   const bool lacks_data = freshness.lacks_data([&] { return holds_any_key(node.keyspace()); });
   if (policy.lacks_data != lacks_data)
     node.main_worker().alone([&] { policy.lacks_data = lacks_data; });
+  if (policy.failed_write != upstream.link().fault())
+    node.main_worker().alone([&] { policy.failed_write = upstream.link().fault(); });
 }
 
 std::optional<UnixMs> mark_of_data(Node& node, const Upstream& upstream) {

@@ -4,6 +4,7 @@
 
 #include "node/clients/worker.h"
 #include "node/node.h"
+#include "node/storage/eviction.h"
 #include "node/storage/snapshots.h"
 #include "protocols/replication/primary_clock.h"
 
@@ -72,15 +73,46 @@ void Replicas::close_syncing(Bytes reason) {
   });
 }
 
-void Replicas::check_filters(Feed& feed) {
-  if (node_.keyspace().has_filters()) tell_of_filters(feed);
+std::vector<replication::Extension> Replicas::extensions() const {
+  const store::Keyspace& keyspace = node_.keyspace();
+  std::vector<replication::Extension> used;
+  if (keyspace.has(store::Rarity::filter)) used.push_back(replication::Extension::filters);
+  if (node_.settings().persistence.rdb_format == config::RdbFormat::automatic &&
+      (keyspace.has(store::Rarity::stream_with_producers) ||
+       keyspace.has(store::Rarity::stream_with_released)))
+    used.push_back(replication::Extension::streams_of_redis_8);
+  return used;
 }
 
-void Replicas::tell_of_filters(Feed& feed) {
-  if (feed.core().profile().can_hold_filters()) return;
-  const bool is_news =
-      refused_.try_emplace(feed.core().name(), node_.main_worker().loop().now()).second;
-  feed.on(feed::FiltersFound{.is_logged = !is_news});
+void Replicas::check_extensions(Feed& feed, std::span<const replication::Extension> used) {
+  for (const replication::Extension extension : used) {
+    if (feed.core().profile().can_hold(extension)) continue;
+    note_extensions();
+    const Instant now = node_.main_worker().loop().now();
+    const auto [known, is_first] = refused_.try_emplace(feed.core().name());
+    const bool is_news = is_first || now - known->second.logged_at > kRefusalLogPeriod;
+    known->second = {.address = fmt::format("ip={},port={}", feed.core().ip(),
+                                            feed.core().profile().listening_port),
+                     .logged_at = is_news ? now : known->second.logged_at,
+                     .seen_at = now};
+    has_refusal_news_ |= is_first;
+    return feed.on(feed::ExtensionFound{.extension = extension, .is_logged = !is_news});
+  }
+}
+
+void Replicas::note_extensions() {
+  const std::vector<replication::Extension> before = std::exchange(in_use_, extensions());
+  const std::int64_t end = node_.log().next().bytes();
+  for (auto& [extension, offset] : used_until_) offset = std::min(offset, end);  // another history
+  for (const replication::Extension extension : before) used_until_[extension] = end;
+}
+
+replication::LogWindow Replicas::window_for(const Feed& feed, replication::LogWindow window) {
+  note_extensions();
+  for (const auto& [extension, offset] : used_until_)
+    if (!feed.core().profile().can_hold(extension))
+      window.first = std::min(std::max(window.first, offset + 1), window.next);
+  return window;
 }
 
 void Replicas::on_turn() {
@@ -96,15 +128,34 @@ void Replicas::on_turn() {
 void Replicas::tick() {
   for_each([&](Feed& feed) { feed.tick(node_.settings().replication.timeout); });
   enforce_output_limits();
+  note_extensions();
   refresh_policy();
+  if (!refused_.empty()) review_refused();
+}
+
+// Sentinels must not promote a replica that is refused, so they hear of each change at once.
+void Replicas::review_refused() {
   const Instant now = node_.main_worker().loop().now();
-  std::erase_if(refused_, [&](const auto& each) { return now - each.second > kRefusalLogPeriod; });
+  const std::size_t before = refused_.size();
+  std::erase_if(refused_,
+                [&](const auto& each) { return now - each.second.seen_at > kRefusalLogPeriod; });
+  for_each([&](Feed& feed) {
+    if (feed.has_caught_up()) refused_.erase(feed.core().name());
+  });
+  if (std::exchange(has_refusal_news_, false) || refused_.size() != before) node_.wake_sentinels();
 }
 
 // client-output-buffer-limit replica: disconnects a replica that lags too far. One that is not in
 // sync yet would only start over: what it needs goes to the disk instead, if that keeps up.
 void Replicas::enforce_output_limits() {
-  const config::OutputLimit& limit = node_.settings().limits.replica_output;
+  config::OutputLimit limit = node_.settings().limits.replica_output;
+  // One half of the budget is for the lag, and the other for the time that the disk needs.
+  const std::int64_t half = node_.eviction().budget().replica_lag / 2;
+  if (node_.settings().memory.is_automatic) {
+    limit.hard_bytes = limit.hard_bytes > 0 ? std::min(limit.hard_bytes, half) : half;
+    limit.soft_bytes = std::min(limit.soft_bytes, half);
+  }
+  const std::int64_t disk_lag_max = std::min(kDiskLagBytesMax, half);
   const std::int64_t backlog_bytes = node_.log().figures().backlog_size_bytes;
   const Instant now = node_.main_worker().loop().now();
   for_each([&](Feed& feed) {
@@ -113,7 +164,7 @@ void Replicas::enforce_output_limits() {
     const bool hard = limit.hard_bytes > 0 && lag > std::max(limit.hard_bytes, backlog_bytes);
     if (!feed.has_caught_up()) {
       if (!soft && !hard) return;
-      if (lag - kDiskLagBytesMax <= std::max({limit.hard_bytes, limit.soft_bytes, backlog_bytes}))
+      if (lag - disk_lag_max <= std::max({limit.hard_bytes, limit.soft_bytes, backlog_bytes}))
         return feed.move_log_to_disk(backlog_bytes, fmt::format("temp-replica-{}.log", feed.id()));
     }
     if (!soft) over_soft_limit_.erase(feed.id());

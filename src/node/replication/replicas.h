@@ -34,9 +34,19 @@ class Replicas {
   // Closes the links of replicas that wait for a snapshot or receive one: they will ask again.
   void close_syncing(Bytes reason);
 
-  // Ends the feed if our data have keys that the replica cannot hold.
-  void check_filters(Feed& feed);
-  void tell_of_filters(Feed& feed);
+  // The extensions that our data use now.
+  std::vector<replication::Extension> extensions() const;
+  // Ends the feed if the replica cannot hold one of them.
+  void check_extensions(Feed& feed, std::span<const replication::Extension> used);
+  // These replicas, by name, until they are in step again or have not come for a while.
+  struct Refused {
+    std::string address;         // as INFO has it
+    Instant logged_at, seen_at;  // they come each second
+  };
+  const std::map<std::string, Refused>& refused() const { return refused_; }
+  // The part of `window` from which this replica may continue: behind the last commands that may
+  // have used an extension that it cannot hold. It would skip those, with their transactions.
+  replication::LogWindow window_for(const Feed& feed, replication::LogWindow window);
 
   void on_turn();  // pumps the log to them
   void tick();
@@ -57,6 +67,8 @@ class Replicas {
 
  private:
   void enforce_output_limits();
+  void note_extensions();
+  void review_refused();
 
   Node& node_;
   std::map<std::uint64_t, std::unique_ptr<Feed>> feeds_;
@@ -65,8 +77,10 @@ class Replicas {
   bool has_changed_ = false, lacks_majority_ = false;
   std::atomic<std::size_t> good_ = 0, good_max_ = 0;
   std::map<std::uint64_t, Instant> over_soft_limit_;  // since when
-  // Replicas that cannot hold filters, by name, and when that was logged: they come each second.
-  std::map<std::string, Instant> refused_;
+  std::map<std::string, Refused> refused_;
+  bool has_refusal_news_ = false;
+  std::vector<replication::Extension> in_use_;                 // at the last look
+  std::map<replication::Extension, std::int64_t> used_until_;  // offsets of the log
 };
 
 }  // namespace banyan::node

@@ -6,6 +6,7 @@
 #include "node/clients/client_info.h"
 #include "node/clients/durability.h"
 #include "node/log/certain_replies.h"
+#include "node/storage/persistence.h"
 #include "protocols/replication/psync.h"
 
 namespace banyan::node {
@@ -23,7 +24,9 @@ Replication::Replication(Node& node)
       full_syncs_(node, history_, replicas_),
       quorum_(node, *this, replicas_),
       upstream_(node.main_worker(), node.logger(), node.log(), *this,
-                {.link = link_settings(), .loading = node.settings().persistence}),
+                {.link = link_settings(),
+                 .loading = node.settings().persistence,
+                 .replication = node.settings().replication}),
       failover_(node, *this),
       dropped_(node),
       lease_(node),
@@ -42,6 +45,7 @@ replication::ReplicaLink::Settings Replication::link_settings() const {
           .announce_ip = s.replication.announce_ip,
           .user = s.replication.primary_user,
           .password = s.replication.primary_password,
+          .version = std::string(replication::kValkeyVersionAnnounced),
           .load_from_socket = true,
           .epoch_min = quorum_.epoch_min(),
           .acks_at_once = quorum_.is_on(),
@@ -131,8 +135,15 @@ void Replication::lead_epoch(std::uint64_t epoch, const std::string& group) {
 
 void Replication::follow_voter(const replication::Address& voter) {
   upstream_.set_settings(link_settings());
-  if (upstream_.link().primary() != voter) return change_primary(voter, "", false);
-  upstream_.on(link::PrimaryReady{});
+  if (upstream_.link().primary() == voter) return upstream_.on(link::PrimaryReady{});
+  // Sentinels close the clients of a primary that they demote, but this one needs no order. A
+  // client that only reads or publishes would get no error, and stay.
+  if (!is_replica() && upstream_.safekeeping().was_watched() && !node_.settings().cluster.enabled)
+    node_.main_worker().loop().post([&node = node_] {
+      const Worker::Inside inside(node.main_worker());
+      send_clients_away(node);
+    });
+  change_primary(voter, "", false);
 }
 
 void Replication::leave_primary() {
@@ -175,6 +186,7 @@ void Replication::change_primary(const std::optional<replication::Address>& prim
   upstream_.set_settings(link_settings());
   if (primary) become_replica(*primary, by, !present, hands_over, own);
   upstream_.on(link::TopologyChanged{primary, own, hands_over});
+  if (!hands_over) failover_.on_other_role();  // its pause would hold up the new primary's stream
   if (!primary && !by.empty()) node_.logger().notice("MASTER MODE enabled ({})", by);
 }
 
@@ -196,6 +208,8 @@ void Replication::become_replica(const replication::Address& primary, Bytes by, 
     end_waiting(node_);
   });
   if (history_.now().id != before) replicas_.close_all("the history has its old name again");
+  // Its data may be about to be replaced, and so must not replace those of others.
+  if (was_primary && !hands_over) replicas_.close_syncing("this node is no primary any more");
   lease_.follow();
   acknowledgements_.release_all();
   if (was_primary) history_.on(primary_clock::RoleChanged{.is_primary = false});
@@ -289,18 +303,23 @@ void Replication::answer(Feed& added, std::vector<std::string> words) {
                          !(quorum_.is_on() && added.core().profile().fetches)
                      ? feed::Refusal::not_connected_to_primary
                      : feed::Refusal::no;
-  if (refusal == feed::Refusal::no) replicas_.check_filters(added);
+  if (refusal == feed::Refusal::no) check_extensions(added);
   if (added.is_over()) return;
   if (equals_ignoring_case(words[0], "SYNC")) return added.on(feed::Sync{refusal});
   words.erase(words.begin());
   const Result<replication::PsyncRequest> request = replication::parse_psync(words);
   if (!request) return added.close(request.error().text());
-  lease_.hear_replica(*request, guardian_.claim_of(added.core().profile(), *request),
-                      history_.window(), guardian_.has_keys());
+  const replication::ReplicaProfile& profile = added.core().profile();
+  // What has no port is a tool, such as the relay. It cannot take over, whatever it has seen.
+  if (profile.listening_port != 0 || profile.claim)
+    lease_.hear_replica(fmt::format("ip={},port={}", added.core().ip(), profile.listening_port),
+                        *request, guardian_.claim_of(profile, *request), history_.window(),
+                        guardian_.has_keys());
   if (lease_.is_behind()) refusal = feed::Refusal::behind;
   history_.note_told();
   history_.on_psync(*request);
-  const replication::Verdict verdict = replication::judge(*request, history_.window());
+  const replication::Verdict verdict =
+      replication::judge(*request, replicas_.window_for(added, history_.window()));
   // The replica has newer data than we, and a full resync would delete them: it must wait until our
   // primary has sent them to us, too.
   const bool is_ahead = verdict.answer == replication::Continuation::not_held &&
@@ -349,6 +368,7 @@ void Replication::adopt_snapshot(DataLoader& loader,
                                  const std::optional<replication::Position>& position) {
   replicas_.close_all("the history has changed");
   node_.durability().on_new_data();
+  node_.persistence().on_new_data();
   auto old = std::make_shared<DataLoader::Content>();
   DataLoader::Content content = loader.take();
   node_.main_worker().dispatcher().change_alone([&] {
@@ -356,6 +376,7 @@ void Replication::adopt_snapshot(DataLoader& loader,
     *old = node_.keyspace().exchange(std::move(content));
     loader.adopt_rest(node_);
     forget_own_keys();
+    node_.shared().receipts.clear();
     history_.begin(position);
     guardian_.on_new_data();
     history_.inherit(loader.origin().ancestry);
@@ -384,7 +405,9 @@ void Replication::adopt_id(const std::string& id) {
 
 void Replication::on_stream_error() {
   const config::Replication& s = node_.settings().replication;
-  if (s.propagation_errors == config::PropagationErrors::ignore || !s.read_only) return;
+  const bool ends = s.propagation_errors == config::PropagationErrors::panic ||
+                    s.propagation_errors == config::PropagationErrors::panic_on_replicas;
+  if (!ends || !s.read_only) return;
   node_.logger().warning("This replica ends, as propagation-error-behavior says.");
   node_.env().stop(1);
 }
@@ -394,6 +417,8 @@ bool Replication::is_link_up() const {
 }
 
 void Replication::on_link_state() {
+  node_.snapshots().set_torn(upstream_.link().is_torn());
+  if (upstream_.link().is_torn()) replicas_.close_syncing("this node has half a transaction");
   publish_freshness(node_, upstream_);
   quorum_.on_data();
   if (quorum_.is_on() && quorum_.acks_disk() && upstream_.link().has_unsynced())
@@ -417,7 +442,7 @@ persist::RdbInfo Replication::rdb_info() const {
   const ProcessStats process = node_.env().process_stats();
   return {.created_unix_seconds = node_.env().unix_ms() / 1000,
           .used_memory_bytes = process.allocated_bytes,
-          .replication = node_.log().active()
+          .replication = node_.log().active() && !upstream_.link().is_torn()
                              ? std::optional(persist::RdbInfo::Replication{
                                    .stream_db = is_replica() ? upstream_.database() : 0,
                                    .id = std::string(history_.now().id.text()),

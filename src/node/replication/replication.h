@@ -93,7 +93,9 @@ class Replication final : private UpstreamOwner,
 
   // FeedOwner
   void request_snapshot(Feed& feed) override { full_syncs_.request(feed); }
-  void check_filters(Feed& feed) override { replicas_.check_filters(feed); }
+  void check_extensions(Feed& feed) override {
+    replicas_.check_extensions(feed, replicas_.extensions());
+  }
   void on_acks(Feed& feed) override;
   void on_feed_over(Feed& feed) override;
   void on_counter(replication::feed::Counter counter) override;

@@ -3,6 +3,7 @@
 #include "base/overloaded.h"
 #include "dispatch/admission.h"
 #include "node/clients/client_info.h"
+#include "node/storage/replayed_writes.h"
 #include "resp/by_server.h"
 #include "resp/request_writer.h"
 
@@ -18,12 +19,13 @@ Upstream::Upstream(Worker& worker, Logger& logger, log::Log& log, UpstreamOwner&
       owner_(owner),
       link_(std::move(options.link)),
       loading_(options.loading),
-      delay_(worker.loop(), loading_.key_load_delay, [this] { resume(); }) {
+      delay_(worker.loop(), loading_.key_load_delay, [this] { resume(); }),
+      settings_(options.replication) {
   session_.kind = commands::SessionKind::primary;
   session_.authenticated = true;
 }
 
-Upstream::~Upstream() = default;
+Upstream::~Upstream() { worker_.loop().cancel(early_ack_); }
 
 void Upstream::on(const link::Event& event) {
   // The core sends no Disconnect for a link that is already closed. What is left of it must not
@@ -45,6 +47,7 @@ void Upstream::tick() {
 void Upstream::on_connected() {
   const Worker::Inside inside(worker_);
   socket_->set_no_delay(true);
+  socket_->set_keep_alive(link_.keep_alive());
   session_.peer = socket_->peer().to_string();
   on(link::Connected{});
 }
@@ -73,9 +76,8 @@ void Upstream::carry_out() {
             },
             [&](const link::Disconnect&) { disconnect(); },
             [&](const link::SendCommand& a) {
-              const std::vector<Bytes> words(a.words.begin(), a.words.end());
               std::string encoded;
-              resp::append_command(encoded, words);
+              resp::append_command(encoded, std::vector<Bytes>(a.words.begin(), a.words.end()));
               send(encoded);
             },
             [&](const link::SendNewline&) { send("\n"); },
@@ -288,7 +290,19 @@ void Upstream::handle(const link::AdoptSnapshot& action) {
   freshness_.on_sign(loader_->origin().as_of_ms, worker_.loop().now());
   loader_->report(logger_);
   loader_.reset();
-  errors_.on_snapshot();
+  acknowledge_again(2ms);
+}
+
+// Redis holds the stream back until it sees that the process which sent the snapshot has ended. It
+// looks for that at each acknowledgement, and otherwise only ten times a second.
+void Upstream::acknowledge_again(Duration after) {
+  if (after > 20ms) return;
+  worker_.loop().cancel(early_ack_);
+  early_ack_ = worker_.loop().call_after(after, [this, after] {
+    if (link_.state() != replication::ReplicaLink::State::streaming) return;
+    on(link::AckRequested{});
+    acknowledge_again(2 * after);
+  });
 }
 
 void Upstream::handle(const link::ResumeStream& action) {
@@ -367,12 +381,7 @@ bool Upstream::apply_command(std::span<const Bytes> words, std::size_t size) {
     return !words.empty() && equals_ignoring_case(words[0], name);
   };
   bool ack_requested = false;
-  const auto fits = check_databases(words, worker_.shared().keyspace.database_count());
-  if (!fits) {  // the next link will ask for it again: when the setting is right, it goes on
-    logger_.warning("Unable to apply the stream of the master: {}", fits.error().text());
-    end_stream(std::string(fits.error().text()));
-    return false;
-  }
+  if (const Result<> known = foresee(words); !known) return give_up(known.error());
   if (is("MULTI")) {
     in_block_ = true;
     block_bytes_ += static_cast<std::int64_t>(size);  // a second one changes nothing
@@ -384,10 +393,7 @@ bool Upstream::apply_command(std::span<const Bytes> words, std::size_t size) {
       block_.emplace_back(words.begin(), words.end());
       return true;
     }
-    worker_.dispatcher().apply_together([&] {
-      for (const std::vector<std::string>& command : block_)
-        apply_now(std::vector<Bytes>(command.begin(), command.end()));
-    });
+    if (const Result<> applied = apply_block(); !applied) return give_up(applied.error());
     size = static_cast<std::size_t>(std::exchange(block_bytes_, 0));
     block_.clear();
     in_block_ = false;
@@ -396,7 +402,7 @@ bool Upstream::apply_command(std::span<const Bytes> words, std::size_t size) {
   } else if (!words.empty()) {
     if (is("PING") && words.size() == 1) freshness_.on_sign(std::nullopt, worker_.loop().now());
     if (is("PING") && words.size() == 2) hear(words[1]);
-    apply_now(words);
+    if (const Result<> applied = apply_now(words); !applied) return give_up(applied.error());
   }
   applied_ += static_cast<std::int64_t>(size);
   // A primary that has lost deletions of its own, such as those of expired keys, repeats them.
@@ -432,14 +438,63 @@ void Upstream::end_stream(const std::string& why) {
   if (socket_.get() == socket) on(link::Closed{why});
 }
 
-void Upstream::apply_now(std::span<const Bytes> words) {
+// What can be refused before any command of a transaction has run.
+Result<> Upstream::foresee(std::span<const Bytes> words) {
+  if (const auto fits = check_databases(words, worker_.shared().keyspace.database_count()); !fits) {
+    logger_.warning("Unable to apply the stream of the master: {}", fits.error().text());
+    return fail(describe_failed_write(words,
+                                      worker_.shared().registry.resolve_in_stream(words).spec,
+                                      {Errc::err, std::string(fits.error().text())}));
+  }
+  if (!in_block_ || words.empty() ||
+      settings_.propagation_errors == config::PropagationErrors::skip)
+    return {};
+  const commands::Found found = worker_.shared().registry.resolve_in_stream(words);
+  Result<> admitted = dispatch::admit(session_, found, words);
+  if (admitted)
+    admitted = check_restore_payload(*found.spec, words, worker_.dispatcher().context());
+  return admitted ? admitted : judge(words, admitted.error());
+}
+
+Result<> Upstream::apply_block() {
+  Result<> result;
+  worker_.dispatcher().apply_together([&] {
+    for (const std::vector<std::string>& command : block_) {
+      if (command.empty()) continue;
+      if (result = apply_now(std::vector<Bytes>(command.begin(), command.end())); !result) return;
+      is_block_begun_ = true;
+    }
+    is_block_begun_ = false;
+  });
+  return result;
+}
+
+Result<> Upstream::apply_now(std::span<const Bytes> words) {
+  if (is_cluster_note(words)) return {};
   resp::Output scratch;
   const Result<> applied = worker_.dispatcher().apply(session_, words, scratch);
-  if (applied) return;
-  const bool is_known = worker_.shared().registry.resolve(words).spec != nullptr;
-  if (const auto line = errors_.on_error({words[0], is_known, applied.error().reply_line()}))
-    logger_.write(*line);
+  return applied ? applied : judge(words, applied.error());
+}
+
+// Succeeds if the stream may go on after this error.
+Result<> Upstream::judge(std::span<const Bytes> words, const Error& error) {
+  const commands::CommandSpec* const spec = worker_.shared().registry.resolve_in_stream(words).spec;
+  ++errors_;
+  logger_.warning(
+      "== CRITICAL == This replica is sending an error to its master: '{}' after processing the "
+      "command '{}'",
+      error.reply_line(), words[0].substr(0, 64));
   owner_.on_stream_error();
+  if (changes_no_data(spec, words) || may_leave_out(settings_, spec, error)) return {};
+  return fail(describe_failed_write(words, spec, error));
+}
+
+// Returns false, for apply_command().
+bool Upstream::give_up(const Error& cause) {
+  const bool is_torn = std::exchange(is_block_begun_, false);
+  on(link::StreamApplied{applied_});
+  on(link::WriteFailed{std::string(cause.text()), is_torn});
+  return false;
 }
 
 }  // namespace banyan::node

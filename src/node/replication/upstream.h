@@ -23,7 +23,6 @@
 #include "protocols/replication/framing.h"
 #include "protocols/replication/freshness.h"
 #include "protocols/replication/replica_link.h"
-#include "protocols/replication/stream_errors.h"
 
 namespace banyan::node {
 
@@ -56,7 +55,8 @@ class Upstream final : private StreamHandler {
  public:
   struct Options {
     replication::ReplicaLink::Settings link;
-    const config::Persistence& loading;  // how snapshots are loaded; outlives this
+    const config::Persistence& loading;      // how snapshots are loaded; outlives this
+    const config::Replication& replication;  // outlives this too
   };
   Upstream(Worker& worker, Logger& logger, log::Log& log, UpstreamOwner& owner, Options options);
   ~Upstream();
@@ -93,7 +93,7 @@ class Upstream final : private StreamHandler {
   }
   DataLoader::Options loader_options;  // for the next snapshot
   // The number of commands of the stream that failed.
-  std::uint64_t stream_errors() const { return errors_.count(); }
+  std::uint64_t stream_errors() const { return errors_; }
 
  private:
   void on_connected() override;
@@ -106,6 +106,7 @@ class Upstream final : private StreamHandler {
   void handle(const replication::link::LoadSnapshot& action);
   void handle(const replication::link::AdoptSnapshot& action);
   void handle(const replication::link::ResumeStream& action);
+  void acknowledge_again(Duration after);
   void send(Bytes bytes);
   void disconnect();
   void consume(Bytes input);
@@ -119,7 +120,11 @@ class Upstream final : private StreamHandler {
   bool apply_command(std::span<const Bytes> words, std::size_t size);
   void hear(Bytes text);
   void end_stream(const std::string& why);
-  void apply_now(std::span<const Bytes> words);
+  Result<> foresee(std::span<const Bytes> words);
+  Result<> apply_block();
+  Result<> apply_now(std::span<const Bytes> words);
+  Result<> judge(std::span<const Bytes> words, const Error& error);
+  bool give_up(const Error& cause);
   bool must_wait(std::span<const Bytes> words) const;
   void forget_stream();
 
@@ -157,8 +162,11 @@ class Upstream final : private StreamHandler {
   std::vector<std::vector<std::string>> block_;  // of a MULTI whose EXEC has not come
   std::int64_t block_bytes_ = 0;                 // its length in the stream
   bool in_block_ = false;
+  bool is_block_begun_ = false;  // some of its commands have taken effect
+  TimerId early_ack_ = TimerId::none;
   std::uint64_t bytes_in_ = 0;
-  replication::StreamErrors errors_;
+  const config::Replication& settings_;
+  std::uint64_t errors_ = 0;
 };
 
 }  // namespace banyan::node

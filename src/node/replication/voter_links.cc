@@ -78,6 +78,7 @@ void VoterLinks::Link::send(const VoterQuestion& question) {
 }
 
 void VoterLinks::ask(const std::string& voter, const VoterQuestion& question) {
+  if (is_silent_) return;
   const std::optional<replication::Address> address = address_of(voter);
   if (!address) return;
   const Instant now = node_.main_worker().loop().now();
@@ -88,7 +89,7 @@ void VoterLinks::ask(const std::string& voter, const VoterQuestion& question) {
   if (link != nullptr && link->is_doubted && now - link->opened_at > kPatience) link.reset();
   if (link == nullptr) {
     link = std::make_unique<Link>(*this, voter, *address);
-    link->opened_at = now;
+    link->opened_at = link->asked_at = now;  // it may await the reply to AUTH already
   }
   if (link->connection.awaited() == 0) link->asked_at = now;
   if (question.kind == VoterQuestion::Kind::promise && link->connection.is_open())

@@ -40,6 +40,10 @@ class VoterLinks {
   // Another server may have answered. The voter's address is looked up again for a later question.
   void doubt(const std::string& voter);
   void close_all() { links_.clear(); }
+  // While a node of a cluster is silent because of its disk (disk_silence.h), it sends nothing to
+  // the other voters and refuses their questions, so that they can elect another leader.
+  void set_silent(bool is_silent) { is_silent_ = is_silent; }
+  bool is_silent() const { return is_silent_; }
 
  private:
   struct Link final : client::ConnectionHandler {
@@ -66,6 +70,7 @@ class VoterLinks {
   // Since when a voter owes a promise, over all connections that timed out.
   std::map<std::string, Instant> promise_asked_;
   Duration promise_time_{};
+  bool is_silent_ = false;
 };
 
 }  // namespace banyan::node

@@ -29,7 +29,7 @@ void ActiveExpiry::run_slice(Worker& main) {
   next_slice_ = TimerId::none;
   const Worker::Inside inside(main);
   const dispatch::Policy& policy = main.shared().policy;
-  if (!enabled || policy.is_replica || policy.loading ||
+  if (!enabled || policy.is_replica || policy.loading || policy.imports ||
       policy.pause != dispatch::PauseKind::none || policy.lease.is_over(main.loop().now()))
     return;
   if (const std::optional<Duration> rest = expire(main))

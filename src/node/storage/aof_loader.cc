@@ -4,7 +4,9 @@
 #include "node/clients/worker.h"
 #include "node/log/log_history.h"
 #include "node/node.h"
+#include "node/storage/replayed_writes.h"
 #include "node/storage/stream_databases.h"
+#include "resp/receipt_note.h"
 
 namespace banyan::node {
 
@@ -182,11 +184,12 @@ Result<> AofLoader::settle() {
 Result<> AofLoader::on_command(std::span<const Bytes> words) {
   if (snapshot_) adopt_snapshot();
   has_commands_ = true;
-  if (is_for_replicas(words[0])) {
+  if (is_for_replicas(words[0]) && !resp::ReceiptNote::parse(words)) {
     if (const auto ancestor = log::Ancestry::parse_note(words.back()))
       restored_.ancestry.add(*ancestor);
     return {};
   }
+  if (is_cluster_note(words)) return {};
   if (Result<> fits = check_databases(words, node_.keyspace().database_count()); !fits)
     return std::unexpected(
         std::move(fits).error().in("Unable to load the append only file " + name()));
@@ -210,16 +213,23 @@ Result<> AofLoader::run_commands() {
 }
 
 Result<> AofLoader::judge(std::span<const Bytes> words, const Result<>& applied) {
-  if (node_.registry().look_up_in_stream(words[0]).spec == nullptr)
+  const commands::CommandSpec* const spec = node_.registry().resolve_in_stream(words).spec;
+  const config::Replication& settings = node_.settings().replication;
+  if (changes_no_data(spec, words)) return {};
+  if (spec == nullptr && !may_leave_out(settings, spec, applied.error()))
     return fail(Errc::corrupt, fmt::format("Unknown command '{}' reading the append only file {}",
                                            words[0].substr(0, 64), name()));
   node_.logger().warning(
       "== CRITICAL == This server is sending an error to its AOF-loading-client: '{}' after "
       "processing the command '{}'",
       applied.error().reply_line(), words[0].substr(0, 64));
-  if (node_.settings().replication.propagation_errors == config::PropagationErrors::panic)
+  if (settings.propagation_errors == config::PropagationErrors::panic)
     return fail("This server ends, as propagation-error-behavior says");
-  return {};
+  if (may_leave_out(settings, spec, applied.error())) return {};
+  return fail(Errc::corrupt,
+              fmt::format("The append only file {} has a write that this server cannot apply, {}. "
+                          "To start without such writes, set 'propagation-error-behavior skip'",
+                          name(), describe_failed_write(words, spec, applied.error())));
 }
 
 void AofLoader::on_record(Bytes commands, const persist::AofPosition& end) {

@@ -14,6 +14,7 @@ namespace {
 // A record ends after the entry that exceeds this size.
 constexpr std::int64_t kRecordBytes = 1024 * 1024;
 constexpr std::uint64_t kMarkedBytesMin = 1024 * 1024;
+constexpr std::size_t kWriteBytesMax = 128 * 1024;  // the buffer counts for maxmemory
 // While a worker waits for the disk, it gathers requests, which then share the next sync. But a
 // slow disk must not keep it from its other duties.
 constexpr Duration kSyncPatience = 20ms;
@@ -143,13 +144,14 @@ Result<> AofWriter::append(Target& target, std::int64_t second, std::span<const 
                                       target.bytes + record_.size() - target.synced);
   std::size_t bytes = record_.size();
   for (const Bytes piece : commands) bytes += piece.size();
-  const bool is_huge = bytes > 2 * kRecordBytes;  // then it is written from where it lies
-  if (is_huge) TRY_DO(target.file->write_all(record_));
   for (const Bytes piece : commands) {
-    if (is_huge) TRY_DO(target.file->write_all(piece));
-    if (!is_huge) record_ += piece;
+    if (record_.size() + piece.size() > kWriteBytesMax) {
+      TRY_DO(target.file->write_all(record_));
+      record_.clear();
+    }
+    record_ += piece;
   }
-  if (!is_huge) TRY_DO(target.file->write_all(record_));
+  TRY_DO(target.file->write_all(record_));
   target.history = history_;
   target.marked = target.synced;
   target.second = second;

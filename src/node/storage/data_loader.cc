@@ -18,7 +18,8 @@ constexpr Bytes kKnownAux[] = {"active-site",       "aof-base",
                                "repl-stream-db",    "used-mem",
                                "valkey-ver",        persist::kAuxCutMs,
                                persist::kAuxHadAof, persist::kAuxAncestry,
-                               persist::kAuxAsOfMs};
+                               persist::kAuxAsOfMs, "slot-info",
+                               "cluster-asm-task"};
 constexpr std::size_t kUnknownAuxMax = 16;  // that are named in the log
 }  // namespace
 
@@ -28,6 +29,8 @@ void DataLoader::report(Logger& logger) const {
     logger.warning("Corrected while loading: {}", key);
   for (const std::string& name : unknown_aux_)
     logger.notice("Unrecognized RDB AUX field: '{}', left out", name);
+  for (const auto& [name, library] : functions_.all())
+    if (library->is_disabled()) logger.warning("{}", library->warning());
 }
 
 void DataLoader::adopt_rest(Node& node) {
@@ -63,6 +66,8 @@ Result<> DataLoader::on_resize(std::uint64_t, std::uint64_t) { return {}; }
 
 Result<> DataLoader::on_key(const persist::RdbKey& key) {
   ++keys_seen_;
+  if (foreign_.note(database_, key) || foreign_.any()) [[unlikely]]
+    return foreign_.has_enough() ? foreign_.verdict() : Result<>();
   return maker_.add(database_, key);
 }
 
@@ -78,7 +83,10 @@ Result<> DataLoader::on_function(Bytes code) {
   return {};
 }
 
-Result<> DataLoader::on_last_key() { return maker_.finish(); }
+Result<> DataLoader::on_last_key() {
+  TRY_DO(maker_.finish());
+  return foreign_.verdict();
+}
 
 Result<> DataLoader::on_end() {
   TRY_DO(maker_.finish());

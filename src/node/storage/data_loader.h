@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "data/persist/foreign_keys.h"
 #include "data/persist/rdb_loader.h"
 #include "node/log/restored.h"
 #include "node/logger.h"
@@ -65,6 +66,7 @@ class DataLoader final : private persist::RdbSink {
   Result<> on_end() override;
 
   EntryMaker maker_;
+  persist::ForeignKeys foreign_;
   std::size_t database_ = 0;
   std::uint64_t keys_seen_ = 0;
   Origin origin_;

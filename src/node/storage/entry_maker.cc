@@ -11,12 +11,6 @@
 
 namespace banyan::node {
 
-namespace {
-bool may_lose_fields(persist::RdbType type) {
-  return type == persist::RdbType::hash_metadata || type == persist::RdbType::hash_listpack_ex;
-}
-}  // namespace
-
 EntryMaker::EntryMaker(const store::Keyspace& keyspace, const Options& options)
     : keyspace_(keyspace), options_(options) {
   for (unsigned i = 0; i < keyspace_.database_count(); ++i)
@@ -174,7 +168,7 @@ Result<> EntryMaker::make_entry(const Item& item, Run& run, Figures& figures) co
   if (!remark.empty()) [[unlikely]]
     figures.corrected.push_back(fmt::format("{}: {}", key.key.substr(0, 128), remark));
   if (entry == nullptr) {
-    if (may_lose_fields(key.type)) {
+    if (persist::has_expiring_fields(key.type)) {
       figures.expired.push_back({item.database, std::string(key.key)});
     } else {
       figures.empty.emplace_back(key.key);

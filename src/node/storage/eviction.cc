@@ -20,6 +20,8 @@ constexpr unsigned kDatabasesAtOnce = 16;
 constexpr int kSamplesMax = 64;
 constexpr std::size_t kValueSamples = 5;       // elements that tell how large a collection is
 constexpr Duration kRestBetweenSlices = 50us;  // between slices, at least a turn of the loop
+// So much of the backlog does not count, so that its first replica costs a small cache no keys.
+constexpr std::size_t kFreeBacklogBytes = 1024 * 1024;
 
 // How long one step may take: from nothing to 0.5 ms, then to two minutes, as in Redis.
 Instant step_end(Instant now, int tenacity) {
@@ -30,13 +32,18 @@ Instant step_end(Instant now, int tenacity) {
 
 }  // namespace
 
-Eviction::Eviction(Node& node, unsigned workers) : node_(node) {
+Eviction::Eviction(Node& node, unsigned workers)
+    : node_(node),
+      total_bytes_(static_cast<std::int64_t>(node.env().process_stats().total_memory_bytes)) {
   for (unsigned w = 0; w < workers; ++w) shares_.emplace_back(node.keyspace().database_count());
 }
 
 void Eviction::on_settings() {
-  const std::int64_t limit = settings().max_bytes;
+  budget_ = memory_budget(settings(), total_bytes_);
+  const std::int64_t limit = budget_.limit;
+  guard_.set_total(settings().is_automatic ? total_bytes_ : 0, limit);
   const auto workers = static_cast<std::int64_t>(shares_.size());
+  const std::int64_t for_script = budget_.second_copy / std::max<std::int64_t>(workers, 2);
   deletion_ = resp::by_server(settings().lazy_eviction ? "UNLINK" : "DEL");
   reserve_ = std::min<std::int64_t>(limit / 1024, 16 * 1024);
   allowance_max_ = limit / 256 / workers;
@@ -44,15 +51,19 @@ void Eviction::on_settings() {
   for (const auto& worker : node_.workers()) {
     worker->dispatcher().memory().limit(limit != 0);
     commands::Context& context = worker->dispatcher().context();
+    context.memory_limit = limit == 0 ? SIZE_MAX : static_cast<std::size_t>(limit);
+    context.script_bytes_max = for_script == 0 ? SIZE_MAX : static_cast<std::size_t>(for_script);
     context.lfu = settings().policy == EvictionPolicy::volatile_lfu ||
                   settings().policy == EvictionPolicy::allkeys_lfu;
+    context.lrm = settings().policy == EvictionPolicy::volatile_lrm ||
+                  settings().policy == EvictionPolicy::allkeys_lrm;
     context.lfu_decay_minutes = static_cast<std::uint32_t>(settings().lfu_decay_time.count());
     context.lfu_log_factor = settings().lfu_log_factor;
   }
 }
 
 void Eviction::on_new_limit() {
-  const std::int64_t limit = settings().max_bytes;
+  const std::int64_t limit = budget_.limit;
   if (limit == 0) return;
   if (const std::int64_t more = excess(); more > 0)
     node_.logger().warning(
@@ -67,7 +78,12 @@ void Eviction::on_new_limit() {
 bool Eviction::is_volatile() const {
   const EvictionPolicy policy = settings().policy;
   return policy == EvictionPolicy::volatile_lru || policy == EvictionPolicy::volatile_lfu ||
-         policy == EvictionPolicy::volatile_random || policy == EvictionPolicy::volatile_ttl;
+         policy == EvictionPolicy::volatile_random || policy == EvictionPolicy::volatile_ttl ||
+         policy == EvictionPolicy::volatile_lrm;
+}
+
+bool Eviction::is_forbidden() const {
+  return settings().policy == EvictionPolicy::no_eviction || node_.policy().imports;
 }
 
 bool Eviction::is_random() const {
@@ -78,7 +94,7 @@ bool Eviction::is_random() const {
 // A replica that is loading its primary's data holds both old and new: that is no reason to evict.
 bool Eviction::is_enforced(Instant now) const {
   const dispatch::Policy& policy = node_.policy();
-  if (settings().max_bytes == 0 || policy.loading || policy.pause != dispatch::PauseKind::none)
+  if (budget_.limit == 0 || policy.loading || policy.pause != dispatch::PauseKind::none)
     return false;
   if (policy.is_replica) return !node_.settings().replication.ignore_maxmemory && policy.link_is_up;
   return !policy.lease.is_over(now);
@@ -87,19 +103,21 @@ bool Eviction::is_enforced(Instant now) const {
 std::int64_t Eviction::excess() const {
   const std::uint64_t used = node_.env().allocated_bytes();
   node_.metrics().note_used_bytes(used);
-  const std::int64_t excess = static_cast<std::int64_t>(used) - settings().max_bytes;
+  const std::int64_t excess = static_cast<std::int64_t>(used) - budget_.limit + guard_.reduction();
   if (excess <= 0) return excess;
   const std::int64_t counted =
       excess - node_.metrics().bytes_to_free - static_cast<std::int64_t>(bytes_not_counted());
-  if (counted <= 0 || node_.log_history().observer() == nullptr) return counted;
-  // Another thread may have freed megabytes of the site's journal between the two readings.
+  if (counted <= 0) return counted;
+  // Another thread may have freed megabytes of what is not counted between the two readings.
   return counted - static_cast<std::int64_t>(used - std::min(used, node_.env().allocated_bytes()));
 }
 
 std::uint64_t Eviction::bytes_not_counted() const {
   const HistoryObserver* const site = node_.log_history().observer();
-  return node_.log().figures().bytes_beyond_backlog() + interpreter_bytes() +
-         (site ? site->memory_bytes() : 0);
+  const log::Figures log = node_.log().figures();
+  return std::min(log.all_bytes(), log.bytes_beyond_backlog() + kFreeBacklogBytes) +
+         node_.keyspace().snapshots().memory()->bytes() + interpreter_bytes() +
+         node_.shared().receipts.memory_bytes() + (site ? site->memory_bytes() : 0);
 }
 
 std::uint64_t Eviction::interpreter_bytes() const {
@@ -110,10 +128,16 @@ std::uint64_t Eviction::interpreter_bytes() const {
 
 bool Eviction::make_room(dispatch::Dispatcher& dispatcher) {
   dispatch::MemoryAllowance& allowance = dispatcher.memory();
-  const Instant now = node_.workers()[dispatcher.worker()]->loop().now();
+  const Loop& loop = node_.workers()[dispatcher.worker()]->loop();
+  const Instant now = loop.now();
+  guard_.look(loop);
   if (!is_enforced(now)) {
     allowance.renew(allowance_max_);
     return true;
+  }
+  if (guard_.is_exhausted()) {
+    allowance.limit(true);
+    return false;
   }
   const std::int64_t excess = this->excess();
   Round round;
@@ -136,11 +160,12 @@ bool Eviction::make_room(dispatch::Dispatcher& dispatcher) {
 }
 
 bool Eviction::is_full(Instant now) const {
-  const bool can_evict = settings().policy != EvictionPolicy::no_eviction && !has_failed_;
-  return !can_evict && is_enforced(now) && excess() > 0;
+  const bool can_evict = !is_forbidden() && !has_failed_;
+  return is_enforced(now) && (guard_.is_exhausted() || (!can_evict && excess() > 0));
 }
 
 void Eviction::tick() {
+  guard_.tick();
   if (next_slice_ == TimerId::none) run_slice();
 }
 
@@ -177,7 +202,7 @@ Eviction::Exceeded Eviction::exceeded(Instant now) const {
 }
 
 Eviction::Round Eviction::evict(dispatch::Dispatcher& dispatcher, std::int64_t excess) {
-  if (settings().policy == EvictionPolicy::no_eviction) return {.outcome = Outcome::failed};
+  if (is_forbidden()) return {.outcome = Outcome::failed};
   const Loop& loop = node_.workers()[dispatcher.worker()]->loop();
   const Instant end = step_end(loop.precise_now(), settings().eviction_tenacity);
   const Ticks began = read_ticks();
@@ -241,6 +266,8 @@ bool Eviction::gather(commands::Context& context, Share& share) {
 
 std::uint64_t Eviction::score(const store::Entry& entry, commands::Context& context) const {
   switch (settings().policy) {
+    case EvictionPolicy::volatile_lrm:
+    case EvictionPolicy::allkeys_lrm:
     case EvictionPolicy::volatile_lru:
     case EvictionPolicy::allkeys_lru: {
       // When it was last used, not for how long it has not been: a candidate may wait in the pool.

@@ -1,7 +1,7 @@
 // Eviction: keeps the memory in use below `maxmemory`, by deleting keys as `maxmemory-policy` says.
 //
-// Vocabulary   *Excess* is what is used beyond maxmemory. What replicas and the append-only file
-//              need of the log beyond the backlog is not counted, nor what is being freed already.
+// Vocabulary   *Excess* is what is used beyond maxmemory. Memory that evicting cannot free is not
+//              counted, nor what is being freed already; docs/memory.md lists both.
 // How it works Each worker has an allowance of bytes, and asks when it is spent (make_room()). If
 //              memory is full, the worker evicts keys: a little more than the excess, so that it
 //              need not ask for each write. If that takes longer than maxmemory-eviction-tenacity
@@ -21,6 +21,8 @@
 #include "data/store/eviction_pool.h"
 #include "node/clients/worker.h"
 #include "node/node.h"
+#include "node/storage/memory_budget.h"
+#include "node/storage/memory_guard.h"
 
 namespace banyan::node {
 
@@ -37,6 +39,8 @@ class Eviction final : public dispatch::MemoryLimit {
   void on_settings();
   // `maxmemory` has changed: warns if more is in use, and begins to evict.
   void on_new_limit();
+  const MemoryBudget& budget() const { return budget_; }
+  MemoryGuard& guard() { return guard_; }
 
   // How long memory has been above maxmemory: in all, and since it last rose above.
   struct Exceeded {
@@ -45,7 +49,7 @@ class Eviction final : public dispatch::MemoryLimit {
   Exceeded exceeded(Instant now) const;
   // What the interpreters of scripts hold. As in Redis, it does not count for the limit.
   std::uint64_t interpreter_bytes() const;
-  // Those, and what is kept for replicas, the append-only file and other sites.
+  // Those, and what is kept for snapshots, replicas, the append-only file and other sites.
   std::uint64_t bytes_not_counted() const;
   void reset_statistics() { exceeded_total_us_ = 0; }
 
@@ -68,6 +72,7 @@ class Eviction final : public dispatch::MemoryLimit {
   const config::Memory& settings() const { return node_.settings().memory; }
   bool is_volatile() const;  // only keys with an expiry may go
   bool is_random() const;
+  bool is_forbidden() const;
   bool is_enforced(Instant now) const;
   std::int64_t excess() const;  // negative: so many bytes are free
   Round evict(dispatch::Dispatcher& dispatcher, std::int64_t excess);
@@ -79,8 +84,11 @@ class Eviction final : public dispatch::MemoryLimit {
   void run_slice();
 
   Node& node_;
+  const std::int64_t total_bytes_;  // of the machine, or the limit of the container
   std::vector<Share> shares_;
+  MemoryGuard guard_{node_};
   // As the settings say.
+  MemoryBudget budget_;
   std::string deletion_;
   std::int64_t reserve_ = 0;        // what is freed beyond the excess
   std::int64_t allowance_max_ = 0;  // of a worker

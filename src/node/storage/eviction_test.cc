@@ -11,17 +11,18 @@ constexpr std::uint64_t kKeyBytes = 1000, kStartBytes = 1'000'000;
 const std::string kValue(970, 'v');  // with a key and what lies around it a thousand bytes
 const std::string kRefused = "-OOM command not allowed when used memory > 'maxmemory'.\r\n";
 
-// Nodes whose keys take a thousand bytes each, and nothing else takes any.
+// Nodes whose keys take a thousand bytes each, and nothing else but the log takes any.
 struct EvictionTest : testing::Test {
   void start(std::vector<std::string> options) {
     world = std::make_unique<TestWorld>(std::move(options));
     measure(world->server());
   }
   static void measure(Server& server) {
-    static_cast<sim::SimEnv&>(server.env()).set_memory_meter([&keyspace = server.keyspace()] {
+    static_cast<sim::SimEnv&>(server.env()).set_memory_meter([&server] {
+      const store::Keyspace& keyspace = server.keyspace();
       std::uint64_t keys = 0;
       for (unsigned n = 0; n < keyspace.database_count(); ++n) keys += keyspace.database(n).size();
-      return kStartBytes + keys * kKeyBytes;
+      return kStartBytes + keys * kKeyBytes + server.log().figures().all_bytes();
     });
   }
   std::string send(const std::string& line) {
@@ -49,6 +50,51 @@ TEST_F(EvictionTest, without_a_policy_writes_that_need_memory_are_refused) {
   EXPECT_EQ(send("GET a\r\nDEL a b"), "$1\r\n1\r\n:2\r\n");
   EXPECT_EQ(send("SET d 1"), "+OK\r\n");
   EXPECT_EQ(evicted(), 0U);
+}
+
+struct ContainedNode : EvictionTest {
+  void take_percent(std::uint64_t percent) {
+    auto& env = static_cast<sim::SimEnv&>(world->server().env());
+    ProcessStats stats = env.process_stats();
+    stats.resident_bytes = stats.total_memory_bytes / 100 * percent;
+    env.set_process_stats(stats);
+    world->world.run_for(1200ms);
+  }
+};
+
+TEST_F(ContainedNode, refuses_writes_while_the_container_is_exhausted) {
+  start({"--maxmemory-auto", "yes"});
+  take_percent(94);
+  EXPECT_EQ(send("SET a 1"), "+OK\r\n");
+  take_percent(96);
+  EXPECT_EQ(send("SET b 1"), kRefused);
+  EXPECT_EQ(send("GET a\r\nDEL a"), "$1\r\n1\r\n:1\r\n");
+  EXPECT_TRUE(world->world.logs().contains("The process takes 93 %"));
+  take_percent(50);
+  EXPECT_EQ(send("SET b 1"), "+OK\r\n");
+}
+
+TEST_F(ContainedNode, keeps_fewer_keys_only_while_memory_is_short) {
+  start({"--maxmemory-auto", "yes", "--maxmemory-policy", "allkeys-random"});
+  EXPECT_EQ(set_limit(100), "+OK\r\n");
+  const auto fill = [&] {
+    for (int i = 0; i < 100; ++i) EXPECT_EQ(send(fmt::format("SET k{} {}", i, kValue)), "+OK\r\n");
+  };
+  fill();
+  take_percent(85);
+  EXPECT_EQ(evicted(), 0U);
+  take_percent(92);
+  EXPECT_GT(evicted(), 0U);
+  take_percent(85);
+  world->world.run_for(20s);
+  fill();
+  EXPECT_EQ(send("DBSIZE"), ":100\r\n");
+}
+
+TEST_F(ContainedNode, leaves_a_limit_alone_that_the_operator_has_chosen) {
+  start({"--maxmemory", "100mb"});
+  take_percent(99);
+  EXPECT_EQ(send("SET a 1"), "+OK\r\n");
 }
 
 TEST_F(EvictionTest, several_workers_keep_the_limit_together) {

@@ -169,17 +169,23 @@ Result<> Persistence::reload_aof() {
 
 void Persistence::tick() {
   const Snapshots& snapshots = node_.snapshots();
-  if (snapshots.is_running() || is_loading()) return;
+  if (snapshots.is_running() || snapshots.is_torn() || is_loading()) return;
   const Instant now = node_.main_worker().loop().now();
   if (!snapshots.stats().last_ok && now - snapshots.stats().last_attempt < kSaveRetryPause) return;
   if (node_.policy().save_failed) {
     node_.logger().notice("Writes are refused until a save succeeds. Saving...");
     return (void)node_.snapshots().start_file({});
   }
+  const config::Persistence& settings = node_.settings().persistence;
+  if (std::exchange(has_new_data_, false) && !settings.save_points.empty() &&
+      !settings.append_only) {
+    node_.logger().notice("The data come from a full synchronisation. Saving...");
+    return (void)node_.snapshots().start_file({});
+  }
   const auto changes =
       static_cast<std::int64_t>(count_changes(node_) - snapshots.stats().dirty_at_save);
   const Duration elapsed = now - snapshots.stats().last_save;  // whatever happens to the clock
-  for (const config::SavePoint& point : node_.settings().persistence.save_points) {
+  for (const config::SavePoint& point : settings.save_points) {
     if (changes < point.changes || elapsed < std::chrono::seconds(point.seconds)) continue;
     node_.logger().notice("{} changes in {} seconds. Saving...", point.changes, point.seconds);
     (void)node_.snapshots().start_file({});

@@ -31,6 +31,8 @@ class Persistence {
   Result<> reload_aof();
 
   void tick();
+  // A full synchronisation has replaced the data. No save point counts that as changes.
+  void on_new_data() { has_new_data_ = true; }
 
   struct LoadStats {
     Instant started{};
@@ -52,6 +54,7 @@ class Persistence {
   std::unique_ptr<persist::RdbFileReader> reader_;
   LoadStats stats_;
   KeyDelay delay_;
+  bool has_new_data_ = false;  // which the RDB file lacks
 };
 
 }  // namespace banyan::node

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "base/spare_room.h"
 #include "commands/lfu.h"
 
 namespace banyan::node {
@@ -14,7 +15,14 @@ persist::RdbEncoder::Options encoding_of(const store::Keyspace& keyspace,
                                          persist::RdbEncoder::Options options) {
   for (unsigned i = 0; i < keyspace.database_count(); ++i)
     if (keyspace.database(i).has_expiring_fields())
-      options.version = persist::kRdbVersionWithFieldExpiry;
+      options.version = options.format == config::RdbFormat::valkey
+                            ? persist::kRdbVersionOfValkey
+                            : persist::kRdbVersionWithFieldExpiry;
+  if (options.format != config::RdbFormat::automatic) return options;
+  if (keyspace.has(store::Rarity::stream_with_producers))
+    options.version = persist::kRdbVersionWithProducers;
+  if (keyspace.has(store::Rarity::stream_with_released))
+    options.version = persist::kRdbVersionWithReleased;
   return options;
 }
 
@@ -25,6 +33,7 @@ RdbWalk::RdbWalk(store::Keyspace& keyspace, const Options& options, UnixMs now)
       options_(options),
       now_(now),
       encoder_(ends_, encoding_of(keyspace, options.encoding)),
+      open_chunk_(keyspace.snapshots().memory(), 2 * kChunkBytes),
       announced_(keyspace.database_count()) {
   encoder_.begin(options.info);
   for (const std::string& library : options.functions) encoder_.function(library);
@@ -44,8 +53,8 @@ void RdbWalk::abandon() {
   targets_.clear();
   if (walk_ == nullptr) return;
   keyspace_.snapshots().abandon(*walk_);
-  chunks_ = {};  // no writer is left
-  aside_ = {};
+  chunks_ = no_chunks();  // no writer is left
+  aside_ = no_chunks();
   half_ = nullptr;
   std::ranges::move(kept_, std::back_inserter(written_));
   kept_.clear();
@@ -76,7 +85,7 @@ void RdbWalk::select(std::string& out, unsigned database) {
       meta.idle_seconds = (clock - entry.access()) & 0xffffff;
     }
   }
-  persist::append_key(out, persist::rdb_type(entry), entry.key(), meta,
+  persist::append_key(out, persist::rdb_type(entry, options_.encoding.format), entry.key(), meta,
                       options_.encoding.compression);
 }
 
@@ -107,8 +116,8 @@ bool RdbWalk::on_entry(unsigned database, store::Entry& entry, std::size_t& work
                                                   std::size_t& work) const {
   const std::size_t piece = std::min(work, kChunkBytes);
   progress.work = piece;
-  const bool is_through =
-      persist::append_value(out, entry, options_.encoding.compression, progress);
+  const bool is_through = persist::append_value(
+      out, entry, {options_.encoding.compression, options_.encoding.format}, progress);
   DCHECK(progress.work <= piece);
   work -= piece - progress.work;
   return is_through;
@@ -127,6 +136,7 @@ bool RdbWalk::on_entry(unsigned database, store::Entry& entry, std::size_t& work
   const bool is_half = half_ == &entry;
   Kept& kept = is_half ? kept_.emplace_front(database, store::EntryReader(entry))
                        : kept_.emplace_back(database, store::EntryReader(entry));
+  kept.reader.charge_to(keyspace_.snapshots().memory());
   if (!is_half) return;
   half_ = &kept.reader.entry();
   persist::go_on_with(*half_, entry, half_progress_);
@@ -157,19 +167,27 @@ bool RdbWalk::write_kept() {
 [[gnu::noinline]] bool RdbWalk::go_on(std::size_t& work) {
   if (!write_on(chunks_, *half_, half_progress_, work)) return false;
   half_ = nullptr;
-  chunks_.append(std::exchange(aside_, {}));
+  chunks_.append(std::exchange(aside_, no_chunks()));
   return true;
 }
 
 void RdbWalk::Chunks::close() {
-  full.push_back(std::exchange(open, {}));
-  open.reserve(2 * kChunkBytes);
+  struct Charged {
+    store::Charge charge;
+    std::string bytes;
+  };
+  if (!full.empty()) free_spare_room(open);  // it may have to wait for long
+  const std::size_t bytes = heap_bytes(open);
+  const auto chunk =
+      std::make_shared<Charged>(Charged{store::Charge(memory, bytes), std::exchange(open, {})});
+  full.emplace_back(chunk, &chunk->bytes);
+  open.reserve(2 * kChunkBytes - 1);
 }
 
-std::string RdbWalk::Chunks::take_first() {
+Chunk RdbWalk::Chunks::take_first() {
   CHECK(!empty());
   if (full.empty()) close();
-  std::string first = std::move(full.front());
+  Chunk first = std::move(full.front());
   full.pop_front();
   return first;
 }
@@ -183,14 +201,14 @@ void RdbWalk::Chunks::append(Chunks&& others) {
 
 // Hands out the next chunk if it is full or, at the end of the stream, not empty.
 bool RdbWalk::hand_out(bool last) {
-  std::string chunk;
+  Chunk chunk;
   walk_->locked([&] {
     const bool is_full = !chunks_.full.empty() || chunks_.open.size() >= kChunkBytes;
     if (is_full || (last && !chunks_.empty())) chunk = chunks_.take_first();
   });
-  if (chunk.empty()) return false;
-  encoder_.pass(chunk);
-  give(std::make_shared<const std::string>(std::move(chunk)));
+  if (chunk == nullptr) return false;
+  encoder_.pass(*chunk);
+  give(chunk);
   return true;
 }
 
@@ -216,6 +234,7 @@ bool RdbWalk::step(Worker& worker, Duration budget, KeyDelay* delay) {
   if (delay != nullptr && (!delay->is_on() || targets_.empty())) delay = nullptr;
   const Worker::Inside inside(worker);
   const Instant end = worker.loop().precise_now() + budget;
+  if (worker.loop().now() >= next_release_) release_written(worker);
   if (encoder_.size() != 0) give_encoded();
   do {
     if (is_target_behind()) return false;
@@ -264,19 +283,24 @@ void RdbWalk::finish(Worker& worker) {
   give_encoded();
   worker.alone([&] {
     keyspace_.snapshots().finish(walk_);
-    for (Kept& kept : written_) kept.reader.end();
+    release_written(worker);
   });
   std::shared_ptr<store::Walk> walk = std::exchange(walk_, nullptr);
   const std::vector<RdbTarget*> targets = std::exchange(targets_, {});
   for (RdbTarget* target : targets) target->on_end();
-  // These may be the last references to flushed tables, and to deleted or changed values: freeing
-  // them may take long.
-  worker.loop().offload(
-      [walk = std::move(walk), written = std::exchange(written_, {})]() mutable {
-        walk = nullptr;
-        written.clear();
-      },
-      [] {});
+  // This may be the last reference to flushed tables: freeing them may take long.
+  worker.loop().offload([walk = std::move(walk)]() mutable { walk = nullptr; }, [] {});
+}
+
+// The readers may have the last references to deleted or changed values.
+void RdbWalk::release_written(Worker& worker) {
+  if (written_.empty()) return;
+  next_release_ = worker.loop().now() + kReleasePeriod;
+  worker.alone([&] {
+    for (Kept& kept : written_) kept.reader.end();
+    worker.loop().offload([written = std::exchange(written_, {})]() mutable { written.clear(); },
+                          [] {});
+  });
 }
 
 }  // namespace banyan::node

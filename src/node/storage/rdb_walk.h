@@ -17,6 +17,8 @@
 //              writers save ahead of the walk are never held back.) A piece exceeds its limit by
 //              one element at most. A configured delay applies to keys that the walk saves, not to
 //              those that writers save.
+// Memory       Chunks, and what only readers need, are charged as TransferMemory. Each entry is
+//              saved once, so the walk holds at most about one copy of the data of its cut.
 // Threads      The main worker's. Other workers write entries, and make readers, under the
 //              snapshots' lock.
 // Failure      A target that fails is dropped. When none is left, the walk goes on to its end
@@ -37,6 +39,12 @@
 namespace banyan::node {
 
 using Chunk = std::shared_ptr<const std::string>;
+
+// What the allocator has set aside for the text.
+inline std::size_t heap_bytes(const std::string& text) {
+  const bool is_inline = text.capacity() == std::string().capacity();
+  return is_inline ? 0 : encodings::allocation_class(text.capacity() + 1);
+}
 
 class RdbTarget {
  public:
@@ -81,11 +89,13 @@ class RdbWalk final : private store::SnapshotSink {
   static constexpr std::uint32_t kBucketsPerStep = 16;
   // The work between two readings of the clock: 20 to 150 µs.
   static constexpr std::size_t kWorkPerPiece = 32 * 1024;
+  static constexpr Duration kReleasePeriod = 20ms;  // of readers, which stops all workers briefly
 
   // A queue of chunks.
   struct Chunks {
-    std::deque<std::string> full;
-    std::string open;  // the last one, which is being filled
+    std::shared_ptr<store::TransferMemory> memory;
+    std::deque<Chunk> full{};
+    std::string open{};  // the last one, which is being filled
 
     // The string to append to.
     std::string& room() {
@@ -95,7 +105,7 @@ class RdbWalk final : private store::SnapshotSink {
     }
     void close();
     bool empty() const { return full.empty() && open.empty(); }
-    std::string take_first();  // requires: not empty
+    Chunk take_first();  // requires: not empty
     void append(Chunks&& others);
   };
 
@@ -122,24 +132,28 @@ class RdbWalk final : private store::SnapshotSink {
   void give(const Chunk& chunk);
   bool is_target_behind() const;
   void finish(Worker& worker);
+  void release_written(Worker& worker);
+  Chunks no_chunks() const { return {keyspace_.snapshots().memory()}; }
 
   store::Keyspace& keyspace_;
   Options options_;
   UnixMs now_;
   std::string ends_;  // the beginning of the stream, later its end
   persist::RdbEncoder encoder_;
+  store::Charge open_chunk_;
   // From here to announced_: under the walk's lock.
-  Chunks chunks_;                       // of the stream, to be handed out
-  Chunks aside_;                        // what follows half_
+  Chunks chunks_ = no_chunks();         // of the stream, to be handed out
+  Chunks aside_ = no_chunks();          // what follows half_
   const store::Entry* half_ = nullptr;  // the one that is half written, at the end of chunks_
   persist::ValueProgress half_progress_;
   std::deque<Kept> kept_;  // to be written; if a reader's entry is half written, it is the first
-  std::vector<Kept> written_;    // until the walk ends, alone on the node
+  std::vector<Kept> written_;    // until they are released, alone on the node
   int database_ = -1;            // selected at the end of the stream
   std::vector<bool> announced_;  // databases whose size has been written
   std::shared_ptr<store::Walk> walk_;
   std::vector<RdbTarget*> targets_;
   std::uint64_t keys_total_ = 0;
+  Instant next_release_{};
 };
 
 }  // namespace banyan::node

@@ -44,7 +44,7 @@ class Snapshots::Output {
 class Snapshots::FileTarget final : public RdbTarget {
  public:
   FileTarget(Snapshots& owner, Loop& loop, std::unique_ptr<Output> writer)
-      : owner_(owner), loop_(loop), shared_(std::make_shared<Shared>()) {
+      : owner_(owner), loop_(loop), shared_(std::make_shared<Shared>(owner.node_)) {
     shared_->writer = std::move(writer);
     shared_->committing = owner.committing_;
     shared_->target = this;
@@ -60,8 +60,10 @@ class Snapshots::FileTarget final : public RdbTarget {
   void on_chunk(const Chunk& chunk) override {
     behind_ += chunk->size();
     loop_.offload(
-        [shared = shared_, chunk] {
-          if (shared->result) shared->result = shared->writer->append(*chunk);
+        [shared = shared_, chunk, &env = owner_.node_.env()] {
+          if (!shared->result) return;
+          shared->charge.measure(env.thread_memory(),
+                                 [&] { shared->result = shared->writer->append(*chunk); });
         },
         [shared = shared_, size = chunk->size()] {
           if (shared->target == nullptr) return;
@@ -89,6 +91,8 @@ class Snapshots::FileTarget final : public RdbTarget {
 
  private:
   struct Shared {
+    explicit Shared(Node& node) : charge(node.keyspace().snapshots().memory()) {}
+    store::Charge charge;            // what the writer holds
     std::unique_ptr<Output> writer;  // the background thread's
     Result<> result;
     std::int64_t bytes = 0;
@@ -128,20 +132,24 @@ RdbWalk::Options Snapshots::options() const {
   options.encoding.compression =
       s.persistence.rdb_compression ? persist::Compression::lzf : persist::Compression::off;
   options.encoding.checksum = s.persistence.rdb_checksum;
+  options.encoding.format = s.persistence.rdb_format;
   options.info = node_.rdb_info(is_base_);
   options.lfu = node_.main_worker().dispatcher().context().lfu;
-  options.with_access = s.memory.max_bytes > 0;
+  options.with_access = s.memory.max_bytes > 0 || s.memory.is_automatic;
   for (const auto& [name, library] : node_.shared().functions.all())
     options.functions.push_back(library->text);
   return options;
 }
 
-void Snapshots::begin(const std::function<void()>& at_cut, bool with_keys) {
+void Snapshots::begin(const std::function<void()>& at_cut, std::optional<Content> content) {
   const UnixMs now = node_.env().unix_ms();
   delay_.forget();
   node_.main_worker().alone([&] {
     RdbWalk::Options walk_options = options();  // with the position of the cut
-    walk_options.with_keys = with_keys;
+    if (content) {
+      walk_options.with_keys = content->with_keys;
+      walk_options.encoding.format = content->format;
+    }
     walk_ = std::make_unique<RdbWalk>(node_.keyspace(), walk_options, now);
     dirty_at_cut_ = count_changes(node_);
     node_.log().forget_database();
@@ -191,6 +199,8 @@ Result<> Snapshots::start_base(const Base& base, Over over, const std::function<
 }
 
 Result<std::unique_ptr<Snapshots::Output>> Snapshots::open(const Base& file) {
+  if (is_torn_)
+    return fail("this replica has half a transaction, and saves nothing until it has a new copy");
   const config::Persistence& s = node_.settings().persistence;
   persist::RdbFileWriter::Options options;
   if (!(is_base_ ? s.aof_incremental_fsync : s.rdb_incremental_fsync)) options.sync_every_bytes = 0;
@@ -209,7 +219,7 @@ Result<> Snapshots::start(const Base& file, Over over, const std::function<void(
   if (!writer) {
     node_.logger().warning("Failed opening the temp RDB file for saving: {}",
                            writer.error().text());
-    if (!is_base_) {
+    if (!is_base_ && !is_torn_) {
       stats_.last_ok = false;
       refresh_policy();
     }
@@ -225,11 +235,11 @@ Result<> Snapshots::start(const Base& file, Over over, const std::function<void(
 }
 
 void Snapshots::start_sockets(const std::vector<RdbTarget*>& targets, SocketSnapshotOwner& owner,
-                              const std::function<void()>& at_cut, bool with_keys) {
+                              const std::function<void()>& at_cut, const Content& content) {
   CHECK(!is_running() && socket_owner_ == nullptr);
   is_base_ = false;
   socket_owner_ = &owner;
-  begin(at_cut, with_keys);
+  begin(at_cut, content);
   for (RdbTarget* target : targets) walk_->add_target(*target);
   node_.logger().notice("Background RDB transfer started by pid {}, in the server itself",
                         node_.env().process_id());

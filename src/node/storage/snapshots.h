@@ -8,6 +8,7 @@
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 
 #include "data/persist/rdb_file.h"
@@ -50,6 +51,11 @@ class Snapshots {
   const SaveStats& stats() const { return stats_; }
   SaveStats& stats() { return stats_; }
 
+  // The data are *torn* while a replica holds a part of a transaction. No file is begun then, since
+  // the next start would take it for a copy. A snapshot with an earlier cut goes on.
+  void set_torn(bool is_torn) { is_torn_ = is_torn; }
+  bool is_torn() const { return is_torn_; }
+
   // Requires !is_running(). `over` gets the result, also if the snapshot cannot start.
   using Over = std::move_only_function<void(bool ok, std::int64_t bytes)>;
   // `at_cut` runs alone on the node, at the cut.
@@ -66,9 +72,13 @@ class Snapshots {
     bool as_commands = false;  // instead of RDB
   };
   Result<> start_base(const Base& base, Over over, const std::function<void()>& at_cut);
+  struct Content {
+    bool with_keys;
+    config::RdbFormat format;
+  };
   // The targets must outlive the walk, or be dropped.
   void start_sockets(const std::vector<RdbTarget*>& targets, SocketSnapshotOwner& owner,
-                     const std::function<void()>& at_cut, bool with_keys);
+                     const std::function<void()>& at_cut, const Content& content);
   void drop_target(RdbTarget& target);
   // SAVE: saves everything before it returns. The caller gets the error; a failure does not make
   // the node refuse writes.
@@ -94,7 +104,7 @@ class Snapshots {
   RdbWalk::Options options() const;
   bool is_last() const;
   void note_success();
-  void begin(const std::function<void()>& at_cut, bool with_keys = true);
+  void begin(const std::function<void()>& at_cut, std::optional<Content> content = std::nullopt);
   void end_walk();
   class Output;
   Result<std::unique_ptr<Output>> open(const Base& file);
@@ -107,6 +117,7 @@ class Snapshots {
   std::unique_ptr<RdbWalk> walk_;
   std::unique_ptr<FileTarget> file_;
   bool is_base_ = false;  // what is being written, or was last
+  bool is_torn_ = false;
   SocketSnapshotOwner* socket_owner_ = nullptr;
   Over over_;
   bool is_file_wanted_ = false;  // when no other snapshot is under way

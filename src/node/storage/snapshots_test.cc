@@ -32,8 +32,8 @@ struct SnapshotsTest : testing::Test {
 
 // The replica's connection turns out to be broken at the cut.
 TEST_F(SnapshotsTest, a_target_lost_at_the_cut_does_not_spoil_the_others) {
-  snapshots.start_sockets(
-      {&kept}, owner, [&] { snapshots.drop_target(gone); }, true);
+  snapshots.start_sockets({&kept}, owner, [&] { snapshots.drop_target(gone); },
+                          {true, config::RdbFormat::automatic});
   at.world.run_for(1s);
   EXPECT_TRUE(kept.is_through);
   EXPECT_NE(kept.bytes.find("greeting"), std::string::npos);
@@ -45,8 +45,7 @@ TEST_F(SnapshotsTest, a_file_begun_when_sockets_are_served_is_not_reported_as_fa
     const auto over = [&](bool ok, std::int64_t) { heard.push_back(ok); };
     EXPECT_TRUE(snapshots.start_file(over).has_value());
   };
-  snapshots.start_sockets(
-      {&kept}, owner, [] {}, true);
+  snapshots.start_sockets({&kept}, owner, [] {}, {true, config::RdbFormat::automatic});
   at.world.run_for(1s);
   EXPECT_EQ(heard, std::vector<bool>{true});
 }

@@ -21,6 +21,11 @@ Result<bool> RdbCheck::check(const std::string& path) {
     return false;
   }
   TRY_DO(say_sum(path));
+  if (const Result<> known = foreign_.verdict(); !known) {
+    say_counts();
+    return fail(fmt::format("RDB {} is intact, but has a type that Banyan lacks. {}.", path,
+                            known.error().text()));
+  }
   console_.say("[offset {}] \\o/ RDB looks OK! \\o/", end());
   say_counts();
   return true;
@@ -42,6 +47,7 @@ Result<> RdbCheck::on_aux(Bytes key, Bytes value) {
 }
 
 Result<> RdbCheck::on_select(std::uint64_t db) {
+  database_ = db;
   console_.say("[offset {}] Selecting DB ID {}", loader_.offset(), db);
   return {};
 }
@@ -59,6 +65,7 @@ Result<> RdbCheck::on_module(Bytes name) {
 
 Result<> RdbCheck::on_key(const persist::RdbKey& key) {
   ++keys_;
+  if (foreign_.note(database_, key)) return {};
   key_ = key.key.substr(0, kShownKeyBytes);
   type_ = key.type;
   const values::EncodingLimits limits;
@@ -89,7 +96,7 @@ void RdbCheck::complain(const Error& error) {
                                                              : "read-type");
   if (type_) {
     console_.say("[additional info] Reading key '{}'", key_);
-    console_.say("[additional info] Reading type {} ({})", static_cast<int>(*type_),
+    console_.say("[additional info] Reading type {} ({})", persist::type_byte(*type_),
                  persist::type_name(*type_));
   }
   say_counts();

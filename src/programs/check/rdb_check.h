@@ -9,6 +9,7 @@
 #include <string>
 
 #include "data/persist/aof_parser.h"
+#include "data/persist/foreign_keys.h"
 #include "data/persist/rdb_loader.h"
 #include "programs/check/console.h"
 
@@ -21,6 +22,7 @@ class RdbCheck final : private persist::RdbSink {
   RdbCheck& operator=(const RdbCheck&) = delete;
 
   // The RDB that `path` begins with. False when it is not sane, which has been said then.
+  // An intact one with types that Banyan lacks is an error, since there is nothing to repair.
   Result<bool> check(const std::string& path);
 
   // Of a sane one: where it ends, when it was made, and of which position in a history.
@@ -43,6 +45,8 @@ class RdbCheck final : private persist::RdbSink {
 
   const Console& console_;
   persist::RdbLoader loader_{*this, {}};
+  persist::ForeignKeys foreign_;
+  std::uint64_t database_ = 0;
   std::uint64_t keys_ = 0, expires_ = 0, expired_ = 0;
   std::optional<std::int64_t> created_;
   std::string history_;

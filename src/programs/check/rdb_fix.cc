@@ -21,8 +21,7 @@ class Salvage final : public persist::RdbSink {
         file_(file),
         encoder_(out_, {.version = std::max(version, persist::kRdbVersionWrittenMin)}) {
     // The head of begin() would claim that this is a new snapshot.
-    head_ = fmt::format("{}{:04}", persist::kRdbMagic,
-                        std::max(version, persist::kRdbVersionWrittenMin));
+    head_ = persist::rdb_header(std::max(version, persist::kRdbVersionWrittenMin));
   }
 
   Result<> begin() {

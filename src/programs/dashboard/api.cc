@@ -99,9 +99,10 @@ void Call::refuse(Status status, Bytes why, json::Members more) const {
 void Call::finish(const Result<>& kept) const {
   if (kept) return reply({});
   const bool is_known = kept.error().code() != Errc::timed_out;
-  refuse(Status::unavailable, is_known ? "this cannot be recorded: " + kept.error().describe()
+  const std::string outcome = is_known ? "this cannot be recorded: "
                                        : "It is not known whether this was recorded; it may still "
-                                         "begin: see Activity.");
+                                         "begin: see Activity. The cause: ";
+  refuse(Status::unavailable, outcome + kept.error().describe());
 }
 
 bool Call::record(Bytes action, json::Members more) const {

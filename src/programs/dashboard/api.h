@@ -77,6 +77,9 @@ std::string describe_api();  // in OpenAPI 3
 inline constexpr Field kPlanField = {"plan", Field::Type::text, false,
                                      "Of the preview; without it, this is one."};
 void show_or_start(const Call& call, Bytes action, Result<Plan> plan);
+// Calls `next` once the survey has the present owners of the slots. The polls may not have seen a
+// move in a cluster that has just ended.
+void after_asking_for_slots(const Call& call, const std::function<void()>& next);
 
 // Lets the leader answer; waits for the next one if it has died.
 void pass_on(const Call& call, const Route& route, const http::Request& request);

@@ -46,8 +46,10 @@ void steer(const Call& call, Bytes action,
 }
 
 void undo(const Call& call) {
-  show_or_start(call, "undo",
-                call.desk.jobs.plan_undo(static_cast<std::uint64_t>(call.number("job", 0))));
+  after_asking_for_slots(call, [call] {
+    show_or_start(call, "undo",
+                  call.desk.jobs.plan_undo(static_cast<std::uint64_t>(call.number("job", 0))));
+  });
 }
 
 constexpr Route kOperationRoutes[] = {
@@ -87,6 +89,33 @@ void show_or_start(const Call& call, Bytes action, Result<Plan> plan) {
                          if (!number) return call.finish(std::unexpected(number.error()));
                          call.reply({{"job", *number}});
                        });
+}
+
+// All primaries are asked, because the new owner of a slot knows of it before the others do. One
+// that hangs must not hold up the plan, so the wait ends soon after the first answer.
+void after_asking_for_slots(const Call& call, const std::function<void()>& next) {
+  static constexpr Duration kGrace = 250ms;
+  Survey& survey = call.desk.board.survey();
+  Loop& loop = call.desk.env.main_loop();
+  std::vector<std::string> primaries;
+  for (const auto& [number, group] : survey.groups())
+    if (!group.primary.empty() && survey.nodes().at(group.primary).is_up())
+      primaries.push_back(group.primary);
+  if (survey.kind() != Survey::Kind::cluster || primaries.empty()) return next();
+  const auto missing = std::make_shared<std::size_t>(primaries.size());
+  const auto finish = [&survey, &loop, next, is_done = std::make_shared<bool>(false)] {
+    if (std::exchange(*is_done, true)) return;
+    survey.conclude(loop.unix_ms());
+    next();
+  };
+  for (const std::string& primary : primaries)
+    call.desk.caller.call(primary, {{"CLUSTER", "NODES"}},
+                          [&survey, &loop, primary, missing, finish](const auto& replies) {
+                            if (replies && !replies->front().is_error())
+                              survey.on_cluster_nodes(primary, replies->front().text,
+                                                      loop.unix_ms());
+                            loop.call_after(--*missing == 0 ? 0us : kGrace, finish);
+                          });
 }
 
 std::span<const Route> operation_routes() { return kOperationRoutes; }

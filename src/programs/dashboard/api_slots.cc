@@ -89,14 +89,18 @@ constexpr Field kMove[] = {{"slots", Type::text, true, "As in 0-99, 200."},
 void move_slots(const Call& call) {
   const Result<SlotRanges> slots = read_slots(call.text("slots"));
   if (!slots) return call.refuse(http::Status::bad_request, slots.error().describe());
-  show_or_start(call, "move slots",
-                plan_slot_move(call.desk.board.survey(), *slots, call.text("to")));
+  after_asking_for_slots(call, [call, slots = *slots] {
+    show_or_start(call, "move slots",
+                  plan_slot_move(call.desk.board.survey(), slots, call.text("to")));
+  });
 }
 
 constexpr Field kBalance[] = {kPlanField};
 
 void balance_slots(const Call& call) {
-  show_or_start(call, "balance slots", plan_balance(call.desk.board.survey()));
+  after_asking_for_slots(call, [call] {
+    show_or_start(call, "balance slots", plan_balance(call.desk.board.survey()));
+  });
 }
 
 constexpr Route kSlotRoutes[] = {

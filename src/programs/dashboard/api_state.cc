@@ -19,9 +19,15 @@ void show_user(const Call& call) {
 
 void show_store(const Call& call) {
   const Store& store = call.desk.store;
+  const Store::PastTrouble last = store.last_trouble();
+  const auto write_last = [&](json::Writer& out) {
+    if (last.text.empty()) return out.value(nullptr);
+    out.object({{"text", last.text}, {"time", last.time}});
+  };
   call.reply({{"leads", store.leads()},
               {"leader", store.leads() ? call.desk.page : store.leader()},
-              {"trouble", store.trouble()}});
+              {"trouble", store.trouble()},
+              {"last_trouble", write_last}});
 }
 
 constexpr Route kStateRoutes[] = {

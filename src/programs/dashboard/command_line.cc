@@ -8,7 +8,7 @@
 #include "client/url.h"
 #include "options/parse.h"
 #include "programs/dashboard/core/answers.h"
-#include "programs/dashboard/store/open_store.h"
+#include "programs/dashboard/store/store_place.h"
 
 namespace banyan::dashboard {
 
@@ -55,6 +55,7 @@ Result<> read_addresses(CommandLine& told, const std::string& listen, Bytes prox
 Result<> choose_store(CommandLine& told) {
   const std::string& host = told.listen.host;
   if (told.store.empty()) told.store = fmt::format("dashboard-{}.state", told.listen.port);
+  TRY_DO(check_store(told.store, told.store_access));
   if (!told.announce.empty() && !parse_address(told.announce))
     return fail(fmt::format("--announce {}: expected HOST:PORT", told.announce));
   const bool is_anywhere =
@@ -141,6 +142,7 @@ options::Section page_options(Variables& into) {
 }
 
 options::Section store_options(CommandLine& told) {
+  StoreAccess& access = told.store_access;
   return {.title = "Records",
           .options = {
               {.name = "--store",
@@ -149,8 +151,31 @@ options::Section store_options(CommandLine& told) {
                        "dashboard-PORT.state. PLACE is a file or, for several dashboards of one "
                        "deployment, the URL of etcd 3 or of ZooKeeper:\n"
                        "  etcd://HOST[:PORT],HOST/NAME\n"
-                       "  zookeeper://HOST[:PORT],HOST/NAME",
+                       "  etcds://HOST[:PORT],HOST/NAME       with TLS\n"
+                       "  zookeeper://HOST[:PORT],HOST/NAME\n"
+                       "USER:PASSWORD@ may stand before the first host.",
                .set = options::store(told.store)},
+              {.name = "--store-user",
+               .value = "NAME",
+               .help = "The user of etcd, or of ZooKeeper's digest authentication.",
+               .set = options::store(access.user)},
+              {.name = "--store-password-file",
+               .value = "FILE",
+               .help = "A file whose first line is the password of that user.",
+               .set = options::store(access.password_file)},
+              {.name = "--store-ca-cert-file",
+               .value = "FILE",
+               .help = "With etcds://, the authorities that may have signed the certificates of "
+                       "etcd. The default is those of the system.",
+               .set = options::store(access.tls.ca_file)},
+              {.name = "--store-cert-file",
+               .value = "FILE",
+               .help = "With etcds://, the certificate that the dashboard presents.",
+               .set = options::store(access.tls.certificate_file)},
+              {.name = "--store-key-file",
+               .value = "FILE",
+               .help = "The private key of that certificate.",
+               .set = options::store(access.tls.key_file)},
               {.name = "--announce",
                .value = "HOST:PORT",
                .help = "The address at which the other dashboards reach this one. The default is "

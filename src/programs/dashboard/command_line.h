@@ -9,6 +9,7 @@
 
 #include "client/router.h"
 #include "options/table.h"
+#include "programs/dashboard/store/store_place.h"
 
 namespace banyan::dashboard {
 
@@ -16,7 +17,8 @@ struct CommandLine {
   options::Request request = options::Request::run;
   Address listen = {.host = "127.0.0.1", .port = 8080, .path = {}};
   std::string password_file = {}, users_file = {}, audit_file = {};
-  std::string store = {};     // a file, or the URL of an etcd
+  std::string store = {};  // a file, or a URL as in store_place.h
+  StoreAccess store_access = {};
   std::string announce = {};  // where other dashboards reach the page
   std::vector<std::string> proxies = {};
   std::string import_file = {};     // see imports.h

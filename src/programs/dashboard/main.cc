@@ -44,6 +44,12 @@ Result<std::vector<std::uint32_t>> import_servers(Files& files, CommandLine& tol
   return std::move(import.owners);
 }
 
+// Standard output may be the audit log, whose lines are JSON. Unlike fmt::print, fputs does not
+// throw if the line cannot be written.
+void log_line(const std::string& line) {
+  (void)std::fputs(fmt::format("banyan-dashboard: {}\n", line).c_str(), stderr);
+}
+
 Result<int> serve(CommandLine told) {
   net::KernelEnv env;
   env.set_http_client_factory(curl::make_client);
@@ -56,7 +62,8 @@ Result<int> serve(CommandLine told) {
                   (void)audit.write(user, from, "locked out", {});
                 });
   Loop& loop = env.main_loop();
-  TRY(const std::unique_ptr<Store> store, open_store(env, told.store, told.announce));
+  TRY(const std::unique_ptr<Store> store,
+      open_store(env, told.store, told.store_access, told.announce, log_line));
   TRY(std::unique_ptr<HttpClient> http, env.make_http_client(loop));
   Desk desk(env, told.servers, audit, *store, told.announce, told.proxies, std::move(http));
   if (desk.maps != nullptr) desk.maps->first_owners = std::move(owners);

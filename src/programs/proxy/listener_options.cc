@@ -7,7 +7,9 @@
 
 #include "base/number.h"
 #include "client/url.h"
+#include "options/address.h"
 #include "programs/proxy/operation_options.h"
+#include "programs/proxy/pinning/key_prefix.h"
 #include "topology/placement.h"
 
 namespace banyan::proxy {
@@ -53,7 +55,7 @@ Result<> place_on_ring(client::Deployment& servers, const std::string& ring) {
 // ADDRESS URL...
 Result<> add_pool(std::vector<Pool>& pools, const Given& given) {
   Pool& pool = pools.emplace_back(Pool{.name = given.value()});
-  TRY(pool.listen, parse_address(given));
+  TRY(pool.listen, options::parse_address(given));
   TRY(pool.servers, client::parse_url(given.values[1]));
   for (const std::string& url : given.values.subspan(2)) {
     TRY(client::Deployment more, client::parse_url(url));
@@ -88,8 +90,43 @@ Result<> set_password(Pool& pool, const Given& given) {
   return {};
 }
 
+Result<> set_hash_tag(Pool& pool, const Given& given) {
+  const std::string& marks = given.value();
+  if (marks.size() != 2) return given.refuse("expected two characters, such as {}");
+  pool.tag = {.kind = topology::Tag::Kind::pair, .open = marks[0], .close = marks[1]};
+  return {};
+}
+
+// [USER=]TAG
+Result<> add_pin(Pool& pool, const Given& given) {
+  const std::size_t equals = given.value().rfind('=');
+  const bool has_user = equals != std::string::npos;
+  const std::string tag = given.value().substr(has_user ? equals + 1 : 0);
+  if (equals == 0 || !KeyPrefix::is_tag(tag))
+    return given.refuse("expected TAG or USER=TAG, with a tag of letters, digits, '-' and '_'");
+  std::string& pin = has_user ? pool.user_pins[given.value().substr(0, equals)] : pool.pin;
+  if (!pin.empty()) return given.refuse("these clients are already pinned to " + pin);
+  pin = tag;
+  return {};
+}
+
+Result<> set_repeat_writes(Pool& pool, const Given& /*given*/) {
+  pool.servers.repeats_writes = true;
+  return {};
+}
+
+Result<> set_sentinel_user(Pool& pool, const Given& given) {
+  pool.servers.sentinel_login.user = given.value();
+  return {};
+}
+
+Result<> set_sentinel_password(Pool& pool, const Given& given) {
+  pool.servers.sentinel_login.password = given.value();
+  return {};
+}
+
 Result<> set_tls_listen(Pool& pool, const Given& given) {
-  TRY(pool.tls_listen, parse_address(given));
+  TRY(pool.tls_listen, options::parse_address(given));
   return {};
 }
 
@@ -186,6 +223,14 @@ Result<> add_prefix(Pool& pool, const Given& given) {
 Result<> complete_listener(Pool& pool) {
   client::Deployment& servers = pool.servers;
   servers.login.asks_for_zone = !servers.zone.empty();
+  if (!servers.sentinel_login.user.empty() && servers.sentinel_login.password.empty())
+    return fail("--sentinel-user needs --sentinel-password");
+  if (pool.tag) {
+    if (servers.placement == nullptr)
+      return fail("--hash-tag belongs to a ring; slots always use the tag {}");
+    servers.placement =
+        std::make_shared<const topology::Placement>(servers.placement->with_tag(*pool.tag));
+  }
   const bool may_have_replicas =
       servers.is_cluster || std::ranges::any_of(servers.origins, [](const client::Origin& origin) {
         return !origin.sentinel_group.empty() || origin.servers.size() > 1;
@@ -209,37 +254,44 @@ options::Section basic_options(Listeners& listeners) {
     listeners.timeout = ms * 1ms;
     return {};
   };
-  return {.title = "Listeners",
-          .options = {
-              {.name = "--listen",
-               .value = "ADDRESS URL",
-               .more = "URL",
-               .help = "Accept clients at ADDRESS, and pass their requests to these servers. "
-                       "Several URLs form a ring, in which each server or group holds a part of "
-                       "the keys. The option may be repeated.",
-               .set = [&pools](const Given& given) { return add_pool(pools, given); },
-               .needs = "an address and a URL"},
-              {.name = "--ring",
-               .value = "WAY[:HASH]",
-               .help = "How the ring of the preceding --listen distributes keys: ketama (the "
-                       "default), modula, rendezvous or jedis. The first two take one of "
-                       "Twemproxy's hashes, by default fnv1a_64.",
-               .set = for_last_pool(pools, set_ring)},
-              {.name = "--password",
-               .value = "WORD",
-               .help = "The password that clients of the preceding --listen must send with AUTH.",
-               .set = for_last_pool(pools, set_password),
-               .is_secret = true},
-              {.name = "--workers",
-               .value = "N",
-               .help = "The number of threads that serve clients. The default is 1.",
-               .set = options::store_number(listeners.settings.workers, 1, kWorkersMax)},
-              {.name = "--timeout",
-               .value = "MS",
-               .help = "How many milliseconds a request may take. The default is 10000, and 0 "
-                       "means no limit.",
-               .set = set_timeout},
-          }};
+  return {
+      .title = "Listeners",
+      .options = {
+          {.name = "--listen",
+           .value = "ADDRESS URL",
+           .more = "URL",
+           .help = "Accept clients at ADDRESS, and pass their requests to these servers. "
+                   "Several URLs form a ring, in which each server or group holds a part of "
+                   "the keys. The option may be repeated.",
+           .set = [&pools](const Given& given) { return add_pool(pools, given); },
+           .needs = "an address and a URL"},
+          {.name = "--ring",
+           .value = "WAY[:HASH]",
+           .help = "How the ring of the preceding --listen distributes keys: ketama (the "
+                   "default), modula, rendezvous or jedis. The first two take one of "
+                   "Twemproxy's hashes, by default fnv1a_64.",
+           .set = for_last_pool(pools, set_ring)},
+          {.name = "--hash-tag",
+           .value = "XY",
+           .help =
+               "In the ring of the preceding --listen, hash only the part of a key between these "
+               "two characters, for example {}. This changes the server of keys that contain them.",
+           .set = for_last_pool(pools, set_hash_tag)},
+          {.name = "--password",
+           .value = "WORD",
+           .help = "The password that clients of the preceding --listen must send with AUTH.",
+           .set = for_last_pool(pools, set_password),
+           .is_secret = true},
+          {.name = "--workers",
+           .value = "N",
+           .help = "The number of threads that serve clients. The default is 1.",
+           .set = options::store_number(listeners.settings.workers, 1, kWorkersMax)},
+          {.name = "--timeout",
+           .value = "MS",
+           .help = "How many milliseconds a request may take. The default is 10000, and 0 "
+                   "means no limit.",
+           .set = set_timeout},
+      }};
 }
 
 options::Section pool_options(std::vector<Pool>& pools) {
@@ -260,6 +312,25 @@ options::Section pool_options(std::vector<Pool>& pools) {
                        "the longest one counts.",
                .set = for_last_pool(pools, add_prefix),
                .needs = "a prefix and a URL"},
+              {.name = "--pin",
+               .value = "[USER=]TAG",
+               .help = "Keep all keys of the clients, or of this user, on one shard, so that any "
+                       "keys can be used together. With slots, the servers store each key as "
+                       "{TAG}key. The option may be repeated.",
+               .set = for_last_pool(pools, add_pin)},
+              {.name = "--repeat-writes",
+               .help = "Send a write again if its server fails before it replies, instead of "
+                       "reporting an error. The write may then run twice.",
+               .set = for_last_pool(pools, set_repeat_writes)},
+              {.name = "--sentinel-user",
+               .value = "NAME",
+               .help = "The user with which the proxy logs in to the Sentinels.",
+               .set = for_last_pool(pools, set_sentinel_user)},
+              {.name = "--sentinel-password",
+               .value = "WORD",
+               .help = "The password with which the proxy logs in to the Sentinels.",
+               .set = for_last_pool(pools, set_sentinel_password),
+               .is_secret = true},
           }};
 }
 

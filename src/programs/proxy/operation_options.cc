@@ -4,6 +4,7 @@
 #include <array>
 
 #include "base/number.h"
+#include "options/address.h"
 #include "options/parse.h"
 
 namespace banyan::proxy {
@@ -11,13 +12,6 @@ namespace banyan::proxy {
 namespace {
 
 using options::Given;
-
-options::Setter store_address(std::optional<Address>& address) {
-  return [&address](const Given& given) -> Result<> {
-    TRY(address, parse_address(given));
-    return {};
-  };
-}
 
 options::Setter store_amount(std::size_t& amount) {
   return [&amount](const Given& given) -> Result<> {
@@ -64,7 +58,7 @@ options::Section operation_options(Operation& operation) {
                .value = "ADDRESS",
                .help = "Serve /metrics (for Prometheus), /health and /alive over HTTP at this "
                        "address.",
-               .set = store_address(operation.metrics)},
+               .set = options::store_address(operation.metrics)},
               {.name = "--acl-file",
                .value = "FILE",
                .help = "The users of the proxy, in the format of an ACL file of Redis. The servers "
@@ -78,6 +72,12 @@ options::Section operation_options(Operation& operation) {
                .value = "BYTES",
                .help = "The largest size of the reply to one request.",
                .set = store_amount(operation.reply_max)},
+              {.name = "--max-memory",
+               .value = "BYTES",
+               .help = "The most memory that requests, replies and subscriptions of all clients "
+                       "may take together. Beyond it, the clients that hold the most are "
+                       "disconnected. The default is 512mb.",
+               .set = store_amount(operation.memory_max)},
               {.name = "--limit",
                .value = "SUBJECT=AMOUNT/s",
                .help = "Limit the rate of requests (1000/s) or of bytes (5mb/s). SUBJECT is user, "
@@ -88,6 +88,13 @@ options::Section operation_options(Operation& operation) {
                .help = "Record requests that take longer than this many microseconds, for SLOWLOG "
                        "to show. The slow log is off without this option.",
                .set = store_threshold(operation.slower_than)},
+              {.name = "--no-coalescing",
+               .help = "Never delay a request. By default, a worker with many busy clients sleeps "
+                       "for about 0.1 ms between its turns, which saves processor time.",
+               .set = [&operation](const Given&) -> Result<> {
+                 operation.coalesces = false;
+                 return {};
+               }},
               {.name = "--tls-cert-file",
                .value = "FILE",
                .help = "The certificate of the proxy. The TLS options mean the same as the "
@@ -113,18 +120,6 @@ Result<Operation> take_operation(std::vector<std::string>& arguments) {
   Operation operation;
   TRY(arguments, options::extract(operation_options(operation), arguments));
   return operation;
-}
-
-Result<Address> parse_address(const Given& given) {
-  const std::string& text = given.value();
-  if (text.starts_with('/')) return Address{.host = {}, .path = text};
-  const std::size_t colon = text.rfind(':');
-  const auto port = parse_unsigned(colon == std::string::npos ? text : text.substr(colon + 1));
-  if (!port || *port > UINT16_MAX) return given.refuse("expected PORT, HOST:PORT or /path");
-  std::string host = colon == std::string::npos ? "127.0.0.1" : text.substr(0, colon);
-  if (host.size() > 2 && host.front() == '[' && host.back() == ']')
-    host = host.substr(1, host.size() - 2);
-  return Address{.host = std::move(host), .port = static_cast<std::uint16_t>(*port), .path = {}};
 }
 
 }  // namespace banyan::proxy

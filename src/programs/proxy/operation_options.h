@@ -18,7 +18,4 @@ options::Section operation_options(Operation& operation);
 // Takes these options, with their values, out of `arguments`.
 Result<Operation> take_operation(std::vector<std::string>& arguments);
 
-// Parses the first value of an option: PORT (of 127.0.0.1), HOST:PORT or /path/to/socket.
-Result<Address> parse_address(const options::Given& given);
-
 }  // namespace banyan::proxy

@@ -20,8 +20,10 @@ constexpr std::size_t kClientsPerTurn = 256;
 constexpr std::uint64_t kClientsMeanwhile = 1'000'000;  // at most, until the successor serves
 // What a message begins with.
 constexpr char kSocket = 'S', kLastSocket = 'L', kServes = 'R', kClient = 'C';
-constexpr char kScriptPart = 'P', kScriptEnd = 'E';
-constexpr std::size_t kScriptPartBytes = 64UL * 1024;
+constexpr char kScriptPart = 'P', kScriptEnd = 'E', kClientPart = 'Q';
+// Earlier versions know no parts of a client, and take one of up to this size.
+constexpr std::size_t kPartBytes = 176UL * 1024;
+static_assert(kPartBytes < os::MessageSocket::kBytesMax);
 
 std::vector<std::string> command_of(net::KernelEnv& env, std::vector<std::string> arguments) {
   // As it is now: an upgrade replaces the file.
@@ -87,13 +89,13 @@ void Succession::take_parcels() {
     const Status status = link_->receive(message);
     if (status == Status::again) return;
     if (status == Status::ended) return end_link();
-    if (message.text[0] == kScriptPart || message.text[0] == kScriptEnd)
-      arriving_script_ += Bytes(message.text).substr(1);
-    if (message.text[0] == kScriptEnd)
-      proxy_.main_worker().remember_script(std::exchange(arriving_script_, {}));
-    if (message.text[0] != kClient || !message.descriptor.is_open()) continue;
-    proxy_.resume(Bytes(message.text).substr(1),
-                  net::make_passed_stream(std::move(message.descriptor)));
+    const char kind = message.text[0];
+    arriving_ += Bytes(message.text).substr(1);
+    if (kind == kScriptPart || kind == kClientPart) continue;
+    const std::string text = std::exchange(arriving_, {});
+    if (kind == kScriptEnd) proxy_.main_worker().remember_script(text);
+    if (kind == kClient && message.descriptor.is_open())
+      proxy_.resume(text, net::make_passed_stream(std::move(message.descriptor)));
   }
 }
 
@@ -118,11 +120,16 @@ void Succession::start_successor() {
 // Clients go on sending the digests of scripts that they have loaded through this process.
 void Succession::pack_new_scripts() {
   const Scripts& scripts = proxy_.main_worker().scripts();
-  for (Bytes text : scripts.since(std::exchange(scripts_packed_, scripts.count_ever()))) {
-    for (; text.size() > kScriptPartBytes; text.remove_prefix(kScriptPartBytes))
-      leaving_.push_back({kScriptPart + std::string(text.substr(0, kScriptPartBytes)), nullptr});
-    leaving_.push_back({kScriptEnd + std::string(text), nullptr});
-  }
+  for (const Bytes text : scripts.since(std::exchange(scripts_packed_, scripts.count_ever())))
+    pack(text, nullptr);
+}
+
+// Packs the state of a client if there is a `stream`, and a script otherwise.
+void Succession::pack(Bytes text, std::unique_ptr<Stream> stream) {
+  const char part = stream ? kClientPart : kScriptPart, end = stream ? kClient : kScriptEnd;
+  for (; text.size() > kPartBytes; text.remove_prefix(kPartBytes))
+    leaving_.push_back({part + std::string(text.substr(0, kPartBytes)), nullptr});
+  leaving_.push_back({end + std::string(text), std::move(stream)});
 }
 
 void Succession::give_sockets() {
@@ -139,7 +146,7 @@ void Succession::hand_over() {
   proxy_.hand_over(
       [this](const std::string& state, std::unique_ptr<Stream> stream) {
         pack_new_scripts();
-        leaving_.push_back({kClient + state, std::move(stream)});
+        pack(state, std::move(stream));
         send_parcels();
       },
       [this] {

@@ -8,8 +8,8 @@
 //               when the successor serves, each client at a moment without a request under way.
 // Threads       The main loop's.
 //               Only this process can decrypt its connections: those stay, and it ends with them.
-// Failure       A successor that does not start changes nothing. Clients that wait at a server for
-//               longer than a minute are disconnected.
+// Failure       A successor that does not start changes nothing. Clients that cannot leave
+//               within a minute are disconnected.
 #pragma once
 
 #include <deque>
@@ -56,6 +56,7 @@ class Succession final : private net::Source {
   void give_sockets();
   void hand_over();
   void pack_new_scripts();
+  void pack(Bytes text, std::unique_ptr<Stream> stream);
   void send_parcels();
   void stay_with_encrypted();
   void take_parcels();
@@ -73,7 +74,7 @@ class Succession final : private net::Source {
   bool has_left_ = false;       // the last client
   std::deque<Parcel> leaving_;
   std::uint64_t scripts_packed_ = 0;  // see Scripts::since()
-  std::string arriving_script_;
+  std::string arriving_;              // the parts of a script or a client
 };
 
 }  // namespace banyan::proxy

@@ -4,18 +4,12 @@
 
 #include "base/number.h"
 #include "client/url.h"
+#include "options/address.h"
 #include "options/parse.h"
 
 namespace banyan::relay {
 
 namespace {
-
-Result<client::Deployment> parse_server(const std::string& url) {
-  TRY(client::Deployment servers, client::parse_url(url));
-  if (servers.is_cluster)
-    return fail(url + ": a relay follows one primary; start one for each of the cluster's");
-  return servers;
-}
 
 constexpr Bytes kKafka = "kafka://";
 
@@ -28,7 +22,8 @@ Result<> take_end(const std::string& end, CommandLine& out) {
     out.kafka.topic = end.substr(slash + 1);
     if (out.position_file.empty()) return fail("Kafka needs a --position FILE");
   } else if (end.find("://") != std::string::npos) {
-    TRY(out.target, parse_server(end));
+    TRY(out.target, client::parse_url(end));
+    if (out.target->is_cluster) return fail(end + ": a cluster can be a source, but not a target");
   } else {
     out.file = end;
     if (out.position_file.empty() && end != "-") out.position_file = end + ".position";
@@ -40,6 +35,8 @@ Result<> take_end(const std::string& end, CommandLine& out) {
 struct Variables {
   CommandLine told;
   std::string source, target;
+  std::uint32_t slots = 0;
+  client::Login sentinels, target_sentinels;
 };
 
 Result<> take_operand(Variables& into, const std::string& word) {
@@ -52,6 +49,13 @@ Result<> add_database(changes::Filter& filter, const options::Given& given) {
   const auto number = parse_unsigned(given.value());
   if (!number || *number > INT32_MAX) return given.refuse("expected a number");
   filter.databases.insert(static_cast<std::int64_t>(*number));
+  return {};
+}
+
+Result<> set_slots(std::uint32_t& slots, const options::Given& given) {
+  if (given.value() != "1024" && given.value() != "16384")
+    return given.refuse("expected 1024 or 16384");
+  slots = given.value() == "1024" ? 1024 : 16384;
   return {};
 }
 
@@ -73,6 +77,11 @@ options::Section end_options(Variables& into) {
            .value = "TARGET",
            .help = "The target, as an option for use in a settings file.",
            .set = options::store(into.target)},
+          {.name = "--slots",
+           .value = "N",
+           .help = "The source is one of several sharded groups with so many slots, 1024 or "
+                   "16384. The relay follows all of these groups.",
+           .set = [&into](const options::Given& given) { return set_slots(into.slots, given); }},
       }};
 }
 
@@ -106,7 +115,8 @@ options::Section output_options(CommandLine& told) {
                    "target. The default is 1.",
            .set = options::store(told.name)},
           {.name = "--flush",
-           .help = "Empty the target before a full copy of the data arrives.",
+           .help = "With each full copy of the data, remove the keys that the source does not "
+                   "have from the target, unless other relays write to it.",
            .set = options::assign(told.empties_target, true)},
           {.name = "--kafka",
            .value = "NAME=VALUE",
@@ -115,22 +125,90 @@ options::Section output_options(CommandLine& told) {
       }};
 }
 
-options::Section tls_options(TlsOptions& tls) {
+options::Section operation_options(CommandLine& told) {
+  return {.title = "Operation",
+          .options = {
+              {.name = "--metrics",
+               .value = "ADDRESS",
+               .help = "Serve /metrics (for Prometheus), /health and /alive over HTTP at this "
+                       "address, which is PORT or HOST:PORT.",
+               .set = options::store_address(told.metrics)},
+              {.name = "--verify",
+               .help = "Copy nothing, but compare the source with a target server, and name the "
+                       "keys that differ. Both may be in use. The exit status is 0 if no key "
+                       "differs, 1 if one does, and 2 if they could not be compared.",
+               .set = options::assign(told.verifies, true)},
+          }};
+}
+
+options::Section tls_options(CommandLine& told) {
+  TlsOptions& tls = told.tls;
   return {.title = "TLS, for URLs that begin with rediss://",
           .options = {
               {.name = "--tls-ca-cert-file",
                .value = "FILE",
-               .help = "The certificates of the authorities that the relay trusts.",
+               .help = "The certificates of the authorities that the relay trusts. The default "
+                       "is the authorities of the system.",
                .set = options::store(tls.ca_certificate_file)},
               {.name = "--tls-cert-file",
                .value = "FILE",
-               .help = "The certificate that the relay presents to servers.",
-               .set = options::store(tls.certificate_file)},
+               .help = "The certificate that the relay presents to servers that ask for one.",
+               .set = options::store(tls.client_certificate_file)},
               {.name = "--tls-key-file",
                .value = "FILE",
                .help = "The private key of that certificate.",
-               .set = options::store(tls.key_file)},
+               .set = options::store(tls.client_key_file)},
+              {.name = "--tls-skip-name-check",
+               .help = "Accept a server's certificate even if it was not issued for the host name "
+                       "or IP address of that server. This requires --tls-ca-cert-file.",
+               .set = options::assign(told.checks_tls_names, false)},
           }};
+}
+
+Result<> check_tls(const CommandLine& told) {
+  if (told.tls.client_certificate_file.empty() != told.tls.client_key_file.empty())
+    return fail("--tls-cert-file and --tls-key-file need each other");
+  // Anybody can get a certificate for some name from the authorities of the system.
+  if (!told.checks_tls_names && told.tls.ca_certificate_file.empty())
+    return fail("--tls-skip-name-check needs --tls-ca-cert-file");
+  return {};
+}
+
+options::Section sentinel_options(Variables& into) {
+  return {.title = "Sentinels that require a password",
+          .options = {
+              {.name = "--sentinel-user",
+               .value = "NAME",
+               .help = "The user with which the relay logs in to the Sentinels of the source.",
+               .set = options::store(into.sentinels.user)},
+              {.name = "--sentinel-password",
+               .value = "WORD",
+               .help = "The password with which the relay logs in to the Sentinels of the source. "
+                       "The password in a URL is only for the servers.",
+               .set = options::store(into.sentinels.password),
+               .is_secret = true},
+              {.name = "--target-sentinel-user",
+               .value = "NAME",
+               .help = "The user with which the relay logs in to the Sentinels of the target.",
+               .set = options::store(into.target_sentinels.user)},
+              {.name = "--target-sentinel-password",
+               .value = "WORD",
+               .help = "The password with which the relay logs in to the Sentinels of the target.",
+               .set = options::store(into.target_sentinels.password),
+               .is_secret = true},
+          }};
+}
+
+// `prefix` is how the two options that have given `login` begin.
+Result<> set_sentinel_login(client::Deployment* servers, const client::Login& login, Bytes prefix) {
+  if (login.password.empty())
+    return login.user.empty() ? Result<>()
+                              : fail(fmt::format("{0}-user needs {0}-password", prefix));
+  if (servers == nullptr || servers->origins[0].sentinel_group.empty())
+    return fail(fmt::format("{}-password needs a URL that names Sentinels", prefix));
+  servers->sentinel_login.user = login.user;
+  servers->sentinel_login.password = login.password;
+  return {};
 }
 
 options::Program declare_relay(Variables& into) {
@@ -143,16 +221,18 @@ options::Program declare_relay(Variables& into) {
           "The relay follows a primary of Banyan or Redis and passes every change on. It "
           "continues where it stopped after a restart, a broken connection or a failover. "
           "/usr/share/doc/banyan/relay.md describes its guarantees.\n"
-          "SOURCE is the URL of a server, or of a group and its Sentinels:\n"
+          "SOURCE is the URL of a server, of a group and its Sentinels, or of a whole cluster:\n"
           "  redis://[user:password@]host[:port]\n"
           "  redis+sentinel://s1[:port],s2/group\n"
+          "  redis+cluster://node1[:port],node2\n"
           "TARGET is a file or a pipe, which gets each change as a line of JSON; - stands for "
-          "standard output. It may also be another Redis, with a URL like that of the source, or "
+          "standard output. It may also be another Redis, with one of the first two URLs, or "
           "a topic of Kafka:\n"
           "  kafka://broker1[:port],broker2/topic\n"
           "FILE.conf is a settings file such as /etc/banyan/relay.conf. Each of its lines is an "
           "option without the leading dashes.",
-      .table = {end_options(into), output_options(into.told), tls_options(into.told.tls),
+      .table = {end_options(into), output_options(into.told), operation_options(into.told),
+                tls_options(into.told), sentinel_options(into),
                 options::general_options(into.told.request)},
       .examples = {"banyan-relay redis://10.0.0.1 /var/spool/changes.json --key 'user:*'",
                    "banyan-relay redis+sentinel://10.0.0.1,10.0.0.2/mymaster "
@@ -170,9 +250,18 @@ Result<CommandLine> parse_command_line(const std::vector<std::string>& arguments
   if (told.request != options::Request::run) return told;
   if (given.source.empty() || given.target.empty())
     return fail("expected a source, and a target for its changes");
-  TRY(told.source, parse_server(given.source));
+  TRY(told.source, client::parse_url(given.source));
+  if (given.slots != 0 && told.source.is_cluster)
+    return fail("--slots is for sharded groups, not for a cluster");
+  told.source.slots = given.slots;
   TRY_DO(take_end(given.target, told));
+  TRY_DO(check_tls(told));
+  TRY_DO(set_sentinel_login(&told.source, given.sentinels, "--sentinel"));
+  TRY_DO(set_sentinel_login(told.target ? &*told.target : nullptr, given.target_sentinels,
+                            "--target-sentinel"));
   if (told.gives_values && told.target) return fail("--values is for files, pipes and Kafka");
+  if (told.verifies && !told.target) return fail("--verify needs a server as its target");
+  if (told.name.empty()) return fail("--name must not be empty");
   return told;
 }
 

@@ -12,7 +12,7 @@
 #include "changes/filter.h"
 #include "client/router.h"
 #include "options/table.h"
-#include "programs/relay/kafka_writer.h"
+#include "programs/relay/kafka_settings.h"
 
 namespace banyan::relay {
 
@@ -25,8 +25,11 @@ struct CommandLine {
   std::string position_file = {};
   std::string name = "1";
   bool empties_target = false, gives_values = false;
+  bool verifies = false;  // instead of copying
   changes::Filter filter = {};
-  TlsOptions tls = {};
+  std::optional<Address> metrics = {};
+  TlsOptions tls = {};  // with the relay's own certificate as that of a client
+  bool checks_tls_names = true;
 };
 
 // Returns the declaration from which the help text and the man page are made.

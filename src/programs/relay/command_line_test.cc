@@ -44,12 +44,38 @@ TEST(RelayCommandLine, another_redis_gets_commands) {
             "--values is for files, pipes and Kafka");
 }
 
+TEST(RelayCommandLine, each_end_has_its_own_login_for_sentinels) {
+  const CommandLine told =
+      parsed({"rediss+sentinel://:data@a/g", "redis+sentinel://b/g", "--sentinel-password", "one",
+              "--target-sentinel-user", "relay", "--target-sentinel-password", "two"});
+  EXPECT_EQ(told.source.login.password, "data");
+  EXPECT_EQ(told.source.sentinel_login.password, "one");
+  EXPECT_TRUE(told.source.sentinel_login.is_encrypted);
+  ASSERT_TRUE(told.target);
+  EXPECT_EQ(told.target->sentinel_login.user, "relay");
+  EXPECT_EQ(told.target->sentinel_login.password, "two");
+  EXPECT_EQ(refusal({"redis+sentinel://a/g", "f", "--sentinel-user", "relay"}),
+            "--sentinel-user needs --sentinel-password");
+  EXPECT_EQ(refusal({"redis+sentinel://a/g", "f", "--target-sentinel-password", "two"}),
+            "--target-sentinel-password needs a URL that names Sentinels");
+}
+
+TEST(RelayCommandLine, tls_options_that_need_another_are_refused_alone) {
+  EXPECT_EQ(refusal({"rediss://a", "f", "--tls-key-file", "k"}),
+            "--tls-cert-file and --tls-key-file need each other");
+  EXPECT_EQ(refusal({"rediss://a", "f", "--tls-skip-name-check"}),
+            "--tls-skip-name-check needs --tls-ca-cert-file");
+}
+
 TEST(RelayCommandLine, wrong_words_are_named) {
   EXPECT_EQ(refusal({"redis://a"}), "expected a source, and a target for its changes");
   EXPECT_EQ(refusal({"redis://a", "f", "g"}), "unknown argument 'g'");
   EXPECT_EQ(refusal({"redis://a", "f", "--database", "x"}), "--database x: expected a number");
-  EXPECT_EQ(refusal({"redis+cluster://a", "f"}),
-            "redis+cluster://a: a relay follows one primary; start one for each of the cluster's");
+  EXPECT_EQ(refusal({"redis://a", "redis+cluster://b"}),
+            "redis+cluster://b: a cluster can be a source, but not a target");
+  EXPECT_EQ(refusal({"redis+cluster://a", "f", "--slots", "1024"}),
+            "--slots is for sharded groups, not for a cluster");
+  EXPECT_EQ(refusal({"redis://a", "f", "--verify"}), "--verify needs a server as its target");
 }
 
 }  // namespace

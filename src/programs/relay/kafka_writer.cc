@@ -1,139 +1,177 @@
 #include "programs/relay/kafka_writer.h"
 
-#include <dlfcn.h>
 #include <fmt/core.h>
-#include <librdkafka/rdkafka.h>
 
-#include <array>
-#include <cerrno>
+#include <algorithm>
+#include <utility>
 
 #include "base/check.h"
+#include "json/writer.h"
+#include "programs/relay/kafka_producer.h"
 
 namespace banyan::relay {
 namespace {
 
-constexpr int kPollMs = 100, kLastFlushMs = 5000;
+KafkaMessage message_at(const changes::Lines& lines, std::size_t index) {
+  const changes::Lines::End begin = index == 0 ? changes::Lines::End{0, 0} : lines.ends[index - 1];
+  const changes::Lines::End& end = lines.ends[index];
+  DCHECK(end.line > begin.line && lines.text[end.line - 1] == '\n');
+  const Bytes key = Bytes(lines.keys).substr(begin.key, end.key - begin.key);
+  return {.text = Bytes(lines.text).substr(begin.line, end.line - begin.line - 1),
+          .key = key.empty() && !end.has_empty_key ? std::nullopt : std::optional(key)};
+}
+
+bool is_about_size(rd_kafka_resp_err_t error) {
+  return error == RD_KAFKA_RESP_ERR_MSG_SIZE_TOO_LARGE ||
+         error == RD_KAFKA_RESP_ERR_RECORD_LIST_TOO_LARGE || error == RD_KAFKA_RESP_ERR__QUEUE_FULL;
+}
+
+// Tells the operator which message is too large, and what to raise. `batch` is the one that failed.
+std::string explain_size(const KafkaMessage& message, const KafkaBatch& batch) {
+  constexpr std::size_t kShownBytesMax = 256;
+  const auto quote = [&](json::Writer& out) {
+    out.value(json::bytes(message.key->substr(0, kShownBytesMax)));
+  };
+  const std::string what = fmt::format(
+      "{} has {} bytes",
+      message.key ? "the message for the key " + json::write(quote) : "a message without a key",
+      message.text.size());
+  constexpr Bytes kInBrokers = "max.message.bytes of the topic or message.max.bytes of the brokers";
+  if (batch.error == RD_KAFKA_RESP_ERR_RECORD_LIST_TOO_LARGE)
+    return fmt::format("{}, which the brokers refuse; raise segment.bytes of the topic", what);
+  if (batch.messages > 0)
+    return fmt::format("{}, which the brokers refuse; raise {}", what, kInBrokers);
+  return fmt::format(
+      "{}, which librdkafka refuses; restart the relay with a higher --kafka {}, and raise {} if "
+      "necessary",
+      what,
+      batch.error == RD_KAFKA_RESP_ERR__QUEUE_FULL ? "queue.buffering.max.kbytes"
+                                                   : "message.max.bytes",
+      kInBrokers);
+}
 
 }  // namespace
 
-// The functions of librdkafka that the writer uses. Their types come from the library's header, and
-// their addresses from dlsym(), because the relay is not linked with the library.
-class KafkaWriter::Library {
- public:
-  Result<> load() {
-    void* const library = ::dlopen("librdkafka.so.1", RTLD_NOW | RTLD_LOCAL);
-    if (library == nullptr)
-      return fail(fmt::format("Kafka needs the package librdkafka1: {}", ::dlerror()));
-    const auto find = [&](const char* name, auto& function) {
-      void* const found = ::dlsym(library, name);
-      function = reinterpret_cast<std::remove_reference_t<decltype(function)>>(found);
-      return found != nullptr;
-    };
-    const bool has_all =
-        find("rd_kafka_conf_new", new_configuration) && find("rd_kafka_conf_set", set) &&
-        find("rd_kafka_conf_set_dr_msg_cb", set_on_delivery) && find("rd_kafka_new", make) &&
-        find("rd_kafka_destroy", destroy) && find("rd_kafka_topic_new", new_topic) &&
-        find("rd_kafka_topic_destroy", destroy_topic) && find("rd_kafka_produce", produce) &&
-        find("rd_kafka_poll", poll) && find("rd_kafka_flush", flush) &&
-        find("rd_kafka_err2str", describe);
-    return has_all ? Result<>() : fail("this librdkafka lacks functions that a relay needs");
-  }
+struct KafkaWriter::Partition {
+  std::vector<std::size_t> lines;  // their indexes in Lines::ends
+  std::size_t arrived = 0;         // how many of them
+  KafkaBatch batch;                // of the lines after those
 
-  decltype(&rd_kafka_conf_new) new_configuration = nullptr;
-  decltype(&rd_kafka_conf_set) set = nullptr;
-  decltype(&rd_kafka_conf_set_dr_msg_cb) set_on_delivery = nullptr;
-  decltype(&rd_kafka_new) make = nullptr;
-  decltype(&rd_kafka_destroy) destroy = nullptr;
-  decltype(&rd_kafka_topic_new) new_topic = nullptr;
-  decltype(&rd_kafka_topic_destroy) destroy_topic = nullptr;
-  decltype(&rd_kafka_produce) produce = nullptr;
-  decltype(&rd_kafka_poll) poll = nullptr;
-  decltype(&rd_kafka_flush) flush = nullptr;
-  decltype(&rd_kafka_err2str) describe = nullptr;
-};
-
-// Of the lines of one write().
-struct KafkaWriter::Delivery {
-  std::size_t missing = 0;
-  rd_kafka_resp_err_t error = RD_KAFKA_RESP_ERR_NO_ERROR;
+  bool is_done() const { return arrived == lines.size(); }
 };
 
 KafkaWriter::KafkaWriter(KafkaSettings settings) : settings_(std::move(settings)) {}
 
-KafkaWriter::~KafkaWriter() {
-  if (topic_ != nullptr) library_->destroy_topic(topic_);
-  if (producer_ == nullptr) return;
-  library_->flush(producer_, kLastFlushMs);
-  library_->destroy(producer_);
-}
+KafkaWriter::~KafkaWriter() = default;
 
 Result<> KafkaWriter::open() {
-  library_ = std::make_unique<Library>();
-  TRY_DO(library_->load());
-  rd_kafka_conf_t* const configuration = library_->new_configuration();
-  TRY_DO(set_properties(configuration));
-  library_->set_on_delivery(configuration,
-                            [](rd_kafka_t*, const rd_kafka_message_t* message, void*) {
-                              auto& delivery = *static_cast<Delivery*>(message->_private);
-                              --delivery.missing;
-                              if (message->err != RD_KAFKA_RESP_ERR_NO_ERROR)
-                                delivery.error = message->err;
-                            });
-  std::array<char, 512> error{};
-  producer_ = library_->make(RD_KAFKA_PRODUCER, configuration, error.data(), error.size());
-  if (producer_ == nullptr) return fail(error.data());
-  topic_ = library_->new_topic(producer_, settings_.topic.c_str(), nullptr);
-  return topic_ == nullptr ? fail("Kafka takes no topic " + settings_.topic) : Result<>();
+  TRY(const KafkaLibrary library, KafkaLibrary::load());
+  library_ = std::make_unique<KafkaLibrary>(library);
+  return make_producer();
 }
 
-Result<> KafkaWriter::set_properties(rd_kafka_conf_t* configuration) {
-  // Idempotence keeps the order of messages that have to be sent again.
-  std::vector<std::string> all = {"bootstrap.servers=" + settings_.brokers,
-                                  "enable.idempotence=true", "message.timeout.ms=30000",
-                                  "linger.ms=0"};
-  all.insert(all.end(), settings_.properties.begin(), settings_.properties.end());
-  for (const std::string& property : all) {
-    const std::size_t end = property.find('=');
-    if (end == std::string::npos) return fail("--kafka " + property + ": expected NAME=VALUE");
-    std::array<char, 512> error{};
-    if (library_->set(configuration, property.substr(0, end).c_str(), &property[end + 1],
-                      error.data(), error.size()) != RD_KAFKA_CONF_OK)
-      return fail(error.data());
-  }
+Result<> KafkaWriter::make_producer() {
+  auto producer = std::make_unique<KafkaProducer>(*library_);
+  TRY_DO(producer->start(settings_));
+  producer_ = std::move(producer);
+  has_found_topic_ = false;
   return {};
 }
 
-// All have been told of before this returns: a delivery must not outlive its write().
-Result<> KafkaWriter::write(const changes::Lines& lines) {
-  Delivery delivery;
-  Result<> outcome;
-  changes::Lines::End begin{0, 0};
-  for (const changes::Lines::End& end : lines.ends) {
-    DCHECK(end.line > begin.line && lines.text[end.line - 1] == '\n');
-    const Bytes line = Bytes(lines.text).substr(begin.line, end.line - begin.line - 1);
-    const Bytes key = Bytes(lines.keys).substr(begin.key, end.key - begin.key);
-    outcome = produce(line, key, delivery);
-    if (!outcome || delivery.error != RD_KAFKA_RESP_ERR_NO_ERROR) break;
-    begin = end;
-  }
-  while (delivery.missing > 0) library_->poll(producer_, kPollMs);
-  if (!outcome || delivery.error == RD_KAFKA_RESP_ERR_NO_ERROR) return outcome;
-  return fail(Errc::io, library_->describe(delivery.error));
+Result<> KafkaWriter::find_partitions() {
+  TRY(const std::size_t count, producer_->count_partitions());
+  if (partitions_.empty()) partitions_.resize(count);
+  if (count < partitions_.size())
+    return fail(Errc::io, fmt::format("it has {} partitions instead of {}; if it was created anew, "
+                                      "remove the position file and restart the relay",
+                                      count, partitions_.size()));
+  has_found_topic_ = true;
+  return {};
 }
 
-Result<> KafkaWriter::produce(Bytes line, Bytes key, Delivery& delivery) {
-  while (true) {
-    ++delivery.missing;
-    const int refused = library_->produce(
-        topic_, RD_KAFKA_PARTITION_UA, RD_KAFKA_MSG_F_COPY, const_cast<char*>(line.data()),
-        line.size(), key.empty() ? nullptr : key.data(), key.size(), &delivery);
-    if (refused == 0) return {};
-    --delivery.missing;
-    if (errno != ENOBUFS)
-      return fail(Errc::io, errno == EMSGSIZE ? "a change is larger than message.max.bytes"
-                                              : fmt::format("librdkafka refuses, error {}", errno));
-    library_->poll(producer_, kPollMs);  // its queue is full
+Result<> KafkaWriter::write(const changes::Lines& lines) {
+  CHECK(distributed_ == 0 || distributed_ == lines.ends.size());
+  if (lines.ends.empty()) return {};
+  if (producer_ == nullptr) TRY_DO(make_producer());
+  if (!has_found_topic_) TRY_DO(find_partitions());
+  if (distributed_ == 0) distribute(lines);
+  TRY_DO(end_round(lines));  // The previous call may have stopped waiting for it.
+  while (!std::ranges::all_of(partitions_, &Partition::is_done)) {
+    // The limit of the brokers may have been raised, so larger batches are tried again and again.
+    if (batch_bytes_max_ < SIZE_MAX / 2) batch_bytes_max_ += batch_bytes_max_ / 8;
+    begin_round(lines);
+    TRY_DO(end_round(lines));
   }
+  distributed_ = 0;
+  return {};
+}
+
+void KafkaWriter::distribute(const changes::Lines& lines) {
+  for (Partition& partition : partitions_) {
+    partition.lines.clear();
+    partition.arrived = 0;
+  }
+  for (std::size_t index = 0; index < lines.ends.size(); ++index) {
+    if (const std::optional<Bytes> key = message_at(lines, index).key) {
+      partitions_[producer_->partition_of(*key, partitions_.size())].lines.push_back(index);
+    } else {
+      for (Partition& partition : partitions_) partition.lines.push_back(index);
+    }
+  }
+  distributed_ = lines.ends.size();
+}
+
+void KafkaWriter::begin_round(const changes::Lines& lines) {
+  const std::size_t bytes_max = std::min(batch_bytes_max_, producer_->batch_bytes_max());
+  bool has_added = false;
+  for (std::size_t number = 0; number < partitions_.size(); ++number) {
+    Partition& partition = partitions_[number];
+    KafkaBatch& batch = partition.batch;
+    for (std::size_t next = partition.arrived; next < partition.lines.size(); ++next) {
+      const KafkaMessage message = message_at(lines, partition.lines[next]);
+      if (batch.messages > 0 && (batch.messages >= producer_->batch_messages_max() ||
+                                 batch.wire_bytes + message.wire_bytes() > bytes_max))
+        break;
+      const rd_kafka_resp_err_t refusal = producer_->add(number, message, batch);
+      if (refusal == RD_KAFKA_RESP_ERR__QUEUE_FULL && has_added) return;
+      if (refusal != RD_KAFKA_RESP_ERR_NO_ERROR) {
+        // Otherwise the lines before it are sent first, and the next round meets it again.
+        if (batch.messages == 0) batch.error = refusal;
+        break;
+      }
+      has_added = true;
+    }
+  }
+}
+
+Result<> KafkaWriter::end_round(const changes::Lines& lines) {
+  Result<> outcome = producer_->deliver();
+  const std::optional<std::string> fatal = producer_->fatal_error();
+  if (!outcome && !fatal) return outcome;
+  // The library remembers some errors of a topic for minutes, which a new producer does not.
+  const bool has_failed = std::ranges::any_of(partitions_, [](const Partition& each) {
+    return !each.batch.has_arrived() && !is_about_size(each.batch.error);
+  });
+  if (fatal || has_failed) producer_.reset();
+  for (Partition& partition : partitions_)
+    if (Result<> ended = end_batch(partition, lines); !ended) outcome = std::move(ended);
+  if (!fatal) return outcome;
+  return fail(Errc::io, "the producer is replaced after a fatal error: " + *fatal);
+}
+
+Result<> KafkaWriter::end_batch(Partition& partition, const changes::Lines& lines) {
+  const KafkaBatch batch = std::exchange(partition.batch, {});
+  if (batch.has_arrived()) {
+    partition.arrived += batch.messages;
+    return {};
+  }
+  if (!is_about_size(batch.error)) return fail(Errc::io, library_->err2str(batch.error));
+  if (batch.messages <= 1)
+    return fail(Errc::io,
+                explain_size(message_at(lines, partition.lines[partition.arrived]), batch));
+  // A broker's limit applies to a whole batch, so each of its messages may still fit.
+  batch_bytes_max_ = std::min(batch_bytes_max_, batch.wire_bytes / 2);
+  return {};
 }
 
 }  // namespace banyan::relay

@@ -1,28 +1,27 @@
-// Lines for a topic of Kafka: each is a message, whose key is the key that it is about.
+// KafkaWriter: lines for a topic of Kafka. Each is a message, whose key is the key that the line is
+// about. A line that is about no key goes to every partition.
 //
-// How it works  librdkafka does the work. It is loaded when it is needed (Debian: librdkafka1), so
-//               that a relay without Kafka does without its dependencies, too.
-// Invariants    write() succeeds when the brokers have all lines, as its `acks` (all) says.
-// Failure       Result, with librdkafka's own words.
+// Vocabulary   In a *round*, each partition is sent one batch (kafka_producer.h) of its next lines.
+// Invariants   A round begins only when all batches of the previous one have arrived or failed, so
+//              no message reaches a partition before an earlier one. A batch that is known to have
+//              arrived is never sent again, not even by the write() that follows an error.
+//              The number of partitions is asked for once, so a key keeps its partition.
+//              write() succeeds when the brokers have all lines, as the property `acks` says.
+// Threads      As LineWriter says. A call fails if the brokers are silent for a few seconds.
+// Failure      Result, with librdkafka's reason. A producer that has failed is replaced.
 #pragma once
 
 #include <memory>
 #include <vector>
 
-#include "base/bytes.h"
 #include "changes/lines.h"
-
-// The opaque types of <librdkafka/rdkafka.h>, which only kafka_writer.cc includes.
-struct rd_kafka_s;
-struct rd_kafka_conf_s;
-struct rd_kafka_topic_s;
+#include "programs/relay/kafka_settings.h"
 
 namespace banyan::relay {
 
-struct KafkaSettings {
-  std::string brokers, topic;
-  std::vector<std::string> properties;  // of librdkafka, "name=value"
-};
+// Only the files that implement the writer include the header of librdkafka.
+struct KafkaLibrary;
+class KafkaProducer;
 
 class KafkaWriter final : public changes::LineWriter {
  public:
@@ -37,16 +36,23 @@ class KafkaWriter final : public changes::LineWriter {
   std::string name() const override { return "topic " + settings_.topic; }
 
  private:
-  class Library;
-  struct Delivery;
+  struct Partition;
 
-  Result<> set_properties(rd_kafka_conf_s* configuration);
-  Result<> produce(Bytes line, Bytes key, Delivery& delivery);
+  Result<> make_producer();
+  Result<> find_partitions();
+  void distribute(const changes::Lines& lines);
+  void begin_round(const changes::Lines& lines);
+  Result<> end_round(const changes::Lines& lines);
+  Result<> end_batch(Partition& partition, const changes::Lines& lines);
 
   const KafkaSettings settings_;
-  std::unique_ptr<Library> library_;
-  rd_kafka_s* producer_ = nullptr;
-  rd_kafka_topic_s* topic_ = nullptr;
+  std::unique_ptr<KafkaLibrary> library_;
+  std::vector<Partition> partitions_;  // outlives the producer, which points to their batches
+  std::unique_ptr<KafkaProducer> producer_;
+  bool has_found_topic_ = false;  // this producer has
+  std::size_t distributed_ = 0;   // lines of the write() that has not succeeded yet
+  // Brokers may take less at once than the producer sends, and do not tell how much.
+  std::size_t batch_bytes_max_ = SIZE_MAX;
 };
 
 }  // namespace banyan::relay

@@ -3,10 +3,8 @@
 
 #include <cstdio>
 
-#include "changes/file_writer.h"
 #include "changes/json_output.h"
 #include "changes/redis_output.h"
-#include "changes/value_output.h"
 #include "net/kernel_env.h"
 #include "options/options_file.h"
 #include "options/passwords.h"
@@ -14,7 +12,14 @@
 #include "os/daemon.h"
 #include "os/kernel_files.h"
 #include "programs/relay/command_line.h"
+#include "programs/relay/file_writer.h"
+#include "programs/relay/kafka_writer.h"
+#include "programs/relay/pipe_writer.h"
 #include "programs/relay/relay.h"
+#include "programs/relay/sentinel_check.h"
+#include "programs/relay/status_pages.h"
+#include "programs/relay/stop_limit.h"
+#include "programs/relay/verification.h"
 
 namespace {
 
@@ -30,16 +35,46 @@ std::unique_ptr<banyan::changes::Output> make_output(const CommandLine& told, ba
     return std::make_unique<changes::RedisOutput>(
         env, owner, changes::RedisOutput::Settings{*told.target, told.name, told.empties_target});
   std::unique_ptr<changes::LineWriter> writer;
-  if (told.kafka.topic.empty())
-    writer = std::make_unique<changes::FileWriter>(env.files(),
-                                                   told.file == "-" ? "/dev/stdout" : told.file);
-  else
+  if (!told.kafka.topic.empty())
     writer = std::make_unique<KafkaWriter>(told.kafka);
-  auto lines =
-      std::make_unique<changes::JsonOutput>(env, owner, std::move(writer), told.position_file);
-  if (!told.gives_values) return lines;
-  return std::make_unique<changes::ValueOutput>(env.main_loop(), owner, told.source.login,
-                                                told.filter, std::move(lines));
+  else if (PipeWriter::is_for(told.file))
+    writer = std::make_unique<PipeWriter>(told.file);
+  else
+    writer = std::make_unique<FileWriter>(env.files(), told.file);
+  return std::make_unique<changes::JsonOutput>(env, owner, std::move(writer), told.position_file);
+}
+
+int verify(const CommandLine& told, banyan::Env& env) {
+  using namespace banyan;
+  relay::Verification verification(
+      env, {told.source, *told.target, told.filter, told.name},
+      [](const std::string& line) { fmt::print("{}\n", line); },
+      [&env](const Result<bool>& is_equal) {
+        if (!is_equal) say(is_equal.error().describe());
+        env.stop(!is_equal ? 2 : *is_equal ? 0 : 1);
+      });
+  for (const Signal signal : {Signal::terminate, Signal::interrupt})
+    env.on_signal(signal, [&env] { env.stop(2); });
+  return env.run();
+}
+
+int copy(const CommandLine& told, banyan::Env& env) {
+  using namespace banyan;
+  relay::Relay relay(
+      env, told, [&](changes::OutputOwner& owner) { return make_output(told, env, owner); }, say);
+  relay::StatusPages pages(env.main_loop(), relay);
+  if (const Result<> listens = told.metrics ? pages.start(*told.metrics) : Result<>(); !listens) {
+    say(listens.error().describe());
+    return 1;
+  }
+  for (const Signal signal : {Signal::terminate, Signal::interrupt})
+    env.on_signal(signal, [&relay] {
+      relay::limit_time_to_stop();
+      relay.stop();
+    });
+  relay.start();
+  if (os::has_notify_socket()) (void)os::notify_supervisor("READY=1");
+  return env.run();
 }
 
 }  // namespace
@@ -62,17 +97,14 @@ int main(int argc, char** argv) {
   }
   net::KernelEnv env;
   if (told->source.login.is_encrypted || (told->target && told->target->login.is_encrypted)) {
-    if (const Result<> set = env.set_tls(told->tls); !set) {
+    const Result<> set = env.set_client_tls(told->tls, {.is_checked = told->checks_tls_names});
+    if (!set) {
       say(set.error().describe());
-      return 1;
+      return told->verifies ? 2 : 1;
     }
   }
-  relay::Relay relay(
-      env, told->source, told->filter,
-      [&](Env& of, changes::OutputOwner& owner) { return make_output(*told, of, owner); }, say);
-  for (const Signal signal : {Signal::terminate, Signal::interrupt})
-    env.on_signal(signal, [&relay] { relay.stop(); });
-  relay.start();
-  if (os::has_notify_socket()) (void)os::notify_supervisor("READY=1");
-  return env.run();
+  relay::SentinelCheck sentinels(env.main_loop(), say);
+  sentinels.watch(told->source, "--sentinel-password");
+  if (told->target) sentinels.watch(*told->target, "--target-sentinel-password");
+  return told->verifies ? verify(*told, env) : copy(*told, env);
 }

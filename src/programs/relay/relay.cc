@@ -1,153 +1,97 @@
 #include "programs/relay/relay.h"
 
-#include <vector>
-
-#include "base/check.h"
-#include "resp/request_writer.h"
+#include "changes/target_search.h"
+#include "topology/slot_map.h"
 
 namespace banyan::relay {
 namespace {
 
-constexpr std::size_t kHeldMax = 4UL * 1024 * 1024;
-constexpr Duration kTick = 100ms, kNotePeriod = 1s, kLookPeriod = 500ms;
+constexpr Duration kLogTick = 100ms, kRepeatPause = 60s;
 
 }  // namespace
 
-Relay::Relay(Env& env, const client::Deployment& source, changes::Filter filter,
-             const MakeOutput& make_output, Log log)
+changes::Filter filter_for(const client::Deployment& source, bool has_server,
+                           changes::Filter asked) {
+  const bool has_map = source.slots != 0;
+  if (!has_server && !has_map) return asked;
+  asked.test = [has_map](Bytes key) {
+    return !key.starts_with(changes::kProgressPrefix) &&
+           !(has_map && key == topology::SlotMap::kKey);
+  };
+  return asked;
+}
+
+Relay::Relay(Env& env, const CommandLine& told, const changes::Copier::MakeOutput& make_output,
+             Log log)
     : env_(env),
       loop_(env.main_loop()),
+      told_(told),
       log_(std::move(log)),
-      filter_(std::move(filter)),
-      output_(make_output(env, *this)),
-      router_(loop_, source, random_seed(env)),
-      settings_{.user = source.login.user,
-                .password = source.login.password,
-                .is_encrypted = source.login.is_encrypted} {}
+      copier_(loop_,
+              {.login = told.source.login,
+               .filter = filter_for(told.source, told.target.has_value(), told.filter),
+               .gives_values = told.gives_values,
+               .measures_lag = told.metrics.has_value()},
+              make_output,
+              {.on_ready = [this] { watch_source(); },
+               .on_displaced = [this] { source_.reset(); },
+               .on_notice = [this](const std::string& text) { log_notice(text); },
+               .on_difference = [this](const std::string& why) { log_notice(why); },
+               .on_hopeless =
+                   [this](const std::string& why) {
+                     log_(why);
+                     env_.stop(1);
+                   }}) {}
 
 void Relay::start() {
-  output_->start([this](std::optional<changes::StreamPosition> from) {
-    noted_ = from;
-    log_(from ? "going on behind offset " + std::to_string(from->at.offset)
-              : std::string("beginning with a snapshot"));
-    make_follower(std::move(from));
-    look_for_primary();
-    tick();
-    loop_.set_turn_hook([this] {
-      send();
-      return false;
-    });
-  });
+  copier_.start();
+  log_troubles();
 }
 
 void Relay::stop() {
-  is_stopping_ = true;
-  if (follower_ == nullptr) return env_.stop(0);
-  follower_->pause(true);
-  send();
+  copier_.stop([this] { env_.stop(0); });
 }
 
-// ---- The primary.
-
-void Relay::make_follower(std::optional<changes::StreamPosition> from) {
-  follower_ = std::make_unique<changes::Follower>(loop_, static_cast<changes::ChangeSink&>(*this),
-                                                  settings_, std::move(from));
+void Relay::watch_source() {
+  const client::Deployment& servers = told_.source;
+  const Source::Context context{env_, copier_, servers, !told_.target && !told_.gives_values, log_};
+  source_ = servers.slots != 0                           ? watch_sharded_groups(context)
+            : !servers.origins[0].sentinel_group.empty() ? watch_group(context)
+                                                         : watch_cluster(context);
 }
 
-void Relay::look_for_primary() {
-  router_.start({.bytes = resp::encode_command({"PING"}), .is_readonly = true}, *this);
-  router_.flush();
+std::vector<std::string> Relay::troubles() const {
+  std::vector<std::string> all = copier_.troubles();
+  if (source_ != nullptr && !source_->trouble().empty()) all.push_back(source_->trouble());
+  return all;
 }
 
-void Relay::on_reply(Bytes) {
-  const std::vector<client::Place> places = router_.all_places();
-  if (!places.empty())
-    if (const auto primary = router_.primary_at(places[0])) follower_->follow(*primary);
-  loop_.call_after(kLookPeriod, [this] { look_for_primary(); });
-}
-
-void Relay::on_failure(const client::Failure& failure) {
-  on_trouble(failure.error);
-  loop_.call_after(kLookPeriod, [this] { look_for_primary(); });
-}
-
-void Relay::tick() {
-  follower_->tick();
-  loop_.call_after(kTick, [this] { tick(); });
-}
-
-// ---- What comes.
-
-void Relay::on_snapshot_begin() {
-  log_("a snapshot begins");
-  output_->begin_snapshot();
-}
-
-void Relay::on_key(std::int64_t database, const persist::RdbKey& key, int version) {
-  DCHECK(!follower_->position());  // A restart must not go on inside of a snapshot.
-  if (filter_.wants_key(database, key.key)) output_->add_key(database, key, version);
-}
-
-void Relay::on_function(Bytes code) { output_->add_function(code); }
-
-void Relay::on_snapshot_end(const changes::StreamPosition& at) {
-  CHECK(follower_->position() == at);
-  log_("the snapshot is complete");
-  output_->end_snapshot(at);
-}
-
-void Relay::on_change(const changes::Change& change) {
-  // The position may be saved at any time, so it must not be ahead of what the output has received.
-  DCHECK(!follower_->position() || follower_->position()->at.offset < change.offset);
-  std::vector<changes::Command> wanted;
-  for (const changes::Command& command : change.commands)
-    if (filter_.wants(command)) wanted.push_back(command);
-  if (wanted.empty()) return;
-  changes::Change passed = change;
-  passed.commands = wanted;
-  output_->add(passed);
-}
-
-// ---- What leaves.
-
-// After each turn of the loop: what came in it leaves together.
-void Relay::send() {
-  if (std::exchange(starts_over_, false)) {
-    const std::optional<Address> primary = follower_->primary();
-    make_follower(std::nullopt);
-    follower_->follow(*primary);
+// Some notices can come with every change. Those that have the same text before the first colon are
+// logged only once in each kRepeatPause.
+void Relay::log_notice(const std::string& text) {
+  if (!text.starts_with("shard ") && text.contains(':')) {
+    const auto [last, is_new] = noticed_.try_emplace(text.substr(0, text.find(':')), loop_.now());
+    if (!is_new && loop_.now() - last->second < kRepeatPause) return;
+    last->second = loop_.now();
   }
-  follower_->pause(is_stopping_ || output_->size() > kHeldMax);
-  if (is_sending_) return;
-  const std::optional<changes::StreamPosition> position = follower_->position();
-  const bool must_note =
-      position && position != noted_ && (is_stopping_ || loop_.now() - noted_at_ >= kNotePeriod);
-  if (output_->size() == 0 && !must_note) {
-    if (is_stopping_) env_.stop(0);
-    return;
-  }
-  is_sending_ = true;
-  if (must_note) {
-    noted_ = position;
-    noted_at_ = loop_.now();
-  }
-  output_->send(position, must_note, [this] {
-    CHECK(is_sending_);
-    is_sending_ = false;
-  });
+  log_(text);
 }
 
-// ---- The log.
-
-void Relay::on_log_line(const LogLine& line) {
-  if (line.level == LogLevel::warning) log_(line.text);
-}
-
-void Relay::on_trouble(const Error& error) { log_(error.describe()); }
-
-void Relay::on_hopeless(const Error& error) {
-  log_(error.describe());
-  env_.stop(1);
+void Relay::log_troubles() {
+  timer_ = loop_.call_after(kLogTick, [this] { log_troubles(); });
+  const Instant now = loop_.now();
+  std::erase_if(logged_, [now](const auto& each) { return now - each.second >= kRepeatPause; });
+  const std::vector<std::string> all = troubles();
+  if (all.empty() && std::exchange(had_troubles_, false)) {
+    log_("going on");
+    // A trouble that comes back at once is not news.
+    for (auto& [trouble, at] : logged_) at = std::min(at, now - kRepeatPause + 5s);
+  }
+  for (const std::string& trouble : all) {
+    if (!logged_.try_emplace(trouble, now).second) continue;
+    had_troubles_ = true;
+    log_(trouble);
+  }
 }
 
 }  // namespace banyan::relay

@@ -1,65 +1,56 @@
-// Relay: follows a primary, and passes on what changes there.
+// Relay: connects a Source with a Copier, and says how they are.
 //
-// Invariants   At most kHeldMax bytes and what one read brings wait for the output; then the
-//              primary is not read.
-// Threads      The main loop's.
-// Failure      Log lines. What can never succeed ends the program with exit code 1.
+// Threads   The main loop's.
+// Failure   A trouble is logged when it begins, once a minute while it lasts, and when it has
+//           ended. What can never succeed ends the program with exit code 1.
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
 
-#include "changes/change.h"
-#include "changes/filter.h"
-#include "changes/follower.h"
-#include "changes/output.h"
-#include "client/router.h"
+#include "changes/copier.h"
+#include "programs/relay/command_line.h"
+#include "programs/relay/source.h"
 
 namespace banyan::relay {
 
-class Relay final : private changes::ChangeSink,
-                    private changes::OutputOwner,
-                    private client::Answer {
+// The keys that are passed on: those that the user wants, without the state of relays and slots.
+changes::Filter filter_for(const client::Deployment& source, bool has_server,
+                           changes::Filter asked);
+
+class Relay {
  public:
-  using MakeOutput = std::function<std::unique_ptr<changes::Output>(Env&, changes::OutputOwner&)>;
   using Log = std::function<void(const std::string&)>;
-  Relay(Env& env, const client::Deployment& source, changes::Filter filter,
-        const MakeOutput& make_output, Log log);
+  // `told` must outlive the Relay.
+  Relay(Env& env, const CommandLine& told, const changes::Copier::MakeOutput& make_output, Log log);
+  ~Relay() { loop_.cancel(timer_); }
+  Relay(const Relay&) = delete;
+  Relay& operator=(const Relay&) = delete;
 
   void start();
-  // Ends the program once all that was received has arrived.
+  // Ends the program once all that was taken from the source has arrived.
   void stop();
 
- private:
-  void on_snapshot_begin() override;
-  void on_key(std::int64_t database, const persist::RdbKey& key, int version) override;
-  void on_function(Bytes code) override;
-  void on_snapshot_end(const changes::StreamPosition& at) override;
-  void on_change(const changes::Change& change) override;
-  void on_log_line(const LogLine& line) override;
-  void on_trouble(const Error& error) override;
-  void on_hopeless(const Error& error) override;
-  std::optional<Address> primary() const override { return follower_->primary(); }
-  void start_over() override { starts_over_ = true; }
-  void on_reply(Bytes) override;
-  void on_failure(const client::Failure& failure) override;
+  const changes::Copier& copier() const { return copier_; }
+  // Why it does not advance at present.
+  std::vector<std::string> troubles() const;
 
-  void make_follower(std::optional<changes::StreamPosition> from);
-  void look_for_primary();
-  void tick();
-  void send();
+ private:
+  void watch_source();
+  void log_notice(const std::string& text);
+  void log_troubles();
 
   Env& env_;
   Loop& loop_;
+  const CommandLine& told_;
   const Log log_;
-  const changes::Filter filter_;
-  const std::unique_ptr<changes::Output> output_;
-  client::Router router_;  // knows which server is the primary
-  const changes::Follower::Settings settings_;
-  std::unique_ptr<changes::Follower> follower_;
-  bool is_sending_ = false, is_stopping_ = false, starts_over_ = false;
-  std::optional<changes::StreamPosition> noted_;
-  Instant noted_at_{};
+  changes::Copier copier_;
+  std::unique_ptr<Source> source_;
+  std::map<std::string, Instant> logged_;  // troubles, and when each was logged last
+  bool had_troubles_ = false;
+  std::map<std::string, Instant> noticed_;  // the same for kinds of notices that may come often
+  TimerId timer_ = TimerId::none;
 };
 
 }  // namespace banyan::relay

@@ -20,9 +20,7 @@ namespace banyan::server {
 
 namespace {
 
-constexpr Duration kTickPeriod = 100ms;
 constexpr Duration kClockPeriod = 1ms;  // behind a command of that length it is later
-constexpr unsigned kTicksPerSecond = 1s / kTickPeriod;
 constexpr std::uint64_t kManyClients = 1000;
 
 std::vector<commands::Family> all_families(bool is_sentinel) {
@@ -47,6 +45,16 @@ Result<> enter_directory(Node& node) {
                             changed.error().text()));
   TRY(directory, files.working_directory());
   return {};
+}
+
+// Removes clients that have left from the tracking table, for at most a millisecond.
+void sweep_tracking(Worker& main) {
+  dispatch::TrackingTable& table = main.shared().tracking;
+  std::optional<unsigned> partition = table.next_to_sweep();
+  if (!partition) return;
+  const Instant end = main.loop().precise_now() + 1ms;
+  for (; partition && main.loop().precise_now() < end; partition = table.next_to_sweep())
+    main.dispatcher().change(store::LockSet{1} << *partition, [&] { table.sweep(); });
 }
 
 Result<> open_log_file(Node& node) {
@@ -92,6 +100,8 @@ Server::Server(Env& env, config::Loaded loaded, HostServices* services)
             .active_site = &active_site_,
             .aof = &aof_,
             .certain_replies = &certain_replies_,
+            .certificates = &certificates_,
+            .defragmentation = &defragmentation_,
             .durability = &certain_replies_,
             .eviction = &eviction_,
             .listeners = &listeners_,
@@ -112,6 +122,8 @@ Server::Server(Env& env, config::Loaded loaded, HostServices* services)
   snapshots_ = std::make_unique<Snapshots>(*this);
   parts_.snapshots = snapshots_.get();
   replication_ = std::make_unique<Replication>(*this);
+  eviction_.guard().on_costly_snapshots(
+      [this] { replication_->replicas().close_syncing("the process is short of memory"); });
   parts_.replication = replication_.get();
   if (settings().cluster.enabled && !config_.is_sentinel()) {
     cluster_driver_ = std::make_unique<ClusterDriver>(*this);
@@ -169,12 +181,14 @@ void Server::start_workers() {
 void Server::apply_limits() {
   const config::Settings& s = settings();
   limits_.requests.bulk_max = static_cast<std::size_t>(s.limits.bulk_bytes);
-  limits_.requests.arguments_max = 1024 * 1024;
   limits_.query_buffer_bytes = static_cast<std::size_t>(s.limits.query_buffer_bytes);
   limits_.normal_output = s.limits.normal_output;
   limits_.pubsub_output = s.limits.pubsub_output;
   limits_.idle_timeout = s.network.idle_timeout;
-  limits_.clients_bytes = client_memory_limit(s.memory.clients_max, s.memory.max_bytes);
+  eviction_.on_settings();
+  const MemoryBudget& budget = eviction_.budget();
+  limits_.clients_bytes = client_memory_limit(
+      s.memory.clients_max != 0 ? s.memory.clients_max : budget.second_copy / 2, budget.limit);
   client_memory_.set_limit(limits_.clients_bytes);
   shared_.string_bytes_max = static_cast<std::size_t>(s.limits.bulk_bytes);
   users_.set_channels_default(s.security.pubsub_default == config::PubsubDefault::all_channels);
@@ -182,26 +196,30 @@ void Server::apply_limits() {
       [&](users::DenialLog& log) { log.set_length_max(s.security.acl_log_length_max); });
   policy_.replica_read_only = s.replication.read_only;
   policy_.serve_stale_data = s.replication.serve_stale_data;
+  policy_.imports = s.replication.import_mode;
   policy_.refresh();
   long_scripts_.set_threshold(s.limits.busy_reply_threshold);
   logger_.set_level(s.logging.level);
   shared_.track_latency = s.logging.latency_tracking;
-  slow_log_.set_length_max(s.logging.slow_log_length_max);
+  slow_log_.set_lengths_max({s.logging.slow_log_length_max, s.logging.large_request_length_max,
+                             s.logging.large_reply_length_max});
   set_slow_thresholds();
   set_key_events();
   shared_.tracking.set_limit(static_cast<std::uint64_t>(s.limits.tracking_table_keys));
   main_worker().dispatcher().limit_tracking();
-  const bool counts_slots = s.cluster.enabled && s.cluster.slot_stats;
+  const bool counts_slots = s.cluster.enabled && s.cluster.slot_stats.bits != 0;
+  shared_.observation.configure(counts_slots, s.logging.large_request_bytes,
+                                s.logging.large_reply_bytes);
   for (const auto& worker : workers_) {
     worker->dispatcher().stats().count_slots(counts_slots ? dispatch::kClusterSlots : 0);
     commands::Context& context = worker->dispatcher().context();
     // Not the rest of the limits, which are no settings.
     static_cast<config::Encodings&>(context.limits) = s.encodings;
     context.limits.table_secret = keyspace_.secret();
+    context.rdb_format = s.persistence.rdb_format;
     context.expiry_deletion = s.memory.lazy_expire ? "UNLINK" : "DEL";
     context.own_deletion = s.memory.lazy_server_del ? "UNLINK" : "DEL";
   }
-  eviction_.on_settings();
 }
 
 // Subscribers to keyspace events count as interested.
@@ -211,8 +229,10 @@ void Server::set_key_events() {
   shared_.key_events = events;
   if (events.bits != 0 && !was_on) interest_.count().raise();
   if (events.bits == 0 && was_on) interest_.count().lower();
-  for (const auto& worker : workers_)
+  for (const auto& worker : workers_) {
     worker->dispatcher().context().tells_misses = events.has(config::KeyEvent::key_miss);
+    worker->dispatcher().context().tells_fields = events.names_fields();
+  }
 }
 
 // In ticks, of which a microsecond has as many as was measured so far.
@@ -242,7 +262,7 @@ Result<> Server::start() {
   TRY_DO(logs);
   TRY_DO(on_phase_(Phase::starting));
   TRY_DO(rename_commands(settings().security.renamed_commands, registry_));
-  if (const Result<> configured = configure_tls(env_, settings()); !configured)
+  if (const Result<> configured = load_certificates(settings()); !configured)
     return fail(fmt::format("Failed to configure TLS. {}", configured.error().text()));
   TRY_DO(load_users(*this));
   TRY_DO(listeners_.open(settings().network, settings().tls.port));
@@ -324,6 +344,7 @@ void Server::handle_signals() {
     if (options.has(ShutdownOption::nosave)) request.save = ShutdownRequest::Save::no;
     request.now = options.has(ShutdownOption::now);
     request.force = options.has(ShutdownOption::force);
+    request.is_safe = options.has(ShutdownOption::safe);
     request.by_signal = request.hands_over = true;
     request.at_tick = ticks_paused_;
     shutdown_.begin(request, {});
@@ -358,10 +379,14 @@ void Server::tick() {
   metrics_.sample(workers_);
   set_slow_thresholds();
   main_worker().dispatcher().end_monitoring();
+  shared_.receipts.expire(main_worker().loop().now());
   if (shared_.script_cache.has_too_many())
     main_worker().dispatcher().change_alone([this] { shared_.script_cache.drop_old(); });
+  watch_certificates();
   active_expiry_.tick(main_worker());
   eviction_.tick();
+  defragmentation_.tick();
+  sweep_tracking(main_worker());
   if (policy_.is_replica)
     for (const auto& worker : workers_)
       worker->loop().post([this, w = worker.get()] { active_expiry_.expire_own(*w); });
@@ -398,6 +423,8 @@ void Server::close_for_good() {
   env_.main_loop().cancel(tick_timer_);
   active_expiry_.stop(main_worker());
   eviction_.stop();
+  defragmentation_.stop();
+  if (cluster_driver_ != nullptr) cluster_driver_->save_before_exit();
 }
 
 void Server::refuse(Stream& stream, Bytes why) {

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "node/active/active_site.h"
+#include "node/admin/certificates.h"
 #include "node/admin/shutdown.h"
 #include "node/admin/slowlog.h"
 #include "node/admin/status_pages.h"
@@ -27,6 +28,7 @@
 #include "node/storage/active_expiry.h"
 #include "node/storage/aof.h"
 #include "node/storage/background_reclaimer.h"
+#include "node/storage/defragmentation.h"
 #include "node/storage/eviction.h"
 #include "node/storage/persistence.h"
 #include "node/storage/snapshots.h"
@@ -76,6 +78,9 @@ class Server final : public Node {
   void close_for_good() override;
 
  private:
+  static constexpr Duration kTickPeriod = 100ms;
+  static constexpr unsigned kTicksPerSecond = 1s / kTickPeriod;
+
   void accept(std::unique_ptr<Stream> stream);
   void admit(Worker& worker, std::unique_ptr<Stream> stream, std::uint64_t id);
   void refuse(Stream& stream, Bytes why);
@@ -91,7 +96,9 @@ class Server final : public Node {
   Result<> begin_serving();
   void add_network_hooks();
   void add_tls_hooks();
+  Result<> load_certificates(const config::Settings& settings);
   void reload_certificates();
+  void watch_certificates();
   void add_file_hooks();
   void add_process_hooks();
   void add_aof_hooks();
@@ -108,9 +115,11 @@ class Server final : public Node {
   std::vector<std::unique_ptr<BackgroundReclaimer>> reclaimers_;  // one per worker
   // The parts, in the order in which they need each other.
   Listeners listeners_;
+  Certificates certificates_;
   StatusPages status_pages_;
   ActiveExpiry active_expiry_;
   Eviction eviction_;
+  Defragmentation defragmentation_{*this};
   SlowLog slow_log_;
   Pause pause_;
   LongScripts long_scripts_;

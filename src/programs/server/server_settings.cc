@@ -58,7 +58,7 @@ void Server::add_tls_hooks() {
                      "tls-session-cache-timeout",
                      "max-new-tls-connections-per-cycle"},
                     [this](Settings& settings) -> Result<> {
-                      const Result<> configured = configure_tls(env_, settings);
+                      const Result<> configured = load_certificates(settings);
                       if (configured) return {};
                       logger_.warning("{}", configured.error().text());
                       return fail(fmt::format("Unable to update TLS configuration. {}",
@@ -66,10 +66,26 @@ void Server::add_tls_hooks() {
                     });
 }
 
+Result<> Server::load_certificates(const Settings& settings) {
+  TRY_DO(configure_tls(env_, settings));
+  certificates_.note_loaded(env_.files(), uses_tls(settings) ? settings.tls : config::Tls{});
+  return {};
+}
+
+// Files that cannot be loaded are reported once, and tried again when they change again.
+void Server::watch_certificates() {
+  const config::Tls& tls = settings().tls;
+  const auto seconds = static_cast<std::uint64_t>(tls.reload_interval.count());
+  if (seconds == 0 || ticks_ % (seconds * kTicksPerSecond) != 0 || !uses_tls(settings())) return;
+  if (!certificates_.have_changed(env_.files(), tls)) return;
+  certificates_.note_files(env_.files(), tls);
+  reload_certificates();
+}
+
 // For tools that renew certificates and send SIGHUP.
 void Server::reload_certificates() {
   if (!uses_tls(settings())) return;
-  if (const Result<> configured = configure_tls(env_, settings()); !configured)
+  if (const Result<> configured = load_certificates(settings()); !configured)
     return logger_.warning("The TLS certificates were not reloaded: {}", configured.error().text());
   logger_.notice("TLS certificates reloaded");
 }
@@ -145,7 +161,9 @@ void Server::add_aof_hooks() {
 }
 
 void Server::check_memory_limit() {
-  const std::int64_t limit = settings().memory.max_bytes;
+  const std::int64_t limit = eviction_.budget().limit;
+  if (settings().memory.is_automatic)
+    logger_.notice("With maxmemory-auto, the memory limit is {} bytes", limit);
   if (limit > 0 && limit < 1024 * 1024)
     logger_.warning(
         "WARNING: You specified a maxmemory value that is less than 1MB (current value is {} "
@@ -163,7 +181,7 @@ void Server::add_settings_hooks() {
     apply_limits();
     return {};
   });
-  config_.on_change({"maxmemory"}, [this](Settings&) -> Result<> {
+  config_.on_change({"maxmemory", "maxmemory-auto"}, [this](Settings&) -> Result<> {
     eviction_.on_new_limit();
     return {};
   });

@@ -28,7 +28,9 @@ const values::StreamGroup* find_group(const KeyPlace& place, Bytes name) {
 
 std::optional<Bytes> GroupHistory::group_of(const Write& write) {
   if (write.name == short_name("xgroup")) return write.words[3];
-  if (write.name == short_name("xack") || write.name == short_name("xclaim")) return write.words[2];
+  if (write.name == short_name("xack") || write.name == short_name("xclaim") ||
+      write.name == short_name("xnack"))
+    return write.words[2];
   return std::nullopt;
 }
 
@@ -83,8 +85,9 @@ void GroupHistory::apply(const Write& write, const Author& by, bool is_shown) {
       delivery.acknowledgements.add(by.dot);
       delivery.claims.clear();
     }
-  } else if (write.name == short_name("xclaim")) {
-    Delivery& delivery = delivery_of(words[5]);
+  } else if (write.name == short_name("xclaim") || write.name == short_name("xnack")) {
+    // A release is a claim for nobody. Each names one entry.
+    Delivery& delivery = delivery_of(words[write.name == short_name("xnack") ? 6 : 5]);
     if (!by.has_seen(delivery.acknowledgements)) return;
     std::erase_if(delivery.claims, [&](const Claim& claim) { return by.has_seen(claim.dot); });
     delivery.claims.push_back({words[3] != streams::kLateConsumer, by.dot, write.raw});

@@ -2,6 +2,7 @@
 
 #include "commands/keys.h"
 #include "commands/streams/stream_args.h"
+#include "commands/streams/stream_handlers.h"
 #include "data/values/list.h"
 #include "protocols/active/data.h"
 
@@ -23,14 +24,20 @@ Result<bool> changes(Call& call) {
   return call.effects().dirty() > 0;
 }
 
-// The last command that the handler wants to be logged.
-Words logged(const Call& call) {
-  if (call.effects().verbatim()) return {call.words.begin(), call.words.end()};
-  Words words;
+// The commands that the handler wants to be logged.
+std::vector<Words> all_logged(const Call& call) {
+  if (call.effects().verbatim()) return {{call.words.begin(), call.words.end()}};
+  std::vector<Words> all;
   Writes writes(call.effects().encoded(), 0, 0);
   while (const Write* const write = writes.next())
-    words.assign(write->words.begin(), write->words.end());
-  return words;
+    all.emplace_back(write->words.begin(), write->words.end());
+  return all;
+}
+
+// The last of them.
+Words logged(const Call& call) {
+  std::vector<Words> all = all_logged(call);
+  return all.empty() ? Words() : std::move(all.back());
 }
 
 // Other sites may have more of it; but what this one had is gone, with its deadline.
@@ -206,10 +213,20 @@ void log_trim(Call& call, const values::StreamValue& stream) {
     call.effects().instead({"XDEL", call.arg(1), id_text(first)});
 }
 
+// Takes back what XADD or XTRIM has logged, and logs `first`. What they have logged about groups,
+// producers and single entries follows it.
+void log_stream_parts(Call& call, const Command& first) {
+  const std::vector<Words> parts = all_logged(call);
+  call.effects().take_back();
+  if (!first.empty()) call.effects().instead(first);
+  for (const Words& part : parts)
+    if (part[0] == "XACK" || part[0] == "XDEL" || part[0] == "XIDMPRECORD") log(call, part);
+}
+
 Result<> trim_stream(Call& call, const Rules&) {
   TRY(const bool has_changed, changes(call));
   if (!has_changed) return {};
-  call.effects().take_back();
+  log_stream_parts(call, {});
   log_trim(call, *find_stream_value(call));
   return {};
 }
@@ -251,22 +268,19 @@ Result<> Rules::add_entry(Call& call, const Rules& rules) {
   values::StreamId id = options.id;
   if (!options.has_id) id.ms = std::max(last.ms, static_cast<std::uint64_t>(call.now()));
   Command words(call.words.begin(), call.words.end());
-  std::string chosen;
+  std::optional<values::StreamId> own_id;
   if (!(options.has_id && options.has_seq) && last.seq < UINT64_MAX - kSitesMax) {
     const std::uint64_t least = id.ms == last.ms ? last.seq + 1 : 0;
     id.seq = least + (rules.site_number_ + kSitesMax - least % kSitesMax) % kSitesMax;
-    words[options.id_word] = chosen = id_text(id);
+    own_id = id;
   }
-  const std::span<const Bytes> received = std::exchange(call.words, words);
-  const Result<bool> has_changed = changes(call);
-  call.words = received;
-  if (!has_changed) return std::unexpected(has_changed.error());
-  if (!*has_changed) return {};
+  TRY_DO(streams::add_entry(call, options, own_id));
+  if (call.effects().dirty() == 0) return {};
   stream = find_stream_value(call);
   words.erase(words.begin() + 2, words.begin() + static_cast<std::ptrdiff_t>(options.id_word));
-  words[2] = chosen = id_text(stream->last_id());
-  call.effects().take_back();
-  call.effects().instead(words);
+  const std::string chosen = id_text(stream->last_id());
+  words[2] = chosen;
+  log_stream_parts(call, words);
   if (stream->size() <= size) log_trim(call, *stream);
   return {};
 }
@@ -311,7 +325,8 @@ Rules::Form Rules::form_of(const commands::CommandSpec& spec) {
        "hincrby"
        " hmset hpersist hset hsetnx incr incrby lpush migrate mset msetnx persist pfadd psetex "
        "rpush"
-       " setex setnx setrange unlink xack xautoclaim xclaim xdel xreadgroup xsetid zincrby "}};
+       " setex setnx setrange unlink xack xautoclaim xclaim xdel xreadgroup xsetid zincrby delex "
+       "increx msetex xackdel xcfgset xdelex xidmprecord xnack "}};
   const std::string name = " " + std::string(spec.name) + " ";
   for (const auto& [form, names] : forms)
     if (names.contains(name)) return form;

@@ -35,9 +35,7 @@ void release_all_but(const SlotSet& claimed, Node& node, const Step& step) {
   const Instant since = node.released.empty() ? step.real : node.released_at;
   node.released = {};
   if (node.slots == claimed) return;
-  node.slots.for_each([&](Slot slot) {
-    if (!claimed.has(slot)) release(slot, node, step);
-  });
+  node.released = node.slots.without(claimed);
   node.released_at = since;
 }
 
@@ -90,8 +88,7 @@ std::set<NodeId> claim(Node& claimant, const SlotSet& slots, Step& step) {
   Node* holder = nullptr;
   const NodeId leader = state.self().is_primary() ? state.id : state.self().primary;
   SlotSet lost;
-  slots.for_each([&](Slot slot) {
-    if (claimant.slots.has(slot)) return;
+  slots.without(claimant.slots).for_each([&](Slot slot) {
     if (!holder || !holder->slots.has(slot)) holder = state.owner(slot);
     if (holder && !gives_way(*holder, claimant, is_succeeded, slot, step))
       return void(others.insert(holder->id));
@@ -179,6 +176,15 @@ void remind_of_slots(const Node& sender, const Header& header, Step& step) {
   message.header.message_flags |= kForgotten;
   message.body = Ownership{sender.shown_epoch, sender.id, sender.slots};
   send_before_answer(sender, std::move(message), step);
+}
+
+// A replica of Redis 7.2 to 8.8 goes on following this node for ever if it hears of our new role
+// before it hears the claim of the new primary. An UPDATE in front of our next ping prevents that.
+void redirect_foreign_replicas(const Node& primary, Step& step) {
+  const std::optional<LinkId> request = std::exchange(step.answers_on, std::nullopt);
+  for (const auto& [id, node] : step.state.nodes)
+    if (!node.is_ours && node.primary == step.state.id) send_update(node, primary, step);
+  step.answers_on = request;
 }
 
 // No election could follow: to the other nodes, the slots have no owner any more.
@@ -329,18 +335,22 @@ void change_owner(Slot slot, Node* from, Node& to, Step& step) {
 
 void on_lost(const SlotSet& lost, bool were_mine, Node& taker, Step& step) {
   const Node* leader = were_mine ? &step.self() : step.state.my_primary();
-  if (!leader || !leader->slots.empty()) {
-    step.out.push_back(DropSlots{lost});
-    return;
-  }
+  const auto drop = [&] {
+    DropSlots dropped{lost};
+    for (const OpenSlot& open : step.state.open_slots)
+      if (were_mine && lost.has(open.slot)) dropped.migrating.push_back(open.slot);
+    step.out.push_back(std::move(dropped));
+  };
+  if (!leader || !leader->slots.empty()) return drop();
   // The node that took the last slot may have got it later: look for the successor first.
   const auto successor = std::ranges::find_if(step.state.nodes, [&](const auto& each) {
     return each.second.succeeds(leader->id) && each.second.is_primary();
   });
   Node& to = successor == step.state.nodes.end() ? taker : successor->second;
   const bool is_all_it_has = to.slots.count() == lost.count();
-  if (!step.state.settings.migrates_replicas && !is_all_it_has) return;
-  if (step.state.settings.stays_in_shard && !is_all_it_has && !to.succeeds(leader->id)) return;
+  const bool may_leave_shard =
+      step.state.settings.migrates_replicas && !step.state.settings.stays_in_shard;
+  if (!may_leave_shard && !is_all_it_has && !to.succeeds(leader->id)) return drop();
   step.log(
       Level::notice,
       fmt::format("Configuration change detected. Reconfiguring myself as a replica of {} ({})",
@@ -359,6 +369,7 @@ void follow(Node& primary, Step& step, bool is_ordered) {
       state.handover.offset && state.handover.replica == primary.id && !state.behind;
   const bool is_copy = me.is_primary() ? has_given : state.data.is_whole || state.inherits;
   state.inherits = is_copy && primary.succeeds(me.is_primary() ? me.id : me.primary);
+  if (me.is_primary() && move == Move::failover) redirect_foreign_replicas(primary, step);
   step.end_handover();
   become_replica(step.self(), primary.id, step);
   state.open_slots.clear();

@@ -49,6 +49,15 @@ TEST_F(ClaimsOfPrimary, a_reminder_brings_the_slots_of_its_epoch_and_no_others) 
   EXPECT_EQ(node('a').slots, set({50, 139}));
 }
 
+TEST_F(ClaimsOfPrimary, a_replaced_primary_names_its_successor_to_a_replica_of_redis) {
+  node('y').is_ours = false;
+  claim('x', 5, set(slots_of('a')));
+  const auto updates = sent(MessageType::update);
+  ASSERT_EQ(updates.size(), 1U);
+  EXPECT_EQ(std::get<Ownership>(updates[0].body),
+            (Ownership{Epoch{5}, id('x'), set(slots_of('a'))}));
+}
+
 TEST_F(ClaimsOfPrimary, a_reminder_takes_nothing_back_from_a_successor) {
   claim('x', 5, set({0, 49}));
   Step now_step = step();

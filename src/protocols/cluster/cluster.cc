@@ -75,6 +75,7 @@ void Cluster::tick(Time now, Actions& out) {
   run(now, out, [&](Step& step) {
     end_overdue(step);
     keep_links(step);
+    introduce_self(step);
     keep_searching(step);
     watch_machines(step);
     keep_fence(step);
@@ -96,6 +97,7 @@ void Cluster::tick(Time now, Actions& out) {
 
 void Cluster::end_step(Step& step) {
   keep_open_slots(step);
+  if (postpones_writes_) return;
   const auto number = state_.promises.take_write(step.now);
   if (!number) return;
   state_.writing = tell(state_);
@@ -118,7 +120,7 @@ void Cluster::handle(const Unacknowledged& event, Step& step) { on_unacknowledge
 void Cluster::handle(const DataSeen& event, Step& step) {
   state_.data = event;
   if (event.is_whole) state_.inherits = false;
-  if (!event.is_whole && !state_.inherits) state_.data.offset = 0;  // nothing that counts
+  if (!event.is_whole && !state_.inherits) judge_own_data(state_);
   run_handover(step);
   run_election(step);
 }
@@ -286,6 +288,10 @@ void Cluster::set_settings(Settings settings, Time now, Actions& out) {
   });
 }
 
+void Cluster::postpone_writes(bool on, Time now, Actions& out) {
+  run(now, out, [&](Step&) { postpones_writes_ = on; });
+}
+
 Result<> Cluster::meet(const Address& address, Time now, Actions& out) {
   return run(now, out, [&](Step& step) { return greet(address, false, step); });
 }
@@ -312,8 +318,12 @@ Result<> Cluster::remove_slots(const SlotSet& slots, Time now, Actions& out) {
 
 Result<> Cluster::set_slot(Slot slot, SetSlotAction order, const NodeId& other, bool has_keys,
                            Time now, Actions& out) {
-  return run(now, out,
-             [&](Step& step) { return cluster::set_slot(slot, order, other, has_keys, step); });
+  return run(now, out, [&](Step& step) {
+    Result<> done = cluster::set_slot(slot, order, other, has_keys, step);
+    // `redis-cli --cluster fix` sends MIGRATE right after DELSLOTS and this command.
+    if (!state_.is_ok) judge_state(step);
+    return done;
+  });
 }
 
 Result<> Cluster::grant(const SlotSet& slots, const NodeId& to, Time now, Actions& out) {

@@ -52,6 +52,8 @@ class Cluster {
     return serves() && state_.fence_at != Instant::max() && !state_.is_cut_off;
   }
   void set_settings(Settings settings, Time now, Actions& out);
+  // While this is on, no Persist begins. To the protocol, that is the same as a slow disk.
+  void postpone_writes(bool on, Time now, Actions& out);
 
   // ---- Orders of administrators.
   Result<> meet(const Address& address, Time now, Actions& out);
@@ -94,6 +96,7 @@ class Cluster {
 
   State state_;
   quorum::AwakeClock clock_;
+  bool postpones_writes_ = false;
 };
 
 }  // namespace banyan::cluster

@@ -22,7 +22,17 @@ bool may_have_more(const Node& node, const State& state) {
          (node.answered_at == Instant{} || node.offset > state.data.offset);
 }
 
+// A replica that has not answered since our start may be starting, too, and have the most data.
+bool awaits_first_answer(const Step& step) {
+  return step.real < step.state.comeback_until &&
+         std::ranges::any_of(step.state.nodes, [&](const auto& each) {
+           return is_working_replica(each.second, step.state) &&
+                  each.second.answered_at == Instant{};
+         });
+}
+
 bool knows_offsets(const Step& step) {
+  if (awaits_first_answer(step)) return false;
   const Instant since = step.state.behind->since;
   return step.real - since >= kOffsetsKnown ||
          std::ranges::all_of(step.state.nodes, [&](const auto& each) {
@@ -94,6 +104,16 @@ void on_comeback_marks(const Node& sender, Step& step) {
   if (sender.marks.has_restarted && sender.id == state.fed_by && sender.is_primary() &&
       sender.offset < state.data.offset && state.data.silence > kLinkIdle)
     step.out.push_back(Reconnect{});
+}
+
+// Its last writes may never have counted, so its offset cannot be compared with those of the other
+// replicas. It reports just enough to outdo the primary, which lets any true copy go first.
+void judge_own_data(State& state) {
+  DataSeen& data = state.data;
+  const Node* primary = state.my_primary();
+  data.is_whole = data.has_claim && primary && primary->marks.is_behind;
+  data.offset = data.is_whole ? std::min(data.offset, primary->offset + 1) : 0;
+  if (data.is_whole) data.silence = kNeverHeard;
 }
 
 }  // namespace banyan::cluster

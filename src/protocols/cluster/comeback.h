@@ -25,5 +25,8 @@ inline constexpr Duration kComebackMax = 10s;
 bool waits_for_replicas(const Step& step);
 void run_comeback(Step& step);  // each tick
 void on_comeback_marks(const Node& sender, Step& step);
+// This replica has no copy of its primary's data. What it has instead counts for nothing, unless it
+// is a former primary whose successor is behind and therefore refuses to be copied.
+void judge_own_data(State& state);
 
 }  // namespace banyan::cluster

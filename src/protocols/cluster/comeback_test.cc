@@ -50,6 +50,17 @@ TEST_F(RestartedPrimary, offers_its_slots_to_the_replica_with_the_most_data) {
   EXPECT_EQ(receivers(MessageType::handover), std::vector{id('y')});
 }
 
+TEST_F(RestartedPrimary, gives_a_replica_that_is_starting_time_before_it_chooses_another) {
+  tell_offset('x', 200);
+  run_behind();
+  now += kComebackMax / 2;
+  run_behind();
+  EXPECT_TRUE(receivers(MessageType::handover).empty());
+  now += kComebackMax / 2;
+  run_behind();
+  EXPECT_EQ(receivers(MessageType::handover), std::vector{id('x')});
+}
+
 TEST_F(RestartedPrimary, tells_the_servers_of_redis_that_it_has_failed) {
   node('y').is_ours = false;
   tell_offset('x', 200);
@@ -104,6 +115,20 @@ TEST_F(ReplicaOfRestarted, takes_over_whatever_the_age_of_its_data_is) {
   on_handover_request(node('a'), now_step);
   on_paused_primary(header('a', 1, {}), now_step);
   EXPECT_TRUE(state.handover.can_start);
+}
+
+TEST_F(ReplicaOfRestarted, that_was_its_predecessor_is_the_last_choice_when_it_is_behind) {
+  node('a').offset = 10;
+  const auto told_offset = [&](bool has_claim) {
+    state.data = {.offset = 100, .primary = id('a'), .has_claim = has_claim};
+    judge_own_data(state);
+    return state.data.told_offset();
+  };
+  EXPECT_EQ(told_offset(true), 0U);
+  node('a').marks.is_behind = true;
+  EXPECT_EQ(told_offset(false), 0U) << "its data may be those of another shard";
+  EXPECT_EQ(told_offset(true), 11U);
+  EXPECT_TRUE(state.data.is_whole);
 }
 
 TEST_F(ReplicaOfRestarted, takes_the_slots_if_the_primary_returns_as_its_replica) {

@@ -58,6 +58,7 @@ struct DataSeen {
   Duration silence{};       // since it was last heard
   bool is_syncing = false;  // all of them are about to be replaced
   bool is_behind = false;   // we are a primary that has restarted, and a replica has more
+  bool has_claim = false;   // we are a replica, and tell our primary of writes that we keep
   // As in Redis, 0 while a replica gets its data, so that clients are not sent to it.
   std::uint64_t told_offset() const { return is_syncing ? 0 : offset; }
 };
@@ -105,6 +106,7 @@ struct PauseWrites {
 struct ResumeWrites {};
 struct DropSlots {  // others own them now: delete their keys, or see our primary do it
   SlotSet slots;
+  std::vector<Slot> migrating{};  // those of them that this node was moving key by key
 };
 struct Deliver {  // to our subscribers
   Publication publication;

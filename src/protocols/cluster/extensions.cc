@@ -9,19 +9,23 @@ namespace banyan::cluster {
 namespace {
 
 constexpr std::size_t kExtensionHeadBytes = 8;
+constexpr std::size_t kSecretBytes = 40;
 
 enum class ExtensionType : std::uint16_t {
   hostname = 0,
   node_name = 1,
   forgotten = 2,
   shard = 3,
-  client_ipv4 = 4,  // this and the next of Valkey 8; others ignore them
+  client_ipv4 = 4,  // from here to `zone`: of Valkey. For Redis 8, this one is a secret.
   client_ipv6 = 5,
-  zone = 6,  // of Valkey 9.1
+  client_port = 6,  // between our servers: the zone
+  client_tls_port = 7,
+  zone = 8,
   // Extensions of Banyan, sent only to Banyan servers.
   replica = 0x4259,     // its priority, and the node it takes its data from
   open_slots = 0x425a,  // to or from one node
   ended = 0x425b,       // nodes whose process has ended
+  our_client_port = 0x425c,
 };
 
 Result<> check_zone(Bytes) { return {}; }  // nodes.conf does not have it
@@ -82,12 +86,44 @@ void write_extension(Writer& out, ExtensionType type, Bytes data) {
   out.padded(data, padded);
 }
 
+void write_port(Writer& out, ExtensionType type, std::uint16_t port) {
+  if (port == 0) return;
+  Writer data;
+  data.number(port);
+  write_extension(out, type, data.bytes());
+}
+
+void read_label(ExtensionType type, Bytes bytes, bool is_from_ours, Gossip& gossip) {
+  Reader data(bytes);
+  const bool may_be_port = bytes.size() == 8 && bytes.find_first_not_of('\0', 2) == Bytes::npos;
+  if (type == ExtensionType::client_port && (is_from_ours || !may_be_port)) {
+    gossip.labels.zone = data.word(data.rest());
+  } else if (type == ExtensionType::client_port || type == ExtensionType::our_client_port) {
+    gossip.labels.client_port = data.number<std::uint16_t>();
+  } else if (type == ExtensionType::client_tls_port) {
+    gossip.labels.client_tls_port = data.number<std::uint16_t>();
+  } else if (type == ExtensionType::client_ipv4 && bytes.size() == kSecretBytes) {
+    gossip.has_secret = true;
+  } else if (const auto* kind = std::ranges::find(kLabels, type, &LabelKind::type);
+             kind != std::end(kLabels)) {
+    const Bytes text = data.word(data.rest());
+    gossip.labels.*kind->label = kind->check(text) ? text : Bytes();
+  }
+}
+
 }  // namespace
 
 void write_extensions(Writer& out, const Gossip& gossip) {
   for (const auto& [type, label, check] : kLabels)
     if (const std::string& text = gossip.labels.*label; !text.empty())
-      write_extension(out, type, Bytes(text.c_str(), text.size() + 1));
+      write_extension(
+          out,
+          type == ExtensionType::zone && gossip.has_our_numbers ? ExtensionType::client_port : type,
+          Bytes(text.c_str(), text.size() + 1));
+  write_port(out,
+             gossip.has_our_numbers ? ExtensionType::our_client_port : ExtensionType::client_port,
+             gossip.labels.client_port);
+  write_port(out, ExtensionType::client_tls_port, gossip.labels.client_tls_port);
   for (const Forgotten& node : gossip.forgotten) {
     const std::uint64_t seconds = std::byteswap(node.seconds);
     write_extension(out, ExtensionType::forgotten,
@@ -119,22 +155,22 @@ std::uint16_t count_extensions(const Gossip& gossip) {
   const auto labels = std::ranges::count_if(
       kLabels, [&](const LabelKind& each) { return !(gossip.labels.*each.label).empty(); });
   return static_cast<std::uint16_t>(static_cast<std::size_t>(labels) + gossip.forgotten.size() +
-                                    !gossip.shard.is_none() + is_special(gossip) +
-                                    !gossip.ended.empty() + group(gossip.open_slots).size());
+                                    (gossip.labels.client_port != 0) +
+                                    (gossip.labels.client_tls_port != 0) + !gossip.shard.is_none() +
+                                    is_special(gossip) + !gossip.ended.empty() +
+                                    group(gossip.open_slots).size());
 }
 
-Result<> read_extension(Reader& in, Gossip& gossip) {
+Result<> read_extension(Reader& in, bool is_from_ours, Gossip& gossip) {
   const auto length = in.number<std::uint32_t>();
   const auto type = ExtensionType{in.number<std::uint16_t>()};
   in.number<std::uint16_t>();
   if (length % 8 != 0 || length < kExtensionHeadBytes || length - kExtensionHeadBytes > in.rest())
     return refuse("an extension of a wrong length");
-  Reader data(in.bytes(length - kExtensionHeadBytes));
-  for (const auto& [its, label, check] : kLabels)
-    if (type == its) {
-      const Bytes text = data.word(data.rest());
-      gossip.labels.*label = check(text) ? text : Bytes();
-    }
+  const Bytes bytes = in.bytes(length - kExtensionHeadBytes);
+  read_label(type, bytes, is_from_ours, gossip);
+  gossip.has_our_numbers = is_from_ours;
+  Reader data(bytes);
   if (type == ExtensionType::open_slots) return read_open_slots(data, gossip.open_slots);
   if (type == ExtensionType::ended) return read_ended(data, gossip.ended);
   if (type == ExtensionType::replica) {

@@ -15,6 +15,6 @@ namespace banyan::cluster {
 
 std::uint16_t count_extensions(const Gossip& gossip);
 void write_extensions(Writer& out, const Gossip& gossip);
-Result<> read_extension(Reader& in, Gossip& gossip);
+Result<> read_extension(Reader& in, bool is_from_ours, Gossip& gossip);
 
 }  // namespace banyan::cluster

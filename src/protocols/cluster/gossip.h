@@ -5,6 +5,7 @@
 #pragma once
 
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "protocols/cluster/types.h"
@@ -37,7 +38,17 @@ struct Gossip {  // of PING, PONG, MEET
   NodeId feeder{};
   // Between servers of ours: nodes whose process has ended, as the sender finds: see failures.h.
   std::vector<NodeId> ended{};
-  bool operator==(const Gossip&) const = default;
+  // Earlier versions of ours read the zone in the extension that Valkey has for a port. So the
+  // zone and the ports have other numbers between our servers.
+  bool has_our_numbers = false;
+  bool has_secret = false;  // from Redis 8, in the extension that Valkey has for an IPv4 address
+  bool operator==(const Gossip& other) const {  // in what it says, however it is written
+    const auto said = [](const Gossip& g) {
+      return std::tie(g.entries, g.labels, g.forgotten, g.shard, g.open_slots, g.priority, g.feeder,
+                      g.ended);
+    };
+    return said(*this) == said(other);
+  }
 };
 
 }  // namespace banyan::cluster

@@ -141,6 +141,17 @@ void forget_break(Node& node) {
   node.refusals.end();
 }
 
+// Connecting may also hang. Messages on the link that the other node opened do not count as
+// answers. When all nodes make their TLS handshakes at once, giving these up early only adds more.
+bool is_stuck(const Node& node, const Step& step) {
+  constexpr Duration kTlsHandshakeTime = 5s;
+  if (node.link == 0 || !node.waiting_since) return false;
+  Duration patience = step.state.settings.node_timeout / 2;
+  if (*node.waiting_since <= node.linked_at && step.state.self().address.tls_port != 0)
+    patience = std::max(patience, kTlsHandshakeTime);
+  return step.now - std::max(*node.waiting_since, node.linked_at) > patience;
+}
+
 void miss_address(Node& node, Step& step) {
   if (!node.waiting_since) node.waiting_since = step.now;
   judge_silence(node, step);
@@ -150,7 +161,7 @@ void miss_address(Node& node, Step& step) {
 }  // namespace
 
 void keep_links(Step& step) {
-  const Duration timeout = step.state.settings.node_timeout, patience = timeout / 2;
+  const Duration timeout = step.state.settings.node_timeout;
   const Duration wanted = step.state.settings.ping_pause;
   const Duration pause = wanted > 0ms ? std::min(wanted, timeout / 3) : timeout / 3;
   choose_gossip(step);
@@ -161,11 +172,7 @@ void keep_links(Step& step) {
       miss_address(node, step);
       continue;
     }
-    // Connecting may also hang. Messages on the link that the other node opened do not count as
-    // answers.
-    const bool is_stuck = node.link != 0 && node.waiting_since &&
-                          step.now - std::max(*node.waiting_since, node.linked_at) > patience;
-    if (is_stuck) drop_link(node, step);
+    if (is_stuck(node, step)) drop_link(node, step);
     if (node.link == 0 && step.now - node.linked_at >= kReconnectPause) connect(node, step);
     if (node.is_connected && !node.waiting_since && step.real - node.answered_at > pause)
       ping(node, step);
@@ -247,6 +254,8 @@ Message gossip(MessageType type, const Node* to, Step& step) {
   Gossip body{.entries = state.gossip, .labels = {.hostname = state.settings.labels.hostname}};
   if (to && to->has(kExtensions)) {
     body.labels = state.settings.labels;
+    body.has_our_numbers = to->is_ours;
+    if (!to->is_ours && !to->reads_client_ipv4) body.labels.client_ipv4.clear();
     body.shard = shard_told(*to, state);
     for (const auto& [id, until] : state.banned)
       if (until - step.now >= 1s)

@@ -11,6 +11,9 @@
 namespace banyan::cluster {
 namespace {
 
+constexpr Duration kInvitedHandshakeExtra = 15s;
+constexpr Duration kJoiningTime = 15s, kFirstCallTime = 500ms;
+
 constexpr std::uint64_t kBanSecondsMax = std::numeric_limits<std::int32_t>::max();
 constexpr std::uint16_t kRoleFlags = kPrimary | kReplica | kNoFailover;
 
@@ -63,6 +66,9 @@ Result<> greet(const Address& address, bool is_invited, Step& step) {
   if (handshakes >= kHandshakesMax) return fail("Too many handshakes are under way");
   Node& node = add_node(random_id(step.state.rng), address, step);
   node.flags = static_cast<std::uint16_t>(is_invited ? kHandshake : kHandshake | kMeet);
+  // The other node sends no second MEET once it has our answer. If this handshake failed, it would
+  // know the cluster, and the cluster would never know it.
+  if (is_invited) node.created_at += kInvitedHandshakeExtra;
   return {};
 }
 
@@ -85,6 +91,10 @@ Node* on_introduced(Node& called, const Header& header, const std::string& host,
   Node& node = step.state.nodes.insert(std::move(entry)).position->second;
   node.flags = static_cast<std::uint16_t>(header.flags & kRoleFlags);
   node.note_change(step.now);
+  if (step.state.banned.erase(node.id) != 0) node.readmitted_at = step.now;
+  const auto is_member = [](const auto& each) { return !each.second.has(kHandshake); };
+  if (std::ranges::count_if(step.state.nodes, is_member) == 2)
+    step.state.joining_until = step.now + kJoiningTime;
   step.state.links[node.link] = node.id;
   step.changed();
   return &node;
@@ -100,6 +110,7 @@ void on_gossip(Node& sender, const Gossip& gossip, Step& step) {
   sender.labels.hostname = gossip.labels.hostname;
   if (!gossip.shard.is_none()) {  // else it does not know yet that we understand more
     sender.labels = gossip.labels;
+    sender.reads_client_ipv4 = !gossip.has_secret;
     if (sender.is_primary() && sender.shard != gossip.shard) {
       sender.shard = gossip.shard;
       step.changed();
@@ -113,6 +124,8 @@ void on_gossip(Node& sender, const Gossip& gossip, Step& step) {
     if (!node || forgotten.id == state.id || step.self().primary == forgotten.id) continue;
     if (forgotten.id == sender.id) continue;
     const std::chrono::seconds ban(std::min<std::uint64_t>(forgotten.seconds, kBanSecondsMax));
+    if (node->readmitted_at && step.now + ban <= *node->readmitted_at + state.settings.ban)
+      continue;
     state.banned[forgotten.id] = step.now + ban;
     remove_node(forgotten.id, step);
   }
@@ -129,8 +142,9 @@ void on_gossip(Node& sender, const Gossip& gossip, Step& step) {
       if (!is_down && has_address && node->has(kSilent | kFailed | kNoAddress))
         move_to(*node, entry.address, step);
     } else if (has_address && !state.banned.contains(entry.id)) {
-      add_node(entry.id, entry.address, step).flags =
-          static_cast<std::uint16_t>(entry.flags & kRoleFlags);
+      Node& added = add_node(entry.id, entry.address, step);
+      added.flags = static_cast<std::uint16_t>(entry.flags & kRoleFlags);
+      added.may_not_know_us = step.now < state.joining_until;
       step.changed();
     }
   }
@@ -152,6 +166,20 @@ void remove_node(const NodeId& id, Step& step) {
   std::erase_if(step.state.open_slots, [&](const OpenSlot& open) { return open.other == id; });
   step.state.nodes.erase(id);
   step.changed();
+}
+
+// Only an answer on the present link proves that the member, and no stranger, has this address.
+void introduce_self(Step& step) {
+  if (step.now >= step.state.joining_until + kJoiningTime) return;
+  for (auto& [id, node] : step.state.nodes) {
+    if (node.its_link != 0) node.may_not_know_us = false;
+    if (!node.may_not_know_us || !node.is_connected || node.waiting_since ||
+        step.now - node.created_at < kFirstCallTime)
+      continue;
+    node.may_not_know_us = false;
+    node.set(kMeet, true);
+    ping(node, step);
+  }
 }
 
 void end_overdue(Step& step) {

@@ -3,6 +3,10 @@
 //   MEET an address --> handshake, under a temporary id --its answer--> a node, under its own id
 //   gossip of a member about another node --> a node
 //   FORGET --> banned for a time (Settings::ban), and all nodes are told
+//   MEET of a banned node --> *readmitted*: gossip about the earlier FORGET does not remove it
+//
+// For a short time after its first handshake, a node is *joining*. It sends MEET to the members
+// that have not called it, since gossip is slow, and does not pass a ban.
 //
 // Invariants   A node joins only by MEET, or because a member gossips about it. So two clusters do
 //              not merge because a node of one gets an address of the other. If a node answers with
@@ -30,6 +34,7 @@ void on_gossip(Node& sender, const Gossip& gossip, Step& step);
 
 Result<> forget(const NodeId& id, Step& step);
 void remove_node(const NodeId& id, Step& step);
+void introduce_self(Step& step);
 void end_overdue(Step& step);  // handshakes, and bans
 
 }  // namespace banyan::cluster

@@ -58,6 +58,70 @@ TEST_F(Members, that_were_forgotten_stay_away_for_a_time) {
   EXPECT_GT(state.banned.at(id('y')), later.now) << "for however long the other says";
 }
 
+TEST_F(Members, that_are_met_again_stay_until_they_are_forgotten_again) {
+  Step at = step();
+  ASSERT_TRUE(forget(id('y'), at));
+  at.now += 2s;
+  ASSERT_TRUE(greet({.host = "y", .port = 1, .bus_port = 2}, true, at));
+  const auto called =
+      std::ranges::find_if(state.nodes, [](const auto& n) { return n.second.has(kHandshake); });
+  ASSERT_NE(on_introduced(called->second, header('y', 0, {}), "y", at), nullptr);
+  at.now += 3s;
+  on_gossip(node('c'), {.forgotten = {{.id = id('y'), .seconds = 55}}}, at);
+  EXPECT_NE(state.find(id('y')), nullptr);
+  EXPECT_TRUE(state.banned.empty());
+  on_gossip(node('c'), {.forgotten = {{.id = id('y'), .seconds = 59}}}, at);
+  EXPECT_EQ(state.find(id('y')), nullptr);
+}
+
+TEST_F(Members, that_do_not_call_get_meet_only_from_a_node_that_is_joining) {
+  Step at = step();
+  const auto gets_meet = [&](char name, bool has_answered, std::uint64_t its_link) {
+    on_gossip(node('c'), {.entries = {{.id = id(name), .address = {.host = "new"}}}}, at);
+    Node& learned = node(name);
+    learned.is_connected = true;
+    learned.its_link = its_link;
+    if (!has_answered) learned.waiting_since = at.now;
+    at.now += 1s;
+    introduce_self(at);
+    return !learned.pings.empty();
+  };
+  state.joining_until = at.now;  // it has just ended
+  EXPECT_FALSE(gets_meet('p', true, 0)) << "a node that was forgotten would come back this way";
+  state.joining_until = at.now + 15s;
+  EXPECT_TRUE(gets_meet('q', true, 0));
+  EXPECT_FALSE(gets_meet('r', true, 7));
+  EXPECT_FALSE(gets_meet('s', false, 0)) << "a stranger may have the address";
+}
+
+TEST_F(Members, that_have_sent_meet_get_longer_to_answer) {
+  Step at = step();
+  ASSERT_TRUE(greet({.host = "z", .port = 1, .bus_port = 2}, false, at));
+  ASSERT_TRUE(greet({.host = "z", .port = 3, .bus_port = 4}, true, at));
+  at.now += state.settings.node_timeout + 2s;
+  end_overdue(at);
+  EXPECT_EQ(state.nodes.size(), 6U);
+  at.now += 15s;
+  end_overdue(at);
+  EXPECT_EQ(state.nodes.size(), 5U);
+}
+
+TEST_F(Members, get_time_for_a_tls_handshake_however_short_the_timeout) {
+  state.settings.node_timeout = 2s;
+  state.self().address.tls_port = 1;
+  Step at = step();
+  drop_link(node('b'), at);
+  const auto link_after = [&](Duration length) {
+    at.now += length;
+    keep_links(at);
+    return node('b').link;
+  };
+  const std::uint64_t first = link_after(1s);
+  ASSERT_NE(first, 0U);
+  EXPECT_EQ(link_after(4s), first);
+  EXPECT_NE(link_after(2s), first);
+}
+
 TEST_F(Members, in_handshake_are_few) {
   Step now_step = step();
   for (int port = 1; port <= 300; ++port)

@@ -77,7 +77,8 @@ Marks to_marks(unsigned bits) {
   return marks;
 }
 
-Result<Gossip> read_gossip(Reader& in, std::size_t count, std::size_t extensions) {
+Result<Gossip> read_gossip(Reader& in, std::size_t count, std::size_t extensions,
+                           bool is_from_ours) {
   Gossip gossip;
   if (count * kGossipBytes > in.rest()) return refuse("more gossip than bytes");
   gossip.entries.reserve(count);
@@ -94,7 +95,7 @@ Result<Gossip> read_gossip(Reader& in, std::size_t count, std::size_t extensions
     entry.address.tls_port = in.port();
     in.number<std::uint16_t>();
   }
-  for (; extensions > 0; --extensions) TRY_DO(read_extension(in, gossip));
+  for (; extensions > 0; --extensions) TRY_DO(read_extension(in, is_from_ours, gossip));
   std::ranges::sort(gossip.open_slots);
   return gossip;
 }
@@ -131,7 +132,7 @@ Result<> read_body(Reader& in, std::size_t count, std::size_t extensions, Messag
     case MessageType::ping:
     case MessageType::pong:
     case MessageType::meet:
-      return put(read_gossip(in, count, extensions));
+      return put(read_gossip(in, count, extensions, message.header.unpacks));
     case MessageType::fail: {
       const auto id = in.id();
       if (!id) return refuse("a failure without a node");

@@ -6,6 +6,7 @@
 #include <set>
 
 #include "base/check.h"
+#include "base/integer_text.h"
 #include "base/number.h"
 
 namespace banyan::cluster {
@@ -292,7 +293,9 @@ std::string write_ranges(const SlotSet& slots, char separator) {
   std::string text;
   for (const auto [first, last] : slots.ranges()) {
     if (!text.empty()) text += separator;
-    text += first == last ? fmt::format("{}", first) : fmt::format("{}-{}", first, last);
+    IntegerText room;
+    text.append(room, write_int(room, first));
+    if (first != last) text.append(1, '-').append(room, write_int(room, last));
   }
   return text;
 }

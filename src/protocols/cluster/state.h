@@ -55,10 +55,11 @@ struct Node {
   NodeId primary{};
   std::uint64_t offset = 0;
   int priority = kPriorityDefault;  // as a replica: the lowest goes first
-  NodeId feeder{};         // a replica from which it would rather take its data: see feed.h
-  bool is_ours = false;    // a server of this make
-  bool is_paused = false;  // as kPaused says
-  Marks marks{};           // of its last PING or PONG
+  NodeId feeder{};                 // a replica from which it would rather take its data: see feed.h
+  bool is_ours = false;            // a server of this make
+  bool reads_client_ipv4 = false;  // Redis 8 would take that extension for its secret
+  bool is_paused = false;          // as kPaused says
+  Marks marks{};                   // of its last PING or PONG
 
   // Of a primary:
   Epoch config_epoch{};
@@ -87,6 +88,10 @@ struct Node {
   Instant heard_at{};                           // by whatever message
   Instant answered_at{};                        // when the last ping that it answered was sent
   Instant pinged_at{};
+
+  // See members.h.
+  bool may_not_know_us = false;
+  std::optional<AwakeInstant> readmitted_at{};
 
   std::uint64_t search_link = 0;  // see search.h; 0: none
   AwakeInstant searched_at{};
@@ -180,6 +185,7 @@ struct State {
   std::map<std::uint64_t, NodeId> searches;  // by their links
   std::uint64_t last_link = 0;
   std::map<NodeId, AwakeInstant> banned;  // by FORGET, until then
+  AwakeInstant joining_until{};           // see members.h
   std::vector<GossipEntry> gossip;        // what we tell of others until the next tick
   std::vector<NodeId> ended;              // likewise: voters whose process has ended
   AwakeInstant urgent_until{};            // a link broke: a process may have ended

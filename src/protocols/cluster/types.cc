@@ -47,7 +47,24 @@ void SlotSet::add(Slot slot) {
 }
 
 void SlotSet::add(Range range) {
-  for (std::size_t slot = range.first; slot <= range.last; ++slot) add(static_cast<Slot>(slot));
+  for (std::size_t slot = range.first; slot <= range.last; slot = (slot | 63) + 1) {
+    const std::size_t last = std::min<std::size_t>(slot | 63, range.last);
+    const std::uint64_t mask = ~std::uint64_t{0} >> (63 - (last - slot)) << (slot % 64);
+    Bits& bits = own();
+    bits.count += static_cast<std::size_t>(std::popcount(mask & ~bits.words[slot / 64]));
+    bits.words[slot / 64] |= mask;
+  }
+}
+
+SlotSet SlotSet::without(const SlotSet& other) const {
+  const std::size_t common = count_common(other);
+  if (common == count()) return {};
+  SlotSet rest = *this;
+  if (common == 0) return rest;
+  Bits& bits = rest.own();
+  for (std::size_t i = 0; i < bits.words.size(); ++i) bits.words[i] &= ~other.bits_->words[i];
+  bits.count -= common;
+  return rest;
 }
 
 void SlotSet::remove(Slot slot) {
@@ -66,13 +83,18 @@ std::size_t SlotSet::count_common(const SlotSet& other) const {
 
 std::vector<SlotSet::Range> SlotSet::ranges() const {
   std::vector<Range> result;
-  for_each([&](Slot slot) {
-    if (!result.empty() && result.back().last + 1 == slot) {
-      result.back().last = slot;
-    } else {
-      result.push_back({slot, slot});
+  for (std::size_t i = 0; bits_ && i < bits_->words.size(); ++i) {
+    for (std::uint64_t word = bits_->words[i]; word != 0;) {
+      const int begin = std::countr_zero(word), end = begin + std::countr_one(word >> begin);
+      const auto slot_at = [&](int bit) {
+        return static_cast<Slot>(i * 64 + static_cast<std::size_t>(bit));
+      };
+      if (result.empty() || result.back().last + 1 != slot_at(begin))
+        result.push_back({.first = slot_at(begin)});
+      result.back().last = slot_at(end - 1);
+      word = end == 64 ? 0 : word >> end << end;
     }
-  });
+  }
   return result;
 }
 

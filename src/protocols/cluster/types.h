@@ -59,6 +59,7 @@ class SlotSet {
   void add(Slot slot);
   void add(Range range);
   void remove(Slot slot);
+  SlotSet without(const SlotSet& other) const;
   std::size_t count() const { return bits_ ? bits_->count : 0; }
   std::size_t count_common(const SlotSet& other) const;  // slots that both have
   bool empty() const { return bits_ == nullptr; }
@@ -107,6 +108,7 @@ struct Labels {
   std::string hostname{}, node_name{}, zone{};
   // The addresses for clients that connect by IPv4 or IPv6, if not the node's address.
   std::string client_ipv4{}, client_ipv6{};
+  std::uint16_t client_port = 0, client_tls_port = 0;  // likewise; 0: the node's
   bool operator==(const Labels&) const = default;
 };
 

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/overloaded.h"
+#include "data/encodings/allocation_class.h"
 #include "resp/request_writer.h"
 
 namespace banyan::migration {
@@ -12,6 +13,14 @@ namespace banyan::migration {
 KeyMigration::KeyMigration(Request request, std::vector<KeyCopy> copies)
     : request_(std::move(request)), copies_(std::move(copies)) {
   CHECK(!copies_.empty());
+}
+
+std::size_t KeyMigration::memory_bytes() const {
+  std::size_t bytes = 0;
+  for (const KeyCopy& copy : copies_)
+    bytes += encodings::allocation_class(copy.payload.capacity() + 1) +
+             encodings::allocation_class(copy.other_payload.capacity() + 1);
+  return bytes;
 }
 
 void KeyMigration::on(const Event& event, UnixMs now, Actions& out) {
@@ -46,8 +55,8 @@ void KeyMigration::send_copies(std::string commands, UnixMs now, Actions& out) {
     const std::int64_t left = copy.expiry == kNoExpiry ? 0 : std::max(copy.expiry - now, UnixMs{1});
     const std::string ttl = std::to_string(copy.is_gone ? 1 : left);
     std::vector<Bytes> words{request_.in_cluster ? "RESTORE-ASKING" : "RESTORE", copy.key, ttl,
-                             copy.payload};
-    if (request_.replaces || is_resent_) words.emplace_back("REPLACE");
+                             copy.sends_other ? copy.other_payload : copy.payload};
+    if (request_.replaces || copy.is_there) words.emplace_back("REPLACE");
     if (copy.is_gone) words.emplace_back("ABSTTL");  // long ago: it is deleted there, too
     resp::append_command(commands, words);
   }
@@ -55,6 +64,14 @@ void KeyMigration::send_copies(std::string commands, UnixMs now, Actions& out) {
 }
 
 void KeyMigration::on_reply(const std::string& error, UnixMs now, Actions& out) {
+  const bool is_unreadable =
+      error.contains("DUMP payload version") || error.contains("Bad data format");
+  if (greetings_ == 0 && is_unreadable && !copies_[answered_].other_payload.empty() &&
+      !copies_[answered_].sends_other) {
+    changed_.push_back(std::move(copies_[answered_]));
+    changed_.back().sends_other = true;
+    return next_copy(now, out);
+  }
   if (!error.empty() && error_.empty()) error_ = "ERR Target instance replied with error: " + error;
   if (greetings_ > 0) {
     --greetings_;
@@ -74,6 +91,7 @@ bool KeyMigration::on_present(const KeyCopy* present, UnixMs now, Actions& out) 
   if (present != nullptr && !is_same) {
     if (!present->is_gone) sent = *present;  // RESTORE needs a value also for a key that is gone
     sent.is_gone = present->is_gone;
+    sent.is_there = true;
     changed_.push_back(std::move(sent));
   }
   next_copy(now, out);
@@ -85,7 +103,6 @@ void KeyMigration::next_copy(UnixMs now, Actions& out) {
   if (!error_.empty() || changed_.empty()) return end(error_, out);
   copies_ = std::exchange(changed_, {});
   answered_ = 0;
-  is_resent_ = true;
   send_copies({}, now, out);
 }
 

@@ -27,6 +27,11 @@ struct KeyCopy {
   std::string payload{};  // as DUMP gives it
   UnixMs expiry = kNoExpiry;
   bool is_gone = false;
+  // A hash with expiring fields in the format of the other family (Redis or Valkey). It is sent if
+  // the target refuses the first one.
+  std::string other_payload{};
+  bool sends_other = false;
+  bool is_there = false;  // the target has an older copy from us
 };
 
 struct Request {
@@ -76,6 +81,8 @@ class KeyMigration {
   Instant deadline(Instant last_progress) const { return last_progress + request_.timeout; }
   void tick(Instant last_progress, Instant now, Actions& out);
   bool is_over() const { return is_over_; }
+  // The memory that the payloads of this round take.
+  std::size_t memory_bytes() const;
 
  private:
   void send_copies(std::string commands, UnixMs now, Actions& out);
@@ -90,7 +97,7 @@ class KeyMigration {
   std::vector<KeyCopy> changed_;  // for the next round
   std::size_t greetings_ = 0;     // replies before those to RESTORE
   bool is_misplaced_ = false;     // AUTH or SELECT has failed: copies may be in another database
-  bool is_resent_ = false, is_over_ = false;
+  bool is_over_ = false;
   std::string error_;
 };
 

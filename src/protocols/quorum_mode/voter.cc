@@ -60,9 +60,11 @@ void Voter::pass_time(const Data& data, Instant now) {
   if (!now_ || state_ == State::leading || has_plain_primary) leader_heard_at_ = now;
   if (now_ && now - *now_ > kAnnounce) {
     leader_heard_at_ = std::min(now, leader_heard_at_ + (now - *now_));
-    followed_at_ = now;
+    followed_at_ = replicated_at_ = now;
     adrift_since_.reset();
   }
+  if (!now_ && electorate_.roster().has_stamp() && voters().size() == 1)
+    listens_until_ = now + kListen;
   now_ = now;
   if (data.is_foreign && state_ != State::leading) is_sure_ = false;
 }
@@ -146,44 +148,6 @@ bool Voter::is_adrift(Instant now) const {
   }
   return peers_.recent_answer(circumstances_.upstream, now) != nullptr ||
          (leaderless_for() > kAbandoned && promise_ != Promise{});
-}
-
-void Voter::tick_leading(const Data& data, Instant now, Actions& out) {
-  find_certain(data, now);
-  if (is_forsaken(now)) {
-    out.emplace_back(
-        LogLine{LogLevel::warning,
-                "This leader has lost touch with the majority of the voters, and steps "
-                "down. It asks again when they are back without another leader."});
-    give_up(out);
-    wants_to_lead_ = has_stepped_down_ = true;
-    return;
-  }
-  // A voter that has promised a later epoch cannot follow us. If no other one leads, ask again.
-  if (seen_ > promise_.epoch && now - asked_at_ > kTurn + 2 * circumstances_.slowness &&
-      may_start(now))
-    return ask(data, now, out);
-  keep_roster(data, now, out);
-  if (now - announced_at_ >= kAnnounce) announce(now, out);
-}
-
-// A voter that is in touch and confirms nothing may be receiving a snapshot, which a change of the
-// leader would only interrupt.
-bool Voter::is_forsaken(Instant now) {
-  const auto present = std::ranges::count_if(voters(), [&](const std::string& voter) {
-    const auto peer = peers_.all().find(voter);
-    return voter == self_ || peers_.is_in_touch(voter, now) ||
-           (peer != peers_.all().end() && peer->second.confirmed > 0 &&
-            now - peer->second.confirmed_at <= Peers::kSilence);
-  });
-  if (static_cast<std::size_t>(present) >= majority()) followed_at_ = now;
-  return now - followed_at_ > std::max(circumstances_.patience, peers_.silence_max());
-}
-
-void Voter::announce(Instant now, Actions& out) {
-  announced_at_ = now;
-  out.emplace_back(Announce{without_self(voters()), promise_});
-  if (!electorate_.wish().empty()) out.emplace_back(AskState{without_self(electorate_.wish())});
 }
 
 // ---- Orders.
@@ -273,6 +237,11 @@ void Voter::handle(const PromiseAsked& event, const Data& data, Instant now, Act
 }
 
 void Voter::handle(const StateAsked& event, const Data& data, Instant now, Actions& out) {
+  if (now < listens_until_ && state_ == State::following && event.roster &&
+      hear_roster(*event.roster, false, out)) {
+    is_sure_ = false;
+    out.emplace_back(Persist{promise_});
+  }
   if (!event.asker) peers_.note_nameless_question(now);
   if (event.asker && event.asker != self_ && electorate_.knows(*event.asker))
     peers_.all()[*event.asker].asked_at = now;
@@ -327,6 +296,7 @@ bool Voter::follows_us(const Answer& answer) const {
 
 // If no order says that this node leads, it does not take the place of another one.
 bool Voter::may_start(Instant now) const {
+  if (now < listens_until_) return false;
   std::size_t without_leader = 1;
   for (const auto& [voter, peer] : peers_.all()) {
     const Answer* const its = peers_.recent_answer(voter, now);
@@ -390,10 +360,11 @@ void Voter::lead(Instant now, Actions& out) {
   votes_.clear();
   for (auto& [voter, peer] : peers_.all()) peer.confirmed = 0;
   certain_ = 0;
-  led_at_ = certain_at_ = followed_at_ = now;
+  led_at_ = certain_at_ = followed_at_ = replicated_at_ = now;
   // The stamp of this epoch outranks every change that an earlier leader has left unfinished.
   electorate_.decree(promise_.epoch, elected_by_);
   roster_from_.reset();
+  was_settled_ = false;
   earlier_voters_.clear();
   takeover_until_ = {};
   out.emplace_back(
@@ -432,53 +403,6 @@ void Voter::be_sure_if_complete(const Data& data) {
     return;
   is_sure_ = true;
   complete_from_.reset();
-}
-
-// ---- Leading.
-
-void Voter::handle(const MarkerWritten& event, const Data& data, Instant now, Actions&) {
-  if (state_ != State::leading) return;
-  marker_end_ = event.end;
-  find_certain(data, now);
-}
-
-void Voter::handle(const Confirmed& event, const Data& data, Instant now, Actions&) {
-  if (state_ != State::leading || event.voter == self_ || !electorate_.has(event.voter)) return;
-  Peer& peer = peers_.all()[event.voter];
-  peer.confirmed = std::max(peer.confirmed, event.offset);
-  peer.confirmed_at = now;
-  if (!has_promised(peer)) announced_at_ = std::min(announced_at_, now - kAnnounce + kRepeat);
-  find_certain(data, now);
-}
-
-bool Voter::has_promised(const Peer& peer) const {
-  return peer.answer && peer.answer->promised.epoch >= promise_.epoch;
-}
-
-void Voter::find_certain(const Data& data, Instant now) {
-  DCHECK(state_ == State::leading && is_voter());
-  if (!marker_end_) return;
-  std::vector<std::int64_t> confirmed{data.rank.offset};
-  for (const auto& [voter, peer] : peers_.all())
-    if (electorate_.has(voter)) confirmed.push_back(has_promised(peer) ? peer.confirmed : 0);
-  if (confirmed.size() < majority()) return;
-  std::ranges::sort(confirmed, std::greater());
-  const std::int64_t common = confirmed[majority() - 1];
-  if (common >= *marker_end_ && common > certain_) {
-    certain_ = common;
-    certain_at_ = now;
-  }
-  if (certain_ >= data.rank.offset) certain_at_ = now;
-}
-
-bool Voter::has_majority(const Data& data, Duration patience, Instant now) const {
-  if (state_ != State::leading) return false;
-  if (now - led_at_ <= patience) return true;
-  if (certain_ < data.rank.offset && now - certain_at_ > patience) return false;
-  const auto present = std::ranges::count_if(peers_.all(), [&](const auto& each) {
-    return electorate_.has(each.first) && now - each.second.confirmed_at <= Peers::kSilence;
-  });
-  return static_cast<std::size_t>(present) + 1 >= majority();
 }
 
 }  // namespace banyan::quorum_mode

@@ -94,6 +94,7 @@ struct LeaderHeard {
 struct StateAsked {
   std::uint64_t token = 0;
   std::optional<std::string> asker{};  // nullopt: it does not say
+  std::optional<Roster> roster{};
 };
 struct Answered {
   std::string voter;
@@ -163,12 +164,19 @@ class Voter {
   static constexpr Duration kAdrift = 3s, kAbandoned = 60s;
   // An order to take over must not give up voters that fall silent much later.
   static constexpr Duration kTakeoverLasts = 10s;
+  // The files of an only voter may be a backup from before others joined. After its start it waits
+  // so long for their questions, which bring the later roster.
+  static constexpr Duration kListen = 2 * kAnnounce;
+
+  // So long a leader waits for a majority that answers it to begin to replicate from it.
+  static constexpr Duration kUnfollowed = 10s;
 
   struct Circumstances {
     Duration patience = 1s;       // repl-ack-timeout
     Duration slowness{};          // how long a promise takes to reach a disk, here or elsewhere
     bool stands_unasked = false;  // see kAdrift
     std::string upstream{};       // the voter that this node is told to follow
+    std::size_t linked = 0;       // the voters that have a replication link to this node
   };
 
   // `stored`: the last promise on the disk. `is_sure`: all that this node ever confirmed is there.
@@ -280,6 +288,7 @@ class Voter {
   Instant leader_heard_at_{};
   std::optional<Instant> adrift_since_{};
   Instant takeover_until_{};
+  Instant listens_until_{};
   Epoch seen_{};                         // the highest that any voter has promised
   std::map<std::string, Answer> votes_;  // while asking
   std::set<std::string> cannot_vote_;    // while asking
@@ -295,6 +304,8 @@ class Voter {
   Instant certain_at_{};  // when it moved, or nothing was left to confirm
   Instant announced_at_{};
   Instant followed_at_{};                      // by a majority
+  Instant replicated_at_{};                    // likewise
+  bool was_settled_ = false;                   // the present roster
   std::optional<std::int64_t> roster_from_{};  // what earlier rosters made certain ends before this
   Names earlier_voters_;                       // before the last change in this epoch
   Peers peers_;

@@ -166,6 +166,7 @@ void Voter::handle(const VotersOrdered& event, const Data&, Instant now, Actions
 // which may be the `next` one already. They count only for such a change.
 bool Voter::is_settled(const Data& data, const Names& next) const {
   if (certain_ == 0 || !roster_from_ || !data.is_stored) return false;
+  if (was_settled_) return true;  // a voter that has left the group since does not undo that
   const Roster& ours = electorate_.roster();
   const auto holders = std::ranges::count_if(voters(), [&](const std::string& voter) {
     if (voter == self_) return true;
@@ -184,6 +185,7 @@ bool Voter::is_settled(const Data& data, const Names& next) const {
 void Voter::keep_roster(const Data& data, Instant now, Actions& out) {
   // Not at the change itself: until the driver has seen it, replies leave by the earlier roster.
   if (!roster_from_ && marker_end_) roster_from_ = data.rank.offset;
+  was_settled_ = was_settled_ || is_settled(data, {});
   if (!electorate_.roster().is_bound && !electorate_.roster().group.empty() &&
       is_settled(data, {})) {
     electorate_.bind();
@@ -208,7 +210,8 @@ void Voter::change_roster(Names wanted, Instant now, Actions& out) {
   earlier_voters_ = are_same(wanted, earlier_voters_) ? Names() : voters();
   electorate_.decree(promise_.epoch, std::move(wanted));
   roster_from_.reset();
-  followed_at_ = now;
+  was_settled_ = false;
+  followed_at_ = replicated_at_ = now;
   out.emplace_back(LogLine{LogLevel::notice, "The voters are " + to_text(voters())});
   announce(now, out);
   out.emplace_back(Persist{promise_});

@@ -76,6 +76,47 @@ TEST_F(RosterTest, a_leader_changes_one_voter_and_waits_until_a_majority_has_the
   EXPECT_FALSE(accepts({"a", "b", "d"})) << "the leader's own disk lacks it";
 }
 
+TEST_F(RosterTest, a_leader_removes_the_other_of_two_voters_after_that_one_has_left) {
+  start({"0000000a", true, Epoch{3}, 1, {"a", "b"}}, {"a", "b"});
+  lead({"b"});
+  pass(100ms);
+  const Roster other{"0000000b", true, Epoch{1}, 1, {"b", "x"}};
+  tell(Answered{"b", {.promised = {}, .roster = other}});
+  EXPECT_TRUE(accepts({"a"}));
+}
+
+TEST_F(RosterTest, a_leader_makes_way_if_the_voters_answer_but_do_not_replicate) {
+  const auto talk = [&] {
+    for (const char* name : {"b", "c"}) {
+      tell(Answered{name, agreeing()});
+      tell(StateAsked{.asker = name});
+    }
+  };
+  lead({"b", "c"});
+  voter.set_circumstances({.stands_unasked = true, .linked = 1});
+  pass(20s, talk);
+  EXPECT_TRUE(leads()) << "that voter may be receiving a snapshot";
+  voter.set_circumstances({.stands_unasked = true, .linked = 0});
+  pass(9s, talk);
+  EXPECT_TRUE(leads());
+  pass(20s, talk);
+  EXPECT_EQ(voter.state(), Voter::State::following) << "the others have their turn";
+  EXPECT_TRUE(voter.has_stepped_down());
+}
+
+TEST_F(RosterTest, an_only_voter_listens_for_a_later_roster_before_it_leads_again) {
+  const Roster alone{"0000000a", true, Epoch{2}, 1, {"a"}};
+  for (const bool is_backup : {false, true}) {
+    start(alone, alone.voters);
+    tell(LeadWanted{});
+    pass(1500ms);
+    if (is_backup) tell(StateAsked{.asker = "b", .roster = kThree});
+    pass(1s);
+    EXPECT_NE(leads(), is_backup);
+    EXPECT_NE(voter.is_sure(), is_backup);
+  }
+}
+
 TEST_F(RosterTest, a_new_leader_outranks_unfinished_changes_before_it_makes_one) {
   lead({"b"});
   const Roster unfinished{"0000000a", true, Epoch{3}, 2, {"a", "b", "c", "d"}};

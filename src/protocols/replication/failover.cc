@@ -70,23 +70,28 @@ Result<> Failover::begin(const Request& request, bool is_primary, const View& no
 
 void Failover::on(const Event& event, const View& node, Instant now, Actions& out) {
   if (!is_on()) return;  // late news
-  std::visit(overloaded{
-                 [&](const WritesPaused&) {
-                   wanted_ = node.log_end;
-                   next_request_ = now;
-                   look_for_successor(node, now, out);
-                 },
-                 [&](const AcksMoved&) { look_for_successor(node, now, out); },
-                 [&](const HandOverMoved& e) {
-                   if (state_ != State::in_progress) return;
-                   if (e.to == HandOver::asked) was_asked_ = true;
-                   if (e.to == HandOver::accepted) end(now, out);
-                   if (e.to == HandOver::refused)
-                     abort("Failover target rejected psync request", now, out);
-                 },
-                 [&](const Abort&) { abort("Failover manually aborted", now, out); },
-             },
-             event);
+  std::visit(
+      overloaded{
+          [&](const WritesPaused&) {
+            wanted_ = node.log_end;
+            next_request_ = now;
+            look_for_successor(node, now, out);
+          },
+          [&](const AcksMoved&) { look_for_successor(node, now, out); },
+          [&](const HandOverMoved& e) {
+            if (state_ != State::in_progress) return;
+            if (e.to == HandOver::asked) was_asked_ = true;
+            if (e.to == HandOver::accepted) end(now, out);
+            if (e.to == HandOver::refused)
+              abort("Failover target rejected psync request", now, out);
+          },
+          [&](const Abort&) { abort("Failover manually aborted", now, out); },
+          [&](const Overtaken&) {
+            say(fmt::format("FAILOVER to {} aborted: an election has decided", target_name()), out);
+            end(now, out);
+          },
+      },
+      event);
 }
 
 void Failover::tick(const View& node, Instant now, Actions& out) {

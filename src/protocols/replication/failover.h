@@ -5,6 +5,7 @@
 //   (writers are paused as soon as a replica is near)
 //   waiting_for_sync --time is over--> in_progress if forced, else idle
 //   in_progress --it refuses, or is out of reach--> idle: we are the primary again
+//   any --an election gives this node a role--> idle
 //
 // Vocabulary   The *target* is the replica that is to become the primary. It was *asked* when PSYNC
 //              ... FAILOVER has been sent: from then on it may be the primary, even if no answer
@@ -52,8 +53,9 @@ struct AcksMoved {};
 struct HandOverMoved {
   HandOver to = HandOver::no;
 };
-struct Abort {};  // FAILOVER ABORT
-using Event = std::variant<WritesPaused, AcksMoved, HandOverMoved, Abort>;
+struct Abort {};      // FAILOVER ABORT
+struct Overtaken {};  // the node has got a role in another way, and keeps it
+using Event = std::variant<WritesPaused, AcksMoved, HandOverMoved, Abort, Overtaken>;
 
 // ---- Actions.
 struct PauseWrites {};

@@ -54,6 +54,15 @@ struct FailoverTest : testing::Test {  // drives one by hand
   }
 };
 
+TEST_F(FailoverTest, ends_without_taking_the_role_back_when_an_election_overtakes_it) {
+  until_in_progress();
+  after(HandOverMoved{HandOver::asked});
+  after(Overtaken{});
+  EXPECT_TRUE(find<ResumeWrites>());
+  EXPECT_FALSE(find<TakeBack>());
+  EXPECT_EQ(failover.state(), State::idle);
+}
+
 TEST_F(FailoverTest, holds_writers_and_then_hands_over_to_a_replica_that_has_everything) {
   EXPECT_EQ(begin({}), "");
   EXPECT_TRUE(find<PauseWrites>());

@@ -64,6 +64,8 @@ void set_capa(Bytes value,
   if (equals_ignoring_case(value, "psync2")) profile.capa_psync2 = true;
   if (equals_ignoring_case(value, "history")) profile.capa_history = true;
   if (equals_ignoring_case(value, "filters")) profile.capa_filters = true;
+  if (equals_ignoring_case(value, "rdb-14")) profile.capa_rdb_14 = true;
+  if (equals_ignoring_case(value, "rdb-channel-repl")) profile.is_redis_8 = true;
   if (equals_ignoring_case(value, "quorum")) profile.capa_quorum = true;
   if (equals_ignoring_case(value, "fetches")) profile.fetches = true;
   if (const auto claim = Claim::parse(value)) profile.claim = claim;
@@ -86,6 +88,10 @@ ReplConfOutcome read_ack(const std::vector<std::string>& words, std::size_t at) 
 
 }  // namespace
 
+bool ReplicaProfile::is_valkey_9() const {
+  return !capa_history && parse_int(Bytes(version).substr(0, version.find('.'))).value_or(0) >= 9;
+}
+
 Result<ReplConfOutcome> apply_replconf(const std::vector<std::string>& words,
                                        ReplicaProfile& profile) {
   if (words.size() % 2 != 0) return fail(Errc::syntax);
@@ -106,7 +112,7 @@ Result<ReplConfOutcome> apply_replconf(const std::vector<std::string>& words,
       TRY_DO(set_rdb_only(value, profile));
     } else if (option == "rdb-filter-only") {
       TRY_DO(set_filter(value, profile));
-    } else {
+    } else if (option != "rdb-no-compress" && option != "rdb-no-checksum") {  // wishes of Redis 8
       return fail("Unrecognized REPLCONF option: " + printable(words[i]));
     }
   }

@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/result.h"
@@ -21,9 +22,18 @@ namespace banyan::replication {
 struct SnapshotFilter {
   bool exclude_data = false;
   bool exclude_functions = false;
+  bool is_for_other_family = false;  // for Valkey while files are for Redis, or the reverse
   bool operator==(const SnapshotFilter&) const = default;
   bool is_filtered() const { return exclude_data || exclude_functions; }
+  // The file would replace the one that the operator expects.
+  bool needs_socket() const { return is_filtered() || is_for_other_family; }
 };
+
+// Data that only some replicas can hold.
+enum class Extension : std::uint8_t { filters, streams_of_redis_8 };
+
+// What a replica announces to get the newest format from Valkey.
+inline constexpr std::string_view kValkeyVersionAnnounced = "9.0.0";
 
 struct ReplicaProfile {
   int listening_port = 0;
@@ -34,6 +44,8 @@ struct ReplicaProfile {
   bool capa_history = false;  // ours only: wants to know which history we were in before
   bool fetches = false;       // a voter that is to lead takes what we have more, though we do not
   bool capa_filters = false;  // ours only: knows keys of RedisBloom's types
+  bool capa_rdb_14 = false;   // ours only: reads all formats of Redis 8.8 and Valkey 9.1
+  bool is_redis_8 = false;    // it has offered a second channel for the snapshot
   bool capa_quorum = false;   // ours only: it has repl-ack-mode quorum, and keeps its promises
   std::optional<Claim> claim{};  // ours only
   bool rdb_only = false;
@@ -41,9 +53,13 @@ struct ReplicaProfile {
   std::string group{}, voter{};  // of a voter: see ReplicaLink::Settings
 
   // What has no port is a tool, which only passes on what it gets.
-  bool can_hold_filters() const {
-    return capa_filters || rdb_only || filter.exclude_data || listening_port == 0;
+  bool keeps_no_keys() const { return rdb_only || filter.exclude_data || listening_port == 0; }
+  bool can_hold(Extension extension) const {
+    return keeps_no_keys() ||
+           (extension == Extension::filters ? capa_filters : capa_rdb_14 || is_redis_8);
   }
+  // Our replicas announce that version too, so that Valkey sends them its own format.
+  bool is_valkey_9() const;
 };
 
 struct Ack {

@@ -68,8 +68,9 @@ struct SnapshotBytesSent {
   bool is_stuck = false;
 };
 struct SnapshotSent {};  // to the last byte
-// What comes next for the replica, the snapshot or the stream, has keys of RedisBloom's types.
-struct FiltersFound {
+// What comes next for the replica, the snapshot or the stream, has such keys.
+struct ExtensionFound {
+  Extension extension = Extension::filters;
   bool is_logged = false;  // that this replica cannot hold them has just been said
 };
 struct SnapshotFailed {};
@@ -78,7 +79,7 @@ struct SameNameConnected {};  // a replica with the same name on another link
 struct Closed {};
 using Event =
     std::variant<ReplConf, Psync, Sync, SnapshotStarted, SnapshotFileReady, SnapshotBytesSent,
-                 SnapshotSent, FiltersFound, SnapshotFailed, Newline, SameNameConnected, Closed>;
+                 SnapshotSent, ExtensionFound, SnapshotFailed, Newline, SameNameConnected, Closed>;
 
 // ---- Actions.
 struct SendLine {
@@ -149,7 +150,7 @@ class ReplicaFeed {
   void handle(const feed::SnapshotFileReady& event, Instant now, feed::Actions& out);
   void handle(const feed::SnapshotBytesSent& event, Instant now, feed::Actions& out);
   void handle(const feed::SnapshotSent& event, Instant now, feed::Actions& out);
-  void handle(const feed::FiltersFound& event, Instant now, feed::Actions& out);
+  void handle(const feed::ExtensionFound& event, Instant now, feed::Actions& out);
   void handle(const feed::SnapshotFailed& event, Instant now, feed::Actions& out);
   void handle(const feed::Newline& event, Instant now, feed::Actions& out);
   void handle(const feed::SameNameConnected& event, Instant now, feed::Actions& out);

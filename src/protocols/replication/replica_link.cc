@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <utility>
 
 namespace banyan::replication {
 
@@ -180,7 +181,10 @@ void ReplicaLink::become_primary(Actions& out) {
   hand_over_ = HandOver::no;
   leave(last_io_, out);
   if (position_) say(Level::notice, "Discarding previously cached master state.", out);
-  out.emplace_back(BecomePrimary{position_});
+  out.emplace_back(BecomePrimary{is_torn_ ? std::nullopt : position_});
+  fault_.clear();
+  load_error_.clear();
+  is_torn_ = false;
   state_ = State::none;
   primary_.reset();
   position_.reset();
@@ -225,6 +229,14 @@ void ReplicaLink::retry(Instant now, Actions& out) {
       now,
       was_streaming ? "Reconnecting to MASTER {}:{}" : "Reconnecting to MASTER {}:{} after failure",
       out);
+}
+
+// After a snapshot or a stream that this node could not use.
+void ReplicaLink::retry_later(Instant now, Actions& out) {
+  if (now - std::exchange(last_useless_, now) > 4 * kUselessPauseMax) useless_pause_ = {};
+  next_attempt_ = std::max(next_attempt_, now + useless_pause_);
+  useless_pause_ = std::clamp<Duration>(2 * useless_pause_, kRetryPause, kUselessPauseMax);
+  retry(now, out);
 }
 
 void ReplicaLink::handle(const Connected&, Instant now, Actions& out) {
@@ -320,7 +332,8 @@ void ReplicaLink::handle(const SnapshotFailed& event, Instant now, Actions& out)
   if (!has_snapshot() || event.number != snapshot_number_) return;
   say(Level::warning, "MASTER <-> REPLICA sync: snapshot not stored: " + printable(event.error),
       out);
-  retry(now, out);
+  load_error_ = printable(event.error);
+  retry_later(now, out);
 }
 
 void ReplicaLink::handle(const OldDataDropped&, Instant now, Actions& out) {
@@ -338,8 +351,11 @@ void ReplicaLink::handle(const SnapshotLoaded& event, Instant now, Actions& out)
         fmt::format("Failed trying to load the MASTER synchronization DB from {}: {}",
                     session_.load_from_socket ? "socket" : "disk", printable(event.error)),
         out);
-    return retry(now, out);
+    load_error_ = printable(event.error);
+    return retry_later(now, out);
   }
+  fault_.clear();
+  is_torn_ = false;
   if (position_) say(Level::notice, "Discarding previously cached master state.", out);
   position_ = incoming_;
   fsynced_.reset();  // it counted bytes of the other history
@@ -357,6 +373,7 @@ void ReplicaLink::begin_streaming(Instant now, Actions& out) {
   last_io_ = now;
   down_since_.reset();
   safekeeping_.on_in_step();
+  load_error_.clear();
   out.emplace_back(ResumeStream{position_});
   send_ack(now, out);  // after a diskless transfer, the primary waits for it
 }
@@ -384,6 +401,18 @@ void ReplicaLink::handle(const StreamApplied& event, Instant now, Actions& out) 
   if (state_ == State::psync_sent) retry(now, out);
   if (state_ == State::streaming && settings_.acks_at_once && !settings_.acks_disk)
     send_ack(now, out);
+}
+
+void ReplicaLink::handle(const WriteFailed& event, Instant now, Actions& out) {
+  if (state_ != State::streaming) return;
+  fault_ = printable(event.what);
+  is_torn_ = event.is_torn;
+  say(Level::warning,
+      fmt::format("This replica cannot apply a write of its primary, {}. It does not count as a "
+                  "copy, and is not promoted, until it has loaded a new snapshot.",
+                  fault_),
+      out);
+  retry_later(now, out);
 }
 
 void ReplicaLink::handle(const StreamFsynced& event, Instant now, Actions& out) {

@@ -11,6 +11,8 @@
 // Invariants   The position changes by four events only: StreamApplied (a whole command took
 //              effect), SnapshotLoaded (the new data is complete), OldDataDropped, and a change of
 //              role. A sync that fails earlier leaves data and position as they were.
+//              After a *fault* (a write of the primary that failed here) only a snapshot brings the
+//              link up again, so the failed write is never acknowledged.
 //              Two attempts to connect are at least kRetryPause apart, unless REPLICAOF changes
 //              the primary or PrimaryReady comes. Invalid input of the primary causes at worst a
 //              log line and a retry.
@@ -75,15 +77,19 @@ struct StreamBytes {};  // something arrived in the stream, keep-alives included
 struct StreamApplied {
   std::int64_t offset = 0;  // of the end of the last command or transaction that took effect
 };
+struct WriteFailed {
+  std::string what;
+  bool is_torn = false;  // a part of its transaction has taken effect
+};
 struct StreamFsynced {
   std::int64_t offset = 0;
 };
 struct AckRequested {};  // REPLCONF GETACK in the stream
 struct PrimaryReady {};  // it accepts replicas now: do not wait for the next attempt
-using Event =
-    std::variant<TopologyChanged, Connected, ConnectFailed, Closed, ReplyLine, LineTooLong,
-                 SnapshotProgress, SnapshotReceived, SnapshotFailed, OldDataDropped, SnapshotLoaded,
-                 StreamBytes, StreamApplied, StreamFsynced, AckRequested, PrimaryReady>;
+using Event = std::variant<TopologyChanged, Connected, ConnectFailed, Closed, ReplyLine,
+                           LineTooLong, SnapshotProgress, SnapshotReceived, SnapshotFailed,
+                           OldDataDropped, SnapshotLoaded, StreamBytes, StreamApplied, WriteFailed,
+                           StreamFsynced, AckRequested, PrimaryReady>;
 
 // ---- Actions.
 struct Connect {
@@ -170,6 +176,7 @@ class ReplicaLink {
     std::string user{}, password{};
     std::string version{};  // REPLCONF version; empty: not sent
     bool load_from_socket = false;
+    bool wants_file = false;      // does not offer to take a snapshot of unknown length
     std::uint64_t epoch_min = 0;  // of a voter (protocols/quorum_mode): follows no earlier leader,
     bool acks_at_once = false, acks_disk = false;  // and confirms at once, or what its disk has
     std::int64_t fetches_to = 0;   // a candidate: no snapshot of epoch_min may be shorter
@@ -177,6 +184,8 @@ class ReplicaLink {
     Duration timeout = 60s;
   };
   static constexpr Duration kRetryPause = 1s;
+  // Each snapshot costs the primary much. While they are of no use, the pause between them doubles.
+  static constexpr Duration kUselessPauseMax = 30s;
   static constexpr Duration kAckPeriod = 1s;
 
   explicit ReplicaLink(Settings settings) : settings_(std::move(settings)) {}
@@ -185,6 +194,11 @@ class ReplicaLink {
   void tick(Instant now, link::Actions& out);
   // The new timeout applies at once, the rest from the next connection on.
   void set_settings(Settings settings) { settings_ = std::move(settings); }
+  // For TCP. A replica sends nothing during a transfer, so only these probes tell it before the
+  // timeout that the primary's machine has gone.
+  std::chrono::seconds keep_alive() const {
+    return std::max(5s, std::chrono::duration_cast<std::chrono::seconds>(settings_.timeout) / 6);
+  }
 
   Safekeeping& safekeeping() { return safekeeping_; }
   const Safekeeping& safekeeping() const { return safekeeping_; }
@@ -193,6 +207,9 @@ class ReplicaLink {
   bool wants_lines() const;
   const std::optional<Address>& primary() const { return primary_; }
   const std::optional<Position>& position() const { return position_; }
+  const std::string& fault() const { return fault_; }            // empty: none
+  bool is_torn() const { return is_torn_; }                      // the data are of no position
+  const std::string& load_error() const { return load_error_; }  // of the last snapshot
   bool has_unsynced() const;  // the disk has not reported all that took effect
   Instant last_io() const { return last_io_; }
   std::optional<Instant> down_since() const { return down_since_; }
@@ -213,6 +230,7 @@ class ReplicaLink {
   void handle(const link::SnapshotLoaded& event, Instant now, link::Actions& out);
   void handle(const link::StreamBytes& event, Instant now, link::Actions& out);
   void handle(const link::StreamApplied& event, Instant now, link::Actions& out);
+  void handle(const link::WriteFailed& event, Instant now, link::Actions& out);
   void handle(const link::StreamFsynced& event, Instant now, link::Actions& out);
   void handle(const link::AckRequested& event, Instant now, link::Actions& out);
   void handle(const link::PrimaryReady& event, Instant now, link::Actions& out);
@@ -221,6 +239,7 @@ class ReplicaLink {
   void start_attempt(Instant now, Bytes headline, link::Actions& out);
   void leave(Instant now, link::Actions& out);
   void retry(Instant now, link::Actions& out);
+  void retry_later(Instant now, link::Actions& out);
   void on_ping_reply(const std::string& line, Instant now, link::Actions& out);
   State step_after(State step) const;
   void send_step(State step, Instant now, link::Actions& out) const;
@@ -246,6 +265,10 @@ class ReplicaLink {
   std::optional<Address> primary_;
   std::optional<Position> position_, incoming_;  // of our data; of the snapshot under way
   std::optional<std::int64_t> fsynced_;
+  std::string fault_, load_error_;
+  bool is_torn_ = false;
+  Duration useless_pause_{};
+  Instant last_useless_{};
   bool has_socket_ = false;
   HandOver hand_over_ = HandOver::no;  // never more than `asked`
   std::uint64_t snapshot_number_ = 0;

@@ -142,7 +142,8 @@ void ReplicaLink::send_step(State step, Instant now, Actions& out) const {
     out.emplace_back(SendCommand{{"REPLCONF", "ip-address", session_.announce_ip}});
   } else if (step == State::capa_sent) {
     SendCommand capa{
-        {"REPLCONF", "capa", "eof", "capa", "psync2", "capa", "history", "capa", "filters"}};
+        {"REPLCONF", "capa", "psync2", "capa", "history", "capa", "filters", "capa", "rdb-14"}};
+    if (!session_.wants_file) capa.words.insert(capa.words.begin() + 1, {"capa", "eof"});
     if (session_.acks_at_once) capa.words.insert(capa.words.end(), {"capa", "quorum"});
     if (session_.fetches_to > 0) capa.words.insert(capa.words.end(), {"capa", "fetches"});
     if (const auto claim = safekeeping_.claim(now); claim && position_)
@@ -161,7 +162,7 @@ void ReplicaLink::send_step(State step, Instant now, Actions& out) const {
 void ReplicaLink::take_step(State step, Actions& out) {
   state_ = step;
   if (step != State::psync_sent) return;
-  if (!position_) {
+  if (!position_ || !fault_.empty()) {
     say(Level::notice, "Partial resynchronization not possible (no cached master)", out);
     out.emplace_back(SendCommand{{"PSYNC", "?", "-1"}});
     return;
@@ -250,7 +251,7 @@ void ReplicaLink::on_continue(const std::string& line, Instant now, Actions& out
   const Bytes replid = rest.empty() ? rest : rest.substr(1);
   // CONTINUE is no valid answer to "? -1", and an invalid id must not get into our replicas and
   // files.
-  if (!position_ || (!rest.empty() && (rest[0] != ' ' || !is_replid(replid)))) {
+  if (!position_ || !fault_.empty() || (!rest.empty() && (rest[0] != ' ' || !is_replid(replid)))) {
     say(Level::warning, "Unexpected reply to PSYNC from master: " + printable(line), out);
     return retry(now, out);
   }

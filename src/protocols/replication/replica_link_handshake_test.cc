@@ -50,7 +50,7 @@ TEST_F(ReplicaLinkTest, sends_the_whole_handshake_in_the_order_of_redis) {
                                             {"REPLCONF", "listening-port", "6380"},
                                             {"REPLCONF", "ip-address", "1.2.3.4"},
                                             {"REPLCONF", "capa", "eof", "capa", "psync2", "capa",
-                                             "history", "capa", "filters"},
+                                             "history", "capa", "filters", "capa", "rdb-14"},
                                             {"REPLCONF", "version", "7.2.5"}}));
   for (State state : {State::auth_sent, State::port_sent, State::ip_sent, State::capa_sent,
                       State::version_sent}) {

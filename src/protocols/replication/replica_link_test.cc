@@ -323,6 +323,38 @@ TEST_F(ReplicaLinkTest, being_sent_to_the_same_primary_changes_nothing) {
   EXPECT_TRUE(said("No operation performed."));
 }
 
+TEST_F(ReplicaLinkTest, after_a_failed_write_only_a_snapshot_brings_the_link_up) {
+  until_streaming();
+  after(WriteFailed{"the command 'LATER'"});
+  EXPECT_TRUE(find<Disconnect>() && !find<SendAck>() && said("the command 'LATER'"));
+  const auto ask_again = [&] {
+    after(2s);
+    after(Connected{});
+    for (const char* line : {"+PONG", "+OK", "+OK"}) after_line(line);
+    EXPECT_EQ(commands(), (std::vector<Words>{{"PSYNC", "?", "-1"}}));
+  };
+  ask_again();
+  after(ReplyLine{"+CONTINUE " + kIdA});
+  EXPECT_NE(link.state(), State::streaming);
+  ask_again();
+  after(ReplyLine{"+FULLRESYNC " + kIdA + " 900"});
+  after_line("$1000");
+  after(SnapshotProgress{1000});
+  after(SnapshotReceived{1});
+  EXPECT_EQ(link.fault(), "the command 'LATER'");
+  after(SnapshotLoaded{1, ""});
+  EXPECT_EQ(link.state(), State::streaming);
+  EXPECT_EQ(link.fault(), "");
+}
+
+TEST_F(ReplicaLinkTest, data_with_half_a_transaction_continue_no_history) {
+  until_streaming();
+  after(WriteFailed{"the command 'LATER'", true});
+  after(TopologyChanged{});
+  ASSERT_TRUE(find<BecomePrimary>());
+  EXPECT_FALSE(find<BecomePrimary>()->position);
+}
+
 TEST_F(ReplicaLinkTest, becomes_a_primary_at_its_position) {
   until_streaming();
   after(StreamApplied{800});

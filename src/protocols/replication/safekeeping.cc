@@ -45,6 +45,13 @@ void Safekeeping::start(bool expects_sentinels, Instant now) {
 }
 
 void Safekeeping::on_order(Order order) {
+  if (order != Order::failover) {
+    interrupted_ = Shortfall::none;
+    has_refused_heir_ = false;
+  } else if (refusal_ != Shortfall::none) {
+    interrupted_ = refusal_;
+  }
+  if (order == Order::person) is_copy_ = false;
   order_ = order;
   refusal_ = Shortfall::none;
   refusing_since_.reset();
@@ -58,7 +65,7 @@ void Safekeeping::on_repeated_order(Order order) {
 }
 
 void Safekeeping::on_in_step() {
-  was_in_step_ = true;
+  was_in_step_ = is_copy_ = true;
   has_only_loaded_ = false;
   on_order(Order::none);
 }
@@ -82,11 +89,32 @@ bool Safekeeping::may_be_promoted_redis(const quorum::Offer& offer) const {
          offer.end >= last_write_ && offer.replid != refused_replid_;
 }
 
+// The other servers have lost their data while this replica was away. If it is rather this one that
+// has copied a primary which returned empty, its own history is the shorter one.
+bool Safekeeping::has_started_afresh(const quorum::Offer& offer, Bytes replid) const {
+  return is_copy_ && offer.end < last_write_ && quorum::Lineage::of(offer.replid).is_marked &&
+         quorum::Lineage::of(replid).is_marked &&
+         quorum::shortfall(offer, replid, *last_write_) == Shortfall::other_group;
+}
+
+Shortfall Safekeeping::lack_of(const quorum::Offer& offer, Bytes replid) {
+  if (interrupted_ != Shortfall::none) {
+    has_refused_heir_ = offer.previous_replid == refused_replid_ ||
+                        (has_refused_heir_ && offer.replid == refused_replid_);
+    if (has_refused_heir_) return interrupted_;
+  }
+  if (order_ == Order::failover && has_started_afresh(offer, replid)) {
+    has_refused_heir_ = true;
+    interrupted_ = Shortfall::other_group;
+    return interrupted_;
+  }
+  const bool may_refuse = order_ == Order::none && last_write_ && !may_be_promoted_redis(offer);
+  return may_refuse ? quorum::shortfall(offer, replid, *last_write_) : Shortfall::none;
+}
+
 std::optional<Duration> Safekeeping::refuse(const quorum::Offer& offer, Bytes replid, Instant now,
                                             std::vector<LogLine>& out) {
-  const bool may_refuse = order_ == Order::none && last_write_ && !may_be_promoted_redis(offer);
-  const Shortfall lack =
-      may_refuse ? quorum::shortfall(offer, replid, *last_write_) : Shortfall::none;
+  const Shortfall lack = lack_of(offer, replid);
   if (lack != Shortfall::none && refusal_ != Shortfall::none && !is_guarded(now))
     out.push_back({Level::warning,
                    "No Sentinel watches this replica, so no failover can follow: it gives its "

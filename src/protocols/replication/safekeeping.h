@@ -8,6 +8,8 @@
 // Invariants   A node that was never watched refuses nothing once it has been in step, or
 //              kFoundWithin has passed since its start. Any other node stops refusing when it has
 //              not been watched during the last kAbandonedAfter of its refusals.
+//              A failover among the servers whose history a node has refused decides nothing.
+//              Neither does one among servers that have started afresh and have a shorter history.
 // Threads      None.
 #pragma once
 
@@ -50,13 +52,14 @@ class Safekeeping {
   void on_order(Order order);
   // An order to follow the present primary, to which there is no link.
   void on_repeated_order(Order order);
-  void on_start_as_replica() { has_only_loaded_ = true; }
+  void on_start_as_replica() { has_only_loaded_ = is_copy_ = true; }
   void on_in_step();
-  void on_lead() { has_only_loaded_ = false; }
+  void on_lead() { has_only_loaded_ = is_copy_ = false; }
 
   // It has started as a replica and has not been in step since, so its data may be of any age.
   bool has_only_loaded() const { return has_only_loaded_; }
   bool is_watched(Instant now) const { return watched_at_ && now - *watched_at_ < kClaimsFor; }
+  bool was_watched() const { return watched_at_.has_value(); }
   std::optional<Claim> claim(Instant now) const;
   // The primary offers a snapshot in place of our history `replid`. Returns the pause before the
   // next attempt if the snapshot is refused.
@@ -68,13 +71,19 @@ class Safekeeping {
  private:
   bool is_guarded(Instant now) const;
   bool may_be_promoted_redis(const quorum::Offer& offer) const;
+  bool has_started_afresh(const quorum::Offer& offer, Bytes replid) const;
+  quorum::Shortfall lack_of(const quorum::Offer& offer, Bytes replid);
 
   std::optional<Instant> started_at_, watched_at_, refusing_since_, logged_at_;
   std::optional<std::int64_t> last_write_;
   Order order_ = Order::none;
   bool may_lead_ = true, was_in_step_ = false, has_only_loaded_ = false;
+  bool is_copy_ = false;  // its data came from a primary, and no person has sent it elsewhere
   quorum::Shortfall refusal_ = quorum::Shortfall::none;
   std::string refused_replid_;
+  // The refusal that a failover has interrupted, and whether the new primary was refused, too.
+  quorum::Shortfall interrupted_ = quorum::Shortfall::none;
+  bool has_refused_heir_ = false;
 };
 
 }  // namespace banyan::replication

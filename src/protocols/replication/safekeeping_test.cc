@@ -86,6 +86,37 @@ TEST_F(SafekeepingTest, an_order_holds_until_the_replica_is_in_step) {
   EXPECT_FALSE(refuses(old_snapshot));
 }
 
+TEST_F(SafekeepingTest, a_failover_among_those_that_lack_the_writes_decides_nothing) {
+  const std::string promoted = quorum::Lineage::of(own).promoted().mark(std::string(40, '3'));
+  const quorum::Offer heir{promoted, 900, old_snapshot.replid, 800};
+  keeping.on_watched(now);
+  ASSERT_TRUE(refuses(old_snapshot));
+  keeping.on_order(Order::failover);
+  EXPECT_FALSE(Safekeeping(keeping).refuse({promoted, 900, own, 490}, own, now, lines))
+      << "a replica of our own history was promoted";
+  EXPECT_TRUE(refuses(heir));
+  keeping.on_repeated_order(Order::failover);
+  EXPECT_TRUE(refuses(heir));
+  keeping.on_repeated_order(Order::person);
+  EXPECT_FALSE(refuses(heir));
+}
+
+TEST_F(SafekeepingTest, a_failover_among_servers_that_have_started_afresh_decides_nothing) {
+  quorum::Offer fresh{id_in('b', '3'), 100, id_in('b', '2'), 50};
+  keeping.on_watched(now);
+  keeping.on_order(Order::failover);
+  EXPECT_FALSE(refuses(fresh)) << "it is a former primary, which may have returned empty itself";
+  keeping.on_in_step();
+  keeping.on_order(Order::failover);
+  EXPECT_FALSE(refuses(stranger)) << "that history is the longer one";
+  EXPECT_TRUE(refuses(fresh));
+  fresh.end = 9000;
+  keeping.on_repeated_order(Order::failover);
+  EXPECT_TRUE(refuses(fresh));
+  keeping.on_repeated_order(Order::person);
+  EXPECT_FALSE(refuses(fresh));
+}
+
 TEST_F(SafekeepingTest, a_person_who_repeats_the_primary_decides_only_after_a_refusal) {
   keeping.on_watched(now);
   keeping.on_repeated_order(Order::person);

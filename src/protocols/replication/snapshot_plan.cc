@@ -120,7 +120,7 @@ void SnapshotPlan::handle(const OtherWalk& event, Instant now, Actions& out) {
 // (ReplicaFeed refuses filtered replicas that cannot do that).
 SnapshotTarget SnapshotPlan::next_target() const {
   const SnapshotFilter& filter = waiting_.front().replica.filter;
-  if (!settings_.diskless && !filter.is_filtered()) return SnapshotTarget::file;
+  if (!settings_.diskless && !filter.needs_socket()) return SnapshotTarget::file;
   const bool all_find_the_end = std::all_of(
       waiting_.begin(), waiting_.end(),
       [&](const Waiting& w) { return w.replica.filter != filter || w.replica.capa_eof; });

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/number.h"
+#include "base/version.h"
 #include "config/typed_line.h"
 #include "config/words.h"
 
@@ -39,9 +40,9 @@ std::unexpected<Error> fail_at(const RawLine& line, Bytes reason) {
   std::string text = "sentinel";
   for (const std::string& word : line.words) text += ' ' + config::quote_if_needed(word);
   return fail(
-      fmt::format("*** FATAL CONFIG FILE ERROR (Redis 7.2.5) ***\n"
+      fmt::format("*** FATAL CONFIG FILE ERROR (Redis {}) ***\n"
                   "Reading the configuration file, at line {} of {}\n>>> '{}'\n{}",
-                  line.line, line.file, text, reason));
+                  kRedisVersion, line.line, line.file, text, reason));
 }
 
 class Reader {
@@ -125,6 +126,8 @@ class Reader {
       if (!ms || *ms < 0 || *ms > kLeaseMsMax) return fail("Invalid length of a lease.");
       group->lease = std::chrono::milliseconds(*ms);
     } else if ((name == "known-slave" || name == "known-replica") && values.size() == 2) {
+      // The Sentinel of Redis also records tools that follow the primary, such as the relay.
+      if (values[1] == "0") return {};
       TRY(const int port, parse_port(values[1]));
       add_once(group->replicas, Address{values[0], port}, group->primary);
     } else if (name == "known-sentinel" && (values.size() == 2 || values.size() == 3)) {

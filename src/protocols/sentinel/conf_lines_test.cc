@@ -77,6 +77,12 @@ TEST_F(ConfLinesTest, state_that_stands_twice_is_read_once) {
   EXPECT_EQ(result->groups[0].sentinels.size(), 1U);
 }
 
+TEST_F(ConfLinesTest, a_tool_that_a_sentinel_of_redis_has_recorded_is_no_replica) {
+  const auto result = read("sentinel monitor m 10.0.0.1 1 2\nsentinel known-replica m 10.0.0.2 0");
+  ASSERT_TRUE(result) << result.error().text();
+  EXPECT_TRUE(result->groups[0].replicas.empty());
+}
+
 // After a failover our own file names the new primary, and the included one still names the old.
 TEST_F(ConfLinesTest, the_file_with_our_state_knows_the_primary_better_than_an_included_one) {
   files.contents["/group.conf"] = "sentinel monitor m 10.0.0.1 1 2\n";
@@ -97,7 +103,7 @@ TEST_F(ConfLinesTest, errors_name_file_line_and_reason) {
   expect_error(monitor + "sentinel monitor m 10.0.0.1 6379 2", "Duplicate master name.");
   expect_error(monitor + "sentinel auth-pass other x", "No such master with specified name.");
   expect_error(monitor + "sentinel auth-pass m a b", "Unrecognized sentinel configuration");
-  expect_error(monitor + "sentinel known-replica m 10.0.0.1 0", "Invalid port number.");
+  expect_error(monitor + "sentinel known-replica m 10.0.0.1 -1", "Invalid port number.");
   expect_error(monitor + "sentinel config-epoch m 99999999999999999999", "Invalid epoch");
   expect_error("sentinel monitor m 10.0.0.1 6379 0", "Quorum must be 1 or greater.");
   expect_error("sentinel monitor m 10.0.0.1 70000 2", "Invalid port number.");

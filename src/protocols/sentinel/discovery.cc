@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "base/check.h"
 #include "protocols/sentinel/failover.h"
@@ -85,6 +86,8 @@ void on_hello(Group& group, Hello hello, Step& step) {
   Peer* sender = find_or_add(group, hello, step);
   if (!sender) return;
   sender->hello_at = step.now;
+  if (step.now - sender->round_at >= step.self.periods.publish / 2)
+    sender->previous_round_at = std::exchange(sender->round_at, step.now);
   step.see_epoch(hello.current_epoch, group);
   hello.primary = step.ours(group, hello.primary);
   if (!step.self.may_be_host(hello.primary.host)) return;  // our file could not hold the name

@@ -196,6 +196,12 @@ void end_with_same_primary(Group& group, Step& step) {
   watch(group, step);
 }
 
+// A voter leaves its primary while it stands. If it follows one again, another voter has won.
+bool has_lost_election(const Peer& chosen, AwakeInstant ordered_at) {
+  return chosen.info && chosen.info->is_voter && chosen.info->is_link_up &&
+         chosen.info_at - ordered_at > kHandoverMax;
+}
+
 void wait_for_promotion(Group& group, Peer& chosen, Step& step) {
   const AwakeInstant since = group.failover.since;
   if (!chosen.info || chosen.info->is_replica || chosen.info_at <= since) {
@@ -205,6 +211,7 @@ void wait_for_promotion(Group& group, Peer& chosen, Step& step) {
     const Duration limit = group.failover.order.is_coordinated ? handover_max(group) + kForcedWait
                                                                : group.settings.failover_timeout;
     if (step.now - since > limit) return abort(group, "-failover-abort-slave-timeout", step);
+    if (has_lost_election(chosen, since)) return abort(group, "-failover-abort-refused", step);
     // A handover takes milliseconds, and clients ask us for the new primary meanwhile.
     const AwakeInstant asked = chosen.info_asked_at.value_or(AwakeInstant{});
     const bool is_answered = asked < step.now && chosen.info_at >= asked;
@@ -243,7 +250,9 @@ void note_progress(const Group& group, Peer& replica, const Address& to, Step& s
     replica.move = Move::in_progress;
     step.announce(Level::notice, "+slave-reconf-inprog", group, replica);
   }
-  if (replica.move == Move::in_progress && replica.info->is_link_up) {
+  // A replica that keeps its data waits for a person, and must not hold up the others.
+  if (replica.move == Move::in_progress &&
+      (replica.info->is_link_up || replica.info->refuses_copy)) {
     replica.move = Move::done;
     step.announce(Level::notice, "+slave-reconf-done", group, replica);
   }

@@ -84,6 +84,8 @@ struct Peer {
 
   // Of Sentinels:
   AwakeInstant hello_at{};
+  // The hellos that arrive together, over all servers, are one *round*.
+  AwakeInstant round_at{}, previous_round_at{};
   std::optional<AwakeInstant> asked_at{};
   quorum::Vote vote{};      // as they said it
   bool has_turned = false;  // against the primary, with this vote

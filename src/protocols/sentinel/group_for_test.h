@@ -52,7 +52,7 @@ struct GroupForTest : testing::Test {
   std::set<std::string> unreachable;       // hosts that cannot be connected to
   std::set<std::string> refusing;          // those of them that say so
   std::set<std::string> refusals;          // commands that are answered with an error
-  bool stores = true, is_disk_full = false, resolves = true;
+  bool stores = true, is_disk_full = false, resolves = true, hears_hellos = true;
 
   Instant now{1000s};
   Sentinel core{configuration(), 1, now};
@@ -69,6 +69,7 @@ struct GroupForTest : testing::Test {
   void run_for(Duration length) {
     for (const Instant end = now + length; now < end;) {
       now += core.is_urgent() ? Sentinel::kUrgentTick : Sentinel::kTick;
+      hear_hellos_if_due();
       tell([&](Actions& out) { core.tick(now, out); });
     }
   }
@@ -131,6 +132,25 @@ struct GroupForTest : testing::Test {
   }
 
  private:
+  Instant hellos_at_{};
+
+  // The other Sentinels that can be reached have the same configuration as ours.
+  void hear_hellos_if_due() {
+    if (!hears_hellos || core.groups().empty() || now - hellos_at_ < core.self().periods.publish)
+      return;
+    hellos_at_ = now;
+    std::vector<std::string> hellos;
+    for (const Peer& other : group().sentinels)
+      if (!unreachable.contains(other.address.host) && !silent.contains(other.address.host))
+        hellos.push_back(write_hello({.sentinel = other.address,
+                                      .run_id = other.run_id,
+                                      .current_epoch = group().config_epoch,
+                                      .group = "g",
+                                      .primary = group().current_primary(),
+                                      .config_epoch = group().config_epoch}));
+    for (const std::string& hello : hellos) tell(HelloHeard{hello});
+  }
+
   std::string host_at(const std::string& ip) const {
     const auto host = std::ranges::find(ips, ip, [](const auto& each) { return each.second; });
     return host == ips.end() ? ip : host->first;

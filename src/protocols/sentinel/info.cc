@@ -3,18 +3,12 @@
 #include <algorithm>
 
 #include "base/number.h"
+#include "base/take_until.h"
 
 namespace banyan::sentinel {
 namespace {
 
 constexpr std::int64_t kSecondsMax = std::int64_t{1} << 32;  // so that a Duration holds them
-
-Bytes take_until(Bytes& rest, char separator) {
-  const std::size_t end = rest.find(separator);
-  const Bytes part = rest.substr(0, end);
-  rest.remove_prefix(end == Bytes::npos ? rest.size() : end + 1);
-  return part;
-}
 
 int parse_port(Bytes text) {
   const auto port = parse_int(text);
@@ -66,6 +60,9 @@ void read_field(Bytes name, Bytes value, Info& info) {
   if (is_numbered(name, "db")) info.has_keys = true;
   if (name == "loading") info.is_loading = value == "1";
   if (is_numbered(name, "slave")) add_replica(value, info.replicas);
+  if (is_numbered(name, "refused_replica")) add_replica(value, info.refused_replicas);
+  if (name == "better_replica") add_replica(value, info.better_replicas);
+  if (name == "master_copy_refused") info.refuses_copy = true;
   if (name == "master_host") info.primary.host = value;
   if (name == "master_port") info.primary.port = parse_port(value);
   if (name == "master_link_status") info.is_link_up = value == "up";

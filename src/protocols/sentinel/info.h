@@ -31,13 +31,16 @@ struct Info {
   std::string dropped_file;
   // Of a Banyan primary:
   bool started_empty = false;
-  bool is_behind = false;   // it has restarted, and a replica has writes that it lacks
-  bool is_leaving = false;  // it wants to hand its role over and shut down
+  bool is_behind = false;                // it has restarted, and a replica has writes that it lacks
+  bool is_leaving = false;               // it wants to hand its role over and shut down
+  std::vector<Address> better_replicas;  // for which it has stepped down; they are not connected
+  std::vector<Address> refused_replicas;  // that cannot hold its data, and get no writes
   // Of a replica:
   Address primary;
   bool is_link_up = false;
   Duration link_down{};          // since when; 0 when it is up
   bool has_only_loaded = false;  // its files; it has not been in step since its start
+  bool refuses_copy = false;     // it keeps writes that its primary lacks
   std::int64_t priority = 100;
   bool is_announced = true;
 };

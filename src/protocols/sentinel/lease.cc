@@ -30,6 +30,14 @@ bool may_give(Group& group, const Peer& peer, const Step& step) {
          peer.commands.silence(step.now) < lease.length && step.self.promises.kept(lease.promise);
 }
 
+// A Sentinel that knows fewer Sentinels than its quorum has lost its state, or has yet to meet the
+// others. It must not pass for a majority, and assumes that the quorum is one.
+std::size_t count_sentinels(const Group& group) {
+  const std::size_t known = 1 + group.sentinels.size();
+  const auto wanted = static_cast<std::size_t>(group.settings.quorum);
+  return known < wanted ? 2 * wanted - 1 : known;
+}
+
 void send(Group& group, Peer& peer, Step& step) {
   Lease& lease = group.lease;
   std::int64_t stamp = 0;
@@ -42,7 +50,7 @@ void send(Group& group, Peer& peer, Step& step) {
   peer.is_lease_given = stamp != 0;
   peer.commands.send(CommandLink::Request::lease,
                      {command_name(group, peer, "LEASE"), step.self.run_id,
-                      std::to_string(1 + group.sentinels.size()), std::to_string(stamp)},
+                      std::to_string(count_sentinels(group)), std::to_string(stamp)},
                      step.out);
 }
 

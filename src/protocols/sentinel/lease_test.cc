@@ -44,6 +44,16 @@ TEST_F(LeaseTest, the_primary_gets_five_in_a_length_each_with_a_stamp_of_its_own
   EXPECT_TRUE(was_sent("p", "LEASE " + id('m') + " 3 "));
 }
 
+TEST_F(LeaseTest, a_sentinel_that_knows_no_others_does_not_pass_for_a_majority) {
+  begin(1000);
+  tell([&](Actions& out) { (void)core.reset("g", now, out); });
+  const std::size_t before = commands.size();
+  run_for(500ms);
+  ASSERT_TRUE(group().sentinels.empty());
+  ASSERT_FALSE(stamps("p", before).empty());
+  EXPECT_FALSE(was_sent("p", "LEASE " + id('m') + " 1 "));
+}
+
 TEST_F(LeaseTest, a_server_without_leases_is_asked_now_and_then) {
   begin(0);
   EXPECT_EQ(leases("p"), 0);

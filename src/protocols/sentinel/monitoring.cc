@@ -60,7 +60,9 @@ void connect(Link& link, const Peer& peer, Duration pause, Step& step) {
 void connect(Peer& peer, Step& step) {
   const Duration ping = step.self.periods.ping;
   connect(peer.commands, peer, may_be_back_soon(peer, step.now) ? kRefusedPause : ping, step);
-  if (peer.is_data()) connect(peer.messages, peer, ping, step);
+  // A server that has just returned announces changes of its role there.
+  const bool has_returned = peer.commands.is_up() && step.now - peer.commands.since() < ping;
+  if (peer.is_data()) connect(peer.messages, peer, has_returned ? kRefusedPause : ping, step);
 }
 
 void publish_hello(const Group& group, Peer& peer, Step& step) {
@@ -268,6 +270,7 @@ void on_info(Group& group, Peer& peer, Bytes text, Step& step) {
   DCHECK(peer.is_data());
   Info info = parse_info(text);
   info.primary = step.ours(group, info.primary);
+  for (Address& address : info.refused_replicas) address = step.ours(group, address);
   note_dropped_writes(group, peer, info, step);
   note_process(peer, info, step);
   note_run_id(group, peer, info, step);
@@ -287,6 +290,14 @@ void on_info(Group& group, Peer& peer, Bytes text, Step& step) {
     address = step.ours(group, address);
     add_replica(group, address, step);
   }
+  // A replica that came just before a failure may have the only copy. It could also be a stranger,
+  // so it is not taken while a known replica may have keys.
+  const auto is_empty = [](const Peer& replica) {
+    return replica.commands.is_up() && replica.is_info_current && replica.info &&
+           !replica.info->has_keys && !replica.info->is_loading;
+  };
+  if (peer.info->better_replicas.empty() || !std::ranges::all_of(group.replicas, is_empty)) return;
+  add_replica(group, step.ours(group, peer.info->better_replicas.front()), step);
 }
 
 void ask_info(const Group& group, Peer& peer, Step& step) {

@@ -62,6 +62,15 @@ bool is_with_majority(const Group& group, AwakeInstant since, Duration publish_p
   return 2 * (others + 1) > group.sentinels.size() + 1;
 }
 
+// A partition can be too short for anybody to count as down, and afterwards TCP revives each
+// connection at a time of its own. So only hellos show that no failover has caused what we saw at
+// `since`. The first round after that moment may have been sent before it.
+bool has_heard_majority(const Group& group, AwakeInstant since) {
+  const auto others = static_cast<std::size_t>(std::ranges::count_if(
+      group.sentinels, [&](const Peer& sentinel) { return sentinel.previous_round_at > since; }));
+  return 2 * (others + 1) > group.sentinels.size() + 1;
+}
+
 // A report that is seconds old may be outdated: ask the server again first.
 bool is_fresh(const Group& group, Peer& peer, Step& step) {
   if (step.now - peer.info_at <= kFreshInfo) return true;
@@ -94,6 +103,7 @@ void repair_replicas(Group& group, Step& step) {
                                          back_since(replica), replica.moved_at});
     if (!is_wrong || !may_order(replica) || step.now - since <= wait || replica.info_at <= since)
       continue;
+    if (!has_heard_majority(group, since)) continue;
     const bool is_primary_known = is_fresh(group, group.primary, step);
     if (!is_fresh(group, replica, step) || !is_primary_known) continue;
     send_replicaof(group, replica, &group.primary.address, step);

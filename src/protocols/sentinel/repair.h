@@ -5,6 +5,8 @@
 //              that we voted for, nor while we do not see our configured primary working: an old
 //              configuration must not undo a new one. The exception is a former primary whose
 //              lineage shows that this failover has not promoted it.
+//              A server that we have not replaced ourselves gets an order only when a majority of
+//              the Sentinels have confirmed the configuration since we saw what is wrong with it.
 // Threads      None.
 #pragma once
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <tuple>
 
+#include "protocols/quorum/lineage.h"
 #include "protocols/sentinel/identity.h"
 
 namespace banyan::sentinel {
@@ -45,6 +46,14 @@ bool must_wait_for_primary(const Group& group, const Info& info, const Step& ste
   return !has_spoken && step.now - *primary.down_since < group.settings.failover_timeout;
 }
 
+// The primary sends this replica nothing, because it cannot hold the data. Only a person can prefer
+// it to waiting for a primary that is down.
+bool is_locked_out(const Group& group, const Peer& replica) {
+  const Peer& primary = group.primary;
+  if (!primary.info || (group.failover.order.is_forced && primary.is_down())) return false;
+  return std::ranges::count(primary.info->refused_replicas, replica.address) != 0;
+}
+
 bool is_suitable(const Group& group, const Peer& replica, Duration link_down, const Step& step) {
   const Periods& periods = step.self.periods;
   if (replica.is_down() || !replica.commands.is_up() || !replica.info ||
@@ -52,11 +61,18 @@ bool is_suitable(const Group& group, const Peer& replica, Duration link_down, co
     return false;
   if (has_joined_other_group(group, replica) || must_wait_for_primary(group, *replica.info, step))
     return false;
+  if (is_locked_out(group, replica)) return false;
   if (step.now - replica.commands.alive_at() > kPingsMissedMax * periods.ping) return false;
   const Duration info_age =
       group.primary.is_down() ? 5 * std::min<Duration>(periods.info, 1s) : 3 * periods.info;
   return step.now - replica.info_at <= info_age && replica.info->priority != 0 &&
          replica.info->link_down <= link_down && holds_data(*replica.info);
+}
+
+// It has returned with files from before its own promotion.
+bool has_forgotten_its_term(const Peer& primary) {
+  return primary.info->has_only_loaded && quorum::Lineage::of(primary.info->replid).term <
+                                              quorum::Lineage::of(primary.member_replid).term;
 }
 
 // If the primary died before we got its INFO, we cannot tell which replicas share its history.
@@ -65,6 +81,8 @@ bool shares_history(const Group& group, const Peer& replica) {
     return !group.settings.has_strict_history;
   // The history that counts is then the one from before the restart.
   if (is_unfit(group.primary)) return replica.info->replid != group.primary.info->replid;
+  if (has_forgotten_its_term(group.primary))
+    return replica.info->replid == group.primary.member_replid;
   return replica.info->replid == group.primary.info->replid;
 }
 
@@ -127,8 +145,9 @@ Peer* select_replica(Group& group, const Step& step) {
         (shares_history(group, *next) || next->info->offset >= primary.info->offset))
       return group.find(next->id);
   }
-  const bool is_behind =
-      best && shares_history(group, *best) && best->info->offset > primary.info->offset;
+  // The files of a primary that has restarted may be of any history.
+  const bool is_behind = best && (shares_history(group, *best) || primary.info->has_only_loaded) &&
+                         best->info->offset > primary.info->offset;
   return !is_behind && is_wanted(primary) && may_lead_again(group, step) ? &primary : best;
 }
 

@@ -1,5 +1,7 @@
 #include "protocols/sentinel/group_for_test.h"
 
+#include "protocols/quorum/lineage.h"
+
 namespace banyan::sentinel {
 namespace {
 
@@ -262,6 +264,67 @@ TEST_F(SentinelTest, in_a_quorum_group_only_a_voter_is_promoted) {
   servers["r2"].more = "quorum_state:following\r\nquorum_self:r2:6379\r\n";
   run_for(3s);
   EXPECT_EQ(group().current_primary().host, "r2");
+}
+
+TEST_F(SentinelTest, a_failover_ends_when_the_chosen_voter_follows_the_old_primary_again) {
+  for (auto& [host, server] : servers) server.more = "quorum_state:following\r\nquorum_self:v\r\n";
+  refusals.insert("SLAVEOF");
+  run_for(10s);
+  kill("p");
+  run_for(3s);
+  ASSERT_EQ(group().failover.state, Failover::State::wait_promotion);
+  restart_process("p");
+  run_for(7s);
+  EXPECT_EQ(group().failover.state, Failover::State::none);
+}
+
+TEST_F(SentinelTest, a_replica_that_its_primary_has_locked_out_is_not_promoted) {
+  servers["p"].more = "refused_replica0:ip=r1,port=6379\r\n";
+  servers["r1"].priority = 1;
+  run_for(10s);
+  kill("p");
+  run_for(5s);
+  EXPECT_EQ(group().current_primary().host, "r2");
+}
+
+TEST_F(SentinelTest, an_unknown_better_replica_is_added_only_if_the_known_ones_are_empty) {
+  servers["r3"] = {};
+  servers["r2"].more = "db0:keys=1\r\n";
+  run_for(15s);
+  servers["p"].more = "better_replica:ip=r3,port=6379\r\n";
+  run_for(15s);
+  EXPECT_EQ(group().replicas.size(), 2U);
+  servers["r2"].more = "";
+  run_for(25s);
+  EXPECT_EQ(group().replicas.size(), 3U);
+}
+
+TEST_F(SentinelTest, a_replica_that_keeps_its_data_does_not_prolong_a_failover) {
+  servers["r2"] = {
+      .is_link_up = false, .priority = 0, .more = "master_copy_refused:other_group\r\n"};
+  run_for(10s);
+  kill("p");
+  run_for(6s);
+  EXPECT_EQ(text_of("+switch-master"), "g p 6379 r1 6379");
+}
+
+TEST_F(SentinelTest, a_primary_with_the_files_of_its_time_as_a_replica_does_not_lead_again) {
+  const auto in_term = [](std::uint32_t term) {
+    return quorum::Lineage{std::string(12, 'a'), term}.mark(id('1'));
+  };
+  servers["p"].run_id = id('p');
+  servers["p"].replid = servers["r1"].replid = in_term(2);
+  servers["r2"] = {.offset = 60, .replid = in_term(1)};
+  run_for(10s);
+  servers["p"] = {.follows = "r1",
+                  .is_link_up = false,
+                  .offset = 50,
+                  .replid = in_term(1),
+                  .run_id = id('q'),
+                  .more = "replica_only_loaded:1\r\n"};
+  break_links("p");
+  run_for(30s);
+  EXPECT_EQ(group().current_primary().host, "r1");
 }
 
 TEST_F(SentinelTest, a_new_configuration_is_told_at_once_though_the_disk_is_slow) {

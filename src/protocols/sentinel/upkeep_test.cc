@@ -179,6 +179,7 @@ TEST_F(UpkeepTest, after_a_partition_nothing_is_repaired_before_the_others_were_
 
 TEST_F(UpkeepTest, after_a_partition_what_was_on_its_way_is_no_news) {
   run_for(10s);
+  hears_hellos = false;
   for (const char* const host : {"s1", "s2", "r1", "r2"}) kill(host);
   run_for(3s);
   servers["r1"].is_replica = false;
@@ -187,6 +188,29 @@ TEST_F(UpkeepTest, after_a_partition_what_was_on_its_way_is_no_news) {
   hear_hello("s1", 'a', Epoch{}, "p");
   run_for(20s);
   EXPECT_FALSE(heard("+convert-to-slave") || heard("+fix-slave-config"));
+}
+
+TEST_F(UpkeepTest, after_a_short_partition_a_promoted_replica_is_left_alone_until_hellos_arrive) {
+  run_for(10s);
+  hears_hellos = false;
+  servers["r1"].is_replica = false;
+  servers["r2"].follows = "r1";
+  run_for(30s);
+  hear_hello("s1", 'a', Epoch{}, "p");  // it was on its way, and comes over each server
+  hear_hello("s1", 'a', Epoch{}, "p");
+  run_for(1s);
+  EXPECT_FALSE(heard("+sdown"));
+  EXPECT_FALSE(was_sent("r1", "SLAVEOF") || was_sent("r2", "SLAVEOF"));
+  hear_hello("s1", 'a', Epoch{1}, "r1");
+  run_for(30s);
+  EXPECT_FALSE(was_sent("r1", "SLAVEOF") || was_sent("r2", "SLAVEOF"));
+}
+
+TEST_F(UpkeepTest, a_replica_that_a_person_has_promoted_follows_again_when_a_majority_agrees) {
+  run_for(10s);
+  servers["r1"].is_replica = false;
+  run_for(30s);
+  EXPECT_TRUE(was_sent("r1", "SLAVEOF p 6379"));
 }
 
 // ---- Names and addresses.

@@ -242,6 +242,11 @@ void AofPlan::fail_rewrite(Instant now, Actions& out) {
   is_scheduled_ = state_ == State::incomplete;
   retry_at_ = now + kRewriteRetryPause;
   if (failures < kFailuresAtOnce || is_recovering_) return;  // writes wait for this rewrite
+  // Until this rewrite succeeds, no write is on the disk, and a voter does not count as complete.
+  if (state_ == State::incomplete) {
+    retry_at_ = now + std::clamp<Duration>(10 * (now - started_), 5s, 60s);
+    return;
+  }
   const auto pause = std::min<std::chrono::minutes>(
       1min * (1 << std::min(failures - kFailuresAtOnce, kPauseDoublingsMax)), 60min);
   retry_at_ = now + pause;

@@ -259,6 +259,18 @@ TEST_F(AofPlanTest, automatic_rewrites_that_fail_become_less_frequent) {
   EXPECT_TRUE(plan.request_rewrite(view, now, actions)) << "a client need not wait";
 }
 
+TEST_F(AofPlanTest, the_rewrite_that_makes_the_first_file_is_repeated_soon) {
+  after(Enabled{});
+  for (const Duration pause : {1s, 1s, 5s, 5s, 5s}) {
+    after(0s);
+    rewrite_until(Rewrite::creating_increment);
+    after(IncrementCreated{false});
+    after(pause - 1ms);
+    EXPECT_FALSE(find<PrepareRewrite>());
+    now += 1ms;
+  }
+}
+
 TEST_F(AofPlanTest, other_data_end_a_rewrite_and_begin_new_files) {
   for (const Rewrite phase :
        {Rewrite::creating_increment, Rewrite::writing_base, Rewrite::committing}) {

@@ -1,8 +1,10 @@
+// bit: operations on numbers as words of 32 bits. Results are signed.
 #include <fmt/core.h>
 #include <algorithm>
 #include <bit>
 #include <cmath>
 #include <cstdint>
+#include <functional>
 
 #include "scripts/libraries/libraries.h"
 
@@ -26,11 +28,59 @@ int to_hex(lua_State* lua) {
   return 1;
 }
 
+std::uint32_t word_at(lua_State* lua, int index) {
+  return static_cast<std::uint32_t>(whole_number(lua, index));
+}
+
+int return_word(lua_State* lua, std::uint32_t word) {
+  lua_pushnumber(lua, static_cast<std::int32_t>(word));
+  return 1;
+}
+
+// Of several wrong arguments after the first, Redis names the last.
+template <class Operation>
+int combine_words(lua_State* lua) {
+  std::uint32_t word = word_at(lua, 1);
+  for (int i = lua_gettop(lua); i > 1; --i) word = Operation()(word, word_at(lua, i));
+  return return_word(lua, word);
+}
+
+std::uint32_t shift_left(std::uint32_t word, int places) { return word << places; }
+std::uint32_t shift_right(std::uint32_t word, int places) { return word >> places; }
+std::uint32_t shift_with_sign(std::uint32_t word, int places) {
+  return static_cast<std::uint32_t>(static_cast<std::int32_t>(word) >> places);
+}
+std::uint32_t rotate_left(std::uint32_t word, int places) { return std::rotl(word, places); }
+std::uint32_t rotate_right(std::uint32_t word, int places) { return std::rotr(word, places); }
+
+template <auto Move>
+int move_bits(lua_State* lua) {
+  const std::uint32_t word = word_at(lua, 1);
+  return return_word(lua, Move(word, whole_number(lua, 2) & 31));
+}
+
+int to_word(lua_State* lua) { return return_word(lua, word_at(lua, 1)); }
+int invert_word(lua_State* lua) { return return_word(lua, ~word_at(lua, 1)); }
+int swap_bytes(lua_State* lua) { return return_word(lua, std::byteswap(word_at(lua, 1))); }
+
 }  // namespace
 
-void replace_to_hex(lua_State* lua) {
-  lua_pushcfunction(lua, to_hex);
-  lua_setfield(lua, -2, "tohex");
+void push_bit(lua_State* lua) {
+  constexpr luaL_Reg kFunctions[] = {{"tobit", to_word},
+                                     {"bnot", invert_word},
+                                     {"band", combine_words<std::bit_and<>>},
+                                     {"bor", combine_words<std::bit_or<>>},
+                                     {"bxor", combine_words<std::bit_xor<>>},
+                                     {"lshift", move_bits<shift_left>},
+                                     {"rshift", move_bits<shift_right>},
+                                     {"arshift", move_bits<shift_with_sign>},
+                                     {"rol", move_bits<rotate_left>},
+                                     {"ror", move_bits<rotate_right>},
+                                     {"bswap", swap_bytes},
+                                     {"tohex", to_hex},
+                                     {nullptr, nullptr}};
+  lua_newtable(lua);
+  luaL_register(lua, nullptr, kFunctions);
 }
 
 }  // namespace banyan::scripts

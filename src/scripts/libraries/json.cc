@@ -10,11 +10,11 @@
 namespace banyan::scripts {
 namespace {
 
-constexpr const char* kOptionsName = "banyan.cjson.options";  // in Lua's registry
+constexpr int kOptionsIndex = -1;  // in Lua's registry, where references are positive
 constexpr int kIntMax = std::numeric_limits<int>::max();
 
 JsonOptions& json_options(lua_State* lua) {
-  return *static_cast<JsonOptions*>(lua_touserdata(lua, lua_upvalueindex(2)));
+  return *static_cast<JsonOptions*>(lua_touserdata(lua, lua_upvalueindex(1)));
 }
 
 int encode_json(lua_State* lua) {
@@ -104,6 +104,10 @@ int decode_invalid_numbers(lua_State* lua) {
   return switch_option(lua, 1, options_for(lua, 1).decode_invalid_numbers);
 }
 
+int decode_array_with_array_mt(lua_State* lua) {
+  return switch_option(lua, 1, options_for(lua, 1).decode_array_with_array_mt);
+}
+
 // Pushes a cjson with options of its own, and returns them.
 JsonOptions& push_json_with_options(lua_State* lua) {
   constexpr luaL_Reg kFunctions[] = {{"encode", encode_json},
@@ -115,6 +119,7 @@ JsonOptions& push_json_with_options(lua_State* lua) {
                                      {"encode_keep_buffer", encode_keep_buffer},
                                      {"encode_invalid_numbers", encode_invalid_numbers},
                                      {"decode_invalid_numbers", decode_invalid_numbers},
+                                     {"decode_array_with_array_mt", decode_array_with_array_mt},
                                      {"new",
                                       [](lua_State* calling) {
                                         push_json_with_options(calling);
@@ -122,10 +127,9 @@ JsonOptions& push_json_with_options(lua_State* lua) {
                                       }},
                                      {nullptr, nullptr}};
   lua_newtable(lua);
-  push_memory(lua);
   auto* options =
       std::construct_at(static_cast<JsonOptions*>(lua_newuserdata(lua, sizeof(JsonOptions))));
-  luaL_setfuncs(lua, kFunctions, 2);
+  luaL_openlib(lua, nullptr, kFunctions, 1);
   lua_pushlightuserdata(lua, nullptr);
   lua_setfield(lua, -2, "null");
   lua_pushstring(lua, "cjson");
@@ -139,11 +143,11 @@ JsonOptions& push_json_with_options(lua_State* lua) {
 
 void push_json(lua_State* lua) {
   lua_pushlightuserdata(lua, &push_json_with_options(lua));
-  lua_setfield(lua, LUA_REGISTRYINDEX, kOptionsName);
+  lua_rawseti(lua, LUA_REGISTRYINDEX, kOptionsIndex);
 }
 
 void reset_json(lua_State* lua) {
-  lua_getfield(lua, LUA_REGISTRYINDEX, kOptionsName);
+  lua_rawgeti(lua, LUA_REGISTRYINDEX, kOptionsIndex);
   if (auto* options = static_cast<JsonOptions*>(lua_touserdata(lua, -1))) *options = {};
   lua_pop(lua, 1);
 }

@@ -9,8 +9,6 @@
 namespace banyan::scripts {
 namespace {
 
-constexpr int kFirstRoom = 4;  // of tables, which else grow at each of their first values
-
 bool is_digit(char c) { return c >= '0' && c <= '9'; }
 
 bool ends_plain_string(unsigned char c) { return (c == '"') | (c == '\\') | (c == '\0'); }
@@ -40,6 +38,15 @@ std::size_t write_utf8(char* to, unsigned code) {
   to[2] = tail(6);
   to[3] = tail(0);
   return 4;
+}
+
+// The table on the top of the stack gets a metatable of its own, which no other script can see.
+void mark_as_array(lua_State* lua) {
+  luaL_checkstack(lua, 2, "array to decode");
+  lua_createtable(lua, 0, 1);
+  lua_pushboolean(lua, 1);
+  lua_setfield(lua, -2, kArrayMark);
+  lua_setmetatable(lua, -2);
 }
 
 }  // namespace
@@ -259,7 +266,7 @@ bool JsonDecoder::has_more(Token end, const char* expected) {
 void JsonDecoder::object() {
   descend(3);  // the table, a key, its value
   Token key = next();
-  lua_createtable(lua_, 0, key == Token::object_end ? 0 : kFirstRoom);
+  lua_newtable(lua_);
   if (key != Token::object_end) {
     for (;; key = next()) {
       if (key != Token::string) unexpected(key, "object key string");
@@ -276,7 +283,8 @@ void JsonDecoder::object() {
 void JsonDecoder::array() {
   descend(2);  // the table, a value
   Token item = next();
-  lua_createtable(lua_, item == Token::array_end ? 0 : kFirstRoom, 0);
+  lua_newtable(lua_);
+  if (options_.decode_array_with_array_mt != 0) mark_as_array(lua_);
   if (item != Token::array_end) {
     for (int i = 1;; ++i, item = next()) {
       value(item);

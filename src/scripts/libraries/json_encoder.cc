@@ -29,6 +29,13 @@ std::size_t escape_json(char* to, char c) {
   return kEscapeBytesMax;
 }
 
+bool is_marked_as_array(lua_State* lua) {
+  if (luaL_getmetafield(lua, -1, kArrayMark) == 0) return false;
+  const bool is_marked = lua_toboolean(lua, -1) != 0;
+  lua_pop(lua, 1);
+  return is_marked;
+}
+
 }  // namespace
 
 void JsonEncoder::refuse(int type, const char* reason) {
@@ -60,7 +67,9 @@ void JsonEncoder::table() {
   if (depth_ > options_.encode_max_depth || lua_checkstack(lua_, 3) == 0)
     luaL_error(lua_, "Cannot serialise, excessive nesting (%d)", depth_);
   call_hook(lua_);  // tables that hold one another twice take time without end
-  if (const int length = array_length(); length > 0) {
+  if (is_marked_as_array(lua_)) {
+    array(static_cast<int>(lua_objlen(lua_, -1)));
+  } else if (const int length = array_length(); length > 0) {
     array(length);
   } else {
     object();
@@ -103,28 +112,23 @@ void JsonEncoder::array(int length) {
 }
 
 void JsonEncoder::object() {
-  TableKeys& keys = text_.keys();
-  const TableKeys::End before = keys.end();
-  if (const auto others = keys.add(lua_); others.count > 0)
-    refuse(others.type, "table key must be a number or string");
   text_.add('{');
-  const std::size_t end = keys.end().keys;
-  for (std::size_t i = before.keys; i < end; ++i) {
-    if (i > before.keys) text_.add(',');
-    const TableKey key = keys[i];
-    if (key.is_number()) {
+  lua_pushnil(lua_);
+  for (bool is_first = true; lua_next(lua_, -2) != 0; is_first = false) {
+    if (!is_first) text_.add(',');
+    if (const int type = lua_type(lua_, -2); type == LUA_TNUMBER) {
       text_.add('"');
-      number(key.number);
+      number(lua_tonumber(lua_, -2));
       text_.add('"');
+    } else if (type == LUA_TSTRING) {
+      string({lua_tostring(lua_, -2), lua_objlen(lua_, -2)});
     } else {
-      string(keys.text(key));
+      refuse(type, "table key must be a number or string");
     }
     text_.add(':');
-    keys.push_with_value(lua_, key);
     value();
-    lua_pop(lua_, 2);
+    lua_pop(lua_, 1);
   }
-  keys.cut(before);
   text_.add('}');
 }
 

@@ -13,6 +13,10 @@ struct JsonOptions {
   int encode_keep_buffer = 1;  // changes nothing: a small buffer is always kept, a big one never
   int encode_invalid_numbers = 0;
   int decode_invalid_numbers = 1;
+  int decode_array_with_array_mt = 0;
 };
+
+// A table whose metatable has this field is encoded as an array, even if it is empty.
+inline constexpr const char* kArrayMark = "__is_cjson_array";
 
 }  // namespace banyan::scripts

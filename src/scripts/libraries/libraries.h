@@ -1,8 +1,10 @@
-// The libraries that scripts find beside Lua's own: cjson, cmsgpack, struct. Their functions,
+// The libraries that scripts find beside Lua's own: bit, cjson, cmsgpack, struct. Their functions,
 // options, errors and results are those of Redis 7.2.
 //
 // Invariants   Whatever a script passes gives a result or a Lua error; nothing is read or written
 //              outside of the strings and tables that Lua owns. Nesting is bounded.
+//              Decoded tables grow from nothing, as in Redis: room that is reserved in advance
+//              would change the order of pairs(), and the length of a list with holes.
 // Threads      As the interpreter: one at a time.
 // Failure      Lua errors, also for the end of the interpreter's memory.
 #pragma once
@@ -12,6 +14,7 @@
 namespace banyan::scripts {
 
 // Each pushes a new table with the functions of its library.
+void push_bit(lua_State* lua);
 void push_json(lua_State* lua);
 void push_message_pack(lua_State* lua);
 void push_struct(lua_State* lua);
@@ -24,10 +27,5 @@ void reset_json(lua_State* lua);
 void replace_random(lua_State* lua, unsigned sequence);
 // Gives the one there, `string`, the searches for patterns of Lua 5.1, which can be interrupted.
 void replace_search(lua_State* lua);
-int replace_matches(lua_State* lua);  // its gsub(), which calls back into Lua
-// Gives the one there, `table`, a sort() that can be interrupted.
-void replace_sort(lua_State* lua);
-// Gives the one there, `bit`, a tohex() with 8 digits at most: LuaJIT's makes up to 254.
-void replace_to_hex(lua_State* lua);
 
 }  // namespace banyan::scripts

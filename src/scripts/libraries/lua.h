@@ -1,16 +1,33 @@
-// The interface of the Lua interpreter: LuaJIT, which Debian packages.
+// The interface of the Lua interpreter: Debian's C++ build of Lua 5.1.
 //
-// Lua errors are C++ exceptions to the compiler here: destructors run when one passes.
+// Lua errors are C++ exceptions in that build, so destructors run when one passes.
 #pragma once
 
 #include <lua.hpp>
 
 namespace banyan::scripts {
 
-// What Lua does between two instructions. Whatever may take long calls it every few thousand steps:
-// a script that is to end gets an error here.
+// A state without libraries, which hashes strings as Redis does (string_table.cc). Without
+// `allocate` it uses malloc().
+lua_State* new_state(lua_Alloc allocate = nullptr, void* context = nullptr);
+
+// Lua calls its hook only between instructions. A C++ function that may take long calls this every
+// few thousand steps, and so does one that has caught an error. A script that is to end gets an
+// error here.
 inline void call_hook(lua_State* lua) {
   if (const lua_Hook hook = lua_gethook(lua); hook != nullptr) hook(lua, nullptr);
+}
+
+// For a closure that stands in for one of Lua's own functions, and has it as this upvalue. The
+// original runs in the frame of the closure, so its errors have the right name and line.
+inline int call_original(lua_State* lua, int upvalue) {
+  return lua_tocfunction(lua, lua_upvalueindex(upvalue))(lua);
+}
+
+// The text is that of Lua's own error.
+inline int raise_out_of_memory(lua_State* lua) {
+  lua_pushliteral(lua, "not enough memory");
+  return lua_error(lua);
 }
 
 }  // namespace banyan::scripts

@@ -158,38 +158,18 @@ class MessagePacker {
   }
 
   void map() {
-    TableKeys& keys = text_.keys();
-    const TableKeys::End before = keys.end();
-    const TableKeys::Others others = keys.add(lua_);
-    const std::size_t end = keys.end().keys;
-    if (const std::size_t size = end - before.keys + others.count; size < 16) {
+    std::size_t size = 0;
+    for (lua_pushnil(lua_); lua_next(lua_, -2) != 0; lua_pop(lua_, 1)) ++size;
+    if (size < 16) {
       byte(Tag::short_map | static_cast<unsigned>(size));
     } else {
       count(size, Tag::map16, Tag::map32);
     }
-    for (std::size_t i = before.keys; i < end; ++i) {
-      keys.push_with_value(lua_, keys[i]);
-      lua_insert(lua_, -2);
+    for (lua_pushnil(lua_); lua_next(lua_, -2) != 0; lua_pop(lua_, 1)) {
+      lua_pushvalue(lua_, -2);
       value();
       lua_pop(lua_, 1);
       value();
-      lua_pop(lua_, 1);
-    }
-    keys.cut(before);
-    if (others.count > 0) map_others();
-  }
-
-  // Tables, booleans and what becomes nil, as keys.
-  void map_others() {
-    lua_pushnil(lua_);
-    while (lua_next(lua_, -2) != 0) {
-      if (const int type = lua_type(lua_, -2); type != LUA_TSTRING && type != LUA_TNUMBER) {
-        lua_pushvalue(lua_, -2);
-        value();
-        lua_pop(lua_, 1);
-        value();
-      }
-      lua_pop(lua_, 1);
     }
   }
 
@@ -288,11 +268,8 @@ class MessageUnpacker {
     left_.remove_prefix(size);
   }
 
-  // The sizes of tables are only claims: little is allocated before there are values.
-  static int room_for(std::uint32_t size) { return static_cast<int>(std::min(size, 16U)); }
-
   void array(std::uint32_t size) {
-    lua_createtable(lua_, room_for(size), 0);
+    lua_newtable(lua_);
     luaL_checkstack(lua_, 1, "in function mp_decode_to_lua_array");
     lua_pushnil(lua_);  // Redis has the index here: arrays can be nested as deeply as there
     for (std::uint32_t i = 1; size > 0; --size, ++i) {
@@ -303,7 +280,7 @@ class MessageUnpacker {
   }
 
   void map(std::uint32_t size) {
-    lua_createtable(lua_, 0, room_for(size));
+    lua_newtable(lua_);
     for (; size > 0; --size) {
       value();
       value();
@@ -378,8 +355,7 @@ void push_message_pack(lua_State* lua) {
                                      {"unpack_limit", unpack_limited_messages},
                                      {nullptr, nullptr}};
   lua_newtable(lua);
-  push_memory(lua);
-  luaL_setfuncs(lua, kFunctions, 1);
+  luaL_register(lua, nullptr, kFunctions);
   lua_pushstring(lua, "cmsgpack");
   lua_setfield(lua, -2, "_NAME");
   lua_pushstring(lua, "lua-cmsgpack 0.4.0");

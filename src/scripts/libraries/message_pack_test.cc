@@ -30,7 +30,7 @@ TEST_F(MessagePackTest, packs_strings_and_tables_with_their_sizes) {
                 "#cmsgpack.pack(('x'):rep(256)), #cmsgpack.pack(('x'):rep(65536))"),
             "32 34 259 65541");
   EXPECT_EQ(packed("{}, {1, 2}, {[2] = 1}, {b = 1, a = 2, [true] = 3}"),
-            "9092010281020183a16102a16201c303");
+            "9092010281020183a16102c303a16201");
   EXPECT_EQ(run("local t = {} for i = 1, 70000 do t[i] = i % 2 end return #cmsgpack.pack(t)"),
             "70005");
   EXPECT_EQ(value_of("cmsgpack.pack()"),

@@ -10,10 +10,8 @@
 namespace banyan::scripts {
 
 struct ScriptsTest : testing::Test {
-  ScriptsTest() : lua(luaL_newstate()) {
+  ScriptsTest() : lua(new_state()) {
     luaL_openlibs(lua);
-    // Behind luaL_openlibs(), which turns the compiler on.
-    luaJIT_setmode(lua, 0, LUAJIT_MODE_ENGINE | LUAJIT_MODE_OFF);
     push_json(lua);
     lua_setglobal(lua, "cjson");
     push_message_pack(lua);
@@ -22,8 +20,6 @@ struct ScriptsTest : testing::Test {
     lua_setglobal(lua, "struct");
     lua_getglobal(lua, "string");
     replace_search(lua);
-    lua_getglobal(lua, "table");
-    replace_sort(lua);
   }
   ~ScriptsTest() override { lua_close(lua); }
   ScriptsTest(const ScriptsTest&) = delete;

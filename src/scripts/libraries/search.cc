@@ -6,6 +6,7 @@
 
 #include "scripts/libraries/libraries.h"
 #include "scripts/libraries/pattern.h"
+#include "scripts/libraries/text.h"
 
 namespace banyan::scripts {
 namespace {
@@ -40,7 +41,7 @@ bool is_plain(Bytes pattern) {
 std::size_t start_of(lua_Integer position, Bytes text) {
   const auto size = static_cast<lua_Integer>(text.size());
   if (position < 0) position += size + 1;
-  return static_cast<std::size_t>(std::clamp<lua_Integer>(position - 1, 0, size));
+  return static_cast<std::size_t>(std::clamp<lua_Integer>(position, 1, size + 1) - 1);
 }
 
 // Of a match: where it begins and ends.
@@ -132,8 +133,8 @@ class Replacement {
     }
   }
 
-  void add(luaL_Buffer& result, Matcher& matcher, Bytes match) const {
-    if (is_plain_) return luaL_addlstring(&result, text_.data(), text_.size());
+  void add(Text& result, Matcher& matcher, Bytes match) const {
+    if (is_plain_) return result.add(text_);
     if (type_ == LUA_TSTRING || type_ == LUA_TNUMBER) return add_text(result, matcher, match);
     if (type_ == LUA_TTABLE) {
       matcher.push_capture(0, match);
@@ -144,32 +145,37 @@ class Replacement {
     }
     if (lua_toboolean(lua_, -1) == 0) {
       lua_pop(lua_, 1);
-      luaL_addlstring(&result, match.data(), match.size());
+      result.add(match);
       return;
     }
     if (lua_isstring(lua_, -1) == 0)
       luaL_error(lua_, "invalid replacement value (a %s)", luaL_typename(lua_, -1));
-    luaL_addvalue(&result);
+    add_top(result);
   }
 
  private:
   static constexpr int kIndex = 3;
 
+  void add_top(Text& result) const {
+    result.add(string_argument(lua_, -1));
+    lua_pop(lua_, 1);
+  }
+
   // %1 stands for a capture, %0 for the match; before anything else the sign has no meaning.
-  void add_text(luaL_Buffer& result, Matcher& matcher, Bytes match) const {
+  void add_text(Text& result, Matcher& matcher, Bytes match) const {
     Bytes rest = text_;
     while (true) {
       const std::size_t plain = std::min(rest.find('%'), rest.size());
-      luaL_addlstring(&result, rest.data(), plain);
+      result.add(rest.substr(0, plain));
       if (plain == rest.size()) return;
       const char which = rest.data()[plain + 1];  // behind the last one, a zero byte
       if (which == '0') {
-        luaL_addlstring(&result, match.data(), match.size());
+        result.add(match);
       } else if (which >= '1' && which <= '9') {
         matcher.push_capture(which - '1', match);
-        luaL_addvalue(&result);
+        add_top(result);
       } else {
-        luaL_addchar(&result, which);
+        result.add(which);
       }
       rest.remove_prefix(std::min(plain + 2, rest.size()));
     }
@@ -181,8 +187,6 @@ class Replacement {
   bool is_plain_ = false;  // nothing in it stands for something else
 };
 
-}  // namespace
-
 int replace_matches(lua_State* lua) {
   const Bytes text = string_argument(lua, 1);
   Bytes pattern = string_argument(lua, 2);
@@ -192,8 +196,7 @@ int replace_matches(lua_State* lua) {
   replacement.check();
   const bool is_anchored = take_anchor(pattern);
   Matcher matcher(lua, text, pattern);
-  luaL_Buffer result;
-  luaL_buffinit(lua, &result);
+  Text result(lua);
   const char* const text_end = text.data() + text.size();
   const char* copied = text.data();
   const char* from = copied;
@@ -202,23 +205,25 @@ int replace_matches(lua_State* lua) {
     const Bytes whole = matcher.find(from, is_anchored ? from : text_end);
     if (whole.data() == nullptr) break;
     ++count;
-    luaL_addlstring(&result, copied, static_cast<std::size_t>(whole.data() - copied));
+    result.add(Bytes(copied, whole.data()));
     replacement.add(result, matcher, whole);
     copied = whole.end();
     from = copied + (whole.empty() ? 1 : 0);
     if (is_anchored) break;
   }
-  luaL_addlstring(&result, copied, static_cast<std::size_t>(text_end - copied));
-  luaL_pushresult(&result);
+  result.add(Bytes(copied, text_end));
+  (void)result.result();
   lua_pushinteger(lua, count);
   return 2;
 }
+
+}  // namespace
 
 void replace_search(lua_State* lua) {
   constexpr luaL_Reg kFunctions[] = {
       {"find", find},       {"match", match},          {"gmatch", match_all},
       {"gfind", match_all}, {"gsub", replace_matches}, {nullptr, nullptr}};
-  luaL_setfuncs(lua, kFunctions, 0);
+  luaL_register(lua, nullptr, kFunctions);
 }
 
 }  // namespace banyan::scripts

@@ -97,11 +97,9 @@ TEST_F(SearchTest, searches_without_end_can_be_interrupted) {
         << call;
 }
 
-TEST_F(SearchTest, sorting_and_encoding_without_end_can_be_interrupted) {
-  for (const std::string call :
-       {"table.sort(many)", "return #cjson.encode(nested)", "return #cmsgpack.pack(wide)"})
-    EXPECT_NE(run_interrupted("local many, nested, wide = {}, {1}, {1} "
-                              "for i = 1, 1.1e6 do many[i] = -i end "
+TEST_F(SearchTest, encoding_without_end_can_be_interrupted) {
+  for (const std::string call : {"return #cjson.encode(nested)", "return #cmsgpack.pack(wide)"})
+    EXPECT_NE(run_interrupted("local nested, wide = {1}, {1} "
                               "for i = 1, 40 do nested = {nested, nested} end "
                               "for i = 1, 10 do local w = {} for j = 1, 20 do w[j] = wide end "
                               "wide = w end " +

@@ -344,8 +344,7 @@ void push_struct(lua_State* lua) {
       {"size", struct_size},
       {nullptr, nullptr}};
   lua_newtable(lua);
-  push_memory(lua);
-  luaL_setfuncs(lua, kFunctions, 1);
+  luaL_register(lua, nullptr, kFunctions);
 }
 
 }  // namespace banyan::scripts

@@ -1,26 +1,22 @@
 #include "scripts/libraries/text.h"
 
-#include <memory>
-
 namespace banyan::scripts {
 
-void push_memory(lua_State* lua) {
-  std::construct_at(static_cast<Memory*>(lua_newuserdata(lua, sizeof(Memory))));
-  lua_createtable(lua, 0, 1);
-  lua_pushcfunction(lua, [](lua_State* closing) {
-    auto* memory = static_cast<Memory*>(lua_touserdata(closing, 1));
-    std::destroy_at(memory);
-    std::construct_at(memory);  // a library may still be called by a finalizer that runs later
-    return 0;
-  });
-  lua_setfield(lua, -2, "__gc");
-  lua_setmetatable(lua, -2);
+char* Text::reallocate(std::size_t capacity) {
+  void* context = nullptr;
+  const lua_Alloc allocate = lua_getallocf(lua_, &context);
+  return static_cast<char*>(data_ == short_.data() ? allocate(context, nullptr, 0, capacity)
+                                                   : allocate(context, data_, capacity_, capacity));
 }
 
 void Text::grow(std::size_t size) {
   check_fits(size);
-  const std::size_t wanted = std::max({size_ + size, 2 * memory_.text.size(), std::size_t{256}});
-  memory_.text.resize(std::min(wanted, kStringBytesMax));
+  const std::size_t capacity = std::clamp(2 * capacity_, size_ + size, kStringBytesMax);
+  char* const grown = reallocate(capacity);
+  if (grown == nullptr) return (void)raise_out_of_memory(lua_);
+  if (data_ == short_.data()) std::copy_n(data_, size_, grown);
+  data_ = grown;
+  capacity_ = capacity;
 }
 
 }  // namespace banyan::scripts

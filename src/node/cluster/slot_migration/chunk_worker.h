@@ -10,10 +10,12 @@
 #include <string>
 #include <utility>
 
+#include "node/node.h"
 #include "node/storage/rdb_walk.h"
 
 namespace banyan::node {
 
+// An Output has a function heap_bytes(), as a string has.
 template <class Output>
 class ChunkWorker final : public RdbTarget {
  public:
@@ -21,8 +23,11 @@ class ChunkWorker final : public RdbTarget {
   using Work = std::move_only_function<Result<>(Bytes chunk, bool is_last, Output& out)>;
   using OnOutput = std::move_only_function<void(Result<Output> out, bool is_last)>;
 
-  ChunkWorker(Loop& loop, Work work, OnOutput on_output)
-      : loop_(loop), shared_(std::make_shared<Shared>()), on_output_(std::move(on_output)) {
+  ChunkWorker(Node& node, Work work, OnOutput on_output)
+      : env_(node.env()),
+        memory_(node.keyspace().snapshots().memory()),
+        shared_(std::make_shared<Shared>(Shared{store::Charge(memory_)})),
+        on_output_(std::move(on_output)) {
     shared_->work = std::move(work);
     shared_->owner = this;
   }
@@ -36,33 +41,38 @@ class ChunkWorker final : public RdbTarget {
 
  private:
   struct Shared {
-    Work work;  // the background thread's, like `has_failed`
+    store::Charge charge;  // what `work` holds
+    Work work{};           // the background thread's, like `has_failed`
     bool has_failed = false;
     ChunkWorker* owner = nullptr;  // the loop's thread only
   };
 
   void give(const Chunk& chunk, bool is_last) {
     behind_ += chunk->size();
-    const auto out = std::make_shared<Result<Output>>(Output());
-    loop_.offload(
-        [shared = shared_, chunk, is_last, out] {
+    struct Outcome {
+      store::Charge charge;
+      Result<Output> output;
+    };
+    const auto out = std::make_shared<Outcome>(Outcome{store::Charge(memory_), Output()});
+    env_.main_loop().offload(
+        [shared = shared_, chunk, is_last, out, &env = env_] {
           if (shared->has_failed) return;
-          Output result;
-          if (const Result<> done = shared->work(*chunk, is_last, result); done) {
-            *out = std::move(result);
-          } else {
-            shared->has_failed = true;
-            *out = std::unexpected(done.error());
-          }
+          Result<> done;
+          shared->charge.measure(env.thread_memory(),
+                                 [&] { done = shared->work(*chunk, is_last, *out->output); });
+          shared->charge.pass_to(out->charge, heap_bytes(*out->output));
+          shared->has_failed = !done;
+          if (!done) out->output = std::unexpected(done.error());
         },
         [shared = shared_, size = chunk->size(), is_last, out] {
           if (shared->owner == nullptr) return;
           shared->owner->behind_ -= size;
-          shared->owner->on_output_(std::move(*out), is_last);
+          shared->owner->on_output_(std::move(out->output), is_last);
         });
   }
 
-  Loop& loop_;
+  Env& env_;
+  std::shared_ptr<store::TransferMemory> memory_;
   std::shared_ptr<Shared> shared_;
   OnOutput on_output_;
   std::size_t behind_ = 0, unsent_ = 0;

@@ -57,13 +57,14 @@ RdbWalk::Options walk_options(const cluster::SlotSet& slots) {
           .only = chosen};
 }
 
-DigestWalk::DigestWalk(Worker& worker, AbandonedWalks& abandoned, store::Keyspace& keyspace,
-                       const cluster::SlotSet& slots, Over over)
-    : worker_(worker),
+DigestWalk::DigestWalk(Node& node, AbandonedWalks& abandoned, const cluster::SlotSet& slots,
+                       Over over)
+    : worker_(node.main_worker()),
       abandoned_(abandoned),
-      walk_(std::make_unique<RdbWalk>(keyspace, walk_options(slots), worker.loop().unix_ms())),
+      walk_(std::make_unique<RdbWalk>(node.keyspace(), walk_options(slots),
+                                      worker_.loop().unix_ms())),
       digester_(
-          worker.loop(),
+          node,
           [digester = std::make_shared<Digester>()](Bytes chunk, bool is_last, std::string& out) {
             return digester->take(chunk, is_last, out);
           },

@@ -48,8 +48,7 @@ class DigestWalk {
  public:
   using Over = std::move_only_function<void(Result<std::string>)>;
   // Called alone on the node: the digest is of this moment.
-  DigestWalk(Worker& worker, AbandonedWalks& abandoned, store::Keyspace& keyspace,
-             const cluster::SlotSet& slots, Over over);
+  DigestWalk(Node& node, AbandonedWalks& abandoned, const cluster::SlotSet& slots, Over over);
   ~DigestWalk();
 
   // Runs a slice; true if it could continue at once.

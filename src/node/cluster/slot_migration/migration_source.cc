@@ -160,7 +160,7 @@ void MigrationSource::copy() {
 void MigrationSource::take_digest() {
   worker_.alone([&] {
     attempt_->digest.emplace(
-        worker_, abandoned_, node_.keyspace(), migration_.slots,
+        node_, abandoned_, migration_.slots,
         [attempt = attempt_.get()](const Result<std::string>& digest) {
           attempt->tell(moving::Digested{digest ? *digest : digest.error().describe()});
         });

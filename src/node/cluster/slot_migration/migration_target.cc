@@ -66,8 +66,7 @@ Result<> MigrationTarget::send_digest(std::uint64_t client, DeferredReply held) 
   TRY(Incoming * incoming, find(client));
   incoming->migration.state = MigrationState::comparing;
   incoming->digest = std::make_unique<DigestWalk>(
-      member_.node().main_worker(), abandoned_, member_.node().keyspace(),
-      incoming->migration.slots, [held](Result<std::string> digest) {
+      member_.node(), abandoned_, incoming->migration.slots, [held](Result<std::string> digest) {
         answer(held, [digest = std::move(digest)](resp::ReplyWriter& reply) {
           digest ? reply.bulk(*digest) : reply.error(digest.error());
         });

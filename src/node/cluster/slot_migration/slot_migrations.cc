@@ -36,7 +36,9 @@ Result<> SlotMigrations::add(const std::vector<Request>& requests) {
   if (!error.empty()) return fail(error);
   const UnixMs now = member_.now().wall;
   for (const Request& request : requests)
-    outgoing_.push_back({.name = random_hex(member_.node().env(), cluster::NodeId::kBytes),
+    outgoing_.push_back({.name = !request.name.empty()
+                                     ? request.name
+                                     : random_hex(member_.node().env(), cluster::NodeId::kBytes),
                          .slots = request.slots,
                          .source = state.id,
                          .target = request.target,
@@ -67,18 +69,27 @@ void SlotMigrations::end_first() {
   start_next();
 }
 
-Result<> SlotMigrations::cancel() {
-  if (source_) {
+Result<> SlotMigrations::cancel(Bytes name) {
+  const auto is_meant = [&](const cluster::SlotMigration& each) {
+    return name.empty() || each.name == name;
+  };
+  if (source_ && is_meant(outgoing_.front())) {
     TRY_DO(member_.run([](cluster::Cluster& core, cluster::Time now, cluster::Actions& out) {
       return core.take_back_grant(now, out);
     }));
     source_->cancel();
   }
-  while (outgoing_.size() > (source_ ? 1U : 0U)) {
-    outgoing_.back().state = MigrationState::cancelled;
-    remember(outgoing_.back());
-    outgoing_.pop_back();
+  // From the back only: source_ refers to the first one.
+  std::vector<cluster::SlotMigration> kept;
+  for (; outgoing_.size() > (source_ ? 1U : 0U); outgoing_.pop_back()) {
+    if (is_meant(outgoing_.back())) {
+      outgoing_.back().state = MigrationState::cancelled;
+      remember(outgoing_.back());
+    } else {
+      kept.push_back(std::move(outgoing_.back()));
+    }
   }
+  for (; !kept.empty(); kept.pop_back()) outgoing_.push_back(std::move(kept.back()));
   member_.on_migrations();
   return {};
 }
@@ -90,7 +101,14 @@ SlotSet SlotMigrations::leaving() const {
   return slots;
 }
 
+void SlotMigrations::await(const cluster::SlotMigration& migration) {
+  const auto has_its_name = [&](const auto* known) { return known->name == migration.name; };
+  if (migration.is_over() || std::ranges::none_of(all(), has_its_name)) remember(migration);
+}
+
 void SlotMigrations::remember(const cluster::SlotMigration& migration) {
+  std::erase_if(
+      ended_, [&](const auto& known) { return known.name == migration.name && !known.is_over(); });
   ended_.push_front(migration);
   const std::size_t length_max = member_.node().settings().cluster.migration_log_max_length;
   if (ended_.size() > length_max) ended_.resize(length_max);

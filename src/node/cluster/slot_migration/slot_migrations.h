@@ -19,10 +19,14 @@ class SlotMigrations {
   struct Request {
     cluster::SlotSet slots;
     cluster::NodeId target;
+    std::string name{};  // empty: a new one
   };
   // Adds all of them, or none.
   Result<> add(const std::vector<Request>& requests);
-  Result<> cancel();  // all from this node
+  // Those from this node: one by its name, or all.
+  Result<> cancel(Bytes name = {});
+  // The source has agreed to send these slots (CLUSTER MIGRATION IMPORT), but may not have begun.
+  void await(const cluster::SlotMigration& migration);
   // At the end of each turn; true if there is more to do at once.
   bool step();
 

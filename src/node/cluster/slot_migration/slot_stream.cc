@@ -28,7 +28,7 @@ SlotStream::SlotStream(Node& node, AbandonedWalks& abandoned, client::Connection
       filter_(node.registry(), slots),
       delay_(worker_.loop(), node.settings().persistence.key_save_delay),
       converter_(
-          worker_.loop(),
+          node,
           [rdb = std::make_shared<persist::RdbToCommands>()](Bytes chunk, bool,
                                                              Commands& out) -> Result<> {
             if (!chunk.empty()) TRY_DO(rdb->convert(chunk, out.text));
@@ -59,17 +59,28 @@ void SlotStream::on_converted(Result<Commands> commands, bool is_last) {
     result_ = std::unexpected(commands.error());
   } else {
     send(*std::move(commands));
-    connection_.flush();
+    flush();
     is_copied_ = is_last;
   }
   node_.wake_main();
 }
 
 void SlotStream::send(Commands commands) {
+  store::Charge charge(node_.keyspace().snapshots().memory(), heap_bytes(commands));
+  unsent_.emplace_back(commands.text.size(), std::move(charge));
+  unsent_bytes_ += commands.text.size();
   connection_.send_encoded(std::move(commands.text), commands.count,
                            [this](const resp::Value& reply) {
                              if (reply.is_error()) on_refused_(reply.text);
                            });
+}
+
+void SlotStream::flush() {
+  connection_.flush();
+  while (!unsent_.empty() && unsent_bytes_ - unsent_.front().first >= connection_.unsent()) {
+    unsent_bytes_ -= unsent_.front().first;
+    unsent_.pop_front();
+  }
 }
 
 bool SlotStream::step() {
@@ -83,7 +94,7 @@ bool SlotStream::step() {
       std::min(static_cast<std::size_t>(reader_->lag_bytes()) / kLagPerRead, kExtraReadsMax);
   for (std::size_t i = 0; i < extra_reads && more && result_; ++i) more = collect();
   if (sends_writes_ && connection_.unsent() < kUnsentMax) flush_writes();
-  connection_.flush();
+  flush();
   converter_.set_unsent(connection_.unsent());
   if (!walk_->is_over()) more = walk_->step(worker_, kWalkSlice, &delay_) || more;
   return more;
@@ -101,11 +112,12 @@ bool SlotStream::collect() {
     if (collected_.empty() || collected_.back().text.size() >= kPieceBytes)
       collected_.emplace_back();
     Commands& room = collected_.back();
-    const std::size_t before = room.text.size();
+    const std::size_t before = room.text.size(), held_before = heap_bytes(room);
     const Result<std::size_t> appended = filter_.feed(pieces[i], room.text);
     if (!appended) result_ = std::unexpected(appended.error());
     room.count += appended.value_or(0);
     collected_bytes_ += room.text.size() - before;
+    collected_memory_.add(static_cast<std::int64_t>(heap_bytes(room) - held_before));
     bytes += pieces[i].size();
   }
   if (result_) reader_->advance(bytes);
@@ -122,6 +134,7 @@ void SlotStream::flush_writes() {
   for (Commands& commands : std::exchange(collected_, {}))
     if (commands.count > 0) send(std::move(commands));
   collected_bytes_ = 0;
+  collected_memory_.set(0);
 }
 
 }  // namespace banyan::node

@@ -49,11 +49,13 @@ class SlotStream {
   struct Commands {
     std::string text;
     std::size_t count = 0;
+    friend std::size_t heap_bytes(const Commands& commands) { return heap_bytes(commands.text); }
   };
 
   bool collect();
   void on_converted(Result<Commands> commands, bool is_last);
   void send(Commands commands);
+  void flush();
 
   Node& node_;
   Worker& worker_;
@@ -66,8 +68,12 @@ class SlotStream {
   ChunkWorker<Commands> converter_;
   std::unique_ptr<log::Reader> reader_;
   std::optional<log::Offset> mark_;
+  store::Charge collected_memory_{node_.keyspace().snapshots().memory()};
   std::deque<Commands> collected_;
   std::uint64_t collected_bytes_ = 0;
+  // The size and the charge of each piece that the connection still holds.
+  std::deque<std::pair<std::size_t, store::Charge>> unsent_;
+  std::size_t unsent_bytes_ = 0;
   bool is_copied_ = false, sends_writes_ = false;
   Result<> result_;
 };

@@ -63,7 +63,7 @@ void advise_on_memory(const Machine& machine, const Node& node, Advices& to) {
         {fmt::format("maxmemory allows {}, but only {} are there: before the limit is "
                      "reached, the kernel ends the server.",
                      megabytes(limit), megabytes(machine.memory_bytes)),
-         set(node, "maxmemory", fmt::format("{}mb", (machine.memory_bytes >> 20) / 4 * 3))});
+         set(node, "maxmemory", fmt::format("{}mb", (machine.memory_bytes >> 20) / 8 * 3))});
   if (node.process.swapped_bytes > 0)
     to.push_back({fmt::format("{} of the server's memory are in the swap area: clients wait for "
                               "the disk when they need it.",
@@ -146,7 +146,8 @@ std::string remedy_for_refusal(const Node& node, Bytes refusal) {
   return log_command(node);
 }
 
-// The server's own answer. Redis, Valkey and earlier versions of Banyan give none.
+// The server's own answer. Redis, Valkey and earlier versions of Banyan give none, but
+// the latter report their lease and their majority.
 void advise_on_service(const Node& node, Advices& to) {
   const auto tell = [&](Bytes problem, const std::string& refusal) {
     to.push_back({fmt::format("{}: {}{}", problem, refusal, refusal.ends_with('.') ? "" : "."),
@@ -159,6 +160,11 @@ void advise_on_service(const Node& node, Advices& to) {
     return tell("Reads and writes are refused", of_writes);
   if (!of_reads.empty()) tell("This server does not serve reads", of_reads);
   if (refuses_writes) tell("Writes are refused", of_writes);
+  if (node.info.contains("serves_writes") || !is(node.info, "role", "master")) return;
+  if (is(node.info, "primary_lease_left_ms", "0"))
+    tell("Writes are refused", "NOREPLICAS This primary holds no lease");
+  else if (is(node.info, "quorum_majority", "0"))
+    tell("Writes are refused", "NOREPLICAS No majority of the voters follows this primary");
 }
 
 // What it reports itself.
@@ -176,7 +182,27 @@ void advise_on_complaints(const Node& node, Advices& to) {
   if (is(info, "aof_last_bgrewrite_status", "err"))
     to.push_back({"The append-only file could not be rewritten, so it keeps growing.",
                   "df -h " + field(node.settings, "dir") + "; " + read_log});
-  if (is(info, "master_link_status", "down"))
+  if (info.contains("replica_failed_write"))
+    to.push_back({fmt::format("This replica could not apply {}. It does not count as a copy until "
+                              "it has loaded a new snapshot.",
+                              field(info, "replica_failed_write")),
+                  read_log});
+  if (info.contains("master_sync_error"))
+    to.push_back({fmt::format("This replica cannot load the snapshot of its primary: {}",
+                              field(info, "master_sync_error")),
+                  read_log});
+  if (info.contains("refused_replica0"))
+    to.push_back({fmt::format("The replica at {} cannot hold the data of this server. It gets no "
+                              "writes, and is no copy.",
+                              field(info, "refused_replica0")),
+                  read_log});
+  if (info.contains("master_copy_refused"))
+    to.push_back(
+        {"This replica has writes that its primary lacks, and keeps them. It may have the last "
+         "good copy. Promote it to keep its data, or repeat REPLICAOF (CLUSTER REPLICATE in a "
+         "cluster) to replace them.",
+         read_log});
+  else if (is(info, "master_link_status", "down"))
     to.push_back({fmt::format("This replica has no connection to its primary {}:{}, and its data "
                               "grow old.",
                               field(info, "master_host"), field(info, "master_port")),

@@ -41,6 +41,7 @@ struct Node {
 struct Watched {
   Fields primary{};                 // SENTINEL MASTER
   std::vector<Fields> sentinels{};  // the other ones
+  std::vector<Fields> replicas{};   // SENTINEL REPLICAS
   std::string quorum_error{};       // of SENTINEL CKQUORUM
 };
 
@@ -57,6 +58,8 @@ void advise_on_place(const Node& node, Advices& to);
 void advise_on_machine(const Machine& machine, const Node& node, Advices& to);
 void advise_on_node(const Machine& machine, const Node& node, Advices& to);
 void advise_on_copies(const Machine& machine, const Node& node, Advices& to);
+// The addresses of the node's voters: those in repl-voters, or those of its shard in a cluster.
+std::vector<std::string> voter_addresses(const Node& node);
 // `voters`: all that the node names.
 void advise_on_quorum(const Node& node, const std::vector<Voter>& voters, Advices& to);
 void advise_on_sentinel(const Node& sentinel, const Watched& watched, Advices& to);

@@ -58,6 +58,13 @@ TEST_F(AdviceTest, any_refusal_that_a_server_reports_is_a_problem_but_that_of_wr
   EXPECT_EQ(of_node(), "redis-cli --cluster check 127.0.0.1:6379\n");
 }
 
+TEST_F(AdviceTest, a_primary_of_an_earlier_version_is_judged_by_its_lease) {
+  node.info["primary_lease_left_ms"] = "900";
+  EXPECT_EQ(of_node(), "");
+  node.info["primary_lease_left_ms"] = "0";
+  EXPECT_TRUE(of_node().starts_with("banyan doctor SENTINEL:PORT"));
+}
+
 TEST_F(AdviceTest, another_server_in_the_place_of_a_service_is_taken_over_or_avoided) {
   const auto of_place = [&] { return remedies([&](Advices& to) { advise_on_place(node, to); }); };
   node.info["config_file"] = node.file;
@@ -96,7 +103,7 @@ TEST_F(AdviceTest, means_that_are_too_small_are_named) {
   node.process = {.files_max = 1024, .swapped_bytes = 5000};
   node.sync = 12ms;
   EXPECT_EQ(of_machine(),
-            "redis-cli -p 6379 CONFIG SET maxmemory 6144mb\n"
+            "redis-cli -p 6379 CONFIG SET maxmemory 3072mb\n"
             "swapoff -a     # needs as much free memory; keep it off in /etc/fstab\n"
             "systemctl edit banyan     # [Service] LimitNOFILE=10064\n"
             "redis-cli -p 6379 CONFIG SET appendfsync everysec     # or a faster disk for `dir`\n");
@@ -160,6 +167,7 @@ struct QuorumAdvice : testing::Test {
   Node node{.address = {.host = "10.0.0.1", .port = 6379, .path = {}}, .info = {{"run_id", "id1"}}};
 
   QuorumAdvice() {
+    node.settings["repl-voters"] = all;
     for (const std::string number : {"1", "2", "3"})
       voters.push_back(
           {.name = "10.0.0." + number + ":6379",
@@ -231,6 +239,13 @@ TEST_F(QuorumAdvice, fewer_than_three_voters_survive_nothing) {
   node.info["run_id"] = "another";
   ASSERT_EQ(found().size(), 2);
   EXPECT_EQ(found()[0].problem, "This server is not in its own repl-voters: it confirms nothing.");
+}
+
+TEST_F(QuorumAdvice, a_shard_with_two_voters_is_told_to_add_a_replica) {
+  voters.pop_back();
+  node.settings["repl-voters"] = "";
+  for (Voter& voter : voters) voter.settings["repl-voters"] = "";
+  EXPECT_EQ(mended(), "CLUSTER REPLICATE ...     # on a new node, with the id of the primary\n");
 }
 
 TEST_F(AdviceTest, a_voter_is_not_told_to_sync_less) {

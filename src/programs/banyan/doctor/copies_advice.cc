@@ -30,7 +30,7 @@ std::string ip_of_replica(Bytes line) {
 }
 
 struct ClusterNode {
-  std::string id, host, primary;  // no primary: it is one itself
+  std::string id, address, host, primary;  // no primary: it is one itself
   bool has_slots = false;
 };
 
@@ -40,8 +40,10 @@ std::vector<ClusterNode> read_cluster(const std::string& text) {
   for (const std::string& line : split(text, '\n')) {
     const std::vector<std::string> words = split(line, ' ');
     if (words.size() < 8) continue;
+    const std::string address = words[1].substr(0, words[1].find('@'));
     nodes.push_back({.id = words[0],
-                     .host = words[1].substr(0, words[1].substr(0, words[1].find('@')).rfind(':')),
+                     .address = address,
+                     .host = address.substr(0, address.rfind(':')),
                      .primary = words[3] == "-" ? "" : words[3],
                      .has_slots = words.size() > 8});
   }
@@ -49,7 +51,13 @@ std::vector<ClusterNode> read_cluster(const std::string& text) {
 }
 
 void advise_on_cluster(const Node& node, Advices& to) {
-  if (field(node.info, "cluster_state") == "fail")
+  if (field(node.info, "cluster_state") == "fail" &&
+      field(node.info, "master_link_status") == "down")
+    to.push_back(
+        {"The cluster does not serve all slots, and this replica has not replaced its primary. If "
+         "that is gone for good, promote the replica with the most data.",
+         node.cli() + " CLUSTER FAILOVER FORCE"});
+  else if (field(node.info, "cluster_state") == "fail")
     to.push_back({"The cluster does not serve all slots.",
                   fmt::format("redis-cli --cluster fix {}", node.address.to_string())});
   const std::vector<ClusterNode> nodes = read_cluster(node.cluster_nodes);
@@ -74,6 +82,16 @@ void advise_on_cluster(const Node& node, Advices& to) {
                     "redis-cli --cluster add-node NEW:PORT " + node.address.to_string() +
                         " --cluster-slave --cluster-master-id " + primary.id});
   }
+}
+
+// A relay is listed with port 0, and is always down.
+void advise_on_watched_replica(const std::string& group, const Fields& replica, Advices& to) {
+  if (!field(replica, "flags").contains("_down") || number(replica, "port") == 0) return;
+  to.push_back({fmt::format("The replica {} of {} counts as down. If it answers, its data are not "
+                            "those of the primary: check which of them has the right data.",
+                            field(replica, "name"), group),
+                fmt::format("redis-cli -h {} -p {} INFO keyspace", field(replica, "ip"),
+                            field(replica, "port"))});
 }
 
 }  // namespace
@@ -143,6 +161,19 @@ void advise_on_sentinel(const Node& sentinel, const Watched& watched, Advices& t
     to.push_back(
         {fmt::format("{} at {}:{} is down.", name, field(primary, "ip"), field(primary, "port")),
          fmt::format("redis-cli -h {} -p {} PING", field(primary, "ip"), field(primary, "port"))});
+  for (const Fields& replica : watched.replicas) advise_on_watched_replica(name, replica, to);
+}
+
+std::vector<std::string> voter_addresses(const Node& node) {
+  std::vector<std::string> found = split(field(node.settings, "repl-voters"), ' ');
+  if (!found.empty()) return found;
+  for (const ClusterNode& each : read_cluster(node.cluster_nodes)) {
+    if (each.id == field(node.info, "quorum_self"))
+      found.push_back(node.address.to_string());  // it may not know its own address yet
+    else if (field(node.info, "quorum_members").contains(each.id))
+      found.push_back(each.address);
+  }
+  return found;
 }
 
 }  // namespace banyan::doctor

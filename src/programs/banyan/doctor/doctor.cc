@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <set>
-#include <sstream>
 
 #include "base/number.h"
 #include "config/include_paths.h"
@@ -65,9 +64,7 @@ bool needs_login(RemoteServer& server, const Fields& settings) {
 }
 
 std::string summary(const Fields& info) {
-  const std::string& ours = field(info, "banyan_version");
-  const std::string program =
-      ours.empty() ? "Redis " + field(info, "redis_version") : "Banyan " + ours;
+  const std::string program = product_of(info);
   if (field(info, "redis_mode") == "sentinel") return program + ", Sentinel";
   if (field(info, "role") == "slave")
     return fmt::format("{}, replica of {}:{}", program, field(info, "master_host"),
@@ -140,8 +137,7 @@ void Visit::look_at_server(const Target& target, RemoteServer& server, Node node
 // As the node itself reaches them.
 std::vector<Voter> Visit::ask_voters(const Target& target, const Node& node) {
   std::vector<Voter> voters;
-  std::istringstream names(field(node.settings, "repl-voters"));
-  for (std::string name; names >> name;) {
+  for (const std::string& name : voter_addresses(node)) {
     Target other{.access = target.access, .loaded = target.loaded};
     if (const auto named = target_of(env_.files(), name))
       other.access.address = named->access.address;
@@ -149,7 +145,9 @@ std::vector<Voter> Visit::ask_voters(const Target& target, const Node& node) {
       other.access.user = field(node.settings, "masteruser");
       other.access.password = password;
     }
-    other.access.is_encrypted = field(node.settings, "tls-replication") == "yes";
+    // CLUSTER NODES shows ports of the kind that it was asked on.
+    if (!field(node.settings, "repl-voters").empty())
+      other.access.is_encrypted = field(node.settings, "tls-replication") == "yes";
     const Result<> prepared = prepare_tls(env_, other);
     RemoteServer server(loop_, other.access);
     const Result<Fields> info =
@@ -174,6 +172,8 @@ void Visit::look_at_sentinel(RemoteServer& server, const Node& node) {
     const std::string& name = field(watched.primary, "name");
     if (const auto others = server.ask({"SENTINEL", "SENTINELS", name}))
       for (const resp::Value& other : others->items) watched.sentinels.push_back(fields_of(other));
+    if (const auto replicas = server.ask({"SENTINEL", "REPLICAS", name}))
+      for (const resp::Value& each : replicas->items) watched.replicas.push_back(fields_of(each));
     if (const auto quorum = server.ask({"SENTINEL", "CKQUORUM", name}); !quorum)
       watched.quorum_error = quorum.error().text();
     tell([&](Advices& to) { advise_on_sentinel(node, watched, to); });

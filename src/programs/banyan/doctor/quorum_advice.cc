@@ -119,7 +119,8 @@ std::string set_on_all(const Names& all, const std::string& more) {
 }  // namespace
 
 void advise_on_quorum(const Node& node, const std::vector<Voter>& voters, Advices& to) {
-  if (voters.empty()) return;  // they are named by the cluster
+  if (voters.empty()) return;
+  const bool is_named_by_cluster = field(node.settings, "repl-voters").empty();
   const Names all = common_list(voters);
   advise_on_silent(voters, to);
   for (const Voter& voter : voters) {
@@ -128,7 +129,7 @@ void advise_on_quorum(const Node& node, const std::vector<Voter>& voters, Advice
     advise_on_data(voter, to);
   }
   const std::string& own_id = field(node.info, "run_id");
-  if (std::ranges::none_of(voters, [&](const Voter& voter) {
+  if (!is_named_by_cluster && std::ranges::none_of(voters, [&](const Voter& voter) {
         return !voter.silence.empty() || field(voter.info, "run_id") == own_id;
       }))
     to.push_back({"This server is not in its own repl-voters: it confirms nothing.",
@@ -137,7 +138,9 @@ void advise_on_quorum(const Node& node, const std::vector<Voter>& voters, Advice
     to.push_back({fmt::format("There {} only {} voter{}: when one fails, writes are refused.",
                               voters.size() == 1 ? "is" : "are", voters.size(),
                               voters.size() == 1 ? "" : "s"),
-                  set_on_all(all, "NEW:PORT")});
+                  is_named_by_cluster
+                      ? "CLUSTER REPLICATE ...     # on a new node, with the id of the primary"
+                      : set_on_all(all, "NEW:PORT")});
 }
 
 }  // namespace banyan::doctor

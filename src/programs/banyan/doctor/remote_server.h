@@ -60,4 +60,11 @@ Fields fields_in(Bytes text);
 const std::string& field(const Fields& fields, const std::string& name);
 std::int64_t number(const Fields& fields, const std::string& name);  // 0 when it is none
 
+// "Valkey 9.1.0", from the section Server of INFO.
+inline std::string product_of(const Fields& info) {
+  if (info.contains("banyan_version")) return "Banyan " + field(info, "banyan_version");
+  return info.contains("valkey_version") ? "Valkey " + field(info, "valkey_version")
+                                         : "Redis " + field(info, "redis_version");
+}
+
 }  // namespace banyan::doctor

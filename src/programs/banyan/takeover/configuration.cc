@@ -16,14 +16,20 @@ namespace {
 constexpr Bytes kOwn[] = {"dir",       "port",       "tls-port",  "logfile",   "pidfile",
                           "replicaof", "unixsocket", "daemonize", "supervised"};
 
+// The setting of this name if it can pass from one running server to the other, or null.
+const config::Setting* movable(const std::string& name) {
+  const config::Setting* setting = config::find_setting(name);
+  const bool stays = setting == nullptr || setting->name != name ||
+                     std::ranges::count(kOwn, Bytes(name)) > 0 ||
+                     setting->has(config::Flag::immutable);
+  return stays ? nullptr : setting;
+}
+
 // What was changed while it ran. Settings that only a start can change are as the file has them.
 void add_running(config::Config& config, const doctor::Fields& running, Configuration& to) {
   for (const auto& [name, value] : running) {
-    const config::Setting* setting = config::find_setting(name);
-    if (setting == nullptr || setting->name != name || std::ranges::count(kOwn, Bytes(name)) > 0 ||
-        setting->has(config::Flag::immutable) ||
-        config::to_text(*setting, config.settings()) == value)
-      continue;
+    const config::Setting* setting = movable(name);
+    if (setting == nullptr || config::to_text(*setting, config.settings()) == value) continue;
     const config::NameAndValue change{name, value};
     const bool is_set = config.set({&change, 1}).has_value();
     to.notes.push_back(fmt::format(
@@ -38,13 +44,28 @@ std::string log_of(const Options& options) {
                                                   : options.directory + "/banyan.log";
 }
 
-void settle_in(config::Settings& settings, const Options& options, Configuration& to) {
+// How the servers log in to each other. The password in the file may have been changed since.
+doctor::Access login_of(doctor::Access access, const config::Security& running,
+                        std::span<const std::string> users) {
+  const bool is_open = std::ranges::any_of(users, [](const std::string& line) {
+    return line.starts_with("user default ") && line.contains(" nopass");
+  });
+  if (access.user.empty() && (is_open || !running.password.empty()))
+    access.password = running.password;
+  return access;
+}
+
+void settle_in(config::Settings& settings, const doctor::Access& login, const Options& options,
+               Configuration& to) {
   to.socket = options.directory + "/banyan.sock";
   if (!settings.network.unix_socket.empty())
-    to.notes.push_back(
-        fmt::format("the socket {} becomes {}", settings.network.unix_socket, to.socket));
+    to.notes.push_back(fmt::format(
+        "the socket {} stays with Redis, which refuses writes as a replica. Its clients must "
+        "connect to port {} instead, or to {}, which is open to Banyan's user and group",
+        settings.network.unix_socket, settings.network.port, to.socket));
   settings.replication.primary_port = settings.network.port;
-  settings.replication.primary_password = to.password = settings.security.password;
+  settings.replication.primary_user = login.user;
+  settings.replication.primary_password = to.password = login.password;
   settings.network.port = 0;
   settings.network.unix_socket = to.socket;
   settings.network.unix_socket_permissions = 0770;
@@ -55,13 +76,45 @@ void settle_in(config::Settings& settings, const Options& options, Configuration
   settings.persistence.directory = options.directory;
   if (settings.security.acl_file.empty()) return;
   to.users_to = directory_of(options.file) + "/users.acl";
-  to.users_from = std::exchange(settings.security.acl_file, to.users_to);
+  settings.security.acl_file = to.users_to;
+}
+
+// What requirepass alone makes of the default user.
+bool is_plain_default(std::vector<std::string> words, bool has_password) {
+  std::erase_if(words, [](const std::string& word) {
+    return word == "sanitize-payload" || word == "alldbs";
+  });
+  if (words.size() == 6 && has_password && words[2].starts_with('#')) words[2] = "nopass";
+  return words == std::vector<std::string>{"default", "on", "nopass", "~*", "&*", "+@all"};
+}
+
+void add_users(std::span<const std::string> lines, config::Security& security, Configuration& to) {
+  security.users.clear();
+  for (const std::string& line : lines) {
+    if (!to.users_to.empty()) {
+      to.users += line + '\n';
+      continue;
+    }
+    config::RawLine user;
+    user.words = words_of_user(line);
+    if (!is_plain_default(user.words, !security.password.empty()))
+      security.users.push_back(std::move(user));
+  }
 }
 
 }  // namespace
 
+std::vector<std::string> words_of_user(const std::string& line) {
+  std::vector<std::string> words;
+  for (std::size_t at = line.find(' ') + 1; at <= line.size(); at += words.back().size() + 1)
+    words.push_back(line.substr(at, line.find(' ', at) - at));
+  return words;
+}
+
 Result<Configuration> make_configuration(Files& files, const doctor::Target& redis,
-                                         const doctor::Fields& running, const Options& options) {
+                                         const doctor::Fields& running,
+                                         std::span<const std::string> users,
+                                         const Options& options) {
   Configuration made;
   config::Loaded loaded = redis.loaded;
   TRY_DO(config::check_effects(loaded));
@@ -69,11 +122,34 @@ Result<Configuration> make_configuration(Files& files, const doctor::Target& red
   add_running(config, running, made);
   for (std::string& warning : config.take_warnings()) made.notes.push_back(std::move(warning));
   config.edit().replication.primary_host = redis.access.address.host;
-  settle_in(config.edit(), options, made);
+  settle_in(config.edit(), login_of(redis.access, config.settings().security, users), options,
+            made);
+  add_users(users, config.edit().security, made);
   TRY(const std::string text, config::rewrite_text(files, options.file, "", config.settings()));
   made.text = fmt::format("# Taken over from {}; `man banyan.conf` describes the settings.\n{}",
                           redis.loaded.config_file, text);
+  for (const config::RenamedCommand& renamed : config.settings().security.renamed_commands)
+    made.text += fmt::format("rename-command {} {}\n", config::quote_if_needed(renamed.from),
+                             config::quote_if_needed(renamed.to));
   return made;
+}
+
+doctor::Fields changed_settings(const doctor::Target& redis, const doctor::Fields& running,
+                                const doctor::Fields& ours) {
+  constexpr Bytes kOfTheLink[] = {"masterauth", "masteruser", "primaryauth", "primaryuser",
+                                  "replica-read-only"};
+  config::Config config(config::Loaded(redis.loaded));
+  Configuration unused;
+  add_running(config, running, unused);  // so that both are spelt in our way
+  doctor::Fields changed;
+  for (const auto& [name, value] : ours) {
+    const config::Setting* setting = movable(name);
+    if (setting != nullptr && running.contains(name) &&
+        std::ranges::count(kOfTheLink, Bytes(name)) == 0 &&
+        config::to_text(*setting, config.settings()) != value)
+      changed[name] = value;
+  }
+  return changed;
 }
 
 std::string without_secrets(const std::string& text) {
@@ -84,8 +160,8 @@ std::string without_secrets(const std::string& text) {
     begin = end + 1;
     const std::string name = line.substr(0, line.find(' '));
     const config::Setting* setting = config::find_setting(name);
-    const bool is_secret =
-        name == "user" || (setting != nullptr && setting->has(config::Flag::sensitive));
+    const bool is_secret = name == "user" || name == "rename-command" ||
+                           (setting != nullptr && setting->has(config::Flag::sensitive));
     if (!line.empty()) shown += "  " + (is_secret ? name + " ..." : line) + '\n';
   }
   return shown;

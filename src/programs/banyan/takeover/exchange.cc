@@ -18,6 +18,7 @@ namespace {
 constexpr Duration kLook = 5ms;                     // between two looks at how far a replica is
 constexpr Duration kCatchUpMax = 10s;               // with writes held back
 constexpr std::chrono::seconds kStandstillMax{60};  // of a replica that copies the data
+constexpr std::int64_t kCopiesMax = 3;  // attempts of one replica at a full synchronisation
 
 Result<> tell(RemoteServer& server, std::vector<std::string> words) {
   TRY_DO(server.ask(std::move(words)));
@@ -77,12 +78,16 @@ void send_clients_away(RemoteServer& server) {
   (void)server.ask({"CLIENT", "UNPAUSE"});
 }
 
-}  // namespace
+Result<> set_read_only(RemoteServer& server, const std::string& value) {
+  return tell(server, {"CONFIG", "SET", "replica-read-only", value});
+}
 
-Result<std::uint16_t> exchange(Side primary, Side replica, std::uint16_t port) {
+Result<std::uint16_t> change_places(const Side& primary, const Side& replica, std::uint16_t port,
+                                    const std::function<Result<>()>& verify) {
   const std::string host = primary.server.access().address.host;  // the other one will have it
   TRY_DO(hold_writes(primary.server));
   Result<> done = wait_until_in_step(primary.server, replica.server);
+  if (done && verify) done = verify();
   if (done) done = tell(replica.server, {"REPLICAOF", "NO", "ONE"});
   if (!done) {
     (void)primary.server.ask({"CLIENT", "UNPAUSE"});
@@ -98,12 +103,30 @@ Result<std::uint16_t> exchange(Side primary, Side replica, std::uint16_t port) {
   return *other;
 }
 
-Result<> wait_until_it_follows(RemoteServer& server) {
+}  // namespace
+
+// Clients of a Unix socket stay with the old primary, which must not acknowledge their writes.
+Result<std::uint16_t> exchange(Side primary, Side replica, std::uint16_t port,
+                               const std::function<Result<>()>& verify) {
+  TRY(const Fields settings, primary.server.config("replica-read-only"));
+  const bool is_writable = field(settings, "replica-read-only") == "no";
+  if (is_writable) TRY_DO(set_read_only(primary.server, "yes"));
+  Result<std::uint16_t> other = change_places(primary, replica, port, verify);
+  // The one that leads keeps the operator's choice. It has no effect there, so it may fail.
+  if (is_writable) (void)set_read_only(other ? replica.server : primary.server, "no");
+  return other;
+}
+
+Result<> wait_until_it_follows(RemoteServer& server, const std::function<Result<>()>& may_go_on) {
   Instant last_progress = os::monotonic_now();
   while (true) {
-    TRY(const Fields state, server.info("replication"));
+    TRY(const Fields state, server.info("default"));
     if (field(state, "master_link_status") == "up") return {};
+    if (const std::string& why = field(state, "master_sync_error"); !why.empty())
+      return fail(fmt::format("{} cannot load the data of the primary: {}", server.name(), why));
+    if (may_go_on) TRY_DO(may_go_on());
     const Instant now = os::monotonic_now();
+    if (field(state, "loading") == "1") last_progress = now;  // it reads nothing from the primary
     // The primary gives signs of life while it makes a snapshot, which may take long.
     if (field(state, "master_sync_in_progress") == "1" &&
         number(state, "master_sync_last_io_seconds_ago") * 1s < kStandstillMax)
@@ -112,6 +135,28 @@ Result<> wait_until_it_follows(RemoteServer& server) {
       return fail(server.name() + " gets no data from the primary; its log says why");
     std::this_thread::sleep_for(kLook);
   }
+}
+
+Result<Fields> copy_afresh(RemoteServer& primary, RemoteServer& replica) {
+  const doctor::Access& access = primary.access();
+  TRY(const Fields leader, primary.info());
+  TRY(Fields before, replica.info());
+  // The password may have changed since the present link was opened.
+  TRY_DO(
+      tell(replica, {"CONFIG", "SET", "masteruser", access.user, "masterauth", access.password}));
+  // It begins a history of its own, which the primary cannot continue.
+  TRY_DO(tell(replica, {"REPLICAOF", "NO", "ONE"}));
+  TRY_DO(tell(replica, {"REPLICAOF", access.address.host, std::to_string(access.address.port)}));
+  // A Redis that cannot load a snapshot asks for the next one without end.
+  const std::int64_t syncs_max =
+      number(leader, "sync_full") + number(leader, "connected_slaves") + kCopiesMax;
+  const auto may_go_on = [&]() -> Result<> {
+    TRY(const Fields stats, primary.info("stats"));
+    if (number(stats, "sync_full") <= syncs_max) return {};
+    return fail(replica.name() + " cannot load the data of the primary; its log says why");
+  };
+  TRY_DO(wait_until_it_follows(replica, may_go_on));
+  return before;
 }
 
 }  // namespace banyan::takeover

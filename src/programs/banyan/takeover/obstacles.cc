@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <thread>
+
 #include "base/number.h"
 
 namespace banyan::takeover {
@@ -14,11 +16,33 @@ using doctor::RemoteServer;
 namespace {
 
 constexpr Bytes kGuide = "docs/migration.md (in /usr/share/doc/banyan) shows the steps.";
+constexpr Bytes kCopyAgain =
+    "Banyan goes on serving. Remove what that version cannot hold (fields that expire need Redis "
+    "7.4), and try again.";
 constexpr std::int64_t kVersionMin = 7;  // the first that can change its port while it runs
 
 bool is_watched(RemoteServer& redis) {
   const auto count = redis.ask({"PUBSUB", "NUMSUB", "__sentinel__:hello"});
   return count && count->items.size() == 2 && count->items[1].integer > 0;
+}
+
+// Redis 8 and Valkey 9 list parts of themselves as modules. Vector sets are refused when they load.
+std::string loaded_module(RemoteServer& redis) {
+  const auto modules = redis.ask({"MODULE", "LIST"});
+  for (std::size_t i = 0; modules && i < modules->items.size(); ++i) {
+    const auto& facts = modules->items[i].items;
+    std::string name = facts.size() > 1 ? facts[1].text : "?";
+    if (name != "vectorset" && name != "lua") return name;
+  }
+  return "";
+}
+
+// A figure of a line such as "keys=1,expires=0".
+std::int64_t figure_in(const std::string& line, const std::string& name) {
+  const std::size_t at = line.find(name + "=");
+  if (at == std::string::npos) return 0;
+  const Bytes rest = Bytes(line).substr(at + name.size() + 1);
+  return parse_int(rest.substr(0, rest.find(','))).value_or(0);
 }
 
 bool has_keys(const Fields& info) {
@@ -27,7 +51,70 @@ bool has_keys(const Fields& info) {
   return false;
 }
 
+// Redis goes on after a write that it cannot run, and counts it.
+Result<> check_skipped_writes(RemoteServer& redis, const Fields& before, const Fields& info) {
+  const std::int64_t skipped =
+      number(info, "unexpected_error_replies") - number(before, "unexpected_error_replies");
+  if (skipped < 0 || field(info, "run_id") != field(before, "run_id"))
+    return fail(
+        fmt::format("Redis on {} was restarted or its statistics were reset, so it may lack data. "
+                    "Banyan goes on serving. Try again.",
+                    redis.name()));
+  if (skipped == 0) return {};
+  return fail(
+      fmt::format("Redis on {} could not run {} of Banyan's writes, so it lacks data; its log "
+                  "names the commands. {}",
+                  redis.name(), skipped, kCopyAgain));
+}
+
+// Redis deletes its data before it finds that it cannot read a snapshot, so this is asked first.
+Result<> check_expiring_fields(RemoteServer& redis, const Fields& leader, const Fields& follower) {
+  if (follower.contains("expired_subkeys") || follower.contains("expired_fields")) return {};
+  for (const auto& [name, line] : leader)
+    if (name.starts_with("db") && figure_in(line, "subexpiry") > 0)
+      return fail(fmt::format("Redis on {} cannot hold the fields that expire in {}. {}",
+                              redis.name(), name, kCopyAgain));
+  return {};
+}
+
+std::int64_t counted_memory(const Fields& info) {
+  return number(info, "used_memory") - number(info, "mem_not_counted_for_evict");
+}
+
+bool is_over_limit(const Fields& info) {
+  return number(info, "maxmemory") > 0 && counted_memory(info) > number(info, "maxmemory");
+}
+
+bool may_evict(const Fields& info) { return field(info, "maxmemory_policy") != "noeviction"; }
+
+// The data that a full synchronisation has replaced may still be being freed.
+Result<Fields> settled_info(RemoteServer& server) {
+  while (true) {
+    TRY(Fields info, server.info("default"));
+    if (!is_over_limit(info) || number(info, "lazyfree_pending_objects") == 0) return info;
+    std::this_thread::sleep_for(10ms);
+  }
+}
+
 }  // namespace
+
+Result<> examine_memory(RemoteServer& replica, bool allows_eviction) {
+  TRY(const Fields info, settled_info(replica));
+  if (!is_over_limit(info) || (allows_eviction && may_evict(info))) return {};
+  const std::int64_t counted = counted_memory(info);
+  return fail(fmt::format(
+      "The data take {} bytes in {}, and maxmemory is {}, so it would {}. Raise the limit on the "
+      "server that has the port now, for example with CONFIG SET maxmemory {}mb, and try again.{}",
+      counted, doctor::product_of(info), number(info, "maxmemory"),
+      may_evict(info) ? "evict keys" : "refuse writes", ((counted + counted / 10) >> 20) + 1,
+      may_evict(info) ? " If this is a cache that may lose keys, add --allow-eviction instead."
+                      : ""));
+}
+
+bool loses_keys(const Fields& info, const Fields& before) {
+  return number(info, "evicted_keys") > number(before, "evicted_keys") ||
+         (is_over_limit(info) && may_evict(info));
+}
 
 Result<Fields> examine_redis(RemoteServer& redis, const doctor::Machine& machine) {
   TRY(Fields info, redis.info());
@@ -47,8 +134,8 @@ Result<Fields> examine_redis(RemoteServer& redis, const doctor::Machine& machine
                     name, field(info, "master_host"), field(info, "master_port"), kGuide));
   if (parse_int(Bytes(version).substr(0, version.find('.'))).value_or(0) < kVersionMin)
     return fail(fmt::format("Redis {} cannot give up its port while it runs. {}", version, kGuide));
-  if (const auto modules = redis.ask({"MODULE", "LIST"}); modules && !modules->items.empty())
-    return fail(name + " uses modules, which Banyan does not load.");
+  if (const std::string module = loaded_module(redis); !module.empty())
+    return fail(fmt::format("{} uses modules ({}), which Banyan does not load.", name, module));
   const auto needed = static_cast<std::uint64_t>(number(info, "used_memory"));
   if (machine.memory_free_bytes > 0 && needed > machine.memory_free_bytes)
     return fail(fmt::format("The data take {} MB a second time while both run, and {} MB are free.",
@@ -78,8 +165,27 @@ Result<> examine_pair(RemoteServer& ours, RemoteServer& redis) {
   if (field(*follower, "master_link_status") != "up")
     return fail(
         fmt::format("Redis on {} does not follow Banyan, so it lacks data. Make it follow "
-                    "first: REPLICAOF 127.0.0.1 {}",
+                    "first (REPLICAOF 127.0.0.1 {}). If it is refused, Banyan's log says which "
+                    "data it cannot hold.",
                     redis.name(), ours.access().address.port));
+  return check_expiring_fields(redis, leader, *follower);
+}
+
+Result<> examine_copy(RemoteServer& ours, RemoteServer& redis, const Fields& before) {
+  TRY(const Fields leader, ours.info());
+  TRY(const Fields follower, redis.info());
+  TRY_DO(check_skipped_writes(redis, before, follower));
+  for (const auto& [name, line] : leader) {
+    if (!name.starts_with("db") || !line.starts_with("keys=")) continue;
+    const std::string& theirs = field(follower, name);
+    const std::int64_t keys = figure_in(line, "keys"), hashes = figure_in(line, "subexpiry");
+    const std::int64_t their_hashes =
+        figure_in(theirs, "subexpiry") + figure_in(theirs, "keys_with_volatile_items");
+    if (figure_in(theirs, "keys") != keys || (hashes > 0 && their_hashes == 0))
+      return fail(fmt::format(
+          "Redis on {} does not have the same data in {}: it has {}, and Banyan has {}. {}",
+          redis.name(), name, theirs.empty() ? "no keys" : theirs, line, kCopyAgain));
+  }
   return {};
 }
 

@@ -16,7 +16,17 @@ Result<doctor::Fields> examine_redis(doctor::RemoteServer& redis, const doctor::
 // Whether one of ours runs there already; an error if it has data of its own.
 Result<bool> is_ours_running(doctor::RemoteServer& server);
 
+// Whether the copy in `replica` fits its maxmemory, which it enforces once it leads.
+Result<> examine_memory(doctor::RemoteServer& replica, bool allows_eviction);
+// Whether a server with this INFO has evicted keys since its INFO `before`, or is about to.
+bool loses_keys(const doctor::Fields& info, const doctor::Fields& before);
+
 // For the way back: `ours` leads and `redis` follows it.
 Result<> examine_pair(doctor::RemoteServer& ours, doctor::RemoteServer& redis);
+
+// While writes are held back and `redis` is in step: whether it really has our data. `before` is
+// its INFO from before its last full synchronisation.
+Result<> examine_copy(doctor::RemoteServer& ours, doctor::RemoteServer& redis,
+                      const doctor::Fields& before);
 
 }  // namespace banyan::takeover

@@ -18,7 +18,8 @@ options::Program declare_takeover(Options& into) {
   return {
       .name = "banyan takeover",
       .summary = "put Banyan in the place of a running Redis, with its data",
-      .forms = {"banyan takeover [--back] REDIS.conf [--to FILE.conf] [--data FOLDER] [--yes]"},
+      .forms = {"banyan takeover [--back] REDIS.conf [--to FILE.conf] [--data FOLDER] "
+                "[--user NAME] [--allow-eviction] [--yes]"},
       .description =
           "This command puts Banyan in the place of a Redis that runs on this machine, with the "
           "same settings, data and port. Redis continues as a replica, so that it can take its "
@@ -44,6 +45,16 @@ options::Program declare_takeover(Options& into) {
                       .value = "FOLDER",
                       .help = "Where Banyan keeps its data. The default is /var/lib/banyan.",
                       .set = options::store(into.directory)},
+                     {.name = "--user",
+                      .value = "NAME",
+                      .help = "The user that logs in on both servers, which must have all rights. "
+                              "Its password is taken from REDISCLI_AUTH, as is that of the default "
+                              "user if REDIS.conf has no requirepass.",
+                      .set = options::store(into.user)},
+                     {.name = "--allow-eviction",
+                      .help = "Go on even if the data exceed maxmemory in the server that gets the "
+                              "port, which then evicts keys. This is meant for a full cache.",
+                      .set = options::assign(into.allows_eviction, true)},
                      help,
                  }}}};
 }

@@ -13,9 +13,11 @@ namespace banyan::takeover {
 
 struct Options {
   std::string redis_file;
+  std::string user;  // that logs in on both servers; empty: the default user
   std::string file = "/etc/banyan/banyan.conf";  // of our server
   std::string directory = "/var/lib/banyan";     // for its data
   bool is_certain = false;                       // --yes; without it nothing is changed
+  bool allows_eviction = false;
   bool goes_back = false;
   bool wants_help = false;
 };

@@ -2,16 +2,24 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <cctype>
+#include <cstdlib>
+#include <filesystem>
 #include <optional>
+#include <thread>
 
 #include "base/text_file.h"
 #include "options/passwords.h"
 #include "options/render.h"
 #include "programs/banyan/doctor/target.h"
 #include "programs/banyan/takeover/configuration.h"
+#include "programs/banyan/takeover/durability.h"
 #include "programs/banyan/takeover/exchange.h"
+#include "programs/banyan/takeover/included_files.h"
 #include "programs/banyan/takeover/obstacles.h"
 #include "programs/banyan/takeover/service.h"
+#include "programs/banyan/takeover/way_back.h"
 
 namespace banyan::takeover {
 
@@ -43,8 +51,10 @@ class Takeover {
                                             std::uint16_t port);
   void restore(RemoteServer& ours);
   // So that a restart finds the roles and ports as they are now.
-  void note_roles(RemoteServer& server, const std::string& file);
+  bool note_roles(RemoteServer& server, const std::string& file);
+  void note_roles_of_redis(RemoteServer& redis, const std::string& file);
   Result<> keep(const std::string& path);
+  Result<Target> target_of(const std::string& file);
 
   Env& env_;
   Files& files_;
@@ -65,11 +75,59 @@ void tell_whether_it_follows(RemoteServer& old, Bytes name, std::uint16_t port) 
   }
 }
 
+// `before` is the server's INFO from before it copied the data.
+Bytes with_which_data(RemoteServer& server, const Fields& before) {
+  return loses_keys(server.info("default").value_or(Fields{}), before)
+             ? "and evicts keys to stay within maxmemory"
+             : "with all data";
+}
+
+// What both servers cannot have at the same time.
+Result<> check_conflicts(const Fields& running, const Options& options) {
+  if (number(running, "tls-port") != 0)
+    return fail(
+        "This Redis has a TLS port, which cannot be handed over. docs/migration.md shows the steps "
+        "by hand.");
+  std::error_code is_missing;
+  if (std::filesystem::equivalent(field(running, "dir"), options.directory, is_missing))
+    return fail(fmt::format("Redis keeps its data in {}. Name another folder with --data.",
+                            options.directory));
+  return {};
+}
+
+std::string shell_word(const std::string& word) {
+  const auto is_plain = [](char c) {
+    return std::isalnum(static_cast<unsigned char>(c)) != 0 || Bytes("/._-+:@").contains(c);
+  };
+  if (std::ranges::all_of(word, is_plain)) return word;
+  std::string quoted = "'";
+  for (const char c : word) quoted += c == '\'' ? std::string("'\\''") : std::string(1, c);
+  return quoted + "'";
+}
+
+// The options that differ from their defaults.
+std::string places_of(const Options& options) {
+  return (options.file == Options{}.file ? "" : " --to " + shell_word(options.file)) +
+         (options.directory == Options{}.directory ? ""
+                                                   : " --data " + shell_word(options.directory)) +
+         (options.user.empty() ? "" : " --user " + shell_word(options.user));
+}
+
 std::vector<std::uint16_t> ports_after(std::uint16_t port) {
   std::vector<std::uint16_t> ports;
   for (int i = 1; i <= kOtherPorts && port + i <= 65535; ++i)
     ports.push_back(static_cast<std::uint16_t>(port + i));
   return ports;
+}
+
+Result<Target> Takeover::target_of(const std::string& file) {
+  TRY(Target target, doctor::target_of_file(files_, file));
+  if (options_.user.empty()) return target;
+  const char* const password = std::getenv("REDISCLI_AUTH");
+  if (password == nullptr) return fail("--user needs the password of that user in REDISCLI_AUTH.");
+  target.access.user = options_.user;
+  target.access.password = password;
+  return target;
 }
 
 // A copy beside the file; the first one stays, which is the original.
@@ -83,8 +141,8 @@ Result<> Takeover::keep(const std::string& path) {
 }
 
 void Takeover::tell_plan(const Fields& redis, const Configuration& configuration) const {
-  fmt::print("Banyan can take the place of Redis {} on port {}. It would\n",
-             field(redis, "redis_version"), field(redis, "tcp_port"));
+  fmt::print("Banyan can take the place of {} on port {}. It would\n", doctor::product_of(redis),
+             field(redis, "tcp_port"));
   fmt::print(
       "- write {0} (the present one is kept as {0}{1}):\n{2}"
       "- start Banyan, which copies the data ({3}) into {4} while Redis serves\n"
@@ -92,19 +150,24 @@ void Takeover::tell_plan(const Fields& redis, const Configuration& configuration
       "- let Redis go on as a replica on another port, for the way back\n",
       options_.file, kKept, without_secrets(configuration.text), field(redis, "used_memory_human"),
       options_.directory);
+  if (number(redis, "maxmemory") > 0 && !options_.allows_eviction)
+    fmt::print("It stops before the port moves if the copy does not fit into maxmemory.\n");
   for (const std::string& note : configuration.notes) fmt::print("Note: {}\n", note);
 }
 
 Result<> Takeover::go() {
-  TRY(const Target redis, doctor::target_of_file(files_, options_.redis_file));
+  TRY(const Target redis, target_of(options_.redis_file));
   if (redis.access.is_encrypted || redis.access.address.port == 0)
     return fail("This Redis has no port without TLS. docs/migration.md shows the steps by hand.");
   RemoteServer old(loop_, redis.access);
   TRY(const Fields info, examine_redis(old, doctor::look_at_machine(files_)));
   TRY(const Fields running, old.config("*"));
-  TRY(const Configuration configuration, make_configuration(files_, redis, running, options_));
+  TRY_DO(check_conflicts(running, options_));
+  TRY(const std::vector<std::string> users, users_of(old));
+  TRY(const Configuration configuration,
+      make_configuration(files_, redis, running, users, options_));
   if (files_.exists(options_.file)) {
-    TRY(const Target present, doctor::target_of_file(files_, options_.file));
+    TRY(const Target present, target_of(options_.file));
     RemoteServer server(loop_, present.access);
     TRY(was_running_, is_ours_running(server));
     if (was_running_ && options_.is_certain) TRY_DO(stop_server(options_, server));
@@ -125,10 +188,9 @@ Result<> Takeover::write_files(const Configuration& configuration) {
   TRY_DO(keep(options_.file));
   has_written_ = true;
   TRY_DO(write_whole_file(files_, options_.file, configuration.text));
-  if (configuration.users_from.empty()) return {};
-  TRY(const std::string users, read_whole_file(files_, configuration.users_from));
+  if (configuration.users_to.empty()) return {};
   TRY_DO(keep(configuration.users_to));
-  TRY_DO(write_whole_file(files_, configuration.users_to, users));
+  TRY_DO(write_whole_file(files_, configuration.users_to, configuration.users));
   files_.copy_access(options_.file, configuration.users_to);
   return {};
 }
@@ -153,9 +215,14 @@ Result<std::uint16_t> Takeover::follow_and_exchange(RemoteServer& old, RemoteSer
   TRY_DO(wait_until_it_answers(ours));
   fmt::print("Banyan runs and copies the data.\n");
   TRY_DO(wait_until_it_follows(ours));
-  TRY_DO(old.ask({"CONFIG", "SET", "masterauth", ours.access().password}));
+  TRY(const Fields stats, old.info("stats"));
+  TRY_DO(wait_until_durable(ours));
+  TRY_DO(examine_memory(ours, options_.allows_eviction));
+  TRY_DO(old.ask(
+      {"CONFIG", "SET", "masteruser", ours.access().user, "masterauth", ours.access().password}));
   return exchange({.server = old, .other_ports = ports_after(port)},
-                  {.server = ours, .other_ports = {}}, port);
+                  {.server = ours, .other_ports = {}}, port,
+                  [&] { return check_still_durable(old, ours, stats); });
 }
 
 void Takeover::restore(RemoteServer& ours) {
@@ -169,7 +236,7 @@ void Takeover::restore(RemoteServer& ours) {
   if (was_running_) (void)start_server(options_);
 }
 
-void Takeover::note_roles(RemoteServer& server, const std::string& file) {
+bool Takeover::note_roles(RemoteServer& server, const std::string& file) {
   Result<> noted = keep(file);
   if (noted)
     if (const auto written = server.ask({"CONFIG", "REWRITE"}); !written)
@@ -179,6 +246,25 @@ void Takeover::note_roles(RemoteServer& server, const std::string& file) {
         "Note: {} is as it was ({}). Change port and replicaof there before the next start "
         "of that server.\n",
         file, noted.error().text());
+  return noted.has_value();
+}
+
+void Takeover::note_roles_of_redis(RemoteServer& redis, const std::string& file) {
+  if (!note_roles(redis, file)) return;
+  const auto users = [&]() -> Result<std::vector<std::string>> {
+    TRY(const Fields running, redis.config("*"));
+    return mend_rewritten_file(files_, file, running);
+  }();
+  if (!users)
+    fmt::print(
+        "Note: {} could not be checked against the files that it includes ({}). Check its port "
+        "and its users before the next start of Redis.\n",
+        file, users.error().text());
+  else if (!users->empty())
+    fmt::print(
+        "Note: at its next start, Redis reads these users from a file that {} includes: {}. If "
+        "you have changed or deleted them since, do the same in that file.\n",
+        file, fmt::join(*users, ", "));
 }
 
 Result<> Takeover::carry_out(const Target& redis, RemoteServer& old,
@@ -199,39 +285,70 @@ Result<> Takeover::carry_out(const Target& redis, RemoteServer& old,
     return fail(fmt::format("{}\nRedis serves port {} as before.", other.error().text(), port));
   }
   note_roles(ours, options_.file);
-  note_roles(old, redis.loaded.config_file);
+  note_roles_of_redis(old, redis.loaded.config_file);
   if (const Result<> lasts = start_at_boot(options_); !lasts)
     fmt::print(stderr, "{}\n", lasts.error().text());
-  fmt::print("Banyan serves port {} with all data.\n", port);
+  fmt::print("Banyan serves port {} {}.\n", port, with_which_data(ours, {}));
   tell_whether_it_follows(old, "Redis", *other);
   for (const std::string& note : configuration.notes) fmt::print("Note: {}\n", note);
   fmt::print(
-      "\nThe way back:        banyan takeover --back {} --yes\n"
+      "\nThe way back:        banyan takeover --back {}{} --yes\n"
       "When you are sure:   {}\n",
-      options_.redis_file,
+      shell_word(options_.redis_file), places_of(options_),
       line_that_ends_redis(number(old.info("server").value_or(Fields{}), "process_id"), *other));
   return {};
 }
 
+// Banyan's password may have changed since. Redis then still has the one with which it follows.
+doctor::Access access_of_replica(const Target& redis) {
+  const config::Settings& settings = redis.loaded.settings;
+  doctor::Access access = redis.access;
+  if (!settings.replication.primary_password.empty() &&
+      access.user == settings.replication.primary_user &&
+      (!access.user.empty() || settings.security.password.empty()))
+    access.password = settings.replication.primary_password;
+  return access;
+}
+
 Result<> Takeover::go_back() {
-  TRY(const Target present, doctor::target_of_file(files_, options_.file));
-  TRY(const Target redis, doctor::target_of_file(files_, options_.redis_file));
+  TRY(const Target present, target_of(options_.file));
+  TRY(const Target redis, target_of(options_.redis_file));
   RemoteServer ours(loop_, present.access);
-  RemoteServer old(loop_, redis.access);
+  RemoteServer old(loop_, access_of_replica(redis));
   TRY_DO(examine_pair(ours, old));
   const std::uint16_t port = present.access.address.port;
   if (!options_.is_certain) {
     fmt::print(
-        "Redis on port {} has all data. It would get port {} again, and Banyan would follow "
-        "it.\nNothing has been changed. With --yes it does this.\n",
+        "Redis on port {} would copy all data afresh. It would get port {} again, with the "
+        "settings and users that Banyan has now, and Banyan would follow it.\n"
+        "Nothing has been changed. With --yes it does this.\n",
         redis.access.address.port, port);
     return {};
   }
-  TRY_DO(exchange({.server = ours, .other_ports = {0}}, {.server = old, .other_ports = {}}, port));
+  fmt::print("Redis copies the data afresh, while Banyan goes on serving.\n");
+  TRY(const Fields before, copy_afresh(ours, old));
+  if (const std::string& users = redis.loaded.settings.security.acl_file; !users.empty())
+    TRY_DO(keep(users));
+  TRY(const std::vector<std::string> notes, carry_back(ours, old, redis));
+  TRY(const Fields stats, ours.info("stats"));
+  TRY_DO(wait_until_durable(old));  // only now: it may just have got `appendonly` or `save`
+  TRY_DO(examine_memory(old, options_.allows_eviction));
+  const auto verify = [&]() -> Result<> {
+    TRY_DO(examine_copy(ours, old, before));
+    return check_still_durable(ours, old, stats);
+  };
+  TRY_DO(exchange({.server = ours, .other_ports = {0}}, {.server = old, .other_ports = {}}, port,
+                  verify));
   note_roles(ours, options_.file);
-  note_roles(old, redis.loaded.config_file);
-  fmt::print("Redis serves port {} again, with all data.\n", port);
+  note_roles_of_redis(old, redis.loaded.config_file);
+  fmt::print("Redis serves port {} again, {}.\n", port, with_which_data(old, before));
   tell_whether_it_follows(ours, "Banyan", 0);
+  for (const std::string& note : notes) fmt::print("Note: {}\n", note);
+  if (const std::string& socket = redis.loaded.settings.network.unix_socket; !socket.empty())
+    fmt::print(
+        "Note: the socket {} stays with Banyan, which refuses writes as a replica. Its clients "
+        "must connect to {} again\n",
+        present.loaded.settings.network.unix_socket, socket);
   fmt::print("To end Banyan: {}\n",
              is_run_by_systemd(options_)
                  ? "systemctl disable --now banyan"

@@ -46,6 +46,7 @@ void take_field(Facts& facts, Primary& primary, Bytes name, Bytes value) {
     facts.cpu_ms += static_cast<std::int64_t>(parse_double(value).value_or(0) * 1000);
   if (name == "run_id") facts.run_id = value;
   if (name == "redis_version" && facts.version.empty()) facts.version = fmt::format("{}", value);
+  if (name == "valkey_version") facts.version = fmt::format("Valkey {}", value);
   if (name == "banyan_version") facts.version = fmt::format("Banyan {}", value);
   if (name == "availability_zone") facts.zone = value;
   if (name == "redis_mode" || name == "server_mode") facts.mode = value;
@@ -54,9 +55,16 @@ void take_field(Facts& facts, Primary& primary, Bytes name, Bytes value) {
   if (name == "loading") facts.is_loading = value == "1";
   if (name == "reads_refusal") facts.reads_refusal = value;
   if (name == "writes_refusal") facts.writes_refusal = value;
+  // Other products and earlier versions do not say that they refuse writes.
+  if (name == "aof_last_write_status" && value == "err" && facts.writes_refusal.empty())
+    facts.writes_refusal = "MISCONF Errors writing to the AOF file";
   if (name == "master_host") primary.host = value;
   if (name == "master_port") primary.port = value;
   if (name == "master_link_status") facts.is_linked = value == "up";
+  if (name == "replica_failed_write") facts.copy_error = fmt::format("cannot apply {}", value);
+  if (name == "master_copy_refused") facts.copy_error = "keeps writes that the primary lacks";
+  if (name == "master_sync_error")
+    facts.copy_error = fmt::format("cannot load the snapshot: {}", value);
   if (is_numbered(name, "db")) facts.keys += number_of(field_of(value, "keys"));
   if (is_numbered(name, "slave") && field_of(value, "port") != "0")  // else a relay
     facts.replicas.push_back(
@@ -110,13 +118,6 @@ Watched read_one(const resp::Value& entry) {
 }
 
 }  // namespace
-
-Bytes take_until(Bytes& text, char mark) {
-  const std::size_t end = text.find(mark);
-  const Bytes part = text.substr(0, end);
-  text = end == Bytes::npos ? Bytes() : text.substr(end + 1);
-  return part;
-}
 
 std::vector<CommandStats> read_command_stats(Bytes text) {
   constexpr Bytes kStats = "cmdstat_", kTimes = "latency_percentiles_usec_";

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/env.h"
+#include "base/take_until.h"
 #include "resp/value.h"
 
 namespace banyan::dashboard {
@@ -24,6 +25,7 @@ struct Facts {
   std::string mode = {};                  // "standalone", "sentinel", "cluster"
   std::vector<std::string> watched = {};  // of a Sentinel: names of groups
   bool is_replica = false, is_linked = false, is_loading = false;
+  std::string copy_error;    // why a replica is no copy, as in "cannot apply ..."
   std::string primary = {};  // address, of a replica
   std::vector<Replica> replicas = {};
   std::int64_t offset = 0;
@@ -60,9 +62,6 @@ struct Watched {
   std::int64_t quorum = 0;
 };
 std::vector<Watched> read_watched(const resp::Value& reply);
-
-// What stands before the mark, or all; both are taken away from `text`.
-Bytes take_until(Bytes& text, char mark);
 
 std::string address_text(Bytes host, Bytes port);  // "[::1]:6379"
 std::optional<Address> parse_address(Bytes text);

@@ -136,6 +136,11 @@ TEST_F(SentinelGroup, does_not_serve_while_its_primary_says_that_it_takes_no_wri
   EXPECT_EQ(all.headline(), "Serving; any one machine may fail.");
 }
 
+TEST_F(SentinelGroup, does_not_serve_while_a_redis_cannot_write_its_append_only_file) {
+  all.survey().on_info("10.0.0.1:6379", "role:master\naof_last_write_status:err\n", 1'000'000);
+  EXPECT_EQ(all.headline(), "g: 10.0.0.1:6379 takes no writes.");
+}
+
 TEST_F(SentinelGroup, needs_a_replica_in_step) {
   all.replica("10.0.0.2:6379", "10.0.0.1:6379", false);
   EXPECT_EQ(all.headline(), "Serving, but 10.0.0.1 must not fail.");
@@ -149,6 +154,14 @@ TEST_F(SentinelGroup, slots_are_not_moved_from_a_primary_that_the_sentinels_have
   all.watched({{"ip", "10.0.0.2", "port", "6379", "flags", "master", "quorum", "2"}}, false);
   all.later();
   EXPECT_EQ(all.survey().primary_of("g"), "");
+}
+
+TEST_F(SentinelGroup, a_replica_that_was_stopped_and_removed_is_soon_forgotten) {
+  all.silent("10.0.0.2:6379");
+  all.later(5'000);
+  all.watched({{"ip", "10.0.0.1", "port", "6379", "flags", "master", "quorum", "2"}}, false);
+  all.later();
+  EXPECT_FALSE(all.survey().nodes().contains("10.0.0.2:6379"));
 }
 
 TEST_F(SentinelGroup, a_failover_is_told) {

@@ -72,7 +72,7 @@ Result<> add_forgetting(const Survey& survey, const Group& group, Plan& plan) {
   Step forgetting;
   for (const auto& [address, node] : survey.nodes()) {
     const bool is_member = survey.kind() == Survey::Kind::cluster && address != plan.leaver;
-    if (!is_member && !node.watches.contains(group.name)) continue;
+    if (!is_member && !node.watches.contains(group.watched_as)) continue;
     if (!node.is_up() && is_member) {
       plan.effects.push_back(address + " is not told, and may bring its name back.");
     } else if (!node.is_up()) {
@@ -81,7 +81,8 @@ Result<> add_forgetting(const Survey& survey, const Group& group, Plan& plan) {
       const std::string& id = survey.nodes().at(plan.leaver).id;
       forgetting.orders.push_back({address, {"CLUSTER", "FORGET", id}});
     } else {
-      plan.steps.push_back({.orders = {{address, {"SENTINEL", "RESET", as_pattern(group.name)}}}});
+      plan.steps.push_back(
+          {.orders = {{address, {"SENTINEL", "RESET", as_pattern(group.watched_as)}}}});
       plan.patience += kChoreTime;
     }
   }

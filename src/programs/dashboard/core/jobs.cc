@@ -116,13 +116,30 @@ bool Jobs::is_late(const Job& job) const {
   return limit != 0 && job.started + limit <= loop_.unix_ms();
 }
 
+// Only for a plan without a time limit, which would otherwise wait for a lost server without end.
+bool Jobs::is_unanswered(Job& job, const std::vector<resp::Value>& replies) const {
+  if (job.plan.patience != 0s || std::ranges::none_of(replies, &resp::Value::is_error)) {
+    job.unanswered_since.reset();
+    return false;
+  }
+  if (!job.unanswered_since) job.unanswered_since = loop_.now();
+  return loop_.now() - *job.unanswered_since >= kUnansweredMax;
+}
+
 void Jobs::judge(Job& job, const std::vector<resp::Value>& replies, Duration interval) {
   Progress progress = job.plan.look(job.step, survey_, replies);
-  if (progress.state == State::running && is_late(job))
-    progress = {.state = State::failed, .text = "It has not happened in time."};
+  if (progress.state == State::running && is_late(job)) {
+    progress = {.state = State::failed, .text = "It has not happened in time. " + progress.text};
+  } else if (is_unanswered(job, replies) && progress.state == State::running) {
+    progress.state = State::failed;
+    progress.text += fmt::format(
+        " A server has not reported its progress for {} seconds. It may still finish this step.",
+        kUnansweredMax / 1s);
+  }
   const bool has_next = progress.state == State::done && job.step + 1 < job.plan.steps.size();
   if (has_next) {
     ++job.step;
+    job.unanswered_since.reset();
     progress.state = job.is_withdrawn ? State::cancelled
                      : job.is_paused  ? State::paused
                                       : State::running;

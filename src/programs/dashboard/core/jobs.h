@@ -31,6 +31,7 @@ class Jobs {
     Progress progress = {};
     bool is_paused = false, is_withdrawn = false;  // as users wish; true of a job a bit later
     std::uint64_t run = 0;  // differs each time it is taken up; 0: it is not carried out here
+    std::optional<Instant> unanswered_since = {};  // a server has not reported the progress since
 
     std::vector<const char*> actions() const;  // what may be done with it
   };
@@ -62,7 +63,7 @@ class Jobs {
   void take_up(std::deque<Job> jobs);
 
  private:
-  static constexpr Duration kPatience = 10s;
+  static constexpr Duration kPatience = 10s, kUnansweredMax = 60s;
 
   Job* find_running(std::uint64_t run);
   Result<Job*> find(std::uint64_t number, Bytes action);
@@ -73,6 +74,7 @@ class Jobs {
   void go_on_after(const std::vector<resp::Value>& given, std::uint64_t run, Instant deadline);
   void look(std::uint64_t run, Duration interval);
   void judge(Job& job, const std::vector<resp::Value>& replies, Duration interval);
+  bool is_unanswered(Job& job, const std::vector<resp::Value>& replies) const;
   bool is_late(const Job& job) const;
   void update(Job& job, Progress progress, OnKept on_kept);
 

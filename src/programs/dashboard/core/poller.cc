@@ -32,6 +32,7 @@ class Poller::Probe final : private client::Link::Owner, private client::RawRequ
     questions_ = poller_.questions_for(address_);
     asked_ = 0;
     begun_ = loop().precise_now();
+    if (begun_ < views_due_) questions_.resize(1);
     if (link_ != nullptr) return ask();
     const auto node = survey().nodes().find(address_);
     const bool is_sentinel = node != survey().nodes().end() && node->second.is_sentinel;
@@ -78,7 +79,8 @@ class Poller::Probe final : private client::Link::Owner, private client::RawRequ
     failures_ = 0;
     if (++asked_ < questions_.size()) return ask();
     const Duration took = loop().precise_now() - begun_;
-    after(std::clamp(took * 10, kInterval, kPauseMax), [this] { begin(); });
+    if (questions_.size() > 1) views_due_ = begun_ + std::min(took * 10, kPauseMax);
+    after(std::max(kInterval - took, kInterval / 4), [this] { begin(); });
   }
 
   void fail(const std::string& why) {
@@ -95,6 +97,7 @@ class Poller::Probe final : private client::Link::Owner, private client::RawRequ
   std::vector<client::Words> questions_;
   std::size_t asked_ = 0;
   Instant begun_{};
+  Instant views_due_{};    // the questions that follow INFO
   unsigned failures_ = 0;  // one after the other
   TimerId timer_ = TimerId::none;
 };
@@ -125,19 +128,23 @@ class Poller::Ear final : private client::Link::Owner, private client::RawReques
   std::unique_ptr<client::Link> link_;
 };
 
+// Each listed group is searched separately, because each may have Sentinels of its own.
 void Poller::look_for_sentinels() {
   constexpr Duration kListening = 3s, kPause = 60s;  // they speak every two seconds
-  if (loop_.now() >= listened_ + kListening) ear_.reset();
+  for (auto& [group, search] : searches_)
+    if (loop_.now() >= search.began + kListening) search.ear.reset();
+  std::erase_if(searches_,
+                [&](const auto& each) { return loop_.now() >= each.second.began + kPause; });
   const Survey& survey = board_.survey();
-  if (survey.kind() != Survey::Kind::servers || survey.slots() != 0 ||
-      (listened_ != Instant() && loop_.now() < listened_ + kPause))
-    return;
+  const bool is_one_search = survey.kind() == Survey::Kind::servers && survey.slots() == 0;
   for (const auto& [address, node] : survey.nodes()) {
+    const Group* const group = survey.find_group(address);
+    const bool is_unwatched = group != nullptr && group->watched_as.empty();
+    const std::string name = is_unwatched ? group->name : "";
+    if ((!is_one_search && !is_unwatched) || searches_.contains(name)) continue;
     const std::optional<Address> to = parse_address(address);
     if (!to || !node.is_up() || node.facts.channels == 0) continue;
-    listened_ = loop_.now();
-    ear_ = std::make_unique<Ear>(*this, *to);
-    return;
+    searches_[name] = {.ear = std::make_unique<Ear>(*this, *to), .began = loop_.now()};
   }
 }
 

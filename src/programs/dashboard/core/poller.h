@@ -2,7 +2,7 @@
 //
 // How it works  Each node has one connection and at most one request under way: INFO each second,
 //               then CLUSTER NODES (of three nodes) or the views of a Sentinel. A node that takes
-//               long is left alone for ten times as long.
+//               long gets only INFO for ten times as long.
 // Threads       The loop's.
 // Failure       A node that fails, or is silent for kPatience, is tried again after a pause.
 #pragma once
@@ -29,6 +29,10 @@ class Poller {
  private:
   class Probe;
   class Ear;
+  struct Search {  // for Sentinels
+    std::unique_ptr<Ear> ear;
+    Instant began;
+  };
 
   void tick();
   void look_for_sentinels();
@@ -38,8 +42,7 @@ class Poller {
   client::Deployment deployment_;
   Board& board_;
   OnEvents on_events_;
-  std::unique_ptr<Ear> ear_;
-  Instant listened_{};
+  std::map<std::string, Search> searches_;  // by the name of a listed group, or else one for all
   TimerId timer_ = TimerId::none;
   std::map<std::string, std::unique_ptr<Probe>> probes_;  // by address
 };

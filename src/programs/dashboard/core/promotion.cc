@@ -30,7 +30,7 @@ Result<> use_sentinels(const Change& change, Plan& plan) {
   const auto& nodes = change.survey.nodes();
   const auto find = [&](bool is_ours) {
     return std::ranges::find_if(nodes, [&](const auto& entry) {
-      return entry.second.watches.contains(change.group.name) && entry.second.is_up() &&
+      return entry.second.watches.contains(change.group.watched_as) && entry.second.is_up() &&
              (!is_ours || is_banyan(entry.second));
     });
   };
@@ -38,7 +38,7 @@ Result<> use_sentinels(const Change& change, Plan& plan) {
   const bool is_coordinated = sentinel != nodes.end() && change.is_primary_up;
   if (sentinel == nodes.end()) sentinel = find(false);
   if (sentinel == nodes.end()) return fail("no Sentinel can be reached");
-  client::Words words = {"SENTINEL", "FAILOVER", change.group.name};
+  client::Words words = {"SENTINEL", "FAILOVER", change.group.watched_as};
   if (is_coordinated) words.emplace_back("COORDINATED");
   plan.steps = {{.orders = {{sentinel->first, words}}}};
   plan.effects.emplace_back("Clients that ask the Sentinels find the new primary by themselves.");
@@ -65,8 +65,11 @@ void use_servers(const Change& change, Plan& plan) {
                     "configuration says `replicaof {1} {2}`.",
                     change.group.primary, to.host, port));
   }
-  plan.effects.push_back(fmt::format(
-      "Clients must be told the new address: {} refuses their writes.", change.group.primary));
+  plan.effects.push_back(
+      change.survey.listed().contains(change.group.name)
+          ? "The proxies find the new primary by themselves."
+          : fmt::format("Clients must be told the new address: {} refuses their writes.",
+                        change.group.primary));
 }
 
 }  // namespace
@@ -102,9 +105,13 @@ Result<Plan> plan_promotion(const Survey& survey, const std::string& address) {
     plan.effects.push_back(
         fmt::format("{} does not answer: writes that {} has not got are lost.", primary, address));
   }
-  if (survey.kind() == Survey::Kind::cluster) use_cluster(change, plan);
-  if (survey.kind() == Survey::Kind::sentinels) TRY_DO(use_sentinels(change, plan));
-  if (survey.kind() == Survey::Kind::servers) use_servers(change, plan);
+  if (survey.kind() == Survey::Kind::cluster) {
+    use_cluster(change, plan);
+  } else if (survey.kind() == Survey::Kind::servers || change.group.watched_as.empty()) {
+    use_servers(change, plan);
+  } else {
+    TRY_DO(use_sentinels(change, plan));
+  }
   return plan;
 }
 

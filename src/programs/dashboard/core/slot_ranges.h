@@ -14,9 +14,9 @@
 namespace banyan::dashboard {
 
 // At the target of a SlotCopy, which stops when it is changed.
-inline constexpr Bytes kCopyKey = "banyan-relay:slots";
+inline constexpr Bytes kCopyKey = topology::SlotMap::kCopyKey;
 // Each group of a SlotMap has these for itself: they are in no slot.
-inline bool is_own_key(Bytes key) { return key == topology::SlotMap::kKey || key == kCopyKey; }
+inline bool is_own_key(Bytes key) { return topology::is_control_key(key); }
 
 using SlotRanges = std::vector<std::pair<int, int>>;
 

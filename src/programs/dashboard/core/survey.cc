@@ -61,15 +61,43 @@ void Survey::add_given(const client::Origin& origin) {
   }
 }
 
+void Survey::list_servers(const std::string& group, const std::vector<Address>& servers) {
+  std::vector<std::string> addresses;
+  for (const Address& each : servers)
+    addresses.push_back(address_text(each.host, std::to_string(each.port)));
+  const std::vector<std::string> before = std::exchange(listed_[group], addresses);
+  if (before == addresses) return;
+  for (auto& [address, node] : nodes_)
+    if (node.label == group && !node.facts.is_replica) node.is_member = false;
+  for (const std::string& address : addresses) {
+    const bool is_new = std::ranges::count(before, address) == 0;
+    if (!is_new && !nodes_.contains(known_as(address))) continue;  // it has been removed
+    Node& node = nodes_[known_as(address)];
+    node.is_member = true;
+    node.is_given = node.is_given || address == group;
+    if (is_new) node.label = group;
+  }
+}
+
+bool Survey::is_in_listed_group(const Node& node) const { return listed_.contains(node.label); }
+
+const std::string& Survey::known_as(const std::string& address) const {
+  const auto alias = aliases_.find(address);
+  return alias == aliases_.end() || nodes_.contains(address) ? address : alias->second;
+}
+
 void Survey::forget_group(const std::string& name) {
   given_.erase(name);
+  listed_.erase(name);
   named_primaries_.erase(name);
   std::erase_if(given_names_, [&](const auto& entry) {
     return entry.second.label == name || entry.second.watches.contains(name);
   });
-  for (const auto& [number, group] : groups_)
-    if (group.name == name)
-      for (const std::string& address : group.nodes) nodes_.erase(address);
+  for (const auto& [number, group] : groups_) {
+    if (group.name != name) continue;
+    for (const std::string& address : group.nodes) nodes_.erase(address);
+    for (auto& [address, node] : nodes_) node.watches.erase(group.watched_as);
+  }
   for (auto& [address, node] : nodes_) node.watches.erase(name);
   std::erase_if(nodes_, [&](const auto& entry) {
     return entry.second.is_sentinel ? entry.second.watches.empty() : entry.second.label == name;
@@ -90,9 +118,9 @@ void Survey::learn_kind(Node& node) {
 }
 
 std::string Survey::primary_of(const std::string& group) const {
-  const auto named = named_primaries_.find(group);
   for (const auto& [number, each] : groups_)
-    if (each.name == group && !each.primary.empty() && nodes_.at(each.primary).is_up() &&
+    if (const auto named = named_primaries_.find(each.watched_as);
+        each.name == group && !each.primary.empty() && nodes_.at(each.primary).is_up() &&
         (named == named_primaries_.end() || named->second == each.primary))
       return each.primary;
   return "";
@@ -139,11 +167,13 @@ void Survey::on_info(const std::string& address, Bytes info, UnixMs now) {
   node.heard = now;
   node.error.clear();
   node.refusal.clear();
+  if (node.is_member && !node.is_up()) node.primary_since = 0;  // it may have been replaced
   set_state(node, Node::State::up, now);
   learn_kind(node);
   if (node.is_sentinel) return merge_twins(address, now);
   if (node.facts.is_replica) {
     node.primary_since = 0;
+    node.is_member = slot_count_ != 0 && kind_ != Kind::cluster;
   } else if (node.primary_since == 0) {
     node.primary_since = now;
   }
@@ -173,8 +203,14 @@ void Survey::merge_twins(const std::string& address, UnixMs now) {
   });
   if (node.facts.run_id.empty() || twin == nodes_.end()) return;
   constexpr UnixMs kUnnamed = 2'500;
-  const auto drop = [this](auto dropped, const Node& kept) {
+  const auto drop = [this](auto dropped, const std::string& kept_address) {
     const Node& was = dropped->second;
+    Node& kept = nodes_.at(kept_address);
+    if (slot_count_ != 0 && kind_ != Kind::cluster) {
+      aliases_[dropped->first] = kept_address;
+      kept.is_member = kept.is_member || was.is_member;
+      if (kept.label.empty() || is_in_listed_group(was)) kept.label = was.label;
+    }
     if (was.is_given)
       given_names_[dropped->first] = {.state = Node::State::unreachable,
                                       .is_sentinel = was.is_sentinel,
@@ -186,9 +222,9 @@ void Survey::merge_twins(const std::string& address, UnixMs now) {
     nodes_.erase(dropped);
   };
   if (twin->second.named + kUnnamed < node.named) {
-    drop(twin, node);
+    drop(twin, address);
   } else if (node.named + kUnnamed < twin->second.named) {
-    drop(nodes_.find(address), twin->second);
+    drop(nodes_.find(address), twin->first);
   }
   build_groups();  // they name only nodes that are known
 }
@@ -231,10 +267,14 @@ void Survey::on_watched(const std::string& group, const resp::Value& reply, bool
     Node& node = name(each.address, now);
     node.is_called_down = each.is_down;
     node.is_sentinel = are_sentinels;
-    if (are_sentinels)
+    if (are_sentinels) {
       node.watches.insert(group);
-    else
-      node.label = group;
+    } else {
+      node.watched_as = group;
+      // A group keeps the name that it has in a SlotMap.
+      if (slot_count_ == 0 || (given_.contains(group) && !is_in_listed_group(node)))
+        node.label = group;
+    }
     if (each.quorum == 0) continue;
     quorum_ = each.quorum;
     named_primaries_[group] = each.address;
@@ -246,7 +286,9 @@ void Survey::on_hello(Bytes message, UnixMs now) {
   const Bytes host = take_until(message, ','), port = take_until(message, ',');
   for (int skipped = 0; skipped < 2; ++skipped) take_until(message, ',');
   const std::string address = address_text(host, port), group(take_until(message, ','));
-  if (group.empty() || !parse_address(address) || nodes_.contains(address)) return;
+  if (group.empty() || !parse_address(address)) return;
+  if (nodes_.contains(address) && (listed_.empty() || !nodes_.at(address).is_sentinel)) return;
+  if (!listed_.empty()) kind_ = Kind::sentinels;
   Node& node = name(address, now);
   node.is_sentinel = true;
   node.watches.insert(group);
@@ -258,7 +300,10 @@ void Survey::on_slot_map(const topology::SlotMap& map) {
   for (std::uint32_t i = 0; i < map.groups.size(); ++i) {
     const topology::SlotMap::Group& group = map.groups[i];
     const auto servers = client::parse_url(group.url);
-    if (servers && !given_.contains(group.name)) add_given(servers->origins[0]);
+    if (servers && servers->origins[0].sentinel_group.empty())
+      list_servers(group.name, servers->origins[0].servers);
+    else if (servers && !given_.contains(group.name))
+      add_given(servers->origins[0]);
     auto& slots = mapped_slots_[group.name];
     for (const auto& [first, last] : map.slots_of(i)) slots.emplace_back(first, last);
   }
@@ -304,13 +349,20 @@ void Survey::conclude(UnixMs now) {
 }
 
 void Survey::forget(UnixMs now) {
+  // Any server of a listed group that has no primary may become the next one.
+  for (auto& [address, node] : nodes_)
+    if (is_in_listed_group(node) && !node.is_given && !node.is_up() &&
+        (node.named == 0 || primary_of(node.label).empty()))
+      node.named = now;
   std::erase_if(nodes_, [&](const auto& entry) {
     const Node& node = entry.second;
-    if (kind_ == Kind::servers || node.is_sentinel)
+    if (kind_ == Kind::servers || node.is_sentinel || is_in_listed_group(node))
       return !node.is_given && std::max(node.heard, node.named) + kForgetSilent < now;
     // A cluster that has all its slots without naming a silent node has removed it, or knows it by
-    // a new address.
-    const bool has_departed = kind_ == Kind::cluster && unowned_.empty() && !node.is_up();
+    // a new address. Sentinels stop naming a silent replica when the operator has reset them.
+    const bool has_departed =
+        !node.is_up() &&
+        (kind_ == Kind::cluster ? unowned_.empty() : !is_named_primary(entry.first));
     return node.named != 0 &&
            node.named + (has_departed ? kForgetDeparted : kForgetUnnamed) < map_time_;
   });
@@ -344,7 +396,7 @@ void Survey::judge_silent() {
     if (node.is_up() || node.state == Node::State::waiting) continue;
     bool is_missed = node.is_called_down;
     for (const auto& [other_address, other] : nodes_) {
-      if (kind_ != Kind::servers || !other.is_up()) continue;
+      if ((kind_ != Kind::servers && !is_in_listed_group(node)) || !other.is_up()) continue;
       const auto& replicas = other.facts.replicas;
       is_missed |= other.facts.primary == address && !other.facts.is_linked;
       is_missed |= node.facts.primary == other_address &&
@@ -357,9 +409,16 @@ void Survey::judge_silent() {
 std::size_t Survey::group_of(Node& node, int depth) {
   if (node.facts.is_replica && depth < kChainMax) {
     const auto primary = nodes_.find(node.facts.primary);
-    if (primary != nodes_.end() && !primary->second.is_sentinel)
+    if (primary != nodes_.end() && !primary->second.is_sentinel) {
       node.group = group_of(primary->second, depth + 1);
+      const std::string& label = primary->second.label;
+      if (listed_.contains(label) || (is_in_listed_group(node) && mapped_slots_.contains(label)))
+        node.label = label;
+    }
   }
+  if (node.group == 0 && is_in_listed_group(node))
+    for (const auto& [address, other] : nodes_)
+      if (other.label == node.label) node.group = std::max(node.group, other.group);
   if (node.group == 0) node.group = ++last_group_;
   return node.group;
 }
@@ -370,10 +429,15 @@ void Survey::build_groups() {
     if (node.group != 0 && !node.is_sentinel) groups_[node.group].nodes.push_back(address);
   for (auto& [number, group] : groups_) {
     group.name = name_of(number, group);
+    group.watched_as = watched_name_of(group);
     choose_primary(group);
     if (const auto mapped = mapped_slots_.find(group.name); mapped != mapped_slots_.end()) {
       group.slots = mapped->second;
-      for (const std::string& address : group.nodes) nodes_.at(address).id = group.name;
+      for (const std::string& address : group.nodes) {
+        Node& node = nodes_.at(address);
+        node.id = group.name;
+        if (listed_.contains(group.name)) node.label = group.name;
+      }
     }
     for (const std::string& address : group.nodes)
       if (const auto owned = slots_.find(address); owned != slots_.end())
@@ -389,13 +453,28 @@ bool Survey::is_named_primary(const std::string& address) const {
 
 std::string Survey::name_of(std::size_t number, const Group& group) const {
   for (const std::string& address : group.nodes)
+    if (mapped_slots_.contains(nodes_.at(address).label)) return nodes_.at(address).label;
+  for (const std::string& address : group.nodes)
     if (const std::string& label = nodes_.at(address).label; !label.empty()) return label;
   return fmt::format("Group {}", number);
 }
 
-// Of several that say they are: one that answers, that the Sentinels name, or that came last.
+// A listed group does not depend on the Sentinels that were found for it, which may be shut down.
+std::string Survey::watched_name_of(const Group& group) const {
+  if (!listed_.contains(group.name)) return group.name;
+  for (const std::string& address : group.nodes) {
+    const std::string& name = nodes_.at(address).watched_as;
+    for (const auto& [other, node] : nodes_)
+      if (node.is_up() && node.watches.contains(name)) return name;
+  }
+  return "";
+}
+
+// Of several that say they are: one that answers, that the Sentinels name, or that came last. In
+// a listed group it is the member that came first, because proxies go on using that one.
 void Survey::choose_primary(Group& group) const {
-  std::tuple<bool, bool, UnixMs> best{};
+  std::tuple<bool, bool, bool, UnixMs> best{};
+  const bool is_listed = listed_.contains(group.name);
   const auto has_slots = [&](const std::string& address) { return slots_.contains(address); };
   const bool has_owner = std::ranges::any_of(group.nodes, has_slots);
   for (const std::string& address : group.nodes) {
@@ -404,8 +483,10 @@ void Survey::choose_primary(Group& group) const {
     // What answers where the cluster misses a member, or no longer has one, may be any server.
     const bool is_disowned = node.is_up() && (node.is_called_down || node.named < map_time_);
     if (is_disowned && has_owner && !has_slots(address)) continue;
-    const bool is_named = is_named_primary(address) || has_slots(address);
-    const std::tuple rank(node.is_up(), is_named, node.primary_since);
+    const bool is_named =
+        (is_named_primary(address) && !group.watched_as.empty()) || has_slots(address);
+    const std::tuple rank(is_listed && node.is_member, node.is_up(), is_named,
+                          is_listed ? -node.primary_since : node.primary_since);
     if (!group.primary.empty() && rank <= best) continue;
     best = rank;
     group.primary = address;

@@ -2,7 +2,8 @@
 //
 // Vocabulary   A *group* is a primary with its replicas; a *place* in it stays a node's own when
 //              roles change. *Down*: others say so, too; else a node is *unreachable* from here.
-//              A *machine* is what a host name or address names.
+//              A *machine* is what a host name or address names. A group is *listed* if a SlotMap
+//              names its servers instead of its Sentinels.
 // Invariants   A replica is in the group of its primary, and a primary stays where it was. Nodes
 //              are found by what others tell, and forgotten once those that know do not name them.
 // Threads      None. The time comes with each event.
@@ -31,10 +32,14 @@ struct Node {
   bool is_sentinel = false, is_given = false;  // by the user
   bool is_called_down = false;
   bool shows_all = false;  // of a Sentinel that was given without the name of a group
+  // A SlotMap lists it, or it was a replica since it was last dropped from that list. Another
+  // server that claims to be the primary of a listed group has been replaced, and has old data.
+  bool is_member = false;
   Facts facts = {};
   std::string id = {};  // in a cluster; where a SlotMap gives slots to groups, the group's name
   std::set<std::string> watches = {};       // of a Sentinel: names of groups
   std::string label = {};                   // of a server: the name of its group, for others
+  std::string watched_as = {};              // of a server: the name that Sentinels give its group
   std::string mapped_primary = {};          // of a replica in a cluster, as the map names it
   UnixMs primary_since = 0;                 // 0: it is none
   std::size_t group = 0;                    // 0: not known yet
@@ -47,6 +52,7 @@ struct Group {
   std::string name, primary;  // an address; empty: not known
   std::vector<std::string> nodes = {};
   std::vector<std::pair<int, int>> slots = {};
+  std::string watched_as = {};  // its name for Sentinels; empty for a listed group without any
 };
 
 class Survey {
@@ -58,6 +64,10 @@ class Survey {
   const std::map<std::string, Node>& nodes() const { return nodes_; }  // by address
   const std::map<std::size_t, Group>& groups() const { return groups_; }
   const Group* find_group(const std::string& address) const;  // of a node; null: none
+  // Returns the address under which a server that has several is among the nodes.
+  const std::string& known_as(const std::string& address) const;
+  // The addresses that the SlotMap has for each listed group, by the name of the group.
+  const std::map<std::string, std::vector<std::string>>& listed() const { return listed_; }
   // Of a group by its name: the one that answers, and that its Sentinels name. Empty: none.
   std::string primary_of(const std::string& group) const;
   bool has_replica_in_step(const std::string& primary) const;
@@ -86,6 +96,8 @@ class Survey {
 
  private:
   void add_given(const client::Origin& origin);
+  void list_servers(const std::string& group, const std::vector<Address>& servers);
+  bool is_in_listed_group(const Node& node) const;
   void forget_group(const std::string& name);
   void learn_kind(Node& node);
   Node& name(const std::string& address, UnixMs now);
@@ -98,6 +110,7 @@ class Survey {
   void build_groups();
   bool is_named_primary(const std::string& address) const;
   std::string name_of(std::size_t number, const Group& group) const;
+  std::string watched_name_of(const Group& group) const;
   void choose_primary(Group& group) const;
 
   Kind kind_ = Kind::servers;
@@ -107,6 +120,8 @@ class Survey {
   // to its node after all addresses have changed, when no node is left that could tell the new
   // ones.
   std::map<std::string, Node> given_names_;
+  std::map<std::string, std::string> aliases_;  // for known_as()
+  std::map<std::string, std::vector<std::string>> listed_;
   std::map<std::size_t, Group> groups_;
   std::size_t last_group_ = 0;
   std::map<std::string, std::vector<std::pair<int, int>>> slots_;  // by the owner's address

@@ -106,7 +106,10 @@ class Judge {
         add(Level::warn, fmt::format("{}{} refuses to tell: {}.", name, address, each.refusal));
       if (!each.is_up() || each.is_sentinel) continue;
       if (each.facts.is_loading) add(Level::warn, fmt::format("{} loads its data.", address));
-      if (each.facts.is_replica && !each.facts.is_linked)
+      if (!each.facts.copy_error.empty())
+        add(Level::warn,
+            fmt::format("{} is no copy of its primary. It {}.", address, each.facts.copy_error));
+      else if (each.facts.is_replica && !each.facts.is_linked)
         add(Level::warn, fmt::format("{} is cut off from its primary {}, and its data are old.",
                                      address, each.facts.primary));
       if (each.facts.memory_max > 0 && each.facts.memory > each.facts.memory_max / 10 * 9)

@@ -5,8 +5,10 @@
 
 #include "base/check.h"
 #include "client/slot_leases.h"
+#include "client/url.h"
 #include "json/reader.h"
 #include "json/writer.h"
+#include "programs/dashboard/slots/server_list.h"
 
 namespace banyan::dashboard::slots {
 
@@ -18,10 +20,11 @@ constexpr const char* kRecord = "slot-map";
 
 // Returns the map that the server has, if that is another one of the same or a later version. Where
 // the key was lost, clients may have leases that it does not show any more: a field stands for them
-// until it counts as silent.
+// until it counts as silent. HDEL lets a script write at maxmemory: see SlotMap::kSetField.
 constexpr const char* kTell = R"(
 local known, map = redis.call('HGET', KEYS[1], 'version'), redis.call('HGET', KEYS[1], 'map')
 if not known or not map or tonumber(known) < tonumber(ARGV[1]) then
+  redis.call('HDEL', KEYS[1], '')
   redis.call('HMSET', KEYS[1], 'version', ARGV[1], 'map', ARGV[2])
   if not map then redis.call('HSET', KEYS[1], 'client unknown', '0 ' .. ARGV[3]) end
   return ''
@@ -37,6 +40,7 @@ if version ~= ARGV[1] then
   end
   group = ARGV[2]
 end
+redis.call('HDEL', KEYS[1], '')
 redis.call('HSET', KEYS[1], 'verdict', ARGV[1] .. ' ' .. group)
 return tonumber(group))";
 
@@ -78,12 +82,23 @@ MapKeeper::MapKeeper(Loop& loop, Store& store, Survey& survey, Caller& caller,
 
 MapKeeper::~MapKeeper() { loop_.cancel(timer_); }
 
+std::string MapKeeper::trouble() const {
+  if (!trouble_.empty()) return trouble_;
+  if (refusals_.empty()) return sweep_trouble;
+  const auto& [server, refusal] = *refusals_.begin();
+  return server + " does not take the map of the slots: " + refusal;
+}
+
 void MapKeeper::tick() {
   read();
+  std::erase_if(refusals_, [this, told = claimants()](const auto& each) {
+    return !store_.leads() || std::ranges::count(told, each.first) == 0;
+  });
   if (store_.leads()) {
     if (map_.version == 0) make_first();
     if (map_.version != 0) add_groups();
-    if (map_.version != 0) tell(primaries(), [](const Result<std::uint64_t>&) {});
+    if (map_.version != 0) list_servers();
+    if (map_.version != 0) tell(claimants(), [](const Result<std::uint64_t>&) {});
     if (++ticks_ % kForgets == 0)
       for (const std::string& server : primaries()) forget_silent(server);
   }
@@ -166,17 +181,49 @@ void MapKeeper::adopt_or_divide(const std::vector<resp::Value>& replies) {
          [](const Result<std::uint64_t>&) {});
 }
 
-void MapKeeper::add_groups() {
-  const auto is_new = [](const SlotMap& map, const SlotMap::Group& group) {
-    return std::ranges::find(map.groups, group.name, &SlotMap::Group::name) == map.groups.end();
+// The URL of a group may name another of its servers than when the group was added, for example
+// after a failover. Returns an empty text if the map does not have the group.
+std::string MapKeeper::mapped_name_of(const SlotMap::Group& group) const {
+  const auto is_mapped = [this](const std::string& name) {
+    return std::ranges::count(map_.groups, name, &SlotMap::Group::name) > 0;
   };
-  if (is_changing() ||
-      std::ranges::none_of(given_, [&](const auto& each) { return is_new(map_, each); }))
-    return;
+  if (is_mapped(group.name)) return group.name;
+  for (const auto& [number, seen] : survey_.groups())
+    if (seen.watched_as == group.name && is_mapped(seen.name)) return seen.name;
+  const Result<client::Deployment> parsed = client::parse_url(group.url);
+  if (!parsed) return "";
+  for (const Address& server : parsed->origins[0].servers) {
+    const auto node = survey_.nodes().find(survey_.known_as(server.to_string()));
+    if (node != survey_.nodes().end() && is_mapped(node->second.label)) return node->second.label;
+  }
+  return "";
+}
+
+void MapKeeper::add_groups() {
+  if (is_changing() || loop_.now() < started_ + kSurveyTime) return;
+  for (const SlotMap::Group& each : given_)
+    if (mapped_name_of(each).empty())
+      return change([each](SlotMap& map) { map.groups.push_back(each); }, {},
+                    [](const Result<std::uint64_t>&) {});
+}
+
+void MapKeeper::list_servers() {
+  if (is_changing() || map_.is_hurried) return;
+  std::map<std::string, std::string> urls;
+  for (const auto& [name, listed] : survey_.listed()) {
+    const std::vector<std::string> servers = servers_to_list(survey_, name);
+    if (servers == listed) continue;
+    std::string url = "redis://";
+    for (const std::string& server : servers) url += (url.ends_with('/') ? "" : ",") + server;
+    // The addresses are those that servers report, and proxies ignore a map with an invalid URL.
+    if (url.find_first_of(" \t\r\n@") == std::string::npos && client::parse_url(url))
+      urls[name] = std::move(url);
+  }
+  if (urls.empty()) return;
   change(
-      [this, is_new](SlotMap& map) {
-        for (const SlotMap::Group& each : given_)
-          if (is_new(map, each)) map.groups.push_back(each);
+      [urls = std::move(urls)](SlotMap& map) {
+        for (SlotMap::Group& group : map.groups)
+          if (urls.contains(group.name)) group.url = urls.at(group.name);
       },
       {}, [](const Result<std::uint64_t>&) {});
 }
@@ -188,8 +235,8 @@ void MapKeeper::add_group(const client::Origin& group, OnTold on_told) {
       added.url.find_first_of(" \t\r\n") != std::string::npos)
     return on_told(fail("names of groups and hosts have no spaces"));
   if (is_changing()) return on_told(fail("the map is changing: try again"));
-  if (std::ranges::find(map_.groups, added.name, &SlotMap::Group::name) != map_.groups.end())
-    return on_told(fail("there is a group " + added.name + " already"));
+  if (const std::string name = mapped_name_of(added); !name.empty())
+    return on_told(fail("there is a group " + name + " already"));
   change([added](SlotMap& map) { map.groups.push_back(added); }, {}, std::move(on_told));
 }
 
@@ -199,7 +246,7 @@ void MapKeeper::remove_group(const std::string& name, OnTold on_told) {
   const auto number = static_cast<std::uint32_t>(group - map_.groups.begin());
   if (group == map_.groups.end()) return on_told(fail("there is no group " + name));
   if (!map_.slots_of(number).empty()) return on_told(fail(name + " has slots: move them first"));
-  if (std::ranges::find(given_, name, &SlotMap::Group::name) != given_.end())
+  if (std::ranges::any_of(given_, [&](const auto& each) { return mapped_name_of(each) == name; }))
     return on_told(fail(name + " is among the URLs of this dashboard: start it without that one"));
   if (is_moving || is_changing()) return on_told(fail("the map is changing: try again"));
   change(
@@ -234,8 +281,9 @@ void MapKeeper::keep_closed_slots() {
   DCHECK(is_closed_ && !map_.closed_slots().empty());
   next_verdict_ = Instant::max();
   settle(map_.version, map_.owners[map_.closed_slots().at(0).first],
-         [this, version = map_.version](const Result<std::uint64_t>&) {
+         [this, version = map_.version](const Result<std::uint64_t>& opened) {
            if (map_.version != version) return;
+           if (!opened) trouble_ = "some slots cannot be opened: " + opened.error().describe();
            next_verdict_ = loop_.now() + kVerdictRetry;
            made_here_ = 0;  // the source may have a later map: the next try asks for it
          });
@@ -354,6 +402,16 @@ std::vector<std::string> MapKeeper::primaries() const {
   return found;
 }
 
+// A proxy may be started with the address of a replaced primary, and learns of its successor there.
+std::vector<std::string> MapKeeper::claimants() const {
+  std::vector<std::string> found = primaries();
+  for (const auto& [address, node] : survey_.nodes())
+    if (survey_.listed().contains(node.label) && node.is_up() && !node.facts.is_replica &&
+        std::ranges::count(found, address) == 0)
+      found.push_back(address);
+  return found;
+}
+
 // All at once: one that is silent must not keep the map from the others.
 void MapKeeper::tell(const std::vector<std::string>& servers, OnTold on_told) {
   struct Telling {
@@ -370,6 +428,8 @@ void MapKeeper::tell(const std::vector<std::string>& servers, OnTold on_told) {
     caller_.call(server, {{"EVAL", kTell, "1", std::string(SlotMap::kKey), version, text, time}},
                  [this, telling, server](const Result<std::vector<resp::Value>>& replies) {
                    const bool is_taken = replies && !replies->front().is_error();
+                   if (is_taken) refusals_.erase(server);
+                   if (replies && !is_taken) refusals_[server] = replies->front().text;
                    const bool is_told = is_taken && !has_later(server, replies->front().text);
                    if (!telling->on_told || (is_told && --telling->missing > 0)) return;
                    OnTold done = std::exchange(telling->on_told, nullptr);

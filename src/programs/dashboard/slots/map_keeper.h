@@ -6,6 +6,7 @@
 //              map after one with closed slots follows from a *verdict*, which the primary that
 //              has these slots keeps. The first one written there counts: they move, or they stay.
 //              Any dashboard may write that they stay.
+//              The map also lists the servers of groups without Sentinels: see server_list.h.
 // Invariants   No other change follows a map with closed slots. While nothing moves, all are open.
 // Threads      The loop's.
 // Failure      Changes say why they failed. A server that misses a map gets it within kInterval of
@@ -27,6 +28,7 @@ namespace banyan::dashboard::slots {
 class MapKeeper {
  public:
   static constexpr Duration kInterval = 1s, kVerdictRetry = 100ms;
+  static constexpr Duration kSurveyTime = 3s;   // after the start, until all groups have been seen
   static constexpr std::uint64_t kForgets = 5;  // intervals between looks for clients that ended
   using Edit = std::function<void(topology::SlotMap& map)>;
   using OnTold = std::move_only_function<void(Result<std::uint64_t> version)>;
@@ -39,7 +41,7 @@ class MapKeeper {
   MapKeeper& operator=(const MapKeeper&) = delete;
 
   const topology::SlotMap& map() const { return map_; }  // version 0: there is none yet
-  const std::string& trouble() const { return trouble_.empty() ? sweep_trouble : trouble_; }
+  std::string trouble() const;                           // for users; empty: there is none
   // Makes the next map. `on_told`: it is stored, and these servers have it.
   void change(Edit edit, std::vector<std::string> servers, OnTold on_told);
   // Gives the slots that map `version` has closed to a group, unless there is another verdict.
@@ -70,23 +72,28 @@ class MapKeeper {
   void make_first();
   void adopt_or_divide(const std::vector<resp::Value>& maps);
   void add_groups();
+  std::string mapped_name_of(const topology::SlotMap::Group& group) const;
+  void list_servers();
   bool has_later(const std::string& server, const std::string& text);
   void store_next();
   void tell(const std::vector<std::string>& servers, OnTold on_told);
   void forget_silent(const std::string& server);
   std::vector<std::string> primaries() const;
+  std::vector<std::string> claimants() const;  // also the other servers that claim that role
 
   Loop& loop_;
   Store& store_;
   Survey& survey_;
   Caller& caller_;
   const std::uint32_t slots_;
+  const Instant started_ = loop_.now();
   std::vector<topology::SlotMap::Group> given_;
   topology::SlotMap map_;
   std::string record_, trouble_;
-  bool is_making_ = false;   // the first map
-  bool is_storing_ = false;  // the next one
-  bool is_closed_ = false;   // some slots
+  std::map<std::string, std::string> refusals_;  // of primaries that do not take the map
+  bool is_making_ = false;                       // the first map
+  bool is_storing_ = false;                      // the next one
+  bool is_closed_ = false;                       // some slots
   std::uint64_t ticks_ = 0;
   std::uint64_t stored_ = 0, made_here_ = 0;  // versions: the last one in the Store, and of this
   Instant adopted_{}, next_verdict_{};

@@ -1,9 +1,10 @@
 #include "programs/dashboard/slots/slot_copy.h"
 
 #include <algorithm>
+#include <limits>
 
-#include "base/check.h"
-#include "changes/changed_keys.h"
+#include "base/take_until.h"
+#include "changes/redis_output.h"
 #include "programs/dashboard/core/slot_ranges.h"
 #include "topology/slot_map.h"
 
@@ -11,131 +12,136 @@ namespace banyan::dashboard::slots {
 namespace {
 
 // All that is held goes to the target in one transaction, during which that serves no clients.
-constexpr std::size_t kHeldMax = 128UL * 1024, kNearBytes = 64UL * 1024;
-constexpr Duration kTick = 100ms;
+constexpr std::size_t kHeldMax = 128UL * 1024, kNearBytes = 64UL * 1024, kNearKeys = 250;
+constexpr Duration kTick = 100ms, kPatience = 10s;
+constexpr Duration kChaseMax = 120s;  // without coming any nearer to the source
+constexpr int kFailedSnapshotsMax = 3;
 
-// Whether the key is the same afterwards, whatever it was before.
-bool replaces_key(std::span<const Bytes> words) {
-  const auto is = [&](std::size_t at, Bytes word) { return equals_ignoring_case(words[at], word); };
-  if (is(0, "set")) return words.size() == 3 || (words.size() == 5 && is(3, "pxat"));
-  return is(0, "del") || is(0, "unlink") || is(0, "mset");
+std::string evictions_in(Bytes info) {
+  info.remove_prefix(std::min(info.find("\nevicted_keys:"), info.size()));
+  return std::string(take_until(info, '\r'));
 }
 
 }  // namespace
 
-SlotCopy::SlotCopy(Env& env, Caller& caller, Route route, Listener listener)
+SlotCopy::SlotCopy(Env& env, Route route, Listener listener)
     : loop_(env.main_loop()),
       route_(std::move(route)),
       listener_(std::move(listener)),
-      output_(env, *this,
-              {.target = {.origins = {{.servers = {route_.target}}}, .login = route_.login},
-               .name = std::string(kCopyKey.substr(kCopyKey.find(':') + 1)),
-               .yields = true}),
-      follower_(loop_, *this, {.user = route_.login.user, .password = route_.login.password},
-                std::nullopt),
-      comparison_(caller, output_, {route_.source.to_string(), route_.target.to_string()},
-                  std::to_string(random_seed(env)),
-                  {.has = [this](Bytes key) { return has(key); },
-                   .on_failed = listener_.on_failed,
-                   .on_step = [this] { send(); }}) {
-  comparison_.prepare([this] {
-    // From here on, the output notices by itself when the permit is taken away.
-    output_.start([this](const std::optional<changes::StreamPosition>&) {
-      comparison_.check_permit(route_.permit, [this] {
-        follower_.follow(route_.source);
-        tick();
-      });
-    });
+      copier_(
+          loop_, copy_settings(),
+          [&](changes::OutputOwner& owner) {
+            return std::make_unique<changes::RedisOutput>(
+                env, owner,
+                changes::RedisOutput::Settings{
+                    .target = {.origins = {{.servers = {route_.target}}}, .login = route_.login},
+                    .name = std::string(kCopyKey.substr(changes::kProgressPrefix.size())),
+                    .permit = route_.permit});
+          },
+          {.on_ready =
+               [this] {
+                 copier_.begin({});
+                 copier_.follow("", route_.source);
+               },
+           .on_difference = [this](const std::string& why) { listener_.on_failed(why, true); },
+           .on_hopeless = [this](const std::string& why) { fail(why); },
+           .on_step = [this] { on_step(); }}),
+      source_line_(loop_, route_.login, kPatience),
+      target_line_(loop_, route_.login, kPatience),
+      walk_(route_.login.database),
+      in_touch_at_(loop_.now()) {
+  check_target([this] {
+    copier_.start();
+    tick();
   });
 }
 
-SlotCopy::~SlotCopy() { loop_.cancel(timer_); }
-
-void SlotCopy::tick() {
-  follower_.tick();
-  comparison_.check_target([] {});
-  timer_ = loop_.call_after(kTick, [this] { tick(); });
+changes::CopySettings SlotCopy::copy_settings() const {
+  const auto is_moved = [this](Bytes key) {
+    return !is_own_key(key) &&
+           route_.slots[topology::slot_of(key, static_cast<std::uint32_t>(route_.slots.size()))];
+  };
+  return {.login = route_.login,
+          .filter = {.databases = {0}, .test = is_moved},
+          .held_max = kHeldMax,
+          .measures_lag = true,
+          .compares_changes = true,
+          .shares_target = true};
 }
 
 bool SlotCopy::is_near() const {
-  return comparison_.is_near() && follower_.is_streaming() && output_.size() < kNearBytes;
+  if (!walk_.is_over() || copier_.backlog() > kNearKeys) return false;
+  const changes::Follower& follower = copier_.shards().front().follower();
+  const auto waiting = static_cast<std::size_t>(follower.received() - follower.offset());
+  return follower.is_streaming() && copier_.held() + waiting < kNearBytes;
 }
 
-bool SlotCopy::has(Bytes key) const {
-  return !is_own_key(key) &&
-         route_.slots[topology::slot_of(key, static_cast<std::uint32_t>(route_.slots.size()))];
+void SlotCopy::drain() {
+  copier_.drain([this] {
+    is_drained_ = true;
+    target_line_.cancel();
+    check_target([this] { listener_.on_drained(); });
+  });
 }
 
-void SlotCopy::on_snapshot_begin() {
-  if (std::exchange(has_begun_, true)) return on_trouble(Error(Errc::err, "the source has failed"));
-  output_.begin_snapshot();
+void SlotCopy::on_step() {
+  if (copier_.shards().empty()) return;
+  const changes::Shard::Counters& counters = copier_.counters();
+  is_whole_ = is_whole_ || copier_.shards().front().follower().position();
+  if (snapshots_ == 0 && (is_whole_ || counters.snapshot_keys > 0)) snapshots_ = counters.snapshots;
+  // The keys of the earlier snapshot would stay, also those that the source has lost.
+  if (snapshots_ != 0 && counters.snapshots != snapshots_)
+    return fail("the source has broken the copy off");
+  if (is_whole_ && !walk_.is_over() && !source_line_.is_busy() && copier_.takes_more_keys()) walk();
 }
 
-void SlotCopy::on_snapshot_end(const changes::StreamPosition&) {
-  is_whole_ = true;
-  comparison_.begin();
+void SlotCopy::walk() {
+  source_line_.ask(route_.source, walk_.questions(), [this](Result<changes::Replies> replies) {
+    const auto keys = replies ? walk_.take(*replies) : std::unexpected(replies.error());
+    if (!keys) return fail("list the keys of the source: " + keys.error().describe());
+    for (const changes::Key& key : *keys) copier_.compare(view_of(key));
+    on_step();
+  });
 }
 
-void SlotCopy::on_key(std::int64_t database, const persist::RdbKey& key, int version) {
-  if (database != 0 || !has(key.key)) return;
-  ++keys_;
-  output_.add_key(database, key, version);
-  send();
-}
-
-bool SlotCopy::wants(const changes::Command& command) {
-  const auto keys = changes::changed_keys(command);
-  const Bytes name = command.words[0];
-  if (keys.empty() &&
-      (equals_ignoring_case(name, "flushall") || equals_ignoring_case(name, "flushdb") ||
-       equals_ignoring_case(name, "swapdb")))
-    on_trouble(Error(Errc::err, "the data of the source were flushed"));
-  const bool is_marked = !keys.empty() && keys[0].key == topology::SlotMap::kKey &&
-                         !mark_.empty() && command.words.back() == mark_;
-  is_marked_ = is_marked_ || is_marked;
-  bool is_wanted = false;
-  for (const auto& each : keys) {
-    if (each.database != 0 || !has(each.key)) continue;
-    is_wanted = true;
-    // Behind the mark, no client writes: the source only drops what expires.
-    if (!is_marked_ && !replaces_key(command.words)) comparison_.on_changed(each.key);
-  }
-  return is_wanted;
-}
-
-void SlotCopy::on_change(const changes::Change& change) {
-  // The target may have the slots by now, and another dashboard may delete them at the source.
+void SlotCopy::tick() {
   if (is_drained_) return;
-  std::vector<changes::Command> wanted;
-  for (const changes::Command& command : change.commands)
-    if (wants(command)) wanted.push_back(command);
-  if (!wanted.empty()) {
-    DCHECK(is_whole_ || !follower_.position());
-    changes::Change passed = change;
-    passed.commands = wanted;
-    output_.add(passed);
-  }
-  for (const changes::Command& command : change.commands)
-    if (command.words.size() == 4 && command.words[1] == topology::SlotMap::kKey)
-      comparison_.on_mark(command.words[3]);
-  comparison_.go_on();
-  send();
+  timer_ = loop_.call_after(kTick, [this] { tick(); });
+  if (!copier_.target_trouble().empty()) return fail(copier_.target_trouble());
+  if (!copier_.shards().empty()) check_source();
+  if (!target_line_.is_busy()) check_target([] {});
 }
 
-void SlotCopy::send() {
-  follower_.pause(output_.size() > kHeldMax || comparison_.is_asking());
-  if (is_sending_) return;
-  if (output_.size() > 0) {
-    is_sending_ = true;
-    output_.send(follower_.position(), false, [this, has_question = comparison_.take_question()] {
-      CHECK(is_sending_);
-      is_sending_ = false;
-      if (has_question) comparison_.on_delivered();
-      send();
-    });
-  } else if (is_marked_ && comparison_.is_level() && !std::exchange(is_drained_, true)) {
-    comparison_.check_target(listener_.on_drained);
+void SlotCopy::check_source() {
+  const changes::Shard& shard = copier_.shards().front();
+  const changes::Follower& follower = shard.follower();
+  const std::string trouble = shard.trouble();
+  if (follower.failed_snapshots() >= kFailedSnapshotsMax)
+    return listener_.on_failed("the source cannot deliver a snapshot: " + trouble, true);
+  const std::int64_t behind = shard.lag().bytes() + static_cast<std::int64_t>(copier_.backlog());
+  if (!walk_.is_over() || is_near() || behind < least_behind_) {
+    least_behind_ =
+        walk_.is_over() && !is_near() ? behind : std::numeric_limits<std::int64_t>::max();
+    nearer_at_ = loop_.now();
   }
+  if (loop_.now() - nearer_at_ > kChaseMax)
+    return listener_.on_failed("the source takes writes faster than they can be copied", true);
+  if (trouble.empty() || follower.is_awaiting_snapshot()) in_touch_at_ = loop_.now();
+  if (loop_.now() - in_touch_at_ > kPatience) fail("the source cannot be followed: " + trouble);
+}
+
+void SlotCopy::check_target(Task next) {
+  target_line_.ask(route_.target, changes::Questions().add({"INFO", "stats"}),
+                   [this, next = std::move(next)](const Result<changes::Replies>& replies) mutable {
+                     if (!replies) return fail(replies.error().describe());
+                     const std::string target = route_.target.to_string();
+                     const resp::Value& info = replies->front();
+                     if (info.is_error()) return fail(target + ": " + info.text);
+                     if (!evicted_) evicted_ = evictions_in(info.text);
+                     if (evictions_in(info.text) != evicted_)
+                       return fail(target + " evicts keys: it needs more memory");
+                     next();
+                   });
 }
 
 }  // namespace banyan::dashboard::slots

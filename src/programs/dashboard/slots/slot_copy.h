@@ -1,26 +1,27 @@
 // SlotCopy: brings the keys of some slots from one primary to another, and then each change of
 // them.
 //
-// How it works  It follows the source as a replica does, and passes on what is of these slots.
-//               Then a SlotComparison looks at each of these keys.
+// How it works  A Copier does the work. After the snapshot, it is given every key of the slots to
+//               compare, so a move does not rest on the copy alone. It compares a key again when
+//               that has changed, unless the key is large.
 // Invariants    One SlotCopy writes to a target: a later one makes the writes of an earlier one
-//               fail, also when that was frozen meanwhile.
+//               fail, also when that was frozen meanwhile. Nothing is written to the source.
 // Threads       The loop's.
 // Failure       on_failed, perhaps several times; then it is of no use any more. No callback runs
 //               inside a call, but they must not destroy it.
 #pragma once
 
 #include <functional>
+#include <limits>
 #include <string>
 #include <vector>
 
-#include "changes/follower.h"
-#include "changes/redis_output.h"
-#include "programs/dashboard/slots/slot_comparison.h"
+#include "changes/copier.h"
+#include "changes/key_walk.h"
 
 namespace banyan::dashboard::slots {
 
-class SlotCopy final : private changes::ChangeSink, private changes::OutputOwner {
+class SlotCopy {
  public:
   struct Route {
     Address source, target;
@@ -29,47 +30,45 @@ class SlotCopy final : private changes::ChangeSink, private changes::OutputOwner
     std::string permit;  // what kCopyKey holds at the target, until a later copy or sweep begins
   };
   struct Listener {
-    std::function<void(const std::string& why)> on_failed;
+    // `is_final`: another attempt would fail in the same way.
+    std::function<void(const std::string& why, bool is_final)> on_failed;
     std::function<void()> on_drained;
   };
 
-  SlotCopy(Env& env, Caller& caller, Route route, Listener listener);
-  ~SlotCopy();
+  SlotCopy(Env& env, Route route, Listener listener);
+  ~SlotCopy() { loop_.cancel(timer_); }
+  SlotCopy(const SlotCopy&) = delete;
+  SlotCopy& operator=(const SlotCopy&) = delete;
 
   bool is_whole() const { return is_whole_; }  // the snapshot
   // All keys are there and were compared, and little is on its way.
   bool is_near() const;
-  std::int64_t keys() const { return keys_; }
-  // on_drained() comes when all before this write to the source has arrived, and is equal.
-  void expect_mark(std::string mark) { mark_ = std::move(mark); }
+  std::int64_t keys() const { return static_cast<std::int64_t>(copier_.counters().snapshot_keys); }
+  // on_drained() comes when all that was written to the source until now has arrived, and is equal.
+  void drain();
 
  private:
-  void on_snapshot_begin() override;
-  void on_key(std::int64_t database, const persist::RdbKey& key, int version) override;
-  void on_function(Bytes) override {}
-  void on_snapshot_end(const changes::StreamPosition&) override;
-  void on_change(const changes::Change& change) override;
-  void on_log_line(const LogLine&) override {}
-  void on_trouble(const Error& error) override { listener_.on_failed(error.describe()); }
-  void on_hopeless(const Error& error) override { listener_.on_failed(error.describe()); }
-  std::optional<Address> primary() const override { return route_.source; }
-  void start_over() override {}
-
-  bool wants(const changes::Command& command);
-  bool has(Bytes key) const;
-  void send();
+  changes::CopySettings copy_settings() const;
+  void fail(const std::string& why) { listener_.on_failed(why, false); }
+  void on_step();
+  void walk();
+  void check_source();
+  void check_target(Task next);
   void tick();
 
   Loop& loop_;
   const Route route_;
   const Listener listener_;
-  changes::RedisOutput output_;
-  changes::Follower follower_;
-  SlotComparison comparison_;
-  bool has_begun_ = false, is_whole_ = false, is_sending_ = false, is_marked_ = false,
-       is_drained_ = false;
-  std::string mark_;
-  std::int64_t keys_ = 0;
+  changes::Copier copier_;
+  changes::ServerLine source_line_, target_line_;
+  changes::KeyWalk walk_;
+  bool is_whole_ = false, is_drained_ = false;
+  std::uint64_t snapshots_ = 0;         // that had begun when one was whole or had brought keys
+  std::optional<std::string> evicted_;  // the target's count of evicted keys at the start
+  Instant in_touch_at_;                 // with the source
+  // The least that it has been behind since all keys were listed, and when that was reached.
+  std::int64_t least_behind_ = std::numeric_limits<std::int64_t>::max();
+  Instant nearer_at_{};
   TimerId timer_ = TimerId::none;
 };
 

@@ -17,6 +17,12 @@ using topology::SlotMap;
 
 namespace {
 
+// Returns why the first of some commands has failed, or an empty text if it has not.
+std::string failure_of(const Result<std::vector<Value>>& replies) {
+  if (!replies) return replies.error().describe();
+  return replies->front().is_error() ? replies->front().text : "";
+}
+
 // Gives the target the libraries of functions that it lacks. Those that it has serve its own slots.
 void bring_functions(Caller& caller, const std::string& source, const std::string& target,
                      const std::function<void(const Event& event)>& tell) {
@@ -217,7 +223,9 @@ void SlotMoves::clear() {
                        .is_waiting = true});
   // The owner may be changing after all: then the target's keys are no copies.
   if (maps_.is_changing())
-    return tell(Failed{.why = "the map is still changing", .is_waiting = true});
+    return tell(Failed{.why = "the map is still changing" +
+                              (maps_.trouble().empty() ? "" : ": " + maps_.trouble()),
+                       .is_waiting = true});
   const std::vector<bool> moving = marks(move.slots);
   const SlotMap& map = maps_.map();
   const std::uint32_t from = number_of(move.from), to = number_of(move.to);
@@ -240,8 +248,8 @@ void SlotMoves::clear() {
   caller_.call(target_, {{"SET", std::string(kCopyKey), permit_}},
                [this, tell, sweep = std::move(sweep)](const auto& replies) mutable {
                  if (*sweep.ended) return;
-                 if (!replies || replies->front().is_error())
-                   return tell(Failed{sweep.server + " cannot be written to"});
+                 if (const std::string why = failure_of(replies); !why.empty())
+                   return tell(Failed{sweep.server + " cannot be written to: " + why});
                  run_sweep(loop_, caller_, std::move(sweep), [this, tell](const Result<>& swept) {
                    if (swept) return bring_functions(values_, source_, target_, tell);
                    tell(Failed{swept.error().describe()});
@@ -278,15 +286,19 @@ void SlotMoves::publish(MapChange change) {
 void SlotMoves::copy() {
   CHECK(copy_ == nullptr && maps_.is_moving);
   CHECK(*ended_sweep_);  // A sweep would delete the keys that arrive.
+  kill_pause_ = {};
   const auto tell = teller();
   copy_ = std::make_unique<SlotCopy>(
-      env_, values_,
+      env_,
       SlotCopy::Route{.source = *parse_address(source_),
                       .target = *parse_address(target_),
                       .slots = marks(moves_.front().slots),
                       .login = login_,
                       .permit = permit_},
-      SlotCopy::Listener{.on_failed = [tell](const std::string& why) { tell(Failed{why}); },
+      SlotCopy::Listener{.on_failed =
+                             [tell](const std::string& why, bool is_final) {
+                               tell(Failed{why, is_final});
+                             },
                          .on_drained = [tell] { tell(Drained{}); }});
 }
 
@@ -294,8 +306,8 @@ void SlotMoves::ask_clients(bool unblocks) {
   std::vector<client::Words> questions = {{"HGETALL", std::string(SlotMap::kKey)}};
   if (unblocks) questions.push_back({"CLIENT", "LIST"});
   caller_.call(source_, questions, [this, tell = teller()](const auto& replies) {
-    if (!replies || replies->front().is_error())
-      return tell(Failed{source_ + " does not tell its clients"});
+    if (const std::string why = failure_of(replies); !why.empty())
+      return tell(Failed{source_ + " does not report its proxies: " + why});
     Clients clients;
     bool has_map = false;
     const std::vector<Value>& fields = replies->front().items;
@@ -310,7 +322,8 @@ void SlotMoves::ask_clients(bool unblocks) {
 }
 
 // Those that wait for an element are told to ask again, and proxies do so at the new owner. Redis
-// before 5 can only end their connections.
+// before 5 can only end their connections. That is repeated with growing pauses, because a proxy
+// that has not yet heard of the move sends the command again, but gives up after four connections.
 void SlotMoves::unblock(const Value& clients) {
   std::vector<client::Words> orders, kills;
   Bytes lines = clients.text;
@@ -327,22 +340,18 @@ void SlotMoves::unblock(const Value& clients) {
   if (orders.empty()) return;
   caller_.call(source_, orders,
                [this, kills, ended = ended_attempt_](const Result<std::vector<Value>>& replies) {
-                 if (!*ended && replies && replies->front().is_error())
-                   caller_.call(source_, kills, [](const auto&) {});
+                 if (*ended || !replies || !replies->front().is_error()) return;
+                 const Instant now = env_.main_loop().now();
+                 if (now < killed_at_ + kill_pause_) return;
+                 killed_at_ = now;
+                 kill_pause_ = std::max(SlotTransfer::kUnblockPause, 5 * kill_pause_);
+                 caller_.call(source_, kills, [](const auto&) {});
                });
 }
 
 // First a replica must know that the slots are closed: it may be the next primary.
 void SlotMoves::mark() {
-  wait_for_replica(source_, [this] {
-    const std::string mark = fmt::format("{}-{}", random_seed(env_), ++last_mark_);
-    copy_->expect_mark(mark);
-    caller_.call(source_, {{"HSET", std::string(SlotMap::kKey), "mark", mark}},
-                 [tell = teller()](const auto& replies) {
-                   if (!replies || replies->front().is_error())
-                     tell(Failed{"the source takes no writes"});
-                 });
-  });
+  wait_for_replica(source_, [this] { copy_->drain(); });
 }
 
 void SlotMoves::confirm() {
@@ -354,14 +363,17 @@ void SlotMoves::wait_for_replica(const std::string& server, const std::function<
   const bool has_replicas = survey_.has_replica_in_step(server);
   caller_.call(
       server,
-      {{"HSET", std::string(SlotMap::kKey), "mark", std::to_string(++last_mark_)},
+      {{"EVAL", SlotMap::kSetField, "1", std::string(SlotMap::kKey), "mark",
+        std::to_string(++last_mark_)},
        {"WAIT", has_replicas ? "1" : "0", "1000"}},
       [tell = teller(), ended = ended_attempt_, server, has_replicas, next](const auto& replies) {
         if (*ended) return;
-        const bool is_written = replies && !replies->front().is_error();
-        if (is_written && (!has_replicas || replies->back().integer > 0)) return next();
-        tell(Failed{is_written ? "no replica of " + server + " has all data in time"
-                               : server + " takes no writes"});
+        if (const std::string why = failure_of(replies); !why.empty())
+          return tell(Failed{server + " takes no writes: " + why});
+        if (!has_replicas || replies->back().integer > 0) return next();
+        tell(Failed{replies->back().is_error()
+                        ? server + " refuses WAIT: " + replies->back().text
+                        : "no replica of " + server + " has all data in time"});
       });
 }
 

@@ -79,6 +79,8 @@ class SlotMoves {
   std::shared_ptr<bool> ended_attempt_ = std::make_shared<bool>(false);
   std::shared_ptr<bool> ended_sweep_ = std::make_shared<bool>(true);
   Instant next_sweep_{};
+  Instant killed_at_{};  // see unblock()
+  Duration kill_pause_{};
   std::uint64_t last_mark_ = 0, published_ = 0;  // the second: a version of the map
   TimerId timer_ = TimerId::none;
 };

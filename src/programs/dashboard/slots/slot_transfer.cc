@@ -34,10 +34,13 @@ void SlotTransfer::on(const Event& event, Instant now, Actions& out) {
                  },
                  [&](const Cleared&) {
                    CHECK(stage_ == Stage::clearing);
+                   waiting_since_.reset();
                    publish(Stage::marking, MapChange::begin, out);
                  },
                  [&](const Copied&) {
-                   if (stage_ == Stage::copying) publish(Stage::hurrying, MapChange::hurry, out);
+                   if (stage_ != Stage::copying) return;
+                   hurried_at_ = now;
+                   publish(Stage::hurrying, MapChange::hurry, out);
                  },
                  [&](const Published& e) {
                    DCHECK(stage_ == Stage::marking || stage_ == Stage::hurrying ||
@@ -64,7 +67,7 @@ void SlotTransfer::on(const Event& event, Instant now, Actions& out) {
                    CHECK(stage_ == Stage::confirming);
                    publish(Stage::switching, MapChange::move, out);
                  },
-                 [&](const Failed& e) { fail(e, out); },
+                 [&](const Failed& e) { fail(e, now, out); },
              },
              event);
 }
@@ -102,8 +105,9 @@ void SlotTransfer::tick(Instant now, Actions& out) {
     return;
   }
   const bool is_closed = stage_ >= Stage::closing && stage_ < Stage::switching;
-  if (is_closed && now - closed_at_ >= kPauseMax)
-    return fail({.why = "clients or the target took too long"}, out);
+  if ((is_closed && now - closed_at_ >= kPauseMax) ||
+      (stage_ == Stage::hurrying && now - hurried_at_ >= kHurryMax))
+    return fail({.why = describe_delay()}, now, out);
   if ((stage_ != Stage::hurrying && stage_ != Stage::closing) || version_ == 0 || is_asking_)
     return;
   is_asking_ = true;
@@ -119,13 +123,24 @@ void SlotTransfer::cancel(Actions& out) {
   out.push_back(Stop{});
 }
 
-void SlotTransfer::fail(const Failed& event, Actions& out) {
+std::string SlotTransfer::describe_delay() const {
+  if (stage_ == Stage::draining) return "the last writes took too long to reach the target";
+  if (stage_ == Stage::confirming) return "the replicas of the target took too long";
+  if (version_ == 0) return "the store or the servers took too long to record the map";
+  return stage_ == Stage::hurrying ? "a proxy does not follow the map of the slots"
+                                   : "a proxy took too long to stop using the slots";
+}
+
+void SlotTransfer::fail(const Failed& event, Instant now, Actions& out) {
   message_ = event.why;
   stage_ = Stage::resting;
   is_asking_ = false;
   next_at_ = {};
   if (!event.is_waiting) ++tries_;
-  if (event.is_final || tries_ >= kTriesMax) end_ = End::failed;
+  if (event.is_waiting && !waiting_since_) waiting_since_ = now;
+  const bool has_waited_in_vain = event.is_waiting && now - *waiting_since_ >= kWaitMax;
+  if (has_waited_in_vain) message_ += " after " + std::to_string(kWaitMax / 1s) + " seconds";
+  if (event.is_final || tries_ >= kTriesMax || has_waited_in_vain) end_ = End::failed;
   out.push_back(Stop{});
 }
 

@@ -15,6 +15,7 @@
 //              then it has no lease any more.
 // Invariants   Until it has, the source has the slots, and the copy has no effect.
 //              Requests wait for at most kPauseMax, and what that note takes.
+//              It waits at most kWaitMax for a primary, and kHurryMax for the clients to hurry.
 // Threads      None.
 // Failure      message() says why the last attempt has failed.
 //
@@ -23,6 +24,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
 #include <variant>
 #include <vector>
@@ -72,6 +74,7 @@ using Actions = std::vector<Action>;
 class SlotTransfer {
  public:
   static constexpr Duration kRetryPause = 1s, kPauseMax = 2s, kUnblockPause = 50ms;
+  static constexpr Duration kWaitMax = 60s, kHurryMax = 15s;
   static constexpr int kTriesMax = 5;
   enum class End : std::uint8_t { none, success, failed, cancelled };
 
@@ -103,12 +106,14 @@ class SlotTransfer {
 
   void publish(Stage stage, MapChange change, Actions& out);
   void on_clients(const Clients& event, Instant now, Actions& out);
-  void fail(const Failed& event, Actions& out);
+  std::string describe_delay() const;
+  void fail(const Failed& event, Instant now, Actions& out);
 
   Stage stage_ = Stage::resting;
   End end_ = End::none;
   std::string message_;
-  Instant next_at_{}, closed_at_{}, unblocks_at_{};
+  Instant next_at_{}, hurried_at_{}, closed_at_{}, unblocks_at_{};
+  std::optional<Instant> waiting_since_;  // no attempt has got beyond clearing since then
   Duration pause_{};
   int tries_ = 0;
   std::uint64_t version_ = 0;  // that all clients have to follow; 0: it is not published yet

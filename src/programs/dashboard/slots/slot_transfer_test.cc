@@ -308,5 +308,39 @@ TEST(SlotTransfer, loses_no_number_and_gives_none_twice) {
   }
 }
 
+// Runs a transfer for ten minutes. `respond` returns the event that follows an action, if any.
+SlotTransfer run_alone(const std::function<std::optional<Event>(const Action&)>& respond) {
+  SlotTransfer transfer;
+  for (Instant now = Instant() + 1s; now < Instant() + 600s; now += 100ms) {
+    Actions actions;
+    transfer.tick(now, actions);
+    for (std::size_t i = 0; i < actions.size(); ++i)
+      if (const std::optional<Event> event = respond(actions[i])) transfer.on(*event, now, actions);
+  }
+  return transfer;
+}
+
+TEST(SlotTransfer, stops_waiting_for_a_primary) {
+  const SlotTransfer transfer = run_alone([](const Action& action) -> std::optional<Event> {
+    if (!std::holds_alternative<Clear>(action)) return std::nullopt;
+    return Failed{.why = "g has no primary", .is_waiting = true};
+  });
+  EXPECT_EQ(transfer.end(), SlotTransfer::End::failed);
+  EXPECT_EQ(transfer.message(), "g has no primary after 60 seconds");
+}
+
+TEST(SlotTransfer, stops_waiting_for_a_proxy_that_keeps_an_old_map) {
+  int told = 0;
+  const SlotTransfer transfer = run_alone([&](const Action& action) -> std::optional<Event> {
+    if (std::holds_alternative<Clear>(action)) return Cleared{};
+    if (std::holds_alternative<Publish>(action)) return Published{7};
+    if (std::holds_alternative<Copy>(action)) return Copied{};
+    if (!std::holds_alternative<AskClients>(action)) return std::nullopt;
+    return Clients{{{"client 1", "6 " + std::to_string(++told)}}};
+  });
+  EXPECT_EQ(transfer.end(), SlotTransfer::End::failed);
+  EXPECT_EQ(transfer.message(), "a proxy does not follow the map of the slots");
+}
+
 }  // namespace
 }  // namespace banyan::dashboard::slots

@@ -1,34 +1,70 @@
 // Etcd: calls to the servers of an etcd 3, over their JSON gateway.
 //
-// How it works  One server is asked until it fails; then the next one.
+// How it works  One server is asked until it fails; then the next one. A call that could not be
+//               sent goes to the other servers in turn. With a user, calls wait for a token. If
+//               etcd rejects the token, the call is repeated once with a new one.
 // Threads       The loop's.
-// Failure       As HttpClient has it: Errc::closed: nothing was sent; else the call may have been
-//               carried out. The text names the server.
+// Failure       The text names the server and the cause, and never contains the password.
+//               Errc::closed: nothing was sent. Errc::no_auth: access was refused. Errc::syntax:
+//               etcd does not accept this request. Errc::timed_out: whatever the cause, the call
+//               may have been carried out.
+// Callbacks     Never run inside call().
 #pragma once
 
+#include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "base/env.h"
 #include "base/http_client.h"
+#include "programs/dashboard/store/etcd_reply.h"
+#include "programs/dashboard/store/store_place.h"
 #include "resp/value.h"
 
 namespace banyan::dashboard {
 
 class Etcd {
  public:
+  // Checking a password costs etcd a tenth of a second or more, so a wrong one is not sent often.
+  static constexpr Duration kLoginPatience = 3s, kLoginPause = 2s;
+
   using OnReply = std::move_only_function<void(Result<resp::Value> reply)>;
 
-  // Requires: `servers` is not empty.
-  Etcd(std::unique_ptr<HttpClient> client, std::vector<Address> servers)
-      : servers_(std::move(servers)), client_(std::move(client)) {}
+  Etcd(Loop& loop, std::unique_ptr<HttpClient> client, StorePlace place)
+      : loop_(loop), place_(std::move(place)), client_(std::move(client)) {}
 
-  // `method`: "kv/range"; `body`: its JSON.
+  // `method`: "kv/range"; `body`: its JSON; `patience`: for each server.
   void call(const char* method, std::string body, Duration patience, OnReply on_reply);
 
  private:
-  const std::vector<Address> servers_;
+  struct Call {
+    const char* method;
+    std::string body;
+    Duration patience;
+    OnReply on_reply;
+    bool is_login = false, is_repeated = false;
+    std::string token = {};
+    std::map<std::size_t, std::string> unreachable = {};  // causes, by server
+  };
+
+  void start(Call call);
+  void log_in();
+  void end_login(const Result<resp::Value>& reply);
+  void send(Call call, std::size_t server);
+  void on_unanswered(Call call, std::size_t server, const Error& error);
+  void on_refused(Call call, std::size_t server, const EtcdRefusal& refusal);
+  void leave(std::size_t server);
+  std::string describe(std::size_t server, Bytes cause) const;
+
+  Loop& loop_;
+  const StorePlace place_;
   std::size_t current_ = 0;
+
+  std::optional<std::string> token_;  // empty: etcd has no authentication; none: a login is due
+  std::vector<Call> waiting_;         // for the login that is under way
+  std::optional<Error> login_error_;  // stands for further logins until next_login_
+  Instant next_login_{};
   const std::unique_ptr<HttpClient> client_;
 };
 

@@ -1,5 +1,6 @@
 #include "programs/dashboard/store/etcd_store.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/check.h"
@@ -38,44 +39,74 @@ std::string transaction(const std::string& key, std::int64_t revision, const jso
 
 }  // namespace
 
-EtcdStore::EtcdStore(Loop& loop, std::unique_ptr<HttpClient> http, std::vector<Address> servers,
-                     const std::string& prefix, std::string page)
+EtcdStore::EtcdStore(Loop& loop, std::unique_ptr<HttpClient> http, const StorePlace& place,
+                     std::string page, StoreLog log)
     : loop_(loop),
-      etcd_(std::move(http), std::move(servers)),
-      prefix_(prefix + "/"),
-      page_(std::move(page)) {
+      etcd_(loop, std::move(http), place),
+      prefix_("/" + place.name + "/"),
+      page_(std::move(page)),
+      troubles_(loop, "etcd has not answered yet", std::move(log)) {
+  keep_lease();
   look();
 }
 
-EtcdStore::~EtcdStore() { loop_.cancel(timer_); }
+EtcdStore::~EtcdStore() {
+  loop_.cancel(look_timer_);
+  loop_.cancel(lease_timer_);
+}
+
+// ---- Reading.
 
 void EtcdStore::look() {
-  keep_lease();
   has_written_ = false;
+  const Instant now = loop_.now();
+  // A restored etcd can have older records under any revision. It cannot be restored without a
+  // pause, though, in which this dashboard has had errors or has been frozen.
+  if (now - answered_ > kPatience) needs_all_ = true;
+  const bool is_all = needs_all_;
   const std::string end = to_base64(prefix_.substr(0, prefix_.size() - 1) + char{'/' + 1});
   etcd_.call("kv/range",
              json::write_object({{"key", key("")},
                                  {"range_end", end},
-                                 {"min_mod_revision", std::to_string(revision_ + 1)}}),
-             kPatience, [this](const Result<Value>& reply) {
-               trouble_ = reply ? "" : reply.error().describe();
-               const bool is_whole = !reply || (!has_written_ && merge(*reply));
-               if (reply && is_whole) judge_leader();
-               timer_ = loop_.call_after(is_whole ? kInterval : 0us, [this] { look(); });
-               const bool is_leading = leads();
-               const bool has_turned = std::exchange(was_leading_, is_leading) != is_leading;
-               if (std::exchange(has_news_, false) || has_turned) on_change();
-             });
+                                 {"min_mod_revision", std::to_string(is_all ? 1 : revision_ + 1)}}),
+             is_all ? kPatienceForAll : kPatience,
+             [this, is_all](const Result<Value>& reply) { end_look(reply, is_all); });
 }
 
-// False: keys have gone, and all must be read.
-bool EtcdStore::merge(const Value& reply) {
-  const std::int64_t revision = number(member(reply, "header"), "revision");
-  const bool is_all = revision_ == 0;
-  Records found;
-  Holder holder;
+void EtcdStore::end_look(const Result<Value>& reply, bool is_all) {
+  bool is_urgent = false;
+  if (reply) {
+    troubles_.clear(Task::reading);
+    const bool is_late = loop_.now() - std::exchange(answered_, loop_.now()) > kPatience;
+    if (!has_written_) needs_all_ = !merge(*reply, is_all) || (is_late && !is_all);
+    if (!has_written_ && !needs_all_) judge_leader(is_all);
+    is_urgent = has_written_ || needs_all_;
+  } else {
+    troubles_.note(Task::reading, reply.error().describe());
+    needs_all_ = true;
+    if (reply.error().code() == Errc::no_auth) give_up_fence();
+  }
+  look_timer_ = loop_.call_after(is_urgent ? 0us : kInterval, [this] { look(); });
+  const bool is_leading = leads();
+  const bool has_turned = std::exchange(was_leading_, is_leading) != is_leading;
+  if (std::exchange(has_news_, false) || has_turned) on_change();
+}
+
+// False: keys have gone, or this is another etcd, and all must be read.
+bool EtcdStore::merge(const Value& reply, bool is_all) {
+  const Value& header = member(reply, "header");
+  const std::int64_t revision = number(header, "revision");
+  const std::string& cluster = member(header, "cluster_id").text;
+  if (revision < revision_ || cluster != cluster_) {
+    give_up_fence();
+    if (!is_all) return false;
+  }
+  Records found = is_all ? Records() : records_;
+  Holder holder = is_all ? Holder() : holder_;
   for (const Value& each : member(reply, "kvs").items) {
-    std::string name = from_base64(member(each, "key").text).substr(prefix_.size());
+    const std::string path = from_base64(member(each, "key").text);
+    if (!path.starts_with(prefix_)) continue;
+    std::string name = path.substr(prefix_.size());
     std::string value = from_base64(member(each, "value").text);
     if (name == kLeaderKey) {
       holder = {std::move(value), number(each, "lease"), number(each, "mod_revision")};
@@ -83,58 +114,82 @@ bool EtcdStore::merge(const Value& reply) {
       found[std::move(name)] = std::move(value);
     }
   }
-  if (is_all || holder.revision != 0) holder_ = std::move(holder);
-  if (!is_all) {
-    Records all = records_;
-    for (auto& [name, record] : found) all[name] = std::move(record);
-    found = std::move(all);
-  }
-  const std::size_t count = found.size() + (holder_.revision == 0 ? 0 : 1);
-  if (revision < revision_ || !std::cmp_equal(count, number(reply, "count"))) {
-    revision_ = 0;
-    return false;
-  }
+  const std::size_t count = found.size() + (holder.revision == 0 ? 0 : 1);
+  if (!is_all && !std::cmp_equal(count, number(reply, "count"))) return false;
+  if (holder.revision != holder_.revision) held_since_ = loop_.now();
+  holder_ = std::move(holder);
+  has_news_ |= revision_ == 0 || found != records_;  // that there are none is news, too
   revision_ = revision;
-  has_news_ |= is_all || found != records_;  // that there are none is news, too
+  cluster_ = cluster;
   records_ = std::move(found);
   return true;
 }
 
-void EtcdStore::judge_leader() {
-  const bool is_mine = lease_ != 0 && holder_.lease == lease_;
-  fence_ = is_mine && holder_.revision >= fence_min_ ? holder_.revision : 0;
-  if (holder_.revision == 0 || (is_mine && fence_ == 0)) take_key();
-}
+// ---- Leading.
 
-void EtcdStore::keep_lease() {
-  const Instant asked = loop_.now();
-  if (asked - renewed_ < kRenewal) return;
-  renewed_ = asked;
-  const bool is_new = lease_ == 0;
-  etcd_.call(
-      is_new ? "lease/grant" : "lease/keepalive",
-      json::write_object({{"ID", std::to_string(lease_)}, {"TTL", std::to_string(kLeaseSeconds)}}),
-      kPatience, [this, asked, is_new](const Result<Value>& reply) {
-        if (!reply) return;
-        const Value& lease = is_new ? *reply : member(*reply, "result");
-        const std::int64_t seconds = number(lease, "TTL");
-        // Others may have thought that it does not lead: it begins anew, with the next
-        // look().
-        const bool has_lapsed = fence_ != 0 && !leads();
-        lease_ = seconds == 0 ? 0 : number(lease, "ID");
-        lease_end_ = asked + std::chrono::seconds(seconds);
-        if (has_lapsed) fence_ = 0;
-        if (has_lapsed && std::exchange(was_leading_, false)) on_change();
-      });
+void EtcdStore::judge_leader(bool has_read_all) {
+  const bool is_mine = lease_ != 0 && holder_.lease == lease_;
+  if (is_mine && holder_.revision != spent_fence_) {
+    if (has_read_all) fence_ = holder_.revision;
+    needs_all_ = fence_ != holder_.revision;
+    troubles_.clear(Task::electing);
+    return;
+  }
+  fence_ = 0;
+  // A tool that copies keys from one etcd to another leaves their leases behind.
+  const bool is_orphan = holder_.lease == 0 && loop_.now() - held_since_ >= kOrphanAge;
+  if (is_mine || holder_.revision == 0 || is_orphan) return take_key();
+  if (holder_.page == page_) return;  // its own key under an earlier lease proves nothing
+  troubles_.clear(Task::electing);
+  troubles_.clear(Task::writing);
 }
 
 // The next look() finds out whether it has worked.
 void EtcdStore::take_key() {
-  if (lease_ == 0) return;
+  if (lease_ == 0 || loop_.now() < next_election_) return;
+  next_election_ = Instant::max();
   const auto put = [this](json::Writer& out) { write_put(out, key(kLeaderKey), page_, lease_); };
   etcd_.call("kv/txn", transaction(key(kLeaderKey), holder_.revision, json::array({put})),
-             kPatience, [](const Result<Value>&) {});
+             kPatience, [this](const Result<Value>& reply) {
+               next_election_ = loop_.now() + (reply ? 0us : kRenewal);
+               if (!reply) troubles_.note(Task::electing, reply.error().describe());
+             });
 }
+
+void EtcdStore::give_up_fence() {
+  if (fence_ != 0) spent_fence_ = std::exchange(fence_, 0);
+}
+
+void EtcdStore::keep_lease() {
+  // etcd renews a lease even if it is full or refuses the user. A dashboard that has the key and
+  // cannot lead must let it expire, so that the others can try, and either lead or report why not.
+  if (idle_renewals_ >= kIdleRenewalsMax && fence_ == 0) lease_ = 0;
+  const Instant asked = loop_.now();
+  etcd_.call(
+      lease_ == 0 ? "lease/grant" : "lease/keepalive",
+      json::write_object({{"ID", std::to_string(lease_)}, {"TTL", std::to_string(kLeaseSeconds)}}),
+      kPatience, [this, asked](const Result<Value>& reply) {
+        lease_timer_ = loop_.call_at(asked + kRenewal, [this] { keep_lease(); });
+        if (!reply) return troubles_.note(Task::renewing, reply.error().describe());
+        troubles_.clear(Task::renewing);
+        take_lease(*reply, asked);
+      });
+}
+
+void EtcdStore::take_lease(const Value& lease, Instant asked) {
+  const std::int64_t seconds = std::clamp<std::int64_t>(number(lease, "TTL"), 0, 3600);
+  // Others may have thought that it does not lead: it begins anew, with the next look().
+  const bool has_lapsed = fence_ != 0 && (!leads() || seconds == 0);
+  const bool may_have_key = holder_.lease == lease_ || troubles_.has(Task::reading);
+  idle_renewals_ = lease_ != 0 && fence_ == 0 && may_have_key ? idle_renewals_ + 1 : 0;
+  lease_ = seconds == 0 ? 0 : number(lease, "ID");
+  lease_end_ = asked + std::chrono::seconds(seconds);
+  if (has_lapsed && !writes_.empty()) give_up_fence();  // the write may yet fail without an answer
+  if (has_lapsed) fence_ = 0;
+  if (has_lapsed && std::exchange(was_leading_, false)) on_change();
+}
+
+// ---- Writing.
 
 void EtcdStore::write(std::vector<Change> changes, OnDone on_done) {
   writes_.push_back({std::move(changes), std::move(on_done)});
@@ -144,7 +199,9 @@ void EtcdStore::write(std::vector<Change> changes, OnDone on_done) {
 void EtcdStore::send_next() {
   if (!leads()) {
     loop_.call_after(0us, [this] {
-      end_write(fail(trouble_.empty() ? "no dashboard leads at the moment" : trouble_));
+      const std::string why = trouble();
+      give_up_fence();
+      end_write(fail(why.empty() ? "no dashboard leads at the moment" : why));
     });
     return;
   }
@@ -154,24 +211,30 @@ void EtcdStore::send_next() {
         write_put(out, key(change.name), *change.record, 0);
       });
   etcd_.call("kv/txn", transaction(key(kLeaderKey), fence_, requests), kPatience,
-             [this](const Result<Value>& reply) {
-               if (!reply) {
-                 trouble_ = reply.error().describe();
-                 const bool is_sent = reply.error().code() != Errc::closed;
-                 return end_write(fail(is_sent ? Errc::timed_out : Errc::closed, trouble_));
-               }
-               if (member(*reply, "succeeded").integer == 0)
-                 return end_write(fail("another dashboard leads"));
-               has_written_ = true;
-               if (number(member(*reply, "header"), "revision") > revision_)
-                 make_changes(writes_.front().changes, records_);
-               end_write({});
-             });
+             [this](const Result<Value>& reply) { end_write(judge_write(reply)); });
+}
+
+Result<> EtcdStore::judge_write(const Result<Value>& reply) {
+  if (!reply) {
+    // Unless the request itself is at fault, taking the key again shows when etcd accepts writes.
+    const bool is_invalid = reply.error().code() == Errc::syntax;
+    troubles_.note(is_invalid ? Task::writing : Task::electing, reply.error().describe());
+    if (!is_invalid) give_up_fence();
+    return std::unexpected(reply.error());
+  }
+  if (member(*reply, "succeeded").integer == 0) {
+    give_up_fence();
+    return fail("another dashboard leads");
+  }
+  troubles_.clear(Task::writing);
+  has_written_ = true;
+  if (number(member(*reply, "header"), "revision") > revision_)
+    make_changes(writes_.front().changes, records_);
+  return {};
 }
 
 void EtcdStore::end_write(Result<> done) {
   CHECK(!writes_.empty());
-  if (!done) fence_min_ = std::max(fence_min_, std::exchange(fence_, 0) + 1);
   OnDone on_done = std::move(writes_.front().on_done);
   writes_.pop_front();
   if (!writes_.empty()) send_next();

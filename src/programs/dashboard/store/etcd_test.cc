@@ -3,7 +3,6 @@
 #include <gtest/gtest.h>
 
 #include "json/reader.h"
-#include "programs/dashboard/store/open_store.h"
 
 namespace banyan::dashboard {
 namespace {
@@ -25,16 +24,45 @@ TEST(Etcd, leaves_out_what_is_zero_and_writes_numbers_as_texts) {
   EXPECT_EQ(number(json::member(reply, "result"), "TTL"), 0);
 }
 
-TEST(Etcd, is_named_by_a_url) {
-  const StorePlace place = *parse_store_url("etcd://a,[::1],b:1/shop", ":2379");
-  ASSERT_EQ(place.servers.size(), 3U);
-  EXPECT_EQ(place.servers[0].to_string(), "a:2379");
-  EXPECT_EQ(place.servers[1].to_string(), "[::1]:2379");
-  EXPECT_EQ(place.servers[2].to_string(), "b:1");
-  EXPECT_EQ(place.name, "shop");
-  EXPECT_EQ(parse_store_url("etcd://a/", ":2379")->name, "banyan");
-  for (const char* url : {"etcd://", "etcd://a:x", "etcd://a,", "etcd:///name"})
-    EXPECT_FALSE(parse_store_url(url, ":2379").has_value()) << url;
+using Kind = EtcdRefusal::Kind;
+
+void expect_refusal(int status, std::string body, Kind kind, Bytes cause, Bytes secret = "") {
+  const auto reply = read_etcd_reply({.status = status, .body = std::move(body)}, secret);
+  ASSERT_FALSE(reply.has_value()) << cause;
+  EXPECT_EQ(reply.error().cause, cause);
+  EXPECT_EQ(reply.error().kind, kind) << cause;
+}
+
+TEST(EtcdReply, has_the_cause_in_each_form_of_an_error) {
+  expect_refusal(403, R"({"error":"not you","code":7})", Kind::denied, "not you");
+  expect_refusal(401, R"({"code":16,"message":"too old"})", Kind::token, "too old");
+  expect_refusal(400, R"({"code":3,"message":"too large"})", Kind::request, "too large");
+  expect_refusal(200, R"({"error":{"grpc_code":14,"message":"no leader"}})", Kind::unavailable,
+                 "no leader");
+  expect_refusal(429, R"({"code":8,"message":"mvcc: database space exceeded"})", Kind::full,
+                 "mvcc: database space exceeded");
+  expect_refusal(500, R"({"code":2,"error":"auth: revision in header is old"})", Kind::token,
+                 "auth: revision in header is old");
+}
+
+TEST(EtcdReply, shows_what_another_server_answers) {
+  expect_refusal(502, "no\nbackend\n", Kind::unavailable, "HTTP status 502: no backend");
+  expect_refusal(503, "", Kind::unavailable, "HTTP status 503");
+  expect_refusal(200, "{}", Kind::unavailable, "HTTP status 200, not from etcd's JSON gateway: {}");
+}
+
+TEST(EtcdReply, does_not_repeat_a_password) {
+  for (const char* body : {R"(bad: a"b)", R"(bad: {"password":"a\"b"})"})
+    expect_refusal(400, body, Kind::unavailable,
+                   "HTTP status 400: an answer that quotes the login, and is therefore not shown",
+                   R"(a"b)");
+}
+
+TEST(EtcdReply, is_the_first_result_of_a_stream) {
+  const auto reply = read_etcd_reply(
+      {.status = 200, .body = "{\"result\":{\"TTL\":\"2\"}}\n{\"error\":{\"code\":1}}\n"}, "");
+  ASSERT_TRUE(reply.has_value());
+  EXPECT_EQ(number(*reply, "TTL"), 2);
 }
 
 }  // namespace

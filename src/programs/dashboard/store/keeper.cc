@@ -87,7 +87,7 @@ void Keeper::keep_activity() {
       changes.push_back({fmt::format("{}{}-{}", kActivity, entry.time, entry.number),
                          json::write_object({{"time", entry.time}, {"text", entry.text}})});
   if (changes.empty()) return;
-  kept_ = activity_.entries().back().number;
+  const std::uint64_t before = std::exchange(kept_, activity_.entries().back().number);
   const auto stored = find_entries(store_.records());
   const std::size_t count = stored.size() + changes.size();
   for (std::size_t i = 0; i < stored.size() && count - i > Activity::kEntriesMax; ++i)
@@ -95,7 +95,10 @@ void Keeper::keep_activity() {
   for (std::size_t i = 0; i < changes.size(); i += Store::kChangesMax) {
     const auto first = changes.begin() + static_cast<std::ptrdiff_t>(i);
     const auto size = std::min(Store::kChangesMax, changes.size() - i);
-    store_.write({first, first + static_cast<std::ptrdiff_t>(size)}, [](const Result<>&) {});
+    store_.write({first, first + static_cast<std::ptrdiff_t>(size)},
+                 [this, before](const Result<>& done) {
+                   if (!done) kept_ = std::min(kept_, before);  // the next call tries again
+                 });
   }
 }
 

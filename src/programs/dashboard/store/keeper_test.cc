@@ -16,14 +16,15 @@ class MemoryStore final : public Store {
   std::string leader() const override { return {}; }
   std::string trouble() const override { return {}; }
   const Records& records() const override { return all; }
-  void write(std::vector<Change> changes, OnDone) override {
+  void write(std::vector<Change> changes, OnDone on_done) override {
+    if (is_full) return on_done(fail("full"));
     EXPECT_LE(changes.size(), kChangesMax);
     for (const Change& change : changes) {
       if (change.record) all[change.name] = *change.record;
       if (!change.record) all.erase(change.name);
     }
   }
-  bool is_leader = false;
+  bool is_leader = false, is_full = false;
   Records all;
 };
 
@@ -85,6 +86,17 @@ TEST_F(DashboardKeeper, keeps_an_event_once_that_two_dashboards_have_seen) {
   store.is_leader = true;
   keeper.refresh();
   EXPECT_EQ(stored(), before);
+}
+
+TEST_F(DashboardKeeper, keeps_later_what_the_store_has_refused) {
+  store.is_leader = store.is_full = true;
+  keeper.refresh();
+  happen(1000, 1004);
+  keeper.keep_activity();
+  store.is_full = false;
+  keeper.keep_activity();
+  EXPECT_GT(stored(), 0U);
+  EXPECT_EQ(stored(), activity.entries().size());
 }
 
 TEST_F(DashboardKeeper, brings_the_latest_entries_back) {

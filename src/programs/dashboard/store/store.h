@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "base/time.h"
 
 namespace banyan::dashboard {
 
@@ -31,6 +32,10 @@ class Store {
     std::string name;
     std::optional<std::string> record;  // none: it is removed
   };
+  struct PastTrouble {
+    std::string text = {};  // empty: there has been none
+    UnixMs time = 0;
+  };
   using OnDone = std::move_only_function<void(Result<> done)>;
 
   Store() = default;
@@ -41,6 +46,8 @@ class Store {
   virtual bool leads() const = 0;
   virtual std::string leader() const = 0;   // the address of its page; empty: none is known
   virtual std::string trouble() const = 0;  // why none leads, or nothing can be written
+  // The latest error of a shared store, even if it is over.
+  virtual PastTrouble last_trouble() const { return {}; }
   virtual const Records& records() const = 0;
 
   virtual void write(std::vector<Change> changes, OnDone on_done) = 0;

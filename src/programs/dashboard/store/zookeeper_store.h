@@ -5,18 +5,20 @@
 //               either has changed, and make the second when it is gone. A session lasts 4 s at
 //               least as ZooKeeper is set up, so the leader writes its node again and again, and
 //               the others remove it when it has stayed the same for kLease.
-// Invariants    Each write names the version that it replaces. A new leader writes the records once
-//               as they are, so that no write of its predecessor can follow.
-//               /jodis/NAME has a node for each proxy that runs, as Codis's clients for Java look
-//               for them. These nodes stay without a dashboard. Only those that a dashboard has
-//               made are removed, and none while no proxy is known to run.
+// Vocabulary    A new leader writes the records once as they are, so that no write of its
+//               predecessor can follow. It is then *fenced*.
+// Invariants    Each write names the version that it replaces. A dashboard that cannot write the
+//               records does not keep the leader's node from the others. Versions can go back,
+//               because ZooKeeper can be restored from a backup.
 // Threads       The loop's.
 // Failure       trouble() names the server and what is wrong with it.
 #pragma once
 
 #include <deque>
 
+#include "programs/dashboard/store/jodis_nodes.h"
 #include "programs/dashboard/store/store.h"
+#include "programs/dashboard/store/troubles.h"
 #include "programs/dashboard/store/zookeeper.h"
 
 namespace banyan::dashboard {
@@ -24,47 +26,61 @@ namespace banyan::dashboard {
 class ZooKeeperStore final : public Store {
  public:
   static constexpr Duration kInterval = 200ms, kRenewal = 300ms, kLease = 1800ms;
+  static constexpr Duration kFencePause = 1s;  // after a refusal
 
   // `page`: where the other dashboards reach this one.
-  ZooKeeperStore(Loop& loop, std::vector<Address> servers, const std::string& name,
-                 std::string page);
+  ZooKeeperStore(Loop& loop, const StorePlace& place, std::string page, StoreLog log);
   ~ZooKeeperStore() override;
 
   bool leads() const override { return is_fenced_ && loop_.now() < lease_end_; }
   std::string leader() const override { return leader_; }
-  std::string trouble() const override { return trouble_; }
+  std::string trouble() const override { return troubles_.text(); }
+  PastTrouble last_trouble() const override { return troubles_.last(); }
   const Records& records() const override { return records_; }
   void write(std::vector<Change> changes, OnDone on_done) override;
   void tell_proxies(const std::vector<std::string>& running) override;
 
  private:
+  using Task = Troubles::Task;
+  using Code = ZooKeeper::Code;
+  using Reply = ZooKeeper::Reply;
   struct Waiting {
     std::vector<Change> changes;
     OnDone on_done;
   };
 
-  void make_paths();
   void look();
   void look_at_records();
-  void take_records(const ZooKeeper::Reply& reply);
+  void create_records();
+  void take_records(const Reply& reply);
+  void end_look(const std::string& failure);
   void judge_leader();
+  void take_node();
   void renew();
-  void end_look();
+  void fence();
   void tell_news();
   void send_next();
+  Result<> judge_write(const Result<Reply>& reply, Task on_refusal);
   void end_write(Result<> done);
 
   Loop& loop_;
   ZooKeeper client_;
-  const std::string path_, proxies_path_, page_;
+  const std::string path_, leader_path_, page_;
+  Troubles troubles_;
+  JodisNodes proxies_;
   TimerId timer_ = TimerId::none;
+
   Records records_;
-  std::string text_, trouble_ = "ZooKeeper has not answered yet", leader_;
-  std::int32_t version_ = -1;  // of the records; -1: they must be read
-  std::int64_t leading_ = 0;   // the session of the leader; 0: none leads
-  bool is_fenced_ = false;     // no earlier leader can write
-  std::int32_t beat_ = 0;      // the version of the leader's node
-  Instant lease_end_{}, renewed_{}, beaten_{};
+  std::string text_;           // of their node
+  std::int32_t version_ = -1;  // of that node; -1: it has never been read
+  std::int64_t changed_ = 0;   // its zxid
+  bool must_read_ = true;      // the text may be another one even if these two are the same
+
+  std::string leader_;
+  std::optional<std::int64_t> leading_;  // the owner of the leader's node; 0: it is not ephemeral
+  std::int32_t beat_ = 0;                // the version of that node
+  bool is_fenced_ = false;
+  Instant lease_end_{}, renewed_{}, beaten_{}, next_fence_{};
   bool was_leading_ = false, has_news_ = false;
   std::deque<Waiting> writes_;  // the first one is under way
 };

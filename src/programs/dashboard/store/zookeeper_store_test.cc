@@ -21,5 +21,19 @@ TEST(ZooKeeperStore, gives_up_old_activity_when_a_node_is_full) {
   EXPECT_EQ(records.size(), 2U) << "the others stay";
 }
 
+TEST(ZooKeeperWire, refuses_a_list_with_fewer_children_than_it_announces) {
+  std::string frame(16, '\0');
+  zookeeper::put(frame, std::int32_t{2});
+  zookeeper::put_text(frame, "a");
+  EXPECT_FALSE(zookeeper::read_reply(frame, zookeeper::Type::list).has_value());
+  zookeeper::put_text(frame, "b");
+  EXPECT_EQ(zookeeper::read_reply(frame, zookeeper::Type::list).value().children,
+            (std::vector<std::string>{"a", "b"}));
+}
+
+TEST(ZooKeeperWire, shows_the_number_of_an_unknown_error) {
+  EXPECT_EQ(zookeeper::describe(zookeeper::Code{-999}), "error -999");
+}
+
 }  // namespace
 }  // namespace banyan::dashboard

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/number.h"
 #include "base/version.h"
+#include "client/any_server.h"
 #include "resp/request_writer.h"
 
 namespace banyan::proxy {
@@ -29,6 +30,7 @@ class Entrance final : public client::Answer {
  public:
   Entrance(Client& client, PendingReply& pending, Backend& backend, Access access, Bytes text)
       : client_(client),
+        pool_(client.login().pool()),
         pending_(pending),
         backend_(backend),
         access_(std::move(access)),
@@ -37,33 +39,53 @@ class Entrance final : public client::Answer {
   // A connection whose user gives a wrong password stays his.
   void start() {
     client::Command command{.is_readonly = true, .timeout = kEntranceTime};
-    if (access_.password.empty())
+    if (!access_.has_own_login())
       resp::append_command(command.bytes, {"PING"});
     else
       resp::append_command(command.bytes, {"AUTH", access_.user.empty() ? "default" : access_.user,
                                            access_.password});
-    backend_.router.start(std::move(command), *this);
+    ask_any_server(client_.worker().loop(), backend_.router, std::move(command), *this);
   }
 
   void on_reply(Bytes reply) override {
     const std::unique_ptr<Entrance> self(this);
-    if (!access_.password.empty() && reply[0] == '-') return pending_.on_reply(reply);
+    if (access_.has_own_login() && reply[0] == '-') return refuse(reply);
     backend_.is_proven = true;
     if (pending_.is_awaited()) client_.enter(access_);
     pending_.on_reply(text_);
   }
   void on_failure(const client::Failure& failure) override {
     const std::unique_ptr<Entrance> self(this);
-    pending_.on_reply(encode_error(reason_of(failure.error)));
+    refuse(encode_error(reason_of(failure.error)));
   }
 
  private:
+  void refuse(Bytes error) {
+    pool_.on_refused(access_);
+    pending_.on_reply(error);
+  }
+
   Client& client_;  // valid only while pending_ is awaited
+  Backends& pool_;
   PendingReply& pending_;
   Backend& backend_;
   const Access access_;
   const std::string text_;
 };
+
+// A user whom the proxy has checked itself is in effect at once, and so must the user's pin be.
+bool log_in(Client& client, Bytes user, Bytes password, Access& access) {
+  Login& login = client.login();
+  if (!login.log_in(user, password, access)) return false;
+  if (access.pin == login.access().pin) return true;
+  access.stop_tracking();  // the client sees other keys from now on
+  if (login.is_checked_by_servers()) return true;
+  Access pinned = login.access();
+  pinned.pin = access.pin;
+  pinned.stop_tracking();
+  client.enter(pinned);
+  return true;
+}
 
 std::string hello_text(int protocol, std::uint64_t id) {
   return fmt::format(
@@ -105,9 +127,9 @@ void run_auth(const Call& call) {
   const Words words = call.words();
   if (words.size() > 3) return call.reply_error("ERR syntax error");
   Access access = call.client.login().access();
-  if (!call.client.login().log_in(words.size() == 3 ? words[1] : Bytes(), words.back(), access))
+  if (!log_in(call.client, words.size() == 3 ? words[1] : Bytes(), words.back(), access))
     return call.reply_error(kWrongPassword);
-  change_access(call.client, access, kOkReply, !access.password.empty());
+  change_access(call.client, access, kOkReply, access.has_own_login());
 }
 
 // HELLO [protocol [AUTH user password] [SETNAME name]]
@@ -127,9 +149,9 @@ void run_hello(const Call& call) {
   bool is_login = false;
   for (std::size_t i = 2; i < words.size(); ++i) {
     if (equals_ignoring_case(words[i], "auth") && i + 2 < words.size()) {
-      if (!call.client.login().log_in(words[i + 1], words[i + 2], access))
+      if (!log_in(call.client, words[i + 1], words[i + 2], access))
         return call.reply_error(kWrongPassword);
-      is_login = !access.password.empty();
+      is_login = access.has_own_login();
       i += 2;
     } else if (equals_ignoring_case(words[i], "setname") && i + 1 < words.size()) {
       name = words[++i];

@@ -6,40 +6,89 @@ namespace banyan::proxy {
 namespace {
 
 constexpr Duration kKept = 60s;
+constexpr const char* kPing = "*1\r\n$4\r\nPING\r\n";
 // What the Router asks for itself has to pass, whatever clients may get.
 constexpr std::size_t kLargeReply = 4UL * 1024 * 1024;
 
 }  // namespace
 
 Backends::Backends(Loop& loop, std::shared_ptr<const Pool> pool, std::uint64_t seed,
-                   const Operation& operation)
-    : loop_(loop), pool_(std::move(pool)), rng_(seed) {
+                   const Operation& operation, ServerLog& log)
+    : loop_(loop), log_(log), pool_(std::move(pool)), rng_(seed) {
   if (operation.reply_max != 0)
     reply_bound_ = {std::max(operation.reply_max, kLargeReply), operation.too_large()};
+  else
+    reply_bound_ = {std::max(operation.memory_max, kLargeReply),
+                    "-LIMIT the reply is larger than --max-memory; the command has run\r\n"};
   counters.servers.resize(server_names(*pool_).size());
 }
 
-Access Backends::first_access() const { return {.database = pool_->servers.login.database}; }
+Access Backends::first_access() const {
+  return {.database = pool_->servers.login.database, .pin = pool_->pin_of("default")};
+}
 
 Backend& Backends::find(const Access& access) {
   std::unique_ptr<Backend>& backend = backends_[access];
-  if (backend == nullptr) {
-    client::Deployment deployment = pool_->servers;
-    deployment.login.protocol = access.protocol;
-    deployment.login.database = access.database;
-    deployment.login.reply_bound = reply_bound_;
-    deployment.tracking = access.tracking;
-    deployment.durability = access.durability;
-    if (!access.password.empty()) {
-      deployment.login.user = access.user;
-      deployment.login.password = access.password;
-    }
-    backend = std::make_unique<Backend>(loop_, deployment, rng_.next());
-    backend->unused_since = loop_.now();
-    if (pool_->hot.keys > 0 && access.is_shared())
-      backend->hot = std::make_unique<HotValues>(loop_, deployment, rng_.next(), pool_->hot);
-  }
+  if (backend == nullptr) backend = make_backend(access);
   return *backend;
+}
+
+std::unique_ptr<Backend> Backends::make_backend(const Access& access) {
+  client::Deployment deployment = pool_->servers;
+  deployment.login.protocol = access.protocol;
+  deployment.login.database = access.database;
+  deployment.login.reply_bound = reply_bound_;
+  deployment.tracking = access.tracking;
+  deployment.durability = access.durability;
+  if (access.has_own_login()) {
+    deployment.login.user = access.user;
+    deployment.login.password = access.password;
+    deployment.login.has_empty_password = access.password.empty();
+  }
+  std::size_t first_origin = 0;
+  if (!access.pin.empty() && deployment.placement != nullptr) {
+    first_origin = std::exchange(deployment.placement, nullptr)->member_of(access.pin);
+    deployment.origins = {pool_->servers.origins[first_origin]};
+  }
+  // Sharded groups pass no messages on, and a transaction or a script may publish.
+  if (!access.pin.empty() && deployment.slots != 0)
+    deployment.channel_slot = topology::slot_of(access.pin, deployment.slots);
+  auto backend = std::make_unique<Backend>(loop_, deployment, rng_.next());
+  backend->first_origin = first_origin;
+  backend->unused_since = loop_.now();
+  backend->router.flush_with(unflushed_);
+  backend->router.set_observer(
+      [this, &router = backend->router](const auto& event) { on_event(router, event); });
+  for (const Address& server : ejected_) backend->router.set_ejected(server, true);
+  if (!access.pin.empty() && deployment.has_slots())
+    backend->prefix = std::make_unique<KeyPrefix>(access.pin);
+  if (pool_->hot.keys > 0 && access.is_shared()) {
+    backend->hot = std::make_unique<HotValues>(loop_, deployment, rng_.next(), pool_->hot);
+    backend->hot->flush_with(unflushed_);
+  }
+  return backend;
+}
+
+void Backends::on_event(const client::Router& from, const client::ServerEvent& event) {
+  log_.note(pool_->name, event, counters.usage);
+  const bool is_ejected = event.kind == client::ServerEvent::Kind::ejected;
+  if (!is_ejected && event.kind != client::ServerEvent::Kind::put_back) return;
+  std::erase(ejected_, event.server);
+  if (is_ejected) ejected_.push_back(event.server);
+  for (const auto& [access, backend] : backends_) {
+    if (&backend->router != &from) backend->router.set_ejected(event.server, is_ejected);
+    backend->channels.follow_ring_soon();
+  }
+}
+
+// Only requests get a server ejected, and a worker may have nothing but subscribers.
+void Backends::test_servers_of_channels(Backend& backend) {
+  if (pool_->servers.ejection.failures == 0) return;
+  for (const client::Place place : backend.channels.incomplete_places()) {
+    client::Command ping{.bytes = kPing, .place = place, .is_readonly = true};
+    if (pool_->timeout > 0us) ping.timeout = pool_->timeout;
+    backend.router.start(std::move(ping), unheard_);
+  }
 }
 
 Backend& Backends::begin(const Access& access) {
@@ -54,13 +103,14 @@ Channels& Backends::channels(const Access& access) {
   Access plain = first_access();
   plain.user = access.user;
   plain.password = access.password;
+  plain.pin = access.pin;
   return find(plain).channels;
 }
 
 void Backends::connect() {
   client::Router& router = find(first_access()).router;
   for (const client::Place place : router.all_places())
-    router.start({.bytes = "*1\r\n$4\r\nPING\r\n", .place = place, .is_readonly = true}, unheard_);
+    router.start({.bytes = kPing, .place = place, .is_readonly = true}, unheard_);
   router.flush();
 }
 
@@ -72,12 +122,16 @@ void Backends::change(std::shared_ptr<const Pool> pool, bool keeps_servers) {
     replaced_.push_back(std::move(backend));
   }
   backends_.clear();
+  ejected_.clear();
   counters.servers.assign(server_names(*pool_).size(), {});
 }
 
 void Backends::forget_unused() {
   const Instant now = loop_.now();
-  for (const auto& [access, backend] : backends_) backend->channels.tidy_up();
+  for (const auto& [access, backend] : backends_) {
+    backend->channels.tidy_up();
+    test_servers_of_channels(*backend);
+  }
   for (const auto& backend : replaced_) backend->channels.tidy_up();
   std::erase_if(replaced_, [](const auto& backend) { return is_free(*backend); });
   std::erase_if(backends_, [&](const auto& each) {
@@ -85,14 +139,27 @@ void Backends::forget_unused() {
     if (!is_free(backend)) backend.unused_since = now;
     const Duration kept = each.first.is_shared() ? kKept : 0us;  // no other client will need it
     if (backend.unused_since + kept >= now || each.first == first_access()) return false;
-    std::vector<client::Traffic> traffic(counters.servers.size());
-    backend.router.add_traffic(traffic);
-    for (std::size_t i = 0; i < traffic.size(); ++i) {
-      traffic[i].connections = 0;  // they end here
-      counters.servers[i] += traffic[i];
-    }
+    keep_traffic_of(backend);
     return true;
   });
+}
+
+void Backends::forget_refused() {
+  for (const Access& access : std::exchange(refused_, {})) {
+    const auto found = backends_.find(access);
+    if (found == backends_.end() || !is_free(*found->second)) continue;
+    keep_traffic_of(*found->second);
+    backends_.erase(found);
+  }
+}
+
+void Backends::keep_traffic_of(const Backend& backend) {
+  std::vector<client::Traffic> traffic(counters.servers.size());
+  backend.router.add_traffic(std::span(traffic).subspan(backend.first_origin));
+  for (std::size_t i = 0; i < traffic.size(); ++i) {
+    traffic[i].connections = 0;  // they end here
+    counters.servers[i] += traffic[i];
+  }
 }
 
 bool Backends::is_idle() const {
@@ -104,7 +171,7 @@ void Backends::add_counters(PoolCounters& sum) const {
   sum += counters;
   for (const auto& [access, backend] : backends_) {
     sum.client_connections += static_cast<std::int64_t>(backend->sessions);
-    backend->router.add_traffic(sum.servers);
+    backend->router.add_traffic(std::span(sum.servers).subspan(backend->first_origin));
   }
   for (const auto& backend : replaced_)
     sum.client_connections += static_cast<std::int64_t>(backend->sessions);

@@ -3,8 +3,12 @@
 //
 // Invariants   A blocking command has a server connection of its own, and is its client's only
 //              request under way. It is cancelled when the client leaves (ReplyQueue::abandon).
+//              It waits again after a failover, for the time that is left. All attempts of a write
+//              name one receipt (dispatch/receipts.h), so that together they take one element.
 // Threads      Only the worker's thread calls these functions.
-// Failure      Whatever the Router reports for the command becomes its reply.
+// Failure      A command whose time ends while no server can take it returns null. If a server
+//              that keeps no receipts takes an element and fails before it replies, the element is
+//              lost, as it is without a proxy.
 #pragma once
 
 #include "programs/proxy/core/client.h"
@@ -19,5 +23,8 @@ void forward_blocking(Client& client, const Request& request);
 // Ends the client's blocking command with an error, or as if its timeout had expired. Returns false
 // if the client is not blocked.
 bool unblock(Client& client, bool is_error);
+// Asks for the command of a blocked client to be taken back from its server and returned to the
+// client's input, so that it can continue elsewhere. The caller repeats this until it has happened.
+void recall_blocking(Client& client);
 
 }  // namespace banyan::proxy

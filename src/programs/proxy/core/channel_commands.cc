@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "programs/proxy/core/forwarding.h"
+
 namespace banyan::proxy {
 namespace {
 
@@ -12,17 +14,8 @@ using Way = Channels::Way;
 // "(p|s)subscribe", "(p|s)unsubscribe".
 Way way_of(Bytes verb) {
   const char first = to_lower(verb[0]);
-  return first == 'p'                               ? Way::pattern
-         : first == 's' && to_lower(verb[1]) != 'u' ? Way::shard
-                                                    : Way::channel;
-}
-
-// As Redis counts: sharded channels apart from the others.
-std::size_t count_channels(const Client& client, Way way) {
-  const auto is_counted = [way](const Channels::Channel& channel) {
-    return (channel.first == Way::shard) == (way == Way::shard);
-  };
-  return static_cast<std::size_t>(std::ranges::count_if(client.channels(), is_counted));
+  if (first == 'p') return Way::pattern;
+  return first == 's' && !equals_ignoring_case(verb, "subscribe") ? Way::shard : Way::channel;
 }
 
 // `channel` is null if an UNSUBSCRIBE has found no channel.
@@ -34,7 +27,8 @@ void append_channel_reply(std::string& out, const Call& call, const std::string*
     append_bulk(out, *channel);
   else
     out += null_bulk(call.protocol());
-  out += fmt::format(":{}\r\n", count_channels(call.client, way_of(verb)));
+  out += fmt::format(
+      ":{}\r\n", call.client.is_subscriber() ? call.client.subscriptions().count(way_of(verb)) : 0);
 }
 
 }  // namespace
@@ -52,7 +46,8 @@ void run_subscribe(const Call& call) {
   }
   PendingReply& pending = client.replies().begin();
   client.replies().hold_up_later_requests();
-  client.login().channels().confirm(subscriptions, pending, std::move(text), std::move(added));
+  client.login().channels().confirm(subscriptions, pending, std::move(text), std::move(added),
+                                    request_timeout(client.login()));
 }
 
 void run_unsubscribe(const Call& call) {

@@ -7,11 +7,6 @@
 #include "client/subscriptions.h"
 
 namespace banyan::proxy {
-namespace {
-
-constexpr Duration kPatience = 10s;
-
-}  // namespace
 
 std::vector<client::Place> Channels::places_for(const Channel& channel) const {
   return client::find_channel_places(router_, channel.first, channel.second);
@@ -23,6 +18,7 @@ client::Subscriber& Channels::subscriber_at(client::Place place) {
     subscriber = client::make_subscriber(
         loop_, router_, place, [this](const client::Message& message) { on_message(message); });
     subscriber->set_on_complete([this] { on_complete(); });
+    subscriber->set_on_unreachable([this] { on_complete(); });
     subscriber->set_on_refused(
         [this](const Channel& channel, const std::string& error) { on_refused(channel, error); });
   }
@@ -42,16 +38,43 @@ void Channels::remove(ChannelClient& client, const Channel& channel) {
   if (found == clients_.end() || found->second.erase(&client) == 0 || !found->second.empty())
     return;
   clients_.erase(found);
+  // There may be a subscriber for each slot. In a ring, an ejection may have changed the place.
+  if (router_.deployment().has_slots())
+    return subscriber_at(places_for(channel).front()).remove(channel.first, channel.second);
   for (const auto& [place, subscriber] : subscribers_)
     subscriber->remove(channel.first, channel.second);
 }
 
-void Channels::confirm(ChannelClient& client, PendingReply& pending, std::string reply,
-                       std::vector<Channel> added) {
-  set_hearing(client, added, false);
-  waiting_.push_back(
-      {&client, &pending, std::move(reply), std::move(added), loop_.now() + kPatience});
+void Channels::follow_ring() {
+  if (router_.has_one_group() || router_.deployment().has_slots()) return;
+  const std::vector<client::Place> members = router_.all_places();
+  std::erase_if(subscribers_,
+                [&](const auto& each) { return std::ranges::count(members, each.first) == 0; });
+  for (const Channel& channel : std::views::keys(clients_)) {
+    const std::vector<client::Place> places = places_for(channel);
+    for (const auto& [place, subscriber] : subscribers_)
+      if (std::ranges::count(places, place) == 0) subscriber->remove(channel.first, channel.second);
+    for (const client::Place place : places)
+      subscriber_at(place).add(channel.first, channel.second);
+  }
+  for (Waiting& waiting : waiting_) waiting.confirmed = 0;
   on_complete();
+}
+
+std::vector<client::Place> Channels::incomplete_places() const {
+  std::vector<client::Place> places;
+  for (const auto& [place, subscriber] : subscribers_)
+    if (!subscriber->is_complete()) places.push_back(place);
+  return places;
+}
+
+void Channels::confirm(ChannelClient& client, PendingReply& pending, std::string reply,
+                       std::vector<Channel> added, Duration timeout) {
+  Waiting waiting{&client, &pending, std::move(reply), std::move(added), loop_.now() + timeout};
+  if (is_confirmed(waiting)) return pending.on_reply(waiting.reply);
+  set_hearing(client, waiting.added, false);
+  deadline_.ring_by(waiting.deadline);
+  waiting_.push_back(std::move(waiting));
 }
 
 void Channels::set_hearing(ChannelClient& client, const std::vector<Channel>& channels,
@@ -63,19 +86,25 @@ void Channels::set_hearing(ChannelClient& client, const std::vector<Channel>& ch
 }
 
 // Servers that have none of them do not matter.
-bool Channels::are_confirmed(const std::vector<Channel>& channels) const {
-  for (const Channel& channel : channels)
-    for (const client::Place place : places_for(channel))
-      if (const auto found = subscribers_.find(place);
-          found != subscribers_.end() && !found->second->is_complete())
-        return false;
+bool Channels::is_confirmed(Waiting& waiting) const {
+  for (; waiting.confirmed < waiting.added.size(); ++waiting.confirmed)
+    for (const client::Place place : places_for(waiting.added[waiting.confirmed]))
+      if (is_awaited(place)) return false;
   return true;
+}
+
+bool Channels::is_awaited(client::Place place) const {
+  const auto found = subscribers_.find(place);
+  if (found == subscribers_.end() || found->second->is_complete()) return false;
+  const bool is_in_ring = place != client::kAnywhere && !router_.deployment().has_slots();
+  return !is_in_ring || !found->second->is_unreachable() ||
+         router_.find_group(place)->has_alternatives;
 }
 
 void Channels::on_complete() {
   std::vector<Waiting> confirmed;
   std::erase_if(waiting_, [&](Waiting& waiting) {
-    if (!are_confirmed(waiting.added)) return false;
+    if (!is_confirmed(waiting)) return false;
     confirmed.push_back(std::move(waiting));
     return true;
   });
@@ -106,7 +135,12 @@ void Channels::on_refused(const Channel& channel, const std::string& error) {
 }
 
 void Channels::tidy_up() {
-  if (clients_.empty()) subscribers_.clear();
+  if (!clients_.empty()) return;
+  subscribers_.clear();
+  on_complete();  // for clients that have left
+}
+
+void Channels::expire() {
   const Instant now = loop_.now();
   std::vector<Waiting> late;
   std::erase_if(waiting_, [&](Waiting& waiting) {
@@ -114,6 +148,7 @@ void Channels::tidy_up() {
     late.push_back(std::move(waiting));
     return true;
   });
+  for (const Waiting& waiting : waiting_) deadline_.ring_by(waiting.deadline);
   std::string reason;
   for (const auto& [place, subscriber] : subscribers_)
     if (!subscriber->error().empty()) reason = ": " + subscriber->error();

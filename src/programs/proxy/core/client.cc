@@ -11,7 +11,7 @@ Client::Client(WorkerContext& worker, Backends& pool, Session& session,
     : connection_(worker, session, std::move(stream), id),
       login_(pool, connection_),
       replies_(connection_, input_, login_),
-      tracking_(replies_) {
+      tracking_(replies_, login_) {
   ++pool.counters.usage.clients;
 }
 
@@ -38,7 +38,9 @@ void Client::enter(const Access& access) {
     if (access == current) return;
     transaction_.lose_watch(login_.router());
   }
-  if (access.user != current.user || access.password != current.password) unsubscribe_all();
+  if (access.user != current.user || access.password != current.password ||
+      access.pin != current.pin)
+    unsubscribe_all();
   login_.switch_to(access, tracking_);
 }
 
@@ -68,9 +70,16 @@ void Client::close() {
   worker().common().meters->on_client_gone();
   unsubscribe_all();
   // A WATCH that is under way closes the watch itself when it finds that the client has gone.
-  if (!transaction_.is_watch_unconfirmed()) transaction_.forget_watch(login_.router());
+  if (!transaction_.is_watch_unconfirmed()) transaction_.close_watch(login_.router());
   connection_.close();
   replies_.abandon();
+}
+
+std::size_t Client::held_bytes() {
+  return input_.held().size() + connection_.held_bytes() + replies_.held_bytes() +
+         (wait != nullptr ? wait->held_bytes : 0) +
+         (transaction_.is_in_multi() ? transaction_.queued().bytes() : 0) +
+         (subscriptions_ != nullptr ? subscriptions_->held_bytes() : 0);
 }
 
 std::unique_ptr<Stream> Client::leave() {

@@ -75,6 +75,26 @@ class Client {
   // Returns the open stream, for another process. Requires may_leave() of session_handover.h.
   std::unique_ptr<Stream> leave();
 
+  // Returns how many bytes closing this client would free.
+  std::size_t held_bytes();
+
+  // A command that waits for keys (blocking_commands.h).
+  class Wait {
+   public:
+    virtual ~Wait() = default;
+    virtual void recall() = 0;
+    // Returns whether its keys belong to another server of the ring by now.
+    virtual bool is_misplaced() const = 0;
+    std::size_t held_bytes = 0;
+  };
+  std::unique_ptr<Wait> wait;  // null unless the client is blocked
+  // The last blocking write, if it has ended without a server's reply. It may have taken an
+  // element, which the client gets if its next blocking write is the same.
+  struct Unanswered {
+    std::uint64_t fingerprint = 0;
+    std::uint64_t receipt_number = 0;  // 0: there is no such command
+  } unanswered;
+
  private:
   Connection connection_;
   RequestInput input_;

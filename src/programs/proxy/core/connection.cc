@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include <fmt/core.h>
+
 #include "base/check.h"
 
 namespace banyan::proxy {
@@ -73,8 +75,13 @@ void Connection::end_later() {
   expect_to_send();
 }
 
-void Connection::mark_overdue() {
-  is_overdue_ = true;
+void Connection::mark_overdue(Bytes reason) {
+  if (std::exchange(is_overdue_, true)) return;
+  worker_.common().env.write_log_line(
+      fmt::format("banyan-proxy: client {} is disconnected: {}\n", address(), reason));
+  std::string().swap(output_);
+  sent_ = 0;
+  is_ending_ = true;
   expect_to_send();
 }
 

@@ -62,6 +62,11 @@ class Connection {
     if (is_overdue_) return;
     if (output_.capacity() < kSmallestBuffer) output_ = worker_.take_buffer();
     output_ += bytes;
+    worker_.note_memory(bytes.size());
+  }
+  std::size_t held_bytes() const {
+    return output_.size() + facts_.name.size() + facts_.library.size() +
+           facts_.library_version.size();
   }
   std::size_t unsent() const { return output_.size() - sent_; }
   // Writes as much as the stream accepts. Unless the caller closes the connection, it then calls
@@ -78,7 +83,8 @@ class Connection {
   // The same, but the connection is also closed in this turn if no reply is outstanding.
   void end_later();
   bool is_ending() const { return is_ending_; }
-  void mark_overdue();
+  // Drops the output, and logs `reason` unless the connection is overdue already.
+  void mark_overdue(Bytes reason);
   bool is_overdue() const { return is_overdue_; }
 
  private:

@@ -10,9 +10,15 @@
 #include "programs/proxy/core/call.h"
 #include "programs/proxy/core/own_commands.h"
 #include "programs/proxy/core/transaction_commands.h"
+#include "resp/request_writer.h"
 
 namespace banyan::proxy {
 namespace {
+
+void refuse(const Call& call, Bytes error) {
+  if (call.client.transaction().is_in_multi()) call.client.transaction().queued().refuse();
+  call.reply_error(error);
+}
 
 // Checks the user's rights and the limits. Returns false after replying with the refusal.
 bool admit(const Call& call) {
@@ -22,8 +28,7 @@ bool admit(const Call& call) {
   const std::string refusal = guard->check(call.words(), call.request.facts,
                                            call.request.raw.size(), client.worker().loop().now());
   if (refusal.empty()) return true;
-  if (client.transaction().is_in_multi()) client.transaction().queued().refuse();
-  call.reply_error(refusal);
+  refuse(call, refusal);
   return false;
 }
 
@@ -79,9 +84,16 @@ bool dispatch_admitted(const Call& call) {
     queue_command(call, own == nullptr || means_the_same_at_servers(own->name, client.worker()));
     return true;
   }
+  const std::size_t bytes = client.transaction().is_in_multi()
+                                ? client.transaction().queued().bytes()
+                                : request.raw.size();
+  if (travels_alone(client, bytes) && !client.replies().is_empty()) return false;
   if (own != nullptr) return dispatch_own(call, *own);
   if (request.facts == nullptr || !client::will_block(*request.facts, request.words)) {
     forward(client, request);
+    if (client.login().router().deployment().slots != 0 && request.facts != nullptr &&
+        client::may_take_two_rounds(*request.facts) && !client.replies().is_empty())
+      client.replies().hold_up_later_requests();
     return true;
   }
   if (!client.replies().is_empty()) return false;
@@ -94,7 +106,25 @@ bool dispatch_admitted(const Call& call) {
 bool Dispatcher::run_with_checks(Client& client, const Request& request) {
   const Call call{client, request};
   if (!std::exchange(is_postponed_, false) && !admit(call)) return true;
-  if (may_forward(client, request)) {
+  KeyPrefix* const prefix = client.login().backend().prefix.get();
+  if (prefix == nullptr || !client.login().is_logged_in()) return run_admitted(client, request);
+  const Result<client::Words> renamed =
+      prefix->add_to(request.words, request.facts, client.worker());
+  if (!renamed) {
+    refuse(call, renamed.error().reply_line());
+    return true;
+  }
+  const std::vector<Bytes> words(renamed->begin(), renamed->end());
+  std::string raw;
+  resp::append_command(raw, words);
+  return run_admitted(client, {.words = words, .raw = raw, .facts = request.facts});
+}
+
+bool Dispatcher::run_admitted(Client& client, const Request& request) {
+  const Call call{client, request};
+  if (client.login().is_logged_in() && touches_control_key(client, request)) {
+    refuse(call, client::kControlKeyRefusal);
+  } else if (may_forward(client, request)) {
     forward(client, request);
   } else if (!dispatch_admitted(call)) {
     DCHECK(!client.replies().is_empty());  // Only a reply wakes the input again.

@@ -8,6 +8,7 @@
 // Failure      A request that is refused gets an error reply.
 #pragma once
 
+#include "client/control_keys.h"
 #include "programs/proxy/core/client.h"
 #include "programs/proxy/core/forwarding.h"
 #include "programs/proxy/core/request.h"
@@ -20,6 +21,7 @@ class Dispatcher {
   // before any other. Requires ReplyQueue::may_start_request().
   bool run(Client& client, const Request& request) {
     if (may_forward(client, request) && client.login().guard() == nullptr &&
+        client.login().backend().prefix == nullptr && !touches_control_key(client, request) &&
         client.tracking().caching() == client::Caching::as_usual) [[likely]] {
       forward(client, request);
       return true;
@@ -34,9 +36,14 @@ class Dispatcher {
     const bool is_simple = facts != nullptr && facts->first_key != 0 && !facts->blocks &&
                            !facts->changes_connection && facts->count_at == 0 &&
                            facts->first_key != client::CommandFacts::kContainer;
-    return is_simple && client.login().is_logged_in() && !client.transaction().is_in_multi() &&
-           !client.is_in_subscriber_mode();
+    return is_simple && request.raw.size() < kLargeRequest && client.login().is_logged_in() &&
+           !client.transaction().is_in_multi() && !client.is_in_subscriber_mode();
   }
+  static bool touches_control_key(Client& client, const Request& request) {
+    return client.login().router().deployment().slots != 0 &&
+           client::touches_control_key(request.facts, request.words);
+  }
+  bool run_admitted(Client& client, const Request& request);
   bool run_with_checks(Client& client, const Request& request);
 
   bool is_postponed_ = false;  // the next request has been offered before, and passed the Guard

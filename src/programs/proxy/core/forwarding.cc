@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "client/any_server.h"
+
 namespace banyan::proxy {
 namespace {
 
@@ -15,6 +17,27 @@ bool answer_from_memory(Client& client, HotValues& hot, const Request& request) 
   return true;
 }
 
+// Passes a reply on to a pinned client, with the keys named as that client knows them.
+class RenamedReply final : public client::Answer {
+ public:
+  RenamedReply(PendingReply& pending, const KeyPrefix& prefix, KeyNames names)
+      : pending_(pending), prefix_(prefix), names_(names) {}
+
+  void on_reply(Bytes reply) override {
+    const std::unique_ptr<RenamedReply> self(this);
+    pending_.on_reply(prefix_.remove_from(reply, names_));
+  }
+  void on_failure(const client::Failure& failure) override {
+    const std::unique_ptr<RenamedReply> self(this);
+    pending_.on_failure(failure);
+  }
+
+ private:
+  PendingReply& pending_;
+  const KeyPrefix& prefix_;
+  const KeyNames names_;
+};
+
 }  // namespace
 
 void forward(Client& client, const Request& request) {
@@ -22,8 +45,18 @@ void forward(Client& client, const Request& request) {
   if (backend.hot != nullptr && answer_from_memory(client, *backend.hot, request)) return;
   PendingReply& reply = begin_server_call(client, request, request.raw.size());
   follow_write(client, reply, request.facts);
+  if (suits_any_server(request.facts) && is_ring(backend.router)) [[unlikely]]
+    return ask_any_server(
+        client.worker().loop(), backend.router,
+        make_command(backend.router, request.facts, request.words, call_options(client, request)),
+        reply);
+  client::Answer* answer = &reply;
+  if (backend.prefix != nullptr) [[unlikely]] {
+    if (const KeyNames names = find_key_names(request.facts); names != KeyNames::none)
+      answer = new RenamedReply(reply, *backend.prefix, names);
+  }
   client::run_command(backend.router, request.facts, request.words, call_options(client, request),
-                      reply);
+                      *answer);
 }
 
 Duration request_timeout(const Login& login) {
@@ -36,13 +69,18 @@ client::CallOptions call_options(Client& client, const Request& request) {
   const ReplyQueue& replies = client.replies();
   const Pool& pool = login.pool().pool();
   const bool is_reader = pool.readers.empty() || std::ranges::count(pool.readers, login.user()) > 0;
+  // A replica may lack a change from before the WATCH, which EXEC would then overwrite.
+  const bool may_use_replica =
+      pool.reads != client::ReadFrom::primary && is_reader && !client.transaction().is_watching();
   return {.timeout = request_timeout(login),
-          .from = is_reader ? pool.reads : client::ReadFrom::primary,
+          .from = may_use_replica ? pool.reads : client::ReadFrom::primary,
           .as_of = !pool.reads_own_writes         ? Instant()
                    : replies.has_pending_writes() ? Instant::max()
                                                   : replies.written_at(),
+          .write_began = replies.write_began(),
           .caching = client.tracking().caching(),
           .sender = client.id(),
+          .is_alone = travels_alone(client, request.raw.size()),
           .encoded = request.raw};
 }
 
@@ -56,6 +94,7 @@ PendingReply& begin_server_call(Client& client, const Request& request, std::siz
 }
 
 void follow_write(Client& client, PendingReply& reply, const client::CommandFacts* facts) {
+  if (client::may_write(facts)) client.replies().note_write_began(client.worker().loop().now());
   const Pool& pool = client.login().pool().pool();
   // This also applies while the client's backend has no hot values, because the client may return
   // to one that has them.

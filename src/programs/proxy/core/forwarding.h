@@ -15,6 +15,11 @@ namespace banyan::proxy {
 // The timeout of a request that has none.
 constexpr Duration kForever = std::chrono::hours(24 * 365);
 
+// Such a request waits for the client's earlier ones, and gets a connection of its own.
+inline bool travels_alone(Client& client, std::size_t request_bytes) {
+  return request_bytes >= kLargeRequest && client.login().access().is_shared();
+}
+
 // Sends a request that does not block, or answers it from the hot values.
 void forward(Client& client, const Request& request);
 

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "base/number.h"
+#include "programs/proxy/core/blocking_commands.h"
 #include "programs/proxy/core/proxy.h"
 #include "programs/proxy/core/session.h"
 #include "programs/proxy/core/session_handover.h"
@@ -70,12 +71,14 @@ void Worker::hand_over(const Leaving& leaving) {
   }
   for (const auto& pool : pools_) pool->hold_up(true);
   int idle = kIdlePerLook;
-  for (const auto& session : sessions_)
-    if (Client& client = session->client();
-        may_leave(client) && (client.input().is_paused() || idle-- > 0)) {
+  for (const auto& session : sessions_) {
+    Client& client = session->client();
+    if (client.replies().is_blocked() && may_move(client)) recall_blocking(client);
+    if (may_leave(client) && (client.input().is_paused() || idle-- > 0)) {
       std::string state = describe_for_successor(client);
       leaving.client(std::move(state), client.leave());
     }
+  }
   loop().call_after(kNextLook, [this, leaving] { hand_over(leaving); });
 }
 

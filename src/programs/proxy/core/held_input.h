@@ -36,6 +36,10 @@ class HeldInput {
     else
       pieces_.emplace_back(bytes);
   }
+  void prepend(Bytes bytes) {
+    size_ += bytes.size();
+    front_.insert(0, bytes);
+  }
   // Of the front.
   void remove(std::size_t count) {
     size_ -= count;

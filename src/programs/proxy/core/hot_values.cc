@@ -11,6 +11,7 @@ namespace {
 // Between reads of a key that has not changed. Clients that write and read in turn would otherwise
 // have it read for each of their reads.
 constexpr Duration kPause = 10ms;
+constexpr Duration kRenewedAfter = 500ms, kAgeMax = 1s;
 
 client::Deployment tracked(client::Deployment servers) {
   servers.login.protocol = 3;
@@ -64,7 +65,11 @@ Bytes HotValues::find(std::span<const Bytes> words, Instant since) {
   entry.was_used = true;
   const Instant now = loop_.now();
   const bool is_known = (entry.is_unfit || !entry.reply.empty()) && entry.ends > now;
-  if (is_known && (entry.is_unfit || entry.read_at >= since)) return entry.reply;
+  if (is_known && entry.is_unfit) return {};
+  if (is_known && entry.read_at >= since && entry.read_at + kAgeMax > now) {
+    if (entry.asked_at + kRenewedAfter <= now) read(entry);
+    return entry.reply;
+  }
   if (entry.has_changed || entry.asked_at + kPause <= now) read(entry);
   return {};
 }

@@ -3,7 +3,8 @@
 //
 // How it works  A key that is wanted is read over connections that track it (CLIENT TRACKING), and
 //               kept until a server says that it has changed, its time to live ends, or a
-//               connection is gone.
+//               connection is gone. No server says that a user has lost a right, so a key in use
+//               is also read again twice a second, and is never served after a whole second.
 //               One that is only too old for a client that has written since is read again, and
 //               serves the others meanwhile.
 // Invariants    find() gives nothing that was read before `since`. Never more keys and bytes than
@@ -32,7 +33,7 @@ class HotValues final : private client::Tracker {
   void want(std::span<const Bytes> words);
   // Its reply, valid until the next call; empty: a server has to say it.
   Bytes find(std::span<const Bytes> words, Instant since);
-  void flush() { router_.flush(); }
+  void flush_with(client::FlushList& list) { router_.flush_with(list); }
 
  private:
   struct Entry final : client::Answer {

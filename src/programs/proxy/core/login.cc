@@ -68,12 +68,12 @@ bool Login::is_checked_by_servers() const {
 }
 
 bool Login::log_in(Bytes user, Bytes password, Access& access) {
-  if (worker_.users() != nullptr) return log_in_from_file(user, password);
   const bool is_default = user.empty() || user == "default";
+  access.pin = pool_.pool().pin_of(is_default ? "default" : user);
+  if (worker_.users() != nullptr) return log_in_from_file(user, password);
   if (is_checked_by_servers()) {
-    // An Access without a password stands for the pool's own login, which every client starts with.
-    if (password.empty() && !is_default) return false;
-    access.user = user;
+    // An Access with neither stands for the pool's own login, which every client starts with.
+    access.user = is_default && password.empty() ? "default" : user;
     access.password = password;
     return true;
   }
@@ -97,7 +97,8 @@ bool Login::follow_users(const users::Users& users) {
 
 bool Login::restore(bool is_logged_in, Bytes user) {
   is_logged_in_ = is_logged_in;
-  if (const SharedUsers& users = worker_.users()) {
+  // A client that has not logged in keeps the user of a new connection, who may well be disabled.
+  if (const SharedUsers& users = worker_.users(); users != nullptr && is_logged_in) {
     const auto found = users->find(user);
     if (found == nullptr || !found->rights().is_on()) return false;
     guard_->set_user(found);

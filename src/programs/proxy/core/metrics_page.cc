@@ -30,6 +30,19 @@ constexpr Metric<PoolCounters> kPoolMetrics[] = {
      [](const PoolCounters& pool) { return pool.usage.requests; }},
     {"errors_total", "total_error_replies", Type::counter, "Replies that were errors.",
      [](const PoolCounters& pool) { return pool.usage.errors; }},
+    {"client_memory_bytes", "client_memory", Type::gauge, "Memory that counts toward --max-memory.",
+     [](const PoolCounters& pool) { return pool.usage.held_bytes; }},
+    {"evicted_clients_total", "evicted_clients", Type::counter,
+     "Clients that were disconnected because they held too much memory.",
+     [](const PoolCounters& pool) { return pool.usage.evicted_clients; }},
+    {"servers_lost_total", "servers_lost", Type::counter, "How often a server stopped answering.",
+     [](const PoolCounters& pool) { return pool.usage.servers_lost; }},
+    {"servers_ejected_total", "servers_ejected", Type::counter,
+     "How often a server was left out of the ring.",
+     [](const PoolCounters& pool) { return pool.usage.servers_ejected; }},
+    {"primaries_replaced_total", "primaries_replaced", Type::counter,
+     "How often another server took the place of a primary.",
+     [](const PoolCounters& pool) { return pool.usage.primaries_replaced; }},
 };
 
 constexpr Metric<Traffic> kServerMetrics[] = {

@@ -30,6 +30,14 @@ void run_quit(const Call& call) {
   call.client.connection().end_after_replies();
 }
 
+// A server would close the connection that all clients share. The body of the request, which a web
+// page may have chosen, must not run.
+void refuse_http(const Call& call) {
+  ++call.client.login().pool().counters.client_errors;
+  call.reply_error("ERR this port does not speak HTTP; the proxy's --metrics address does");
+  call.client.connection().end_after_replies();
+}
+
 void refuse_cluster(const Call& call) {
   call.reply_error("ERR This instance has cluster support disabled");
 }
@@ -41,6 +49,15 @@ void refuse_here(const Call& call) {
 
 constexpr OwnCommand on_channels(std::string_view name, Handler run, std::size_t least) {
   return {.name = name, .run = run, .least = least, .is_alone = true, .is_for_subscribers = true};
+}
+
+constexpr OwnCommand closing(std::string_view name, Handler run) {
+  return {.name = name,
+          .run = run,
+          .least = 1,
+          .is_for_all = true,
+          .is_for_subscribers = true,
+          .ends_transaction = true};
 }
 
 constexpr OwnCommand kTable[] = {
@@ -58,20 +75,17 @@ constexpr OwnCommand kTable[] = {
     {.name = "exec", .run = run_exec, .least = 1, .most = 1, .ends_transaction = true},
     {.name = "failover", .run = refuse_here, .least = 1},
     {.name = "hello", .run = run_hello, .least = 1, .is_alone = true, .is_for_all = true},
+    closing("host:", refuse_http),
     {.name = "info", .run = run_info, .least = 1},
     {.name = "monitor", .run = refuse_here, .least = 1},
     {.name = "multi", .run = run_multi, .least = 1, .most = 1},
     {.name = "ping", .run = run_ping, .least = 1, .most = 2, .is_for_subscribers = true},
+    closing("post", refuse_http),
     {.name = "proxy", .run = run_proxy, .least = 2},
     on_channels("psubscribe", run_subscribe, 2),
     {.name = "psync", .run = refuse_here, .least = 1},
     on_channels("punsubscribe", run_unsubscribe, 1),
-    {.name = "quit",
-     .run = run_quit,
-     .least = 1,
-     .is_for_all = true,
-     .is_for_subscribers = true,
-     .ends_transaction = true},
+    closing("quit", run_quit),
     {.name = "readonly", .run = refuse_cluster, .least = 1},
     {.name = "readwrite", .run = refuse_cluster, .least = 1},
     {.name = "replconf", .run = refuse_here, .least = 1},

@@ -52,7 +52,17 @@ class alignas(64) PendingReply final : public client::Answer {
 // Those of one worker, for using them again.
 class PendingReplies {
  public:
-  PendingReply& take() {
+  explicit PendingReplies(std::size_t request_bytes_max) : request_bytes_max_(request_bytes_max) {}
+
+  // No request may start while so many are under way, including those of clients that have gone.
+  bool is_full() const { return request_bytes_ > request_bytes_max_; }
+  // Returns true once after each time that it was full.
+  bool has_room_again() { return was_full_ && !is_full() && std::exchange(was_full_, false); }
+
+  // The caller stores `request_bytes` in the result.
+  PendingReply& take(std::size_t request_bytes) {
+    request_bytes_ += request_bytes;
+    was_full_ |= is_full();
     if (free_ == nullptr) return all_.emplace_back(*this);
     PendingReply& taken = *free_;
     free_ = taken.next;
@@ -68,6 +78,7 @@ class PendingReplies {
     }
     if (std::exchange(reply.is_watched, false)) [[unlikely]]
       *reply.watched = {};
+    request_bytes_ -= reply.request_bytes;
     reply.queue = nullptr;
     reply.is_settled = reply.is_silent = reply.is_write = false;
     reply.ticket = {};
@@ -78,6 +89,9 @@ class PendingReplies {
  private:
   std::deque<PendingReply> all_;
   PendingReply* free_ = nullptr;
+  const std::size_t request_bytes_max_;
+  std::size_t request_bytes_ = 0;
+  bool was_full_ = false;
 };
 
 }  // namespace banyan::proxy

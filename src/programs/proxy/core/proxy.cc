@@ -17,7 +17,8 @@ Proxy::Proxy(Env& env, Settings settings)
               .started = env.main_loop().now(),
               .operation = settings_->operation,
               .meters = std::make_unique<Meters>(settings_->operation.limits,
-                                                 settings_->operation.clients_max)} {}
+                                                 settings_->operation.clients_max),
+              .server_log = std::make_unique<ServerLog>(env)} {}
 
 Proxy::~Proxy() {
   workers_.clear();  // their clients use the rest of it until they have gone

@@ -77,6 +77,7 @@ void ReplyQueue::settle(PendingReply& reply, Bytes bytes) {
     reply.bytes = bytes;
     reply.is_settled = true;
     settled_bytes_ += bytes.size();
+    connection_.worker().note_memory(bytes.size());
     return limit_unsent();
   }
   if (!reply.is_silent) push(bytes);
@@ -132,7 +133,7 @@ void ReplyQueue::release_first() {
 
 void ReplyQueue::limit_unsent() {
   if (unsent() > Connection::kUntakenMax && !connection_.is_overdue()) [[unlikely]]
-    connection_.mark_overdue();
+    connection_.mark_overdue("it has not read 256 MiB of replies");
 }
 
 void ReplyQueue::observe(PendingReply& reply, const Request& request) {

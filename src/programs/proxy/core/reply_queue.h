@@ -38,11 +38,15 @@ class ReplyQueue {
   bool is_empty() const { return count_ == 0; }
   // Returns the size of all known replies and pushes that have not been written yet.
   std::size_t unsent() const { return connection_.unsent() + settled_bytes_; }
+  std::size_t held_bytes() const { return settled_bytes_; }
+  // Returns whether no request has started after that of `reply`.
+  bool is_last(const PendingReply& reply) const { return last_ == &reply; }
   ReplyMode mode() const { return mode_; }
   void set_mode(ReplyMode mode) { mode_ = mode; }
 
   // ---- Starting a request.
   bool may_start_request() const {
+    if (connection_.worker().pending().is_full()) return false;
     if (is_empty()) return unsent() < kUnsentMax;
     // No request may overtake one of the same client that is on its way to another server.
     const Backend& backend = login_.backend();
@@ -82,6 +86,8 @@ class ReplyQueue {
   // The client's last write was answered before this moment.
   Instant written_at() const { return written_at_; }
   void note_write_answered();
+  Instant write_began() const { return write_began_; }  // the last one, for CLIENT POSITION
+  void note_write_began(Instant now) { write_began_ = now; }
 
   // ---- Blocking.
   bool is_blocked() const { return first_ != nullptr && first_->ticket.request != nullptr; }
@@ -102,11 +108,12 @@ class ReplyQueue {
 
  private:
   static constexpr std::size_t kPendingMax = 1024;
-  static constexpr std::size_t kRequestBytesMax = 1024UL * 1024;
+  static constexpr std::size_t kRequestBytesMax =
+      kLargeRequest;  // so none overtakes such a request
   static constexpr std::size_t kUnsentMax = 256UL * 1024;
 
   PendingReply& enqueue(std::size_t request_bytes) {
-    PendingReply& reply = connection_.worker().pending().take();
+    PendingReply& reply = connection_.worker().pending().take(request_bytes);
     reply.queue = this;
     reply.request_bytes = request_bytes;
     (first_ == nullptr ? first_ : last_->next) = &reply;
@@ -128,7 +135,7 @@ class ReplyQueue {
   std::size_t request_bytes_ = 0;  // the size of the requests whose replies are pending
   std::size_t settled_bytes_ = 0;
   std::uint64_t detours_ = 0;  // Router::detours() when the queue was last empty
-  Instant written_at_{};
+  Instant written_at_{}, write_began_{};
   std::uint32_t count_ = 0;
   std::uint32_t pending_writes_ = 0;
   ReplyMode mode_ = ReplyMode::on;

@@ -14,6 +14,10 @@ namespace banyan::proxy {
 
 using Words = std::span<const Bytes>;
 
+// A server closes the connection of a request that exceeds one of its limits, which are at least
+// so high.
+constexpr std::size_t kLargeRequest = 1024UL * 1024;
+
 struct Request {
   Words words;
   Bytes raw;                          // the bytes as they arrived; empty for an inline request

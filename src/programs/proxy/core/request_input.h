@@ -33,6 +33,11 @@ class RequestInput {
 
   const HeldInput& held() const { return held_; }
   void hold(Bytes bytes) { held_.append(bytes, !is_paused_); }
+  // Makes a request the next one again. Requires that no later one has been parsed in part.
+  void put_back(Bytes request) {
+    held_.prepend(request);
+    is_paused_ = true;
+  }
   // Drops bytes from the beginning of held().front().
   void release(std::size_t count) { held_.remove(count); }
   // Makes held().front() longer. Returns false if nothing more is held.

@@ -1,9 +1,11 @@
 // EVAL, EVALSHA and SCRIPT. The proxy remembers the text of each script that it forwards
-// (scripts.h), and loads it into a server that answers an EVALSHA with NOSCRIPT.
+// (scripts.h), and each server connection loads it ahead of the first EVALSHA that needs it.
 //
-// Invariants   No later request overtakes an EVALSHA whose script a server may lack.
+// Invariants   No later request overtakes an EVALSHA.
 // Threads      Only the worker's thread calls these functions.
-// Failure      The client gets NOSCRIPT if the proxy does not know the script either.
+// Failure      The client gets NOSCRIPT if the proxy does not know the script. If the script was
+//              flushed at the server directly, the proxy sends it as EVAL, unless the client's next
+//              request is already under way.
 #pragma once
 
 #include "programs/proxy/core/call.h"

@@ -8,29 +8,27 @@
 #include <functional>
 
 namespace banyan::proxy {
-namespace {
 
-std::string digest_of(Bytes text) {
+std::string digest_of(Bytes script) {
   std::array<unsigned char, SHA_DIGEST_LENGTH> hash;
-  SHA1(reinterpret_cast<const unsigned char*>(text.data()), text.size(), hash.data());
+  SHA1(reinterpret_cast<const unsigned char*>(script.data()), script.size(), hash.data());
   std::string digits;
   for (const unsigned char byte : hash) digits += fmt::format("{:02x}", byte);
   return digits;
 }
 
-}  // namespace
-
 bool Scripts::remember(Bytes text) {
   if (text.size() > kBytesMax / 4 || !hashes_.insert(std::hash<Bytes>()(text)).second) return false;
   std::string digest = digest_of(text);
-  if (!texts_.emplace(digest, text).second) return false;
+  auto script = std::make_shared<client::Script>(client::Script{count_ever_, std::string(text)});
+  if (!texts_.emplace(digest, std::move(script)).second) return false;
   digests_.push_back(std::move(digest));
   ++count_ever_;
   bytes_ += text.size();
   while (bytes_ > kBytesMax) {
     const auto oldest = texts_.find(digests_.front());
-    bytes_ -= oldest->second.size();
-    hashes_.erase(std::hash<Bytes>()(oldest->second));
+    bytes_ -= oldest->second->text.size();
+    hashes_.erase(std::hash<Bytes>()(oldest->second->text));
     texts_.erase(oldest);
     digests_.pop_front();
   }
@@ -47,13 +45,13 @@ std::vector<Bytes> Scripts::since(std::uint64_t count) const {
   const std::size_t newer = std::min<std::size_t>(count_ever_ - count, digests_.size());
   std::vector<Bytes> texts;
   for (std::size_t i = digests_.size() - newer; i < digests_.size(); ++i)
-    texts.emplace_back(texts_.at(digests_[i]));
+    texts.emplace_back(texts_.at(digests_[i])->text);
   return texts;
 }
 
-const std::string* Scripts::find(Bytes digest) const {
+SharedScript Scripts::find(Bytes digest) const {
   const auto found = texts_.find(lower(digest));
-  return found == texts_.end() ? nullptr : &found->second;
+  return found == texts_.end() ? nullptr : found->second;
 }
 
 }  // namespace banyan::proxy

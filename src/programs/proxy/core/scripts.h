@@ -6,14 +6,20 @@
 #pragma once
 
 #include <deque>
+#include <memory>
 #include <string>
 #include <unordered_map>
 #include <unordered_set>
 #include <vector>
 
 #include "base/bytes.h"
+#include "client/request.h"
 
 namespace banyan::proxy {
+
+using SharedScript = std::shared_ptr<const client::Script>;
+
+std::string digest_of(Bytes script);
 
 class Scripts {
  public:
@@ -23,13 +29,13 @@ class Scripts {
   bool remember(Bytes text);
   void forget();
   // By its digest; null: not known.
-  const std::string* find(Bytes digest) const;
+  SharedScript find(Bytes digest) const;
   // How many have ever been remembered, and those still known that came after the first `count`.
   std::uint64_t count_ever() const { return count_ever_; }
   std::vector<Bytes> since(std::uint64_t count) const;
 
  private:
-  std::unordered_map<std::string, std::string> texts_;
+  std::unordered_map<std::string, SharedScript> texts_;
   std::unordered_set<std::size_t> hashes_;  // of the texts: a digest takes longer
   std::deque<std::string> digests_;         // the oldest first
   std::size_t bytes_ = 0;

@@ -24,11 +24,11 @@ Session::Session(WorkerContext& worker, Backends& pool, std::unique_ptr<Stream> 
 }
 
 // A client may write a whole pipeline before it reads any reply. If the proxy stopped reading then,
-// each side would wait for the other.
+// each side would wait for the other. A blocked client is read so that its end is noticed.
 bool Session::may_read() {
   const RequestInput& input = client_.input();
   return !input.has_ended() &&
-         (!input.is_paused() || input.held().size() < kHeldMax ||
+         (!input.is_paused() || input.held().size() < kHeldMax || client_.replies().is_blocked() ||
           (client_.connection().is_output_full() && client_.login().is_logged_in()));
 }
 
@@ -44,8 +44,10 @@ void Session::on_readable() {
   const IoResult got = connection.read(room);
   if (got.status == IoResult::Status::would_block) return;
   if (got.status != IoResult::Status::ok) return end_input(got.status != IoResult::Status::closed);
+  client_.worker().note_memory(got.count);
   if (connection.is_ending()) return;
-  connection.facts().last_request = client_.worker().loop().now();
+  const Instant now = client_.worker().loop().now();
+  client_.worker().coalescing().on_read(now - std::exchange(connection.facts().last_request, now));
   Bytes bytes(room.data(), got.count);
   if (input.held().empty()) {
     run_requests(bytes);
@@ -60,12 +62,10 @@ void Session::on_readable() {
 }
 
 void Session::disconnect_flooding_client() {
-  client_.worker().common().env.write_log_line(
-      fmt::format("banyan-proxy: client {} is disconnected: it has sent more than {} MiB of "
-                  "requests without reading its replies\n",
-                  client_.connection().address(), Connection::kUntakenMax >> 20));
+  client_.connection().mark_overdue(
+      fmt::format("it has sent more than {} MiB of requests without reading its replies",
+                  Connection::kUntakenMax >> 20));
   ++client_.login().pool().counters.client_errors;
-  client_.close();
 }
 
 // The requests that have been received still run, and are answered if the client can still read.
@@ -141,10 +141,22 @@ void Session::pause_until_next_turn() {
   client_.connection().schedule();
 }
 
+bool Session::waits_to_send() {
+  const Connection& connection = client_.connection();
+  const bool is_partial = !client_.replies().is_empty() && !client_.replies().is_blocked() &&
+                          connection.is_open() && !connection.is_overdue();
+  WorkerContext& worker = client_.worker();
+  return worker.coalescing().holds(is_partial, connection.unsent(), worker.loop().now(),
+                                   held_since_);
+}
+
 void Session::send() {
   Connection& connection = client_.connection();
   if (!connection.is_open()) return;
-  if (connection.is_overdue()) return client_.close();
+  if (connection.is_overdue()) {
+    ++client_.login().pool().counters.usage.evicted_clients;
+    return client_.close();
+  }
   const Connection::Written written = connection.write_output();
   if (written == Connection::Written::partly) {
     resume_reading();

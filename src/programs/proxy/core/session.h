@@ -28,6 +28,7 @@ class Session final : private StreamHandler {
   Client& client() { return client_; }
   // The worker calls these two at the end of a turn, as its Agenda says.
   void run_held_input();
+  bool waits_to_send();  // for the rest of the replies to a pipeline
   void send();
 
   // The session's position in the worker's list of sessions.
@@ -47,6 +48,7 @@ class Session final : private StreamHandler {
   std::uint32_t index_ = 0;
   Dispatcher dispatcher_;
   Client client_;
+  Instant held_since_{};
 };
 
 }  // namespace banyan::proxy

@@ -6,8 +6,7 @@
 namespace banyan::proxy {
 namespace {
 
-// As much as a session holds that waits; and names of channels.
-constexpr std::size_t kMovableBytes = 128 * 1024, kMovableNames = 32 * 1024;
+constexpr std::size_t kMovableBytes = 128 * 1024;  // as much as a session holds that waits
 constexpr std::size_t kFactWords = 13;  // words before the channels, and its CLIENT commands
 constexpr char kTracking = 't', kDurability = 'd';  // a channel begins with its way, a digit
 
@@ -42,17 +41,20 @@ Access read_access(Words words, std::uint64_t id) {
   return access;
 }
 
+// This process may have read another file of users than its predecessor.
+bool may_hear(const Login& login, Channels::Way way, Bytes name) {
+  const users::User* const user = login.guard() != nullptr ? login.guard()->user() : nullptr;
+  return user == nullptr || user->rights().allows_channel(name, way == Channels::Way::pattern);
+}
+
 }  // namespace
 
 // A transaction must end in the process in which it began, and only this process can decrypt its
 // TLS connections.
 bool may_move(Client& client) {
   const Connection& connection = client.connection();
-  std::size_t names = 0;
-  for (const auto& [way, name] : client.channels()) names += name.size() + 16;
-  return names <= kMovableNames && client.transaction().is_idle() && !connection.is_ending() &&
-         !connection.is_overdue() && client.input().held().size() <= kMovableBytes &&
-         !connection.stream().is_encrypted();
+  return client.transaction().is_idle() && !connection.is_ending() && !connection.is_overdue() &&
+         client.input().held().size() <= kMovableBytes && !connection.stream().is_encrypted();
 }
 
 bool may_leave(Client& client) {
@@ -99,12 +101,15 @@ void resume_from_predecessor(Client& client, Words words) {
   client.replies().set_mode(static_cast<ReplyMode>(read_number(words[10].substr(1))));
   client.input().hold(words[12]);
   client.replies().note_write_answered();  // the client may have written just before it moved
-  client.enter(read_access(words, facts.id));
+  Access access = read_access(words, facts.id);
+  access.pin = client.login().pool().pool().pin_of(words[11]);
+  client.enter(access);
   if (client.login().access().is_tracking()) client.tracking().on_forgotten();
   if (!client.login().restore(words[10].starts_with('1'), words[11])) return client.close();
   for (const Bytes word : words.subspan(kFactWords)) {
     if (word[0] == kTracking || word[0] == kDurability) continue;
     const auto way = static_cast<Channels::Way>(read_number(word.substr(0, 1)));
+    if (!may_hear(client.login(), way, word.substr(1))) return client.close();
     client.subscriptions().add({way, std::string(word.substr(1))});
   }
   if (!client.input().held().empty()) client.connection().schedule();

@@ -135,7 +135,12 @@ TEST_F(SessionTest, what_waits_at_a_server_holds_up_nobody_else) {
   ASSERT_EQ(server(0).wires.size(), 2U);
   server(0).say(1, "$1\r\nx\r\n");
   EXPECT_EQ(other.wait_line(), "$1");
-  EXPECT_EQ(server(0).heard(0), "*3\r\n$5\r\nBLPOP\r\n$1\r\n" + keys[0] + "\r\n$1\r\n0\r\n");
+  const std::string heard = server(0).heard(0);
+  EXPECT_TRUE(
+      heard.starts_with("*2\r\n$6\r\nCLIENT\r\n$2\r\nID\r\n*4\r\n$6\r\nCLIENT\r\n$7\r\nRECEIPT"))
+      << heard;
+  EXPECT_TRUE(heard.ends_with("*3\r\n$5\r\nBLPOP\r\n$1\r\n" + keys[0] + "\r\n$1\r\n0\r\n"))
+      << heard;
 }
 
 TEST_F(SessionTest, wrong_requests_get_the_words_of_redis) {

@@ -10,6 +10,9 @@ namespace {
 
 constexpr std::size_t kUntakenMessagesMax = 32UL * 1024 * 1024;
 
+// The client, its worker and the connection to the server each have the name in a tree.
+std::size_t bytes_of(const Channels::Channel& channel) { return 3 * (channel.second.size() + 112); }
+
 }  // namespace
 
 Subscriptions::~Subscriptions() { CHECK(channels_.empty()); }
@@ -17,11 +20,17 @@ Subscriptions::~Subscriptions() { CHECK(channels_.empty()); }
 bool Subscriptions::add(const Channel& channel) {
   if (!channels_.insert(channel).second) return false;
   login_.channels().add(*this, channel);
+  sharded_ += channel.first == Channels::Way::shard ? 1 : 0;
+  bytes_ += bytes_of(channel);
+  connection_.worker().note_memory(bytes_of(channel));
   return true;
 }
 
 void Subscriptions::remove(const Channel& channel) {
-  if (channels_.erase(channel) > 0) login_.channels().remove(*this, channel);
+  if (channels_.erase(channel) == 0) return;
+  login_.channels().remove(*this, channel);
+  sharded_ -= channel.first == Channels::Way::shard ? 1 : 0;
+  bytes_ -= bytes_of(channel);
 }
 
 void Subscriptions::clear() { forget_channels(std::vector(channels_.begin(), channels_.end())); }
@@ -32,7 +41,8 @@ void Subscriptions::forget_channels(std::span<const Channel> forgotten) {
 
 void Subscriptions::deliver(const client::Message& message) {
   if (!replies_.accepts_pushes()) return;
-  if (replies_.unsent() > kUntakenMessagesMax) return connection_.mark_overdue();
+  if (replies_.unsent() > kUntakenMessagesMax)
+    return connection_.mark_overdue("it has not read 32 MiB of messages");
   const bool has_pattern = !message.pattern.empty();
   std::string text =
       fmt::format("{}{}\r\n", login_.protocol() == 3 ? '>' : '*', has_pattern ? 4 : 3);

@@ -25,6 +25,11 @@ class Subscriptions final : public ChannelClient {
   Subscriptions& operator=(const Subscriptions&) = delete;
 
   const std::set<Channel>& channels() const { return channels_; }
+  // Sharded channels are counted apart from the others, as in Redis.
+  std::size_t count(Channels::Way way) const {
+    return way == Channels::Way::shard ? sharded_ : channels_.size() - sharded_;
+  }
+  std::size_t held_bytes() const { return bytes_; }
   // Returns false if the client already has the channel.
   bool add(const Channel& channel);
   void remove(const Channel& channel);
@@ -39,6 +44,7 @@ class Subscriptions final : public ChannelClient {
   const Login& login_;
   ReplyQueue& replies_;
   std::set<Channel> channels_;
+  std::size_t sharded_ = 0, bytes_ = 0;
 };
 
 }  // namespace banyan::proxy

@@ -8,13 +8,14 @@
 #pragma once
 
 #include "client/router.h"
+#include "programs/proxy/core/login.h"
 #include "programs/proxy/core/reply_queue.h"
 
 namespace banyan::proxy {
 
 class Tracking final : public client::Tracker {
  public:
-  explicit Tracking(ReplyQueue& replies) : replies_(replies) {}
+  Tracking(ReplyQueue& replies, const Login& login) : replies_(replies), login_(login) {}
   Tracking(const Tracking&) = delete;
   Tracking& operator=(const Tracking&) = delete;
 
@@ -29,6 +30,7 @@ class Tracking final : public client::Tracker {
   void push_invalidation(Bytes push);
 
   ReplyQueue& replies_;
+  const Login& login_;
   client::Caching caching_ = client::Caching::as_usual;
 };
 

@@ -34,6 +34,8 @@ void run_client_tracking(const Call& call) {
   if (access.protocol == 2 || has_option(words, "redirect"))
     return call.reply_error(
         "ERR CLIENT TRACKING through a proxy needs RESP3 (HELLO 3), and has no REDIRECT");
+  if (call.client.login().backend().prefix != nullptr)
+    return call.reply_error(KeyPrefix::refusal("client tracking"));
   const client::Words command(words.begin(), words.end());
   std::vector<client::Words>& tracking = access.tracking;
   if (!has_option(words, "prefix")) {

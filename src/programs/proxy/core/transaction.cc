@@ -4,26 +4,10 @@
 
 #include <utility>
 
-#include "client/command_facts.h"
+#include "client/run_command.h"
 #include "resp/request_writer.h"
 
 namespace banyan::proxy {
-namespace {
-
-bool concerns_all_servers(const client::CommandFacts& facts) {
-  return facts.name == "scan" ||
-         (facts.spread == client::Spread::everywhere && facts.name != "ping");
-}
-
-// As outside of a transaction: a command of a module has its key first.
-Result<client::Place> place_of_command(const client::Router& router,
-                                       const client::CommandFacts* facts,
-                                       std::span<const Bytes> words) {
-  if (facts != nullptr) return find_place(router, *facts, words);
-  return words.size() > 1 ? router.place_of(words[1]) : client::kAnywhere;
-}
-
-}  // namespace
 
 std::string Transaction::add(const client::Router& router, std::span<const Bytes> words,
                              bool is_for_servers) {
@@ -33,12 +17,16 @@ std::string Transaction::add(const client::Router& router, std::span<const Bytes
     wrong = fmt::format("ERR wrong number of arguments for '{}' command", facts->name);
   } else if (!is_for_servers || (facts != nullptr && facts->changes_connection)) {
     wrong = fmt::format("ERR {} cannot be part of a transaction through a proxy", upper(words[0]));
-  } else if (facts != nullptr && concerns_all_servers(*facts) && !router.has_one_group()) {
+  } else if (facts != nullptr && client::concerns_all_servers(*facts) && !router.has_one_group()) {
     wrong =
         fmt::format("ERR {} concerns all servers, and a transaction runs on one", upper(words[0]));
   } else {
-    const Result<client::Place> place = place_of_command(router, facts, words);
-    if (!place || (*place != client::kAnywhere && place_ != client::kAnywhere && *place != place_))
+    const Result<client::Place> place =
+        facts != nullptr ? find_place(router, *facts, words) : find_place_of_unknown(router, words);
+    if (!place && facts == nullptr)
+      wrong = place.error().reply_line();
+    else if (!place ||
+             (*place != client::kAnywhere && place_ != client::kAnywhere && *place != place_))
       wrong = "CROSSSLOT Keys in request don't hash to the same slot";
     else if (*place != client::kAnywhere)
       place_ = *place;
@@ -49,6 +37,7 @@ std::string Transaction::add(const client::Router& router, std::span<const Bytes
   }
   resp::append_command(bytes_, words);
   ++count_;
+  is_readonly_ &= facts != nullptr && (facts->is_readonly || client::is_harmless(*facts));
   return {};
 }
 
@@ -65,6 +54,7 @@ client::Command Transaction::take_command() {
   return {.bytes = std::move(bytes_),
           .replies = count_ + 2,
           .place = place_,
+          .is_readonly = is_readonly_,
           .preface_replies = preface_count_,
           .preface_bytes = static_cast<std::uint32_t>(preface_.size()),
           .is_transaction = true};

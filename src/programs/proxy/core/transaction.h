@@ -8,6 +8,7 @@
 #include <string>
 
 #include "client/run_command.h"
+#include "programs/proxy/pinning/key_prefix.h"
 
 namespace banyan::proxy {
 
@@ -27,6 +28,8 @@ class Transaction {
   // With MULTI and EXEC around it. Its reply is the last one.
   client::Command take_command();
 
+  std::vector<KeyNames> key_names;  // of each command, if the client is pinned to a slot
+
  private:
   std::string bytes_ = "*1\r\n$5\r\nMULTI\r\n";
   std::string preface_;
@@ -34,6 +37,7 @@ class Transaction {
   std::uint32_t count_ = 0;
   client::Place place_ = client::kAnywhere;
   bool is_refused_ = false;
+  bool is_readonly_ = true;
 };
 
 }  // namespace banyan::proxy

@@ -2,6 +2,7 @@
 
 #include <memory>
 
+#include "client/refusal.h"
 #include "programs/proxy/core/forwarding.h"
 #include "programs/proxy/core/script_commands.h"
 #include "resp/request_writer.h"
@@ -11,39 +12,37 @@ namespace {
 
 constexpr std::size_t kTransactionBytesMax = 64UL * 1024 * 1024;
 
-Bytes last_of(Bytes replies) {
-  resp::ReplyCutter cutter;
-  while (true) {
-    const Result<std::size_t> size = cutter.find_end(replies);
-    if (!size || *size == 0 || *size == replies.size()) return replies;
-    replies.remove_prefix(*size);
-  }
-}
-
-// The slot of what is watched has another server now, or is on its way to one.
+// The watched keys have another server now, or are on their way to one.
 bool is_redirected(Bytes replies) {
   while (replies.starts_with('+')) replies.remove_prefix(replies.find('\n') + 1);
-  return replies.starts_with("-MOVED") || replies.starts_with("-ASK") ||
-         replies.starts_with("-TRYAGAIN");
+  return replies.starts_with('-') && client::is_refusal(client::reason_in(replies), true, false);
 }
 
 // EXEC. With watched keys it has a connection of its own, and fails if that or the slot is lost:
 // the keys may have changed.
 class ExecCall final : public client::Answer {
  public:
-  ExecCall(PendingReply& pending, Backend& backend, client::SessionId watch, int protocol)
-      : pending_(pending), backend_(backend), watch_(watch), null_(null_array(protocol)) {}
+  ExecCall(PendingReply& pending, Backend& backend, client::SessionId watch, int protocol,
+           std::vector<KeyNames> key_names)
+      : pending_(pending),
+        backend_(backend),
+        watch_(watch),
+        null_(null_array(protocol)),
+        key_names_(std::move(key_names)) {}
 
   void on_reply(Bytes replies) override {
     const std::unique_ptr<ExecCall> self(this);
     const bool is_lost = is_watching() && is_redirected(replies);
     if (is_watching()) backend_.router.close_session(watch_, !is_lost);
-    pending_.on_reply(is_lost ? null_ : last_of(replies));
+    const Bytes reply = is_lost ? null_ : client::last_reply(replies);
+    if (key_names_.empty()) return pending_.on_reply(reply);
+    pending_.on_reply(backend_.prefix->remove_from_each(reply, key_names_));
   }
   void on_failure(const client::Failure& failure) override {
     const std::unique_ptr<ExecCall> self(this);
     if (is_watching()) backend_.router.close_session(watch_, false);
-    if (is_watching() && !failure.may_have_run) return pending_.on_reply(null_);
+    const bool may_repeat = !failure.may_have_run || backend_.router.deployment().repeats_writes;
+    if (is_watching() && may_repeat) return pending_.on_reply(null_);
     pending_.on_failure(failure);
   }
 
@@ -54,9 +53,10 @@ class ExecCall final : public client::Answer {
   Backend& backend_;
   const client::SessionId watch_;
   const Bytes null_;
+  const std::vector<KeyNames> key_names_;
 };
 
-// WATCH, again if the slot is elsewhere. Keys that cannot be watched on one connection, because
+// WATCH, again if its server is replaced. Keys that cannot be watched on one connection, because
 // their slot is moving, count as changed: EXEC fails in the way that clients expect and repeat.
 class WatchCall final : public client::Answer {
  public:
@@ -71,25 +71,35 @@ class WatchCall final : public client::Answer {
   void start() { backend_.router.start(client::Command(command_), *this); }
 
   void on_reply(Bytes reply) override {
-    constexpr unsigned kAttemptsMax = 16;
-    const bool is_elsewhere = pending_.is_awaited() && is_redirected(reply);
-    // A new connection would not watch the keys of an earlier WATCH.
-    if (is_elsewhere && is_first_ && reply.starts_with("-MOVED") && ++attempts_ < kAttemptsMax) {
-      command_.session = state_.reopen_watch(backend_.router);
-      return start();
-    }
-    const std::unique_ptr<WatchCall> self(this);
-    finish();
-    if (is_elsewhere) state_.lose_watch(backend_.router);
-    pending_.on_reply(is_elsewhere ? "+OK\r\n" : reply);
+    if (reply.starts_with("-MOVED") && try_again()) return;
+    end(is_redirected(reply) ? Bytes() : reply);
   }
   void on_failure(const client::Failure& failure) override {
+    const bool is_broken =
+        failure.error.code() != Errc::timed_out && failure.error.code() != Errc::custom;
+    if (is_broken && try_again()) return;
+    if (is_broken && !is_first_) return end({});
     const std::unique_ptr<WatchCall> self(this);
     finish();
     pending_.on_failure(failure);
   }
 
  private:
+  // A new connection would not watch the keys of an earlier WATCH.
+  bool try_again() {
+    constexpr unsigned kAttemptsMax = 16;
+    if (!pending_.is_awaited() || !is_first_ || ++attempts_ == kAttemptsMax) return false;
+    command_.session = state_.reopen_watch(backend_.router);
+    start();
+    return true;
+  }
+  // An empty reply means that the keys count as changed.
+  void end(Bytes reply) {
+    const std::unique_ptr<WatchCall> self(this);
+    finish();
+    if (reply.empty() && pending_.is_awaited()) state_.lose_watch(backend_.router);
+    pending_.on_reply(reply.empty() ? kOkReply : reply);
+  }
   void finish() {
     if (pending_.is_awaited())
       state_.confirm_watch();
@@ -111,16 +121,22 @@ void send_transaction(const Call& call, Transaction& transaction) {
   TransactionState& state = client.transaction();
   Backend& backend = client.login().backend();
   const bool is_watching = state.is_watching();
+  const bool is_alone = travels_alone(client, transaction.bytes());
   client::Command command = transaction.take_command();
+  command.blocks = is_alone;
   command.timeout = request_timeout(client.login());
   command.caching = client.tracking().caching();
   command.sender = client.id();
-  if (is_watching) command.place = state.watch_place();
+  if (is_watching) {
+    command.place = state.watch_place();
+    command.is_readonly = false;  // a second EXEC would watch nothing
+  }
   command.session = state.take_watch();
   PendingReply& pending = begin_server_call(client, call.request, command.bytes.size());
   if (is_watching) client.replies().hold_up_later_requests();
   follow_write(client, pending, nullptr);
-  auto exec = std::make_unique<ExecCall>(pending, backend, command.session, call.protocol());
+  auto exec = std::make_unique<ExecCall>(pending, backend, command.session, call.protocol(),
+                                         std::move(transaction.key_names));
   backend.router.start(std::move(command), *exec.release());
 }
 
@@ -145,6 +161,8 @@ void queue_command(const Call& call, bool is_for_servers) {
   const std::string wrong = transaction.add(call.client.login().router(), words, is_for_servers);
   if (!wrong.empty()) return call.reply_error(wrong);
   note_queued_script(call, transaction);
+  if (call.client.login().backend().prefix != nullptr)
+    transaction.key_names.push_back(find_key_names(call.request.facts));
   call.reply("+QUEUED\r\n");
 }
 

@@ -6,6 +6,27 @@
 
 namespace banyan::proxy {
 
+namespace {
+
+class UnwatchCall final : public client::Answer {
+ public:
+  UnwatchCall(client::Router& router, client::SessionId watch) : router_(router), watch_(watch) {}
+
+  void on_reply(Bytes reply) override { end(reply.starts_with('+')); }
+  void on_failure(const client::Failure&) override { end(false); }
+
+ private:
+  void end(bool is_clean) {
+    const std::unique_ptr<UnwatchCall> self(this);
+    router_.close_session(watch_, is_clean);
+  }
+
+  client::Router& router_;
+  const client::SessionId watch_;
+};
+
+}  // namespace
+
 void TransactionState::begin_multi() {
   CHECK(!is_in_multi());
   queued_ = std::make_unique<Transaction>();
@@ -51,12 +72,22 @@ client::SessionId TransactionState::take_watch() {
 
 void TransactionState::forget_watch(client::Router& router) {
   has_lost_watch_ = false;
+  if (!is_watching()) return;
+  const client::SessionId watch = take_watch();
+  router.start({.bytes = "*1\r\n$7\r\nUNWATCH\r\n",
+                .place = watch_place_,
+                .may_write = false,
+                .session = watch},
+               *new UnwatchCall(router, watch));
+}
+
+void TransactionState::close_watch(client::Router& router) {
   if (is_watching()) router.close_session(take_watch(), false);
 }
 
 void TransactionState::lose_watch(client::Router& router) {
   CHECK(is_watching());
-  forget_watch(router);
+  close_watch(router);
   has_lost_watch_ = true;
 }
 

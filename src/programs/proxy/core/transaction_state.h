@@ -42,7 +42,10 @@ class TransactionState {
   void confirm_watch();
   // Hands the connection to EXEC, which must close it. Returns `none` if no key is watched.
   client::SessionId take_watch();
+  // Ends the watch with UNWATCH, so that its connection can serve another one.
   void forget_watch(client::Router& router);
+  // These two close the connection.
+  void close_watch(client::Router& router);
   void lose_watch(client::Router& router);
 
  private:

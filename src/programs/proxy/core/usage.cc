@@ -25,6 +25,11 @@ Usage& Usage::operator+=(const Usage& other) {
   clients += other.clients;
   requests += other.requests;
   errors += other.errors;
+  held_bytes += other.held_bytes;
+  evicted_clients += other.evicted_clients;
+  servers_lost += other.servers_lost;
+  servers_ejected += other.servers_ejected;
+  primaries_replaced += other.primaries_replaced;
   own += other.own;
   server += other.server;
   return *this;

@@ -35,7 +35,9 @@ class Histogram {
 struct Usage {
   std::int64_t clients = 0;  // that have ever connected
   std::int64_t requests = 0;
-  std::int64_t errors = 0;          // replies that are errors, of servers or the proxy
+  std::int64_t errors = 0;  // replies that are errors, of servers or the proxy
+  std::int64_t held_bytes = 0, evicted_clients = 0;  // see client_memory.h
+  std::int64_t servers_lost = 0, servers_ejected = 0, primaries_replaced = 0;  // see server_log.h
   Histogram own = {}, server = {};  // only with Operation::is_timed()
 
   Usage& operator+=(const Usage& other);

@@ -37,7 +37,13 @@ Result<SharedUsers> UserFile::read() const {
   TRY_IN(const std::string text, read_text_file(files_, path_), "ACL file");
   const auto users = std::make_shared<users::Users>(registry_);
   TRY(users::RightsByName all, users::read_acl_file(text, path_, users->grammar()));
-  for (auto& [name, rights] : all) users->set(name, std::move(rights));
+  for (auto& [name, rights] : all) {
+    if (rights.limits_databases())
+      return fail(fmt::format(
+          "{}: the user '{}' is limited to some databases, which the proxy cannot enforce", path_,
+          name));
+    users->set(name, std::move(rights));
+  }
   return SharedUsers(users);
 }
 
@@ -60,7 +66,7 @@ std::string find_denial(const users::User& user, const Registry& registry,
         "NOPERM User {} may not run scripts through this proxy: that takes rights to everything",
         user.name);
   if (found.spec->reads_any_key != nullptr && found.spec->reads_any_key(words) &&
-      !user.may_run(found, words, true))
+      !user.may_run(found, words, 0, true))
     return "ERR BY and GET of SORT denied due to insufficient ACL permissions.";
   return {};
 }

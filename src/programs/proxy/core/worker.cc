@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "programs/proxy/core/blocking_commands.h"
 #include "programs/proxy/core/session.h"
 
 namespace banyan::proxy {
@@ -17,7 +18,7 @@ Worker::Worker(const Common& common, const SharedSettings& settings, Loop& loop,
     : rng_(seed), context_(common, loop, *this, settings->workers, rng_.next()) {
   for (const Pool& pool : settings->pools)
     pools_.push_back(std::make_unique<Backends>(loop, std::shared_ptr<const Pool>(settings, &pool),
-                                                rng_.next(), common.operation));
+                                                rng_.next(), common.operation, *common.server_log));
 }
 
 Worker::~Worker() { sessions_.clear(); }
@@ -29,9 +30,31 @@ void Worker::start() {
   tidy_up();
 }
 
+void Worker::leave_replaced_servers() {
+  if (std::ranges::none_of(pools_, &Backends::has_replaced)) return;
+  for (const auto& session : sessions_) {
+    Client& client = session->client();
+    if (client.replies().is_blocked() && client.login().backend().is_replaced &&
+        client.transaction().is_idle())
+      recall_blocking(client);
+    client.follow_pool();
+  }
+}
+
+void Worker::follow_rings() {
+  const auto ejects = [](const auto& pool) { return pool->pool().servers.ejection.failures != 0; };
+  if (std::ranges::none_of(pools_, ejects)) return;
+  for (const auto& session : sessions_) {
+    Client& client = session->client();
+    if (client.replies().is_blocked() && client.wait != nullptr && client.wait->is_misplaced())
+      recall_blocking(client);
+  }
+}
+
 void Worker::tidy_up() {
-  if (std::ranges::any_of(pools_, &Backends::has_replaced))
-    for (const auto& session : sessions_) session->client().follow_pool();
+  leave_replaced_servers();
+  follow_rings();
+  limit_memory();
   for (const auto& pool : pools_) pool->forget_unused();
   for (const auto& pool : ended_pools_) pool->forget_unused();
   std::erase_if(ended_pools_, [](const auto& pool) { return pool->is_idle(); });
@@ -57,13 +80,15 @@ void Worker::change(const SharedSettings& settings, const Reload& plan) {
     std::shared_ptr<const Pool> pool(settings, &settings->pools[i]);
     if (!step.continues) {
       pools_.push_back(std::make_unique<Backends>(loop(), std::move(pool), rng_.next(),
-                                                  context_.common().operation));
+                                                  context_.common().operation,
+                                                  *context_.common().server_log));
     } else {
       pools_.push_back(std::move(before[*step.continues]));
       change(*pools_.back(), std::move(pool), step.keeps_servers);
     }
     if (!step.keeps_servers) pools_.back()->connect();
   }
+  leave_replaced_servers();
 }
 
 void Worker::change(Backends& backends, std::shared_ptr<const Pool> pool, bool keeps_servers) {
@@ -93,10 +118,25 @@ bool Worker::end_turn() {
   for (const auto& pool : pools_) pool->flush();
   for (const auto& pool : ended_pools_) pool->flush();
   if (timing != nullptr) timing->on_requests_sent();
-  agenda.take_sending([](Session& session) { session.send(); });
+  const bool has_waiting =
+      agenda.take_sending([](Session& session) { return session.waits_to_send(); },
+                          [](Session& session) { session.send(); });
+  if (has_waiting && context_.coalescing().needs_alarm(context_.loop().now()))
+    context_.loop().call_after(Coalescing::kHoldMax, [] {});
   if (timing != nullptr) timing->on_replies_sent();
   agenda.take_retired([this](Session& session) { destroy(session); });
-  return agenda.has_scheduled();
+  if (context_.pending().has_room_again()) [[unlikely]]
+    for (const auto& session : sessions_) session->client().replies().wake_input();
+  if (agenda.has_scheduled()) return true;
+  if (context_.common().operation.coalesces) coalesce();
+  return false;
+}
+
+void Worker::coalesce() {
+  Loop& loop = context_.loop();
+  if (context_.coalescing().is_worthwhile(loop.now()) &&
+      loop.precise_now() - loop.now() < Coalescing::kLongTurn)
+    loop.hang(Coalescing::kSleep);
 }
 
 void Worker::destroy(Session& session) {

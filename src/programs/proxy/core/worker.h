@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "programs/proxy/core/client_memory.h"
 #include "programs/proxy/core/reload.h"
 #include "programs/proxy/core/worker_context.h"
 
@@ -45,9 +46,13 @@ class Worker final : private WorkerContents {
   std::size_t count_clients() const override { return sessions_.size(); }
   void for_each_client(const std::function<void(Client&)>& visit) override;
   const std::vector<std::unique_ptr<Backends>>& pools() const override { return pools_; }
+  void limit_memory() override { limit_client_memory(context_); }
 
   bool end_turn();
+  void coalesce();
   void destroy(Session& session);
+  void leave_replaced_servers();
+  void follow_rings();
   void tidy_up();
   void change(Backends& backends, std::shared_ptr<const Pool> pool, bool keeps_servers);
 

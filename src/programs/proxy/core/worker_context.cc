@@ -11,7 +11,13 @@ constexpr std::size_t kBufferBytes = 16 * 1024, kBufferBytesMax = 64 * 1024, kBu
 
 WorkerContext::WorkerContext(const Common& common, Loop& loop, WorkerContents& contents,
                              unsigned worker_count, std::uint64_t seed)
-    : common_(common), loop_(loop), contents_(contents), hot_keys_(seed), users_(common.users) {
+    : common_(common),
+      loop_(loop),
+      contents_(contents),
+      pending_(common.operation.memory_max / 4 / worker_count),
+      memory_(common.operation.memory_max, worker_count),
+      hot_keys_(seed),
+      users_(common.users) {
   if (common.operation.is_timed())
     timing_ = std::make_unique<Timing>(loop, common.operation.slower_than,
                                        SlowLog(common.workers.size(), worker_count));

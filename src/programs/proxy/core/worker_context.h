@@ -16,14 +16,16 @@
 #include <vector>
 
 #include "base/env.h"
-#include "programs/proxy/core/agenda.h"
 #include "programs/proxy/core/backends.h"
 #include "programs/proxy/core/hot_keys.h"
+#include "programs/proxy/core/memory_account.h"
 #include "programs/proxy/core/meters.h"
 #include "programs/proxy/core/pending_reply.h"
 #include "programs/proxy/core/scripts.h"
 #include "programs/proxy/core/timing.h"
 #include "programs/proxy/core/user_file.h"
+#include "programs/proxy/turns/agenda.h"
+#include "programs/proxy/turns/coalescing.h"
 
 namespace banyan::proxy {
 
@@ -38,6 +40,7 @@ struct Common {
   Instant started{};
   Operation operation = {};
   std::unique_ptr<Meters> meters = {};
+  std::unique_ptr<ServerLog> server_log = {};
   std::unique_ptr<UserFile> user_file = {};  // null: the servers know the users
   SharedUsers users = {};                    // as the file had them at the start
 };
@@ -49,12 +52,13 @@ class WorkerContents {
   // `visit` may close clients.
   virtual void for_each_client(const std::function<void(Client&)>& visit) = 0;
   virtual const std::vector<std::unique_ptr<Backends>>& pools() const = 0;
+  virtual void limit_memory() = 0;  // see client_memory.h
 
  protected:
   ~WorkerContents() = default;
 };
 
-class WorkerContext {
+class WorkerContext final : public ScriptStore {
  public:
   // The new worker is the next one in `common.workers`, which will hold `worker_count` workers.
   WorkerContext(const Common& common, Loop& loop, WorkerContents& contents, unsigned worker_count,
@@ -66,8 +70,17 @@ class WorkerContext {
   const Common& common() const { return common_; }
   WorkerContents& contents() { return contents_; }
   Agenda& agenda() { return agenda_; }
+  Coalescing& coalescing() { return coalescing_; }
   PendingReplies& pending() { return pending_; }
   HotKeys& hot_keys() { return hot_keys_; }
+  MemoryAccount& memory() { return memory_; }
+  // So many more bytes may be held for a client. This may make any connection overdue.
+  void note_memory(std::size_t bytes) {
+    memory_.unmeasured += bytes;
+    if (memory_.unmeasured >= memory_.step) [[unlikely]]
+      contents_.limit_memory();
+  }
+  std::uint64_t next_receipt_number() { return ++receipt_number_; }
   // Returns null unless requests are timed.
   Timing* timing() { return timing_.get(); }
 
@@ -83,8 +96,12 @@ class WorkerContext {
   void give_back_buffer(std::string buffer);
 
   const Scripts& scripts() const { return scripts_; }
+  const client::Script* find_script(Bytes digest) const override {
+    return scripts_.find(digest).get();
+  }
+  std::string script_digest(Bytes text) const override { return digest_of(text); }
   // These two also apply to the other workers, a little later.
-  void remember_script(Bytes text);
+  void remember_script(Bytes text) override;
   void forget_scripts();
 
   // Runs `ask` for every worker on that worker's thread, and then `on_answers` on this thread.
@@ -97,11 +114,14 @@ class WorkerContext {
   Loop& loop_;
   WorkerContents& contents_;
   Agenda agenda_;
+  Coalescing coalescing_;
   PendingReplies pending_;
+  MemoryAccount memory_;
   HotKeys hot_keys_;
   std::unique_ptr<Timing> timing_;
   SharedUsers users_;
   Scripts scripts_;
+  std::uint64_t receipt_number_ = 0;
   std::vector<std::string> buffers_;
   std::vector<Bytes> words_;
   std::array<char, 64 * 1024> read_buffer_;

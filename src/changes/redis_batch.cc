@@ -1,0 +1,238 @@
+#include "changes/redis_batch.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+#include "base/check.h"
+#include "base/number.h"
+#include "changes/client_forms.h"
+#include "changes/key_json.h"
+#include "data/persist/dump.h"
+#include "data/persist/value_commands.h"
+#include "data/values/hash_value.h"
+#include "resp/request_parser.h"
+#include "resp/request_writer.h"
+
+namespace banyan::changes {
+namespace {
+
+using resp::Value;
+
+// The key of a RESTORE whose payload the target may not be able to read. Primaries replicate its
+// expiry as a moment.
+std::optional<persist::RdbKey> newer_restore(Bytes name, std::span<const Bytes> words) {
+  if (!name.starts_with("restore")) return std::nullopt;
+  const auto value = persist::parse_dump(words[3], false);
+  if (!value || value->version <= persist::kRdbVersionWritten) return std::nullopt;
+  persist::RdbKey key{.key = words[1], .type = value->type, .meta = {}, .payload = value->payload};
+  if (const UnixMs expiry = parse_int(words[2]).value_or(0); expiry > 0)
+    key.meta.expires_at = expiry;
+  return key;
+}
+
+// Redis 8 and Valkey 9 replicate HINCRBYFLOAT as HSETEX key [KEEPTTL] FIELDS 1 field value, which
+// older servers do not know. While no field expires, HSET has the same effect.
+bool is_plain_hsetex(Bytes name, std::span<const Bytes> words, Expiring expiring) {
+  if (name != "hsetex" || words.size() < 6 || words.size() > 7) return false;
+  if (words.size() == 6) return equals_ignoring_case(words[2], "FIELDS");
+  return equals_ignoring_case(words[2], "KEEPTTL") && expiring != Expiring::fields;
+}
+
+bool has_expiring_fields(const store::Entry& entry) {
+  return entry.type() == values::Type::hash &&
+         values::HashView(entry.body()).soonest_expiry() != kNoExpiry;
+}
+
+std::string describe_failure(std::span<const Bytes> words, const KeyUse& use, const Value& error) {
+  const std::string key =
+      use.changed.empty() ? "" : " " + resp::quoted(use.changed[0].key.substr(0, 128));
+  return fmt::format("{}{}: {}", words[0], key, error.text);
+}
+
+bool is_found(const Value& probe) {
+  return probe.kind == Value::Kind::integer && probe.integer > 0;
+}
+
+// Adds what SWAPDB makes of the unsure keys.
+void add_swapped(std::span<const Bytes> words, std::set<Key, KeyOrder>& unsure) {
+  const std::int64_t first = parse_int(words[1]).value_or(0);
+  const std::int64_t second = parse_int(words[2]).value_or(0);
+  for (const Key& key : std::vector<Key>(unsure.begin(), unsure.end()))
+    if (key.database == first || key.database == second)
+      unsure.insert({key.database == first ? second : first, key.key});
+}
+
+// `missing`: the keys that the probes of the command have not found.
+void add_unsure(const KeyUse& use, bool has_failed, const std::vector<Bytes>& missing,
+                std::set<Key, KeyOrder>& unsure) {
+  const auto is_doubtful = [&](const KeyView& key) {
+    return std::ranges::find(missing, key.key) != missing.end() || unsure.contains(key);
+  };
+  if (has_failed || std::ranges::any_of(use.inputs, is_doubtful)) {
+    for (const KeyView& key : use.changed) unsure.insert(copy_of(key));
+  } else if (use.extended && is_doubtful(*use.extended)) {
+    unsure.insert(copy_of(*use.extended));
+  }
+}
+
+}  // namespace
+
+// ---- What is added.
+
+void RedisBatch::select(std::int64_t database) {
+  last_database_ = std::max(last_database_, database);
+  if (std::exchange(database_, database) != database)
+    commands_.add({"SELECT", std::to_string(database)});
+}
+
+void RedisBatch::mark_own(std::uint32_t begin) {
+  if (own_.empty() || own_.back().second != begin) own_.emplace_back(begin, begin);
+  own_.back().second = commands_.count;
+}
+
+void RedisBatch::add_own(std::int64_t database, std::initializer_list<Bytes> words) {
+  select(database);
+  commands_.add(words);
+  mark_own(commands_.count - 1);
+}
+
+void RedisBatch::add_probes(std::int64_t database) {
+  if (expiring_ == Expiring::none || !may_probe_) return;
+  const auto probe = [&](std::initializer_list<Bytes> words) {
+    select(database);
+    probes_.push_back(commands_.count);
+    commands_.add(words);
+  };
+  has_pattern_ = has_pattern_ || use_.reads_by_pattern;
+  if (expiring_ == Expiring::fields && !use_.fields.empty()) {
+    for (const Bytes field : use_.fields) probe({"HEXISTS", use_.inputs.front().key, field});
+    return;
+  }
+  for (const KeyView& input : use_.inputs) probe({"EXISTS", input.key});
+  if (use_.extended) probe({"EXISTS", use_.extended->key});
+}
+
+void RedisBatch::add_change(const Command& command) {
+  use_.analyse(command);
+  if (const auto restored = newer_restore(use_.name, command.words))
+    return add_key(command.database, *restored, persist::dump_version(command.words[3]));
+  if (is_plain_hsetex(use_.name, command.words, expiring_)) {
+    const Bytes plain[] = {"HSET", command.words[1], command.words.end()[-2], command.words.back()};
+    return add_change({command.database, plain});
+  }
+  if (use_.sets_expiry) expiring_ = std::max(expiring_, Expiring::keys);
+  if (use_.sets_field_expiry) expiring_ = Expiring::fields;
+  const auto forms = client_forms(command.words);
+  if (forms && forms->empty()) return;
+  add_probes(command.database);
+  select(command.database);
+  if (!forms) {
+    commands_.add(command.words);
+    return;
+  }
+  for (const OwnedWords& form : *forms) commands_.add(std::vector<Bytes>(form.begin(), form.end()));
+}
+
+// As commands, which every version knows; but what only a module can read as it came.
+void RedisBatch::add_key(std::int64_t database, const persist::RdbKey& key, int version) {
+  if (key.meta.expires_at) expiring_ = std::max(expiring_, Expiring::keys);
+  const auto entry = load_entry(key);
+  if (!entry) {
+    std::string dump;
+    persist::begin_dump(dump, key.type);
+    dump += key.payload;
+    persist::end_dump(dump, version);
+    return add_own(database, {"RESTORE", key.key, std::to_string(key.meta.expires_at.value_or(0)),
+                              dump, "REPLACE", "ABSTTL"});
+  }
+  select(database);
+  const std::uint32_t begin = commands_.count;
+  if (*entry == nullptr || (*entry)->type() != values::Type::string)
+    commands_.add({"DEL", key.key});
+  if (*entry != nullptr) {
+    if (has_expiring_fields(**entry)) expiring_ = Expiring::fields;
+    const std::size_t before = commands_.bytes.size();
+    persist::append_as_commands(commands_.bytes, **entry);
+    commands_.count +=
+        static_cast<std::uint32_t>(resp::count_commands(Bytes(commands_.bytes).substr(before)));
+    if (key.meta.expires_at)
+      commands_.add({"PEXPIREAT", key.key, std::to_string(*key.meta.expires_at)});
+  }
+  mark_own(begin);
+}
+
+void RedisBatch::add_value(const Key& key, const Held& held) {
+  if (held.dump.empty()) return add_own(key.database, {"DEL", key.key});
+  if (const auto known = as_rdb_key(key.key, held))
+    return add_key(key.database, *known, persist::dump_version(held.dump));
+  if (held.expires_at) expiring_ = std::max(expiring_, Expiring::keys);
+  add_own(key.database, {"RESTORE", key.key, std::to_string(held.expires_at.value_or(0)), held.dump,
+                         "REPLACE", "ABSTTL"});
+}
+
+void RedisBatch::add_comparison(Key key, Held held) {
+  add_own(key.database, {"DUMP", key.key});
+  add_own(key.database, {"PTTL", key.key});
+  compared_bytes_ += held.dump.size();
+  comparisons_.push_back({commands_.count - 2, std::move(key), std::move(held)});
+}
+
+// ---- What the results say.
+
+void RedisBatch::check(std::span<const Value> results, Findings& findings) const {
+  CHECK(results.empty() || results.size() == commands_.count);
+  for (const auto& [at, key, held] : comparisons_)
+    if (results.empty() || results[at].is_error() ||
+        !have_same_value(held.dump, results[at].text) ||
+        held.expires_at.has_value() != (results[at + 1].integer >= 0))
+      findings.unsure.insert(key);
+  if (results.empty()) return trace(Outcome::lost, results, findings);
+  const bool is_all_well =
+      findings.unsure.empty() && !has_pattern_ && std::ranges::none_of(results, &Value::is_error) &&
+      std::ranges::all_of(probes_, [&](std::uint32_t at) { return is_found(results[at]); });
+  if (!is_all_well) trace(Outcome::known, results, findings);
+}
+
+void RedisBatch::follow(Findings& findings) const {
+  if (!findings.unsure.empty()) trace(Outcome::pending, {}, findings);
+}
+
+void RedisBatch::trace(Outcome outcome, std::span<const Value> results, Findings& findings) const {
+  constexpr resp::Limits kLimits{.bulk_max = SIZE_MAX / 2};
+  resp::RequestParser parser;
+  Bytes rest = commands_.bytes;
+  std::vector<Bytes> words, missing;
+  KeyUse use;
+  std::int64_t database = 0;
+  auto probe = probes_.begin();
+  auto own = own_.begin();
+  for (std::uint32_t at = 0; at < commands_.count; ++at) {
+    words.clear();
+    const auto parsed = parser.parse(rest, kLimits, words);
+    CHECK(parsed == resp::RequestParser::Outcome::command);
+    rest.remove_prefix(parser.consumed());
+    const bool has_failed = outcome == Outcome::known && results[at].is_error();
+    if (probe != probes_.end() && *probe == at) {
+      ++probe;
+      if (outcome == Outcome::lost || (outcome == Outcome::known && !is_found(results[at])))
+        missing.push_back(words[1]);
+      continue;
+    }
+    if (own != own_.end() && own->second <= at) ++own;
+    const bool selects = words[0] == "SELECT", is_own = own != own_.end() && own->first <= at;
+    if (selects) database = parse_int(words[1]).value_or(0);
+    if ((selects || is_own) && !has_failed) continue;
+    use.analyse({database, words});
+    if (has_failed)
+      (selects || is_own ? findings.difference : findings.failure) =
+          describe_failure(words, use, results[at]);
+    if (selects || is_own) continue;
+    if (use.name == "swapdb") add_swapped(words, findings.unsure);
+    const bool is_unknown = use.reads_by_pattern && (has_pattern_ || !findings.unsure.empty());
+    add_unsure(use, has_failed || is_unknown, missing, findings.unsure);
+    missing.clear();
+  }
+}
+
+}  // namespace banyan::changes

@@ -1,0 +1,143 @@
+// Shard: brings the stream of one primary to an output, and puts the values of unsure keys into it
+// at the offsets at which they were read.
+//
+// How it works  If the source has slots, a change waits until the primary has said afterwards which
+//               slots it has (a *look*), and the SlotTenure decides what it means.
+// Invariants    Changes that the target may have from an earlier run are never continued by another
+//               history, which could lack them. A snapshot follows instead.
+// Threads       The loop's.
+// Failure       It tries again, and tells trouble() meanwhile.
+// Callbacks     The owner acts on wake() in a later turn, by calling step().
+#pragma once
+
+#include <memory>
+
+#include "changes/change_sorter.h"
+#include "changes/copy_settings.h"
+#include "changes/follower.h"
+#include "changes/key_walk.h"
+#include "changes/lag.h"
+#include "changes/value_queue.h"
+
+namespace banyan::changes {
+
+class ShardOwner {
+ public:
+  virtual void wake() = 0;
+  virtual void wake_at(Instant when) = 0;
+  virtual void on_notice(const std::string& text) = 0;
+  virtual void on_difference(const std::string& why) = 0;
+  virtual void on_hopeless(const Error& error) = 0;
+  virtual void on_claim() = 0;
+  // The request is for a key that this shard does not have at present.
+  virtual void on_elsewhere(WantedKey wanted) = 0;
+  virtual bool takes_more_keys() const = 0;
+
+ protected:
+  ~ShardOwner() = default;
+};
+
+class Shard final : private ChangeSink {
+ public:
+  struct Context {
+    Loop& loop;
+    const CopySettings& settings;
+    const Layout& layout;
+    Output& output;
+    UnsureKeys& unsure;
+    ShardOwner& owner;
+  };
+  struct Counters {
+    std::uint64_t changes = 0, snapshots = 0, snapshot_keys = 0, values = 0, histories = 0;
+  };
+
+  Shard(const Context& context, Counters& counters, ShardProgress from, bool may_be_ahead);
+
+  void follow(const Address& primary);
+  void request(WantedKey wanted) { values_.add(std::move(wanted)); }
+  std::deque<WantedKey> take_requests() { return values_.take_all(); }
+  // Tells the output that this shard does not have the key.
+  void add_absence(const WantedKey& wanted) { add_value(wanted, {}); }
+  void step();
+  void tick();  // ten times a second
+  void stop() { is_stopped_ = true; }
+  // `done` gets an offset that is behind all that the primary has written until now.
+  void ask_offset(std::move_only_function<void(Result<std::int64_t>)> done);
+
+  // `beaten`: the slots for which another shard has a better claim.
+  void apply_claim(const SlotSet& beaten);
+  void on_delivered(std::int64_t offset) { lag_.on_delivered(offset); }
+
+  const std::string& name() const { return name_; }
+  const std::optional<Address>& primary() const { return primary_; }
+  const Follower& follower() const { return *follower_; }
+  const std::optional<Claim>& claim() const { return claim_; }
+  SlotTenure& tenure() { return tenure_; }
+  ShardProgress progress() const;
+  // Changes when earlier offsets lose their meaning, to a number that no shard has had.
+  std::uint64_t history() const { return history_; }
+  // The number of its last snapshot among those of all shards, or zero.
+  std::uint64_t last_snapshot() const { return last_snapshot_; }
+  bool is_repeating() const;
+  std::size_t backlog() const { return values_.size(); }
+  const Lag& lag() const { return lag_; }
+  std::string trouble() const;
+
+ private:
+  void on_snapshot_begin() override;
+  void on_key(std::int64_t database, const persist::RdbKey& key, int version) override;
+  void on_function(Bytes code) override;
+  void on_snapshot_end(const StreamPosition& at) override;
+  void on_change(const Change& change) override;
+  void on_news() override { context_.owner.wake(); }
+  void on_log_line(const LogLine& line) override;
+
+  bool has_slots() const { return context_.layout.slots != 0; }
+  bool has_room() const { return context_.output.size() < context_.settings.held_max; }
+  Part part(SlotSet slots) const { return {name_, std::move(slots)}; }
+  void make_follower(std::optional<StreamPosition> from);
+  void start_over(const std::string& why);
+  void check_link();
+  void advance();
+  void place_values();
+  void add_value(const WantedKey& wanted, const Held& held);
+  void look_if_due();
+  void on_looked(const Result<Replies>& replies, bool was_streaming);
+  Result<> take_claim(const Replies& replies);
+  void walk_if_due();
+  Result<> on_walked(Result<Replies> replies);
+  void say(const std::string& text);
+
+  const Context context_;
+  Counters& counters_;
+  const std::string name_;
+  SlotTenure tenure_;
+  ChangeSorter sorter_;
+  ValueQueue values_;
+  ServerLine looks_, walks_, offsets_;
+  std::unique_ptr<Follower> follower_;
+  std::optional<Address> primary_;
+  std::uint64_t link_number_ = 0, history_ = 0, last_snapshot_ = 0;
+  bool is_stopped_ = false;
+  std::string needs_snapshot_;  // the reason
+  std::string link_trouble_, look_trouble_;
+
+  // What an earlier run has left at the target: changes of this history, up to `sent_`, or up to
+  // an unknown offset that counts as passed at `ahead_until_`.
+  std::string resumed_id_;
+  std::int64_t sent_ = 0;
+  std::optional<Instant> ahead_until_;
+  bool trusts_first_claim_ = false;  // nothing says which slots it had at its position
+
+  std::optional<Claim> claim_;
+  std::string claim_text_;
+  std::int64_t claim_offset_ = 0;  // not before the moment of the claim
+  std::int64_t confirmed_ = 0;     // the claim is younger than the changes up to here
+  bool has_looked_ = false;        // at the present primary
+  Instant claimed_at_{}, looked_at_{}, next_look_{}, next_walk_{};
+  std::optional<KeyWalk> walk_;
+  std::int64_t last_line_ = 0;  // the offset in the last line with a value
+  Lag lag_;
+};
+
+}  // namespace banyan::changes

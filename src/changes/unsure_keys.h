@@ -1,0 +1,60 @@
+// UnsureKeys: the keys that may differ between the source and the target, and must be read again.
+//
+// Vocabulary   Each key belongs to a *generation*: the time between two marks of the Copier, in
+//              which its cause lies. A key that is made from an unsure one inherits the generation.
+// Invariants   Each unsure key has a request, which is either here or with whoever has taken it.
+// Threads      None.
+#pragma once
+
+#include <deque>
+#include <map>
+#include <set>
+
+#include "changes/value_reading.h"
+
+namespace banyan::changes {
+
+class UnsureKeys {
+ public:
+  bool is_empty() const { return keys_.empty(); }
+  std::size_t size() const { return keys_.size(); }
+  bool contains(const KeyView& key) const { return keys_.contains(key); }
+
+  // With the offset of a `change`, the new request replaces an earlier one.
+  void add(const KeyView& key, std::int64_t change = 0);
+  // `cause` is unsure, and is read again together with `key`. Otherwise two keys that feed each
+  // other would make each other unsure for ever.
+  void add_derived(const KeyView& key, const KeyView& cause);
+  // SWAPDB has exchanged the two databases.
+  void on_swapped(std::int64_t first, std::int64_t second);
+  void remove(const KeyView& key);
+
+  // Asks for a comparison, unless one is under way or an earlier one has found the key large.
+  void compare(const KeyView& key);
+  void on_compared(const KeyView& key, std::size_t bytes);
+
+  std::size_t count_requests() const { return requests_.size(); }
+  std::deque<WantedKey> take_requests() { return std::exchange(requests_, {}); }
+  bool is_replaced(const WantedKey& wanted) const;
+
+  // Returns the generation that it ends.
+  std::uint64_t end_generation() { return generation_++; }
+  // Whether a key of a generation from `first` to `last` is unsure.
+  bool has_generation(std::uint64_t first, std::uint64_t last) const;
+
+ private:
+  struct Entry {
+    std::uint64_t generation;
+    std::int64_t change;
+  };
+
+  void insert(const KeyView& key, Entry entry);
+
+  std::map<Key, Entry, KeyOrder> keys_;
+  std::map<std::uint64_t, std::size_t> counts_;  // of keys, by generation
+  std::set<Key, KeyOrder> not_to_compare_;
+  std::deque<WantedKey> requests_;
+  std::uint64_t generation_ = 1;
+};
+
+}  // namespace banyan::changes

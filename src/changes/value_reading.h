@@ -1,0 +1,62 @@
+// ValueReading: the questions that ask a source what some keys hold, and their replies.
+//
+// How it works  An *exact* reading is a transaction that ends with ROLE, so each value comes with
+//               the offset of the stream at which it was read. A cluster needs one transaction for
+//               each slot. A full server refuses transactions. There, a few keys at a time are read
+//               between two ROLEs, and count if the offset has not moved.
+// Threads       None.
+// Failure       A key that cannot be read has the server's error in place of its value.
+#pragma once
+
+#include <vector>
+
+#include "changes/changed_keys.h"
+#include "changes/held.h"
+#include "changes/questions.h"
+
+namespace banyan::changes {
+
+struct WantedKey {
+  Key key;
+  // The offset of the change that asks for the key, if a later change replaces the request.
+  std::int64_t change = 0;
+  bool is_compared = false;  // with the target, instead of being written there
+};
+
+struct ReadValue {
+  WantedKey wanted;
+  Held held{};
+  std::int64_t offset = 0;  // of an exact reading
+  resp::Value error{};
+};
+
+class ValueReading {
+ public:
+  struct Manner {
+    bool is_exact = false, is_cluster = false;
+    bool has_expire_time = true;  // PEXPIRETIME; Redis before 7.0 has only PTTL
+    bool has_transactions = true;
+    std::int64_t home = 0;  // the database of the connection
+  };
+
+  // The error of keys that were read without a transaction while the source changed.
+  static constexpr Bytes kOvertaken = "the source has changed meanwhile";
+
+  ValueReading(std::vector<WantedKey> keys, Manner manner);
+
+  Questions questions() const;
+  // The values are in the order in which they were read. Afterwards the object has no keys.
+  std::vector<ReadValue> take(Replies& replies);
+  std::vector<WantedKey> take_keys() { return std::exchange(keys_, {}); }
+
+ private:
+  std::size_t end_of_group(std::size_t begin) const;
+  std::size_t count_questions(std::size_t keys) const;
+  Result<std::int64_t> take_offset(std::span<resp::Value>& replies) const;
+  void take_group(std::span<resp::Value> replies, std::span<ReadValue> values) const;
+
+  std::vector<WantedKey> keys_;
+  Manner manner_;
+};
+
+}  // namespace banyan::changes

@@ -1,0 +1,40 @@
+// ServerEvents: tells the user of a Router what has happened to its servers, for a log.
+//
+// Threads     The loop's.
+// Failure     None.
+// Callbacks   The observer may be called inside any call, and must not use the Router.
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include "client/server.h"
+
+namespace banyan::client {
+
+struct ServerEvent {
+  enum class Kind : std::uint8_t { lost, answers, ejected, put_back, replaced };
+  Kind kind;
+  Address server;
+  std::string detail = {};  // why it is lost, or the address of the server that has replaced it
+};
+
+class ServerEvents {
+ public:
+  using Observer = std::function<void(const ServerEvent&)>;
+  using Kind = ServerEvent::Kind;
+
+  void set(Observer observer) { observer_ = std::move(observer); }
+  void report(Kind kind, Server& server, std::string detail = {}) const {
+    if (kind == Kind::lost || kind == Kind::answers) {
+      server.has_answered = kind == Kind::answers;
+      server.is_lost = kind == Kind::lost;
+    }
+    if (observer_) observer_({kind, server.address(), std::move(detail)});
+  }
+
+ private:
+  Observer observer_;
+};
+
+}  // namespace banyan::client

@@ -1,0 +1,41 @@
+// The settings of Redis 8 and Valkey 9 that are accepted, so that their files start a server, but
+// have no effect.
+//
+// Threads   None; values. The initialisers are the defaults.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+namespace banyan::config {
+
+struct Unused {
+  std::int64_t aof_load_corrupt_tail_max_size = 0;
+  std::int64_t array_slice_size = 4096;
+  std::int64_t array_sparse_kmax = 10;
+  std::int64_t array_sparse_kmin = 5;
+  bool vset_force_single_threaded_execution = false;
+  std::int64_t lookahead = 16;
+  bool key_memory_histograms = false;
+  std::int64_t replica_full_sync_buffer_limit = 0;
+  bool repl_rdb_channel = true;
+  std::int64_t slowlog_entry_max_argc = 32;
+  std::int64_t slowlog_entry_max_string_len = 128;
+  std::int64_t cluster_compatibility_sample_ratio = 0;
+  std::int64_t cluster_slot_migration_handoff_max_lag_bytes = 1048576;
+  std::int64_t cluster_slot_migration_write_pause_timeout = 10000;
+  std::string cluster_config_save_behavior = "sync";
+  std::string log_format = "legacy";
+  std::string log_timestamp_format = "legacy";
+  std::string rdb_version_check = "strict";
+  std::string hash_seed;
+  bool mptcp = false;
+  bool repl_mptcp = false;
+  std::string rdma_bind;
+  std::int64_t rdma_port = 0;
+  std::int64_t rdma_rx_size = 1048576;
+  std::int64_t rdma_completion_vector = -1;
+  friend bool operator==(const Unused&, const Unused&) = default;
+};
+
+}  // namespace banyan::config

@@ -1,0 +1,84 @@
+// The settings of Redis 8 and Valkey 9 that have no effect.
+#include "config/table.h"
+
+namespace banyan::config {
+namespace {
+
+template <auto Field>
+using InUnused = Path<&Settings::unused, Field>;
+
+consteval Setting unused(std::string_view name, Kind kind, std::string_view summary) {
+  return {.name = name, .kind = kind, .effect = Effect::none, .summary = summary};
+}
+
+constexpr Setting kUnusedTable[] = {
+    unused(
+        "aof-load-corrupt-tail-max-size",
+        integer<InUnused<&Unused::aof_load_corrupt_tail_max_size>>(0, kInt64Max, Notation::memory),
+        "No effect: a damaged file is refused; banyan-check repairs it."),
+    unused("array-slice-size", integer<InUnused<&Unused::array_slice_size>>(0, kInt64Max),
+           "No effect: there are no arrays."),
+    unused("array-sparse-kmax", integer<InUnused<&Unused::array_sparse_kmax>>(0, kInt64Max),
+           "No effect: there are no arrays."),
+    unused("array-sparse-kmin", integer<InUnused<&Unused::array_sparse_kmin>>(0, kInt64Max),
+           "No effect: there are no arrays."),
+    unused("vset-force-single-threaded-execution",
+           boolean<InUnused<&Unused::vset_force_single_threaded_execution>>(),
+           "No effect: there are no vector sets."),
+    unused("lookahead", integer<InUnused<&Unused::lookahead>>(0, kInt64Max),
+           "No effect: every batch of commands is prefetched."),
+    unused("key-memory-histograms", boolean<InUnused<&Unused::key_memory_histograms>>(),
+           "No effect: INFO keysizes has no figures of memory."),
+    unused(
+        "replica-full-sync-buffer-limit",
+        integer<InUnused<&Unused::replica_full_sync_buffer_limit>>(0, kInt64Max, Notation::memory),
+        "No effect: a full synchronisation uses one connection."),
+    unused("repl-rdb-channel", boolean<InUnused<&Unused::repl_rdb_channel>>(),
+           "No effect: a full synchronisation uses one connection."),
+    unused("slowlog-entry-max-argc",
+           integer<InUnused<&Unused::slowlog_entry_max_argc>>(0, kInt64Max),
+           "No effect: an entry has at most 32 words."),
+    unused("slowlog-entry-max-string-len",
+           integer<InUnused<&Unused::slowlog_entry_max_string_len>>(0, kInt64Max, Notation::memory),
+           "No effect: a word of an entry has at most 128 bytes."),
+    unused("cluster-compatibility-sample-ratio",
+           integer<InUnused<&Unused::cluster_compatibility_sample_ratio>>(0, kInt64Max),
+           "No effect: commands are not sampled for their slots."),
+    unused("cluster-slot-migration-handoff-max-lag-bytes",
+           integer<InUnused<&Unused::cluster_slot_migration_handoff_max_lag_bytes>>(
+               0, kInt64Max, Notation::memory),
+           "No effect: see `slot-migration-max-failover-repl-bytes`."),
+    unused("cluster-slot-migration-write-pause-timeout",
+           integer<InUnused<&Unused::cluster_slot_migration_write_pause_timeout>>(0, kInt64Max),
+           "No effect: a slot migration limits its pause itself."),
+    unused("cluster-config-save-behavior", text<InUnused<&Unused::cluster_config_save_behavior>>(),
+           "No effect: a node keeps running when nodes.conf cannot be written, and promises "
+           "nothing meanwhile."),
+    unused("log-format", text<InUnused<&Unused::log_format>>(),
+           "No effect: the log has the format of Redis."),
+    unused("log-timestamp-format", text<InUnused<&Unused::log_timestamp_format>>(),
+           "No effect: the log has the format of Redis."),
+    unused("rdb-version-check", text<InUnused<&Unused::rdb_version_check>>(),
+           "No effect: a file of an unknown version is always refused."),
+    unused("hash-seed", optional_text<InUnused<&Unused::hash_seed>>(),
+           "No effect: each server draws its own seed."),
+    unused("mptcp", boolean<InUnused<&Unused::mptcp>>(), "No effect: connections use plain TCP."),
+    unused("repl-mptcp", boolean<InUnused<&Unused::repl_mptcp>>(),
+           "No effect: connections use plain TCP."),
+    unused("rdma-bind", optional_text<InUnused<&Unused::rdma_bind>>(),
+           "No effect: there is no RDMA."),
+    unused("rdma-port", integer<InUnused<&Unused::rdma_port>>(0, kInt64Max),
+           "No effect: there is no RDMA."),
+    unused("rdma-rx-size", integer<InUnused<&Unused::rdma_rx_size>>(0, kInt64Max, Notation::memory),
+           "No effect: there is no RDMA."),
+    unused("rdma-completion-vector",
+           integer<InUnused<&Unused::rdma_completion_vector>>(-1, kInt64Max),
+           "No effect: there is no RDMA."),
+};
+static_assert(valid(kUnusedTable));
+
+}  // namespace
+
+std::span<const Setting> unused_settings() { return kUnusedTable; }
+
+}  // namespace banyan::config

@@ -1,0 +1,70 @@
+#include "node/storage/memory_guard.h"
+
+#include <algorithm>
+
+#include "node/clients/worker.h"
+
+namespace banyan::node {
+namespace {
+
+constexpr std::int64_t kFastestGrowthPerMicrosecond = 2000;  // bytes
+constexpr Duration kShortestLookPeriod = 1ms, kLongestLookPeriod = 1s, kShortageLogPeriod = 10s;
+
+}  // namespace
+
+void MemoryGuard::set_total(std::int64_t total, std::int64_t limit) {
+  if (total == total_ && limit == limit_) return;
+  total_ = total;
+  limit_ = limit;
+  percent_ = reduction_ = 0;
+  next_look_ = Instant{};
+}
+
+std::int64_t MemoryGuard::measure() {
+  Env& env = node_.env();
+  const ProcessStats memory = env.process_stats();
+  const auto resident = static_cast<std::int64_t>(memory.resident_bytes);
+  const auto free = static_cast<std::int64_t>(memory.allocator_resident_bytes) -
+                    static_cast<std::int64_t>(memory.allocator_active_bytes);
+  if (resident * 100 < total_ * kPurgePercent || free * 100 < total_) return resident;
+  env.return_free_memory();
+  return static_cast<std::int64_t>(env.process_stats().resident_bytes);
+}
+
+void MemoryGuard::look(const Loop& loop) {
+  if (total_ == 0) return;
+  const Instant now = loop.precise_now();
+  Instant due = next_look_;
+  if (now < due || !next_look_.compare_exchange_strong(due, now + kShortestLookPeriod)) return;
+  const std::int64_t resident = measure();
+  const Duration safe((total_ / 100 * kShortPercent - resident) / kFastestGrowthPerMicrosecond);
+  next_look_ = now + std::clamp(safe, kShortestLookPeriod, kLongestLookPeriod);
+  const std::int64_t percent = resident * 100 / total_;
+  if (percent_.exchange(percent) < kShortPercent && percent >= kShortPercent)
+    node_.env().main_loop().post([this] { relieve(); });
+}
+
+void MemoryGuard::tick() {
+  look(node_.env().main_loop());
+  if (percent_ >= kShortPercent) return relieve();
+  reduction_ = std::max<std::int64_t>(0, reduction_ - limit_ / 1000 - 1);
+}
+
+void MemoryGuard::relieve() {
+  if (percent_ < kShortPercent) return;
+  const Worker::Inside inside(node_.main_worker());
+  const store::SnapshotGuard& snapshots = node_.keyspace().snapshots();
+  const auto held = static_cast<std::int64_t>(snapshots.memory()->bytes());
+  if (const Instant now = node_.env().main_loop().now(); now >= next_warning_) {
+    next_warning_ = now + kShortageLogPeriod;
+    node_.logger().warning(
+        "The process takes {} % of the {} bytes that it may use, and snapshots hold {} of them. "
+        "Writes that need memory are refused from {} %.",
+        percent_.load(), total_, held, kExhaustedPercent);
+  }
+  if (held > total_ / 16) return end_snapshots_();
+  // A snapshot would keep the evicted keys.
+  if (!snapshots.is_walking()) reduction_ = std::min(reduction_ + limit_ / 100, limit_ / 2);
+}
+
+}  // namespace banyan::node

@@ -1,0 +1,18 @@
+// Included files: CONFIG REWRITE of Redis takes no notice of them. A line that it changes may be
+// overruled by a later `include`, and it repeats the users that an included file defines.
+//
+// Invariants   Only the main file is written; other servers may share the included ones.
+// Threads      None.
+// Failure      Result: a file cannot be read or written.
+#pragma once
+
+#include "programs/banyan/doctor/remote_server.h"
+
+namespace banyan::takeover {
+
+// Corrects the file that Redis has just rewritten, so that it starts with the settings `running`.
+// Returns the names of the users that are left to included files.
+Result<std::vector<std::string>> mend_rewritten_file(Files& files, const std::string& path,
+                                                     const doctor::Fields& running);
+
+}  // namespace banyan::takeover

@@ -1,0 +1,39 @@
+// PipeWriter: lines for a pipe, for a device, or for standard output whatever that is.
+//
+// Invariants   sync() returns only when the reader of a pipe or of a Unix socket has taken all
+//              lines, because the kernel drops the others if the reader crashes.
+// Threads      As LineWriter says. The calls wait for the reader without a time limit.
+// Failure      Errc::io, from which it does not recover. A reader that has gone is "Broken pipe".
+#pragma once
+
+#include <cstdint>
+
+#include "changes/lines.h"
+#include "os/descriptor.h"
+
+namespace banyan::relay {
+
+class PipeWriter final : public changes::LineWriter {
+ public:
+  // Whether the lines for `path` need this writer rather than a FileWriter.
+  static bool is_for(const std::string& path);
+  // `path` is "-" for standard output.
+  explicit PipeWriter(std::string path) : path_(std::move(path)) {}
+
+  Result<> open() override;  // A named pipe opens when it has a reader.
+  Result<> write(const changes::Lines& lines) override;
+  Result<> sync() override;
+  bool may_recover() const override { return false; }
+  std::string name() const override { return path_ == "-" ? "standard output" : path_; }
+
+ private:
+  enum class Kind : std::uint8_t { pipe, socket, file, device };
+
+  Result<> wait_for(short events, int timeout_ms);
+
+  const std::string path_;
+  os::Descriptor pipe_;
+  Kind kind_ = Kind::device;
+};
+
+}  // namespace banyan::relay

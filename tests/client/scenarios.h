@@ -1,0 +1,334 @@
+// Scenarios of banyan-client-driver that need the C++ interface itself, and not only commands.
+// tests/client/scenarios_test.py runs each against a new server. `other` is a second client, which
+// observes and configures the server without advancing the work of `redis`.
+//
+// Threads   Each scenario runs on the main thread.
+// Failure   A failed expectation throws an exception that names its line.
+#pragma once
+
+#include <banyan/client.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <atomic>
+#include <csignal>
+#include <ranges>
+#include <stdexcept>
+#include <thread>
+#include <unordered_map>
+
+namespace scenarios {
+
+using namespace std::chrono_literals;
+using banyan::Client;
+using banyan::Code;
+using banyan::Options;
+using banyan::Transaction;
+using std::chrono::hours;
+using Action = std::function<void()>;
+using Text = std::optional<std::string>;
+
+inline void expect(bool holds, int line = __builtin_LINE()) {
+  if (!holds) throw std::runtime_error("in line " + std::to_string(line) + " of scenarios.h");
+}
+
+inline void eventually(const std::function<bool()>& holds, int line = __builtin_LINE()) {
+  const auto deadline = std::chrono::steady_clock::now() + 30s;
+  while (!holds()) {
+    expect(std::chrono::steady_clock::now() < deadline, line);
+    std::this_thread::sleep_for(2ms);
+  }
+}
+
+inline banyan::Error error_of(const Action& action, int line = __builtin_LINE()) {
+  try {
+    action();
+  } catch (const banyan::Error& error) {
+    return error;
+  }
+  throw std::runtime_error("no error in line " + std::to_string(line) + " of scenarios.h");
+}
+
+inline bool says(const banyan::Error& error, std::string_view text) {
+  return std::string_view(error.what()).contains(text);
+}
+
+struct Scene {
+  explicit Scene(const Options& with) : options(with), redis(with), other(with) {}
+
+  void await_blocked(int clients, int line = __builtin_LINE()) {
+    const std::string field = "\nblocked_clients:" + std::to_string(clients);
+    eventually([&] { return other.info("clients").contains(field); }, line);
+  }
+  // Returns when `read` has been answered from the cache.
+  void await_hit(const Action& read) {
+    eventually([&] {
+      other.call("CONFIG", "RESETSTAT");
+      read();
+      return !other.info("commandstats").contains("cmdstat_get:");
+    });
+  }
+  // A client of a user with all rights, changed by `rules`.
+  Client limited(std::vector<std::string> rules) {
+    rules.insert(rules.begin(), {"ACL", "SETUSER", "app", "reset", "on", ">pw", "~*", "+@all"});
+    other.command(rules);
+    return Options(options).user("app", "pw");
+  }
+
+  const Options& options;
+  Client redis, other;
+};
+
+// A forked process that runs `action`, and then lives as long as this object.
+class Child {
+ public:
+  explicit Child(const Action& action) : id_(::fork()) {
+    expect(id_ >= 0);
+    if (id_ != 0) return;
+    ::alarm(120);
+    action();
+    while (true) ::pause();
+  }
+  ~Child() {
+    ::kill(id_, SIGKILL);
+    ::waitpid(id_, nullptr, 0);
+  }
+  Child(const Child&) = delete;
+  Child& operator=(const Child&) = delete;
+
+ private:
+  const pid_t id_;
+};
+
+inline void extreme_durations(Scene& scene) {
+  const auto check = [&](banyan::v1::Interval longest) {
+    Client patient(Options(scene.options).timeout(longest, longest).zone("", longest));
+    expect(!patient.blpop("none", 20ms) && !scene.redis.within(longest).blpop("none", 20ms));
+    const auto how = banyan::Load(longest).stale(longest).absent(longest).wait(longest);
+    scene.other.set("{row}~load", "another loader", 30ms);
+    expect(patient.get_or_load("row", how, [] { return Text("x"); }) == "x");
+    expect(scene.other.ttl("row") > 1'000'000'000 && scene.other.del("row") == 1);
+  };
+  check(hours::max());
+  check(std::chrono::milliseconds::max());
+  check(std::chrono::nanoseconds::max());
+  check(std::chrono::duration<double>::max());
+  static_assert(banyan::v1::Interval(1ns).length() == 1ms);
+  expect(scene.redis.within(hours::min()).incr("n") == 1 && scene.redis.within(0s).get("n") == "1");
+  expect(!scene.redis.blpop("none", -1s));
+
+  auto news = scene.redis.subscribe("news");
+  expect(!news.next(hours::min()));
+  const std::jthread publisher(
+      [&] { eventually([&] { return scene.other.publish("news", "x") == 1; }); });
+  expect(news.next(hours::max()).has_value());
+}
+
+inline void lifetimes(Scene& scene) {
+  Client& redis = scene.redis;
+  const auto lives = [&](hours time) {
+    return std::chrono::round<hours>(redis.pttl("k") * 1ms) == time;
+  };
+  expect(redis.set("k", "v", 1h) && lives(1h) && !redis.set("k", "v", 9h, {"NX"}));
+  expect(redis.setex("k", 7'200'000ms, "v") && lives(2h));
+  expect(redis.psetex("k", 180min, "v") && lives(3h));
+  expect(redis.expire("k", 4.0h) && lives(4h) && !redis.expire("k", 1h, {"GT"}));
+  expect(redis.pexpire("k", 5h) && lives(5h));
+  expect(redis.expireat("k", std::chrono::system_clock::now() + 6h) && lives(6h));
+  expect(redis.getex("k", 7h) == "v" && lives(7h));
+  expect(redis.restore("k", 8h, redis.dump("k").value(), {"REPLACE"}) && lives(8h));
+  expect(redis.set("k", "v", {}) && redis.expire("k", 3600) && lives(1h));
+  expect(redis.expire("k", hours::max()) && redis.ttl("k") > 1'000'000'000);
+  expect(redis.expire("k", hours::min()) && !redis.get("k"));
+  static_assert(!std::is_constructible_v<banyan::v1::Word, std::chrono::seconds>);
+}
+
+inline void pairs(Scene& scene) {
+  Client& redis = scene.redis;
+  const std::map<std::string, std::string> fields = {{"a", "1"}, {"b", "2"}};
+  expect(redis.hset("map", fields) == 2 && redis.hgetall("map") == fields);
+  expect(redis.hset("nested", {{"a", "1"}, {"b", "2"}}) == 2 && redis.hgetall("nested") == fields);
+  expect(redis.hset("flat", {"a", "1", "b", 2}) == 2 && redis.hgetall("flat") == fields);
+  expect(redis.mset(std::unordered_map<std::string, int>{{"a", 5}}) && redis.get("a") == "5");
+  expect(!redis.msetnx(fields));
+  expect(redis.xadd("log", "*", fields) && redis.xrange("log", "-", "+").at(0).fields.size() == 2);
+  redis.zadd("board", std::map<std::string, int>{{"7", 1}});
+  redis.zadd("board", std::vector<std::pair<double, int>>{{2.5, 8}, {9, 7}}, {"NX"});
+  expect(redis.zscore("board", 7) == 1 && redis.zscore("board", 8) == 2.5);
+  const std::string prefix(40, 'p');
+  redis.mset(fields | std::views::transform([&](const auto& field) {
+               return std::pair(prefix + field.first, field.second);
+             }));
+  expect(redis.get(prefix + "a") == "1" && redis.get(prefix + "b") == "2");
+}
+
+inline void unattended_futures(Scene& scene) {
+  const std::string large(8 << 20, 'x');  // more than a socket takes at once
+  auto stored = scene.redis.futures().set("large", large);
+  eventually([&] { return scene.other.exists("large") == 1; });
+  auto popped = scene.redis.futures().blpop("jobs", 0);
+  scene.await_blocked(1);
+  expect(scene.redis.rpush("jobs", "one") == 1 && popped.get()->second == "one" && stored.get());
+
+  std::vector<std::jthread> threads;
+  for (int thread = 0; thread < 4; ++thread)
+    threads.emplace_back([&] {
+      for (int i = 0; i < 100; ++i) {
+        auto later = scene.redis.futures().incr("n");
+        if (i % 2 == 0) scene.redis.ping();
+        later.get();
+      }
+    });
+  threads.clear();
+  expect(scene.other.get("n") == "400");
+}
+
+inline void own_writes(Scene& scene) {
+  Client& redis = scene.redis;
+  const auto in_pipeline = [&](auto run) {
+    banyan::Pipeline pipeline;
+    pipeline.incr("k");
+    (redis.*run)(pipeline);
+  };
+  const std::vector<Action> writes = {
+      [&] { redis.transaction("k", [](Transaction& change) { change.then().incr("k"); }); },
+      [&] { redis.transaction({}, [](Transaction& change) { change.incr("k"); }); },
+      [&] { in_pipeline(&Client::run); },
+      [&] { in_pipeline(&Client::run_atomic); },
+      [&] { redis.eval("return redis.call('INCR', 'k')", {}, {}); },
+      [&] { redis.futures().incr("k").get(); },
+      [&] { redis.futures().incr("k").then([](auto) {}); },
+      [&] { redis.futures().incr("k").cancel(); },
+      [&] { redis.cached().incr("k"); },
+      [&] { redis.forget("k"); },
+      [&] { redis.get_or_load("k", 1h, [] { return Text("1"); }); },
+      [&] { redis.futures().flushall().get(); }};
+  for (int round = 0; round < 5; ++round) {
+    for (const Action& write : writes) {
+      scene.await_hit([&] { redis.cached().get("k"); });
+      write();
+      const Text cached = redis.cached().get("k");
+      expect(cached == redis.get("k"));
+    }
+    expect(redis.cached().sunion({"first", "second"}).empty() && redis.sadd("second", "x") == 1);
+    expect(redis.cached().sunion({"first", "second"}).size() == 1);
+    expect(redis.rpush("jobs", "x") == 1 && redis.cached().llen("jobs") == 1);
+    expect(redis.futures().blpop("jobs", 0).get() && redis.cached().llen("jobs") == 0);
+  }
+}
+
+inline void refused_loads(Scene& scene) {
+  // Without any time to wait, a lease that is imagined or left behind fails the call.
+  const auto how = banyan::Load(1h).wait(0s).absent(0s);
+  const auto loads_each_time = [&](Client client, const Text& row) {
+    return client.get_or_load("k", how, [&] { return row; }) == row &&
+           !client.get_or_load("k", how, [] { return Text(); });
+  };
+  expect(loads_each_time(scene.redis, std::nullopt));
+  for (const char* rule : {"-set", "-eval", "-@write"})
+    expect(loads_each_time(scene.limited({rule}), "row"));
+  for (const char* setting : {"maxmemory", "min-replicas-to-write"}) {
+    scene.other.call("CONFIG", "SET", setting, 1);
+    expect(loads_each_time(scene.redis, "row"));
+    scene.other.call("CONFIG", "SET", setting, 0);
+  }
+}
+
+inline void refused_channels(Scene& scene) {
+  Client app = scene.limited({"&allowed"});
+  auto news = app.subscribe({"admin", "allowed"});
+  eventually([&] { return scene.other.publish("allowed", "x") == 1; });
+  const auto refusal = error_of([&] { news.next(30s); });
+  expect(refusal.prefix() == "NOPERM" && says(refusal, "'admin'"));
+  expect(news.next(30s).value().text == "x");
+  for (const auto kind : {banyan::Channels::patterns, banyan::Channels::sharded}) {
+    news.add("secret", kind);
+    expect(says(error_of([&] { news.next(30s); }), "'secret'"));
+  }
+
+  std::atomic<int> messages = 0, errors = 0;
+  auto handled = app.subscribe({"admin", "allowed"}, [&](const banyan::Message&) { ++messages; });
+  eventually([&] { return scene.other.publish("allowed", "x") == 2; });
+  handled.on_error([&](const banyan::Error&) { ++errors; });
+  eventually([&] { return messages == 1 && errors == 1; });
+
+  Client mistyped(Options(scene.options).user("app", "typo"));
+  expect(error_of([&] { mistyped.subscribe("allowed").next(30s); }).code() == Code::refused);
+}
+
+inline void transaction_limits(Scene& scene) {
+  int attempts = 0;
+  const auto conflict = [&](Transaction& change) {
+    ++attempts;
+    scene.other.incr("k");
+    change.then().set("done", 1);
+  };
+  Client hasty(Options(scene.options).transaction_attempts(12));
+  const auto spent = error_of([&] { hasty.transaction("k", conflict); });
+  expect(spent.code() == Code::timeout && !spent.may_have_run() && says(spent, "12 attempts"));
+
+  Client app = scene.limited({"-watch"});
+  expect(error_of([&] { app.transaction("k", conflict); }).prefix() == "NOPERM" && attempts == 12);
+  const auto ignore_error = [](Transaction& change) {
+    error_of([&] { change.call("WATCH", "k"); });
+    change.then().set("done", 1);
+  };
+  expect(error_of([&] { app.transaction({}, ignore_error); }).prefix() == "NOPERM");
+  expect(!scene.other.get("done"));
+
+  scene.await_hit([&] { scene.redis.cached().get("k"); });
+  scene.redis.transaction("k", [&](Transaction&) { scene.redis.cached().get("k"); });
+  expect(scene.other.info("commandstats").contains("cmdstat_get:"));
+}
+
+inline void forks(Scene& scene) {
+  auto popped = scene.redis.futures().blpop("jobs", 0);
+  auto news = scene.redis.subscribe("news");
+  scene.await_blocked(1);
+  const Child child([&] {
+    expect(popped.result().error().code() == Code::closed);
+    popped.cancel();
+    expect(news.next(30s).value().kind == banyan::Message::Kind::gap);
+    scene.redis.set("child", "subscribed");
+  });
+  eventually([&] { return scene.other.get("child") && scene.other.publish("news", "x") == 2; });
+  expect(news.next(30s).value().text == "x" && !popped.ready());
+  popped.cancel();
+  expect(popped.result().error().code() == Code::closed);
+  scene.await_blocked(0);
+}
+
+inline void killed_parent(Scene& scene) {
+  int ends[2];
+  expect(::pipe(ends) == 0);
+  {
+    const Child parent([&] {
+      ::close(ends[1]);
+      scene.redis.blpop("jobs", 10ms);  // opens the connection that the next BLPOP uses
+      if (char byte = 0; ::fork() == 0) ::_exit(static_cast<int>(::read(ends[0], &byte, 1)));
+      scene.redis.set("forked", 1);
+      scene.redis.blpop("jobs", 0);
+    });
+    eventually([&] { return scene.other.exists("forked") == 1; });
+    scene.await_blocked(1);
+  }
+  scene.await_blocked(0);
+  for (const int end : ends) ::close(end);  // ends the orphan
+}
+
+inline void run(const std::string& name, const Options& options) {
+  const std::map<std::string, void (*)(Scene&)> all = {{"extreme_durations", extreme_durations},
+                                                       {"lifetimes", lifetimes},
+                                                       {"pairs", pairs},
+                                                       {"unattended_futures", unattended_futures},
+                                                       {"own_writes", own_writes},
+                                                       {"refused_loads", refused_loads},
+                                                       {"refused_channels", refused_channels},
+                                                       {"transaction_limits", transaction_limits},
+                                                       {"forks", forks},
+                                                       {"killed_parent", killed_parent}};
+  Scene scene(options);
+  all.at(name)(scene);
+}
+
+}  // namespace scenarios

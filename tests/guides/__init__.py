@@ -1,0 +1,1 @@
+"""The guides of the manual, whose commands are run from their pages."""
