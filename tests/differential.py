@@ -23,6 +23,7 @@ from pathlib import Path
 TESTS = Path(__file__).resolve().parent
 sys.path[:0] = [str(TESTS), str(TESTS.parent / "tools")]
 
+from devkit import crashes
 from devkit.common import Tally, failure, say
 from lib import own_network, peers
 from lib.compare import PARTS_FROM, agree, plain
@@ -221,12 +222,16 @@ def spelled(words: list[bytes]) -> str:
                     for word in words)
 
 
-def report(stream: list[Sent], difference: Difference, again: str) -> None:
-    say("FAIL  " + difference.kind)
-    for sent in stream:
-        say("      > " + spelled(sent.words)[:300])
-    say(f"      ours:      {plain(difference.ours)[:500]}\n"
-        f"      reference: {plain(difference.theirs)[:500]}\n      again:     {again}")
+def described(stream: list[Sent], difference: Difference, again: str) -> str:
+    return "\n      ".join([
+        difference.kind, f"ours:      {plain(difference.ours)[:500]}",
+        f"reference: {plain(difference.theirs)[:500]}", f"again:     {again}",
+        *("> " + spelled(sent.words)[:300] for sent in stream)])
+
+
+def fail(name: str, why: str) -> Tally:
+    say(f"FAIL  {why}")
+    return failure(f"differential: {name}", why, may_be_flaky=True)
 
 
 @dataclass
@@ -288,18 +293,19 @@ class Rig:
         if self.followers:
             one, other = (follower.clients[0] for follower in self.followers)
             if difference := first_difference(one, other, with_expiry=False):
-                say(f"FAIL  the data differ: {difference}\n      again:     {self.again(seed)}")
-                return failure(f"differential: data, seed {seed}")
+                return fail(f"data, seed {seed}",
+                            f"the data differ: {difference}\n      again:     {self.again(seed)}")
         for follower in self.followers:
             way, difference = "the stream", follower.difference()
             if not difference and seed % COPY_EVERY == 0:
                 follower.copy_anew()
                 way, difference = "a snapshot", follower.difference()
             if difference:
-                say(f"FAIL  {follower.name}, by {way}: {difference}\n"
-                    f"      again:     {self.again(seed)}")
+                tally = fail(f"{follower.name}, seed {seed}",
+                             f"{follower.name}, by {way}: {difference}\n"
+                             f"      again:     {self.again(seed)}")
                 follower.copy_anew()
-                return failure(f"differential: {follower.name}, seed {seed}")
+                return tally
         return Tally(passed=1)
 
     def on_difference(self, stream: list[Sent], protocol: int, seed: int, tally: Tally) -> None:
@@ -307,8 +313,8 @@ class Rig:
         self.pair.known.add(difference.kind)
         for follower in self.followers:
             follower.copy_anew()
-        report(shrunk, difference, self.again(seed))
-        tally.add(failure(f"differential: {difference.kind}, seed {seed}"))
+        tally.add(fail(f"{difference.kind}, seed {seed}",
+                       described(shrunk, difference, self.again(seed))))
 
 
 def common_commands(ours: Client, theirs: Client, families: list[str]) -> list[Command]:
@@ -350,8 +356,7 @@ def run(nodes: Nodes, options: argparse.Namespace) -> Tally:
     try:
         tally = Rig(Pair(ours.port, theirs.port, options.peer), commands, options, followers).run()
     except (OSError, ServerGone) as error:
-        say(f"FAIL  {error}\n{nodes.logs()}")
-        return failure("differential: a server is gone")
+        return fail("a server is gone", f"{error}\n{nodes.logs()}")
     tally.tests["differential"] = time.monotonic() - started
     say(f"in {tally.tests['differential']:.1f} s")
     return tally
@@ -376,6 +381,7 @@ def main() -> int:
         options.families = options.families.split(",")
     options.settings = SETTINGS
     own_network.enter()
+    crashes.watch_children()
     nodes = Nodes()
     try:
         tally = run(nodes, options)
@@ -383,6 +389,7 @@ def main() -> int:
         say(f"skip  {reason}")
         tally = Tally(skipped=1)
     finally:
+        crashes.print_reports(nodes.folder)
         nodes.close()
     tally.save(options.tally) if options.tally else say(tally.line())
     return 1 if tally.failed else 0

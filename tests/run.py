@@ -4,10 +4,10 @@
 Each test runs in a process of its own with a time limit, in a network namespace of its own where
 that is allowed, with a fresh Nodes (tests/lib/nodes.py) as argument, and prints one line. A test
 that raises Skip is counted as skipped. A test that needs more than the usual time says so:
-test_x.limit_s = 120.
+test_x.limit_s = 120. A crash of one of our programs fails the test, unless it says
+test_x.crashes_on_purpose = True. Unlike ./dev test, this program never runs a failed test again.
 """
 import argparse
-import importlib.util
 import json
 import os
 import signal
@@ -21,10 +21,11 @@ from pathlib import Path
 TESTS = Path(__file__).resolve().parent
 sys.path[:0] = [str(TESTS), str(TESTS.parent / "tools")]
 
-from devkit import durations, process_tests
+from devkit import crashes, durations, process_tests
 from devkit.common import DevError, Tally
 from devkit.schedule import Schedule, total_of
 from lib import own_disk, own_network, uses
+from lib.assertions import load
 from lib.nodes import Nodes, Skip
 
 LIMIT_S = 60
@@ -35,13 +36,6 @@ class OutOfTime(BaseException):
     """No Exception, so that a test's own handlers of errors do not swallow it."""
 
 
-def load(path: Path):
-    spec = importlib.util.spec_from_file_location(path.stem, path)
-    module = importlib.util.module_from_spec(spec)
-    spec.loader.exec_module(module)
-    return module
-
-
 def describe(files: list[Path]) -> list[process_tests.ProcessTest]:
     found = []
     for path in map(Path.resolve, files):
@@ -49,7 +43,8 @@ def describe(files: list[Path]) -> list[process_tests.ProcessTest]:
             if name.startswith("test_") and callable(test):
                 found.append(process_tests.ProcessTest(
                     str(path), name, getattr(test, "limit_s", LIMIT_S), getattr(test, "peers", []),
-                    uses.programs(test), uses.modules(path)))
+                    uses.programs(test), uses.modules(path),
+                    getattr(test, "crashes_on_purpose", False)))
     return found
 
 
@@ -57,6 +52,7 @@ def run_one(path: Path, name: str) -> int:
     """In the child: runs one test here and now."""
     if not path.stem.endswith("_proof"):  # proofs install packages
         own_network.enter()
+    crashes.watch_children()
     nodes = Nodes()
     with nullcontext() if path.parent.name in ON_DISK else own_disk.in_memory(nodes.folder):
         return run_with(nodes, path, name)
@@ -77,6 +73,7 @@ def run_with(nodes: Nodes, path: Path, name: str) -> int:
         return 1
     finally:
         signal.signal(signal.SIGTERM, signal.SIG_IGN)
+        crashes.print_reports(nodes.folder)
         nodes.close()
 
 

@@ -16,6 +16,7 @@ from pathlib import Path
 TESTS = Path(__file__).resolve().parent
 sys.path[:0] = [str(TESTS), str(TESTS.parent / "tools")]
 
+from devkit import crashes
 from devkit.common import CPUS, Stopwatch, Tally, failure, say, verdict
 from lib import own_network, through_proxy, transcript
 from lib.cluster import make_cluster
@@ -29,6 +30,7 @@ SUBSCRIBERS = {b"subscribe", b"psubscribe", b"ssubscribe", b"unsubscribe", b"pun
                b"sunsubscribe"}
 UNKNOWN = ("-ERR unknown command", "-ERR unknown subcommand", "-ERR Unknown subcommand")
 QUIET_S = 0.05  # how long silence must last to be taken for "no message"
+PATIENCE_S = 60.0  # for a reply that is expected; it only guards against a hang
 
 
 @dataclass
@@ -56,7 +58,7 @@ class Session:
     def __init__(self, port: int):
         self.port = port
         self.behind: list[int] = []  # the ports of the servers, if `port` is a proxy's
-        self.patience_s = 10.0
+        self.patience_s = PATIENCE_S
         self.connections: dict[str, Client] = {}
 
     def connection(self, name: str) -> Client:
@@ -112,7 +114,7 @@ class Session:
             client.id = client.call("CLIENT", "ID")
         client.send(*step.words)
         with Client(self.port) as observer:
-            deadline = time.monotonic() + 5
+            deadline = time.monotonic() + self.patience_s
             while time.monotonic() < deadline and not client.has_data():
                 try:
                     line = observer.call("CLIENT", "LIST", "ID", client.id)
@@ -131,7 +133,7 @@ class Session:
             def blocked() -> int:
                 return sum(len(re.findall(rb" flags=\w*b", each.call("CLIENT", "LIST")))
                            for each in observers)
-            before, deadline = blocked(), time.monotonic() + 5
+            before, deadline = blocked(), time.monotonic() + self.patience_s
             client.send(*step.words)
             try:
                 while time.monotonic() < deadline and not client.has_data(0.002):
@@ -193,13 +195,17 @@ class Run:
             if code := node.stop():
                 raise AssertionError(f"it ended with {code}\n{nodes.logs()}")
         except (OSError, AssertionError, ReplyError, transcript.TranscriptError) as error:
-            say(f"FAIL  {self.path.name} on {self.target.name}: {error}")
-            tally.add(failure(f"{self.path.name} on {self.target.name}"))
+            tally.add(self.fail(f"{self.path.name} on {self.target.name}", str(error)))
         finally:
+            crashes.print_reports(nodes.folder)
             nodes.close()
         if self.fixes:
             self.write_back()
         return tally
+
+    def fail(self, name: str, why: str) -> Tally:
+        say(f"FAIL  {name}: {why}")
+        return failure(name, why, self.path.name, may_be_flaky=True)
 
     def run_listed(self, case: Case, session: Session) -> Tally:
         """A case that is known to go another way. It runs to its end: later ones build on it."""
@@ -214,12 +220,12 @@ class Run:
                 expected = put_in_order(step.expected, step.order)
                 differs = differs or step.kind not in "!?" and not matches(expected, actual)
         session.close()
-        session.patience_s = 10
+        session.patience_s = PATIENCE_S
         name = f"{self.path.name}:{case.line + 1} on {self.target.name}"
         if differs:
             return Tally(passed=1)
-        say(f"FAIL  {name}: it goes as without a proxy: take it out of {through_proxy.LIST.name}")
-        return failure(name)
+        return self.fail(name, "it goes as without a proxy: take it out of "
+                               f"{through_proxy.LIST.name}")
 
     def run_case(self, case: Case, session: Session) -> Tally:
         if self.target.behind and through_proxy.is_known(self.target.behind, self.path.name,
@@ -244,11 +250,11 @@ class Run:
             if self.rewrite:
                 self.fixes[step.line] = (len(step.expected), actual)
                 continue
-            name = f"{self.path.name}:{step.line + 1} on {self.target.name}"
-            say(f"FAIL  {name}: {case.title}\n      > {step.text}\n      expected:\n"
+            return self.fail(
+                f"{self.path.name}:{step.line + 1} on {self.target.name}",
+                f"{case.title}\n      > {step.text}\n      expected:\n"
                 + "".join(f"        {line}\n" for line in expected or ["(no line)"])
                 + "      got:\n" + "\n".join(f"        {line}" for line in actual))
-            return failure(name)
         return Tally(passed=1) if ran else Tally(skipped=1)
 
     def has_keys_apart(self, case: Case, step: Step, session: Session) -> bool:
@@ -282,16 +288,20 @@ def untold_commands(options: argparse.Namespace) -> Tally:
         for case in transcript.parse(path):
             told |= {step.words[0].decode().lower() for step in case.steps if step.words}
     untold = sorted({name.decode().lower().split("|")[0] for name in listed} - told)
-    if untold:
-        say(f"FAIL  commands without a transcript: {' '.join(untold)}")
-    return verdict("every command has a transcript", not untold)
+    return none_of("every command has a transcript", "commands without a transcript", untold)
 
 
 def untold_differences() -> Tally:
-    if untold := through_proxy.untold():
-        say(f"FAIL  {through_proxy.PAGE.name} lacks what differs through a proxy: "
-            + "; ".join(untold))
-    return verdict("differences through a proxy are in the documents", not untold)
+    return none_of("differences through a proxy are in the documents",
+                   f"{through_proxy.PAGE.name} lacks what differs through a proxy",
+                   through_proxy.untold())
+
+
+def none_of(name: str, complaint: str, findings: list[str]) -> Tally:
+    if not findings:
+        return verdict(name, True)
+    say(f"FAIL  {complaint}: {'; '.join(findings)}")
+    return failure(name, f"{complaint}: {'; '.join(findings)}")
 
 
 def all_targets(ours: str) -> list[Target]:
@@ -322,6 +332,7 @@ def main() -> int:
     options = arguments.parse_args()
     os.environ["BANYAN_SERVER"] = options.server = str(Path(options.server).resolve())
     own_network.enter()
+    crashes.watch_children()
     files = options.files or sorted((TESTS / "commands").glob("*.test"))
     prefix = options.rewrite or options.target or ""
     targets = [each for each in all_targets(options.server) if each.name.startswith(prefix)]

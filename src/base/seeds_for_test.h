@@ -4,8 +4,8 @@
 //   for (const std::uint64_t seed : seeds) ...
 //
 // Without sanitizers these are all seeds from 1 to the count, and under a sanitizer the first half.
-// A short run of ./dev test sets BANYAN_SEED_SHARE to "3/20", for example, and then gets the fourth
-// twentieth of all seeds, at least one. Its commit chooses the share.
+// A short run of ./dev test sets BANYAN_SEED_SHARE to "0/20", and then gets the first twentieth of
+// all seeds, at least one. The rounds of ./dev soak take the other shares.
 #pragma once
 
 #include <algorithm>

@@ -1,5 +1,6 @@
 """A cluster with nodes that die, freeze, hand over and lose each other while whole slots move: no
 acknowledged write is lost, and every slot has one owner. Repeat it with ./dev soak."""
+import os
 import random
 import shutil
 import subprocess
@@ -113,7 +114,7 @@ def start_move(members: list[Node], chance: random.Random) -> str:
 def test_nothing_is_lost_in_trouble(nodes: Nodes):
     if not shutil.which("redis-cli"):
         raise Skip("redis-cli is not installed")
-    seed = random.randrange(1 << 30)
+    seed = random.randrange(1 << 30) if os.environ.get("BANYAN_SOAK") else 1
     settings = {"cluster-node-timeout": 1000, "appendonly": "yes", "appendfsync": "always",
                 "rdb-key-save-delay": 1000}  # so that moves are under way when it happens
     with ExitStack() as stack:

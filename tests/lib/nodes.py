@@ -71,12 +71,12 @@ class Node:
     def log(self) -> str:
         return self.log_path.read_text(errors="replace") if self.log_path.exists() else ""
 
-    def start(self, *more: str, within_s: float = 20.0) -> "Node":
+    def start(self, *more: str, within_s: float = 60.0) -> "Node":
         self.launch(*more)
         wait_until(self._answers, f"{self.program} on port {self.port} answers PING", within_s)
         return self
 
-    def start_in_vain(self, *more: str, within_s: float = 20.0) -> list[str]:
+    def start_in_vain(self, *more: str, within_s: float = 60.0) -> list[str]:
         """For a start that must fail: waits for exit code 1 and returns what it wrote, without the
         lines of the levels below warning."""
         said = len(self.log())

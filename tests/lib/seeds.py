@@ -3,7 +3,7 @@ import os
 
 
 def seeds_for_test(count: int, least: int = 1) -> range:
-    """All from 0 to count - 1. A short run of ./dev test gets the share that its commit chooses,
+    """All from 0 to count - 1. A short run of ./dev test gets one fixed share of them,
     but no fewer than `least`."""
     share, shares = map(int, os.environ.get("BANYAN_SEED_SHARE", "0/1").split("/"))
     size = max(count * (share + 1) // shares - count * share // shares, least)

@@ -257,6 +257,12 @@ def test_out_of_memory_says_how_much_was_asked_for_and_is_used(nodes: Nodes):
     assert "used_memory_dataset:" in node.log()
 
 
+for crashing in (test_a_crash_leaves_a_report_in_the_log, test_reports_can_be_switched_off,
+                 test_a_crash_of_any_thread_by_any_signal_is_reported,
+                 test_out_of_memory_says_how_much_was_asked_for_and_is_used):
+    crashing.crashes_on_purpose = True
+
+
 def test_a_replica_that_wants_only_functions_gets_no_keys(nodes: Nodes):
     node = nodes.banyan()
     node.call("SET", "a-key", "a-value")

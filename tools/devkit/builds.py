@@ -45,7 +45,8 @@ def job(preset: str, group: str, targets: list[str]) -> Job:
     def work() -> Tally:
         build(preset, targets, is_quiet=True)
         return Tally()
-    return Job(job_name(preset, group), work, f"build:{preset}", cpus=CPUS)
+    return Job(job_name(preset, group), work, f"build:{preset}", cpus=CPUS,
+               command=f"./dev build {preset}")
 
 
 def reconfigure_if_stale(preset: str) -> None:

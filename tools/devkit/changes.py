@@ -57,8 +57,3 @@ def unverified() -> Change:
     if pushed is None or (pushed == head[0] and is_ci()):
         return since(before_recent_commits())
     return since(pushed)
-
-
-def number_of_commit() -> int:
-    """A number that differs from commit to commit, by which random tests choose their seeds."""
-    return int(git("rev-parse", "HEAD")[0][:8], 16)

@@ -3,6 +3,7 @@ import subprocess
 import sys
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
@@ -71,14 +72,17 @@ NAMES = [*CHECKS, "tidy"]
 
 
 def run_check(name: str) -> Tally:
-    return verdict(f"check:{name}", CHECKS[name]())
+    tally = verdict(f"check:{name}", CHECKS[name]())
+    if name == "tools":  # these are tests with real processes and time limits
+        tally.failures = [replace(each, may_be_flaky=True) for each in tally.failures]
+    return tally
 
 
 def check_jobs(names: list[str], changed: list[str] | None, after: tuple[str, ...]) -> list[Job]:
     """`changed`: the files for clang-tidy; None for all. `after` builds what writes the pages."""
     jobs = [Job(f"check:{name}", partial(run_check, name), after=after if name == "pages" else (),
                 lane=Lane.waiting if name == "tools" else Lane.computing,
-                guess_s=100 if name == "headers" else 10)
+                guess_s=100 if name == "headers" else 10, command=f"./dev check {name}")
             for name in names if name != "tidy"]
     if "tidy" in names:
         jobs += lint.tidy_jobs(None if changed is None else lint.cpp_files(changed))

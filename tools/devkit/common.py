@@ -7,28 +7,42 @@ import signal
 import subprocess
 import sys
 import tempfile
+import threading
 import time
-from dataclasses import dataclass, field
+from collections.abc import Iterator
+from dataclasses import asdict, dataclass, field, replace
 from pathlib import Path
+
+from . import crashes
 
 ROOT = Path(__file__).resolve().parents[2]
 BUILD = ROOT / "build"
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "banyan"
 CPUS = len(os.sched_getaffinity(0))
 GRACE_S = 15  # for a test that was told to end
+TIMED_OUT = 124  # the exit code of a program that was ended at its limit, as timeout(1) has it
 
 
 class DevError(Exception):
     """Ends the command with one line on stderr and exit code 1."""
 
 
+@dataclass(frozen=True)
+class Failure:
+    name: str
+    output: str = field(default="", compare=False)  # that shows why
+    case: str = ""  # by which its job runs it alone (Job.only); empty if the job is one test
+    may_be_flaky: bool = False  # it has real clocks, sockets or processes, and nothing crashed
+    command: str = ""  # that repeats it; empty if it did not run
+
+
 @dataclass
 class Tally:
-    """Runs of test cases by outcome; `failures` names the failed ones for the end of the report."""
+    """Runs of test cases by outcome. `failures` has the failed ones for the end of the report."""
     passed: int = 0
     failed: int = 0
     skipped: int = 0
-    failures: list[str] = field(default_factory=list)
+    failures: list[Failure] = field(default_factory=list)
     # The tests that ran, with their seconds. A test has the same name in every build, against every
     # server and with every seed, so these are the distinct tests.
     tests: dict[str, float] = field(default_factory=dict, compare=False)
@@ -49,15 +63,17 @@ class Tally:
         return f"{self.passed} passed, {self.failed} failed, {self.skipped} skipped"
 
     def save(self, path: Path) -> None:
-        path.write_text(json.dumps(self.__dict__))
+        path.write_text(json.dumps(asdict(self)))
 
     @classmethod
     def load(cls, path: Path) -> "Tally":
-        return cls(**json.loads(path.read_text()))
+        fields = json.loads(path.read_text())
+        return cls(**fields | {"failures": [Failure(**each) for each in fields["failures"]]})
 
 
-def failure(name: str, why: str = "") -> Tally:
-    return Tally(failed=1, failures=[name], remarks=[why.rstrip()] if why else [])
+def failure(name: str, why: str = "", case: str = "", may_be_flaky: bool = False) -> Tally:
+    return Tally(failed=1, failures=[Failure(name, why.rstrip(), case, may_be_flaky)],
+                 remarks=[why.rstrip()] if why else [])
 
 
 def verdict(name: str, holds: bool) -> Tally:
@@ -67,8 +83,23 @@ def verdict(name: str, holds: bool) -> Tally:
     return tally
 
 
+_listener = threading.local()
+
+
+@contextlib.contextmanager
+def overheard() -> Iterator[list[str]]:
+    """Collects what this thread says, which is printed all the same."""
+    said: list[str] = []
+    _listener.said = said
+    try:
+        yield said
+    finally:
+        del _listener.said
+
+
 def say(text: str) -> None:
     """Prints a line. If the output is closed (./dev up | head), the work goes on without it."""
+    getattr(_listener, "said", []).append(text)
     try:
         print(text + "\n", end="", flush=True)  # in one piece: other threads print too
     except BrokenPipeError:
@@ -85,9 +116,9 @@ def run(args: list, timeout_s: float | None = None, quiet: bool = False, **more)
                               stderr=subprocess.STDOUT, text=True, errors="replace", **more)
     except subprocess.TimeoutExpired as late:
         if late.stdout:
-            print(text_of(late.stdout)[-8000:])
+            say(text_of(late.stdout)[-8000:])
         say(f"timed out after {timeout_s:.0f} s: {' '.join(args)}")
-        return 124
+        return TIMED_OUT
     except FileNotFoundError:
         raise DevError(f"{args[0]} is not installed: run ./dev setup") from None
     if done.returncode != 0:
@@ -124,7 +155,7 @@ def watch(args: list, limit_s: float, env: dict[str, str] | None = None) -> Ende
         os.killpg(child.pid, signal.SIGKILL)  # the child is not reaped yet: the number is still its
         _children.discard(child.pid)
         _, status, usage = os.wait4(child.pid, 0)
-        child.returncode = 124 if is_late else os.waitstatus_to_exitcode(status)
+        child.returncode = TIMED_OUT if is_late else os.waitstatus_to_exitcode(status)
         output.seek(0)
         text = (f"no end after {limit_s:g} s\n" if is_late else "") + text_of(output.read())
     return Ended(child.returncode, text, usage.ru_utime + usage.ru_stime)
@@ -154,6 +185,17 @@ def end_children() -> None:
             os.killpg(pid, signal.SIGKILL)
 
 
+def count_crash(tally: Tally, name: str, ended: Ended) -> None:
+    """After a crash of the test program or of one that it started, the tally has a failure that
+    shows the crash, and none that may be flaky."""
+    if -ended.code not in crashes.FATAL_SIGNALS and not crashes.find(ended.output):
+        return
+    tally.failures = [replace(each, may_be_flaky=False) for each in tally.failures]
+    if not any(each.output == ended.output.rstrip() or crashes.find(each.output)
+               for each in tally.failures):
+        tally.add(failure(f"{name} (a crash)", ended.output))
+
+
 def run_counted(args: list, name: str, limit_s: float, env: dict[str, str] | None = None) -> Tally:
     """Runs a runner that leaves its counts in the file it is given as --tally."""
     with tempfile.TemporaryDirectory(prefix="banyan-tally-") as folder:
@@ -161,7 +203,8 @@ def run_counted(args: list, name: str, limit_s: float, env: dict[str, str] | Non
         ended = watch([*args, "--tally", path], limit_s, env)
         tally = Tally.load(path) if path.exists() else Tally()
     if (ended.code != 0 or tally == Tally()) and not tally.failed:
-        tally.add(failure(f"{name} (exit code {ended.code})"))
+        tally.add(failure(f"{name} (exit code {ended.code})", ended.output, may_be_flaky=True))
+    count_crash(tally, name, ended)
     tally.remarks = [ended.output.rstrip()] if ended.output else []
     tally.cpu_seconds = ended.cpu_seconds
     return tally

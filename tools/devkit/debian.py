@@ -1,6 +1,7 @@
 """./dev package: the Debian packages, and the proof that they work where nothing else is."""
 import shutil
 import subprocess
+from dataclasses import replace
 from pathlib import Path
 
 from . import builds, packages, process_tests
@@ -63,4 +64,6 @@ def prove(wanted: str) -> Tally:
     tests = process_tests.discover(sorted(ROOT.glob("tests/packages/*_proof.py")), wanted)
     env = {"BANYAN_PACKAGES": str(FOLDER)}
     jobs = [process_tests.job_of(test, "proofs", env) for test in tests]
-    return total_of(Schedule(jobs, {}, waiting_max=2).run())
+    total = total_of(Schedule(jobs, {}, waiting_max=2).run())
+    total.failures = [replace(each, case=each.name) for each in total.failures]
+    return total

@@ -16,7 +16,7 @@ from functools import cache, partial
 from pathlib import Path
 
 from . import builds, graph
-from .common import BUILD, CACHE, ROOT, DevError, Tally, run, say, verdict
+from .common import BUILD, CACHE, ROOT, DevError, Tally, failure, run, say, verdict
 from .schedule import Job, Schedule
 
 CLANG_TIDY = "clang-tidy-16"
@@ -91,7 +91,7 @@ def tidy(unit: Unit, sources: list[Path]) -> Tally:
         MARKS.mkdir(parents=True, exist_ok=True)
         for path in marks:
             path.touch()
-    return verdict(PART, is_fine)
+    return verdict(PART, True) if is_fine else failure(f"{PART} {sources[0].relative_to(ROOT)}")
 
 
 def tidy_jobs(files: list[Path] | None) -> list[Job]:
@@ -107,7 +107,8 @@ def tidy_jobs(files: list[Path] | None) -> list[Job]:
         if unread:
             more = f" and {len(unread) - 1} more" if unread[1:] else ""
             jobs.append(Job(f"{PART} {unread[0].relative_to(ROOT)}{more}",
-                            partial(tidy, unit, unread), PART, guess_s=10 + 2 * len(unread)))
+                            partial(tidy, unit, unread), PART, guess_s=10 + 2 * len(unread),
+                            command="./dev check tidy"))
     return jobs or [Job(f"{PART} (all {len(wanted)} files are known to be fine)",
                         partial(verdict, PART, True), PART)]
 

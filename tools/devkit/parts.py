@@ -6,12 +6,13 @@ import subprocess
 import sys
 import tempfile
 from collections.abc import Callable, Iterable
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import cache, partial
 from pathlib import Path
 
-from . import builds, changes, checks, debian, graph, pages, process_tests, programs
-from .common import BUILD, CPUS, ROOT, Tally, failure, run, run_counted, verdict, watch
+from . import builds, checks, debian, graph, pages, process_tests, programs
+from .common import (BUILD, CPUS, ROOT, TIMED_OUT, Tally, count_crash, failure, run, run_counted,
+                     verdict, watch)
 from .process_tests import ProcessTest
 from .schedule import Job, Lane
 
@@ -29,24 +30,20 @@ DIFFERENTIAL_ROUNDS, ROUND_COMMANDS = 7500, 400  # as tests/differential.py has 
 SHARES = 20  # a short run takes one of so many parts of the seeds
 
 
-@cache
-def share() -> int:
-    return changes.number_of_commit() % SHARES
-
-
 def share_of(count: int, number: int) -> range:
     return range(count * number // SHARES + 1, count * (number + 1) // SHARES + 1)
 
 
 @dataclass(frozen=True)
 class Size:
-    is_full: bool = False     # all seeds; otherwise the share that the commit chooses
+    is_full: bool = False     # all seeds; otherwise one share of them
     seeds: str | None = None  # of each world, whatever is_full says
     filter: str = ""
     rewrite: str | None = None
     process_tests: set[str] | None = None  # by their titles; None: all
     worlds: set[str] | None = None
     targets: set[str] | None = None  # of transcripts
+    share: int = 0  # always the first in ./dev test, so that the same code gets the same verdict
 
     def takes_world(self, world: str) -> bool:
         return self.worlds is None or world in self.worlds
@@ -57,7 +54,7 @@ class Size:
 
     def seeds_of(self, count: int) -> range:
         """Of the seeds from 1 to count."""
-        return range(1, count + 1) if self.is_full else share_of(count, share())
+        return range(1, count + 1) if self.is_full else share_of(count, self.share)
 
     def environment(self) -> dict[str, str]:
         """src/base/seeds_for_test.h and tests/lib/seeds.py read the share. A fifth of
@@ -65,7 +62,7 @@ class Size:
         if self.is_full:
             return SANITIZER_OPTIONS
         return SANITIZER_OPTIONS | {
-            "BANYAN_SEED_SHARE": f"{share()}/{SHARES}",
+            "BANYAN_SEED_SHARE": f"{self.share}/{SHARES}",
             "ASAN_OPTIONS": SANITIZER_OPTIONS["ASAN_OPTIONS"] + ":malloc_context_size=2"}
 
 
@@ -105,13 +102,24 @@ def server(preset: str) -> Path:
     return BUILD / preset / "bin/banyan-server"
 
 
-def read_gtest(report: Path, prefix: str) -> Tally:
+def uses_the_kernel(*sources: Path) -> bool:
+    """Whether the unit tests in these files have real sockets, files or clocks, and therefore
+    deadlines."""
+    return any(path.parent in (ROOT / "src/os", ROOT / "src/net", ROOT / "src/library")
+               for path in graph.files_of(*sources))
+
+
+def read_gtest(report: Path, prefix: str, folder: Path = ROOT) -> Tally:
+    """`folder` is where the program was compiled: the report may name files relative to it."""
     tally = Tally()
     for group in json.loads(report.read_text())["testsuites"]:
         for test in group["testsuite"]:
             name = f"{group['name']}.{test['name']}"
             if test.get("failures"):
-                tally.add(failure(prefix + name))
+                source = (folder / test.get("file", "")).resolve()
+                tally.add(failure(prefix + name,
+                                  "\n".join(each["failure"] for each in test["failures"]), name,
+                                  source.is_file() and uses_the_kernel(source)))
             elif test["result"] == "SKIPPED":
                 tally.skipped += 1
                 continue
@@ -127,40 +135,38 @@ def gtest_filter(kind: str, program: str, size: Size) -> str:
     """The tests of the world key_migration are called KeyMigration..."""
     its_share = worlds()
     if kind == "asan" and not size.is_full:
-        its_share = [its_share[changes.number_of_commit() % len(its_share)]]
+        its_share = [its_share[size.share % len(its_share)]]
     left_out = [f"{world.title().replace('_', '')}*" for world in worlds() if program == "sim_test"
                 and not (size.takes_world(world) and world in its_share)]
     return f"*{size.filter}*" + (f"-{':'.join(left_out)}" if left_out else "")
 
 
-def run_unit(kind: str, program: str, size: Size) -> Tally:
+def run_unit(kind: str, program: str, size: Size, case: str = "") -> Tally:
+    built = BUILD / UNIT_PRESETS[kind]
     with tempfile.TemporaryDirectory(prefix="banyan-unit-") as folder:
         report = Path(folder) / "report.json"
-        words = [*sanitizer_prefix(), BUILD / UNIT_PRESETS[kind] / "bin" / program,
+        words = [*sanitizer_prefix(), built / "bin" / program,
                  f"--gtest_output=json:{report}", "--gtest_brief=1",
-                 f"--gtest_filter={gtest_filter(kind, program, size)}"]
+                 f"--gtest_filter={case or gtest_filter(kind, program, size)}"]
         ended = watch(words, UNIT_LIMIT_S, os.environ | size.environment())
-        tally = read_gtest(report, f"{kind}:") if report.exists() else Tally()
+        tally = read_gtest(report, f"{kind}:", built) if report.exists() else Tally()
     if ended.code != 0 and not tally.failed:
-        tally.add(failure(f"{kind}:{program} (exit code {ended.code})"))
+        has_hung = ended.code == TIMED_OUT and uses_the_kernel(*graph.load().own_units(program))
+        tally.add(failure(f"{kind}:{program} (exit code {ended.code})", ended.output,
+                          may_be_flaky=has_hung))
+    count_crash(tally, f"{kind}:{program}", ended)
     tally.remarks = [ended.output[-8000:]] if tally.failed else []
     tally.cpu_seconds = ended.cpu_seconds
     return tally
-
-
-def uses_the_kernel(program: str) -> bool:
-    """Whether these unit tests have real sockets, files or clocks, and therefore deadlines."""
-    files = graph.files_of(*graph.load().own_units(program))
-    return any(path.parent in (ROOT / "src/os", ROOT / "src/net", ROOT / "src/library")
-               for path in files)
 
 
 def unit_part(kind: str, program: str) -> Part:
     name = f"{kind}:{program.removesuffix('_test')}"
 
     def jobs(size: Size, needs: Builds) -> list[Job]:
-        return [Job(name, partial(run_unit, kind, program, size),
-                    lane=Lane.waiting if uses_the_kernel(program) else Lane.computing,
+        work, sources = partial(run_unit, kind, program, size), graph.load().own_units(program)
+        return [Job(name, work, run_case=work,
+                    lane=Lane.waiting if uses_the_kernel(*sources) else Lane.computing,
                     after=needs.need(UNIT_PRESETS[kind], "tests", [program]),
                     guess_s=len(graph.load().units(program)))]
     return Part(name, jobs, program)
@@ -175,11 +181,20 @@ def fuzz_part(target: str) -> Part:
     return Part(name, jobs, program)
 
 
+def run_runner(name: str, words: list, size: Size) -> Tally:
+    return run_counted([*sanitizer_prefix(), sys.executable, *words], name, RUNNER_LIMIT_S,
+                       os.environ | size.environment())
+
+
 def runner_job(name: str, part: str, words: list, after: tuple[str, ...], size: Size) -> Job:
-    words = [*sanitizer_prefix(), sys.executable, *words]
-    return Job(name, partial(run_counted, words, name, RUNNER_LIMIT_S,
-                             os.environ | size.environment()), part, Lane.waiting, after,
-               guess_s=60)
+    return Job(name, partial(run_runner, name, words, size), part, Lane.waiting, after, guess_s=60)
+
+
+def transcript_job(name: str, part: str, words: list, after: tuple[str, ...], size: Size) -> Job:
+    """Its cases are files, because the later parts of a transcript build on the earlier ones."""
+    def run_file(file: str) -> Tally:
+        return run_runner(name, [*words, "--jobs", 1, ROOT / "tests/commands" / file], size)
+    return replace(runner_job(name, part, words, after, size), run_case=run_file)
 
 
 def needs_server(preset: str, needs: Builds) -> tuple[str, ...]:
@@ -194,10 +209,10 @@ def transcript_part(name: str, preset: str, targets: list[str]) -> Part:
         if size.rewrite and name != "transcripts":
             return []
         if size.rewrite:
-            return [runner_job(name, name, [*words, "--rewrite", size.rewrite],
-                               needs_server(preset, needs), size)]
-        return [runner_job(f"{name} on {target}", name, [*words, "--target", target],
-                           needs_server(preset, needs), size)
+            return [transcript_job(name, name, [*words, "--rewrite", size.rewrite],
+                                   needs_server(preset, needs), size)]
+        return [transcript_job(f"{name} on {target}", name, [*words, "--target", target],
+                               needs_server(preset, needs), size)
                 for target in targets if size.targets is None or target in size.targets]
     return Part(name, jobs)
 
@@ -235,7 +250,8 @@ def worlds() -> list[str]:
 
 def run_world(world: str, seeds: str) -> Tally:
     ended = watch([BUILD / "checked/bin/banyan-sim", world, "--seeds", seeds], RUNNER_LIMIT_S)
-    tally = verdict(f"sim {world}", ended.code == 0)
+    tally = failure(f"sim {world}", ended.output) if ended.code else Tally(passed=1)
+    tally.tests[f"sim {world}"] = 0
     tally.remarks = [ended.output[-8000:] if tally.failed else f"      seeds {seeds}"]
     tally.cpu_seconds = ended.cpu_seconds
     return tally
@@ -248,7 +264,8 @@ def sim_jobs(size: Size, needs: Builds) -> list[Job]:
         seeds = size.seeds or f"{its[0]}..{its[-1]}"
         if size.filter in world and size.takes_world(world):
             jobs.append(Job(f"sim {world}", partial(run_world, world, seeds), "sim",
-                            after=needs.need("checked", "sim", ["banyan-sim"]), guess_s=30))
+                            after=needs.need("checked", "sim", ["banyan-sim"]), guess_s=30,
+                            command=f"./dev sim {world} --seeds {seeds}"))
     return jobs
 
 
@@ -278,7 +295,8 @@ def mutants_jobs(size: Size, _: Builds) -> list[Job]:
 
 
 def proofs_jobs(size: Size, _: Builds) -> list[Job]:
-    return [Job("proofs", partial(debian.prove, size.filter), lane=Lane.last)]
+    return [Job("proofs", partial(debian.prove, size.filter), lane=Lane.last,
+                run_case=debian.prove)]
 
 
 def all_parts(changed: list[str] | None) -> list[Part]:

@@ -9,11 +9,13 @@ from functools import partial
 from pathlib import Path
 
 from . import peers
-from .common import CACHE, ROOT, DevError, Stopwatch, Tally, failure, watch
+from .common import CACHE, ROOT, DevError, Stopwatch, Tally, count_crash, failure, watch
 from .schedule import Job, Lane
 
 RUNNER = ROOT / "tests/run.py"
 SKIPPED = 75  # the exit code of a test that cannot run here
+# The time limit only ends a test that hangs, so a test gets several times what it asks for.
+PATIENCE = 3
 # Each test is a new interpreter. Compiling our libraries anew would be half of a short test's time.
 PYTHON = {"PYTHONUNBUFFERED": "1", "PYTHONDONTWRITEBYTECODE": "",
           "PYTHONPYCACHEPREFIX": str(CACHE / "python")}
@@ -27,6 +29,7 @@ class ProcessTest:
     peers: list[str]     # of peers.PACKAGES
     programs: list[str]  # ours that it starts, besides the server
     modules: list[str]   # the Python files that it imports, its own among them
+    crashes_on_purpose: bool
 
     @property
     def title(self) -> str:
@@ -57,15 +60,22 @@ def run_test(test: ProcessTest, env: dict[str, str]) -> Tally:
             peers.install(peer)
     stopwatch = Stopwatch()
     ended = watch([sys.executable, RUNNER, "--one", f"{test.path}::{test.name}"],
-                  test.limit_s, os.environ | env | PYTHON)
+                  test.limit_s * PATIENCE, os.environ | env | PYTHON)
     if ended.code == SKIPPED and not test.peers:
-        return Tally(skipped=1, remarks=[ended.output.strip()])
-    if ended.code == SKIPPED:
+        tally = Tally(skipped=1, remarks=[ended.output.strip()])
+    elif ended.code == SKIPPED:
         tally = failure(test.title, f"It must not be skipped, since its peers are installed: "
                                     f"{ended.output}")
+    elif ended.code:
+        tally = failure(test.title, ended.output, may_be_flaky=True)
     else:
-        tally = failure(test.title, ended.output) if ended.code else Tally(passed=1)
-    tally.tests[test.title] = stopwatch.seconds()
+        tally = Tally(passed=1)
+    if not test.crashes_on_purpose:
+        count_crash(tally, test.title, ended)
+    if tally.failed:
+        tally.passed = tally.skipped = 0
+    if not tally.skipped:
+        tally.tests[test.title] = stopwatch.seconds()
     tally.cpu_seconds = ended.cpu_seconds
     return tally
 
@@ -73,4 +83,5 @@ def run_test(test: ProcessTest, env: dict[str, str]) -> Tally:
 def job_of(test: ProcessTest, part: str, env: dict[str, str], after: tuple[str, ...] = ()) -> Job:
     """A test that has not been measured yet is taken for a long one if it has a long limit."""
     return Job(test.title, partial(run_test, test, env), part, Lane.waiting, after,
-               cpus=0.5, guess_s=test.limit_s / 20)
+               cpus=0.5, guess_s=test.limit_s / 20,
+               command=f"./dev test {part} --filter {test.title}")

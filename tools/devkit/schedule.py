@@ -9,13 +9,15 @@ Within a lane, a job that others need starts first, and then the slowest.
 """
 import os
 import queue
+import shlex
 import threading
 import traceback
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from enum import Enum
+from functools import partial
 
-from .common import CPUS, DevError, Stopwatch, Tally, end_children, failure, say
+from .common import CPUS, DevError, Stopwatch, Tally, end_children, failure, overheard, say
 from .durations import Duration
 
 LEAST_SHARE = 0.15  # of a processor: every test is busy while it starts its servers
@@ -36,9 +38,22 @@ class Job:
     after: tuple[str, ...] = ()  # the jobs that must have succeeded; they stand before it
     cpus: float = 1              # that it keeps busy; for a waiting job, until that is measured
     guess_s: float = 0           # how long it takes, until that has been measured
+    command: str = ""            # that runs it; ./dev test with its part, if empty
+    run_case: Callable[[str], Tally] | None = None  # for a job of several tests: one of them
 
     def __post_init__(self) -> None:
         self.part = self.part or self.name
+        self.command = self.command or f"./dev test {self.part}"
+
+    def only(self, case: str) -> "Job":
+        """The job of one failed test (Failure.case)."""
+        if not case:
+            return self
+        assert self.run_case, self.name
+        return replace(self, name=f"{self.name} {case}", run=partial(self.run_case, case))
+
+    def command_for(self, case: str) -> str:
+        return f"{self.command} --filter {shlex.quote(case)}" if case else self.command
 
 
 @dataclass
@@ -118,19 +133,25 @@ def total_of(outcomes: list[Outcome]) -> Tally:
     total = Tally()
     for outcome in outcomes:
         total.add(outcome.tally)
-    total.failures, total.remarks = sorted(set(total.failures)), []
+    total.failures = sorted(dict.fromkeys(total.failures), key=lambda each: each.name)
+    total.remarks = []
     return total
 
 
 def run_job(job: Job) -> Outcome:
     """Runs the job and reports it on one line. Whatever goes wrong counts as a failure."""
     watch = Stopwatch()
-    try:
-        tally = job.run()
-    except DevError as error:
-        tally = failure(job.name, str(error))
-    except Exception:
-        tally = failure(job.name, traceback.format_exc())
+    with overheard() as said:
+        try:
+            tally = job.run()
+        except DevError as error:
+            tally = failure(job.name, str(error))
+        except Exception:
+            tally = failure(job.name, traceback.format_exc())
+    # Builds and linters print their findings themselves, and return only a verdict.
+    tally.failures = [replace(each, output="\n".join([*said, each.output]).strip(),
+                              command=each.command or job.command_for(each.case))
+                      for each in tally.failures]
     ran, skipped = tally.passed + tally.failed, tally.skipped
     verdict = "FAIL" if tally.failed else "skip" if skipped and not ran else "ok"
     counts = f" {tally.line()}" if ran + skipped > 1 else ""

@@ -12,7 +12,7 @@ from .process_tests import ProcessTest
 
 ONLY_IN_ALL = ("unit:", "release-", "asan-", "mutants", "proofs")
 # The tests of the simulated worlds run whole servers, ten times slower under ASan. All of them run
-# without it, and under ASan only the worlds of the commit's share.
+# without it, and under ASan only one world, which the share of the seeds chooses.
 WORLD_TESTS = "unit:sim"
 NODE, COMMANDS = ROOT / "src/node", ROOT / "src/commands"
 TRANSCRIPT_FILES = ("tests/commands/", "tests/lib/", "tests/transcripts.py")

@@ -1,17 +1,18 @@
-"""./dev test and ./dev soak: choose parts (selection.py), run their jobs (schedule.py), and report.
+"""./dev test: chooses parts (selection.py), runs their jobs (schedule.py), runs failed tests again
+(retry.py), and reports (summary.py).
 
 The last line of the output counts the runs of test cases over all parts, and the different tests
 among them: "N passed, M failed, K skipped (D distinct tests)".
 """
 import argparse
-import os
 import re
 import signal
-import time
 
-from . import changes, durations, packages, parts, programs, selection
+from . import changes, durations, packages, parts, programs, retry, selection, summary
 from .common import DevError, Stopwatch, Tally, failure, say
+from .flaky import Record, fingerprint_of_code
 from .parts import Part, Size
+from .retry import Verdict
 from .schedule import Job, Outcome, Schedule, total_of
 from .selection import Selection
 
@@ -21,9 +22,9 @@ SECOND_NAMES = {"voting": "quorum_mode", "service": "proxy_program", "site": "da
                 "program": "relay", "server": "node"}
 
 
-def read_options(name: str, words: list[str]) -> argparse.Namespace:
-    options = programs.parser(name, "Builds and runs tests. Without arguments it runs every test "
-                                    "once. docs/testing.md describes the parts.")
+def parser(name: str, about: str) -> argparse.ArgumentParser:
+    """The options that choose tests, for ./dev test and ./dev soak."""
+    options = programs.parser(name, f"{about} docs/testing.md describes the parts.")
     options.add_argument("names", nargs="*", help="only parts with one of these in their name")
     size = options.add_mutually_exclusive_group()
     size.add_argument("--changed", action="store_true",
@@ -36,8 +37,7 @@ def read_options(name: str, words: list[str]) -> argparse.Namespace:
                          help="put replies into the transcripts: ./dev test transcripts --rewrite")
     options.add_argument("--seeds", type=seed_range, help="of each simulated world: 1..1000")
     options.add_argument("--list", action="store_true", help="print the parts and stop")
-    options.add_argument("--minutes", type=float, default=10, help="how long soak goes on")
-    return options.parse_args(words)
+    return options
 
 
 def seed_range(text: str) -> str:
@@ -78,9 +78,13 @@ def select(options: argparse.Namespace) -> Selection:
     return selection.usual(candidates, change)
 
 
-def jobs_of(chosen: Selection, options: argparse.Namespace) -> list[Job]:
-    size = Size(options.all or bool(options.names), options.seeds, options.filter, options.rewrite,
-                chosen.process_tests, chosen.worlds, chosen.targets)
+def is_full(options: argparse.Namespace) -> bool:
+    return options.all or bool(options.names)
+
+
+def jobs_of(chosen: Selection, options: argparse.Namespace, share: int = 0) -> list[Job]:
+    size = Size(is_full(options), options.seeds, options.filter, options.rewrite,
+                chosen.process_tests, chosen.worlds, chosen.targets, share)
     needs, jobs = parts.Builds(), []
     for part in chosen.parts:
         its = part.jobs(size, needs)
@@ -118,31 +122,53 @@ def report_durations(outcomes: list[Outcome], total: Tally) -> None:
         say(f"The slowest tests:\n{slowest(tests)}")
 
 
+def judge(jobs: list[Job], options: argparse.Namespace, record: Record) -> Verdict:
+    outcomes = run_jobs(jobs, options)
+    if options.no_retry:
+        verdict = Verdict(total_of(outcomes))
+    else:
+        verdict = retry.verdict_after_retries(outcomes, record, is_full(options))
+    report_durations(outcomes, verdict.total)
+    return verdict
+
+
+def conclude(verdict: Verdict, watch: Stopwatch) -> int:
+    """Prints the end of the report, and returns the exit code."""
+    total = verdict.total
+    say("\n".join([*summary.lines_for(total.failures, verdict.flaky), f"in {watch}",
+                   f"{total.line()} ({len(total.tests)} distinct tests)"]))
+    return 1 if total.failed else 0
+
+
+def read_options(words: list[str]) -> argparse.Namespace:
+    options = parser("test", "Builds and runs tests. Without arguments it runs every test once.")
+    options.add_argument("--no-retry", action="store_true",
+                         help="do not run a failed test again to see whether it is flaky")
+    options.add_argument("--minutes", help=argparse.SUPPRESS)  # only ./dev soak uses it
+    return options.parse_args(words)
+
+
 def test_command(words: list[str]) -> int:
-    options = read_options("test", words)
+    options = read_options(words)
     watch = Stopwatch()
     signal.signal(signal.SIGTERM, signal.default_int_handler)  # so that the tests are ended too
     try:
+        if not options.list:
+            say(Record().announcement())
         packages.install_for_tests()
         chosen = select(options)
         if options.list:
             say("\n".join(listing(chosen)))
             return 0
-        outcomes = run_jobs(jobs_of(chosen, options), options)
-        total = total_of(outcomes)
-        report_durations(outcomes, total)
+        verdict = judge(jobs_of(chosen, options), options, Record(code=fingerprint_of_code()))
         for sentence in chosen.not_run:
             say(f"not run: {sentence}")
-        if options.filter and not total.tests:
+        if options.filter and not verdict.total.tests and not verdict.total.failed:
             raise DevError(f"no test has {options.filter} in its name")
     except DevError as error:
         say(str(error))
-        total = failure("dev test")
-    for name in total.failures:
-        say(f"failed: {name}")
-    say(f"in {watch}")
-    say(f"{total.line()} ({len(total.tests)} distinct tests)")
-    return 1 if total.failed else 0
+        verdict = Verdict(failure("dev test"))
+    return conclude(verdict, watch)
 
 
 def listing(chosen: Selection) -> list[str]:
@@ -150,29 +176,3 @@ def listing(chosen: Selection) -> list[str]:
         return [part.name for part in chosen.parts]
     return [part.name for part in chosen.parts if part.name not in ("processes", "interop")] + \
         sorted(chosen.process_tests)
-
-
-def soak_command(words: list[str]) -> int:
-    """Repeats the chosen parts until one fails or the time is up. Tests that have a bigger size for
-    this see BANYAN_SOAK in their environment."""
-    os.environ["BANYAN_SOAK"] = "1"
-    options = read_options("soak", words)
-    chosen = select(options)
-    chosen.parts = [part for part in chosen.parts if not part.name.startswith(("check:", "build:"))]
-    jobs = jobs_of(chosen, options)
-    if not jobs:
-        raise DevError("there is no such test to repeat")
-    end, rounds = None, 0
-    while end is None or time.monotonic() < end:
-        rounds += 1
-        say(f"== round {rounds}")
-        began = time.monotonic()
-        outcomes = Schedule(jobs, durations.load()).run()
-        if (total := total_of(outcomes)).failed:
-            say(f"failed in round {rounds}: {', '.join(total.failures)}")
-            return 1
-        building_s = sum(each.duration.seconds for each in outcomes
-                         if each.duration and each.job.part.startswith("build:"))
-        end = end or began + building_s + options.minutes * 60
-    say(f"soak: {rounds} rounds without a failure")
-    return 0

@@ -16,7 +16,7 @@ import check_layers
 import check_sizes
 import cpp_text
 from devkit import graph, parts
-from devkit.common import Tally
+from devkit.common import Failure, Tally
 
 RULES = tomllib.loads((TOOLS / "layers.toml").read_text())
 
@@ -251,9 +251,9 @@ class DocsTest(Tree):
 class TallyTest(unittest.TestCase):
     def test_the_last_line_counts_all(self):
         total = Tally(passed=2)
-        total.add(Tally(passed=1, failed=1, failures=["x"]))
+        total.add(Tally(passed=1, failed=1, failures=[Failure("x")]))
         self.assertEqual(total.line(), "3 passed, 1 failed, 0 skipped")
-        self.assertEqual(total.failures, ["x"])
+        self.assertEqual(total.failures, [Failure("x")])
 
 
 class MutantsTest(unittest.TestCase):

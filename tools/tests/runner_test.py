@@ -14,7 +14,7 @@ ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tools"))
 
 from devkit import parts
-from devkit.common import Tally, run_counted
+from devkit.common import Failure, Tally, run_counted
 from devkit.schedule import Job, run_job
 
 TESTS = '''
@@ -40,7 +40,7 @@ def test_hangs(nodes):
         child.kill()
         child.wait()
 
-test_hangs.limit_s = 5
+test_hangs.limit_s = 2
 '''
 
 OWN_NETWORK = '''
@@ -76,10 +76,11 @@ class RunnerTest(unittest.TestCase):
             left_behind = int((folder / "pid").read_text())
         self.assertEqual(done.returncode, 1, done.stdout + done.stderr)
         self.assertEqual((tally["passed"], tally["failed"], tally["skipped"]), (1, 2, 1))
-        self.assertEqual(tally["failures"], ["some_test.test_fails", "some_test.test_hangs"])
+        self.assertEqual([each["name"] for each in tally["failures"]],
+                         ["some_test.test_fails", "some_test.test_hangs"])
         self.assertIn("one is not two", done.stdout)
         self.assertIn("skip  some_test.test_is_skipped: not today", done.stdout)
-        self.assertIn("no end after 5 s", done.stdout)
+        self.assertIn("no end after 6 s", done.stdout)
         with self.assertRaises(ProcessLookupError):
             os.kill(left_behind, 0)
 
@@ -91,15 +92,34 @@ class RunnerTest(unittest.TestCase):
             json.dump({"testsuites": [{"name": "Some", "testsuite": cases}]}, report)
             report.flush()
             tally = parts.read_gtest(Path(report.name), "asan:")
-        self.assertEqual(tally, Tally(1, 1, 1, ["asan:Some.c"]))
+        self.assertEqual(tally, Tally(1, 1, 1, [Failure("asan:Some.c", case="Some.c")]))
+
+    def test_only_a_unit_test_that_uses_the_kernel_may_be_flaky(self):
+        files = {"../../src/net/listener_test.cc": True, "src/resp/bulk_run_test.cc": False,
+                 str(ROOT / "sim/worlds/server/disk_world_test.cc"): False}
+        for file, may_be_flaky in files.items():
+            folder = ROOT / "build/asan" if file.startswith("..") else ROOT
+            self.assertTrue((folder / file).resolve().is_file(), file)
+            case = {"name": "a", "file": file, "failures": [{"failure": "1 is not 2"}]}
+            with tempfile.NamedTemporaryFile("w", suffix=".json") as report:
+                json.dump({"testsuites": [{"name": "Some", "testsuite": [case]}]}, report)
+                report.flush()
+                [failed] = parts.read_gtest(Path(report.name), "", folder).failures
+            self.assertEqual((failed.may_be_flaky, failed.output), (may_be_flaky, "1 is not 2"))
+
+    def test_a_sanitizers_report_makes_every_failure_of_a_runner_count(self):
+        for said, may_be_flaky in (("late", [True]), ("==1==ERROR: LeakSanitizer", [False])):
+            tally = run_counted(["sh", "-c", f"echo {said}; exit 1"], "runner", 60)
+            self.assertEqual([each.may_be_flaky for each in tally.failures], may_be_flaky)
 
     def test_a_part_that_breaks_counts_as_failed(self):
         with contextlib.redirect_stdout(io.StringIO()):
             tally = run_job(Job("broken", lambda: 1 // 0)).tally
-        self.assertEqual(tally, Tally(failed=1, failures=["broken"]))
+        self.assertEqual(tally, Tally(0, 1, 0, [Failure("broken", command="./dev test broken")]))
 
     def test_a_runner_that_counts_nothing_has_not_passed(self):
-        self.assertEqual(run_counted(["true"], "silent", 60).failures, ["silent (exit code 0)"])
+        self.assertEqual([each.name for each in run_counted(["true"], "silent", 60).failures],
+                         ["silent (exit code 0)"])
 
     def test_the_same_test_in_two_builds_is_one_distinct_test(self):
         total = Tally(passed=1, tests={"A.b": 1})

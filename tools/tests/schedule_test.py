@@ -54,7 +54,9 @@ class ScheduleTest(unittest.TestCase):
         jobs = [self.job("build", failure("build")), self.job("test", after=("build",))]
         total = total_of(Schedule(jobs, {}).run())
         self.assertEqual(self.order, ["build"])
-        self.assertEqual(total, Tally(failed=2, failures=["build", "test (not run: build failed)"]))
+        self.assertEqual((total.line(), [each.name for each in total.failures]),
+                         ("0 passed, 2 failed, 0 skipped",
+                          ["build", "test (not run: build failed)"]))
 
     def test_the_last_lane_waits_for_the_others(self):
         jobs = [self.job("proofs", lane=Lane.last, guess_s=99), self.job("build"),

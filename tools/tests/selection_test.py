@@ -76,6 +76,11 @@ class SelectionTest(unittest.TestCase):
         self.assertEqual([name for name in names if name.startswith("asan:")], ["asan:resp"])
         self.assertEqual((chosen.process_tests, chosen.worlds), (set(), set()))
 
+    def test_the_usual_run_takes_the_first_share_of_the_seeds(self):
+        self.assertEqual(parts.Size().seeds_of(200), range(1, 11))
+        self.assertEqual(parts.Size().environment()["BANYAN_SEED_SHARE"], "0/20")
+        self.assertEqual(parts.Size(share=3).seeds_of(200), range(31, 41))
+
     def test_the_shares_of_the_seeds_make_up_all_of_them(self):
         seeds = [seed for share in range(parts.SHARES) for seed in parts.share_of(25, share)]
         self.assertEqual(seeds, list(range(1, 26)))
