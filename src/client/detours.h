@@ -2,7 +2,8 @@
 //
 // Vocabulary   A *detour* is such an event: a command has to wait or to be repeated, or a place
 //              gets another server. A request is *on a detour* from the second time that it is sent
-//              until it is released. So is one that a replaced primary has not answered yet.
+//              until it is released. So is one that waits for its reply from a replaced primary, or
+//              on a retired connection.
 // Invariants   The count never decreases. The list holds exactly the requests whose `is_on_detour`
 //              is set.
 // Threads      None.

@@ -448,11 +448,17 @@ bool RequestDispatcher::give_up(Request& request) {
   } else {
     if (server.look_for_silence(link)) {
       detours_.add();
+      protect_order(server);
       events_.report(ServerEvent::Kind::lost, server, "it does not answer");
     }
     forget_retired(server);
   }
   return was_sent;
+}
+
+void RequestDispatcher::protect_order(const Server& server) {
+  for (Request& request : requests_.all())
+    if (request.link != nullptr && request.server == &server) detours_.include(request);
 }
 
 void RequestDispatcher::forget_retired(Server& server) {

@@ -76,6 +76,9 @@ class RequestDispatcher final : private RequestOwner {
   void resume_parked() { parked_.resume(); }
   // Fails all parked requests on the next turn of the loop, with an error that `from` has given.
   void reject_parked(const Server& from, const std::string& reason);
+  // New requests no longer queue behind those that `server` owes replies to, because it has been
+  // replaced or gets a new connection. Those of the same sender and place must wait for them.
+  void protect_order(const Server& server);
   // Closes the retired connections of `server` that have only given-up requests left.
   void forget_retired(Server& server);
 

@@ -80,9 +80,9 @@ void Router::on_lost(Server& server, Link& link, std::vector<Link::Lost> lost, c
     dispatcher_.reject_parked(server, server.last_error());
 }
 
-void Router::on_replaced(const Server& server) {
-  for (Request& request : requests_.all())
-    if (request.link != nullptr && request.server == &server) detours_.include(request);
+void Router::on_renewed(Server& server) {
+  dispatcher_.protect_order(server);
+  dispatcher_.forget_retired(server);
 }
 
 void Router::ask_within(Duration timeout, Server& server, const std::vector<Words>& commands,

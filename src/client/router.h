@@ -139,13 +139,13 @@ class Router final : private Server::Owner, private TopologyOwner {
   void ask_within(Duration timeout, Server& server, const std::vector<Words>& commands,
                   OnAnswers on_answers) override;
   void on_route_changed() override { detours_.add(); }
-  void on_replaced(const Server& server) override;
+  void on_replaced(const Server& server) override { dispatcher_.protect_order(server); }
   void on_route_available() override { dispatcher_.resume_parked(); }
   void on_tracking_lost() override { tracker_.forget_all(); }
   void on_refused(const Server& from, const std::string& reason) override {
     dispatcher_.reject_parked(from, reason);
   }
-  void on_renewed(Server& server) override { dispatcher_.forget_retired(server); }
+  void on_renewed(Server& server) override;
   bool has_sent(const RouteTest& test) const override { return requests_.has_sent(test); }
   void break_sessions(const RouteTest& test) override { sessions_.break_if(test); }
 
