@@ -90,6 +90,7 @@ Node* on_introduced(Node& called, const Header& header, const std::string& host,
   entry.key() = entry.mapped().id = header.sender;
   Node& node = step.state.nodes.insert(std::move(entry)).position->second;
   node.flags = static_cast<std::uint16_t>(header.flags & kRoleFlags);
+  node.marks = header.marks;  // its next message may come only after several seconds
   node.note_change(step.now);
   if (step.state.banned.erase(node.id) != 0) node.readmitted_at = step.now;
   const auto is_member = [](const auto& each) { return !each.second.has(kHandshake); };

@@ -35,9 +35,11 @@ TEST_F(Members, get_their_own_name_when_they_answer) {
       std::ranges::find_if(state.nodes, [](const auto& n) { return n.second.has(kHandshake); });
   Header answer = header('z', 0, {});
   answer.flags = kPrimary | kMyself;
+  answer.marks.watches = true;
   const Node* node = on_introduced(called->second, answer, "z", now_step);
   ASSERT_EQ(node, state.find(id('z')));
   EXPECT_EQ(node->flags, kPrimary);
+  EXPECT_TRUE(node->marks.watches) << "no deputy is appointed until the voters are known to watch";
 }
 
 TEST_F(Members, that_were_forgotten_stay_away_for_a_time) {
