@@ -15,8 +15,8 @@ def shortened(value: object) -> str:
     return f"{text[:VALUE_CHARACTERS]}... ({len(text)} characters)"
 
 
-def explain(left: object, right: object, *message: object) -> str:
-    return "\n".join([*map(str, message), f"left: {shortened(left)}", f"right: {shortened(right)}"])
+def explain(left: object, right: object, message: object = "the comparison is false") -> str:
+    return f"{message}\nleft: {shortened(left)}\nright: {shortened(right)}"
 
 
 class Explaining(ast.NodeTransformer):

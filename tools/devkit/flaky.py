@@ -13,7 +13,7 @@ import time
 from dataclasses import asdict, dataclass
 from pathlib import Path
 
-from .common import CACHE, ROOT, git, tracked_files
+from .common import CACHE, ROOT, git
 
 FOLDER = CACHE / "flaky"
 
@@ -31,10 +31,11 @@ class FlakyTest:
 
 
 def fingerprint_of_code() -> str:
-    """It changes with every edit, and not when an edit is committed."""
+    """It changes with every edit of a file that git tracks, and not when the edit is committed."""
     state = hashlib.sha256()
-    for path in tracked_files():
-        state.update(bytes(path.relative_to(ROOT)) + hashlib.sha256(path.read_bytes()).digest())
+    for name in git("ls-files"):
+        if (path := ROOT / name).is_file():
+            state.update(name.encode() + hashlib.sha256(path.read_bytes()).digest())
     return state.hexdigest()
 
 

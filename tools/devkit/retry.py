@@ -57,7 +57,7 @@ def verdict_after_retries(outcomes: list[Outcome], record: Record, is_full: bool
         has_passed, later = run_again(job.only(case))
         if has_passed:
             kept = record.keep(test, "\n\n".join(each.output for each in failures + later))
-            verdict.flaky.append((failures[0], kept))
+            verdict.flaky.append((replace(failures[0], name=test.title), kept))
             total.failures = [each for each in total.failures if each not in failures]
             total.failed -= len(failures)
             total.passed += len(failures)

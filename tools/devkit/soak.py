@@ -10,7 +10,7 @@ from contextlib import ExitStack, contextmanager
 from dataclasses import replace
 
 from . import durations, flaky, parts, suite, summary
-from .common import CPUS, DevError, say
+from .common import CPUS, DevError, Tally, say
 from .flaky import FlakyTest, Record
 from .schedule import Job, Lane, Schedule, total_of
 
@@ -61,8 +61,10 @@ def soak_flaky(options: argparse.Namespace) -> int:
     record = Record(code=flaky.fingerprint_of_code())
     tests = [test for test in record.waiting() if options.filter in test.title and
              (not options.names or any(name in test.part for name in options.names))]
+    if not tests and (options.filter or options.names):
+        raise DevError("no such flaky test is waiting: ./dev soak --flaky --list")
     if not tests:
-        say(f"No such flaky test is waiting in {flaky.FOLDER}.")
+        say(record.announcement())
         return 0
     if options.list:
         say("\n".join(test.title for test in tests))
@@ -85,19 +87,24 @@ def job_of(test: FlakyTest, needs: parts.Builds) -> Job | None:
     return None
 
 
+def run_copies(job: Job, times: int) -> list[Tally]:
+    """The other lane has the lowest priority, and would hardly run beside the busy loops."""
+    lane = Lane.waiting if job.lane is Lane.computing else job.lane
+    copies = [replace(job, after=(), lane=lane) for _ in range(times)]
+    return [each.tally for each in Schedule(copies, durations.load()).run()]
+
+
 def try_flaky(jobs: dict[FlakyTest, Job | None], record: Record, times: int) -> bool:
     """Runs each test so many times, several at once, and returns whether none has failed. A test
     that passes every time is forgotten only if the code has changed since its last failure:
     otherwise its fault is rare, and still there."""
     failed_with, lines, has_failed = record.waiting(), [], False
     for test, job in jobs.items():
-        if job is None:
+        tallies = run_copies(job, times) if job else []
+        if all(tally == Tally() for tally in tallies):
             lines.append(f"{test.title}: this checkout has no such test; if it is gone for good, "
                          f"remove {record.folder_of(test)}")
             continue
-        lane = Lane.waiting if job.lane is Lane.computing else job.lane
-        copies = [replace(job, after=(), lane=lane) for _ in range(times)]
-        tallies = [each.tally for each in Schedule(copies, durations.load()).run()]
         failed = [tally for tally in tallies if tally.failed]
         for tally in failed:
             record.keep(test, "\n\n".join(each.output for each in tally.failures))

@@ -207,12 +207,17 @@ class SoakTest(RunTest):
     def test_a_test_is_forgotten_only_after_a_change_and_fifty_passes(self):
         for job, code, times in ((self.failing("a", 0), "first code", 50),
                                  (self.failing("a", 0), "other code", 49),
-                                 (Job("a", lambda: Tally(skipped=1)), "other code", 50),
-                                 (None, "other code", 50)):
+                                 (Job("a", lambda: Tally(skipped=1)), "other code", 50)):
             self.assertTrue(self.soak(job, code, times))
             self.assertIn(self.TEST, self.record.waiting())
         self.assertTrue(self.soak(self.failing("a", 0), "other code"))
         self.assertEqual((self.kept(), self.record.waiting()), ([], {}))
+
+    def test_a_test_that_is_gone_has_not_passed(self):
+        for job in (None, Job("a", Tally)):
+            self.assertTrue(self.soak(job, "other code"))
+            self.assertIn("a: this checkout has no such test", self.end().splitlines()[-1])
+            self.assertIn(self.TEST, self.record.waiting())
 
     def test_a_damaged_record_is_passed_over(self):
         self.record.keep(self.TEST, "a failure").with_name("test.json").write_text('{"test')
