@@ -126,18 +126,20 @@ class Session:
         return render(client.read()) if client.has_data() else WAITING
 
     def expect_waiting_behind(self, client: Client, step: Step) -> list[str]:
-        """The servers do not know the client: there must be one more that waits."""
+        """The servers do not know the client: a command must wait that did not before.
+        Counting is not enough, since a client of the last test may leave at the same time."""
         with ExitStack() as stack:
             observers = [stack.enter_context(Client(port)) for port in self.behind]
 
-            def blocked() -> int:
-                return sum(len(re.findall(rb" flags=\w*b", each.call("CLIENT", "LIST")))
-                           for each in observers)
+            def blocked() -> set[tuple]:
+                return {(each, *re.findall(rb"\b(?:id|tot-cmds)=\d+", line)) for each in observers
+                        for line in each.call("CLIENT", "LIST").splitlines()
+                        if re.search(rb" flags=\w*b", line)}
             before, deadline = blocked(), time.monotonic() + self.patience_s
             client.send(*step.words)
             try:
                 while time.monotonic() < deadline and not client.has_data(0.002):
-                    if blocked() > before:
+                    if blocked() - before:
                         return WAITING
             except ReplyError:  # a script keeps the server busy
                 return WAITING

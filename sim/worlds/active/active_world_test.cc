@@ -1,12 +1,11 @@
 #include "sim/worlds/active/active_world.h"
 
-#include <fstream>
-
 #include <gtest/gtest.h>
 
 #include "base/seeds_for_test.h"
 #include "node/active/active_site.h"
 #include "sim/kernel/client.h"
+#include "sim/worlds/failed_seeds_for_test.h"
 #include "sim/worlds/server_node.h"
 
 namespace banyan::sim {
@@ -28,17 +27,7 @@ TEST(ActiveWorld, holds_and_the_same_seed_gives_the_same_events) {
   EXPECT_GT(conflicts, seeds.count);
 }
 
-TEST(ActiveWorld, holds_for_the_seeds_that_once_failed) {
-  std::ifstream file("sim/seeds/active.txt");
-  int count = 0;
-  for (std::string line; std::getline(file, line);) {
-    if (line.empty() || line.starts_with('#')) continue;
-    ++count;
-    const auto result = run_active_world(std::stoull(line));
-    EXPECT_TRUE(result) << "dev sim active --seed " << line << "\n" << result.error().describe();
-  }
-  EXPECT_GT(count, 0);
-}
+TEST(ActiveWorld, holds_for_the_seeds_that_once_failed) { expect_failed_seeds_to_hold("active"); }
 
 // Random failovers find this only as a copy of all data, which makes the sites agree, too.
 TEST(ActiveWorld, a_write_is_kept_until_the_replica_of_the_other_site_has_it) {

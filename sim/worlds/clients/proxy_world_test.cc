@@ -1,10 +1,9 @@
 #include "sim/worlds/clients/proxy_world.h"
 
-#include <fstream>
-
 #include <gtest/gtest.h>
 
 #include "base/seeds_for_test.h"
+#include "sim/worlds/failed_seeds_for_test.h"
 
 namespace banyan::sim {
 namespace {
@@ -28,17 +27,7 @@ TEST(ProxyWorld, holds_and_the_same_seed_gives_the_same_events) {
   EXPECT_GT(all.changes, 10U);
 }
 
-TEST(ProxyWorld, holds_for_the_seeds_that_once_failed) {
-  std::ifstream file("sim/seeds/proxy.txt");
-  int count = 0;
-  for (std::string line; std::getline(file, line);) {
-    if (line.empty() || line.starts_with('#')) continue;
-    ++count;
-    const auto result = run_proxy_world(std::stoull(line));
-    EXPECT_TRUE(result) << "dev sim proxy --seed " << line << "\n" << result.error().describe();
-  }
-  EXPECT_GT(count, 0);
-}
+TEST(ProxyWorld, holds_for_the_seeds_that_once_failed) { expect_failed_seeds_to_hold("proxy"); }
 
 }  // namespace
 }  // namespace banyan::sim

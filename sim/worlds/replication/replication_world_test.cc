@@ -1,29 +1,15 @@
 #include "sim/worlds/replication/replication_world.h"
 
-#include <fstream>
-
 #include <gtest/gtest.h>
 
 #include "base/seeds_for_test.h"
+#include "sim/worlds/failed_seeds_for_test.h"
 
 namespace banyan::sim {
 namespace {
 
-void expect_to_hold(std::uint64_t seed) {
-  const auto result = run_replication_world(seed);
-  ASSERT_TRUE(result) << "dev sim replication --seed " << seed << "\n" << result.error().describe();
-}
-
 TEST(ReplicationWorld, holds_for_the_seeds_that_once_failed) {
-  std::ifstream file("sim/seeds/replication.txt");
-  ASSERT_TRUE(file) << "run it from the folder of the source";
-  std::uint64_t count = 0;
-  for (std::string line; std::getline(file, line) && !HasFatalFailure();) {
-    if (line.empty() || line.starts_with('#')) continue;
-    ++count;
-    expect_to_hold(std::stoull(line));
-  }
-  EXPECT_GT(count, 0U);
+  expect_failed_seeds_to_hold("replication");
 }
 
 // `dev sim` runs many more seeds. A world in which nothing is written, or nothing is ever compared,

@@ -1,26 +1,18 @@
 #include "sim/worlds/server/workers_world.h"
 
-#include <fstream>
 #include <set>
 
 #include <gtest/gtest.h>
 
 #include "base/yield_point.h"
+#include "sim/worlds/failed_seeds_for_test.h"
 
 namespace banyan::sim {
 namespace {
 
 TEST(WorkersWorld, holds_for_the_seeds_that_once_failed) {
   if (!kYields) GTEST_SKIP() << "with NDEBUG no worker gives way";
-  std::ifstream file("sim/seeds/workers.txt");
-  int count = 0;
-  for (std::string line; std::getline(file, line);) {
-    if (line.empty() || line.starts_with('#')) continue;
-    ++count;
-    const auto result = run_workers_world(std::stoull(line));
-    EXPECT_TRUE(result) << "dev sim workers --seed " << line << "\n" << result.error().describe();
-  }
-  EXPECT_GT(count, 0);
+  expect_failed_seeds_to_hold("workers");
 }
 
 TEST(WorkersWorld, the_same_seed_gives_the_same_events) {
