@@ -63,7 +63,8 @@ struct Replication {
   DisklessLoad diskless_load = DisklessLoad::disabled;
   bool dual_channel = false;
   std::int64_t backlog_bytes = 1024 * 1024;
-  std::chrono::seconds backlog_ttl{3600};  // 0 = keep for ever
+  std::chrono::seconds backlog_ttl{3600};                         // 0 = keep for ever
+  std::int64_t dropped_writes_bytes_max = std::int64_t{1} << 30;  // 0 = save none
   std::int64_t min_replicas_to_write = 0;
   std::chrono::seconds min_replicas_max_lag{10};
   std::chrono::milliseconds replica_max_lag{0};  // 0 = reads are never refused for it

@@ -128,6 +128,11 @@ constexpr Setting kTable[] = {
      .kind = integer<In<&Replication::backlog_ttl>>(0, kIntMax),
      .extreme = {1, 10},
      .summary = "Seconds after which a primary without replicas drops the backlog; 0 keeps it."},
+    {.name = "dropped-writes-max-size",
+     .kind = integer<In<&Replication::dropped_writes_bytes_max>>(0, kInt64Max, Notation::memory),
+     .summary = "Bytes for the files in which this server saves writes that its new primary lacks. "
+                "The newest file is kept whatever its size. With 0, such writes are lost, as in "
+                "Redis."},
     {.name = "min-replicas-to-write",
      .aliases = {{{"min-slaves-to-write"}}},
      .kind = integer<In<&Replication::min_replicas_to_write>>(0, kIntMax),

@@ -2,12 +2,22 @@
 
 #include "base/check.h"
 #include "base/spare_room.h"
+#include "base/take_until.h"
+#include "resp/client_write.h"
 #include "resp/request_writer.h"
 
 namespace banyan::dispatch {
 
 namespace {
 constexpr std::size_t kBodyBytesKept = 1024 * 1024;
+
+// An active site logs writes that change nothing here, with a PING before them.
+bool begins_with_write(Bytes commands) {
+  (void)take_until(commands, '\n');
+  (void)take_until(commands, '\n');
+  const Bytes name = take_until(commands, '\r');
+  return name == "PING" || resp::is_client_write(name);
+}
 }  // namespace
 
 void EffectBlock::add(unsigned database, const commands::Effects& effects,
@@ -24,6 +34,8 @@ void EffectBlock::add(unsigned database, const commands::Effects& effects,
   }
   last_database_ = database;
   count_ += count;
+  has_write_ = has_write_ || verbatim || (count > 1 && effects.dirty() != 0) ||
+               begins_with_write(effects.encoded());
   body_ += effects.encoded();
   if (verbatim) resp::append_command(body_, words);
 }
@@ -40,6 +52,7 @@ log::Offset EffectBlock::append_to(log::Log& log, UnixMs now) {
   body_.clear();
   if (body_.capacity() > kBodyBytesKept) free_spare_room(body_);
   count_ = 0;
+  has_write_ = false;
   return end;
 }
 

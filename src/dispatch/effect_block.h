@@ -14,6 +14,7 @@ namespace banyan::dispatch {
 class EffectBlock {
  public:
   bool empty() const { return count_ == 0; }
+  bool has_write() const { return has_write_; }  // see resp::is_client_write()
   // What a command with these words did in `database`.
   void add(unsigned database, const commands::Effects& effects, std::span<const Bytes> words);
   // Puts all into the log and begins anew. Several effects are a block of MULTI and EXEC. Returns
@@ -23,6 +24,7 @@ class EffectBlock {
  private:
   std::string body_;
   unsigned count_ = 0;
+  bool has_write_ = false;
   unsigned first_database_ = 0, last_database_ = 0;
 };
 

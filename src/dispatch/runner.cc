@@ -99,9 +99,10 @@ std::int64_t Runner::append(unsigned database, std::span<const Bytes> words, Byt
                               .slot = log::kNoSlot,
                               .origin = 0,
                               .time = context_.now};
-    if (!is_long) return shared_.log.append(info, raw).bytes();
+    if (!is_long) return stats_.last_write = shared_.log.append(info, raw).bytes();
     std::string headers;
-    return shared_.log.append(info, resp::command_pieces(words, headers)).bytes();
+    return stats_.last_write =
+               shared_.log.append(info, resp::command_pieces(words, headers)).bytes();
   }
   block_.add(database, effects, words);
   return gathering_ ? 0 : end_block();
@@ -109,7 +110,11 @@ std::int64_t Runner::append(unsigned database, std::span<const Bytes> words, Byt
 
 std::int64_t Runner::end_block() {
   gathering_ = false;
-  return block_.empty() ? 0 : block_.append_to(shared_.log, context_.now).bytes();
+  if (block_.empty()) return 0;
+  const bool has_write = block_.has_write();
+  const std::int64_t end = block_.append_to(shared_.log, context_.now).bytes();
+  if (has_write) stats_.last_write = end;
+  return end;
 }
 
 void Runner::count_error(const Error& error) {

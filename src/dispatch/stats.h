@@ -101,6 +101,7 @@ struct WorkerStats {
   Counter commands;
   std::uint64_t error_replies = 0;
   Counter dirty;                 // changes since start
+  std::int64_t last_write = 0;   // its end in the log; 0: none since the node last asked
   std::vector<SlotStats> slots;  // by slot; none: they are not counted
 
   // From now on, of so many slots; 0: not at all.

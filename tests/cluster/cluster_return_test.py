@@ -2,6 +2,7 @@
 from cluster.cluster_death_test import key_of
 from cluster.slot_migration_test import move, wait_over
 from lib.cluster import ClusterClient, join, make_cluster, my_id, slot_of, table, wait_ok
+from lib.dropped import wait_saved
 from lib.nodes import Node, Nodes, server_path
 from lib.wait import wait_until
 
@@ -39,12 +40,12 @@ def test_a_primary_that_returns_empty_gives_its_slots_to_a_replica_of_redis(node
     expect_takeover(primary, replica, return_empty(nodes, primary, replica))
 
 
-def test_an_empty_primary_names_the_remedy_if_its_replica_must_not_take_over(nodes: Nodes):
+def test_a_replica_that_must_not_take_over_saves_its_data_and_follows(nodes: Nodes):
     primary, replica = nodes.banyan(**OPTIONS), nodes.banyan(replica_priority=0, **OPTIONS)
     key = return_empty(nodes, primary, replica)
-    wait_until(lambda: "CLUSTER FAILOVER" in primary.log() + replica.log(), "the log names it", 20)
-    replica.call("CLUSTER", "FAILOVER")
-    expect_takeover(primary, replica, key)
+    wait_saved(replica, key)
+    wait_until(lambda: primary.call("SET", "new", 1) == "OK", "the primary serves", 30)
+    wait_until(lambda: replica.call("KEYS", "*") == [b"new"], "the replica follows", 30)
 
 
 def check_return_of_former_primary(nodes: Nodes, hands_over: bool) -> None:
@@ -75,7 +76,7 @@ def test_a_crashed_primary_takes_over_from_a_successor_that_returns_empty(nodes:
     check_return_of_former_primary(nodes, hands_over=False)
 
 
-def test_a_replica_keeps_its_data_after_a_failover_between_empty_nodes(nodes: Nodes):
+def test_a_replica_saves_its_data_after_a_failover_between_empty_nodes(nodes: Nodes):
     first, second, keeper = (nodes.banyan(**OPTIONS) for _ in range(3))
     join([first], [second, keeper])
     first.call("SET", "k", "kept" * 1000)
@@ -90,10 +91,8 @@ def test_a_replica_keeps_its_data_after_a_failover_between_empty_nodes(nodes: No
     second.call("CLUSTER", "FAILOVER", "TAKEOVER")
     wait_until(lambda: leads(second), "the other empty node leads")
     keeper.resume()
-    wait_until(lambda: "keeps its data" in keeper.log(), "it refuses the copy", 30)
-    keeper.call("CLUSTER", "FAILOVER", "FORCE")
-    wait_until(lambda: keeper.call("GET", "k") == b"kept" * 1000, "it serves", 20)
-    wait_until(lambda: second.call("DBSIZE") == 1, "the empty node copies it", 20)
+    wait_saved(keeper, "kept")
+    wait_until(lambda: keeper.call("DBSIZE") == 0, "it follows the winner", 30)
 
 
 def test_a_replica_takes_over_from_a_primary_that_returns_as_its_replica(nodes: Nodes):

@@ -240,6 +240,9 @@ def test_a_source_keeps_the_keys_of_a_half_moved_slot_for_the_tool(nodes: Nodes)
     check_all_reachable(source, target)
 
 
-def test_a_source_deletes_these_keys_if_no_tool_comes(nodes: Nodes):
-    source, _ = take_half_moved_slot(nodes)
-    wait_until(lambda: source.call("DBSIZE") == 0, "the keys are deleted", 30)
+def test_a_source_shows_these_keys_to_a_tool_that_comes_later(nodes: Nodes):
+    source, target = take_half_moved_slot(nodes)
+    assert f"[{SLOT}-<-{my_id(target)}]" in table(source)[my_id(source)]
+    assert source.call("MIGRATE", target.host, target.port, "", 0, 5000, "KEYS", *KEYS) == "OK"
+    source.call("CLUSTER", "SETSLOT", SLOT, "STABLE")
+    check_all_reachable(source, target)

@@ -4,6 +4,7 @@ import shutil
 import subprocess
 from pathlib import Path
 
+from lib.dropped import wait_saved
 from lib.nodes import Node, Nodes, Skip, server_path
 from lib.ports import free_port
 from lib.wait import wait_until
@@ -121,6 +122,7 @@ def test_only_the_newest_files_are_kept(nodes: Nodes):
     part(nodes, old, new)
     old.follow(new)
     path = kept_file(old, 5)
+    wait_until(lambda: len(list(old.folder.glob("dropped-writes-*"))) == 16, "the oldest are gone")
     names = sorted(each.name for each in old.folder.glob("dropped-writes-*"))
     assert len(names) == 16 and path.name == names[-1] and "000000005" in names[0], names
 
@@ -169,12 +171,74 @@ def test_only_what_clients_wrote_can_be_a_lost_write(nodes: Nodes):
     assert old.call("MGET", "seen", "unseen") == [b"alive", b"alive"]
 
 
-def test_a_loss_that_no_file_can_keep_is_told_of_and_nothing_else(nodes: Nodes):
-    primary, fresh = nodes.banyan(**FAST), nodes.banyan(appendonly="yes", **FAST)
+def test_writes_that_the_log_does_not_hold_are_kept_in_a_snapshot(nodes: Nodes):
+    old, new = nodes.banyan(repl_backlog_size=16384, **FAST), nodes.banyan(**FAST)
+    part(nodes, old, new)
+    for _ in range(10):
+        old.call("SET", "large", "x" * 100_000)
+    old.follow(new)
+    path = wait_saved(old, "large")
+    assert path.suffix == ".rdb" and old.call("EXISTS", "large") == 0
+    old.stop()
+    old.start()
+    assert old.info("replication")["dropped_writes_file"] == path.name
+    path.unlink()
+    wait_until(lambda: not old.info("replication")["dropped_writes_file"], "it is not reported")
+
+
+def test_only_data_that_no_other_server_has_are_saved(nodes: Nodes):
+    first, second, replica = (nodes.banyan(**FAST) for _ in range(3))
+    first.call("SET", "k", "v")
+    second.call("SET", "own", "1")
+    replica.follow(first)
+    replica.follow(second)
+    assert not list(replica.folder.glob("dropped-writes-*")), "it was in step with the first"
+    second.follow(first)
+    assert wait_saved(second, "own").suffix == ".rdb"
+
+
+def test_a_replica_that_has_only_missed_pings_and_restarts_saves_nothing(nodes: Nodes):
+    primary, replica = nodes.banyan(save=["3600", "1"], **FAST), nodes.banyan(**FAST)
+    replica.follow(primary)
     primary.call("SET", "k", "v")
-    fresh.follow(primary)
-    assert "will be lost" not in fresh.log()
-    alone = nodes.banyan(appendonly="yes", **FAST)
-    alone.call("SET", "own", "1")
-    alone.follow(primary)
-    assert alone.log().count("The 1 keys of this server will be replaced") == 1, alone.log()
+    primary.call("SAVE")
+    primary.call("PUBLISH", "channel", "the snapshot lacks this")
+    nodes.wait_in_step(primary, replica)
+    replica.pause()
+    primary.kill()
+    for number in range(3):
+        primary.start()
+        primary.call("SET", "later", number)
+        primary.stop()
+    primary.start()
+    replica.resume()
+    wait_until(lambda: replica.call("GET", "later") == b"2", "it has copied the primary", 30)
+    assert not list(replica.folder.glob("dropped-writes-*")), replica.log()
+
+
+def test_a_node_that_cannot_save_keeps_its_data_until_it_is_told_not_to_save(nodes: Nodes):
+    primary, node = nodes.banyan(**FAST), nodes.banyan(save="", enable_protected_configs="yes")
+    node.call("SET", "own", "1")
+    gone = node.folder / "gone"
+    gone.mkdir()
+    node.call("CONFIG", "SET", "dir", str(gone))
+    gone.rmdir()
+    node.call("REPLICAOF", primary.host, primary.port)
+    wait_until(lambda: "cannot save them" in node.info("replication").get("master_sync_error", ""),
+               "it gives the reason", 30)
+    assert node.call("GET", "own") == b"1"
+    assert "cannot save them" in node.info("all")["reads_refusal"]
+    node.call("CONFIG", "SET", "dropped-writes-max-size", 0)
+    node.wait_link_up(within_s=60)
+    assert (node.call("DBSIZE"), node.info("all")["serves_reads"]) == (0, "1")
+
+
+def test_older_files_make_room_but_the_newest_stays(nodes: Nodes):
+    primary, node = nodes.banyan(**FAST), nodes.banyan(dropped_writes_max_size=10)
+    older = node.folder / "dropped-writes-1000000000-aaaaaaaa-1.resp"
+    older.write_text("x")
+    node.call("SET", "own", "1")
+    node.follow(primary)
+    path = wait_saved(node, "own")
+    wait_until(lambda: not older.exists(), "the older file is deleted")
+    assert path.stat().st_size > 10

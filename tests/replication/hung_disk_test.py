@@ -105,7 +105,7 @@ test_the_voters_replace_primaries_whose_disks_hang_together.limit_s = 180
 
 def test_a_write_that_waits_for_the_disk_is_not_acknowledged_once_it_is_lost(nodes: Nodes):
     control_disks(nodes)
-    old, new = nodes.banyan(**ALWAYS), nodes.banyan(**ALWAYS)
+    old, new = nodes.banyan(dropped_writes_max_size=0, **ALWAYS), nodes.banyan(**ALWAYS)
     (old.folder / "hung-disk").touch()
     writer = old.client()
     writer.send("SET", "k", 1)

@@ -20,7 +20,7 @@ ID = "0123456789abcdef0123456789abcdef01234567"
 
 def check_liar(nodes: Nodes, script, tries: int = 1) -> list[str]:
     """A node with data follows the liar; then it has its data still and follows an honest node.
-    Gives the warnings that it logged meanwhile."""
+    Gives the warnings that it logged meanwhile, except the one that names its saved data."""
     node = make(nodes, repl_timeout=3)
     fill(node)
     digest = node.call("DEBUG", "DIGEST")
@@ -38,7 +38,8 @@ def check_liar(nodes: Nodes, script, tries: int = 1) -> list[str]:
     node.follow(honest)
     nodes.wait_in_step(honest, node)
     assert node.call("DEBUG", "DIGEST") == honest.call("DEBUG", "DIGEST")
-    return [line.split(" # ", 1)[1] for line in lines if " # " in line]
+    return [line.split(" # ", 1)[1] for line in lines
+            if " # " in line and "are kept in the snapshot" not in line]
 
 
 def an_rdb(nodes: Nodes) -> bytes:

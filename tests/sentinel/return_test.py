@@ -2,6 +2,7 @@
 import shutil
 import time
 
+from lib.dropped import wait_saved
 from lib.net import Network
 from lib.nodes import Node, Nodes, server_path
 from lib.wait import wait_until
@@ -23,10 +24,6 @@ def wait_watched(*servers: Node) -> None:
     before = [hellos(server) for server in servers]
     wait_until(lambda: all(hellos(server) > count + 3 for server, count in zip(servers, before)),
                "the Sentinels speak to the servers")
-
-
-def refusal(replica: Node) -> str | None:
-    return replica.info("replication").get("master_copy_refused")
 
 
 def expect_everywhere(group: Group, key: str) -> None:
@@ -79,19 +76,18 @@ def test_a_replica_that_no_sentinel_knows_yet_takes_over_with_the_only_copy(node
                "all have the data again", 90)
 
 
-def test_replicas_that_cannot_lead_keep_their_data_until_a_person_decides(nodes: Nodes):
+def test_replicas_that_cannot_lead_save_their_data_and_follow(nodes: Nodes):
     group = Group(nodes, down_ms=60000, lines=PATIENT, **NO_LEASES, **{"replica-priority": 0})
     fill(nodes, group, "key")
     wait_watched(*group.data)
-    primary, first, second = group.data
+    primary, *replicas = group.data
     primary.kill()
     primary.start()
-    wait_until(lambda: refusal(first) == refusal(second) == "other_group", "both refuse")
     assert primary.call("SET", "new", 1) == "OK", "nobody could take its place"
-    assert "keeps its data" in first.log()
-    first.follow(primary)
-    assert (first.call("DBSIZE"), refusal(first)) == (1, None)
-    assert second.call("GET", "key99") == b"99"
+    for replica in replicas:
+        wait_saved(replica, "key99")
+        assert "keeps its data" in replica.log()
+    wait_until(lambda: all(node.call("KEYS", "*") == [b"new"] for node in replicas), "they follow")
 
 
 def test_a_person_can_insist_on_a_primary_that_has_stepped_down(nodes: Nodes):
@@ -118,6 +114,7 @@ def test_a_replica_without_sentinels_copies_an_empty_primary_as_in_redis(nodes: 
     primary.kill()
     primary.start()
     wait_until(lambda: replica.call("DBSIZE") == 0, "the replica is empty")
+    assert replica.info("replication")["dropped_writes"] == "1"
     assert "keeps its data" not in replica.log()
 
 

@@ -39,7 +39,7 @@ void SentinelChecker::on_vote(const SentinelHost& host, const quorum::Vote& vote
   if (!is_kept && !(is_covered && has_bad_disk(host)))
     fail(fmt::format("{} tells a vote of epoch {} that is not on disk", host.host(),
                      number(vote.epoch)));
-  if (is_new && vote.leader != voter) voted_at_[voter] = scheduler_.now();
+  if (is_new && vote.leader != voter) voted_at_[voter] = {scheduler_.now(), vote.leader};
 }
 
 void SentinelChecker::on_hello(const SentinelHost& host, const std::string& text) {
@@ -94,9 +94,18 @@ void SentinelChecker::on_announced(const SentinelHost& host, const Announce& eve
   if (event.name == "+convert-to-slave" && promoted_in_[server] <= group.config_epoch) return;
   const auto voted = voted_at_.find(self);
   if (voted != voted_at_.end() &&
-      scheduler_.now() - voted->second < group.settings.failover_timeout)
+      scheduler_.now() - voted->second.first < group.settings.failover_timeout)
     fail(fmt::format("{} repairs for epoch {} after a vote in epoch {}", host.host(),
                      number(group.config_epoch), number(group.ballot.last().epoch)));
+}
+
+// A leader that has stored no result has forgotten its failover, so its voters owe it nothing more.
+void SentinelChecker::on_restart(const SentinelHost& host) {
+  const std::string& id = host.core().self().run_id;
+  told_clients_.erase(host.host());
+  told_epochs_[id].second = {};
+  if (host.group().config_epoch < host.group().ballot.last().epoch)
+    std::erase_if(voted_at_, [&](const auto& each) { return each.second.second == id; });
 }
 
 void SentinelChecker::look(const SentinelHost& host) {

@@ -27,10 +27,7 @@ class SentinelChecker {
   // What its clients are told now.
   void look(const SentinelHost& host);
   // It may have forgotten the last configuration, but no epoch.
-  void on_restart(const SentinelHost& host) {
-    told_clients_.erase(host.host());
-    told_epochs_[host.core().self().run_id].second = {};
-  }
+  void on_restart(const SentinelHost& host);
 
   void fail(std::string what) {
     if (failure_.empty()) failure_ = std::move(what);
@@ -53,9 +50,9 @@ class SentinelChecker {
 
   const Scheduler& scheduler_;
   const std::size_t sentinels_;
-  std::map<std::pair<std::string, Epoch>, std::string> votes_;  // voter and epoch → leader
-  std::map<std::string, Instant> voted_at_;                     // for another
-  std::map<std::string, bool> is_forced_;                       // by candidate: its last attempt
+  std::map<std::pair<std::string, Epoch>, std::string> votes_;       // voter and epoch → leader
+  std::map<std::string, std::pair<Instant, std::string>> voted_at_;  // and for which other one
+  std::map<std::string, bool> is_forced_;  // by candidate: its last attempt
   std::map<Epoch, std::string> leaders_;
   std::map<Epoch, sentinel::Address> primaries_;
   std::map<std::string, Epoch> promoted_in_;  // by host: the last order to lead

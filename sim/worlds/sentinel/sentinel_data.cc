@@ -3,12 +3,14 @@
 #include <fmt/format.h>
 
 #include "base/number.h"
+#include "protocols/quorum/lineage.h"
 
 namespace banyan::sim {
 namespace {
 
 using Kind = resp::Value::Kind;
 constexpr std::int64_t kWritesPerMoment = 100;
+constexpr std::size_t kLineSizeMax = 8;
 
 resp::Value simple(const char* text) { return resp::Value::of_text(Kind::simple, text); }
 
@@ -48,42 +50,50 @@ bool DataNode::is_in_doubt() const {
 void DataNode::start(Start how) {
   wires_.start(host_);
   run_id_ = new_id();
-  started_at_ = scheduler_.now();
   if (const auto member = std::exchange(absent_, std::nullopt)) {
     data_ = member->data;
     source_ = member->source;
   }
   if (how == Start::stranger) absent_ = {data_, std::exchange(source_, std::nullopt)};
-  if (how == Start::stranger) data_ = {.replid = new_id(), .offset = 1, .marker = rng_.next()};
+  if (how == Start::stranger || how == Start::blank) data_ = fresh_data();
+  if (how == Start::stranger) write_marker(rng_.next());
   if (how == Start::from_snapshot) data_ = snapshot_;
-  if (how == Start::blank) data_ = {.replid = new_id()};
   if (how == Start::blank) source_ = first_source_;
-  began_empty_ = data_.offset == 0;
-  safekeeping_ = {};
-  if (is_ours_) safekeeping_.start(leadership_.length() > 0s, started_at_);
-  if (is_ours_ && source_) safekeeping_.on_start_as_replica();
   is_linked_ = false;
   linked_at_.reset();
   if (!source_) begin_history(false);
+  const Instant now = scheduler_.now();
+  const bool was_watched = is_ours_ && safekeeping_.was_watched() && how != Start::blank;
+  safekeeping_ = {};
+  if (is_ours_) safekeeping_.start(data_.history, !source_, now);
+  if (was_watched) safekeeping_.on_watched(now);
+  using Cause = replication::Leadership::Cause;
   source_ ? leadership_.follow()
-          : leadership_.lead(replication::Leadership::Cause::restart, scheduler_.now());
+          : leadership_.lead(was_watched ? Cause::rejoin : Cause::restart, now);
+}
+
+DataNode::Data DataNode::fresh_data() {
+  const std::string id = new_id();
+  return {.history = {.line = {{is_ours_ ? quorum::Lineage::of(id).mark(id) : id, 0}}}};
+}
+
+void DataNode::write(std::int64_t bytes) {
+  data_.history.line.back().offset += bytes;
+  if (bytes > 0) data_.history.last_write = data_.history.line.back();
 }
 
 void DataNode::begin_history(bool is_promotion) {
-  const quorum::Lineage lineage = quorum::Lineage::of(data_.replid);
-  data_.previous_replid = std::exchange(data_.replid, new_id());
-  data_.previous_end = data_.offset;
-  if (is_ours_) data_.replid = (is_promotion ? lineage.promoted() : lineage).mark(data_.replid);
+  const quorum::Lineage lineage = quorum::Lineage::of(data_.history.id());
+  std::string id = new_id();
+  if (is_ours_) id = (is_promotion ? lineage.promoted() : lineage).mark(id);
+  std::vector<quorum::Position>& line = data_.history.line;
+  line.push_back({id, offset()});
+  if (line.size() > kLineSizeMax) line.erase(line.begin());
 }
 
 void DataNode::write_marker(std::uint64_t marker) {
   data_.marker = marker;
-  data_.offset += kWritesPerMoment;
-}
-
-void DataNode::obey_operator(HostId source) {
-  follow(source);
-  safekeeping_.on_order(replication::Order::person);
+  write(kWritesPerMoment);
 }
 
 void DataNode::stop() {
@@ -102,11 +112,12 @@ void DataNode::live(const All& all) {
   for (const auto& other : all)
     if (other->source_ == host_ && other->is_linked_) replicas_.push_back(other->host_);
   if (!wires_.is_awake(host_)) return;
+  if (leadership_.length() > 0s) safekeeping_.on_watched(scheduler_.now());
   if (heir_) return hand_over(all);
   if (!source_) {
     std::vector<LogLine> ignored;
     leadership_.tick(scheduler_.now(), ignored);
-    if (acknowledges()) data_.offset += rng_.between(0, kWritesPerMoment);
+    if (acknowledges() && !is_idle) write(rng_.between(0, kWritesPerMoment));
     return;
   }
   DataNode* from = nullptr;
@@ -115,33 +126,32 @@ void DataNode::live(const All& all) {
   const bool is_reachable = from && from != this && wires_.is_awake(from->host_) &&
                             wires_.is_whole(host_, from->host_) &&
                             (!from->source_ || from->is_linked_);
-  if (is_reachable && from->is_in_doubt() && offset() > from->offset())
-    from->leadership_.see_newer_data();
   is_linked_ = is_reachable && may_copy(*from);
   if (!is_linked_) return;
   linked_at_ = scheduler_.now();
   safekeeping_.on_in_step();
-  const std::int64_t floor = data_.replid == from->data_.replid ? offset() : 0;
+  const bool continues = data_.history.id() == from->data_.history.id();
+  const std::int64_t floor = continues ? offset() : from->offset();
   data_ = from->data_;
-  data_.offset = std::max(floor, data_.offset - rng_.between(0, 20));
+  quorum::Position& end = data_.history.line.back();
+  end.offset = std::max(floor, end.offset - rng_.between(0, 20));
+  if (auto& last = data_.history.last_write; last && last->offset > end.offset) last = end;
 }
 
 // The handshake.
 bool DataNode::may_copy(DataNode& from) {
   const Instant now = scheduler_.now();
-  const Data& theirs = from.data_;
-  if (data_.replid == theirs.replid) return !from.is_in_doubt();
-  const quorum::Offer offer{theirs.replid, theirs.offset, theirs.previous_replid,
-                            theirs.previous_end};
+  const quorum::History &own = data_.history, &theirs = from.data_.history;
+  if (own.id() == theirs.id()) return !from.is_in_doubt();
   safekeeping_.set_may_lead(priority != 0);
-  safekeeping_.set_last_write(offset() > 0 ? std::optional(offset()) : std::nullopt);
-  const auto claim = safekeeping_.claim(now);
-  const bool is_of_group =
-      quorum::Lineage::of(data_.replid).group == quorum::Lineage::of(theirs.replid).group;
-  if (claim && claim->outdoes(offer, from.began_empty_, data_.replid))
-    from.leadership_.hear_claim(is_of_group ? offset() >= theirs.offset : theirs.offset == 0, now);
+  safekeeping_.set_history(own);
+  const quorum::Tenure tenure = from.safekeeping_.tenure(theirs, now);
+  if (!from.source_ && safekeeping_.claims(now) && quorum::gives_way(theirs, tenure, own)) {
+    if (tenure == quorum::Tenure::blank) from.safekeeping_.on_given_way(now);
+    from.leadership_.step_down(now);
+  }
   std::vector<LogLine> ignored;
-  return !from.is_in_doubt() && !safekeeping_.refuse(offer, data_.replid, now, ignored);
+  return !from.is_in_doubt() && !safekeeping_.refuses(theirs, false, now, ignored);
 }
 
 // Nothing is written meanwhile. A replica that does not come soon is waited for no longer.
@@ -203,6 +213,7 @@ resp::Value DataNode::run(WireId wire, const Words& words) {
 
 resp::Value DataNode::hear_lease(const Words& words) {
   const Instant now = scheduler_.now();
+  safekeeping_.on_verdict_pending(now);
   const auto number = [&](std::size_t at) { return parse_int(words[at]).value(); };
   leadership_.hear(words[1], static_cast<std::size_t>(number(2)), Instant(Duration(number(3))),
                    now);
@@ -221,21 +232,14 @@ resp::Value DataNode::publish(const Words& words) {
   return resp::Value::of_integer(static_cast<std::int64_t>(subscribers_.size()));
 }
 
-// REPLICAOF NO ONE for a primary, as in node::Replication.
-void DataNode::insist() {
-  if (!is_in_doubt()) return leadership_.end_probation();
-  if (leadership_.state() == replication::Leadership::State::behind) begin_history(true);
-  leadership_.lead(replication::Leadership::Cause::order, scheduler_.now());
-}
-
 void DataNode::follow(std::optional<HostId> source) {
-  if (source && (source != source_ || !is_linked_))
-    safekeeping_.on_order(replication::Order::failover);
-  if (!source && !source_) insist();
+  source&& source == source_ ? safekeeping_.on_repeated_order(replication::Order::failover)
+                             : safekeeping_.on_order(replication::Order::failover, !source);
+  if (!source && !source_ && is_in_doubt())
+    leadership_.lead(replication::Leadership::Cause::order, scheduler_.now());
   if (source == source_) return;
   ++role_changes;
   if (!source) begin_history(true);
-  if (!source) safekeeping_.on_lead();
   source_ = source;
   source_ ? leadership_.follow()
           : leadership_.lead(replication::Leadership::Cause::order, scheduler_.now());
@@ -245,14 +249,14 @@ void DataNode::follow(std::optional<HostId> source) {
 
 std::string DataNode::info() const {
   std::string text = fmt::format("# Server\r\nrun_id:{}\r\n# Replication\r\nmaster_replid:{}\r\n",
-                                 run_id_, data_.replid);
+                                 run_id_, data_.history.id());
   if (is_ours_)
     text += fmt::format(
-        "banyan_version:1\r\nmaster_replid2:{}\r\nsecond_repl_offset:{}\r\nuptime_in_seconds:{}\r\n"
-        "primary_started_empty:{:d}\r\nprimary_is_behind:{:d}\r\n{}",
-        data_.previous_replid, data_.previous_end + 1, (scheduler_.now() - started_at_) / 1s,
-        began_empty_, leadership_.state() == replication::Leadership::State::behind,
-        offset() > 0 ? "db0:keys=1\r\n" : "");
+        "banyan_version:1\r\nrepl_history:{}\r\nprimary_tenure:{}\r\nprimary_is_behind:{:d}\r\n{}{"
+        "}",
+        data_.history.text(), to_string(safekeeping_.tenure(data_.history, scheduler_.now())),
+        leadership_.state() == replication::Leadership::State::behind,
+        offset() > 0 ? "db0:keys=1\r\n" : "", refuses_copy() ? "master_copy_refused:x\r\n" : "");
   if (source_) {
     const auto down = std::chrono::floor<std::chrono::seconds>(
         scheduler_.now() - linked_at_.value_or(scheduler_.now() + 1s));

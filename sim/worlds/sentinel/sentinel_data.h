@@ -37,7 +37,6 @@ class DataNode final : public Service {
   void stop();
   void save() { snapshot_ = data_; }
   void write_marker(std::uint64_t marker);
-  void obey_operator(HostId source);  // REPLICAOF
   // A moment of replication, or of writes.
   void live(const All& all);
 
@@ -46,21 +45,21 @@ class DataNode final : public Service {
 
   HostId host() const { return host_; }
   std::optional<HostId> source() const { return source_; }
-  std::int64_t offset() const { return data_.offset; }
+  std::int64_t offset() const { return data_.history.line.back().offset; }
   std::uint64_t marker() const { return data_.marker; }
-  bool refuses_copy() const { return safekeeping_.refusal() != quorum::Shortfall::none; }
+  bool refuses_copy() const { return safekeeping_.refusal().has_value(); }
   bool is_linked() const { return is_linked_; }
   bool acknowledges() const;
   const replication::Leadership& leadership() const { return leadership_; }
   // Its lease is what the last primary gave it with the role.
   bool is_heir() const { return scheduler_.now() < heir_until_; }
   int priority = 100;
+  bool is_idle = false;            // no client writes
   std::uint64_t role_changes = 0;  // that were ordered
 
  private:
   struct Data {
-    std::string replid, previous_replid{};
-    std::int64_t offset = 0, previous_end = 0;
+    quorum::History history;
     std::uint64_t marker = 0;
   };
   struct Absent {  // the member, while a stranger has its address
@@ -68,6 +67,8 @@ class DataNode final : public Service {
     std::optional<HostId> source;
   };
 
+  Data fresh_data();
+  void write(std::int64_t bytes);
   void begin_history(bool is_promotion);
   bool may_copy(DataNode& from);
   std::string info() const;
@@ -75,7 +76,6 @@ class DataNode final : public Service {
   resp::Value publish(const Words& words);
   resp::Value hear_lease(const Words& words);
   bool is_in_doubt() const;
-  void insist();
   void follow(std::optional<HostId> source);
   void hand_over(const All& all);
   std::string new_id();
@@ -91,8 +91,6 @@ class DataNode final : public Service {
   std::string run_id_;
   Data data_, snapshot_;
   std::optional<Absent> absent_;
-  Instant started_at_{};
-  bool began_empty_ = false;
   replication::Safekeeping safekeeping_;
   bool is_linked_ = false;
   replication::Leadership leadership_;

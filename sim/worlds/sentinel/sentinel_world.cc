@@ -59,9 +59,7 @@ class Scenario {
     go_on(kTrouble);
     is_troubled_ = false;
     heal();
-    has_operator_ = true;
     wait_for("the group has not recovered", 2 * settings_.failover_timeout + 20s);
-    has_operator_ = false;
     restart_primary_at_once();
     if (are_ours_) come_back_changed();
     freeze_primary();
@@ -124,7 +122,6 @@ class Scenario {
       if (const std::string wrong = leases_.look(data_, sentinels_); !wrong.empty())
         checker_.fail(wrong);
     if (is_troubled_) trouble();
-    if (has_operator_) help_out();
     restart_stopped();
   }
 
@@ -239,31 +236,11 @@ class Scenario {
     while (scheduler_.now() - agreed_since < kStable && checker_.failure().empty()) {
       moment();
       if (!agreed_primary()) agreed_since = scheduler_.now();
-      if (agreed_since > std::max(end, helped_at_ + limit)) checker_.fail(trouble);
+      if (agreed_since > end) checker_.fail(trouble);
     }
   }
 
   DataNode& data_node(HostId host) { return *data_[static_cast<std::size_t>(host - 1)]; }
-
-  // After several faults at once, a server may hold data that the primary lacks, and keep them. The
-  // operator then decides for the primary.
-  void help_out() {
-    if (!sentinels_.front()->is_running()) return;
-    const Group& group = sentinels_.front()->group();
-    const HostId primary = host_of(group.primary.address);
-    for (const Peer& peer : group.replicas) {
-      DataNode& node = data_node(host_of(peer.address));
-      Instant& since = stuck_since_[node.host()];
-      const bool is_stuck = node.refuses_copy() || peer.keeps_lost_writes ||
-                            peer.identity == Peer::Identity::stranger;
-      if (!is_stuck || !data_node(primary).acknowledges() || since == Instant{})
-        since = scheduler_.now();
-      if (scheduler_.now() - since < 10s) continue;
-      note(fmt::format("-- the operator makes {} follow {}", node.host(), primary));
-      node.obey_operator(primary);
-      helped_at_ = since = scheduler_.now();
-    }
-  }
 
   // A write that all servers have. Returns the primary; 0 after a failure.
   HostId write_everywhere() {
@@ -326,12 +303,13 @@ class Scenario {
     wait_for("the dead primary is not replaced", 30s);
     const auto successor = agreed_primary();
     if (!successor) return;
+    data_node(*successor).is_idle = true;  // after a write it would keep its role
     restart_all(*successor, Start::from_snapshot);
     data_node(std::exchange(dead_, 0)).start(Start::as_it_was);
     go_on(20s);
-    is_supervised_ = has_operator_ = true;  // the others keep what the successor had written
+    data_node(*successor).is_idle = false;
+    is_supervised_ = true;
     wait_for("the group does not recover when a successor returns with less", 30s);
-    has_operator_ = false;
     expect_marker();
   }
 
@@ -449,10 +427,8 @@ class Scenario {
   std::vector<std::unique_ptr<SentinelHost>> sentinels_;
   std::deque<std::string> lines_;
   HostId dead_ = 0;  // stays so
-  bool is_troubled_ = false, are_ours_ = false, has_operator_ = false;
+  bool is_troubled_ = false, are_ours_ = false;
   bool is_supervised_ = true;  // servers that have ended are started again
-  std::map<HostId, Instant> stuck_since_;
-  Instant helped_at_{};
   double crashes_per_s_ = 0, freezes_per_s_ = 0, cuts_per_s_ = 0, orders_per_s_ = 0;
 };
 

@@ -37,7 +37,9 @@ struct RdbInfo {
   // When there are two copies of the data, this tells which is newer (data/persist/rdb_head.h).
   UnixMs cut_ms = 0;  // 0: of no account
   bool had_aof = false;
-  std::string ancestry = {};  // of the history (log::Ancestry)
+  std::string ancestry = {};    // of the history (log::Ancestry)
+  std::string last_write = {};  // its position (log::Position); empty: not told
+  bool is_watched = false;      // by Sentinels
   // With replica-max-lag: the data have all that the primary had written by then.
   std::optional<UnixMs> as_of_ms = std::nullopt;
 };

@@ -17,6 +17,8 @@ namespace banyan::persist {
 inline constexpr Bytes kAuxCutMs = "banyan-cut-ms";
 inline constexpr Bytes kAuxHadAof = "banyan-had-aof";
 inline constexpr Bytes kAuxAncestry = "banyan-ancestry";
+inline constexpr Bytes kAuxLastWrite = "banyan-last-write";
+inline constexpr Bytes kAuxWatched = "banyan-watched";
 inline constexpr Bytes kAuxAsOfMs = "banyan-as-of-ms";
 
 struct RdbHead {

@@ -326,6 +326,9 @@ void add_data(Exposition& page, Node& node) {
   page.one("banyan_dropped_writes_total", Type::counter,
            "Writes of this node that its new primary did not have; they are in a file.",
            static_cast<double>(node.replication().dropped_writes().count()));
+  page.one("banyan_dropped_writes_files", Type::gauge,
+           "Files in the data directory with writes that a new primary did not have.",
+           static_cast<double>(node.replication().dropped_writes().files().size()));
   if (node.cluster_driver() != nullptr) add_moving_slots(page, node);
 }
 

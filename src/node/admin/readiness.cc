@@ -4,6 +4,7 @@
 
 #include "node/admin/shutdown.h"
 #include "node/clients/worker.h"
+#include "node/replication/replication.h"
 
 namespace banyan::node {
 
@@ -13,7 +14,11 @@ dispatch::Service readiness_of(Node& node) {
     return {.reads = ends, .writes = ends};
   }
   if (node.sentinel() != nullptr) return {};
-  return dispatch::service_of(node.shared(), node.main_worker().loop().precise_now());
+  dispatch::Service service =
+      dispatch::service_of(node.shared(), node.main_worker().loop().precise_now());
+  if (const std::string& error = node.replication().dropped_writes().error(); !error.empty())
+    service.reads = fail(Errc::custom, "MISCONF " + error);
+  return service;
 }
 
 // A primary whose memory is full must keep its clients: they can still read, and only their

@@ -5,6 +5,7 @@
 #include "node/cluster/disk_silence.h"
 #include "node/cluster/stray_keys.h"
 #include "node/replication/replication.h"
+#include "protocols/cluster/comeback.h"
 
 namespace banyan::node {
 
@@ -24,7 +25,7 @@ bool may_take_over(Node& node) {
       !node.policy().failed_write.empty())
     return false;
   if (s.replication.needs_quorum()) return node.replication().quorum().is_voter();
-  return replication::epoch_of(node.log_history().now().id.text()) == 0;
+  return quorum::epoch_of(node.log_history().now().id.text()) == 0;
 }
 
 // An operator who has chosen a timeout wants no failover before it.
@@ -193,7 +194,8 @@ Result<> ClusterDriver::start() {
   leftover_keys_.go_on();
   // A replica that comes to a node without any other belongs to another cluster, and could not take
   // its place.
-  if (state().nodes.size() == 1) node_.replication().lease().insist();
+  if (state().nodes.size() == 1 && !node_.settings().replication.needs_quorum())
+    node_.replication().follow(std::nullopt, "");
   if (is_primary()) claim_stray_keys(*this, slot_keys_, leftover_keys_);
   if (const cluster::Node* primary = state().find(state().self().primary)) judge_loaded(*primary);
   tick();
@@ -287,6 +289,12 @@ void ClusterDriver::tick() {
   tell(data_status_.look());
   if (state().settings.watches) report_unacknowledged();
   run([](Cluster& core, Time time, Actions& out) { core.tick(time, out); });
+  const replication::ReplicaLink& link = node_.replication().upstream().link();
+  if (const auto& refusal = link.safekeeping().refusal();
+      refusal && is_primary_confirmed(state(), refusal->since)) {
+    const Worker::Inside inside(node_.main_worker());
+    node_.replication().follow(std::optional(link.primary()), "");
+  }
   shard_voters_.tick();
   leftover_keys_.tick();
   shutdown_failover_.tick();
@@ -328,7 +336,7 @@ void ClusterDriver::carry_out(const Action& action) {
                  [&](const Lead&) { lead(); },
                  [&](const PauseWrites& a) { pause(a.length); },
                  [&](const ResumeWrites&) { resume(); },
-                 [&](const DropSlots& a) { drop_slots(*this, leftover_keys_, a); },
+                 [&](const DropSlots& a) { drop_slots(*this, a); },
                  [&](const Deliver& a) { deliver(a); },
                  [&](const LogLine& a) { node_.logger().write(a); },
              },

@@ -23,20 +23,23 @@ cluster::DataSeen DataStatus::look() {
     // In quorum mode the voters of the shard decide whose data count.
     seen.is_behind = node.policy().standing == dispatch::Standing::behind &&
                      !node.settings().replication.needs_quorum();
+    for (const auto& [address, history] : replication.guardian().successors())
+      for (const auto& [id, other] : member_.state().nodes)
+        if (other.address.host == address.host &&
+            other.address.client_port(node.settings().tls.replication) == address.port)
+          seen.successors.push_back(id);
     return seen;
   }
   seen.primary = source_;
   // A former primary that refuses a worse copy has the shard's data, though it has never synced.
-  const bool keeps_own = !is_whole_ && replication.upstream().link().safekeeping().refusal() !=
-                                           quorum::Shortfall::none;
+  const bool keeps_own = !is_whole_ && replication.upstream().link().safekeeping().refusal();
   seen.is_whole = is_whole_ || is_loaded_ || keeps_own;
   const replication::ReplicaLink& link = replication.upstream().link();
   seen.is_syncing = link.state() == LinkState::awaiting_snapshot ||
                     link.state() == LinkState::receiving_snapshot ||
                     link.state() == LinkState::loading_snapshot;
   const Instant time = member_.now().instant;
-  const std::optional<replication::Claim> claim = link.safekeeping().claim(time);
-  seen.has_claim = claim && claim->last_write;
+  seen.has_claim = link.safekeeping().claims(time);
   seen.silence = time - link.down_since().value_or(link.last_io());
   if (std::exchange(offset_seen_, offset) != offset) fed_at_ = time;
   // If the data come from another replica, its link stays up while our primary is silent, but

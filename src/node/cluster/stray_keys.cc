@@ -5,6 +5,21 @@
 
 namespace banyan::node {
 
+namespace {
+
+// In this state `redis-cli --cluster check` reports the slot, and `fix` moves its keys.
+Result<> keep_for(const cluster::Node& owner, cluster::Slot slot, Membership& member) {
+  member.node().logger().notice(
+      "I have keys for slot {}, but the slot is assigned to another node. Setting it to "
+      "importing state.",
+      slot);
+  return member.run([&](cluster::Cluster& core, cluster::Time now, cluster::Actions& out) {
+    return core.set_slot(slot, cluster::SetSlotAction::importing, owner.id, true, now, out);
+  });
+}
+
+}  // namespace
+
 void claim_stray_keys(Membership& member, const SlotKeys& keys, const LeftoverKeys& leftovers) {
   using cluster::Slot;
   const cluster::State& state = member.state();
@@ -18,15 +33,7 @@ void claim_stray_keys(Membership& member, const SlotKeys& keys, const LeftoverKe
       unassigned.add(slot);
       continue;
     }
-    const Result<> shown =
-        member.run([&](cluster::Cluster& core, cluster::Time now, cluster::Actions& out) {
-          return core.set_slot(slot, cluster::SetSlotAction::importing, owner->id, true, now, out);
-        });
-    logger.notice(
-        "I have keys for slot {}, but the slot is assigned to another node. Setting it to "
-        "importing state.",
-        slot);
-    CHECK(shown);
+    CHECK(keep_for(*owner, slot, member));
   }
   if (unassigned.empty()) return;
   logger.notice("I have keys for {} unassigned slots. Taking responsibility for them.",
@@ -36,17 +43,14 @@ void claim_stray_keys(Membership& member, const SlotKeys& keys, const LeftoverKe
   }));
 }
 
-void drop_slots(Membership& member, const LeftoverKeys& leftovers, const cluster::DropSlots& lost) {
-  constexpr Duration kTimeForTool = 5s;
+void drop_slots(Membership& member, const cluster::DropSlots& lost) {
   cluster::SlotSet spared;
-  for (const cluster::Slot slot : lost.migrating)
-    if (member.has_keys(slot)) spared.add(slot);
+  for (const cluster::Slot slot : lost.migrating) {
+    const cluster::Node* owner = member.state().owner(slot);
+    if (owner != nullptr && member.has_keys(slot) && keep_for(*owner, slot, member))
+      spared.add(slot);
+  }
   member.delete_keys(lost.slots.without(spared));
-  if (spared.empty()) return;
-  member.node().env().main_loop().call_after(kTimeForTool, [&member, &leftovers, spared] {
-    const Worker::Inside inside(member.node().main_worker());
-    member.delete_keys(spared.without(leftovers.wanted()));
-  });
 }
 
 }  // namespace banyan::node

@@ -12,8 +12,8 @@ namespace banyan::node {
 // moved, and `fix` moves their keys to their owners. This node takes the slots without an owner.
 void claim_stray_keys(Membership& member, const SlotKeys& keys, const LeftoverKeys& leftovers);
 
-// Deletes the keys of slots that another node has taken. Those of a half-moved slot stay for some
-// seconds: `redis-cli --cluster fix` gives such a slot away first, and then comes for the keys.
-void drop_slots(Membership& member, const LeftoverKeys& leftovers, const cluster::DropSlots& lost);
+// Deletes the keys of slots that another node has taken. Those of a half-moved slot become stray
+// keys: `redis-cli --cluster fix` gives such a slot away first, and then comes for the keys.
+void drop_slots(Membership& member, const cluster::DropSlots& lost);
 
 }  // namespace banyan::node

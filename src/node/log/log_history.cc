@@ -6,7 +6,6 @@
 #include "node/clients/pause.h"
 #include "node/clients/worker.h"
 #include "node/log/restored.h"
-#include "protocols/replication/group_tag.h"
 #include "resp/by_server.h"
 #include "resp/request_writer.h"
 
@@ -35,8 +34,7 @@ log::ReplicationId LogHistory::fresh_id(std::optional<quorum::Lineage> lineage) 
     lineage = quorum::Lineage::of(history_.id.is_none() ? Bytes(id) : history_.id.text());
   const bool is_plain = lacks_lineage_ && !is_promotion && !lineage->is_marked;
   if (!is_plain && !node_.settings().replication.needs_quorum()) id = lineage->mark(id);
-  if (epoch_ > 0)
-    id = replication::with_group(replication::with_epoch(std::move(id), epoch_), group_);
+  if (epoch_ > 0) id = quorum::with_voters(quorum::with_epoch(std::move(id), epoch_), group_);
   return *log::ReplicationId::parse(id);
 }
 
@@ -69,6 +67,58 @@ log::Position LogHistory::position_of(const ClientSession& client) const {
   return {history_.id, log_.active() ? log::Offset(client.last_write_offset) : log_.next()};
 }
 
+// While the log is inactive, its end stands for all writes. No other node has the present id then.
+std::optional<log::Position> LogHistory::last_write() const {
+  if (!log_.active() && count_changes(node_) != changes_when_logged_)
+    return log::Position{history_.id, log_.next()};
+  std::int64_t end = 0;
+  for (const auto& worker : node_.workers())
+    end = std::max(end, worker->dispatcher().stats().last_write);
+  return end > 0 ? log::Position{history_.id, log::Offset(end)} : last_write_;
+}
+
+// Before the id changes: the workers know only offsets.
+void LogHistory::collect_last_write() {
+  last_write_ = last_write();
+  for (const auto& worker : node_.workers()) worker->dispatcher().stats().last_write = 0;
+}
+
+quorum::History LogHistory::describe() const {
+  const auto plain = [](const log::Position& position) {
+    return quorum::Position{std::string(position.history.text()), position.offset.bytes()};
+  };
+  quorum::History history;
+  for (const log::Position& end : ancestry_.ancestors()) history.line.push_back(plain(end));
+  history.line.push_back(position());
+  history.last_write = last_write().transform(plain);
+  return history;
+}
+
+quorum::History LogHistory::describe_alone() const {
+  quorum::History history;
+  node_.main_worker().alone([&] { history = describe(); });
+  return history;
+}
+
+// Without a log, the present id also stands for later writes, which the snapshot lacks. So the
+// snapshot gets an id of its own, which all servers that load it have in common.
+void LogHistory::describe_cut(persist::RdbInfo& info) {
+  const std::optional<log::Position> last = last_write();
+  if (info.replication) {
+    info.ancestry = ancestry_.text();
+  } else if (last && !log_.active()) {
+    info.ancestry = log::Position{fresh_id(), log::Offset(0)}.text();
+  }
+  if (last) info.last_write = last->text();
+}
+
+void LogHistory::inherit(const log::Ancestry& ancestry,
+                         const std::optional<log::Position>& last_write) {
+  ancestry_ = ancestry;
+  last_write_ = last_write;
+  if (last_write && last_write->history.is_none()) last_write_ = {history_.id, log_.next()};
+}
+
 // A write records only its offset, to cost nothing more. Its history is added here, before that
 // changes. Any client may have made the writes that no log has counted.
 void LogHistory::remember_writes() {
@@ -86,6 +136,7 @@ void LogHistory::remember_writes() {
 // The data stay, and are about to get another id.
 void LogHistory::leave_history() {
   remember_writes();
+  collect_last_write();
   ancestry_.add({history_.id, log_.next()});
 }
 
@@ -111,8 +162,13 @@ void LogHistory::append_note() {
 }
 
 void LogHistory::restore(const Restored& restored) {
-  if (!restored.position) return;
-  ancestry_ = restored.ancestry;
+  changes_when_logged_ = count_changes(node_);
+  if (!restored.position) {
+    const std::vector<log::Position>& past = restored.ancestry.ancestors();
+    if (!past.empty() && !restored.is_from_aof) history_.adopt(past.back().history);
+    history_.adopt(fresh_id());
+    return inherit(restored.is_from_aof ? log::Ancestry() : restored.ancestry, restored.last_write);
+  }
   const log::Offset end = restored.position->offset;
   // Replicas with our bytes up to here may continue. New bytes belong to another history.
   history_ = {.id = restored.position->history};
@@ -126,6 +182,7 @@ void LogHistory::restore(const Restored& restored) {
                 at += static_cast<std::int64_t>(piece.bytes.size()));
   }
   CHECK(at == end && log_.next() == end);
+  inherit(restored.ancestry, restored.last_write);
   if (observer_ != nullptr) observer_->on_log();
   const config::Replication& settings = node_.settings().replication;
   if (!settings.primary_host.empty() || settings.needs_quorum()) return;
@@ -156,6 +213,7 @@ void LogHistory::activate() {
   // While nothing read the log, writes did not move the offset, so the old id would name two
   // histories.
   node_.main_worker().alone([&] {
+    collect_last_write();
     ancestry_.add({history_.id, log_.next()});
     history_.adopt(fresh_id());
     remember_writes();  // under the new id, which is the one that replicas of any version know
@@ -175,6 +233,7 @@ void LogHistory::keep_active(bool on) {
 
 void LogHistory::change_id() {
   remember_writes();
+  collect_last_write();
   ancestry_ = {};
   history_.adopt(fresh_id());
   on_change();
@@ -184,10 +243,12 @@ void LogHistory::drop_lineage() {
   lacks_lineage_ = true;
   history_ = {};
   history_.adopt(fresh_id());
+  last_write_ = {history_.id, log_.next()};
 }
 
 void LogHistory::begin(const std::optional<replication::Position>& position) {
   remember_writes();
+  collect_last_write();
   // The new log may be shorter, so a client's next write could end at the offset of its last one.
   for (const auto& worker : node_.workers()) {
     for (const auto& [number, connection] : worker->connections()) {
@@ -221,9 +282,7 @@ bool LogHistory::follow(const std::string& id) {
 }
 
 void LogHistory::promote(const std::optional<replication::Position>& position) {
-  const log::ReplicationId before =
-      log::ReplicationId::parse(std::exchange(predecessor_, {})).value_or(history_.id);
-  const quorum::Lineage lineage = quorum::Lineage::of(before.text()).promoted();
+  const quorum::Lineage lineage = quorum::Lineage::of(history_.id.text()).promoted();
   leave_history();
   if (position && log_.active()) {
     CHECK(position->offset == log_.next().bytes());

@@ -16,6 +16,7 @@
 
 #include "data/log/ancestry.h"
 #include "data/log/history.h"
+#include "data/persist/rdb_encoder.h"
 #include "node/node.h"
 #include "protocols/quorum/lineage.h"
 #include "protocols/replication/primary_clock.h"
@@ -52,6 +53,11 @@ class LogHistory {
   const log::Ancestry& ancestry() const { return ancestry_; }
   // Whether the data are known to contain all writes up to this position.
   bool has(const log::Position& position) const;
+  // For comparisons with other copies. Alone on the node.
+  quorum::History describe() const;
+  quorum::History describe_alone() const;  // for the main worker, which takes the node alone
+  // What a snapshot that is cut now says about its history. Alone on the node.
+  void describe_cut(persist::RdbInfo& info);
   // Behind the client's last write, in the history that it was written in.
   log::Position position_of(const ClientSession& client) const;
 
@@ -72,16 +78,16 @@ class LogHistory {
 
   // New data from a primary, at `position` (nullopt: without a history). Alone on the node.
   void begin(const std::optional<replication::Position>& position);
-  // Right after that: the ancestry that came with the data.
-  void inherit(const log::Ancestry& ancestry) { ancestry_ = ancestry; }
+  // Right after that: what came with the data, as in Restored.
+  void inherit(const log::Ancestry& ancestry, const std::optional<log::Position>& last_write);
+  // The data are a backup that a person has chosen. That counts as a write which no other node has.
+  void note_restore() { last_write_ = {history_.id, log_.next()}; }
   // A note in the stream of our primary.
   void learn(const log::Position& ancestor);
   // A replica asks to continue. If it lags behind our promotion, it needs a note.
   void on_psync(const replication::PsyncRequest& request);
   // The primary continues under a new id. False if nothing has changed.
   bool follow(const std::string& id);
-  // The next promotion begins a later term than that of the history `id`, in its group.
-  void succeed(const std::string& id) { predecessor_ = id; }
   // Ids from now on name this epoch and group (protocols/quorum_mode).
   void set_epoch(std::uint64_t epoch, std::string group) {
     epoch_ = epoch;
@@ -109,6 +115,8 @@ class LogHistory {
   void carry_out(const replication::primary_clock::Actions& actions);
   void leave_history();
   void remember_writes();
+  std::optional<log::Position> last_write() const;
+  void collect_last_write();
   void append_note();
   void on_change();
   replication::PrimaryClock::Settings clock_settings() const;
@@ -117,10 +125,10 @@ class LogHistory {
   log::Log& log_;
   log::History history_;
   log::Ancestry ancestry_;
+  std::optional<log::Position> last_write_;  // unless a worker has a later one
   std::optional<log::Position> owed_note_;
   std::uint64_t changes_when_logged_ = 0;  // count_changes() when the log was last active
   std::uint64_t epoch_ = 0;
-  std::string predecessor_;
   std::string group_;
   log::ReplicationId told_id_{};  // the last that a replica has heard
   HistoryObserver* observer_ = nullptr;

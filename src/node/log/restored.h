@@ -31,7 +31,11 @@ struct Restored {
   };
   std::deque<Piece> tail = {};
   log::Ancestry ancestry = {};
+  // nullopt: nothing was ever written. A position without an id: the files do not tell.
+  std::optional<log::Position> last_write = std::nullopt;
   bool is_from_aof = false;
+  bool was_watched = false;  // by Sentinels
+  bool is_backup = false;    // which a person has put in the place of this primary's files
 };
 
 }  // namespace banyan::node

@@ -7,14 +7,18 @@
 #include "base/text_file.h"
 #include "data/log/reader.h"
 #include "node/clients/worker.h"
+#include "node/log/log_history.h"
 #include "node/node.h"
+#include "node/storage/snapshots.h"
+#include "protocols/quorum/lineage.h"
 #include "protocols/replication/dropped.h"
 
 namespace banyan::node {
 
 namespace {
 
-constexpr Bytes kDroppedPrefix = "dropped-writes-", kDroppedSuffix = ".resp";
+constexpr const char* kCannotSave =
+    "this replica has writes that its primary lacks, and cannot save them: ";
 constexpr std::int64_t kSelectBytesMax = 64;
 
 struct LogTail {
@@ -46,41 +50,47 @@ LogTail tail_from(log::Log& log, log::Offset common) {
   return tail;
 }
 
-// The file name begins with the time. Its last part identifies the end of the history, so that
-// there is one file for each.
-Result<std::string> keep_file(Files& files, const std::string& folder, UnixMs now,
-                              const std::string& end, Bytes text) {
-  TRY(std::vector<std::string> names, files.list(folder));
-  std::erase_if(names, [](const std::string& name) {
-    return !name.starts_with(kDroppedPrefix) || !name.ends_with(kDroppedSuffix);
-  });
-  const std::string last_part = '-' + end + std::string(kDroppedSuffix);
-  const auto same = std::ranges::find_if(
-      names, [&](const std::string& name) { return name.ends_with(last_part); });
-  const std::string name =
-      same != names.end() ? *same
-                          : std::string(kDroppedPrefix) + std::to_string(now / 1000) + last_part;
-  TRY_DO(write_whole_file(files, folder + '/' + name, text));
-  std::erase(names, name);
-  std::ranges::sort(names);
-  for (std::size_t i = 0; i + DroppedWrites::kFilesMax <= names.size(); ++i)
-    TRY_DO(files.remove(folder + '/' + names[i]));
-  return name;
+std::uint64_t count_keys(store::Keyspace& keyspace) {
+  std::uint64_t keys = 0;
+  for (unsigned i = 0; i < keyspace.database_count(); ++i) keys += keyspace.database(i).size();
+  return keys;
 }
 
 }  // namespace
 
-std::optional<log::Offset> DroppedWrites::common(
-    const log::History& own, std::span<const replication::Position> theirs) const {
-  std::optional<log::Offset> found;
-  for (const replication::Position& each : theirs) {
-    const auto id = log::ReplicationId::parse(each.replid);
-    const auto end =
-        id ? own.common_end(node_.log().next(), *id, log::Offset(each.offset)) : std::nullopt;
-    if (end) found = std::max(found.value_or(*end), *end);
-  }
-  if (!found && own.id == copied_of_) return copied_;
-  return found;
+DroppedFiles DroppedWrites::folder() const {
+  return {node_.env().files(), node_.settings().persistence.directory};
+}
+
+void DroppedWrites::start() { files_ = folder().list(); }
+
+void DroppedWrites::tick() {
+  if (awaits_turn_) save_snapshot();
+  const Instant now = node_.main_worker().loop().now();
+  if (files_.empty() || now - looked_at_ < 1s) return;
+  looked_at_ = now;
+  look_at_files("");
+}
+
+// A person may have removed some. `newest`: the name of a file that has just been written, if any.
+void DroppedWrites::look_at_files(const std::string& newest) {
+  struct Names {
+    std::vector<std::string> removed, left;
+  };
+  const auto names = std::make_shared<Names>();
+  const auto bytes_max =
+      static_cast<std::uint64_t>(node_.settings().replication.dropped_writes_bytes_max);
+  node_.env().main_loop().offload(
+      [names, newest, bytes_max, folder = folder()] {
+        if (!newest.empty()) names->removed = folder.make_room(newest, bytes_max);
+        names->left = folder.list();
+      },
+      [this, names] {
+        const Worker::Inside inside(node_.main_worker());
+        for (const std::string& name : names->removed)
+          node_.logger().warning("{} is deleted to make room for newer dropped writes.", name);
+        files_ = std::move(names->left);
+      });
 }
 
 void DroppedWrites::on_copied(const log::ReplicationId& own, log::Offset end) {
@@ -89,64 +99,109 @@ void DroppedWrites::on_copied(const log::ReplicationId& own, log::Offset end) {
   copied_of_ = own;
 }
 
-void DroppedWrites::on_refused(const log::History& own,
-                               std::span<const replication::Position> theirs) {
-  const std::optional<log::Offset> end = common(own, theirs);
-  if (!end) return warn_of_loss(own);
-  if (*end < node_.log().next()) keep(*end, std::string(own.id.text()));
+void DroppedWrites::on_transfer() {
+  const std::optional<replication::Position> last = node_.log_history().describe_alone().last_write;
+  if (last && !is_saving_) part_ = {*last, std::nullopt};
 }
 
-// Warns once per history, even if the synchronisation starts several times.
-void DroppedWrites::warn_of_loss(const log::History& own) {
-  std::uint64_t keys = 0;
-  store::Keyspace& keyspace = node_.keyspace();
-  for (unsigned i = 0; i < keyspace.database_count(); ++i) keys += keyspace.database(i).size();
-  const std::string history(own.id.text());
-  if (!has_own_writes_ || keys == 0 || std::exchange(last_end_, history) == history) return;
-  node_.logger().warning(
-      "The {} keys of this server will be replaced by the data set of the master, which has "
-      "another "
-      "replication history. Writes that only this server has will be lost: they cannot be told "
-      "apart, so no file keeps them.",
-      keys);
+std::optional<log::Offset> DroppedWrites::common(
+    std::span<const replication::Position> theirs) const {
+  const log::History& own = node_.log_history().now();
+  std::optional<log::Offset> found;
+  for (const replication::Position& each : theirs) {
+    const auto id = log::ReplicationId::parse(each.replid);
+    const auto end =
+        id ? own.common_end(node_.log().next(), *id, log::Offset(each.offset)) : std::nullopt;
+    if (end) found = std::max(found.value_or(*end), *end);
+  }
+  const bool is_redis = !quorum::Lineage::of(theirs.front().replid).is_marked;
+  return !found && is_redis && own.id == copied_of_ ? copied_ : found;
 }
 
-void DroppedWrites::keep(log::Offset common, const std::string& history) {
-  CHECK(common < node_.log().next());
-  const std::string end = fmt::format("{}-{}", history.substr(0, 8), common.bytes());
-  if (std::exchange(last_end_, end) == end) return;
-  if (common < node_.log().window().first)
-    node_.logger().warning(
-        "The log no longer holds the first {} bytes of what the master does not have.",
-        node_.log().window().first - common);
+void DroppedWrites::on_offer(std::span<const replication::Position> theirs) {
+  if (is_saving_) return later_offer_.assign(theirs.begin(), theirs.end());
+  error_.clear();
+  const quorum::History own = node_.log_history().describe_alone();
+  if (quorum::has_all_of({.line = {theirs.rbegin(), theirs.rend()}}, own)) return;
+  if (node_.settings().replication.dropped_writes_bytes_max == 0)
+    return node_.logger().warning(
+        "Writes that the master does not have will be lost, since dropped-writes-max-size is 0.");
+  Part part{*own.last_write, common(theirs)};
+  // A write without a length is one that no log has seen.
+  if (!node_.log().active() || part.common >= log::Offset(part.last_write.offset))
+    part.common.reset();
+  if (part_ && part_->last_write == part.last_write && part_->common <= part.common) return;
+  part_ = part;
+  is_saving_ = true;
+  if (part.common && save_writes(*part.common)) return;
+  part_->common.reset();
+  save_snapshot();
+}
+
+// False if the log does not hold them all.
+bool DroppedWrites::save_writes(log::Offset common) {
   struct Work {
     LogTail tail;
-    replication::Dropped dropped;
+    std::uint64_t writes;
     Result<std::string> name;
   };
-  const auto work = std::make_shared<Work>(Work{tail_from(node_.log(), common), {}, {}});
+  if (common < node_.log().window().first) return false;
+  const auto work = std::make_shared<Work>(Work{tail_from(node_.log(), common), 0, {}});
+  if (work->tail.start > common) return false;
+  const std::string ending =
+      fmt::format("{}-{}.resp", node_.log_history().now().id.text().substr(0, 8), common.bytes());
   node_.env().main_loop().offload(
-      [work, common, end, &files = node_.env().files(), now = node_.env().unix_ms(),
-       folder = node_.settings().persistence.directory] {
+      [work, common, ending, folder = folder(), now = node_.env().unix_ms()] {
         const LogTail& tail = work->tail;
-        work->dropped = replication::dropped_behind(common.bytes(), tail.bytes, tail.start.bytes(),
-                                                    tail.database);
-        if (work->dropped.writes > 0)
-          work->name = keep_file(files, folder, now, end, work->dropped.text);
+        const replication::Dropped dropped = replication::dropped_behind(
+            common.bytes(), tail.bytes, tail.start.bytes(), tail.database);
+        work->writes = dropped.writes;
+        if (dropped.writes == 0) return;
+        const std::string name = folder.name_for(ending, now);
+        const Result<> written = write_whole_file(folder.files, folder.path_of(name), dropped.text);
+        work->name = written ? Result<std::string>(name) : std::unexpected(written.error());
       },
       [this, work] {
         const Worker::Inside inside(node_.main_worker());
-        const std::uint64_t writes = work->dropped.writes;
-        if (writes == 0) return;
-        count_ += writes;
-        if (!work->name)
-          return node_.logger().warning("{} writes that the master does not have are lost: {}",
-                                        writes, work->name.error().describe());
-        last_file_ = *work->name;
-        node_.logger().warning(
-            "{} writes that the master does not have are kept in {}, for redis-cli --pipe.", writes,
-            last_file_);
+        finish(work->name, work->writes,
+               "writes that the master does not have are kept in {}, for redis-cli --pipe.");
       });
+  return true;
+}
+
+void DroppedWrites::save_snapshot() {
+  Snapshots& snapshots = node_.snapshots();
+  awaits_turn_ = snapshots.is_running();
+  if (awaits_turn_) return;
+  std::uint64_t count = 0;
+  node_.main_worker().alone(
+      [&] { count = count_keys(node_.keyspace()) + node_.shared().functions.all().size(); });
+  if (count == 0) return finish("", 0, "");
+  const replication::Position& last = part_->last_write;
+  const std::string name = folder().name_for(
+      fmt::format("{}-{}.rdb", last.replid.substr(0, 8), last.offset), node_.env().unix_ms());
+  const Result<> started =
+      snapshots.start_copy(folder().path_of(name), [this, name, count](bool ok, std::int64_t) {
+        finish(ok ? Result<std::string>(name) : fail("the snapshot failed, see the log"), count,
+               "keys are kept in the snapshot {}, since the master lacks writes to them.");
+      });
+  if (!started) error_ = kCannotSave + started.error().describe();
+}
+
+// `what`: the text for the log, behind the count and with a place for the name.
+void DroppedWrites::finish(const Result<std::string>& name, std::uint64_t count, Bytes what) {
+  is_saving_ = false;
+  if (!name) {
+    part_.reset();
+    error_ = kCannotSave + name.error().describe();
+  } else if (count > 0) {
+    count_ += count;
+    std::erase(files_, *name);
+    files_.push_back(*name);
+    node_.logger().warning("{} {}", count, fmt::format(fmt::runtime(what), *name));
+    look_at_files(*name);
+  }
+  if (const auto offer = std::exchange(later_offer_, {}); !offer.empty()) on_offer(offer);
 }
 
 }  // namespace banyan::node

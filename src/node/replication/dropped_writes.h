@@ -1,22 +1,24 @@
-// DroppedWrites: before a node replaces its data with those of its new primary, it saves the writes
-// that the new primary never had to a file. A person can inspect that file and replay it with
-// `redis-cli --pipe`.
+// DroppedWrites: before a node replaces its data with those of a primary that lacks some of its
+// writes, it saves these to a file. The file has the writes themselves, for `redis-cli --pipe`, if
+// the log still holds them all, and is a snapshot otherwise.
 //
 // Vocabulary   *Common* is the offset up to which both nodes have the same bytes
-//              (protocols/replication/dropped.h). A Banyan primary reports it. For any other
-//              primary whose history we do not share, all writes that no replica acknowledged
-//              while this node was the primary count as dropped.
-// Invariants   One file for each end of a history, even if the synchronisation starts several
-//              times. Only the newest kFilesMax files are kept.
+//              (protocols/replication/dropped.h). A Banyan primary reports it. For a Redis whose
+//              history we do not share, it is what a replica acknowledged while this node led.
+// Invariants   The data stay until the file is on the disk. There is one file for each end of a
+//              history, even if the synchronisation starts several times.
 // Threads      The main worker's; the file is made in the background. INFO reads alone.
-// Failure      If the file cannot be written, the log says so, and what is lost.
+// Failure      If the file cannot be written, error() says why, and the data must not be replaced.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <span>
 #include <string>
 
-#include "data/log/history.h"
+#include "base/result.h"
+#include "data/log/offset.h"
+#include "node/replication/dropped_files.h"
 #include "protocols/replication/types.h"
 
 namespace banyan::node {
@@ -25,35 +27,48 @@ class Node;
 
 class DroppedWrites {
  public:
-  static constexpr std::size_t kFilesMax = 16;
-
   explicit DroppedWrites(Node& node) : node_(node) {}
 
-  // From here on clients may write to this node, so it may have data that no primary has.
-  void on_lead() { has_own_writes_ = true; }
-  void on_in_step() { has_own_writes_ = false; }
+  void start();
+  void tick();
   // This node is the primary of this history, and a replica has it up to `end`.
   void on_copied(const log::ReplicationId& own, log::Offset end);
-  // A snapshot will replace our data, which belong to the history `own`. `theirs`: the ends of the
-  // primary's histories.
-  void on_refused(const log::History& own, std::span<const replication::Position> theirs);
+  // A person moves this replica while it is in step, so its present primary has all its writes.
+  void on_transfer();
+  void on_settled() { error_.clear(); }  // it leads, or is in step
+  // A snapshot will replace our data. `theirs`: the ends of the primary's histories, newest first.
+  void on_offer(std::span<const replication::Position> theirs);
 
-  std::uint64_t count() const { return count_; }               // since the start
-  const std::string& last_file() const { return last_file_; }  // its name, in `dir`
+  bool is_saving() const { return is_saving_; }
+  const std::string& error() const { return error_; }
+  std::uint64_t count() const { return count_; }  // since the start; of a snapshot, its keys
+  const std::vector<std::string>& files() const { return files_; }  // in `dir`, the oldest first
 
  private:
-  std::optional<log::Offset> common(const log::History& own,
-                                    std::span<const replication::Position> theirs) const;
-  void warn_of_loss(const log::History& own);
-  void keep(log::Offset common, const std::string& history);
+  std::optional<log::Offset> common(std::span<const replication::Position> theirs) const;
+  bool save_writes(log::Offset common);
+  void save_snapshot();
+  void finish(const Result<std::string>& name, std::uint64_t count, Bytes what);
+  void look_at_files(const std::string& newest);
+  DroppedFiles folder() const;
+
+  // What is being saved, or has been: the writes after `common`, or all data.
+  struct Part {
+    replication::Position last_write;
+    std::optional<log::Offset> common;
+    bool operator==(const Part&) const = default;
+  };
 
   Node& node_;
   log::ReplicationId copied_of_;  // the history that copied_ counts in
   log::Offset copied_;
-  bool has_own_writes_ = false;
-  std::string last_end_;  // for which a file was made
+  std::optional<Part> part_;
+  bool is_saving_ = false, awaits_turn_ = false;
+  std::vector<replication::Position> later_offer_;  // one that came while a file was written
+  std::string error_;
   std::uint64_t count_ = 0;
-  std::string last_file_;
+  std::vector<std::string> files_;
+  Instant looked_at_{};
 };
 
 }  // namespace banyan::node

@@ -1,41 +1,51 @@
-// Guardian: the driver of replication::Safekeeping. It tells the core whether a failover could
-// follow, and whether this node has data to lose.
+// Guardian: the driver of replication::Safekeeping. It tells the core this node's history and
+// whether a failover could follow, and makes a restarted primary step down for a better replica.
 //
-// Threads   The main worker's.
+// Threads   The main worker's. INFO reads alone.
 #pragma once
 
-#include <optional>
+#include <vector>
 
 #include "node/log/restored.h"
 #include "node/node.h"
+#include "node/replication/primary_lease.h"
 #include "protocols/replication/psync.h"
-#include "protocols/replication/replconf.h"
+#include "protocols/replication/replica_feed.h"
+#include "protocols/replication/safekeeping.h"
 
 namespace banyan::node {
 
 class Guardian {
  public:
-  Guardian(Node& node, replication::Safekeeping& core) : node_(node), core_(core) {}
+  Guardian(Node& node, replication::Safekeeping& core, PrimaryLease& lease)
+      : node_(node), core_(core), lease_(lease) {}
 
-  void start();
-  void tick();
   // Before start(), with the data of the node's files. Alone on the node.
   void on_loaded(const Restored& restored);
-  void on_start_as_replica();
-  // The data are all that the log describes: loaded, copied, or our own as a former primary. Alone
-  // on the node.
-  void on_new_data();
-  bool has_keys() const;
+  void start(bool is_primary);
+  void tick();
+  // Before each handshake with a primary.
+  void tell_history();
+  void hear_replica(const replication::ReplicaFeed& replica,
+                    const replication::PsyncRequest& request);
 
-  // What a replica claims. Redis and older servers claim nothing, so a watched primary does it for
-  // those that have followed one of ours.
-  std::optional<replication::Claim> claim_of(const replication::ReplicaProfile& replica,
-                                             const replication::PsyncRequest& request);
+  quorum::Tenure tenure() const;  // alone on the node
+  // The replicas for which this primary has stepped down. None contains one before it.
+  struct Successor {
+    replication::Address address;
+    quorum::History history;
+  };
+  const std::vector<Successor>& successors() const { return successors_; }
 
  private:
+  Instant now() const;
+
   Node& node_;
   replication::Safekeeping& core_;
-  bool has_loaded_history_ = false;
+  PrimaryLease& lease_;
+  bool was_watched_ = false, is_backup_ = false;  // the files
+  bool lacks_history_ = false;
+  std::vector<Successor> successors_;
 };
 
 }  // namespace banyan::node

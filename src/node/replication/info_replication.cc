@@ -53,9 +53,9 @@ std::string link_lines(Node& node, Instant now) {
       up ? seconds(now - link.last_io()) : -1, syncing ? 1 : 0,
       offset + (up ? figures.unfinished_bytes : 0), offset);
   if (syncing) out += sync_lines(link, now);
-  if (const quorum::Shortfall why = link.safekeeping().refusal(); why != quorum::Shortfall::none)
+  if (const auto& refusal = link.safekeeping().refusal())
     out += fmt::format("master_copy_refused:{}\r\n",
-                       why == quorum::Shortfall::writes ? "lacks_writes" : "other_group");
+                       refusal->is_of_other_group ? "other_group" : "lacks_writes");
   if (!link.fault().empty()) out += fmt::format("replica_failed_write:{}\r\n", link.fault());
   if (!link.load_error().empty()) out += fmt::format("master_sync_error:{}\r\n", link.load_error());
   if (link.safekeeping().has_only_loaded()) out += "replica_only_loaded:1\r\n";
@@ -97,15 +97,16 @@ std::string lease_lines(Node& node, Instant now) {
                      std::max<std::int64_t>((leadership.until() - now) / 1ms, 0));
 }
 
-// What Sentinels must know about a primary. The lines after the first are absent unless they apply.
+// What Sentinels must know about a primary. The lines after the second are absent unless they
+// apply.
 std::string standing_lines(Replication& replication) {
   if (replication.is_replica()) return "";
-  std::string out =
-      fmt::format("primary_started_empty:{:d}\r\n", replication.lease().began_empty());
-  if (const PrimaryLease& lease = replication.lease(); lease.is_behind()) {
-    out += "primary_is_behind:1\r\n";
-    if (!lease.better_replica().empty()) out += "better_replica:" + lease.better_replica() + "\r\n";
-  }
+  std::string out = fmt::format("primary_started_empty:{:d}\r\nprimary_tenure:{}\r\n",
+                                replication.upstream().link().safekeeping().began_empty(),
+                                to_string(replication.guardian().tenure()));
+  if (replication.lease().is_behind()) out += "primary_is_behind:1\r\n";
+  for (const auto& [address, history] : replication.guardian().successors())
+    out += fmt::format("better_replica:ip={},port={}\r\n", address.host, address.port);
   if (replication.failover().is_wanted()) out += "primary_is_leaving:1\r\n";
   return out;
 }
@@ -125,7 +126,9 @@ std::string replication_info(Node& node) {
     out += fmt::format("min_slaves_good_slaves:{}\r\n", replication.replicas().count_good());
   out += feed_lines(node, now) + lease_lines(node, now) + replication.quorum().info();
   out += standing_lines(node.replication());
+  out += "repl_history:" + node.log_history().describe().text() + "\r\n";
   const bool active = figures.window.active;
+  const std::vector<std::string>& dropped = replication.dropped_writes().files();
   return out + fmt::format(
                    "replicas_waiting_psync:0\r\n"  // the same
                    "master_failover_state:{}\r\n"
@@ -145,7 +148,7 @@ std::string replication_info(Node& node) {
                    figures.backlog_size_bytes,
                    active ? log::byte_after(figures.window.first).number() : 0,
                    active ? figures.window.size_bytes() : 0, replication.dropped_writes().count(),
-                   replication.dropped_writes().last_file());
+                   dropped.empty() ? "" : dropped.back());
 }
 
 }  // namespace banyan::node

@@ -75,37 +75,8 @@ void PrimaryLease::follow() {
   change([&](Instant) { leadership_.follow(); });
 }
 
-void PrimaryLease::restart(bool is_empty) {
-  began_empty_ = is_empty;
-  lead(Cause::restart);
-}
-
-void PrimaryLease::insist() {
-  if (is_in_doubt()) return lead(Cause::order);
-  change([&](Instant) { leadership_.end_probation(); });
-}
-
-void PrimaryLease::hear_replica(std::string address, const replication::PsyncRequest& request,
-                                const std::optional<replication::Claim>& claim,
-                                const replication::LogWindow& own, bool has_keys) {
-  const quorum::Lineage theirs = quorum::Lineage::of(request.replid);
-  const bool is_of_group = theirs.group == quorum::Lineage::of(own.replid).group;
-  const bool is_stranger = theirs.is_marked && !began_empty_ && !is_of_group;
-  // The offsets of two groups cannot be compared.
-  const bool has_more = is_of_group ? request.first_wanted >= own.next : !has_keys;
-  // While the Sentinels are asked, no write can be lost by stepping down, and offsets are enough.
-  const bool is_ahead = request.first_wanted > own.next && !is_stranger;
-  const quorum::Offer offer{own.replid, own.next - 1, own.second_next > 0 ? own.second_replid : "",
-                            own.second_next - 1};
-  const bool outdoes = claim && claim->outdoes(offer, began_empty_, request.replid);
-  if (!is_ahead && !outdoes) return;
-  change([&](Instant now) {
-    if (is_ahead) leadership_.see_newer_data();
-    if (outdoes) leadership_.hear_claim(has_more, now);
-  });
-  if (!is_behind()) return;
-  better_history_ = request.replid;
-  better_replica_ = std::move(address);
+void PrimaryLease::step_down() {
+  change([&](Instant now) { leadership_.step_down(now); });
 }
 
 bool PrimaryLease::has_sentinel() const {

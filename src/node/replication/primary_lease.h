@@ -12,8 +12,6 @@
 
 #include "node/node.h"
 #include "protocols/replication/leadership.h"
-#include "protocols/replication/psync.h"
-#include "protocols/replication/safekeeping.h"
 
 namespace banyan::node {
 
@@ -33,21 +31,11 @@ class PrimaryLease {
   void on_settings();
   void lead(Cause cause);
   void follow();
-  // The node begins as a primary, with the data of its files or with none.
-  void restart(bool is_empty);
-  // REPLICAOF NO ONE for a primary: makes it serve, and no replica can make it step down any more.
-  void insist();
-  // A replica wants to continue, and `own` describes our log.
-  void hear_replica(std::string address, const replication::PsyncRequest& request,
-                    const std::optional<replication::Claim>& claim,
-                    const replication::LogWindow& own, bool has_keys);
+  // The node begins as a primary. `was_watched`: by Sentinels, before its restart.
+  void restart(bool was_watched) { lead(was_watched ? Cause::rejoin : Cause::restart); }
+  void step_down();
   bool is_behind() const { return leadership_.state() == replication::Leadership::State::behind; }
-  bool began_empty() const { return began_empty_; }
-  // The history of the last replica that was better than this node; empty: there was none.
-  const std::string& better_history() const { return better_history_; }
-  // That replica's address, as INFO has it.
-  const std::string& better_replica() const { return better_replica_; }
-  // Whether one of Banyan's Sentinels regards this node as the primary.
+  // Whether one of Banyan's Sentinels regards this node as the primary, or knows of its refusal.
   bool has_sentinel() const;
   // No replica may take data from this node.
   bool is_in_doubt() const { return node_.policy().standing != dispatch::Standing::leads; }
@@ -64,8 +52,6 @@ class PrimaryLease {
   std::mutex mutex_;  // of the core
   replication::Leadership leadership_;
   std::atomic<Instant> heard_at_{};  // a Sentinel
-  bool began_empty_ = false;
-  std::string better_history_, better_replica_;
 };
 
 }  // namespace banyan::node

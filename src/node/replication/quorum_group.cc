@@ -12,7 +12,7 @@
 #include "node/log/certain_replies.h"
 #include "node/log/log_history.h"
 #include "node/storage/aof.h"
-#include "protocols/replication/group_tag.h"
+#include "protocols/quorum/lineage.h"
 #include "resp/request_writer.h"
 
 namespace banyan::node {
@@ -32,8 +32,8 @@ quorum_mode::Rank last_rank_in(const log::Ancestry& ancestry, Bytes group) {
   quorum_mode::Rank last;
   for (const log::Position& ancestor : ancestry.ancestors()) {
     const Bytes id = ancestor.history.text();
-    const quorum_mode::Epoch epoch{replication::epoch_of(id)};
-    if (number(epoch) > 0 && !replication::is_of_other_group(id, group))
+    const quorum_mode::Epoch epoch{quorum::epoch_of(id)};
+    if (number(epoch) > 0 && !quorum::is_of_other_voters(id, group))
       last = std::max(last, {epoch, ancestor.offset.bytes()});
   }
   return last;
@@ -113,12 +113,12 @@ quorum_mode::Data QuorumGroup::data() const {
   const bool is_linked = link.state() == replication::ReplicaLink::State::streaming;
   const bool fetches = core_->state() == Voter::State::fetching;
   const quorum_mode::Roster& roster = core_->electorate().roster();
-  const bool is_foreign = roster.is_bound && replication::is_of_other_group(
+  const bool is_foreign = roster.is_bound && quorum::is_of_other_voters(
                                                  node_.log_history().now().id.text(), roster.group);
   return {.rank = is_foreign ? quorum_mode::Rank{}
                              : quorum_mode::Rank{data_epoch_, node_.log().next().bytes()},
           .leader = is_linked && !fetches && link.position()
-                        ? quorum_mode::Epoch{replication::epoch_of(link.position()->replid)}
+                        ? quorum_mode::Epoch{quorum::epoch_of(link.position()->replid)}
                         : quorum_mode::Epoch{},
           .is_linked = is_linked,
           .is_receiving = link.state() >= replication::ReplicaLink::State::awaiting_snapshot,

@@ -23,14 +23,15 @@ Replication::Replication(Node& node)
       replicas_(node),
       full_syncs_(node, history_, replicas_),
       quorum_(node, *this, replicas_),
+      dropped_(node),
       upstream_(node.main_worker(), node.logger(), node.log(), *this,
                 {.link = link_settings(),
                  .loading = node.settings().persistence,
-                 .replication = node.settings().replication}),
+                 .replication = node.settings().replication,
+                 .dropped = dropped_}),
       failover_(node, *this),
-      dropped_(node),
       lease_(node),
-      guardian_(node, upstream_.safekeeping()) {
+      guardian_(node, upstream_.safekeeping(), lease_) {
   upstream_.loader_options.keep_expired = true;
   upstream_.loader_options.helpers = loading_helpers(node_);
   acknowledgements_.set_on_disk([this](log::Offset synced) {
@@ -77,20 +78,17 @@ Result<> Replication::start() {
   on_settings();
   const config::Replication& s = node_.settings().replication;
   if (s.needs_quorum())
-    TRY_DO(quorum_.begin(replication::epoch_of(history_.now().id.text()), is_from_aof_));
-  guardian_.start();
-  if (!s.primary_host.empty()) {
+    TRY_DO(quorum_.begin(quorum::epoch_of(history_.now().id.text()), is_from_aof_));
+  guardian_.start(s.primary_host.empty());
+  dropped_.start();
+  if (!s.primary_host.empty())
     follow(replication::Address{s.primary_host, s.primary_port}, "", replication::Order::none);
-    guardian_.on_start_as_replica();
-  } else if (!quorum_.is_on()) {
-    dropped_.on_lead();
-    lease_.restart(!guardian_.has_keys());
-  }
   return {};
 }
 
 void Replication::tick() {
   guardian_.tick();
+  dropped_.tick();
   upstream_.tick();
   publish_freshness(node_, upstream_);
   lease_.tick();
@@ -114,12 +112,13 @@ void Replication::on_turn() {
 
 void Replication::follow(const std::optional<replication::Address>& primary, Bytes by,
                          replication::Order order) {
-  if (primary && primary != upstream_.link().primary()) {
-    if (order != replication::Order::none) upstream_.safekeeping().on_order(order);
-  } else if (primary && !is_link_up()) {
-    const bool has_refused = upstream_.safekeeping().refusal() != quorum::Shortfall::none;
+  if (primary && primary == upstream_.link().primary()) {
+    const bool has_refused = upstream_.safekeeping().refusal().has_value();
     upstream_.safekeeping().on_repeated_order(order);
     if (has_refused) upstream_.on(link::PrimaryReady{});
+  } else if (order != replication::Order::none) {
+    if (primary && order == replication::Order::person && is_link_up()) dropped_.on_transfer();
+    upstream_.safekeeping().on_order(order, !primary);
   }
   if (primary || !quorum_.is_on()) return change_primary(primary, by, false);
   node_.main_worker().alone([&] { node_.config().edit().replication.primary_host.clear(); });
@@ -158,7 +157,7 @@ void Replication::on_marker(std::uint64_t epoch) {
 }
 
 void Replication::hand_over_to(const replication::Address& target) {
-  upstream_.safekeeping().on_order(replication::Order::failover);
+  upstream_.safekeeping().on_order(replication::Order::failover, false);
   change_primary(target, "", true);
 }
 
@@ -181,7 +180,9 @@ void Replication::change_primary(const std::optional<replication::Address>& prim
         "with. No operation performed.");
     return;
   }
-  if (!primary && !present) return insist();
+  // REPLICAOF NO ONE for a primary makes it serve, whatever it lacks.
+  if (!primary && !present && lease_.is_in_doubt()) lease_.lead(PrimaryLease::Cause::order);
+  if (!primary && !present) return;
   std::optional<replication::Position> own;
   upstream_.set_settings(link_settings());
   if (primary) become_replica(*primary, by, !present, hands_over, own);
@@ -199,7 +200,6 @@ void Replication::become_replica(const replication::Address& primary, Bytes by, 
     // No other worker may write after this.
     if (was_primary && !hands_over) history_.take_old_id();
     if (was_primary && node_.log().active()) own = history_.position();
-    if (was_primary) guardian_.on_new_data();
     node_.certain_replies().end();  // the voters' driver may still wait for the disk
     node_.policy().is_replica = true;
     node_.policy().primary = fmt::format("{}:{}", primary.host, primary.port);
@@ -223,7 +223,6 @@ void Replication::become_primary(const std::optional<replication::Position>& pos
   node_.main_worker().alone([&] {
     history_.promote(position);
     lease_.lead(PrimaryLease::Cause::order);
-    upstream_.safekeeping().on_lead();
     node_.policy().is_replica = false;
     if (quorum_.is_on()) {
       node_.policy().standing = dispatch::Standing::leads;
@@ -234,18 +233,10 @@ void Replication::become_primary(const std::optional<replication::Position>& pos
   });
   node_.logger().set_role('M');
   node_.on_role();
-  dropped_.on_lead();
+  dropped_.on_settled();
   replicas_.close_all("this node was promoted");
   history_.on(primary_clock::RoleChanged{.is_primary = true});
   if (node_.log().active()) history_.on(primary_clock::BacklogCreated{});
-}
-
-// REPLICAOF NO ONE for a primary. If replicas have kept their data from it, it begins a later term
-// of their group, so that they copy it.
-void Replication::insist() {
-  if (quorum_.is_on() || !lease_.is_behind()) return lease_.insist();
-  history_.succeed(lease_.better_history());
-  become_primary(history_.position());
 }
 
 // PSYNC ... FAILOVER: our primary hands its role to us. The stream that it sent before comes first.
@@ -309,12 +300,7 @@ void Replication::answer(Feed& added, std::vector<std::string> words) {
   words.erase(words.begin());
   const Result<replication::PsyncRequest> request = replication::parse_psync(words);
   if (!request) return added.close(request.error().text());
-  const replication::ReplicaProfile& profile = added.core().profile();
-  // What has no port is a tool, such as the relay. It cannot take over, whatever it has seen.
-  if (profile.listening_port != 0 || profile.claim)
-    lease_.hear_replica(fmt::format("ip={},port={}", added.core().ip(), profile.listening_port),
-                        *request, guardian_.claim_of(profile, *request), history_.window(),
-                        guardian_.has_keys());
+  if (!is_replica()) guardian_.hear_replica(added.core(), *request);
   if (lease_.is_behind()) refusal = feed::Refusal::behind;
   history_.note_told();
   history_.on_psync(*request);
@@ -325,7 +311,8 @@ void Replication::answer(Feed& added, std::vector<std::string> words) {
   const bool is_ahead = verdict.answer == replication::Continuation::not_held &&
                         request->first_wanted > verdict.window.next;
   if (is_replica() && is_ahead && refusal == feed::Refusal::no) refusal = feed::Refusal::behind;
-  added.on(feed::Psync{*request, verdict, refusal});
+  added.on(feed::Psync{*request, verdict, refusal, history_.describe_alone(),
+                       upstream_.safekeeping().is_ordered()});
 }
 
 // Before its first acknowledgement a replica has no data, not even at offset 0.
@@ -378,11 +365,10 @@ void Replication::adopt_snapshot(DataLoader& loader,
     forget_own_keys();
     node_.shared().receipts.clear();
     history_.begin(position);
-    guardian_.on_new_data();
-    history_.inherit(loader.origin().ancestry);
+    history_.inherit(loader.origin().ancestry, loader.origin().last_write);
   });
   coming_ids_.clear();
-  if (position) quorum_.on_snapshot(replication::epoch_of(position->replid));
+  if (position) quorum_.on_snapshot(quorum::epoch_of(position->replid));
   node_.env().main_loop().offload([old] { old->clear(); }, [] {});
 }
 
@@ -395,7 +381,7 @@ void Replication::forget_own_keys() {
 // Files and snapshots tell the epoch of their data by the id. So a voter keeps its id until the
 // marker of the new epoch is here: or it would outrank voters that have more than it.
 void Replication::adopt_id(const std::string& id) {
-  const std::uint64_t epoch = replication::epoch_of(id);
+  const std::uint64_t epoch = quorum::epoch_of(id);
   if (quorum_.is_on() && epoch > quorum_.data_epoch()) {
     coming_ids_[epoch] = id;
     return;
@@ -417,6 +403,8 @@ bool Replication::is_link_up() const {
 }
 
 void Replication::on_link_state() {
+  if (upstream_.link().state() == replication::ReplicaLink::State::ping_sent)
+    guardian_.tell_history();
   node_.snapshots().set_torn(upstream_.link().is_torn());
   if (upstream_.link().is_torn()) replicas_.close_syncing("this node has half a transaction");
   publish_freshness(node_, upstream_);
@@ -424,7 +412,7 @@ void Replication::on_link_state() {
   if (quorum_.is_on() && quorum_.acks_disk() && upstream_.link().has_unsynced())
     node_.durability().on_wait();
   const bool up = is_link_up();
-  if (up) dropped_.on_in_step();
+  if (up) dropped_.on_settled();
   if (node_.policy().link_is_up == up) return;
   node_.main_worker().alone([&] { node_.policy().link_is_up = up; });
   if (!up) return;
@@ -440,15 +428,18 @@ void Replication::pass_ack_request() { upstream_.on(link::AckRequested{}); }
 
 persist::RdbInfo Replication::rdb_info() const {
   const ProcessStats process = node_.env().process_stats();
-  return {.created_unix_seconds = node_.env().unix_ms() / 1000,
-          .used_memory_bytes = process.allocated_bytes,
-          .replication = node_.log().active() && !upstream_.link().is_torn()
-                             ? std::optional(persist::RdbInfo::Replication{
-                                   .stream_db = is_replica() ? upstream_.database() : 0,
-                                   .id = std::string(history_.now().id.text()),
-                                   .offset = node_.log().next().bytes()})
-                             : std::nullopt,
-          .cut_ms = node_.env().unix_ms()};
+  return {
+      .created_unix_seconds = node_.env().unix_ms() / 1000,
+      .used_memory_bytes = process.allocated_bytes,
+      .replication = node_.log().active() && !upstream_.link().is_torn()
+                         ? std::optional(persist::RdbInfo::Replication{
+                               .stream_db = is_replica() ? upstream_.database() : 0,
+                               .id = std::string(history_.now().id.text()),
+                               .offset = node_.log().next().bytes()})
+                         : std::nullopt,
+      .cut_ms = node_.env().unix_ms(),
+      .is_watched = !node_.settings().cluster.enabled &&
+                    upstream_.link().safekeeping().is_watched(node_.main_worker().loop().now())};
 }
 
 }  // namespace banyan::node

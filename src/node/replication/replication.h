@@ -67,6 +67,7 @@ class Replication final : private UpstreamOwner,
   Arrivals& arrivals() { return arrivals_; }
   FullSyncs& full_syncs() { return full_syncs_; }
   const Upstream& upstream() const { return upstream_; }
+  const Guardian& guardian() const { return guardian_; }
   const DroppedWrites& dropped_writes() const { return dropped_; }
 
   bool is_replica() const { return upstream_.link().primary().has_value(); }
@@ -84,9 +85,6 @@ class Replication final : private UpstreamOwner,
   void on_marker(std::uint64_t epoch) override;
   void on_ancestor(const log::Position& ancestor) override { history_.learn(ancestor); }
   void on_hand_over(replication::HandOver to) override { failover_.on_hand_over(to); }
-  void on_refused(std::span<const replication::Position> theirs) override {
-    dropped_.on_refused(history_.now(), theirs);
-  }
   void on_link_state() override;
   void on_stream_error() override;
   std::uint64_t next_client_id() override { return node_.next_client_id(); }
@@ -121,7 +119,6 @@ class Replication final : private UpstreamOwner,
                       bool hands_over);
   void become_replica(const replication::Address& primary, Bytes by, bool was_primary,
                       bool hands_over, std::optional<replication::Position>& own);
-  void insist();
   Result<> take_over(const std::vector<std::string>& words, const Connection::Handover& client);
   void answer(Feed& added, std::vector<std::string> words);
   void forget_own_keys();
@@ -134,9 +131,9 @@ class Replication final : private UpstreamOwner,
   Replicas replicas_;
   FullSyncs full_syncs_;
   QuorumGroup quorum_;
+  DroppedWrites dropped_;
   Upstream upstream_;
   PlannedFailover failover_;
-  DroppedWrites dropped_;
   PrimaryLease lease_;
   Guardian guardian_;
   bool is_from_aof_ = false;

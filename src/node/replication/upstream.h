@@ -17,6 +17,7 @@
 
 #include "data/log/history.h"
 #include "node/clients/worker.h"
+#include "node/replication/dropped_writes.h"
 #include "node/storage/data_loader.h"
 #include "node/storage/key_delay.h"
 #include "node/storage/stream_databases.h"
@@ -38,9 +39,6 @@ class UpstreamOwner {
   virtual void on_marker(std::uint64_t epoch) = 0;
   virtual void on_ancestor(const log::Position& ancestor) = 0;  // see log::Ancestry
   virtual void on_hand_over(replication::HandOver to) = 0;
-  // The data will be replaced, because the primary has another history: `theirs` is what we know of
-  // it.
-  virtual void on_refused(std::span<const replication::Position> theirs) = 0;
   // A command of the stream failed: the data may differ from the primary's.
   virtual void on_stream_error() = 0;
   // The link's state may have changed.
@@ -57,6 +55,7 @@ class Upstream final : private StreamHandler {
     replication::ReplicaLink::Settings link;
     const config::Persistence& loading;      // how snapshots are loaded; outlives this
     const config::Replication& replication;  // outlives this too
+    DroppedWrites& dropped;                  // likewise
   };
   Upstream(Worker& worker, Logger& logger, log::Log& log, UpstreamOwner& owner, Options options);
   ~Upstream();
@@ -113,6 +112,7 @@ class Upstream final : private StreamHandler {
   void receive_snapshot(Bytes& input);
   void end_snapshot();
   void drop_snapshot();
+  bool must_pause();
   void pause(Bytes& input);
   void resume();
   void receive_stream(Bytes input);
@@ -146,7 +146,7 @@ class Upstream final : private StreamHandler {
   std::unique_ptr<persist::RdbLoader> rdb_;
   std::string load_error_;
   std::uint64_t snapshot_number_ = 0;
-  // For key-load-delay, during which nothing is read.
+  // Nothing is read during key-load-delay, or behind a snapshot that has to wait for a file.
   const config::Persistence& loading_;
   KeyDelay delay_;
   bool is_paused_ = false;
@@ -166,6 +166,7 @@ class Upstream final : private StreamHandler {
   TimerId early_ack_ = TimerId::none;
   std::uint64_t bytes_in_ = 0;
   const config::Replication& settings_;
+  DroppedWrites& dropped_;
   std::uint64_t errors_ = 0;
 };
 

@@ -6,6 +6,7 @@
 #include "node/node.h"
 #include "node/storage/replayed_writes.h"
 #include "node/storage/stream_databases.h"
+#include "resp/client_write.h"
 #include "resp/receipt_note.h"
 
 namespace banyan::node {
@@ -190,6 +191,11 @@ Result<> AofLoader::on_command(std::span<const Bytes> words) {
     return {};
   }
   if (is_cluster_note(words)) return {};
+  if (resp::is_client_write(words[0])) {
+    has_unplaced_write_ = true;
+  } else if (words.size() == 3 && words[1] == "__sentinel__:hello") {
+    restored_.was_watched = true;
+  }
   if (Result<> fits = check_databases(words, node_.keyspace().database_count()); !fits)
     return std::unexpected(
         std::move(fits).error().in("Unable to load the append only file " + name()));
@@ -240,6 +246,7 @@ void AofLoader::on_record(Bytes commands, const persist::AofPosition& end) {
   if (loaded_to_ && loaded_to_->history != end.history)
     restored_.ancestry.add({loaded_to_->history, loaded_to_->offset});
   loaded_to_ = end;
+  if (std::exchange(has_unplaced_write_, false)) restored_.last_write = {end.history, end.offset};
   std::deque<Restored::Piece>& tail = restored_.tail;
   const auto wanted = static_cast<std::size_t>(node_.settings().replication.backlog_bytes);
   const bool is_kept = commands.size() <= std::max(wanted, kTailRecordBytesMax);
@@ -264,6 +271,7 @@ Restored AofLoader::take_restored() {
   CHECK(next_ == files_.size() && reader_ == nullptr);
   restored_.stream_db = session_.database;
   restored_.is_from_aof = true;
+  if (has_unplaced_write_) restored_.last_write.emplace();
   if (!restored_.position || restored_.position->offset != tail_end_) restored_.tail.clear();
   return std::move(restored_);
 }

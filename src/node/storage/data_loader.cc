@@ -19,7 +19,8 @@ constexpr Bytes kKnownAux[] = {"active-site",       "aof-base",
                                "valkey-ver",        persist::kAuxCutMs,
                                persist::kAuxHadAof, persist::kAuxAncestry,
                                persist::kAuxAsOfMs, "slot-info",
-                               "cluster-asm-task"};
+                               "cluster-asm-task",  persist::kAuxLastWrite,
+                               persist::kAuxWatched};
 constexpr std::size_t kUnknownAuxMax = 16;  // that are named in the log
 }  // namespace
 
@@ -41,6 +42,8 @@ void DataLoader::adopt_rest(Node& node) {
 
 Result<> DataLoader::on_aux(Bytes key, Bytes value) {
   if (key == persist::kAuxAncestry) origin_.ancestry = log::Ancestry::parse(value);
+  if (key == persist::kAuxLastWrite) origin_.last_write = log::Position::parse(value);
+  if (key == persist::kAuxWatched) origin_.was_watched = true;
   if (key == persist::kAuxAsOfMs) origin_.as_of_ms = parse_int(value).value_or(0);
   if (std::ranges::find(kKnownAux, key) == std::end(kKnownAux) &&
       unknown_aux_.size() < kUnknownAuxMax)
@@ -93,18 +96,23 @@ Result<> DataLoader::on_end() {
   std::uint64_t keys = 0;
   for (const auto& tables : maker_.content()) keys += tables->size();
   CHECK(keys == keys_loaded());
+  if (!origin_.last_write && (keys_seen_ > 0 || !functions_.all().empty()))
+    origin_.last_write.emplace();
   return {};
 }
 
 Restored restored_by(const DataLoader& loader) {
   Restored restored{.stream_db = 0, .expired = loader.expired()};
+  restored.ancestry = loader.origin().ancestry;
+  restored.last_write = loader.origin().last_write;
+  restored.was_watched = loader.origin().was_watched;
   // The stream continues in a database that this node lacks, so it cannot be followed from here.
   if (!loader.origin().has_stream_db) return restored;
   restored.stream_db = loader.origin().stream_db;
   const auto id = log::ReplicationId::parse(loader.origin().replication_id);
   const auto offset = log::Offset::from_wire(loader.origin().offset);
   if (id && offset) restored.position = {*id, *offset};
-  restored.ancestry = loader.origin().ancestry;
+  if (id && offset && restored.last_write == log::Position{}) restored.last_write = {*id, *offset};
   return restored;
 }
 

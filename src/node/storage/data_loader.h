@@ -50,6 +50,8 @@ class DataLoader final : private persist::RdbSink {
     bool has_stream_db = true;  // this node has that database
     std::string site_note;      // of one of several active sites
     log::Ancestry ancestry;
+    std::optional<log::Position> last_write;  // as in Restored
+    bool was_watched = false;
     std::optional<UnixMs> as_of_ms;  // see persist::RdbInfo
   };
   const Origin& origin() const { return origin_; }

@@ -65,7 +65,7 @@ bool is_restored_backup(const CopyAges& ages) {
   return ages.snapshot_written && ages.aof_written && *ages.snapshot_written > *ages.aof_written;
 }
 
-Result<DataSource> choose_data(Node& node) {
+Result<DataSource> choose_data(Node& node, bool has_backup) {
   Files& files = node.env().files();
   const config::Persistence& s = node.settings().persistence;
   const std::string snapshot = node.snapshots().path();
@@ -83,6 +83,10 @@ Result<DataSource> choose_data(Node& node) {
 
   const CopyAges ages = ages_of(files, snapshot, folder, *manifest);
   if (!s.append_only && is_restored_backup(ages)) return DataSource::snapshot;
+  if (!s.append_only && has_backup) {
+    TRY_DO(set_aside(node, folder.place_of(*manifest)));
+    return DataSource::snapshot;
+  }
   const Newer newer = newer_copy(ages);
   const bool loads_aof =
       newer == Newer::append_only_file || (newer == Newer::unknown && s.append_only);

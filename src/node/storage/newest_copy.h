@@ -37,6 +37,7 @@ enum class Newer : std::uint8_t { snapshot, append_only_file, unknown };
 Newer newer_copy(const CopyAges& ages);
 
 enum class DataSource : std::uint8_t { nothing, snapshot, append_only_file };
-Result<DataSource> choose_data(Node& node);
+// `has_backup`: the snapshot is not the one that this server left (data_directory.h).
+Result<DataSource> choose_data(Node& node, bool has_backup);
 
 }  // namespace banyan::node

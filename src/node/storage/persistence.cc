@@ -14,7 +14,9 @@ constexpr Duration kSaveRetryPause = 5s;  // after a save that failed
 }  // namespace
 
 Persistence::Persistence(Node& node)
-    : node_(node), delay_(node.env().main_loop(), node.settings().persistence.key_load_delay) {}
+    : node_(node),
+      directory_(node.env().files()),
+      delay_(node.env().main_loop(), node.settings().persistence.key_load_delay) {}
 
 DataLoader::Options Persistence::loader_options() const {
   const config::Settings& s = node_.settings();
@@ -29,7 +31,8 @@ DataLoader::Options Persistence::loader_options() const {
 Result<> Persistence::start_loading() {
   CHECK(loader_ == nullptr && !is_loading());
   stats_ = {.started = node_.main_worker().loop().now()};
-  TRY(const DataSource source, choose_data(node_));
+  directory_.take_note(node_.settings().persistence);
+  TRY(const DataSource source, choose_data(node_, directory_.has_backup()));
   if (source == DataSource::nothing) return {};
   if (source == DataSource::append_only_file) {
     TRY(aof_, AofLoader::open(node_, loader_options()));
@@ -123,7 +126,11 @@ void Persistence::finish_loading() {
   node_.logger().notice("DB loaded from disk: {:.3f} seconds",
                         std::chrono::duration<double>(took).count());
   const std::unique_ptr<DataLoader> loader = std::move(loader_);
-  node_.on_loaded(restored_by(*loader));
+  Restored restored = restored_by(*loader);
+  restored.is_backup = directory_.has_backup() && directory_.was_primary();
+  // Until the next snapshot, another restart would not know of the restore.
+  has_new_data_ = restored.is_backup;
+  node_.on_loaded(restored);
 }
 
 Result<> Persistence::reload() {
@@ -179,7 +186,7 @@ void Persistence::tick() {
   const config::Persistence& settings = node_.settings().persistence;
   if (std::exchange(has_new_data_, false) && !settings.save_points.empty() &&
       !settings.append_only) {
-    node_.logger().notice("The data come from a full synchronisation. Saving...");
+    node_.logger().notice("The data come from a full synchronisation or a restore. Saving...");
     return (void)node_.snapshots().start_file({});
   }
   const auto changes =

@@ -10,6 +10,7 @@
 
 #include "data/persist/rdb_file.h"
 #include "node/storage/aof_loader.h"
+#include "node/storage/data_directory.h"
 #include "node/storage/data_loader.h"
 #include "node/storage/key_delay.h"
 
@@ -30,6 +31,8 @@ class Persistence {
   // DEBUG LOADAOF: the same from the append-only file.
   Result<> reload_aof();
 
+  DataDirectory& directory() { return directory_; }
+
   void tick();
   // A full synchronisation has replaced the data. No save point counts that as changes.
   void on_new_data() { has_new_data_ = true; }
@@ -49,6 +52,7 @@ class Persistence {
   void finish_loading();
 
   Node& node_;
+  DataDirectory directory_;
   std::unique_ptr<AofLoader> aof_;
   std::unique_ptr<DataLoader> loader_;
   std::unique_ptr<persist::RdbFileReader> reader_;

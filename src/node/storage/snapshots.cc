@@ -133,7 +133,7 @@ RdbWalk::Options Snapshots::options() const {
       s.persistence.rdb_compression ? persist::Compression::lzf : persist::Compression::off;
   options.encoding.checksum = s.persistence.rdb_checksum;
   options.encoding.format = s.persistence.rdb_format;
-  options.info = node_.rdb_info(is_base_);
+  options.info = node_.rdb_info(kind_ == Kind::base);
   options.lfu = node_.main_worker().dispatcher().context().lfu;
   options.with_access = s.memory.max_bytes > 0 || s.memory.is_automatic;
   for (const auto& [name, library] : node_.shared().functions.all())
@@ -166,7 +166,7 @@ Duration Snapshots::running_for() const {
 bool Snapshots::is_last() const { return node_.pause().is_on(PausePurpose::shutdown); }
 
 Result<> Snapshots::start_file(Over over, const std::function<void()>& at_cut) {
-  is_base_ = false;
+  kind_ = Kind::save;
   saved_path_ = path();
   stats_.last_attempt = node_.main_worker().loop().now();
   Result<> started = start({saved_path_}, std::move(over), at_cut);
@@ -189,7 +189,7 @@ void Snapshots::tick() {
 }
 
 Result<> Snapshots::start_base(const Base& base, Over over, const std::function<void()>& at_cut) {
-  is_base_ = true;
+  kind_ = Kind::base;
   Result<> started = start(base, std::move(over), at_cut);
   if (started)
     node_.logger().notice(
@@ -198,12 +198,18 @@ Result<> Snapshots::start_base(const Base& base, Over over, const std::function<
   return started;
 }
 
+Result<> Snapshots::start_copy(const std::string& path, Over over) {
+  kind_ = Kind::copy;
+  return start({path}, std::move(over), [] {});
+}
+
 Result<std::unique_ptr<Snapshots::Output>> Snapshots::open(const Base& file) {
-  if (is_torn_)
+  if (is_torn_ && kind_ != Kind::copy)
     return fail("this replica has half a transaction, and saves nothing until it has a new copy");
   const config::Persistence& s = node_.settings().persistence;
   persist::RdbFileWriter::Options options;
-  if (!(is_base_ ? s.aof_incremental_fsync : s.rdb_incremental_fsync)) options.sync_every_bytes = 0;
+  if (!(kind_ == Kind::base ? s.aof_incremental_fsync : s.rdb_incremental_fsync))
+    options.sync_every_bytes = 0;
   TRY(auto writer,
       persist::RdbFileWriter::create(node_.env().files(), file.path, node_.env().process_id(),
                                      ++files_created_, options));
@@ -219,7 +225,7 @@ Result<> Snapshots::start(const Base& file, Over over, const std::function<void(
   if (!writer) {
     node_.logger().warning("Failed opening the temp RDB file for saving: {}",
                            writer.error().text());
-    if (!is_base_ && !is_torn_) {
+    if (kind_ == Kind::save && !is_torn_) {
       stats_.last_ok = false;
       refresh_policy();
     }
@@ -237,7 +243,7 @@ Result<> Snapshots::start(const Base& file, Over over, const std::function<void(
 void Snapshots::start_sockets(const std::vector<RdbTarget*>& targets, SocketSnapshotOwner& owner,
                               const std::function<void()>& at_cut, const Content& content) {
   CHECK(!is_running() && socket_owner_ == nullptr);
-  is_base_ = false;
+  kind_ = Kind::save;
   socket_owner_ = &owner;
   begin(at_cut, content);
   for (RdbTarget* target : targets) walk_->add_target(*target);
@@ -277,7 +283,7 @@ bool Snapshots::cancel_scheduled() {
 
 void Snapshots::cancel_file() {
   if (file_ == nullptr) return;
-  if (!is_base_) node_.logger().notice("Background saving is cancelled");
+  if (kind_ == Kind::save) node_.logger().notice("Background saving is cancelled");
   walk_->abandon();
   file_.reset();
   if (walk_->is_over()) end_walk();  // all but the last writes were done
@@ -303,10 +309,11 @@ void Snapshots::on_file_over(bool ok, const std::string& error, std::int64_t byt
   const Worker::Inside inside(node_.main_worker());
   CHECK(is_running() && walk_->is_over());
   file_.reset();
-  if (!is_base_) {
+  if (kind_ == Kind::save) {
     on_save_over(ok, error);
   } else if (!ok) {
-    node_.logger().warning("Error writing the AOF base file: {}", error);
+    node_.logger().warning("Error writing the {}: {}",
+                           kind_ == Kind::base ? "AOF base file" : "snapshot", error);
   }
   walk_.reset();
   if (over_) std::exchange(over_, nullptr)(ok, bytes);
@@ -333,7 +340,7 @@ void Snapshots::note_success() {
 }
 
 Result<> Snapshots::save_now() {
-  is_base_ = false;
+  kind_ = Kind::save;
   saved_path_ = path();
   if (Result<> written = write_now({saved_path_}); !written) {
     node_.logger().warning("Error saving DB on disk: {}", written.error().text());
@@ -346,7 +353,7 @@ Result<> Snapshots::save_now() {
 }
 
 Result<> Snapshots::write_base_now(const Base& base) {
-  is_base_ = true;
+  kind_ = Kind::base;
   return write_now(base);
 }
 

@@ -44,8 +44,8 @@ class Snapshots {
   ~Snapshots();
 
   bool is_running() const { return walk_ != nullptr; }
-  bool is_saving() const { return file_ != nullptr && !is_base_; }
-  bool is_rewriting() const { return is_running() && is_base_; }
+  bool is_saving() const { return file_ != nullptr && kind_ == Kind::save; }
+  bool is_rewriting() const { return is_running() && kind_ == Kind::base; }
   Duration running_for() const;
   const RdbWalk* walk() const { return walk_.get(); }
   const SaveStats& stats() const { return stats_; }
@@ -72,6 +72,8 @@ class Snapshots {
     bool as_commands = false;  // instead of RDB
   };
   Result<> start_base(const Base& base, Over over, const std::function<void()>& at_cut);
+  // The same for a file that no start will load. It may also have half a transaction.
+  Result<> start_copy(const std::string& path, Over over);
   struct Content {
     bool with_keys;
     config::RdbFormat format;
@@ -101,6 +103,7 @@ class Snapshots {
 
  private:
   class FileTarget;
+  enum class Kind : std::uint8_t { save, base, copy };
   RdbWalk::Options options() const;
   bool is_last() const;
   void note_success();
@@ -116,7 +119,7 @@ class Snapshots {
   Node& node_;
   std::unique_ptr<RdbWalk> walk_;
   std::unique_ptr<FileTarget> file_;
-  bool is_base_ = false;  // what is being written, or was last
+  Kind kind_ = Kind::save;  // what is being written, or was last
   bool is_torn_ = false;
   SocketSnapshotOwner* socket_owner_ = nullptr;
   Over over_;

@@ -261,6 +261,7 @@ Result<> Server::start() {
   TRY_DO(moved);
   TRY_DO(logs);
   TRY_DO(on_phase_(Phase::starting));
+  if (!sentinel_) TRY_DO(persistence_.directory().lock(settings().persistence));
   TRY_DO(rename_commands(settings().security.renamed_commands, registry_));
   if (const Result<> configured = load_certificates(settings()); !configured)
     return fail(fmt::format("Failed to configure TLS. {}", configured.error().text()));
@@ -324,10 +325,8 @@ persist::RdbInfo Server::rdb_info(bool is_aof_base) {
   persist::RdbInfo info = replication_->rdb_info();
   info.had_aof = aof_.is_complete();
   info.is_aof_base = is_aof_base;
-  if (info.replication) {
-    info.ancestry = log_history_.ancestry().text();
-    info.as_of_ms = mark_of_data(*this, replication_->upstream());
-  }
+  log_history_.describe_cut(info);
+  if (info.replication) info.as_of_ms = mark_of_data(*this, replication_->upstream());
   info.site_note = active_site_.state_for_snapshot();
   // While the first base is written, a crash may leave the new append-only file or an old one. The
   // times of the files tell which.
@@ -425,6 +424,9 @@ void Server::close_for_good() {
   eviction_.stop();
   defragmentation_.stop();
   if (cluster_driver_ != nullptr) cluster_driver_->save_before_exit();
+  if (!sentinel_ && !policy_.loading)
+    persistence_.directory().leave_note(settings().persistence, !policy_.is_replica,
+                                        env_.unix_ms());
 }
 
 void Server::refuse(Stream& stream, Bytes why) {

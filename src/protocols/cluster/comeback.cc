@@ -8,7 +8,7 @@
 namespace banyan::cluster {
 namespace {
 
-constexpr Duration kOffsetsKnown = 1s;  // replicas that have not answered by then are left out
+constexpr Duration kOffsetsKnown = 1200ms;  // each replica has tried to connect by then
 constexpr Duration kOfferPause = 500ms;
 constexpr Duration kStuckAfter = 10s, kComplaintPause = 60s;
 constexpr Duration kLinkIdle = 1s;  // a link that has brought data since is one of the new process
@@ -34,15 +34,22 @@ bool awaits_first_answer(const Step& step) {
 bool knows_offsets(const Step& step) {
   if (awaits_first_answer(step)) return false;
   const Instant since = step.state.behind->since;
+  const std::vector<NodeId>& successors = step.state.data.successors;
   return step.real - since >= kOffsetsKnown ||
          std::ranges::all_of(step.state.nodes, [&](const auto& each) {
-           return !is_working_replica(each.second, step.state) || each.second.answered_at >= since;
+           const bool has_claimed =
+               successors.empty() || std::ranges::count(successors, each.first) > 0;
+           return !is_working_replica(each.second, step.state) ||
+                  (each.second.answered_at >= since && has_claimed);
          });
 }
 
-// A replica that has only copied this node must not lead while another one has more.
+// Offsets decide only if the driver could not name the successors. A replica that has only copied
+// this node must not lead then while another one has more.
 const Node* find_better_replica(const State& state) {
   const Node* heir = find_heir(state);
+  if (!state.data.successors.empty())
+    return heir && std::ranges::count(state.data.successors, heir->id) > 0 ? heir : nullptr;
   if (!heir || heir->offset > state.data.offset) return heir;
   const bool is_outdone = std::ranges::any_of(state.nodes, [&](const auto& each) {
     return each.second.primary == state.id && each.second.offset > heir->offset;
@@ -64,8 +71,7 @@ void give_way(Step& step) {
     behind.complains_at = step.real + kComplaintPause;
     step.log(Level::warning,
              "This master has restarted with fewer data than a replica, and serves no clients. No "
-             "replica with these data has taken over: send CLUSTER FAILOVER to that replica, or "
-             "CLUSTER REPLICATE to give its data up.");
+             "replica with these data has taken over: send CLUSTER FAILOVER to that replica.");
   }
   if (!heir || step.state.handover.until || step.real < behind.offers_at) return;
   behind.offers_at = step.real + kOfferPause;
@@ -104,6 +110,12 @@ void on_comeback_marks(const Node& sender, Step& step) {
   if (sender.marks.has_restarted && sender.id == state.fed_by && sender.is_primary() &&
       sender.offset < state.data.offset && state.data.silence > kLinkIdle)
     step.out.push_back(Reconnect{});
+}
+
+bool is_primary_confirmed(const State& state, Instant since) {
+  const Node* primary = state.find(state.self().primary);
+  return primary != nullptr && primary->answered_at > since && primary->is_working() &&
+         primary->is_primary() && !primary->marks.is_behind && !primary->marks.has_restarted;
 }
 
 // Its last writes may never have counted, so its offset cannot be compared with those of the other

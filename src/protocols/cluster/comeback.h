@@ -25,6 +25,9 @@ inline constexpr Duration kComebackMax = 10s;
 bool waits_for_replicas(const Step& step);
 void run_comeback(Step& step);  // each tick
 void on_comeback_marks(const Node& sender, Step& step);
+// Whether this replica's primary has shown since then that it still leads at its address. A replica
+// that refuses to copy it can expect no failover.
+bool is_primary_confirmed(const State& state, Instant since);
 // This replica has no copy of its primary's data. What it has instead counts for nothing, unless it
 // is a former primary whose successor is behind and therefore refuses to be copied.
 void judge_own_data(State& state);

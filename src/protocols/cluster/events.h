@@ -59,6 +59,9 @@ struct DataSeen {
   bool is_syncing = false;  // all of them are about to be replaced
   bool is_behind = false;   // we are a primary that has restarted, and a replica has more
   bool has_claim = false;   // we are a replica, and tell our primary of writes that we keep
+  // If we are behind: the replicas whose histories contain ours, the best first. One is missing if
+  // it replicates from another address than the one that it has in the cluster.
+  std::vector<NodeId> successors{};
   // As in Redis, 0 while a replica gets its data, so that clients are not sent to it.
   std::uint64_t told_offset() const { return is_syncing ? 0 : offset; }
 };

@@ -76,12 +76,15 @@ void on_quiet(const Node& sender, Step& step) {
 }
 
 const Node* find_heir(const State& state) {
+  const auto can = [&](const Node& node) {
+    return node.primary == state.id && node.is_working() && node.is_connected &&
+           !node.has(kNoFailover) && node.offset > 0;
+  };
+  for (const NodeId& id : state.data.successors)
+    if (const Node* successor = state.find(id); successor && can(*successor)) return successor;
   const Node* best = nullptr;
-  for (const auto& [id, node] : state.nodes) {
-    const bool can = node.primary == state.id && node.is_working() && node.is_connected &&
-                     !node.has(kNoFailover) && node.offset > 0;
-    if (can && (!best || node.offset > best->offset)) best = &node;
-  }
+  for (const auto& [id, node] : state.nodes)
+    if (can(node) && (!best || node.offset > best->offset)) best = &node;
   return best;
 }
 

@@ -15,6 +15,9 @@ constexpr std::size_t kIdDigits = 40, kGroupDigits = 12, kTermDigits = 6;
 constexpr std::size_t kTermAt = kIdDigits - kTermDigits, kGroupAt = kTermAt - kGroupDigits;
 constexpr std::size_t kMarkAt = kGroupAt - kLineageMark.size();
 constexpr std::uint32_t kTermMax = (1U << (4 * kTermDigits)) - 1;
+// Versions before groups of voters have random digits in the place of the second mark.
+constexpr Bytes kEpochMark = "e90c0001", kVotersMark = "90c001";
+constexpr std::size_t kEpochDigits = 12, kVotersMarkAt = 20, kVotersDigits = 8;
 
 }  // namespace
 
@@ -37,17 +40,29 @@ std::string Lineage::mark(std::string random) const {
   return fmt::format("{}{}{}{:06x}", random, kLineageMark, group, term);
 }
 
-Shortfall shortfall(const Offer& offer, Bytes replid, std::int64_t last_write) {
-  const Lineage theirs = Lineage::of(offer.replid), ours = Lineage::of(replid);
-  if (!theirs.is_marked && !ours.is_marked) return Shortfall::none;
-  if (offer.replid == replid) return offer.end < last_write ? Shortfall::writes : Shortfall::none;
-  if (offer.previous_replid == replid && offer.previous_end >= last_write) return Shortfall::none;
-  if (theirs.group != ours.group) return Shortfall::other_group;
-  if (theirs.term != ours.term)
-    return theirs.term > ours.term ? Shortfall::none : Shortfall::writes;
-  // Whichever history the previous one was, ours cannot have gone on beyond its end.
-  const std::int64_t shared = offer.previous_replid.empty() ? offer.end : offer.previous_end;
-  return shared < last_write ? Shortfall::writes : Shortfall::none;
+std::uint64_t epoch_of(Bytes replid) {
+  if (replid.size() != kIdDigits || !replid.starts_with(kEpochMark)) return 0;
+  const char* const digits = replid.data() + kEpochMark.size();
+  std::uint64_t epoch = 0;
+  const auto [end, error] = std::from_chars(digits, digits + kEpochDigits, epoch, 16);
+  return error == std::errc() && end == digits + kEpochDigits ? epoch : 0;
+}
+
+std::string with_epoch(std::string random, std::uint64_t epoch) {
+  CHECK(random.size() == kIdDigits && epoch < std::uint64_t{1} << (4 * kEpochDigits));
+  const std::string start = fmt::format("{}{:0{}x}", kEpochMark, epoch, kEpochDigits);
+  return random.replace(0, start.size(), start);
+}
+
+std::string with_voters(std::string replid, Bytes group) {
+  CHECK(replid.size() == kIdDigits && group.size() == kVotersDigits);
+  return replid.replace(kVotersMarkAt, kVotersMark.size() + kVotersDigits,
+                        std::string(kVotersMark).append(group));
+}
+
+bool is_of_other_voters(Bytes replid, Bytes group) {
+  return epoch_of(replid) > 0 && replid.substr(kVotersMarkAt).starts_with(kVotersMark) &&
+         replid.substr(kVotersMarkAt + kVotersMark.size(), kVotersDigits) != group;
 }
 
 }  // namespace banyan::quorum

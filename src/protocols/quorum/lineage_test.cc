@@ -30,22 +30,12 @@ TEST(Lineage, all_successors_of_a_redis_agree_on_its_group) {
   EXPECT_FALSE(Lineage::of("11111111111111e90c0002aaaaaaaaaaaa-0002b").is_marked);
 }
 
-TEST(Lineage, tells_what_an_offer_lacks) {
-  const std::string ours = history_id('1', 'a', 3), next = history_id('2', 'a', 3);
-  const std::string older = history_id('0', 'a', 3), redis(40, 'f');
-  const auto lacks = [&](const Offer& offer) { return shortfall(offer, ours, 500); };
-  EXPECT_EQ(lacks({ours, 9000}), Shortfall::none) << "we lag beyond its backlog";
-  EXPECT_EQ(lacks({next, 9000, ours, 500}), Shortfall::none) << "it restarted with everything";
-  EXPECT_EQ(lacks({next, 9000}), Shortfall::none) << "it dropped its backlog";
-  EXPECT_EQ(lacks({history_id('2', 'a', 4), 450, ours, 400}), Shortfall::none) << "a failover";
-  EXPECT_EQ(lacks({redis, 600, ours, 600}), Shortfall::none) << "an older version restarted";
-
-  EXPECT_EQ(lacks({next, 9000, ours, 499}), Shortfall::writes) << "however much it wrote since";
-  EXPECT_EQ(lacks({next, 9000, older, 100}), Shortfall::writes);
-  EXPECT_EQ(lacks({history_id('2', 'a', 2), 9000}), Shortfall::writes);
-  EXPECT_EQ(lacks({history_id('2', 'b', 7), 9000}), Shortfall::other_group);
-  EXPECT_EQ(lacks({redis, 9000}), Shortfall::other_group);
-  EXPECT_EQ(shortfall({std::string(40, 'e'), 0}, redis, 500), Shortfall::none) << "as in Redis";
+TEST(Lineage, an_id_of_voters_names_their_epoch_and_group) {
+  const std::string old = with_epoch(std::string(40, '1'), 7), id = with_voters(old, "abcdabcd");
+  EXPECT_EQ(epoch_of(id), 7U);
+  EXPECT_EQ(epoch_of(history_id('1', 'a', 7)), 0U);
+  EXPECT_FALSE(is_of_other_voters(id, "abcdabcd") || is_of_other_voters(old, "abcdabcd"));
+  EXPECT_TRUE(is_of_other_voters(id, "12341234"));
 }
 
 TEST(Vanishing, counts_from_the_first_report_or_the_last_acknowledgement) {

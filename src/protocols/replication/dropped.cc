@@ -1,29 +1,13 @@
 #include "protocols/replication/dropped.h"
 
-#include <algorithm>
-#include <array>
 #include <limits>
 #include <vector>
 
-#include "resp/by_server.h"
+#include "resp/client_write.h"
 #include "resp/request_parser.h"
 #include "resp/request_writer.h"
 
 namespace banyan::replication {
-
-namespace {
-
-// Pings, messages (Sentinels publish theirs here), and deletions that the server made by itself: on
-// the new primary, these could delete live keys.
-bool is_write_of_client(Bytes name) {
-  constexpr std::array kOthers = {Bytes("PING"), Bytes("REPLCONF"), Bytes("PUBLISH"),
-                                  Bytes("SPUBLISH")};
-  return !resp::is_by_server(name) && std::ranges::none_of(kOthers, [&](Bytes other) {
-    return equals_ignoring_case(name, other);
-  });
-}
-
-}  // namespace
 
 Dropped dropped_behind(std::int64_t common, Bytes stream, std::int64_t start, int database) {
   Dropped dropped;
@@ -39,7 +23,7 @@ Dropped dropped_behind(std::int64_t common, Bytes stream, std::int64_t start, in
     stream.remove_prefix(command.size());
     at += static_cast<std::int64_t>(command.size());
     const auto is = [&](Bytes name) { return equals_ignoring_case(words[0], name); };
-    if (words.empty() || !is_write_of_client(words[0])) continue;
+    if (words.empty() || (!resp::is_client_write(words[0]) && !is("SELECT"))) continue;
     if (is("SELECT") && words.size() == 2) selected = words[1];
     if (at <= common) continue;
     if (dropped.text.empty() && !is("SELECT"))

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
+
 namespace banyan::replication {
 
 using State = Leadership::State;
@@ -47,14 +49,12 @@ void Leadership::lead(Cause cause, Instant now) {
   heard_.clear();
   since_ = now;
   until_ = cause == Cause::handover ? now + length_ + kHandoverMore : now;
-  restarted_at_ = cause == Cause::restart ? std::optional(now) : std::nullopt;
-  state_ = State::off;
-  if (length_ > Duration{}) state_ = cause == Cause::restart ? State::asking : State::leading;
+  state_ = is_on() ? State::leading : State::off;
+  if (cause == Cause::rejoin || (cause == Cause::restart && is_on())) state_ = State::asking;
 }
 
 void Leadership::follow() {
   is_primary_ = false;
-  restarted_at_.reset();
   state_ = State::off;
 }
 
@@ -82,14 +82,8 @@ void Leadership::extend() {
   if (common != Instant{}) until_ = std::max(until_, common + length_ - length_ / kClockError);
 }
 
-void Leadership::see_newer_data() {
-  if (state_ == State::asking) state_ = State::behind;
-}
-
-void Leadership::hear_claim(bool has_more, Instant now) {
-  if (!restarted_at_) return;
-  const Duration age = state_ == State::asking ? Duration{} : now - *restarted_at_;
-  if (age >= kProbation || (age >= kYoung && !has_more && state_ != State::behind)) return;
+void Leadership::step_down(Instant now) {
+  CHECK(is_primary_);
   state_ = State::behind;
   claimed_at_ = now;
 }
@@ -98,14 +92,13 @@ void Leadership::report(Instant now, std::vector<LogLine>& out) {
   const bool holds = state_ == State::leading && now < until_;
   if (std::exchange(told_, state_) != state_) {
     if (state_ == State::asking)
-      out.push_back(
-          {Level::notice, "Restarted in a group with leases: asking which node is the primary."});
+      out.push_back({Level::notice, "Restarted in a group: asking which node is the primary."});
     if (state_ == State::behind)
       out.push_back(
           {Level::warning,
            "A replica holds newer data than this restarted primary: clients are not served "
            "until another one leads. To keep the data of this one instead, send it REPLICAOF NO "
-           "ONE; in a cluster, repeat CLUSTER REPLICATE on its replicas."});
+           "ONE."});
   }
   if (std::exchange(told_lease_, holds) == holds) return;
   if (holds) out.push_back({Level::notice, "This primary holds a lease: it acknowledges writes."});
@@ -117,15 +110,14 @@ void Leadership::report(Instant now, std::vector<LogLine>& out) {
 
 void Leadership::tick(Instant now, std::vector<LogLine>& out) {
   std::erase_if(heard_, [&](const auto& entry) { return now - entry.second.at > kForgetAfter; });
-  if (state_ == State::asking && now < until_ && now - since_ >= kAskMin) {
-    state_ = State::leading;
-    if (restarted_at_) restarted_at_ = now;
-  }
-  if (state_ == State::behind && !is_on() && now - claimed_at_ >= kClaimLasts) {
-    state_ = State::off;
+  if (state_ == State::behind && now - claimed_at_ >= kClaimLasts) {
+    lead(Cause::rejoin, now);  // the Sentinels were not bound meanwhile
     out.push_back(
         {Level::warning, "No replica with newer data has taken over: this primary serves again."});
   }
+  const bool has_waited = now - since_ >= kAskMin;
+  if (state_ == State::asking && is_on() && has_waited && now < until_) state_ = State::leading;
+  if (state_ == State::asking && !is_on() && (has_waited || until_ > since_)) state_ = State::off;
   report(now, out);
 }
 

@@ -2,9 +2,10 @@
 // *leases*.
 //
 //   off      leases are switched off: everything is as in Redis
-//   asking   restarted: serves no clients before a majority of the Sentinels has answered
-//   behind   restarted, and a replica has newer data: waits for another node to be promoted.
-//            Without leases it serves again when no replica has said so for kClaimLasts.
+//   asking   restarted in a group: serves no clients before its replicas have had time to connect
+//            and a majority of the Sentinels has answered; without leases, before either
+//   behind   it has given way to a replica (safekeeping.h), and waits for that one's promotion.
+//            It asks again when no replica has claimed the role for kClaimLasts.
 //   leading  writes are acknowledged as long as the lease lasts
 //
 // Vocabulary   A *stamp* is a time on our own clock. A Sentinel gets one with each of our answers,
@@ -34,6 +35,7 @@ class Leadership {
   // How a node became a primary.
   enum class Cause : std::uint8_t {
     restart,   // another node may be the primary by now
+    rejoin,    // the same, and its files show that Sentinels have watched it
     order,     // REPLICAOF NO ONE: it writes as soon as the Sentinels regard it as the primary
     handover,  // the last primary stopped, and gave it the role with what was left of its lease
   };
@@ -41,11 +43,6 @@ class Leadership {
   static constexpr Duration kAskMin = 1500ms;
   // Longer than a lease: until the Sentinels are free to give a new one, and have done so.
   static constexpr Duration kHandoverMore = 2s;
-
-  // For so long after a restart, any write that it lacks makes a primary step down. Later that
-  // would cost the writes that it has taken meanwhile, so the replica must have more.
-  static constexpr Duration kYoung = 15s;
-  static constexpr Duration kProbation = 300s;  // after this it does not step down at all
   static constexpr Duration kClaimLasts = 15s;
 
   // 0: no leases.
@@ -56,13 +53,7 @@ class Leadership {
 
   // A Sentinel, one of `voters`, regards us as the primary; the answer to it is the stamp `now`.
   void hear(const std::string& sentinel, std::size_t voters, Instant stamp, Instant now);
-  // A replica wants to continue from an offset that our data do not reach.
-  void see_newer_data();
-  // A replica that could be promoted has writes that we lack (Claim::outdoes). `has_more`: its
-  // history is at least as long as ours in the same group, or else we have no keys.
-  void hear_claim(bool has_more, Instant now);
-  // Somebody has confirmed that this node leads, whatever it has lost.
-  void end_probation() { restarted_at_.reset(); }
+  void step_down(Instant now);
   void tick(Instant now, std::vector<LogLine>& out);
 
   State state() const { return state_; }
@@ -87,7 +78,6 @@ class Leadership {
   State state_ = State::off;
   Instant since_{};  // stamps of before are those of another life
   Instant until_{};
-  std::optional<Instant> restarted_at_;  // if it leads because of that; or when it began to serve
   Instant claimed_at_{};
   State told_ = State::off;  // in the log
   bool told_lease_ = false;

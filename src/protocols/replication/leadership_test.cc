@@ -50,16 +50,13 @@ TEST_F(LeadershipTest, a_restarted_primary_serves_no_clients_before_it_has_asked
   EXPECT_EQ(leadership.state(), State::asking);
   heard_by(2, 200ms);
   EXPECT_EQ(leadership.state(), State::leading);
-  leadership.see_newer_data();
-  EXPECT_EQ(leadership.state(), State::leading)
-      << "a replica that comes this late had followed another node";
 }
 
 TEST_F(LeadershipTest, a_restarted_primary_leaves_replicas_alone_that_hold_newer_data) {
   start(Cause::restart);
   heard_by(3, 1s);
-  leadership.see_newer_data();
-  heard_by(3, 60s);
+  leadership.step_down(now);
+  heard_by(3, Leadership::kClaimLasts - 1s);
   EXPECT_EQ(leadership.state(), State::behind);
   EXPECT_EQ(leadership.binds(), Duration{}) << "they may elect another";
   leadership.lead(Cause::order, now);
@@ -172,33 +169,36 @@ struct LeaseWorld {
 
 TEST_F(LeadershipTest, without_leases_a_restarted_primary_steps_down_while_a_replica_claims) {
   leadership.lead(Cause::restart, now);
-  leadership.hear_claim(false, now += 1s);
+  leadership.step_down(now += 1s);
   EXPECT_EQ(leadership.state(), State::behind);
   EXPECT_FALSE(leadership.is_on());
   for (int i = 0; i < 10; ++i) {
-    leadership.hear_claim(false, now += 10s);
+    leadership.step_down(now += 10s);
     leadership.tick(now, logs);
   }
   EXPECT_EQ(leadership.state(), State::behind);
-  leadership.tick(now + Leadership::kClaimLasts, logs);
+  heard_by(0, Leadership::kClaimLasts + Leadership::kAskMin);
   EXPECT_EQ(leadership.state(), State::off);
 }
 
-TEST_F(LeadershipTest, a_late_claim_must_have_the_longer_history_and_a_very_late_one_is_void) {
-  leadership.lead(Cause::restart, now);
-  Leadership other = leadership;
-  leadership.hear_claim(false, now + Leadership::kYoung);
-  EXPECT_EQ(leadership.state(), State::off);
-  leadership.hear_claim(true, now + Leadership::kYoung);
-  EXPECT_EQ(leadership.state(), State::behind);
-  other.hear_claim(true, now + Leadership::kProbation);
-  EXPECT_EQ(other.state(), State::off);
+TEST_F(LeadershipTest, with_leases_it_serves_again_when_the_claims_have_ended) {
+  start(Cause::restart);
+  leadership.step_down(now);
+  heard_by(3, Leadership::kClaimLasts + 2s);
+  EXPECT_EQ(leadership.state(), State::leading);
 }
 
-TEST_F(LeadershipTest, no_claim_counts_against_a_primary_that_was_promoted) {
-  leadership.lead(Cause::order, now);
-  leadership.hear_claim(true, now);
+TEST_F(LeadershipTest, a_primary_that_was_watched_waits_for_its_replicas_without_leases_too) {
+  leadership.lead(Cause::rejoin, now);
+  heard_by(0, Leadership::kAskMin - 100ms);
+  EXPECT_EQ(leadership.state(), State::asking);
+  heard_by(0, 100ms);
   EXPECT_EQ(leadership.state(), State::off);
+  leadership.lead(Cause::rejoin, now);
+  heard_by(1, 300ms);
+  EXPECT_EQ(leadership.state(), State::asking);
+  heard_by(2, 100ms);
+  EXPECT_EQ(leadership.state(), State::off) << "the Sentinels have compared it with all members";
 }
 
 TEST(LeadershipModel, no_primary_acknowledges_writes_while_another_may_be_elected) {

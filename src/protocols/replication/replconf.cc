@@ -68,7 +68,11 @@ void set_capa(Bytes value,
   if (equals_ignoring_case(value, "rdb-channel-repl")) profile.is_redis_8 = true;
   if (equals_ignoring_case(value, "quorum")) profile.capa_quorum = true;
   if (equals_ignoring_case(value, "fetches")) profile.fetches = true;
-  if (const auto claim = Claim::parse(value)) profile.claim = claim;
+  if (value.starts_with("has=")) profile.history = quorum::History::parse(value.substr(4));
+  if (value.starts_with("keeps=")) {
+    profile.tells_claims = true;
+    profile.claimed_write = parse_offset(value.substr(0, value.find(',')).substr(6));
+  }
   if (value.size() > 64 || !is_plain(value)) return;
   if (value.starts_with("group=")) profile.group = value.substr(6);
   if (value.starts_with("voter=")) profile.voter = value.substr(6);

@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "base/result.h"
-#include "protocols/replication/safekeeping.h"
+#include "protocols/quorum/history.h"
 
 namespace banyan::replication {
 
@@ -47,7 +47,10 @@ struct ReplicaProfile {
   bool capa_rdb_14 = false;   // ours only: reads all formats of Redis 8.8 and Valkey 9.1
   bool is_redis_8 = false;    // it has offered a second channel for the snapshot
   bool capa_quorum = false;   // ours only: it has repl-ack-mode quorum, and keeps its promises
-  std::optional<Claim> claim{};  // ours only
+  // Ours only (safekeeping.h). A replica that claims the role tells where its last write ends.
+  bool tells_claims = false;
+  std::optional<std::int64_t> claimed_write{};
+  std::optional<quorum::History> history{};
   bool rdb_only = false;
   SnapshotFilter filter;
   std::string group{}, voter{};  // of a voter: see ReplicaLink::Settings

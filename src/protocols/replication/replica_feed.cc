@@ -210,7 +210,19 @@ void ReplicaFeed::handle(const Psync& event, Instant now, Actions& out) {
     out.emplace_back(Count{Counter::sync_partial_err});
   const LogWindow& window = event.verdict.window;
   if (profile_.capa_history && window.second_next > 0)
-    previous_ = Position{window.second_replid, window.second_next - 1};
+    past_ = fmt::format(" {} {}", window.second_replid, window.second_next - 1);
+  if (profile_.history) {
+    // A line has room for few of them, and the replica needs only the latest that it knows.
+    const auto& line = event.history.line;
+    const auto shared = std::find_if(line.rbegin(), line.rend(), [&](const Position& end) {
+      const quorum::History& theirs = *profile_.history;
+      return theirs.has_followed(end.replid) ||
+             (theirs.last_write && theirs.last_write->replid == end.replid);
+    });
+    if (shared != line.rend() && shared != line.rbegin())
+      past_ += fmt::format(" {} {}", shared->replid, shared->offset);
+    if (event.is_ordered) past_ += " ordered";
+  }
   want_snapshot(now, out);
 }
 
@@ -254,9 +266,8 @@ void ReplicaFeed::handle(const SnapshotStarted& event, Instant now, Actions& out
   stream_from_ = event.cut.offset + 1;
   if (!profile_.rdb_only) out.emplace_back(KeepLog{stream_from_});
   if (!is_pre_psync_) {
-    std::string line = fmt::format("+FULLRESYNC {} {}", event.cut.replid, event.cut.offset);
-    if (previous_) line += fmt::format(" {} {}", previous_->replid, previous_->offset);
-    out.emplace_back(SendLine{std::move(line)});
+    out.emplace_back(
+        SendLine{fmt::format("+FULLRESYNC {} {}{}", event.cut.replid, event.cut.offset, past_)});
   }
   if (target_ == SnapshotTarget::socket) out.emplace_back(SendLine{"$EOF:" + event.mark});
 }

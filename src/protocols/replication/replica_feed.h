@@ -49,6 +49,9 @@ struct Psync {
   PsyncRequest request;
   Verdict verdict;
   Refusal refusal = Refusal::no;
+  // For a replica that has told its own history: ours, and whether a person has chosen our data.
+  quorum::History history{};
+  bool is_ordered = false;
 };
 struct Sync {
   Refusal refusal = Refusal::no;
@@ -170,8 +173,8 @@ class ReplicaFeed {
   SnapshotTarget target_ = SnapshotTarget::file;
   bool shares_snapshot_ = false;
   bool in_doubt_ = false;
-  bool is_pre_psync_ = false;         // came with SYNC: knows no offsets, will never acknowledge
-  std::optional<Position> previous_;  // where the history before ours ended, if it asked
+  bool is_pre_psync_ = false;  // came with SYNC: knows no offsets, will never acknowledge
+  std::string past_;           // for +FULLRESYNC: where our earlier histories ended
   std::int64_t stream_from_ = 0;
   std::int64_t acked_ = 0;
   bool has_acked_ = false;

@@ -137,8 +137,8 @@ struct BecomePrimary {
 struct HandOverMoved {
   HandOver to = HandOver::no;
 };
-// A snapshot will replace our data. The ends of the primary's histories (the present one and, if it
-// is known, the one before) tell which part of our data it has.
+// A snapshot will replace our data. The ends of the primary's histories (the present one, then
+// earlier ones) tell which part of our data it has.
 struct HistoryRefused {
   std::vector<Position> theirs;
 };
@@ -250,7 +250,8 @@ class ReplicaLink {
   bool is_outdated(Bytes replid, link::Actions& out) const;
   void on_continue(const std::string& line, Instant now, link::Actions& out);
   void on_full_resync(const std::string& line, Instant now, link::Actions& out);
-  bool keeps_its_data(const std::vector<Position>& theirs, Instant now, link::Actions& out);
+  bool accepts(const std::vector<Position>& theirs, bool is_ordered, Instant now,
+               link::Actions& out);
   void on_snapshot_header(const std::string& line, Instant now, link::Actions& out);
   void begin_snapshot(std::int64_t length, std::string mark, link::Actions& out);
   void begin_streaming(Instant now, link::Actions& out);

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "base/number.h"
-#include "protocols/replication/group_tag.h"
+#include "protocols/quorum/lineage.h"
 #include "protocols/replication/replica_link.h"
 
 namespace banyan::replication {
@@ -146,8 +146,12 @@ void ReplicaLink::send_step(State step, Instant now, Actions& out) const {
     if (!session_.wants_file) capa.words.insert(capa.words.begin() + 1, {"capa", "eof"});
     if (session_.acks_at_once) capa.words.insert(capa.words.end(), {"capa", "quorum"});
     if (session_.fetches_to > 0) capa.words.insert(capa.words.end(), {"capa", "fetches"});
-    if (const auto claim = safekeeping_.claim(now); claim && position_)
-      capa.words.insert(capa.words.end(), {"capa", claim->text()});
+    if (const quorum::History& own = safekeeping_.history(); !own.line.empty()) {
+      const bool claims = position_ && safekeeping_.claims(now);
+      capa.words.insert(capa.words.end(),
+                        {"capa", "has=" + own.text(), "capa",
+                         "keeps=" + (claims ? std::to_string(own.last_write->offset) : "no")});
+    }
     if (!session_.group.empty())
       capa.words.insert(capa.words.end(), {"capa", "group=" + session_.group});
     if (!session_.voter.empty())
@@ -225,7 +229,7 @@ void ReplicaLink::on_psync_reply(const std::string& line, Instant now, Actions& 
   }
   // SYNC would tell neither the epoch nor the offset.
   if (settings_.epoch_min > 0 || settings_.fetches_to > 0) return retry(now, out);
-  if (keeps_its_data({Position{}}, now, out)) return retry(now, out);
+  if (!accepts({Position{}}, false, now, out)) return retry(now, out);
   say(Level::notice, "Retrying with SYNC...", out);
   incoming_.reset();
   state_ = State::awaiting_snapshot;
@@ -233,11 +237,11 @@ void ReplicaLink::on_psync_reply(const std::string& line, Instant now, Actions& 
 }
 
 bool ReplicaLink::is_outdated(Bytes replid, Actions& out) const {
-  if (!settings_.group.empty() && is_of_other_group(replid, settings_.group)) {
+  if (!settings_.group.empty() && quorum::is_of_other_voters(replid, settings_.group)) {
     say(Level::warning, "This primary has the data of another group than this voter.", out);
     return true;
   }
-  const std::uint64_t epoch = epoch_of(replid);
+  const std::uint64_t epoch = quorum::epoch_of(replid);
   if (epoch >= settings_.epoch_min) return false;
   say(Level::notice,
       fmt::format("This primary leads epoch {}, but this voter belongs to epoch {}.", epoch,
@@ -267,34 +271,42 @@ void ReplicaLink::on_continue(const std::string& line, Instant now, Actions& out
 }
 
 void ReplicaLink::on_full_resync(const std::string& line, Instant now, Actions& out) {
-  std::vector<Position> theirs = parse_positions(Bytes(line).substr(11));
+  constexpr Bytes kOrdered = " ordered";
+  Bytes rest = Bytes(line).substr(11);
+  const bool is_ordered = rest.ends_with(kOrdered);
+  if (is_ordered) rest.remove_suffix(kOrdered.size());
+  const std::vector<Position> theirs = parse_positions(rest);
   if (theirs.empty()) {
     say(Level::warning, "Master replied with wrong +FULLRESYNC syntax.", out);
     return retry(now, out);
   }
   if (is_outdated(theirs.front().replid, out)) return retry(now, out);
-  if (epoch_of(theirs.front().replid) == settings_.epoch_min &&
+  if (quorum::epoch_of(theirs.front().replid) == settings_.epoch_min &&
       theirs.front().offset < settings_.fetches_to) {
     say(Level::notice, "This voter no longer has the data that it told of.", out);
     return retry(now, out);
   }
-  if (keeps_its_data(theirs, now, out)) return retry(now, out);
+  if (!accepts(theirs, is_ordered, now, out)) {
+    // Each attempt may cost the other server a snapshot.
+    const Duration pause = (now - safekeeping_.refusal()->since) / 2;
+    next_attempt_ = now + std::clamp(pause, kRetryPause, Safekeeping::kFoundWithin);
+    return retry(now, out);
+  }
   incoming_ = theirs.front();
   state_ = State::awaiting_snapshot;
   say(Level::notice,
       fmt::format("Full resync from master: {}:{}", incoming_->replid, incoming_->offset), out);
-  if (position_) out.emplace_back(HistoryRefused{std::move(theirs)});
 }
 
-bool ReplicaLink::keeps_its_data(const std::vector<Position>& theirs, Instant now, Actions& out) {
-  if (!position_) return false;
-  quorum::Offer offer{theirs[0].replid, theirs[0].offset};
-  if (theirs.size() > 1) offer = {offer.replid, offer.end, theirs[1].replid, theirs[1].offset};
+bool ReplicaLink::accepts(const std::vector<Position>& theirs, bool is_ordered, Instant now,
+                          Actions& out) {
+  const quorum::History offer{.line = {theirs.rbegin(), theirs.rend()}, .last_write = theirs[0]};
   std::vector<LogLine> lines;
-  const auto pause = safekeeping_.refuse(offer, position_->replid, now, lines);
+  const bool refuses = position_ && safekeeping_.refuses(offer, is_ordered, now, lines);
   out.insert(out.end(), lines.begin(), lines.end());
-  if (pause) next_attempt_ = now + std::max(*pause, kRetryPause);
-  return pause.has_value();
+  if (!refuses && (position_ || !safekeeping_.history().line.empty()))
+    out.emplace_back(HistoryRefused{theirs});
+  return !refuses;
 }
 
 void ReplicaLink::on_snapshot_header(const std::string& line, Instant now, Actions& out) {

@@ -1,3 +1,4 @@
+#include "protocols/quorum/lineage.h"
 #include "protocols/replication/replica_link_for_test.h"
 
 namespace banyan::replication {
@@ -197,10 +198,10 @@ TEST_F(ReplicaLinkTest, a_voter_that_fetches_takes_no_snapshot_with_less_than_it
     return link.state() == State::awaiting_snapshot;
   };
   EXPECT_FALSE(takes("+FULLRESYNC " + kIdA + " 0"));
-  EXPECT_FALSE(takes("+FULLRESYNC " + with_epoch(kIdA, 1) + " 900"));
-  EXPECT_FALSE(takes("+FULLRESYNC " + with_epoch(kIdA, 2) + " 499"));
-  EXPECT_TRUE(takes("+FULLRESYNC " + with_epoch(kIdA, 2) + " 500"));
-  EXPECT_TRUE(takes("+FULLRESYNC " + with_epoch(kIdA, 3) + " 400"));
+  EXPECT_FALSE(takes("+FULLRESYNC " + quorum::with_epoch(kIdA, 1) + " 900"));
+  EXPECT_FALSE(takes("+FULLRESYNC " + quorum::with_epoch(kIdA, 2) + " 499"));
+  EXPECT_TRUE(takes("+FULLRESYNC " + quorum::with_epoch(kIdA, 2) + " 500"));
+  EXPECT_TRUE(takes("+FULLRESYNC " + quorum::with_epoch(kIdA, 3) + " 400"));
 }
 
 TEST_F(ReplicaLinkTest, comes_back_later_to_a_primary_that_is_busy) {

@@ -1,15 +1,11 @@
-// Safekeeping: a replica that could be promoted does not give its data up for a copy that belongs
-// to another group or lacks its writes, unless a failover has decided so or a person has ordered
-// it.
+// Safekeeping: one node's part in the rule for which copy wins (docs/protocols/replication.md). As
+// a replica it refuses a snapshot that lacks its writes, for as long as a failover in its favour
+// can come. As a restarted primary it gives way to a replica that has all of its writes and more.
 //
-// Vocabulary   A node is *watched* while a failover could follow: Sentinels talk to it, or it is in
-//              a cluster. Its *claim* tells a primary in the handshake how far its writes go, so
-//              that a primary which has restarted with less can step down (leadership.h).
-// Invariants   A node that was never watched refuses nothing once it has been in step, or
-//              kFoundWithin has passed since its start. Any other node stops refusing when it has
-//              not been watched during the last kAbandonedAfter of its refusals.
-//              A failover among the servers whose history a node has refused decides nothing.
-//              Neither does one among servers that have started afresh and have a shorter history.
+// Vocabulary   A node is *watched* while a failover could follow: Sentinels talk to it or did so
+//              before its start, or it is in a cluster. A watched replica that could be promoted
+//              *claims* the role in each handshake. An order to follow is a *verdict*.
+// Invariants   A refusal ends with a verdict, or kPatience after the last sign that one will come.
 // Threads      None.
 #pragma once
 
@@ -18,72 +14,60 @@
 #include <vector>
 
 #include "base/time.h"
-#include "protocols/quorum/lineage.h"
+#include "protocols/quorum/history.h"
 #include "protocols/replication/types.h"
 
 namespace banyan::replication {
 
-struct Claim {
-  std::optional<std::int64_t> last_write{};  // nullopt: the replica asks nobody to step down
-  bool is_ordered = false;                   // by a failover, to follow this primary
-  bool operator==(const Claim&) const = default;
-
-  // As a value of REPLCONF capa: "keeps=1234", "keeps=1234,ordered" or "keeps=no".
-  std::string text() const;
-  static std::optional<Claim> parse(Bytes text);
-  // Whether a primary that has restarted with `own` is worse than the replica of history `replid`.
-  // One that began with data of another group is a stranger, and owes the replica nothing.
-  bool outdoes(const quorum::Offer& own, bool began_empty, Bytes replid) const;
-};
-
 class Safekeeping {
  public:
   static constexpr Duration kFoundWithin = 5s;  // Sentinels reconnect to a node that has started
-  static constexpr Duration kAbandonedAfter = 30s;
-  static constexpr Duration kClaimsFor = 10s;  // after it was last watched
-  static constexpr Duration kPauseMax = 10s, kLogPause = 60s;
+  static constexpr Duration kPatience = 30s;
+  struct Refusal {
+    Instant since;
+    bool is_of_other_group = false;  // the snapshot
+  };
 
-  // Without this call nothing is claimed or refused. `expects_sentinels`: its settings say so.
-  void start(bool expects_sentinels, Instant now);
+  // Without this call nothing is claimed or refused. `loaded`: the history of the node's files.
+  void start(const quorum::History& loaded, bool is_primary, Instant now);
   void on_watched(Instant now) { watched_at_ = now; }
+  void on_verdict_pending(Instant now) { pending_at_ = now; }
   void set_may_lead(bool may_lead) { may_lead_ = may_lead; }
-  // Where the last write in our data ends; nullopt: there is nothing to lose.
-  void set_last_write(std::optional<std::int64_t> offset) { last_write_ = offset; }
-  void on_order(Order order);
-  // An order to follow the present primary, to which there is no link.
+  void set_history(quorum::History history) { history_ = std::move(history); }
+  // The node is to lead, or to follow another primary.
+  void on_order(Order order, bool is_to_lead);
+  // Tools repeat REPLICAOF all the time, so the present primary is a verdict only after a refusal.
   void on_repeated_order(Order order);
-  void on_start_as_replica() { has_only_loaded_ = is_copy_ = true; }
   void on_in_step();
-  void on_lead() { has_only_loaded_ = is_copy_ = false; }
 
+  const quorum::History& history() const { return history_; }
   // It has started as a replica and has not been in step since, so its data may be of any age.
   bool has_only_loaded() const { return has_only_loaded_; }
-  bool is_watched(Instant now) const { return watched_at_ && now - *watched_at_ < kClaimsFor; }
+  bool began_empty() const { return started_at_ && !loaded_write_; }
+  bool is_watched(Instant now) const { return watched_at_ && now - *watched_at_ < kPatience; }
   bool was_watched() const { return watched_at_.has_value(); }
-  std::optional<Claim> claim(Instant now) const;
-  // The primary offers a snapshot in place of our history `replid`. Returns the pause before the
-  // next attempt if the snapshot is refused.
-  std::optional<Duration> refuse(const quorum::Offer& offer, Bytes replid, Instant now,
-                                 std::vector<LogLine>& out);
-  // Why the last snapshot was refused.
-  quorum::Shortfall refusal() const { return refusal_; }
+  bool is_ordered() const { return is_ordered_; }  // a person has chosen its role or its data
+
+  bool claims(Instant now) const;
+  // `is_ordered`: the primary that offers the snapshot says so of itself.
+  bool refuses(const quorum::History& offer, bool is_ordered, Instant now,
+               std::vector<LogLine>& out);
+  const std::optional<Refusal>& refusal() const { return refusal_; }
+
+  // `present`: the history of this node, which is a primary.
+  quorum::Tenure tenure(const quorum::History& present, Instant now) const;
+  void on_given_way(Instant now) { young_since_ = now; }
 
  private:
-  bool is_guarded(Instant now) const;
-  bool may_be_promoted_redis(const quorum::Offer& offer) const;
-  bool has_started_afresh(const quorum::Offer& offer, Bytes replid) const;
-  quorum::Shortfall lack_of(const quorum::Offer& offer, Bytes replid);
+  bool may_get_verdict(Instant now) const;
 
-  std::optional<Instant> started_at_, watched_at_, refusing_since_, logged_at_;
-  std::optional<std::int64_t> last_write_;
-  Order order_ = Order::none;
-  bool may_lead_ = true, was_in_step_ = false, has_only_loaded_ = false;
-  bool is_copy_ = false;  // its data came from a primary, and no person has sent it elsewhere
-  quorum::Shortfall refusal_ = quorum::Shortfall::none;
-  std::string refused_replid_;
-  // The refusal that a failover has interrupted, and whether the new primary was refused, too.
-  quorum::Shortfall interrupted_ = quorum::Shortfall::none;
-  bool has_refused_heir_ = false;
+  quorum::History history_;
+  std::optional<Position> loaded_write_;
+  std::optional<Instant> started_at_, watched_at_;
+  Instant pending_at_{}, young_since_{};
+  std::optional<Refusal> refusal_;
+  Order verdict_ = Order::none;  // since the node was last in step
+  bool may_lead_ = true, has_only_loaded_ = false, has_restarted_ = false, is_ordered_ = false;
 };
 
 }  // namespace banyan::replication

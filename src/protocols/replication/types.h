@@ -15,17 +15,14 @@
 
 #include "base/bytes.h"
 #include "base/log_line.h"
+#include "protocols/quorum/history.h"
 
 namespace banyan::replication {
 
 inline constexpr std::size_t kReplidSize = 40;
 inline constexpr std::int64_t kOffsetMax = std::int64_t{1} << 62;
 
-struct Position {
-  std::string replid;
-  std::int64_t offset = 0;
-  bool operator==(const Position&) const = default;
-};
+using Position = quorum::Position;
 
 struct Address {
   std::string host;
@@ -36,8 +33,7 @@ struct Address {
 // The progress of handing our role to the node at the other end of the link.
 enum class HandOver : std::uint8_t { no, wanted, asked, accepted, refused };
 
-// Who has told a node to follow its primary. This decides what the node gives its data up for
-// (safekeeping.h).
+// Who has given a node its role (safekeeping.h).
 enum class Order : std::uint8_t {
   none,      // nobody since the node was last in step, or since it started
   failover,  // a Sentinel, the cluster, or the node itself when it handed its role over
@@ -48,11 +44,6 @@ using Level = LogLevel;
 
 // 40 letters and digits. (Ids are hexadecimal, but tools and tests in the field invent others.)
 bool is_replid(Bytes text);
-// Replication ids of histories that a majority of voters has agreed on contain the epoch of their
-// leader (protocols/quorum_mode). 0 for all other ids.
-std::uint64_t epoch_of(Bytes replid);
-// `random`: a replication id without an epoch.
-std::string with_epoch(std::string random, std::uint64_t epoch);
 // A decimal offset in [0, kOffsetMax].
 std::optional<std::int64_t> parse_offset(Bytes text);
 // Makes the text of a peer safe for a log line or an error reply: control characters become '?',

@@ -13,17 +13,7 @@ namespace {
 using State = Failover::State;
 constexpr Duration kOrderPause = 50ms;  // to an old primary that does not follow yet
 constexpr Duration kReplyMax = 300ms;   // for the first answers on a new connection
-constexpr Duration kSettled = 100ms;    // then a leader has seen that it is back, or replaced it
 constexpr Duration kSwitchMax = 1s;     // from the end of a process to its successor
-
-// The primary was restarted without its data file: only its replicas still have the data.
-bool has_lost_its_data(const Group& group) {
-  const Info& own = *group.primary.info;
-  return !own.has_keys && !own.is_loading &&
-         std::ranges::any_of(group.replicas, [](const Peer& replica) {
-           return replica.info && replica.info->has_keys;
-         });
-}
 
 // When a process ends, its replicas lose the link at once. If one has a link again, it has reached
 // the process before us.
@@ -42,11 +32,13 @@ bool has_returned(const Group& group) {
   const AwakeInstant started = group.failover.started;
   if (primary.is_down() || !link.is_up()) return false;
   if (link.since() < started)
-    return link.alive_at() > started;  // stopped, or cut off, for a moment
+    return std::max(link.alive_at(), primary.info_at) > started;  // it was away for a moment
   // With leases, the old primary serves no clients before Sentinels give it a lease again, and
   // these have turned against it.
   return !must_have_turned(group) && primary.info && primary.info_at >= link.since() &&
-         !primary.info->is_replica && !has_lost_its_data(group);
+         !primary.info->is_replica &&
+         std::ranges::none_of(group.replicas,
+                              [&](const Peer& replica) { return outdoes(replica, primary); });
 }
 
 bool is_gone_for_good(Group& group, Step& step) {

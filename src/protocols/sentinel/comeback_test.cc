@@ -58,6 +58,7 @@ TEST_F(ComebackTest, one_that_comes_back_without_its_data_is_replaced) {
   end_process("p");
   run_for(kRestartMax - 20ms);
   servers["p"].more = "";
+  servers["p"].replid = id('2');
   restart_process("p");
   run_for(100ms);
   EXPECT_TRUE(is_ordered());

@@ -76,10 +76,12 @@ bool keeps_its_primary(Group& group, Step& step) {
   return true;
 }
 
-void ask_info_of_replicas(Group& group, Step& step) {
+void ask_info_of_members(Group& group, Step& step) {
   for (Peer& replica : group.replicas)
     if (replica.commands.is_up() && !replica.commands.is_overloaded())
       ask_info(group, replica, step);
+  if (group.primary.has_lost_writes && group.primary.commands.is_up())
+    ask_info(group, group.primary, step);  // whether it has taken a write meanwhile
 }
 
 void wait_for_votes(Group& group, Step& step) {
@@ -106,7 +108,9 @@ void select(Group& group, Step& step) {
     return replica.commands.is_up() && !replica.is_down() &&
            replica.info_at < group.failover.started;
   });
-  if (is_stale && step.now - group.failover.since < kFreshInfoWait) return;
+  const bool awaits_primary =
+      group.primary.has_lost_writes && group.primary.info_at < group.failover.started;
+  if ((is_stale || awaits_primary) && step.now - group.failover.since < kFreshInfoWait) return;
   const Peer* chosen = select_replica(group, step);
   if (!chosen) {
     group.failover.lacked_replica = true;
@@ -124,6 +128,11 @@ Duration handover_max(const Group& group) {
   return std::min<Duration>(kHandoverMax, group.settings.failover_timeout);
 }
 
+// It was chosen for the data of its last process.
+bool is_other_process(const Group& group, const Peer& chosen) {
+  return chosen.met_at > group.failover.since && chosen.info->is_replica;
+}
+
 // A primary that is to take its role back counts as down until it has.
 bool is_lost(Group& group, const Peer& chosen, const Step& step) {
   if (&chosen != &group.primary) return chosen.is_down();
@@ -131,7 +140,9 @@ bool is_lost(Group& group, const Peer& chosen, const Step& step) {
 }
 
 void send_no_one(Group& group, Peer& chosen, Step& step) {
-  if (is_lost(group, chosen, step)) return enter(group, State::select_replica, step);
+  if (is_lost(group, chosen, step) || is_other_process(group, chosen) ||
+      group.primary.met_at > group.failover.since)
+    return enter(group, State::select_replica, step);
   // If the old primary is back, the other Sentinels will soon give it leases again.
   if (must_have_turned(group) && step.self.clock - group.failover.voted_at > kTurnedFor / 2) {
     enter(group, State::wait_start, step);
@@ -169,12 +180,13 @@ void send_no_one(Group& group, Peer& chosen, Step& step) {
   step.announce(Level::notice, "+failover-state-wait-promotion", group, chosen);
 }
 
-// Handles the end of the chosen replica before its promotion: choose another, or, if it is back
-// without its new role, send the order again. Not at once: the order of another Sentinel ends our
+// Handles the end of the chosen replica before its promotion: choose again, or, if only the
+// connection has ended, send the order again. Not at once: the order of another Sentinel ends our
 // connections (CLIENT KILL), as ours ends its.
 State after_order(Group& group, const Peer& chosen, const Step& step) {
   const CommandLink& link = chosen.commands;
   if (group.failover.order.is_coordinated) return State::wait_promotion;
+  if (is_other_process(group, chosen)) return State::select_replica;
   // A voter on a slow disk answers our order late. A second candidate would undo its election.
   const bool is_electing = chosen.info && chosen.info->is_voter && link.is_up() &&
                            step.now - group.failover.since < kHandoverMax;
@@ -250,7 +262,7 @@ void note_progress(const Group& group, Peer& replica, const Address& to, Step& s
     replica.move = Move::in_progress;
     step.announce(Level::notice, "+slave-reconf-inprog", group, replica);
   }
-  // A replica that keeps its data waits for a person, and must not hold up the others.
+  // An earlier version may refuse the new primary, and must not hold up the others.
   if (replica.move == Move::in_progress &&
       (replica.info->is_link_up || replica.info->refuses_copy)) {
     replica.move = Move::done;
@@ -343,7 +355,7 @@ void start_failover(Group& group, const Order& order, Step& step) {
   for (Peer& replica : group.replicas) replica.move = Peer::Move::none;
   step.announce(Level::warning, "+try-failover", group);
   start_round(group, step);
-  ask_info_of_replicas(group, step);
+  ask_info_of_members(group, step);
 }
 
 void advance_failover(Group& group, Step& step) {
@@ -402,7 +414,7 @@ void switch_primary(Group& group, const Address& to, Step& step) {
   group.for_each_peer([&](Peer& peer) {
     peer.role_since = peer.source_since = step.now;
     peer.move = Peer::Move::none;
-    peer.has_lost_writes = peer.keeps_lost_writes = false;
+    peer.is_doubted = peer.has_lost_writes = false;
     if (peer.is_data()) peer.down_since.reset();
     peer.hello_sent_at.reset();
   });

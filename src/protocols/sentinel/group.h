@@ -24,6 +24,9 @@
 
 namespace banyan::sentinel {
 
+// For so long after a primary is back, another Sentinel may still be replacing it.
+inline constexpr Duration kSettled = 100ms;
+
 struct Peer {
   enum class Kind : std::uint8_t { primary, replica, sentinel };
   enum class Move : std::uint8_t { none, sent, in_progress, done };  // to follow a new primary
@@ -66,15 +69,16 @@ struct Peer {
   AwakeInstant role_since;                // since when it reports the role that it reports
   AwakeInstant source_since;              // since when it follows the primary that it follows
   AwakeInstant linked_since;              // or not
+  AwakeInstant refuses_since{};           // to copy that primary
   Identity identity = Identity::unknown;  // of its present process
   AwakeInstant met_at{};                  // that process
-  std::string member_replid{};            // of the last member that was there before
+  quorum::History member_history{};       // of the last member that was there before
   bool may_hang = false;                  // on its link to a primary that has restarted
   std::optional<AwakeInstant> rebooted_at{};
-  bool is_script_ended = false;    // by us, since it counts as down
-  bool is_behind = false;          // a primary that says so: a replica holds newer data
-  bool has_lost_writes = false;    // a primary that has restarted: another member keeps them
-  bool keeps_lost_writes = false;  // that member, if it does not follow the primary
+  bool is_script_ended = false;  // by us, since it counts as down
+  bool is_behind = false;        // a primary that says so: a replica holds newer data
+  bool is_doubted = false;       // a primary that has restarted: a member seems to outdo it
+  bool has_lost_writes = false;  // its own INFO has confirmed that
   Move move = Move::none;
   AwakeInstant moved_at{};
   std::int64_t stamp = 0;  // to be returned with a lease, once

@@ -8,17 +8,17 @@ namespace banyan::sentinel {
 namespace {
 
 using Identity = Peer::Identity;
-// Clients may write to a member that has returned empty before we see it.
-constexpr Duration kJustStarted = 30s;
 constexpr Duration kWitnessWait = 1s;  // for a replica to answer INFO
 
 bool has_marked_history(const Info& info) { return quorum::Lineage::of(info.replid).is_marked; }
 
-bool is_of_group(const Info& info, const std::string& replid) {
-  if (replid.find_first_not_of('0') == std::string::npos) return false;
-  const std::string group = quorum::Lineage::of(replid).group;
-  return !group.empty() && (quorum::Lineage::of(info.replid).group == group ||
-                            quorum::Lineage::of(info.previous_replid).group == group);
+bool is_of_group(const Info& info, const quorum::History& other) {
+  const auto group_of = [](const quorum::Position& end) {
+    return quorum::Lineage::of(end.replid).group;
+  };
+  return std::ranges::any_of(info.history.line, [&](const quorum::Position& end) {
+    return !group_of(end).empty() && std::ranges::count(other.line, group_of(end), group_of) > 0;
+  });
 }
 
 // The last process at its address had the primary's lineage, so the primary has lost nothing to it.
@@ -27,19 +27,47 @@ bool has_brought_other_data(const Group& group, const Peer& peer) {
   return &peer != &group.primary && info.has_only_loaded && info.has_keys &&
          has_marked_history(info) && group.primary.info &&
          has_marked_history(*group.primary.info) &&
-         is_of_group(*group.primary.info, peer.member_replid);
+         is_of_group(*group.primary.info, peer.member_history);
+}
+
+// A server that was made from a backup has the group's lineage. But a primary that restarts brings
+// no writes that the group never had, and no later term.
+bool has_left_group(const Group& group, const Peer& peer) {
+  const Info& info = *peer.info;
+  if (info.is_replica || info.history.is_guess || info.has_quorum) return false;
+  const auto has_diverged = [&](const quorum::History& other) {
+    return (peer.identity == Identity::stranger || other.id() == peer.member_history.id()) &&
+           quorum::compare(info.history, other) == quorum::Relation::diverged;
+  };
+  // What we know of the last process may be older than what we know of its replicas.
+  const auto is_witness = [&](const Peer& replica) {
+    return replica.info && replica.info->is_replica && !replica.info->history.is_guess &&
+           has_diverged(replica.info->history);
+  };
+  if (!has_diverged(peer.member_history) && std::ranges::none_of(group.replicas, is_witness))
+    return false;
+  if (peer.identity == Identity::stranger) return true;
+  const auto was_followed = [&](const Peer& replica) {  // by its last process, unseen by us
+    return replica.info && info.history.has_followed(replica.info->replid) &&
+           !peer.member_history.has_followed(replica.info->replid);
+  };
+  if (std::ranges::any_of(group.replicas, was_followed)) return false;
+  const bool has_later_term =
+      quorum::Lineage::of(info.replid).term > quorum::Lineage::of(peer.member_history.id()).term;
+  return &peer == &group.primary && (info.tenure == quorum::Tenure::restarted || has_later_term);
 }
 
 bool is_related(const Group& group, const Peer& peer) {
   const Info& info = *peer.info;
-  if ((info.is_behind && info.started_empty) || is_of_group(info, peer.member_replid)) return true;
+  if (has_left_group(group, peer)) return false;
+  if (info.is_behind && info.tenure == quorum::Tenure::blank) return true;
+  if (is_of_group(info, peer.member_history)) return true;
   if (has_brought_other_data(group, peer)) return false;
   const auto is_kin = [&](const Peer& other) {
     if (&other == &peer) return false;
     if (info.is_replica && info.primary == other.address) return true;
     return other.identity == Identity::member && other.info &&
-           (is_of_group(info, other.info->replid) ||
-            is_of_group(info, other.info->previous_replid));
+           is_of_group(info, other.info->history);
   };
   return is_kin(group.primary) || std::ranges::any_of(group.replicas, is_kin);
 }
@@ -54,14 +82,15 @@ bool has_witness(const Group& group, const Peer& peer) {
     return replica.identity == Identity::member && info && info->has_keys &&
            has_marked_history(*info) &&
            ((info->is_replica && info->primary == peer.address) ||
-            is_of_group(*info, peer.member_replid));
+            is_of_group(*info, peer.member_history));
   });
 }
 
 // Only a replica with the group's keys can show that a new process at the primary's address is a
 // stranger. Its last INFO may be older than those keys, so the verdict waits for a new one.
 bool awaits_witness(const Group& group, const Peer& peer, AwakeInstant now) {
-  if (&peer != &group.primary || peer.member_replid.empty() || !peer.info->has_keys) return false;
+  if (&peer != &group.primary || peer.member_history.line.empty() || !peer.info->has_keys)
+    return false;
   return now - peer.met_at < kWitnessWait &&
          std::ranges::any_of(group.replicas, [&](const Peer& replica) {
            return replica.commands.is_up() && (!replica.info || replica.info_at < peer.met_at);
@@ -74,16 +103,18 @@ bool is_foreign(const Group& group, const Peer& peer) {
   if (peer.identity == Identity::stranger) return true;
   if (!has_witness(group, peer)) return false;
   // A Redis that has restarted has forgotten its history. Only the place of one of ours tells.
-  if (!has_marked_history(info) && !quorum::Lineage::of(peer.member_replid).is_marked) return false;
+  if (!has_marked_history(info) && !quorum::Lineage::of(peer.member_history.id()).is_marked)
+    return false;
   if (info.is_replica) return info.is_link_up || info.has_keys;
-  return info.has_keys && !(info.started_empty && info.uptime < kJustStarted);
+  return info.has_keys && info.tenure != quorum::Tenure::blank;
 }
 
 Identity identity_of(const Group& group, const Peer& peer, const Step& step) {
   if (peer.info->is_loading) return peer.identity;
-  if (is_related(group, peer)) return Identity::member;
-  if (is_foreign(group, peer)) return Identity::stranger;
+  const bool is_kin = is_related(group, peer);
+  if (!is_kin && is_foreign(group, peer)) return Identity::stranger;
   if (awaits_witness(group, peer, step.now)) return Identity::unknown;
+  if (is_kin) return Identity::member;
   const bool may_tell = &peer == &group.primary || group.primary.is_down() ||
                         group.primary.identity != Identity::unknown;
   const bool is_confirmed =
@@ -100,42 +131,27 @@ void leave_old_address(Peer& peer, Step& step) {
   peer.messages.drop(step.now, step.out);
 }
 
-// The primary has restarted without writes that this member has. A member that follows the primary
-// tells it so itself; any other would take our order to follow as the decision of a failover.
-bool keeps_lost_writes(const Peer& primary, const Peer& peer) {
-  if (!primary.info || primary.info->is_replica || primary.info->is_loading ||
-      !has_marked_history(*primary.info) || !peer.info || peer.identity != Identity::member)
-    return false;
-  const Info& info = *peer.info;
-  if (!info.has_keys || (info.is_replica && info.primary == primary.address) ||
-      !is_of_group(info, primary.member_replid))
-    return false;
-  const auto before = quorum::Lineage::of(primary.member_replid);
-  const auto present = quorum::Lineage::of(primary.info->replid);
-  if (present.group != before.group) return primary.info->started_empty;
-  const std::uint32_t term = quorum::Lineage::of(info.replid).term;
-  return present.term < before.term &&
-         std::pair(present.term, primary.info->previous_end) < std::pair(term, info.offset);
-}
-
+// A member that follows the primary tells it of such writes itself. Any other could do so only
+// after our order to follow, which comes too late.
 void judge_losses(Group& group, Step& step) {
   Peer& primary = group.primary;
-  primary.has_lost_writes = false;
-  for (Peer& peer : group.replicas) {
-    const bool kept = std::exchange(peer.keeps_lost_writes, keeps_lost_writes(primary, peer));
-    if (!peer.keeps_lost_writes) continue;
-    if (!kept) step.announce(Level::warning, "+keeps-lost-writes", group, peer);
-    // Later a failover would cost the writes that the primary has taken meanwhile.
-    const bool is_cheap = primary.info->uptime < kJustStarted || !primary.info->has_keys;
-    if (is_cheap && !peer.is_down() && peer.info->priority != 0) primary.has_lost_writes = true;
-  }
+  const auto better = std::ranges::find_if(group.replicas, [&](const Peer& peer) {
+    return may_order(peer) && !peer.is_down() && peer.info->priority != 0 &&
+           outdoes(peer, primary) && has_marked_history(*primary.info);
+  });
+  // The primary may have taken a write since its last INFO, and then it keeps its role.
+  primary.is_doubted = better != group.replicas.end();
+  const bool had_lost = primary.has_lost_writes;
+  primary.has_lost_writes = primary.is_doubted && (had_lost || primary.info_at == step.now);
+  if (primary.has_lost_writes && !had_lost)
+    step.announce(Level::warning, "+keeps-lost-writes", group, *better);
 }
 
 }  // namespace
 
 void note_process(Peer& peer, const Info& info, const Step& step) {
   if (peer.info && peer.info->run_id == info.run_id) return;
-  if (peer.info && peer.identity == Identity::member) peer.member_replid = peer.info->replid;
+  if (peer.info && peer.identity == Identity::member) peer.member_history = peer.info->history;
   peer.identity = Identity::unknown;
   peer.met_at = step.now;
 }
@@ -162,9 +178,14 @@ bool has_joined_other_group(const Group& group, const Peer& replica) {
   if (!info.is_replica || is_source(primary) || std::ranges::any_of(group.replicas, is_source))
     return false;
   if (!primary.info) return info.is_link_up;
-  return !is_of_group(info, primary.info->replid) && !is_of_group(info, primary.member_replid) &&
-         !is_of_group(info, primary.info->previous_replid) &&
+  return !is_of_group(info, primary.info->history) && !is_of_group(info, primary.member_history) &&
          (info.is_link_up || has_marked_history(info));
+}
+
+bool outdoes(const Peer& peer, const Peer& primary) {
+  return primary.info && !primary.info->is_loading && !primary.info->has_quorum && peer.info &&
+         peer.info->has_keys &&
+         quorum::gives_way(primary.info->history, primary.info->tenure, peer.info->history);
 }
 
 bool may_order(const Peer& peer) {

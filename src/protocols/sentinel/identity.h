@@ -4,8 +4,9 @@
 // member would make it a replica, and so delete its data, or name it to clients as the primary.
 //
 // Vocabulary   A process is a *member* if it follows a member, or if its history has the lineage of
-//              a member's (quorum/lineage.h). It is a *stranger* if it has keys of another group or
-//              follows a primary of another group. What shows nothing either way, such as an empty
+//              a member's (quorum/lineage.h). It is a *stranger* if it has keys of another group,
+//              follows a primary of another group, or comes to the primary's address with writes
+//              that were made outside the group. What shows nothing either way, such as an empty
 //              server or a Redis, is a member as soon as a new lookup of its name has confirmed the
 //              address.
 // Invariants   A member stays one as long as its process lives. A stranger counts as down, and gets
@@ -26,6 +27,8 @@ void judge_identities(Group& group, Step& step);
 
 // The replica has been told to follow a server outside the group, and has its data.
 bool has_joined_other_group(const Group& group, const Peer& replica);
+// The primary would give way to this server, which has writes that it has lost in a restart.
+bool outdoes(const Peer& peer, const Peer& primary);
 // The peer has said on its present connection which process it is, and that one is a member.
 bool may_order(const Peer& peer);
 // The primary answers, but it is a stranger, or it has lost writes that a replica still has.

@@ -122,42 +122,106 @@ TEST_F(IdentityTest, a_replica_that_returns_with_keys_of_another_group_gets_no_h
   EXPECT_TRUE(heard("-stranger"));
 }
 
+// Lines of INFO. The history has the group's first id up to `end`, and then the id `own`.
+std::string told(std::int64_t end, const std::string& own, std::int64_t own_writes,
+                 const char* tenure) {
+  const quorum::Position first{IdentityTest::history('a', '1', 1), end};
+  const quorum::Position present{own, end + own_writes};
+  const quorum::History history{{first, present}, own_writes > 0 ? present : first};
+  return "db0:keys=1\r\nrepl_history:" + history.text() + "\r\nprimary_tenure:" + tenure + "\r\n";
+}
+
 struct LostWritesTest : IdentityTest {
-  // r1 is a former primary that returns when p has lost the group's data.
-  void return_after(const std::string& replid, const std::string& more, const char* later = "") {
+  const std::string restarted = history('a', '2', 1), former = history('a', '3', 1);
+
+  // r1 is a former primary that returns with 500 bytes when p has restarted.
+  void return_after(const std::string& replid, const std::string& more, const std::string& later) {
     begin();
     kill("r1");
     kill("r2");
     replace("p", replid, more);
-    speak_for(3s);
-    servers["p"].more += later;
-    speak_for(11s);
-    replace("r1", history('a', '3'), std::string(kKeys) + kOffset);
+    speak_for(14s);
+    servers["p"].more = later;
+    replace("r1", former, told(500, former, 0, "restarted") + kOffset);
     restart_process("r1");
     speak_for(15s);
   }
 };
 
 TEST_F(LostWritesTest, a_member_with_the_data_replaces_a_primary_that_is_back_empty) {
-  return_after(history('c', '2'), "primary_started_empty:1\r\n");
+  return_after(history('c', '2'), "", "");
   EXPECT_EQ(group().current_primary().host, "r1");
 }
 
-TEST_F(LostWritesTest, or_one_that_is_back_from_before_its_promotion) {
-  return_after(history('a', '2'), kKeys);
+TEST_F(LostWritesTest, or_one_that_is_back_with_a_part_of_them) {
+  return_after(restarted, told(300, restarted, 0, "restarted"),
+               told(300, restarted, 0, "restarted"));
   EXPECT_EQ(group().current_primary().host, "r1");
 }
 
-TEST_F(LostWritesTest, both_keep_their_data_if_the_primary_has_served_for_long) {
-  return_after(history('c', '2'), "primary_started_empty:1\r\n",
-               "db0:keys=1\r\nuptime_in_seconds:99\r\n");
-  EXPECT_TRUE(heard("+keeps-lost-writes"));
-  EXPECT_FALSE(was_sent("r1", "SLAVEOF") || was_sent("p", "SLAVEOF"));
-}
-
-TEST_F(LostWritesTest, a_primary_that_is_back_with_its_term_keeps_its_role) {
-  return_after(history('a', '2', 1), kKeys);
+TEST_F(LostWritesTest, a_primary_that_has_taken_a_write_since_its_last_info_keeps_its_role) {
+  return_after(restarted, told(300, restarted, 0, "restarted"), told(300, restarted, 9, "settled"));
+  EXPECT_FALSE(heard("+try-failover"));
   EXPECT_TRUE(was_sent("r1", "SLAVEOF p"));
+}
+
+TEST_F(LostWritesTest, a_primary_that_is_back_with_all_writes_keeps_its_role) {
+  return_after(restarted, told(500, restarted, 0, "restarted"),
+               told(500, restarted, 0, "restarted"));
+  EXPECT_TRUE(was_sent("r1", "SLAVEOF p"));
+}
+
+struct HistoriesTest : IdentityTest {
+  const std::string first = history('a', '1', 1);
+
+  void begin_with_histories() {
+    begin();
+    for (auto& [host, server] : servers) server.more = told(500, first, 0, "settled");
+    speak_for(11s);
+  }
+};
+
+TEST_F(HistoriesTest, a_server_made_from_a_backup_is_a_stranger_in_the_primarys_place) {
+  begin_with_histories();
+  const std::string staging = history('a', '2', 2);
+  replace("p", staging, told(100, staging, 9, "settled"));
+  speak_for(60s);
+  EXPECT_NE(group().primary.address.host, "p");
+  EXPECT_FALSE(was_sent("p", "SLAVEOF"));
+}
+
+TEST_F(HistoriesTest, a_replica_whose_history_has_diverged_is_not_promoted) {
+  begin_with_histories();
+  const std::string current = history('a', '2', 2), drill = history('a', '3', 2);
+  servers["p"].replid = current;
+  servers["p"].more = told(500, current, 9, "settled");
+  servers["r1"].replid = drill;
+  servers["r1"].more = told(500, drill, 900, "settled");
+  kill("r2");
+  speak_for(11s);
+  end_process("p");
+  speak_for(60s);
+  EXPECT_TRUE(heard("-failover-abort-no-good-slave"));
+  EXPECT_FALSE(was_sent("r1", "SLAVEOF NO"));
+}
+
+TEST_F(HistoriesTest, the_successor_of_a_restarted_primary_has_the_most_whatever_its_priority) {
+  begin_with_histories();
+  servers["r1"].more = told(400, first, 0, "settled");
+  servers["r1"].priority = 1;
+  const std::string restarted = history('a', '2', 1);
+  replace("p", restarted, told(300, restarted, 0, "restarted"));
+  speak_for(5s);
+  EXPECT_EQ(group().current_primary().host, "r2");
+}
+
+TEST_F(HistoriesTest, a_replica_that_refuses_a_working_primary_gets_the_verdict) {
+  begin_with_histories();
+  servers["r1"].more += "master_copy_refused:lacks_writes\r\n";
+  servers["r1"].lease_ms = 0;
+  speak_for(20s);
+  EXPECT_TRUE(was_sent("r1", "LEASE") && was_sent("r1", "SLAVEOF p"));
+  EXPECT_FALSE(was_sent("r2", "SLAVEOF"));
 }
 
 TEST_F(IdentityTest, a_replica_that_has_copied_another_group_is_not_promoted) {

@@ -4,6 +4,7 @@
 
 #include "base/number.h"
 #include "base/take_until.h"
+#include "protocols/quorum/guesses.h"
 
 namespace banyan::sentinel {
 namespace {
@@ -34,17 +35,31 @@ bool is_numbered(Bytes name, Bytes what) {
          name[what.size()] <= '9';
 }
 
+// What is known only when all fields have been read.
+struct Clues {
+  std::optional<quorum::History> history;
+  std::optional<quorum::Tenure> tenure;
+  quorum::Position previous;
+  Duration uptime{};
+  bool has_started_empty = false;
+};
+
+void read_clue(Bytes name, Bytes value, Clues& clues) {
+  if (name == "repl_history") clues.history = quorum::History::parse(value);
+  if (name == "primary_tenure") clues.tenure = quorum::parse_tenure(value);
+  if (name == "master_replid2") clues.previous.replid = value;
+  if (name == "second_repl_offset")
+    clues.previous.offset = std::max<std::int64_t>(parse_int(value).value_or(0), 1) - 1;
+  if (name == "uptime_in_seconds")
+    clues.uptime = std::chrono::seconds(
+        std::clamp<std::int64_t>(parse_int(value).value_or(0), 0, kSecondsMax));
+  if (name == "primary_started_empty") clues.has_started_empty = value == "1";
+}
+
 void read_identity(Bytes name, Bytes value, Info& info) {
   if (name == "run_id") info.run_id = value;
   if (name == "banyan_version") info.is_ours = true;
   if (name == "master_replid") info.replid = value;
-  if (name == "master_replid2") info.previous_replid = value;
-  if (name == "second_repl_offset")
-    info.previous_end = std::max<std::int64_t>(parse_int(value).value_or(0), 1) - 1;
-  if (name == "uptime_in_seconds")
-    info.uptime = std::chrono::seconds(
-        std::clamp<std::int64_t>(parse_int(value).value_or(0), 0, kSecondsMax));
-  if (name == "primary_started_empty") info.started_empty = value == "1";
   if (name == "primary_is_behind") info.is_behind = value == "1";
   if (name == "replica_only_loaded") info.has_only_loaded = value == "1";
   if (name == "primary_is_leaving") info.is_leaving = value == "1";
@@ -79,12 +94,19 @@ void read_field(Bytes name, Bytes value, Info& info) {
 
 Info parse_info(Bytes text) {
   Info info;
+  Clues clues;
   while (!text.empty()) {
     Bytes line = trim(take_until(text, '\n'));
     const Bytes name = take_until(line, ':');
+    read_clue(name, line, clues);
     read_identity(name, line, info);
     read_field(name, line, info);
   }
+  info.history = clues.history.value_or(
+      quorum::guess_history(clues.previous, {info.replid, info.offset}, info.has_keys));
+  if (!info.is_replica)
+    info.tenure = clues.tenure.value_or(
+        quorum::guess_tenure(info.has_keys, clues.has_started_empty, info.is_behind, clues.uptime));
   return info;
 }
 

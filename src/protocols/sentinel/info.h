@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "protocols/quorum/history.h"
 #include "protocols/sentinel/types.h"
 
 namespace banyan::sentinel {
@@ -15,9 +16,7 @@ struct Info {
   std::string run_id;
   bool is_ours = false;  // of the same make as this Sentinel
   std::string replid;    // of the history that its data belong to
-  std::string previous_replid;
-  std::int64_t previous_end = 0;  // the offset at which that history was left
-  Duration uptime{};
+  quorum::History history;
   bool is_replica = false;
   std::vector<Address> replicas;  // that a primary knows
   std::int64_t offset = 0;        // how much data it has
@@ -29,8 +28,8 @@ struct Info {
   // have them, and the last file with such writes.
   std::int64_t dropped_writes = 0;
   std::string dropped_file;
+  quorum::Tenure tenure = quorum::Tenure::settled;  // of a primary
   // Of a Banyan primary:
-  bool started_empty = false;
   bool is_behind = false;                // it has restarted, and a replica has writes that it lacks
   bool is_leaving = false;               // it wants to hand its role over and shut down
   std::vector<Address> better_replicas;  // for which it has stepped down; they are not connected

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "protocols/sentinel/identity.h"
 #include "protocols/sentinel/monitoring.h"
 
 namespace banyan::sentinel {
@@ -21,13 +22,26 @@ Peer& named_primary(Group& group) {
   return promoted ? *promoted : group.primary;
 }
 
+// A primary without leases waits a moment after its restart. Stamps end that wait: they tell it
+// that no member has more, and that no failover is about to replace it.
+bool may_confirm(const Group& group, const Peer& peer, const Step& step) {
+  return peer.info && peer.info->tenure == quorum::Tenure::restarted && may_order(peer) &&
+         group.failover.state == Failover::State::none &&
+         step.now - peer.commands.since() >= kSettled &&
+         std::ranges::all_of(group.replicas, [&](const Peer& replica) {
+           return may_order(replica) && replica.info_at >= peer.met_at;
+         });
+}
+
 bool may_give(Group& group, const Peer& peer, const Step& step) {
   const Lease& lease = group.lease;
   const bool is_free = step.now >= lease.until || lease.holder == peer.address;
   return &peer == &named_primary(group) && peer.stamp != 0 && is_free &&
          peer.identity != Peer::Identity::stranger && !peer.has_lost_writes &&
          (step.now >= lease.turned_until || lease.against != peer.address) && !peer.is_down() &&
-         peer.commands.silence(step.now) < lease.length && step.self.promises.kept(lease.promise);
+         (lease.length > 0s ? peer.commands.silence(step.now) < lease.length &&
+                                  step.self.promises.kept(lease.promise)
+                            : may_confirm(group, peer, step));
 }
 
 // A Sentinel that knows fewer Sentinels than its quorum has lost its state, or has yet to meet the
@@ -69,8 +83,11 @@ void renew_lease(Group& group, Step& step) {
   Peer& primary = named_primary(group);
   const Duration length = group.lease.length;
   const bool has_quorum = primary.info && primary.info->has_quorum;
-  const Duration without_leases = has_quorum ? kProbe : kQuestion;
+  Duration without_leases = has_quorum ? kProbe : kQuestion;
+  if (!primary.is_lease_given && may_give(group, primary, step)) without_leases = {};
   send_if_due(group, primary, length > 0s ? length / kRenewals : without_leases, step);
+  for (Peer& replica : group.replicas)  // tells it that a verdict will come
+    if (replica.info && replica.info->refuses_copy) send_if_due(group, replica, kQuestion, step);
   if (step.now >= group.lease.until || !group.lease.holder) return;
   const Address& holder = *group.lease.holder;
   Peer* const last = group.primary.address == holder ? &group.primary : group.find_replica(holder);

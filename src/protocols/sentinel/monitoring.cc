@@ -24,7 +24,7 @@ bool is_urgent(const Group& group, const Peer& peer) {
                           group.failover.state != Failover::State::none;
   if (peer.identity != Peer::Identity::member) return true;
   if (peer.kind == Peer::Kind::primary)
-    return peer.info && (peer.info->is_replica || peer.info->is_behind || peer.info->is_leaving);
+    return is_unfit(peer) || (peer.info && (peer.info->is_replica || peer.info->is_leaving));
   return in_trouble || (peer.info && (peer.info->link_down > 0s || !peer.info->is_link_up));
 }
 
@@ -97,7 +97,9 @@ void send_what_is_due(Group& group, Peer& peer, Step& step) {
     const bool is_old = !peer.is_info_current || step.now - peer.info_at >= period;
     const bool is_asked =
         peer.info_asked_at && step.now - *peer.info_asked_at < std::min<Duration>(1s, period);
-    if (is_old && !is_asked) ask_info(group, peer, step);
+    const bool needs_word =
+        peer.is_doubted && !peer.has_lost_writes && peer.info_asked_at <= peer.info_at;
+    if ((is_old && !is_asked) || needs_word) ask_info(group, peer, step);
   }
   peer.commands.ping_if_due(command_name(group, peer, "PING"),
                             std::min(periods.ping, group.settings.down_after), step.now, step.out);
@@ -120,6 +122,7 @@ void note_role(const Group& group, Peer& peer, const Info& info, Step& step) {
   }
   if (!peer.info || peer.info->primary != info.primary) peer.source_since = step.now;
   if (!peer.info || peer.info->is_link_up != info.is_link_up) peer.linked_since = step.now;
+  if (info.refuses_copy && !(peer.info && peer.info->refuses_copy)) peer.refuses_since = step.now;
 }
 
 struct Login {
@@ -290,14 +293,16 @@ void on_info(Group& group, Peer& peer, Bytes text, Step& step) {
     address = step.ours(group, address);
     add_replica(group, address, step);
   }
-  // A replica that came just before a failure may have the only copy. It could also be a stranger,
-  // so it is not taken while a known replica may have keys.
+  // A replica that came just before a failure may have the only copy. Beside a primary without a
+  // history it could also be a stranger, so it is not taken while a known replica may have keys.
   const auto is_empty = [](const Peer& replica) {
     return replica.commands.is_up() && replica.is_info_current && replica.info &&
            !replica.info->has_keys && !replica.info->is_loading;
   };
-  if (peer.info->better_replicas.empty() || !std::ranges::all_of(group.replicas, is_empty)) return;
-  add_replica(group, step.ours(group, peer.info->better_replicas.front()), step);
+  const bool has_past = peer.info->tenure == quorum::Tenure::restarted && peer.info->has_keys;
+  if (!has_past && !std::ranges::all_of(group.replicas, is_empty)) return;
+  for (const Address& address : peer.info->better_replicas)
+    add_replica(group, step.ours(group, address), step);
 }
 
 void ask_info(const Group& group, Peer& peer, Step& step) {

@@ -26,6 +26,17 @@ bool is_silent(const Group& group, const Peer& peer, const Step& step) {
   return peer.commands.silence(step.now) > group.settings.down_after;
 }
 
+// The primary loads its files, while a replica has followed its last process to the end.
+bool loads_needlessly(const Group& group) {
+  const Peer& primary = group.primary;
+  return primary.info && primary.info->is_loading && primary.info->is_ours &&
+         std::ranges::any_of(group.replicas, [&](const Peer& replica) {
+           return replica.info && !replica.is_down() && !replica.info->has_only_loaded &&
+                  replica.info->replid == primary.member_history.id() &&
+                  quorum::has_all_of(replica.info->history, primary.member_history);
+         });
+}
+
 bool seems_down(const Group& group, const Peer& peer, const Step& step) {
   const Duration patience = group.settings.down_after;
   if (is_gone(group, peer)) return true;
@@ -33,13 +44,15 @@ bool seems_down(const Group& group, const Peer& peer, const Step& step) {
   if (is_silent(group, peer, step) || has_vanished(group, peer)) return true;
   if (peer.kind != Peer::Kind::primary) return peer.identity == Peer::Identity::stranger;
   if (is_unfit(peer)) return true;
-  if (successor_of(group) && peer.info_at - peer.role_since > std::max(patience, kHandedOverMin))
+  const bool has_left_role = successor_of(group) || (peer.info && peer.info->has_only_loaded);
+  if (has_left_role && peer.info_at - peer.role_since > std::max(patience, kHandedOverMin))
     return true;
   // The server reports that it is a replica, and no Sentinel has made it a primary again.
   if (peer.info && peer.info->is_replica &&
       step.now - peer.role_since > patience + 2 * step.self.periods.info)
     return true;
-  const Duration reboot = group.settings.reboot_down_after;
+  Duration reboot = group.settings.reboot_down_after;
+  if (reboot == 0s && loads_needlessly(group)) reboot = patience;
   return reboot > 0s && peer.rebooted_at && step.now - *peer.rebooted_at > reboot;
 }
 

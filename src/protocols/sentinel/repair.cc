@@ -91,18 +91,21 @@ void repair_replicas(Group& group, Step& step) {
     const bool answers = replica.commands.is_up() &&
                          step.now - replica.commands.answered_at() <= 2 * step.self.periods.ping;
     if (!replica.info || !answers) continue;
-    if (replica.is_same_process(group.primary) || replica.keeps_lost_writes) continue;
+    if (replica.is_same_process(group.primary)) continue;
     if (is_in_doubt && !is_former_primary(group, *replica.info)) continue;
     if (stop_old_primary(group, replica, group.primary.address, step)) {
       step.announce(Level::notice, "+convert-to-slave", group, replica);
       continue;
     }
     const bool follows = replica.info->is_replica;
-    const bool is_wrong = !follows || replica.info->primary != group.primary.address;
-    const AwakeInstant since = std::max({follows ? replica.source_since : replica.role_since,
-                                         back_since(replica), replica.moved_at});
-    if (!is_wrong || !may_order(replica) || step.now - since <= wait || replica.info_at <= since)
-      continue;
+    const bool is_astray = !follows || replica.info->primary != group.primary.address;
+    const AwakeInstant since =
+        std::max({follows ? replica.source_since : replica.role_since, back_since(replica),
+                  replica.moved_at, replica.refuses_since});
+    // For a replica that refuses to copy the primary, the order is our verdict. It changes no role.
+    const bool is_due = is_astray ? step.now - since > wait
+                                  : replica.info->refuses_copy && step.now - since > kFreshInfo;
+    if (!is_due || !may_order(replica) || replica.info_at <= since) continue;
     if (!has_heard_majority(group, since)) continue;
     const bool is_primary_known = is_fresh(group, group.primary, step);
     if (!is_fresh(group, replica, step) || !is_primary_known) continue;

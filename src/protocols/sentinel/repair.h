@@ -1,5 +1,6 @@
 // Repair: corrects servers that do not match the configuration: an old primary that came back
-// becomes a replica, and a replica of another server follows the right primary.
+// becomes a replica, and a replica that follows another server, or refuses to copy the primary,
+// follows the primary.
 //
 // Invariants   Nothing is repaired while a failover is in progress, led by us or by the Sentinel
 //              that we voted for, nor while we do not see our configured primary working: an old

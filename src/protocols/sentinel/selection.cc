@@ -3,11 +3,13 @@
 #include <algorithm>
 #include <tuple>
 
-#include "protocols/quorum/lineage.h"
 #include "protocols/sentinel/identity.h"
 
 namespace banyan::sentinel {
 namespace {
+
+using quorum::Relation;
+using quorum::Tenure;
 
 constexpr int kPingsMissedMax = 5;
 constexpr int kLinkDownFactor = 10;
@@ -34,16 +36,23 @@ bool holds_data(const Info& info) {
   return info.is_link_up || info.link_down > 0s || info.offset > 1;
 }
 
-// The files of a replica may be of any age, and a primary that has stopped together with it may be
+bool has_restarted(const Info& info) {
+  return info.has_only_loaded || (!info.history.is_guess && (info.tenure == Tenure::restarted ||
+                                                             info.tenure == Tenure::blank));
+}
+
+// The files of a member may be of any age, and a primary that has stopped together with it may be
 // back soon with newer ones. Voters compare their data themselves.
-bool must_wait_for_primary(const Group& group, const Info& info, const Step& step) {
+bool must_wait_for_others(const Group& group, const Peer& member, const Step& step) {
   const Peer& primary = group.primary;
-  if (!info.has_only_loaded || info.is_voter || group.failover.order.is_forced ||
+  const Info& info = *member.info;
+  if (!has_restarted(info) || info.is_voter || group.failover.order.is_forced ||
       !primary.down_since)
     return false;
   const bool has_spoken =
       primary.info && (is_unfit(primary) || primary.is_behind || primary.info->is_replica);
-  return !has_spoken && step.now - *primary.down_since < group.settings.failover_timeout;
+  return !has_spoken && (step.now - *primary.down_since < group.settings.failover_timeout ||
+                         step.now - member.met_at < kFreshInfoMax);
 }
 
 // The primary sends this replica nothing, because it cannot hold the data. Only a person can prefer
@@ -59,7 +68,7 @@ bool is_suitable(const Group& group, const Peer& replica, Duration link_down, co
   if (replica.is_down() || !replica.commands.is_up() || !replica.info ||
       replica.identity != Peer::Identity::member || replica.is_same_process(group.primary))
     return false;
-  if (has_joined_other_group(group, replica) || must_wait_for_primary(group, *replica.info, step))
+  if (has_joined_other_group(group, replica) || must_wait_for_others(group, replica, step))
     return false;
   if (is_locked_out(group, replica)) return false;
   if (step.now - replica.commands.alive_at() > kPingsMissedMax * periods.ping) return false;
@@ -69,21 +78,46 @@ bool is_suitable(const Group& group, const Peer& replica, Duration link_down, co
          replica.info->link_down <= link_down && holds_data(*replica.info);
 }
 
-// It has returned with files from before its own promotion.
-bool has_forgotten_its_term(const Peer& primary) {
-  return primary.info->has_only_loaded && quorum::Lineage::of(primary.info->replid).term <
-                                              quorum::Lineage::of(primary.member_replid).term;
+// What the group's primary had when it last served, as far as we know. It has no line if the
+// primary died before we got its INFO.
+const quorum::History& served_history(const Peer& primary) {
+  const bool serves = primary.info && !primary.info->is_loading && !primary.info->has_only_loaded &&
+                      !is_unfit(primary);
+  return serves ? primary.info->history : primary.member_history;
 }
 
-// If the primary died before we got its INFO, we cannot tell which replicas share its history.
 bool shares_history(const Group& group, const Peer& replica) {
-  if (!group.primary.info || group.primary.info->replid.empty())
-    return !group.settings.has_strict_history;
-  // The history that counts is then the one from before the restart.
-  if (is_unfit(group.primary)) return replica.info->replid != group.primary.info->replid;
-  if (has_forgotten_its_term(group.primary))
-    return replica.info->replid == group.primary.member_replid;
-  return replica.info->replid == group.primary.info->replid;
+  const Bytes id = served_history(group.primary).id();
+  return id.empty() ? !group.settings.has_strict_history : replica.info->replid == id;
+}
+
+// Voters compare their data themselves, and a guess is no reason to leave a group without a
+// primary.
+bool may_succeed(const Group& group, const Peer& replica) {
+  const Peer& primary = group.primary;
+  const Info& info = *replica.info;
+  if (group.failover.order.is_forced || info.is_voter || info.tenure == Tenure::ordered)
+    return true;
+  if (outdoes(replica, primary)) return true;
+  if (is_unfit(primary) && primary.identity != Peer::Identity::stranger)
+    return primary.info->history.is_guess && info.replid != primary.info->replid;
+  const quorum::History& served = served_history(primary);
+  if (served.is_guess || info.history.is_guess) return true;
+  const Relation relation = quorum::compare(info.history, served);
+  // With leases, a failover goes on although the primary is back.
+  if (relation == Relation::contained && !primary.is_down() && !group.failover.order.is_coordinated)
+    return false;
+  return info.history.has_followed(served.id()) || quorum::has_all_of(info.history, served) ||
+         (relation == Relation::contained && !has_restarted(info));
+}
+
+// Among replicas that have followed the primary to its end, the priority decides, as in Redis.
+bool has_less(const Group& group, const Peer& replica, const Peer& other) {
+  const auto has_followed = [&](const Peer& each) {
+    return shares_history(group, each) && !each.info->has_only_loaded && !is_unfit(group.primary);
+  };
+  return !(has_followed(replica) && has_followed(other)) &&
+         quorum::compare(replica.info->history, other.info->history) == Relation::contained;
 }
 
 // Only a voter asks the others before it leads: any other replica would take writes at once,
@@ -122,17 +156,21 @@ Peer* select_replica(Group& group, const Step& step) {
     return (order.wanted == 0 || order.wanted == replica.id) &&
            (!order.is_coordinated || (replica.info && replica.info->is_link_up));
   };
-  const auto rank = [&](const Peer& replica) {
-    return std::tuple(!shares_history(group, replica), replica.info->priority,
-                      -replica.info->offset, Bytes(replica.run_id));
-  };
   const auto is_fit = [&](const Peer& replica) {
     return is_wanted(replica) && is_suitable(group, replica, link_down, step) &&
            (shares_history(group, replica) || !group.settings.has_strict_history);
   };
-  Peer* best = nullptr;
+  std::vector<Peer*> candidates;
   for (Peer& replica : group.replicas)
-    if (is_fit(replica) && (!best || rank(replica) < rank(*best))) best = &replica;
+    if (is_fit(replica) && may_succeed(group, replica)) candidates.push_back(&replica);
+  const auto rank = [&](const Peer* replica) {
+    const Info& info = *replica->info;
+    const bool is_outdone = std::ranges::any_of(
+        candidates, [&](const Peer* other) { return has_less(group, *replica, *other); });
+    return std::tuple(is_outdone, info.tenure != Tenure::ordered, !shares_history(group, *replica),
+                      info.priority, -info.offset, Bytes(replica->run_id));
+  };
+  Peer* const best = candidates.empty() ? nullptr : std::ranges::min(candidates, {}, rank);
 
   Peer& primary = group.primary;
   const Peer* const next = successor_of(group);
@@ -141,13 +179,16 @@ Peer* select_replica(Group& group, const Step& step) {
   if (!next->is_down()) {
     if (!next->commands.is_up() || !next->info || next->info_at <= primary.role_since)
       return nullptr;
-    if (!next->info->is_replica && is_fit(*next) &&
-        (shares_history(group, *next) || next->info->offset >= primary.info->offset))
+    if (!next->info->is_replica && is_fit(*next) && !(best && outdoes(*best, *next)) &&
+        !quorum::gives_way(next->info->history, next->info->tenure, primary.info->history))
       return group.find(next->id);
   }
   // The files of a primary that has restarted may be of any history.
-  const bool is_behind = best && (shares_history(group, *best) || primary.info->has_only_loaded) &&
-                         best->info->offset > primary.info->offset;
+  const Relation relation =
+      best ? quorum::compare(primary.info->history, best->info->history) : Relation::same;
+  const bool is_behind = relation == Relation::contained ||
+                         ((relation == Relation::diverged || relation == Relation::unrelated) &&
+                          primary.info->has_only_loaded);
   return !is_behind && is_wanted(primary) && may_lead_again(group, step) ? &primary : best;
 }
 

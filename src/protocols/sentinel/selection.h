@@ -1,10 +1,13 @@
 // Selection: chooses the replica that becomes the primary.
 //
 // Excluded are replicas that are down or unreachable, have priority 0, have sent no INFO lately,
-// lost their link long before the primary was down, or never had the primary's data. Among the
-// others, the lowest priority number wins, then the most data, then the lowest run id; but replicas
-// with the history of the last primary come before all others. In a group with repl-ack-mode
-// quorum, only voters are chosen.
+// lost their link long before the primary was down, never had the primary's data, or have a history
+// that has diverged from the primary's. A primary that has given way is replaced only by a member
+// whose history contains its own. In a group with repl-ack-mode quorum, only voters are chosen.
+//
+// A replica whose history is contained in that of another comes last, unless both have followed the
+// primary to its end. Next, one that a person has promoted goes first, then those with the history
+// of the last primary, then the lowest priority number, the most data and the lowest run id.
 //
 // A primary that is down because it has handed its role over is different. Its successor is chosen
 // if that leads; otherwise the primary itself, unless a replica has more of its data.

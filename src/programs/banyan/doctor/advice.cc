@@ -196,11 +196,16 @@ void advise_on_complaints(const Node& node, Advices& to) {
                               "writes, and is no copy.",
                               field(info, "refused_replica0")),
                   read_log});
+  if (!field(info, "dropped_writes_file").empty())
+    to.push_back({fmt::format("The file {} in the data directory has writes that a new primary did "
+                              "not have. Recover what you need from it, and then delete it.",
+                              field(info, "dropped_writes_file")),
+                  read_log});
   if (info.contains("master_copy_refused"))
     to.push_back(
-        {"This replica has writes that its primary lacks, and keeps them. It may have the last "
-         "good copy. Promote it to keep its data, or repeat REPLICAOF (CLUSTER REPLICATE in a "
-         "cluster) to replace them.",
+        {"This replica has writes that its primary lacks, and waits for a failover. If none comes, "
+         "it saves them to a file and copies the primary. To make it do that now, repeat "
+         "REPLICAOF.",
          read_log});
   else if (is(info, "master_link_status", "down"))
     to.push_back({fmt::format("This replica has no connection to its primary {}:{}, and its data "

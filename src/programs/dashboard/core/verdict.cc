@@ -112,6 +112,9 @@ class Judge {
       else if (each.facts.is_replica && !each.facts.is_linked)
         add(Level::warn, fmt::format("{} is cut off from its primary {}, and its data are old.",
                                      address, each.facts.primary));
+      if (!each.facts.dropped_file.empty())
+        add(Level::warn, fmt::format("{} has saved writes that its new primary lacked to {}.",
+                                     address, each.facts.dropped_file));
       if (each.facts.memory_max > 0 && each.facts.memory > each.facts.memory_max / 10 * 9)
         add(Level::warn, fmt::format("{} has used 90 % of its maxmemory.", address));
     }

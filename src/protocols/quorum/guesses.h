@@ -1,0 +1,35 @@
+// Guesses about servers that do not tell their history: Redis, Valkey and earlier versions of
+// Banyan. They name at most two replication ids, and cannot tell writes from pings.
+//
+// Threads   None; pure functions.
+#pragma once
+
+#include "protocols/quorum/history.h"
+#include "protocols/quorum/lineage.h"
+
+namespace banyan::quorum {
+
+// Every byte of the stream counts as a write. `previous` has no id if there is none.
+inline History guess_history(const Position& previous, const Position& present, bool has_keys) {
+  const bool has_previous = previous.replid.find_first_not_of('0') != std::string::npos;
+  History history{.line = {present}, .is_guess = true};
+  if (has_previous) history.line.insert(history.line.begin(), previous);
+  if (has_keys || present.offset > 0)
+    history.last_write = has_previous && present.offset <= previous.offset ? previous : present;
+  return history;
+}
+
+// Of a primary. One without keys has probably restarted without its files.
+inline Tenure guess_tenure(bool has_keys, bool has_started_empty, bool is_behind, Duration uptime) {
+  if (!has_keys || (has_started_empty && (is_behind || uptime < kYoung))) return Tenure::blank;
+  return is_behind ? Tenure::restarted : Tenure::settled;
+}
+
+// A promoted Redis offers an id without any past. Only its offset hints that it continues `own`.
+inline bool may_continue(const History& offer, const History& own) {
+  return offer.line.size() == 1 && !Lineage::of(offer.id()).is_marked &&
+         (!Lineage::of(own.id()).is_marked ||
+          offer.line.back().offset >= own.last_write.value_or(Position{}).offset);
+}
+
+}  // namespace banyan::quorum
