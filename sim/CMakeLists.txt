@@ -23,10 +23,10 @@ banyan_batches(units ${sources})
 banyan_sim_library(banyan_history ${units})
 target_link_libraries(banyan_history PUBLIC banyan_resp)
 
-# The worlds with whole servers are one unit, since they share the heaviest headers.
+# Most worlds with whole servers are one unit, since they share the heaviest headers.
 set(worlds)
 set(world_tests)
-foreach(batch "worlds;worlds/server;worlds/replication;worlds/active" worlds/sentinel worlds/cluster worlds/clients)
+foreach(batch "worlds;worlds/server;worlds/replication;worlds/active" worlds/histories worlds/sentinel worlds/cluster worlds/clients)
   list(TRANSFORM batch PREPEND ${here}/)
   banyan_files(sources tests ${batch})
   banyan_batches(units ${sources})

@@ -1,8 +1,10 @@
 // banyan-sim <world> [--seed N | --seeds A..B] [--trace]: runs a world for one seed or a range.
 // banyan-sim crowd <nodes>: how so many cores of Cluster replace ten primaries, and how much they
 // say.
+// banyan-sim search <mode> <depth | events>: tries all sequences of so many events, or one of them.
 //
 // Exit code 0 = all held, 1 = a seed failed (the first one is shown), 2 = wrong arguments.
+#include <algorithm>
 #include <csignal>
 #include <cstdio>
 #include <optional>
@@ -11,6 +13,7 @@
 
 #include "base/number.h"
 #include "sim/worlds/cluster/cluster_crowd.h"
+#include "sim/worlds/histories/histories_world.h"
 #include "sim/worlds/registry.h"
 
 namespace banyan::sim {
@@ -88,9 +91,29 @@ int weigh_crowd(std::string_view nodes) {
 void print_usage() {
   fmt::print(stderr,
              "banyan-sim <world> [--seed N | --seeds A..B] [--trace]\n"
-             "banyan-sim crowd <nodes>\n");
+             "banyan-sim crowd <nodes>\n"
+             "banyan-sim search sentinel|leases|cluster <depth | event,event,...>\n");
   for (const WorldSpec& world : all_worlds())
     fmt::print(stderr, "  {:12} {}\n", world.name, world.summary);
+}
+
+int search_histories(std::string_view name, std::string_view what) {
+  const auto* const named = std::ranges::find(histories::kModeNames, name);
+  const auto depth = parse_unsigned(what);
+  if (named == histories::kModeNames.end() || depth == 0U || depth > 16U) {
+    print_usage();
+    return 2;
+  }
+  const auto mode = static_cast<histories::Mode>(named - histories::kModeNames.begin());
+  if (!depth) {
+    const Result<> held = histories::replay(mode, what, true);
+    if (!held) fmt::print("{}\n", held.error().describe());
+    return held ? 0 : 1;
+  }
+  const auto report = histories::search(mode, static_cast<unsigned>(*depth));
+  fmt::print("{}, depth {}: {} sequences played, {} states concluded, {} findings\n", name, *depth,
+             report.sequences, report.states, report.findings);
+  return report.findings == 0 ? 0 : 1;
 }
 
 }  // namespace
@@ -99,6 +122,7 @@ void print_usage() {
 int main(int argc, char** argv) {
   using namespace banyan::sim;
   if (argc == 3 && std::string_view(argv[1]) == "crowd") return weigh_crowd(argv[2]);
+  if (argc == 4 && std::string_view(argv[1]) == "search") return search_histories(argv[2], argv[3]);
   const auto arguments = parse(std::span(argv + 1, static_cast<std::size_t>(argc - 1)));
   if (!arguments) {
     fmt::print(stderr, "{}\n", arguments.error().describe());

@@ -8,6 +8,7 @@
 #include "sim/worlds/cluster/key_migration_world.h"
 #include "sim/worlds/cluster/slot_migration_world.h"
 #include "sim/worlds/counter_world.h"
+#include "sim/worlds/histories/histories_world.h"
 #include "sim/worlds/replication/quorum_world.h"
 #include "sim/worlds/replication/replication_world.h"
 #include "sim/worlds/sentinel/sentinel_world.h"
@@ -52,6 +53,9 @@ constexpr WorldSpec kWorlds[] = {
        TRY_DO(run_disk_world(seed, trace));
        return {};
      }},
+    {.name = "histories",
+     .summary = "three whole servers stop and start: the best copy wins, and the others are saved",
+     .run = histories::run_random_sequence},
     {.name = "key_migration",
      .summary = "core of MIGRATE: clients always find the last value of a key",
      .run = [](std::uint64_t seed, bool trace) -> Result<> {

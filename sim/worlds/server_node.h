@@ -16,7 +16,8 @@ class ServerNode final : public Node {
   // `text`, in redis.conf's syntax, is read over `settings`.
   static std::unique_ptr<Node> start(Env& env, const config::Settings& settings, Bytes text);
 
-  ServerNode(Env& env, config::Loaded loaded) : server_(env, std::move(loaded)) {}
+  ServerNode(Env& env, config::Loaded loaded)
+      : server_(env, std::move(loaded), &static_cast<SimEnv&>(env)) {}
 
   server::Server& server() { return server_; }
 

@@ -257,6 +257,27 @@ def run_world(world: str, seeds: str) -> Tally:
     return tally
 
 
+def run_search(mode: str, depth: int) -> Tally:
+    name = f"sim search {mode}"
+    ended = watch([BUILD / "checked/bin/banyan-sim", "search", mode, depth], depth * RUNNER_LIMIT_S)
+    tally = failure(name, ended.output) if ended.code else Tally(passed=1)
+    tally.tests[name] = 0
+    tally.remarks = [ended.output[-8000:] if tally.failed else f"      {ended.output.strip()}"]
+    tally.cpu_seconds = ended.cpu_seconds
+    return tally
+
+
+def search_jobs(size: Size, needs: Builds) -> list[Job]:
+    """Each further event makes a search about nine times as long."""
+    if size.filter not in "histories" or not size.takes_world("histories"):
+        return []
+    depth = (5 if "BANYAN_SOAK" in os.environ else 4) if size.is_full else 2
+    return [Job(f"sim search {mode}", partial(run_search, mode, depth), "sim",
+                after=needs.need("checked", "sim", ["banyan-sim"]), guess_s=10,
+                command=f"./dev sim histories --search {mode} {depth}")
+            for mode in programs.SEARCH_MODES]
+
+
 def sim_jobs(size: Size, needs: Builds) -> list[Job]:
     jobs = []
     for world in worlds():
@@ -266,7 +287,7 @@ def sim_jobs(size: Size, needs: Builds) -> list[Job]:
             jobs.append(Job(f"sim {world}", partial(run_world, world, seeds), "sim",
                             after=needs.need("checked", "sim", ["banyan-sim"]), guess_s=30,
                             command=f"./dev sim {world} --seeds {seeds}"))
-    return jobs
+    return jobs + search_jobs(size, needs)
 
 
 def check_part(name: str, changed: list[str] | None) -> Part:

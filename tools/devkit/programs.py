@@ -12,6 +12,7 @@ from .common import BUILD, CPUS, ROOT, DevError, run, say
 
 SIM_SEEDS = 200  # of each world, in ./dev test --all
 FEWER_SEEDS = {"dashboard": 25}  # in its place
+SEARCH_MODES = ["sentinel", "leases", "cluster"]
 CHAOS_PROGRAMS = ["banyan", "banyan-server", "banyan-proxy", "banyan-dashboard", "banyan-relay",
                   "banyan-client-driver"]
 
@@ -39,9 +40,14 @@ def sim_command(words: list[str]) -> int:
     options.add_argument("--seed", type=int, help="one seed")
     options.add_argument("--seeds", default=f"1..{SIM_SEEDS}", help="a range of seeds: 1..1000")
     options.add_argument("--trace", action="store_true", help="print every event")
+    options.add_argument("--search", nargs=2, metavar=("MODE", "DEPTH"),
+                         help="for the world `histories`: try all sequences of so many events, or "
+                              f"one that a search has printed; MODE: {', '.join(SEARCH_MODES)}")
     options.add_argument("--preset", default="checked")
     chosen = options.parse_args(words)
     program = sim_program(chosen.preset)
+    if chosen.search:
+        return run([program, "search", *chosen.search])
     worlds = [chosen.world] if chosen.world else sim_worlds(program)
     if not worlds:
         raise DevError("banyan-sim has no worlds")
