@@ -103,11 +103,11 @@ Result<> DataLoader::on_end() {
 
 Restored restored_by(const DataLoader& loader) {
   Restored restored{.stream_db = 0, .expired = loader.expired()};
-  restored.ancestry = loader.origin().ancestry;
   restored.last_write = loader.origin().last_write;
   restored.was_watched = loader.origin().was_watched;
   // The stream continues in a database that this node lacks, so it cannot be followed from here.
   if (!loader.origin().has_stream_db) return restored;
+  restored.ancestry = loader.origin().ancestry;
   restored.stream_db = loader.origin().stream_db;
   const auto id = log::ReplicationId::parse(loader.origin().replication_id);
   const auto offset = log::Offset::from_wire(loader.origin().offset);

@@ -131,13 +131,15 @@ void leave_old_address(Peer& peer, Step& step) {
   peer.messages.drop(step.now, step.out);
 }
 
-// A member that follows the primary tells it of such writes itself. Any other could do so only
-// after our order to follow, which comes too late.
+// A member that does not follow the primary cannot claim its role. Beside a primary without a past,
+// only a member of its last process counts: a person may be adding a server with other data.
 void judge_losses(Group& group, Step& step) {
   Peer& primary = group.primary;
   const auto better = std::ranges::find_if(group.replicas, [&](const Peer& peer) {
     return may_order(peer) && !peer.is_down() && peer.info->priority != 0 &&
-           outdoes(peer, primary) && has_marked_history(*primary.info);
+           outdoes(peer, primary) && has_marked_history(*primary.info) &&
+           (is_of_group(*peer.info, primary.info->history) ||
+            is_of_group(*peer.info, primary.member_history));
   });
   // The primary may have taken a write since its last INFO, and then it keeps its role.
   primary.is_doubted = better != group.replicas.end();
@@ -184,7 +186,7 @@ bool has_joined_other_group(const Group& group, const Peer& replica) {
 
 bool outdoes(const Peer& peer, const Peer& primary) {
   return primary.info && !primary.info->is_loading && !primary.info->has_quorum && peer.info &&
-         peer.info->has_keys &&
+         (peer.info->has_keys || !peer.info->history.is_guess || primary.info->is_behind) &&
          quorum::gives_way(primary.info->history, primary.info->tenure, peer.info->history);
 }
 

@@ -215,6 +215,23 @@ TEST_F(HistoriesTest, the_successor_of_a_restarted_primary_has_the_most_whatever
   EXPECT_EQ(group().current_primary().host, "r2");
 }
 
+TEST_F(HistoriesTest, a_replica_whose_last_writes_have_deleted_all_keys_is_a_successor_too) {
+  begin_with_histories();
+  for (const char* host : {"r1", "r2"}) servers[host].more.erase(0, Bytes(kKeys).size());
+  const std::string restarted = history('a', '2', 1);
+  replace("p", restarted, told(300, restarted, 0, "restarted") + "primary_is_behind:1\r\n");
+  speak_for(5s);
+  EXPECT_NE(group().current_primary().host, "p");
+}
+
+TEST_F(HistoriesTest, a_new_replica_with_other_data_does_not_replace_an_empty_primary) {
+  servers["p"].replid = history('c', '2');
+  servers["r1"].replid = first;
+  servers["r1"].more = told(500, first, 0, "settled");
+  speak_for(20s);
+  EXPECT_FALSE(heard("+try-failover"));
+}
+
 TEST_F(HistoriesTest, a_replica_that_refuses_a_working_primary_gets_the_verdict) {
   begin_with_histories();
   servers["r1"].more += "master_copy_refused:lacks_writes\r\n";
