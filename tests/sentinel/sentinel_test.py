@@ -179,7 +179,7 @@ def keeps_its_role_over_a_restart(nodes: Nodes, data: list[Node]) -> None:
     assert data[0].info("replication")["role"] == "master"
     for replica in data[1:]:
         assert "MASTER MODE enabled" not in replica.log()
-    assert data[0].call("GET", "k") == b"v"
+    wait_until(lambda: data[0].call("GET", "k") == b"v", "it serves when it has been confirmed")
 
 
 def test_a_primary_that_is_restarted_at_once_keeps_its_role(nodes: Nodes):

@@ -272,7 +272,7 @@ def check_full_disk(nodes: Nodes, disk) -> None:
     assert node.call("BGSAVE") == "Background saving started"
     wait_until(lambda: node.info("persistence")["rdb_last_bgsave_status"] == "err", "it fails")
     assert "No space left on device" in node.log()
-    assert [each.name for each in disk.iterdir()] == ["dump.rdb"]
+    assert sorted(each.name for each in disk.iterdir()) == ["dump.rdb", "dump.rdb.lock"]
     assert (disk / "dump.rdb").read_bytes() == old
     assert node.error_of("SET", "k", "v").startswith("MISCONF")
     assert node.error_of("SAVE").startswith("ERR")

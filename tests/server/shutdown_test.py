@@ -1,6 +1,7 @@
 """How a node ends: by signals and by SHUTDOWN, what it saves, and which replicas it waits for."""
 import os
 import resource
+import shutil
 import signal
 from pathlib import Path
 
@@ -125,7 +126,7 @@ def test_a_node_that_cannot_save_does_not_end_unless_forced(nodes: Nodes):
     data.mkdir()
     node = nodes.banyan(dir=str(data), **SAVES)
     node.call("SET", "k", "v")
-    data.rmdir()
+    shutil.rmtree(data)
     assert node.error_of("SHUTDOWN") == "ERR Errors trying to SHUTDOWN. Check logs."
     node.process.terminate()
     wait_until(lambda: node.log().count("can't exit") == 2, "the signal is refused, too")
