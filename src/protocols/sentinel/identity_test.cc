@@ -232,6 +232,22 @@ TEST_F(HistoriesTest, a_new_replica_with_other_data_does_not_replace_an_empty_pr
   EXPECT_FALSE(heard("+try-failover"));
 }
 
+TEST_F(HistoriesTest, a_restarted_primary_without_leases_is_confirmed_although_we_have_voted) {
+  for (auto& [host, server] : servers) server.lease_ms = 0;
+  begin_with_histories();
+  end_process("p");
+  run_for(quorum::kRestartMax - 20ms);
+  tell(Asked{.primary = {"p", 6379}, .epoch = Epoch{9}, .candidate = id('a')});
+  const std::string restarted = history('a', '2', 1);
+  replace("p", restarted, told(500, restarted, 0, "restarted"));
+  servers["p"].lease_ms = 0;
+  restart_process("p");
+  run_for(500ms);
+  EXPECT_TRUE(std::ranges::any_of(commands, [](const auto& each) {
+    return each.first == "p" && each.second.starts_with("LEASE") && !each.second.ends_with(" 0");
+  }));
+}
+
 TEST_F(HistoriesTest, a_replica_that_refuses_a_working_primary_gets_the_verdict) {
   begin_with_histories();
   servers["r1"].more += "master_copy_refused:lacks_writes\r\n";

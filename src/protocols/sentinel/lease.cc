@@ -36,12 +36,12 @@ bool may_confirm(const Group& group, const Peer& peer, const Step& step) {
 bool may_give(Group& group, const Peer& peer, const Step& step) {
   const Lease& lease = group.lease;
   const bool is_free = step.now >= lease.until || lease.holder == peer.address;
-  return &peer == &named_primary(group) && peer.stamp != 0 && is_free &&
-         peer.identity != Peer::Identity::stranger && !peer.has_lost_writes &&
-         (step.now >= lease.turned_until || lease.against != peer.address) && !peer.is_down() &&
-         (lease.length > 0s ? peer.commands.silence(step.now) < lease.length &&
-                                  step.self.promises.kept(lease.promise)
-                            : may_confirm(group, peer, step));
+  if (&peer != &named_primary(group) || peer.stamp == 0 || !is_free || peer.is_down() ||
+      peer.identity == Peer::Identity::stranger || peer.has_lost_writes)
+    return false;
+  if (lease.length == 0s) return may_confirm(group, peer, step);
+  return (step.now >= lease.turned_until || lease.against != peer.address) &&
+         peer.commands.silence(step.now) < lease.length && step.self.promises.kept(lease.promise);
 }
 
 // A Sentinel that knows fewer Sentinels than its quorum has lost its state, or has yet to meet the

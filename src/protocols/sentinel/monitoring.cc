@@ -97,8 +97,11 @@ void send_what_is_due(Group& group, Peer& peer, Step& step) {
     const bool is_old = !peer.is_info_current || step.now - peer.info_at >= period;
     const bool is_asked =
         peer.info_asked_at && step.now - *peer.info_asked_at < std::min<Duration>(1s, period);
+    // A primary that has just restarted waits for our word, which depends on its next INFO.
+    const bool loads = peer.kind == Peer::Kind::primary && peer.info && peer.info->is_loading &&
+                       step.now - peer.met_at < period && step.now - peer.info_at >= kSettled;
     const bool needs_word =
-        peer.is_doubted && !peer.has_lost_writes && peer.info_asked_at <= peer.info_at;
+        (loads || (peer.is_doubted && !peer.has_lost_writes)) && peer.info_asked_at <= peer.info_at;
     if ((is_old && !is_asked) || needs_word) ask_info(group, peer, step);
   }
   peer.commands.ping_if_due(command_name(group, peer, "PING"),
