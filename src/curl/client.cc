@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <array>
+#include <deque>
 #include <map>
 
 #include "base/check.h"
@@ -72,12 +73,13 @@ class Transfer {
 
   // Checks the request and sets the options of the handle.
   Result<> prepare();
-  // After prepare(): whether the server has a name, for which set_ips() must be called.
+  // After prepare(): whether the server has a name, for which set_ip() must be called.
   bool needs_lookup() const {
     return request_.unix_socket.empty() && !server_.host.starts_with('[') &&
            !net::is_numeric(server_.host);
   }
-  Result<> set_ips(const std::vector<net::IpAddress>& ips);
+  // `patience` limits the time for connecting; zero: only the request's own deadline does.
+  Result<> set_ip(const std::string& ip, Duration patience);
   // Returns the outcome of a transfer that libcurl has ended with `code`.
   Result<HttpResponse> take_outcome(CURLcode code);
 
@@ -190,15 +192,12 @@ void Transfer::set_callbacks() {
   set(CURLOPT_WRITEDATA, this);
 }
 
-// The addresses replace the entry for this host in libcurl's DNS cache, so that libcurl does not
+// The address replaces the entry for this host in libcurl's DNS cache, so that libcurl does not
 // start its own resolver. Removing a handle would have to wait for that resolver's thread. The plus
 // sign lets the entry expire.
-Result<> Transfer::set_ips(const std::vector<net::IpAddress>& ips) {
-  std::string entry = fmt::format("+{}:{}", server_.host, server_.port);
-  char separator = ':';
-  for (const net::IpAddress& ip : ips)
-    entry += std::exchange(separator, ',') + ip.to_address().host;
-  ips_ = make_string_list({entry});
+Result<> Transfer::set_ip(const std::string& ip, Duration patience) {
+  set(CURLOPT_CONNECTTIMEOUT_MS, static_cast<long>(patience / 1ms));
+  ips_ = make_string_list({fmt::format("+{}:{}:{}", server_.host, server_.port, ip)});
   set(CURLOPT_RESOLVE, ips_.get());
   return check_options();
 }
@@ -230,6 +229,8 @@ class Multi {
   Result<> add(CURL* transfer, OnDone on_done);
   // Closes the transfer's connection. Nothing happens if the transfer is not running.
   void remove(CURL* transfer);
+
+  std::string last_reached;  // the address of a host name that is tried first
 
  private:
   class Socket;
@@ -360,6 +361,7 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
   Exchange& operator=(const Exchange&) = delete;
 
   void start() {
+    deadline_ = loop_.now() + transfer_.request().timeout;
     timer_ = loop_.call_after(transfer_.request().timeout,
                               [this] { end(fail(Errc::timed_out, "no answer in time")); });
     if (const Result<> prepared = transfer_.prepare(); !prepared)
@@ -378,14 +380,29 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
   void on_resolved(const Ips& ips) {
     if (has_ended_) return;
     if (!ips) return end(std::unexpected(ips.error()));
-    if (const Result<> set = transfer_.set_ips(*ips); !set)
+    for (const net::IpAddress& ip : *ips) untried_.push_back(ip.to_address().host);
+    std::ranges::rotate(untried_, std::ranges::find(untried_, multi_.last_reached));
+    try_next_address();
+  }
+
+  // libcurl gets one address at a time. Version 7.88 gives up a silent address in time, but does
+  // not begin with the next one before the time for all of them is over.
+  void try_next_address() {
+    ip_ = std::move(untried_.front());
+    untried_.pop_front();
+    const Duration patience = untried_.empty() ? Duration{} : (deadline_ - loop_.now()) / 2;
+    if (const Result<> set = transfer_.set_ip(ip_, std::max(patience, Duration{})); !set)
       return end(std::unexpected(set.error()));
     run_transfer();
   }
 
   void run_transfer() {
-    const Result<> added = multi_.add(transfer_.handle(),
-                                      [this](CURLcode code) { end(transfer_.take_outcome(code)); });
+    const Result<> added = multi_.add(transfer_.handle(), [this](CURLcode code) {
+      const bool is_unreached = code == CURLE_COULDNT_CONNECT || code == CURLE_OPERATION_TIMEDOUT;
+      if (is_unreached && !transfer_.may_be_sent() && !untried_.empty()) return try_next_address();
+      if (code == CURLE_OK && !ip_.empty()) multi_.last_reached = ip_;
+      end(transfer_.take_outcome(code));
+    });
     if (!added) end(std::unexpected(added.error()));
   }
 
@@ -411,6 +428,9 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
   Transfer transfer_;
   HttpClient::OnResponse on_response_;
   TimerId timer_ = TimerId::none;  // for the deadline, and after end() for the callback
+  Instant deadline_{};
+  std::string ip_;  // that is being tried, if the server has a name
+  std::deque<std::string> untried_;
   bool has_ended_ = false;
 };
 

@@ -1,16 +1,32 @@
 """Dashboards whose etcd is restored, is full, wants a login or speaks TLS."""
+import socket
+
 from dashboard.dashboard_store_test import store
 from dashboard.store_steps import (PASSWORD, PATIENCE_S, change, check_restore, login, start_page,
                                    wait_leads, wait_refusal, wait_trouble)
 from lib.etcd import Etcd, encoded, start_etcd
-from lib.nodes import Nodes
+from lib.nodes import Nodes, Skip
 from lib.tls import Certificates
+from lib.trouble import Machine
 from lib.wait import wait_until
 
 
 def test_it_leads_after_a_restore_to_an_earlier_revision(nodes: Nodes):
     etcd = start_etcd(nodes)
     check_restore(nodes, etcd, etcd.url)
+
+
+def test_it_leads_although_one_address_of_its_etcd_is_silent(nodes: Nodes):
+    """A socket whose listen queue is full answers no further connection."""
+    machine = Machine(nodes.folder)
+    machine.names.write_text("127.0.0.1 localhost\n::1 etcd\n127.0.0.1 etcd\n")
+    etcd = start_etcd(nodes)
+    if [each[4][0] for each in socket.getaddrinfo("etcd", 1, type=socket.SOCK_STREAM)] \
+            != ["::1", "127.0.0.1"]:
+        raise Skip("the resolver does not put the IPv6 address first")
+    with socket.create_server(("::1", etcd.port), family=socket.AF_INET6, backlog=0), \
+            socket.create_connection(("::1", etcd.port)):
+        wait_leads(start_page(nodes, nodes.banyan(), etcd.url.replace("127.0.0.1", "etcd")))
 
 
 def test_it_reads_a_restored_etcd_whose_revision_is_later(nodes: Nodes):
