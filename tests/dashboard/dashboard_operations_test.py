@@ -66,6 +66,25 @@ def test_a_replica_of_redis_is_promoted(nodes: Nodes):
     check_promotion(nodes.redis(), nodes.redis(), nodes)
 
 
+def test_a_promotion_is_written_to_the_configuration_files(nodes: Nodes):
+    """The server without a file is no obstacle."""
+    primary, replica = nodes.banyan(), nodes.banyan()
+    primary.config = primary.folder / "server.conf"
+    primary.config.touch()
+    primary.restart()
+    replica.follow(primary)
+    wait_until(lambda: "state=online" in primary.info("replication")["slave0"], "it has the data")
+    page = start_dashboard(nodes, url_of(primary))
+    wait_roles(page, primary, replica)
+    wait_job(page, carry_out(page, "/api/promote", node=replica.address))
+    assert f"replicaof 127.0.0.1 {replica.port}" in primary.config.read_text()
+    primary.call("ACL", "SETUSER", "default", "-config|rewrite")
+    wait_until(lambda: page.fetch("/api/promote", body={"node": primary.address})[0] == 200,
+               "the way back is offered")
+    job = wait_job(page, carry_out(page, "/api/promote", node=primary.address), "failed")
+    assert f"a restart would undo that. CONFIG REWRITE failed on {primary.address}" in job["text"]
+
+
 def test_a_replica_takes_the_place_of_a_dead_primary(nodes: Nodes):
     primary, replica, other = nodes.banyan(), nodes.banyan(), nodes.banyan()
     replica.follow(primary)

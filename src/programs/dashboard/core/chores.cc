@@ -225,6 +225,8 @@ bool is_refusal(const Order& order, const Value& reply) {
   // A server that obeys does not answer.
   if (verb_of(order) == "SHUTDOWN")
     return reply.text.starts_with("ERR ") || reply.text.starts_with("NOPERM ");
+  if (order.words == client::Words{"CONFIG", "REWRITE"})
+    return !reply.text.contains("without a config file");
   return verb_of(order) != "CLUSTER FORGET" || !reply.text.starts_with("ERR Unknown node");
 }
 

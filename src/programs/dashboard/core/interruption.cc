@@ -43,7 +43,7 @@ std::vector<Order> missing_orders(const Plan& plan, std::size_t step, const Surv
   // One that was to be removed may have become a primary meanwhile.
   if (plan.is_chore()) return orders.at(0).words[0] == "SHUTDOWN" ? std::vector<Order>() : orders;
   if (plan.promotion) {
-    const bool is_harmless = orders.at(0).words[0] == "REPLICAOF";  // when it is given twice
+    const bool is_harmless = step > 0 || orders.at(0).words[0] == "REPLICAOF";  // if given twice
     return is_harmless || !is_promoted(*plan.promotion, replies.at(0)) ? orders
                                                                        : std::vector<Order>();
   }

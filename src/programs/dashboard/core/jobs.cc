@@ -78,8 +78,10 @@ void Jobs::begin_step(Job& job, OnKept on_kept) {
 }
 
 void Jobs::give_orders(const Job& job) {
+  // After a promotion each server rewrites its file, whatever the others answer.
+  const bool stops_at_error = !job.plan.is_chore() && !(job.plan.promotion && job.step > 0);
   caller_.call_each(
-      job.plan.steps[job.step].orders, !job.plan.is_chore(),
+      job.plan.steps[job.step].orders, stops_at_error,
       [this, run = job.run](const std::vector<resp::Value>& replies) {
         Job* begun = find_running(run);
         if (begun == nullptr) return;
@@ -93,10 +95,12 @@ void Jobs::give_orders(const Job& job) {
           for (const Order& each : plan.withdrawal)
             if (each.address == given[i].address) withdrawal.push_back(each);
         caller_.call_each(withdrawal, false, [](const std::vector<resp::Value>&) {});
-        update(*begun,
-               {.state = State::failed,
-                .text = fmt::format("{}: {}", given[obeyed].address, replies[obeyed].text)},
-               kIgnored);
+        std::string text = fmt::format("{}: {}", given[obeyed].address, replies[obeyed].text);
+        if (plan.promotion && begun->step > 0)
+          text =
+              "The roles have changed, but a restart would undo that. CONFIG REWRITE failed on " +
+              text;
+        update(*begun, {.state = State::failed, .text = std::move(text)}, kIgnored);
       });
 }
 

@@ -65,6 +65,12 @@ void use_servers(const Change& change, Plan& plan) {
                     "configuration says `replicaof {1} {2}`.",
                     change.group.primary, to.host, port));
   }
+  std::vector<Order>& rewrites = plan.steps.emplace_back().orders;
+  for (const std::string& each : change.group.nodes)
+    if (change.survey.nodes().at(each).is_up()) rewrites.push_back({each, {"CONFIG", "REWRITE"}});
+  plan.effects.emplace_back(
+      "The servers write their new roles to their configuration files, so that a restart keeps "
+      "them.");
   plan.effects.push_back(
       change.survey.listed().contains(change.group.name)
           ? "The proxies find the new primary by themselves."
