@@ -58,10 +58,16 @@ void PrimarySearch::on_verdict(Group& group, const std::optional<Sentinels::Verd
   }
   roles_.set_replicas(group, verdict->replicas);
   Server& named = servers_.data_server_at(verdict->primary);
-  if (verdict->epoch < group.epoch) return;
+  if (verdict->epoch < group.epoch) {
+    if (verdict->is_of_majority) on_lower_epoch(group, named, verdict->epoch);
+    return;
+  }
   const auto replaced = group.replaced.find(&named);
   if (replaced != group.replaced.end() && replaced->second >= verdict->epoch) {
-    if (group.is_in_doubt) return_if_mistaken(group, named, verdict->epoch);
+    if (!group.is_in_doubt) return;
+    if_role_is_lost(group, [this, &group, &named, epoch = verdict->epoch] {
+      if (epoch >= group.epoch) confirm(group, named, epoch);
+    });
   } else if (&named == group.primary && !group.is_in_doubt) {
     group.epoch = verdict->epoch;
   } else {
@@ -69,19 +75,30 @@ void PrimarySearch::on_verdict(Group& group, const std::optional<Sentinels::Verd
   }
 }
 
-// The Sentinels still name a server that we have replaced. Usually they are about to announce the
-// switch. If its successor is a replica or is gone, there was no failover, and no higher epoch will
-// come. A connection that merely ends proves nothing, since a promotion closes connections.
-void PrimarySearch::return_if_mistaken(Group& group, Server& named, std::uint64_t epoch) {
-  Server& successor = *group.primary;
-  if (std::exchange(successor.is_asked, true)) return;
-  ask_role(successor, false, [this, &group, &named, &successor, epoch](const auto& answers) {
-    successor.is_asked = false;
-    const bool is_mistake =
+// Sentinels that were set up again count from zero. But the majority may also be about to hear of a
+// failover, so it does not take us away from a primary that still has the role.
+void PrimarySearch::on_lower_epoch(Group& group, Server& named, std::uint64_t epoch) {
+  const auto start_over = [this, &group, &named, epoch] {
+    group.epoch = epoch;
+    group.replaced.clear();
+    confirm(group, named, epoch);
+  };
+  if (group.primary == nullptr || group.primary == &named) return start_over();
+  if_role_is_lost(group, start_over);
+}
+
+// The Sentinels name another server than our primary, in no later epoch. Usually they are about to
+// announce a switch. If our primary is a replica or is gone, no higher epoch will come. A
+// connection that merely ends proves nothing, since a promotion closes connections.
+void PrimarySearch::if_role_is_lost(Group& group, Task then) {
+  Server& primary = *group.primary;
+  if (std::exchange(primary.is_asked, true)) return;
+  ask_role(primary, false, [&group, &primary, then = std::move(then)](const auto& answers) mutable {
+    primary.is_asked = false;
+    const bool is_lost =
         answers ? !answers->front().items.empty() && answers->front().items[0].text != "master"
-                : answers.error().code() == Errc::timed_out || successor.is_resting();
-    if (is_mistake && group.primary == &successor && epoch >= group.epoch)
-      confirm(group, named, epoch);
+                : answers.error().code() == Errc::timed_out || primary.is_resting();
+    if (is_lost && group.primary == &primary) then();
   });
 }
 

@@ -7,8 +7,8 @@
 //               the group is in doubt and the known primary cannot be reached. If it then
 //               fails too, or turns out to be a replica, the Sentinels' verdict holds again. The
 //               replies to ROLE also show how far each replica lags behind.
-// Invariants    A server has at most one question of poll() outstanding. The epoch of a group never
-//               decreases.
+// Invariants    A server has at most one question of poll() outstanding. The epoch of a group
+//               decreases only when a majority of its Sentinels has a lower one.
 // Threads       The loop's.
 // Failure       A question that fails is ignored; the next poll() asks again.
 #pragma once
@@ -45,7 +45,8 @@ class PrimarySearch {
  private:
   void watch_sentinels(Group& group, const Origin& origin);
   void on_verdict(Group& group, const std::optional<Sentinels::Verdict>& verdict);
-  void return_if_mistaken(Group& group, Server& named, std::uint64_t epoch);
+  void on_lower_epoch(Group& group, Server& named, std::uint64_t epoch);
+  void if_role_is_lost(Group& group, Task then);
   void confirm(Group& group, Server& server, std::uint64_t epoch);
   void ask_role(Server& server, bool pings, Asker::OnAnswers on_answers);
   void ask_roles(Group& group);

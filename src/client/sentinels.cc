@@ -113,13 +113,28 @@ void Sentinels::on_answers(Source& from, const Result<std::vector<resp::Value>>&
     if (verdict) ask();  // it is back, and may know more than the others
     return;
   }
+  from.has_answered = verdict.has_value();
   if (verdict && (!best_ || verdict->epoch > best_->epoch)) best_ = std::move(verdict);
   const auto is_awaited = [this](const Source& each) {
     return each.is_asked && (!each.has_failed || !best_);
   };
   const bool is_news = best_ && epoch_ && best_->epoch > *epoch_;
   if (!is_news && std::ranges::any_of(sources_, is_awaited)) return;
-  if (best_) epoch_ = std::max(epoch_.value_or(0), best_->epoch);
+  end_round();
+}
+
+void Sentinels::end_round() {
+  std::size_t named = 0, answered = 0;
+  for (Source& source : sources_) {
+    const bool has_answered = std::exchange(source.has_answered, false);
+    if (!source.id.empty()) continue;
+    ++named;
+    if (has_answered) ++answered;
+  }
+  if (best_) {
+    best_->is_of_majority = 2 * answered > named;
+    epoch_ = std::max(best_->is_of_majority ? 0 : epoch_.value_or(0), best_->epoch);
+  }
   is_in_round_ = false;
   // Also if another round is wanted: while a group is in doubt, that is nearly always so.
   on_verdict_(std::exchange(best_, std::nullopt));

@@ -29,6 +29,7 @@ class Sentinels {
     Address primary;
     std::uint64_t epoch = 0;
     std::vector<Address> replicas;
+    bool is_of_majority = false;  // most of the Sentinels that the URL names know no higher epoch
   };
   using OnVerdict = std::function<void(const std::optional<Verdict>&)>;
 
@@ -46,9 +47,11 @@ class Sentinels {
     Server* server;
     std::string id = {};  // empty if the URL names it
     bool is_asked = false;
-    bool has_failed = false;  // to answer the last question
+    bool has_failed = false;    // to answer the last question
+    bool has_answered = false;  // in this round
   };
 
+  void end_round();
   void learn(const resp::Value& others);
   void on_answers(Source& from, const Result<std::vector<resp::Value>>& answers);
 
@@ -61,7 +64,7 @@ class Sentinels {
   bool is_in_round_ = false, asks_again_ = false;
   bool is_primary_in_question_ = false;
   std::optional<Verdict> best_;
-  std::optional<std::uint64_t> epoch_;  // the highest of all verdicts
+  std::optional<std::uint64_t> epoch_;  // the highest of all verdicts since that of a majority
 };
 
 // The fields of SENTINEL MASTER and its like: a flat list in RESP2, a map in RESP3. Null: absent.

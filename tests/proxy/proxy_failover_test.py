@@ -67,6 +67,20 @@ def test_sentinels_that_the_url_does_not_name_are_learned(nodes: Nodes):
     assert replica.call("GET", "k") == b"new"
 
 
+def test_sentinels_that_count_their_epochs_anew_are_followed(nodes: Nodes):
+    primary, replica = pair(nodes)
+    watcher = sentinel(nodes, server_path(), primary, "sentinel config-epoch g 5000")
+    proxy = start_proxy(nodes, f"redis+sentinel://{watcher.address}/g")
+    assert proxy.call("SET", "k", 1) == "OK"
+    watcher.kill()
+    watcher.config.write_text(f"sentinel monitor g 127.0.0.1 {primary.port} 1\n")
+    watcher.start("--sentinel")
+    wait_until(lambda: watcher.call("SENTINEL", "FAILOVER", "g"), "it knows a good replica", 30)
+    wait_until(lambda: proxy.call("SET", "k", "new") and replica.call("GET", "k") == b"new"
+               and primary.call("ROLE")[0] == b"slave" and proxy.call("SET", "k", 2),
+               "the proxy writes to the new primary", 30)
+
+
 def test_a_refused_login_keeps_no_connection_to_a_sentinel_with_a_password(nodes: Nodes):
     watcher = sentinel(nodes, server_path(), nodes.banyan(), "requirepass secret")
     proxy = start_proxy(nodes, f"redis+sentinel://{watcher.address}/g",
