@@ -8,13 +8,20 @@ namespace banyan::quorum_mode {
 
 namespace {
 
+constexpr Bytes kBlanks = " \t\r";
+
+Bytes without_blanks(Bytes text) {
+  text.remove_prefix(std::min(text.find_first_not_of(kBlanks), text.size()));
+  return text.substr(0, text.find_last_not_of(kBlanks) + 1);
+}
+
 // Removes a line from `text`, and returns its first word and the rest.
 std::pair<Bytes, Bytes> take_voter_line(Bytes& text) {
   const std::size_t end = std::min(text.find('\n'), text.size());
-  const Bytes line = text.substr(0, end);
+  const Bytes line = without_blanks(text.substr(0, end));
   text.remove_prefix(std::min(end + 1, text.size()));
-  const std::size_t space = std::min(line.find(' '), line.size());
-  return {line.substr(0, space), line.substr(std::min(space + 1, line.size()))};
+  const std::size_t space = std::min(line.find_first_of(kBlanks), line.size());
+  return {line.substr(0, space), without_blanks(line.substr(space))};
 }
 
 }  // namespace
@@ -41,7 +48,7 @@ Result<VoterFile> parse_voter_file(Bytes text) {
     } else if (name == "complete") {
       file.is_complete = value == "yes";
     } else {
-      return fail("a line begins with an unknown word");
+      return fail(fmt::format("a line begins with the unknown word '{}'", name));
     }
   }
   if (!has_epoch) return fail("it names no epoch");
@@ -74,7 +81,7 @@ Result<Seat> parse_seat(Bytes text) {
       if (!list) return fail("a former list cannot be read");
       seat.former.push_back(*list);
     } else {
-      return fail("a line begins with an unknown word");
+      return fail(fmt::format("a line begins with the unknown word '{}'", name));
     }
   }
   if (!has_roster) return fail("it has no roster");

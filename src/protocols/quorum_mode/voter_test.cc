@@ -220,6 +220,8 @@ TEST(VoterFile, is_read_as_it_was_written) {
   const VoterFile file{{Epoch{7}, "10.0.0.1:6379"}, true};
   EXPECT_EQ(parse_voter_file(to_text(file)).value(), file);
   EXPECT_EQ(parse_voter_file(to_text(VoterFile())).value(), VoterFile());
+  EXPECT_EQ(parse_voter_file(" epoch\t7 \r\n  \ncandidate  10.0.0.1:6379 \ncomplete yes ").value(),
+            file);
   EXPECT_FALSE(parse_voter_file("complete yes\n"));
   EXPECT_FALSE(parse_voter_file("epoch 5\nlater 1\n"));
 }
