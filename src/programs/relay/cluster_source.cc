@@ -67,7 +67,12 @@ class ClusterSource final : public Source {
     }
     const std::vector<ClusterNode> nodes = parse_cluster_nodes(replies[0].text);
     const auto self = std::ranges::find_if(nodes, &ClusterNode::is_self);
-    if (self == nodes.end()) return fail("the reply to CLUSTER NODES cannot be understood");
+    if (self == nodes.end()) {
+      if (has_begun_ || context_.servers.is_cluster)
+        return fail("the reply to CLUSTER NODES cannot be understood");
+      group_ = watch_group(context_);  // it is no node of a cluster, though it may offer a stream
+      return {};
+    }
     // A node that has been reset or removed knows nothing of the cluster that is being followed.
     const bool is_stranger =
         !table_.shards().empty() && !others_.empty() &&
