@@ -55,6 +55,12 @@ void SimStream::watch_writable(bool on) {
   if (on && process_->is_alive()) owner_->wake(id_);
 }
 
+// Only the request for a connection is modelled.
+Duration SimStream::unacknowledged_for() const {
+  const Socket* socket = process_->is_alive() ? network_.find(id_) : nullptr;
+  return socket && !socket->is_connected ? 1us : Duration{};
+}
+
 Address SimStream::local() const {
   const Socket* socket = process_->is_alive() ? network_.find(id_) : nullptr;
   return socket ? socket->local : Address{};

@@ -42,6 +42,7 @@ class SimStream final : public Stream {
   Address local() const override;
   Address peer() const override;
   int descriptor() const override { return static_cast<int>(id_) % 10'000 + 8; }
+  Duration unacknowledged_for() const override;
   void set_keep_alive(std::chrono::seconds interval) override;
   void set_no_delay(bool) override {}
   void reset_on_close() override { reset_on_close_ = true; }

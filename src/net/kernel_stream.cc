@@ -109,6 +109,8 @@ Address KernelStream::local() const {
 }
 
 Duration KernelStream::unacknowledged_for() const {
+  if (state_ == State::connecting && attempt_)
+    return std::max<Duration>(loop_->now() - attempt_->resolved_at, 1us);
   if (!is_tcp() || state_ != State::connected || !socket_.is_open()) return {};
   return net::unacknowledged_for(socket_.get());
 }

@@ -96,9 +96,21 @@ Duration unacknowledged_for(int fd) {
   tcp_info info{};
   socklen_t size = sizeof info;
   if (::getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &size) != 0) return {};
-  // A peer that reads nothing closes its window. Then nothing is in flight, and it counts as alive.
-  if (info.tcpi_unacked == 0) return {};
+  // Nothing is in flight if the peer has closed its window, or if there is no route to it. The
+  // kernel sends probes in both cases, and counts those that a living peer would have answered.
+  if (info.tcpi_unacked == 0 && info.tcpi_probes == 0) return {};
   return std::chrono::milliseconds(info.tcpi_last_ack_recv);
+}
+
+// Linux gives even a new socket a segment size. A kernel that only imitates TCP_INFO leaves it out,
+// together with the fields that we need.
+bool kernel_reports_acknowledgements() {
+  const Result<os::Descriptor> socket = open_socket(AF_INET);
+  if (!socket) return true;
+  tcp_info info{};
+  socklen_t size = sizeof info;
+  return ::getsockopt(socket->get(), IPPROTO_TCP, TCP_INFO, &info, &size) == 0 &&
+         info.tcpi_snd_mss != 0;
 }
 
 void set_reset_on_close(int fd) {

@@ -52,6 +52,8 @@ void set_option(int fd, int level, int name, int value);
 void set_keep_alive(int fd, std::chrono::seconds interval);
 // See Stream::unacknowledged_for().
 Duration unacknowledged_for(int fd);
+// False where unacknowledged_for() is always zero, as under gVisor.
+bool kernel_reports_acknowledgements();
 // Makes close() send a reset instead of an orderly end.
 void set_reset_on_close(int fd);
 

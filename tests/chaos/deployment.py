@@ -89,7 +89,8 @@ class Deployment:
         faults = {row for events in plan.rounds for event in events for row in event.rows}
         self.clock_library = compile_clock(folder) if "wrong-clock" in faults else None
         self.disk_library = compile_library(folder) \
-            if faults & {"power-loss", "slow-disk", "hung-disk"} else None
+            if faults & {"power-loss", "withdrawn-route", "power-loss-after-rejoining",
+                         "slow-disk", "hung-disk"} else None
         self.names = Counter[str]()
         self.sites: list[Site] = []
         self.strangers: list[Member] = []

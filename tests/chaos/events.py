@@ -19,6 +19,10 @@ from .returns import RETURNS
 from .story import Blow, Story
 from .workload import Workload
 
+LEEWAY_S = 0.15  # for making a cut and mending it
+FAILOVER_S = 3   # one that a fault has caused has happened by then
+EARLY_S = 10     # three seconds for the failover, the rest for the clients; less than any timeout
+
 
 class Events:
     def __init__(self, workload: Workload, promise: Promise, story: Story, events: Round) -> None:
@@ -83,10 +87,19 @@ class Events:
             f"{each} (primary)" if each in primaries else str(each) for each in members))
         with fault.strike(Scene(self.deployment, blow, random.Random(event.seed), comeback)):
             blow.struck = time.monotonic()
-            time.sleep(event.length_s)
-            if event.is_lasting and len(self.events) == 1:
+            time.sleep(min(event.length_s, fault.harmless_s - LEEWAY_S) if fault.harmless_s
+                       else event.length_s)
+            if event.is_lasting and len(self.events) == 1 and not fault.harmless_s:
                 self.outlast(fault, target, blow)
         self.journal.note(f"END {event}")
+        if len(self.events) == 1 and time.monotonic() - blow.began <= fault.harmless_s:
+            self.expect_same_primaries()
+
+    def expect_same_primaries(self) -> None:
+        time.sleep(FAILOVER_S)
+        if risen := [str(each) for each in self.deployment.servers()
+                     if each not in self.primaries and each.leads()]:
+            self.journal.find("recovery/needless-failover", f"{' '.join(risen)} took over")
 
     def can_do_without(self, fault: Fault, target: Target, blow: Blow) -> bool:
         """Whether the promises say that the clients of the struck site are served meanwhile."""
@@ -117,8 +130,9 @@ class Events:
                 return True
             return can_do_without and {"all": True, "servers": not client.needs_network,
                                        "reads": not client.writes, "nobody": False}[fault.serves]
-        limit_s = self.deployment.failure_timeout_s + self.promise.served_s + \
-            self.workload.route.patience_s
+        limit_s = self.workload.route.patience_s + (
+            EARLY_S if fault.is_noticed_early
+            else self.deployment.failure_timeout_s + self.promise.served_s)
         try:
             insist(partial(self.workload.require_served, time.monotonic(),
                            list(filter(is_entitled, self.workload.clients))),

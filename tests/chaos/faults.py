@@ -1,19 +1,22 @@
 """The tables of faults, and of the members that they strike."""
+import itertools
 import random
 import signal
+import time
 from collections.abc import Callable, Iterator
-from contextlib import AbstractContextManager, ExitStack, contextmanager
+from contextlib import AbstractContextManager, ExitStack, contextmanager, suppress
 from dataclasses import dataclass
 
 from . import setups
 from .deployment import Deployment, Site, any_group
-from .member import Kind, Member
+from .member import TROUBLE, Kind, Member
 from .patience import TooLate, insist, require
 from .returns import RETURNS, Return
 from .rows import Row, Table
 from .story import Blow
 
 SHUTDOWN_LIMIT_S = 20  # a primary waits up to ten seconds for its replicas
+REJOINED_S = 2
 
 
 @dataclass
@@ -74,6 +77,63 @@ def lose_power(scene: Scene) -> Iterator[None]:
         yield
 
 
+@contextmanager
+def kill_container(scene: Scene) -> Iterator[None]:
+    """The connections are closed, and then the address is gone."""
+    for member in scene.blow.members:
+        member.kill()
+        scene.deployment.network.unplug(member.host)
+    with absent(scene):
+        yield
+
+
+@contextmanager
+def withdraw_route(scene: Scene) -> Iterator[None]:
+    """The power is lost as well. The route is back before the machine."""
+    with ExitStack() as outage, ExitStack() as routes:
+        for member in scene.blow.members:
+            routes.enter_context(scene.deployment.network.without_route(member.host))
+        outage.enter_context(lose_power(scene))
+        yield
+
+
+@contextmanager
+def lose_power_after_rejoining(scene: Scene) -> Iterator[None]:
+    """The replicas of the primary have restarted, and have been in step for a moment."""
+    primary, = scene.blow.members
+    replicas = [each for each in scene.deployment.site_of(primary).group_of(primary).servers
+                if each is not primary]
+    for replica in replicas:
+        terminate(scene.deployment, [replica])
+        replica.start()
+        insist(lambda: require(replica.info("replication").get("master_link_status") == "up",
+                               f"{replica} is not in step"), 30)
+    time.sleep(REJOINED_S)
+    scene.blow.began = time.monotonic()
+    with lose_power(scene):
+        yield
+
+
+@contextmanager
+def refuse_connections(scene: Scene) -> Iterator[None]:
+    """As when a TCP proxy in front of the primary ends, while clients reach it directly."""
+    deployment, (primary,) = scene.deployment, scene.blow.members
+    others = [each for each in deployment.site_of(primary).group_of(primary).servers
+              if each is not primary]
+
+    def holds_lease(server: Member) -> bool:
+        with suppress(*TROUBLE):
+            return int(server.info("replication").get("primary_lease_left_ms", 0)) > 0
+        return False
+    with deployment.network.refusing(primary.host, primary.port):
+        with suppress(TooLate):  # the check of the clients reports that
+            insist(lambda: require(any(map(holds_lease, others)), "no other primary"), 10, 0.02)
+            if holds_lease(primary):
+                deployment.journal.find("safety/two-primaries",
+                                        f"{primary} and its successor both hold a lease")
+        yield
+
+
 def terminate(deployment: Deployment, members: list[Member]) -> None:
     def require_end(member: Member) -> None:
         if (code := member.collect()) and member.is_banyan and code < 0 and code != -signal.SIGTERM:
@@ -119,6 +179,11 @@ def cut_one_way(scene: Scene) -> AbstractContextManager[None]:
         others = [scene.chance.choice(others)]
     outwards = scene.chance.random() < 0.5
     return cut(scene, others, outwards, not outwards)
+
+
+def cut_everybody_off(scene: Scene) -> AbstractContextManager[None]:
+    hosts = [member.host for member in scene.deployment.members()]
+    return scene.deployment.network.cut(list(itertools.permutations(hosts, 2)))
 
 
 def on_each(trouble: Callable[[Scene, Member], AbstractContextManager[None]],
@@ -170,17 +235,34 @@ class Fault(Row):
     serves: str = "nobody"
     isolates: bool = False
     is_mild: bool = False  # it loses no data, so it may accompany another fault
+    is_noticed_early: bool = False  # the failover does not wait for the failure timeout
+    # If it lasts no longer than this, no primary is replaced. It is cut short to stay below that.
+    harmless_s: float = 0
 
 
 TARGETED = "a-primary a-replica a-sentinel a-machine a-site all-nodes the-proxy a-relay " \
     "the-relay-target the-dashboard"
 WITH_DISK = "a-primary a-replica a-sentinel a-machine a-relay the-relay-target"
 ENDS = (TARGETED, RETURNS.names())
+# Where a machine that has vanished is noticed by its kernel's silence, and not by a timeout.
+WATCHED = ("all-defaults", "banyan-only", "one-site", f"leases quorum {setups.CLUSTERS}")
+VANISHES = (*WATCHED, "a-primary", RETURNS.names())
 
 FAULTS = Table("fault", [
     Fault("kill", ENDS, strike=kill, serves="all", isolates=True, weight=3),
     Fault("power-loss", ENDS, strike=lose_power, serves="all", isolates=True, weight=3),
     Fault("sigterm", ENDS, strike=sigterm, serves="all", weight=1.5),
+    Fault("killed-container", VANISHES, strike=kill_container, serves="all", isolates=True,
+          is_noticed_early=True),
+    Fault("withdrawn-route", VANISHES, strike=withdraw_route, serves="all", isolates=True,
+          is_noticed_early=True),
+    Fault("power-loss-after-rejoining", VANISHES, strike=lose_power_after_rejoining, serves="all",
+          isolates=True, is_noticed_early=True),
+    Fault("short-pause", (*WATCHED, "a-primary"), harmless_s=1.35,
+          strike=lambda scene: cut(scene, scene.deployment.members())),
+    Fault("switch-restart", (*WATCHED, "all-nodes"), strike=cut_everybody_off, harmless_s=10),
+    Fault("refused-connections", ("leases", "banyan-only", "one-site", "a-primary"),
+          strike=refuse_connections, serves="servers"),
     Fault("freeze", (TARGETED,), strike=freeze, serves="all", isolates=True, weight=1.5),
     Fault("cut", (TARGETED,), "all-nodes", serves="servers", isolates=True, is_mild=True, weight=2,
           strike=lambda scene: cut(scene, scene.deployment.members())),

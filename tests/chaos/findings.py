@@ -7,8 +7,10 @@ from dataclasses import asdict, dataclass, field
 from pathlib import Path
 
 KINDS = {f"{check}/{word}" for check, words in {
-    "safety": "lost repeated half copies-differ relay-differs home stranger order crash",
-    "recovery": "start no-failover unserved not-whole operation error redirection script",
+    "safety": "lost repeated half copies-differ relay-differs home stranger order two-primaries "
+              "crash",
+    "recovery": "start no-failover needless-failover unserved not-whole operation error "
+                "redirection script",
     "honesty": "health doctor dashboard false-alarm stale-read",
     "bounds": "memory descriptors retries log refused-below-limit cache-emptied silent-error",
 }.items() for word in words.split()}

@@ -146,6 +146,33 @@ class Network:
             self.cuts.subtract(pairs)
             self.apply(pairs)
 
+    @contextmanager
+    def without_route(self, host: Host) -> Iterator[None]:
+        """The kernels of the other hosts cannot send to this one."""
+        def change(verb: str) -> None:
+            with self.lock:
+                for other, space in others:
+                    if other.space is space:  # a host that has lost its power has forgotten it
+                        with other.inside():
+                            batch([f"route {verb} unreachable {address}/32"])
+        address = host.address
+        others = [(each, each.space) for each in self.hosts if each.space and each is not host]
+        change("add")
+        yield
+        change("delete")
+
+    @contextmanager
+    def refusing(self, host: Host, port: int) -> Iterator[None]:
+        """Connections of other hosts to this port are reset. Those of the clients are not."""
+        def nft(rules: str) -> None:
+            with host.inside():
+                subprocess.run(["nft", rules], check=True)
+        nft("add table ip door; add chain ip door in { type filter hook input priority 0; }; "
+            f"add rule ip door in ip saddr != {address_of(1)} tcp dport {port} "
+            "reject with tcp reset")
+        yield
+        nft("delete table ip door")
+
     def shape(self, host: Host, is_sending: bool, change: str) -> None:
         if host.space and is_sending:
             with host.inside():

@@ -67,6 +67,16 @@ def test_a_vanished_primary_stops_and_is_replaced_within_seconds(nodes: Nodes):
 test_a_vanished_primary_stops_and_is_replaced_within_seconds.limit_s = 300 if IS_SOAK else 60
 
 
+def test_a_replica_that_has_just_restarted_replaces_a_vanished_primary(nodes: Nodes):
+    with cluster(nodes) as (network, members):
+        old, heir, key = members[0], members[3], key_of(members[0])
+        heir.restart()
+        heir.wait_link_up()
+        write_for(1, old, key)
+        network.cut_off(old.machine)
+        wait_until(lambda: heir.error_of("SET", key, "new") == TAKEN, "the replica leads", 12)
+
+
 def test_frozen_processes_neither_stop_nor_replace_a_primary(nodes: Nodes):
     with cluster(nodes) as (_, members):
         primary, replica, key = members[0], members[3], key_of(members[0])

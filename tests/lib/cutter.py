@@ -84,12 +84,18 @@ class Cutter:
             self.budget.clear()
         self._wake()
 
-    def close(self) -> None:
+    def close(self, in_order: bool = False) -> None:
+        """Resets the links, or closes them as a process does that ends."""
+        if not self.is_open:
+            return
         with self.lock:
             self.is_open = False
         self._wake()
         self.thread.join(5)
         with self.lock:
+            while in_order and self.links:
+                for side in self.links.pop().ends("up"):
+                    side.close()
             self._cut_all()
         for each in (self.listener, self.wake_read, self.wake_write):
             each.close()

@@ -58,7 +58,8 @@ class Deployment {
   Writes in_files_of_dropped_writes(std::size_t server);
   // One server leads, the arbiter names it, and the others are in step with it.
   std::optional<std::size_t> primary_of_whole_group();
-  // Equal for deployments that differ only in offsets, random ids and the phase of their timers.
+  // Returns a text by which the search recognises a state that it has visited. The text leaves out
+  // offsets, random ids and the phase of timers.
   std::string describe_state();
 
  private:

@@ -21,7 +21,7 @@ void SentinelChecker::hear(const SentinelHost& host, const Action& action) {
   if (words[0] == "PUBLISH") on_hello(host, words[2]);
   if (words[0] == "SLAVEOF") on_role_command(host, words[1] == "NO");
   if (words[0] == "FAILOVER") on_role_command(host, true);
-  if (words[0] == "SENTINEL" && words[5] != "*")
+  if (words[0] == "SENTINEL" && words[1] != "MYID" && words[5] != "*")
     on_vote(host, {quorum::parse_epoch(words[4]).value(), words[5]});
 }
 

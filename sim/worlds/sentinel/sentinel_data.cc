@@ -123,9 +123,9 @@ void DataNode::live(const All& all) {
   DataNode* from = nullptr;
   for (const auto& other : all)
     if (other->host_ == *source_) from = other.get();
-  const bool is_reachable = from && from != this && wires_.is_awake(from->host_) &&
-                            wires_.is_whole(host_, from->host_) &&
-                            (!from->source_ || from->is_linked_);
+  const bool is_reachable =
+      from && from != this && wires_.is_awake(from->host_) && wires_.is_whole(host_, from->host_) &&
+      !wires_.is_walled(host_, from->host_) && (!from->source_ || from->is_linked_);
   is_linked_ = is_reachable && may_copy(*from);
   if (!is_linked_) return;
   linked_at_ = scheduler_.now();
@@ -190,6 +190,11 @@ resp::Value DataNode::run(WireId wire, const Words& words) {
   if (name == "ping" && leadership_.state() == replication::Leadership::State::behind)
     return resp::Value::of_text(Kind::error, "STALE");
   if (name == "ping") return simple("PONG");
+  if (name == "lease" && words[1] == "PEER") {
+    const sentinel::Address from = address_of(is_behind_proxy ? host_ : wires_.client_of(wire));
+    return resp::Value::of_items(
+        Kind::array, {resp::Value::of_text(Kind::bulk, from.host), resp::Value::of_integer(0)});
+  }
   if (name == "lease") return hear_lease(words);
   if (name == "info") return resp::Value::of_text(Kind::bulk, info());
   if (name == "publish") return publish(words);

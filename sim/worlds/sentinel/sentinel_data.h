@@ -54,6 +54,7 @@ class DataNode final : public Service {
   // Its lease is what the last primary gave it with the role.
   bool is_heir() const { return scheduler_.now() < heir_until_; }
   int priority = 100;
+  bool is_behind_proxy = false;    // of TCP, on its own machine
   bool is_idle = false;            // no client writes
   std::uint64_t role_changes = 0;  // that were ordered
 

@@ -88,6 +88,12 @@ void SentinelHost::fail_over(const std::string& group) {
   carry_out(actions);
 }
 
+void SentinelHost::reset() {
+  Actions actions;
+  (void)core_->reset("*", scheduler_.now(), actions);
+  carry_out(actions);
+}
+
 void SentinelHost::carry_out(const Actions& actions) {
   for (const Action& action : actions) {
     if (rng_.chance(habits.crash)) return stop();
@@ -125,7 +131,7 @@ void SentinelHost::connect(const Connect& action) {
                           [=, this] {
                             if (!is_current()) return;
                             const bool was_connected = links_.erase(link) == 1;
-                            tell(Closed{link, !was_connected});
+                            tell(Closed{link, !was_connected, was_connected});
                           },
                       .on_value =
                           [=, this](resp::Value value) {
@@ -159,6 +165,8 @@ void SentinelHost::on_words(WireId wire, const Words& words) {
   const std::uint64_t number = ++last_number_;
   sessions_[wire].push_back({number, {}});
   const std::string name = lower(words[0]);
+  if (name == "sentinel" && words[1] == "MYID")
+    return reply(wire, number, resp::Value::of_text(resp::Value::Kind::bulk, disk_.run_id));
   if (name == "sentinel") {
     questions_[number] = wire;
     return tell(Asked{.question = number,

@@ -35,6 +35,8 @@ class SentinelHost final : public Service {
   void on_words(WireId wire, const Words& words) override;
   void on_wire_closed(WireId wire) override { sessions_.erase(wire); }
   void fail_over(const std::string& group);
+  void reset();
+  void replace_file(sentinel::Configuration first) { disk_ = std::move(first); }
 
   HostId host() const { return host_; }
   bool is_running() const { return core_ != nullptr; }

@@ -74,6 +74,8 @@ class Wires {
   }
   bool is_open(HostId from, HostId to) const { return !cuts_.contains({from, to}); }
   bool is_whole(HostId a, HostId b) const { return is_open(a, b) && is_open(b, a); }
+  bool is_walled(HostId a, HostId b) const { return walls_.contains({a, b}); }
+  HostId client_of(WireId wire) const { return wires_.at(wire).host[0]; }
   // Something is on its way, and a cut keeps it or its acknowledgement from arriving.
   bool is_unacknowledged(WireId wire) const;
   void set_delay_mean(Duration mean) { delay_mean_ = mean; }

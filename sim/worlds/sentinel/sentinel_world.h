@@ -8,6 +8,10 @@
 //   a return  the primary loses power and returns with less, or a stranger gets a server's address:
 //             no write is lost that all servers had, and the stranger is left alone
 //   a freeze  of the primary, for less than the default timeout: no role changes
+//   a cut     of everybody, with the default timeout: no role changes
+//   a proxy   of TCP in front of the primary ends: one primary at a time
+//   voters    a Sentinel loses its file or is replaced, and another group of the same name gets its
+//             address: the groups stay apart, and one Sentinel more may fail
 //   a death   the primary dies for good: within down_after + 3 s the best replica takes its place.
 //             With the default timeout its machine vanishes, and the lease + 3 s are the limit
 //

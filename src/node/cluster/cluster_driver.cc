@@ -307,7 +307,7 @@ void ClusterDriver::tick() {
 void ClusterDriver::report_unacknowledged() {
   std::vector<Unacknowledged> reports;
   for (const auto& [id, peer] : state().nodes) {
-    if (!peer.is_connected || !peer.waiting_since) continue;
+    if (!peer.waiting_since) continue;
     const auto link = links_.all().find({peer.link});
     if (link != links_.all().end())
       reports.push_back({link->first, link->second->stream->unacknowledged_for()});

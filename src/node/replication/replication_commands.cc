@@ -139,7 +139,19 @@ Result<> replconf(Call& call) {
 }
 
 // A Sentinel regards this node as the primary, and returns the stamp of our last answer.
+// A Sentinel compares the reply with its own end of the connection, to find a TCP proxy.
+Result<> tell_peer(Call& call) {
+  const Connection* const connection = static_cast<ClientSession&>(call.session).connection;
+  if (connection == nullptr) return fail("LEASE is for Sentinels");
+  call.reply.array(2);
+  call.reply.bulk(connection->peer().host);
+  call.reply.integer(connection->peer().port);
+  return {};
+}
+
 Result<> lease(Call& call) {
+  if (call.size() == 2 && equals_ignoring_case(call.arg(1), "peer")) return tell_peer(call);
+  if (call.size() != 4) return fail("wrong number of arguments for 'lease' command");
   const auto voters = parse_int(call.arg(2)), stamp = parse_int(call.arg(3));
   if (!voters || !stamp) return fail(Errc::not_an_integer);
   constexpr std::int64_t kVotersMax = 1'000'000;
@@ -294,9 +306,9 @@ constexpr CommandSpec kTable[] = {
      .complexity = "O(N) with N Sentinels",
      .since = "7.2.0",
      .group = Group::server,
-     .arity = exactly(4),
+     .arity = at_least(2),
      .flags = kAdmin | Flag::stale | Flag::no_multi,
-     .syntax = "sentinel-id voters stamp",
+     .syntax = "sentinel-id voters stamp | PEER",
      .run = lease},
     {.name = "psync",
      .summary = "A replica asks to continue with the stream, or for all of the data.",

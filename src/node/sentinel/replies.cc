@@ -1,5 +1,7 @@
 #include "node/sentinel/replies.h"
 
+#include <fmt/ranges.h>
+
 #include <algorithm>
 #include <concepts>
 
@@ -127,6 +129,7 @@ void reply_peer(resp::ReplyWriter& reply, const Sentinel& sentinel, const sentin
     fields.add("info-refresh", peer.info ? now - peer.info_at : Duration{});
     fields.add("role-reported", Bytes(is_replica ? "slave" : "master"));
     fields.add("role-reported-time", now - peer.role_since);
+    fields.add_if("missing-permissions", fmt::format("{}", fmt::join(peer.missing_rights, " ")));
   }
   if (is_primary) return add_primary_fields(fields, group);
   if (peer.is_data()) return add_replica_fields(fields, peer);
@@ -145,7 +148,7 @@ Result<std::string> check_quorum(const sentinel::Group& group) {
   std::string missing;
   if (usable < group.settings.quorum)
     missing += ". Not enough available Sentinels to reach the specified quorum for this master";
-  if (usable < quorum::majority(group.sentinels.size() + 1))
+  if (usable < quorum::majority(group.electorate()))
     missing += ". Not enough available Sentinels to reach the majority and authorize a failover";
   if (!missing.empty())
     return fail(Errc::custom, fmt::format("NOQUORUM {} usable Sentinels{}", usable, missing));

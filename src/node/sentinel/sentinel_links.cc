@@ -32,14 +32,15 @@ void SentinelLinks::send(const sentinel::Send& action) {
 std::vector<sentinel::Unacknowledged> SentinelLinks::unacknowledged() {
   std::vector<sentinel::Unacknowledged> all;
   for (const auto& [id, link] : links_)
-    if (link->connection.is_open() && link->connection.awaited() > 0)
+    if (link->connection.stream() &&
+        (!link->connection.is_open() || link->connection.awaited() > 0))
       all.push_back({id, link->connection.stream()->unacknowledged_for()});
   return all;
 }
 
-void SentinelLinks::close(sentinel::LinkId id, bool is_refused) {
-  links_.erase(id);
-  on_event_(sentinel::Closed{id, is_refused});
+void SentinelLinks::close(const sentinel::Closed& event) {
+  links_.erase(event.link);
+  on_event_(event);
 }
 
 }  // namespace banyan::node

@@ -25,7 +25,7 @@ class SentinelLinks {
   void connect(const sentinel::Connect& action, const ConnectOptions& options);
   void disconnect(sentinel::LinkId id) { links_.erase(id); }
   void send(const sentinel::Send& action);
-  // For the links that wait for a reply.
+  // For the links that are being opened or wait for a reply.
   std::vector<sentinel::Unacknowledged> unacknowledged();
 
  private:
@@ -33,12 +33,15 @@ class SentinelLinks {
     Link(SentinelLinks& links, sentinel::LinkId link, const Address& to,
          const ConnectOptions& options);
     void on_connected() override {
-      owner.on_event_(sentinel::Connected{id, connection.local().host});
+      const Address local = connection.local();
+      owner.on_event_(sentinel::Connected{id, local.host, local.port});
     }
     void on_failed(const Error& cause) override {
-      owner.close(id, cause.text() == "Connection refused");
+      owner.close({.link = id, .is_refused = cause.text() == "Connection refused"});
     }
-    void on_closed(const Error&) override { owner.close(id, false); }
+    void on_closed(const Error& cause) override {
+      owner.close({.link = id, .is_orderly = cause.code() == Errc::closed});
+    }
     // The core knows what it has asked.
     void on_push(const resp::Value& value) override { on_reply(value); }
     void on_reply(resp::Value value) { owner.on_event_(sentinel::Replied{id, std::move(value)}); }
@@ -48,7 +51,7 @@ class SentinelLinks {
     client::Connection connection;
   };
 
-  void close(sentinel::LinkId id, bool is_refused);
+  void close(const sentinel::Closed& event);
 
   Loop& loop_;
   OnEvent on_event_;

@@ -9,6 +9,7 @@
 #include "config/command_line.h"
 #include "config/server_options.h"
 #include "net/kernel_env.h"
+#include "net/socket.h"
 #include "options/render.h"
 #include "os/daemon.h"
 #include "os/kernel_files.h"
@@ -77,6 +78,7 @@ int run_program(const std::vector<std::string>& arguments) {
   if (const Result<> gone = Service::enter_background(loaded->settings.process); !gone)
     return refuse_to_start(gone.error());
   os::reserve_descriptors(loaded->settings.network.clients_max);
+  const bool watches_machines = loaded->sentinel || loaded->settings.cluster.enabled;
   net::KernelEnv env;
   Server server(env, *std::move(loaded), &env);
   server.watch_scripts(env.start_worker("scripts"));
@@ -85,6 +87,10 @@ int run_program(const std::vector<std::string>& arguments) {
     server.logger().warning("{}", started.error().text());
     return 1;
   }
+  if (watches_machines && !net::kernel_reports_acknowledgements())
+    server.logger().warning(
+        "This kernel does not report unacknowledged TCP segments. A machine that loses power will "
+        "be noticed only after down-after-milliseconds or cluster-node-timeout.");
   const int status = env.run();
   leave_to_the_kernel(server.keyspace());
   return status;

@@ -68,7 +68,8 @@ struct DataSeen {
 struct Paused {  // the answer to PauseWrites: nothing is written behind this offset
   std::uint64_t offset = 0;
 };
-// Stream::unacknowledged_for(): reported before each tick, for our links with unanswered pings.
+// Stream::unacknowledged_for(): reported before each tick, for our links with unanswered pings
+// and for those that are being opened.
 struct Unacknowledged {
   LinkId link;
   Duration length{};

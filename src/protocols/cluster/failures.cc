@@ -196,12 +196,13 @@ void judge_state(Step& step) {
   // asks them again.
   const Duration delay = state.settings.return_delay();
   if (!has_majority) state.minority_at = step.real;
+  state.was_ok = has_majority && (state.was_ok || state.is_ok);
   if (answers.empty())
     state.minority_at -= delay;  // no slots are assigned: none of ours were taken
   const bool is_told = answers.empty() || has_heard_majority(state, state.minority_at + delay / 2);
   const bool has_waited =
       step.real - state.minority_at >= delay && is_told && !state.awaits_replicas;
-  if (is_ok && !state.is_ok && step.self().is_primary() && !has_waited) return;
+  if (is_ok && !state.was_ok && step.self().is_primary() && !has_waited) return;
   if (is_ok == state.is_ok) return;
   state.is_ok = is_ok;
   step.log(is_ok ? Level::notice : Level::warning,

@@ -67,7 +67,9 @@ void judge_fence(Step& step) {
   const auto deputies = step.self().is_voter() ? deputies_vouched_at(state) : std::nullopt;
   state.fence_at =
       deputies ? std::max(*deputies, majority_vouched_at(step)) + kFenceLength : Instant::max();
-  const auto is_there = [](const Node& node) { return !node.vanishing.has_vanished(); };
+  const auto is_there = [](const Node& node) {
+    return node.vanishing.out_of_reach_for() < quorum::kVanishedAfter;
+  };
   const bool is_cut_off = step.real >= state.fence_at && !is_majority_of_voters(state, is_there);
   if (std::exchange(state.is_cut_off, is_cut_off) == is_cut_off) return;
   step.log(is_cut_off ? Level::warning : Level::notice,

@@ -32,7 +32,7 @@ struct WatchingTest : PartsForTest {
     for (const Instant end = now + length; now < end;) {
       now += 100ms;
       for (const char who : answering) answer(who);
-      for (const char who : vanished) node(who).unacknowledged += 100ms;
+      for (const char who : vanished) node(who).vanishing.report(1h, step().now);
       Step now_step = step();
       watch_machines(now_step);
       keep_fence(now_step);

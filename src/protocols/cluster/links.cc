@@ -73,10 +73,12 @@ Marks marks_for(const Node* to, const Step& step) {
   const State& state = step.state;
   if (!to) return {.watches = state.settings.watches};
   const Node* its_primary = state.find(to->primary);
+  // The answer of a replica vouches for its primary as that of a deputy, not of a voter.
+  const bool is_disowned = step.real < to->disowned_until && to->id != state.self().primary;
   return {.watches = state.settings.watches,
           .suspects = state.suspects_primary,
           .has_vanished = its_primary && its_primary->vanishing.has_vanished(),
-          .disowns = !to->is_voter() || step.real < to->disowned_until,
+          .disowns = !to->is_voter() || is_disowned,
           .is_deputy = step.real < to->appointed_until,
           .has_restarted = step.real < state.comeback_until,
           .is_behind = state.self().marks.is_behind};
@@ -132,7 +134,6 @@ void forget_link(Node& node, Step& step) {
   step.state.links.erase(node.link);
   node.link = 0;
   node.is_connected = false;
-  node.unacknowledged = {};
   if (!node.waiting_since) node.waiting_since = step.now;
 }
 
@@ -188,6 +189,7 @@ void on_connected(std::uint64_t link, Step& step) {
   if (found == step.state.links.end()) return;
   Node& node = step.state.nodes.at(found->second);
   node.is_connected = true;
+  node.vanishing.end();
   ping(node, step);
 }
 
@@ -222,10 +224,18 @@ void drop_link(Node& node, Step& step) {
   forget_break(node);
 }
 
+void replace_link(Node& node, Step& step) {
+  drop_link(node, step);
+  node.has_broken = true;
+  connect(node, step);
+}
+
 void on_unacknowledged(const Unacknowledged& event, Step& step) {
   const auto found = step.state.links.find(event.link.number);
-  if (found != step.state.links.end())
-    step.state.nodes.at(found->second).unacknowledged = event.length;
+  if (found == step.state.links.end()) return;
+  Node& node = step.state.nodes.at(found->second);
+  node.is_connected ? node.vanishing.report(event.length, step.now)
+                    : node.vanishing.report_attempt(event.length);
 }
 
 void ping_replicas(const Node& primary, Step& step) {
@@ -280,7 +290,6 @@ bool on_answer(Node& node, Step& step) {
     node.pings.erase(node.pings.begin());
   }
   node.waiting_since.reset();
-  node.unacknowledged = {};
   forget_break(node);  // not when connected: a process that ends may still take connections
   if (!node.pings.empty()) node.waiting_since = step.now;
   if (node.has(kSilent)) node.note_change(step.now);

@@ -24,6 +24,8 @@ void keep_links(Step& step);
 void on_connected(std::uint64_t link, Step& step);
 void on_closed(const Closed& event, Step& step);
 void drop_link(Node& node, Step& step);
+// Gives the link up as broken, and opens another one at once.
+void replace_link(Node& node, Step& step);
 void on_unacknowledged(const Unacknowledged& event, Step& step);
 
 void ping(Node& node, Step& step);

@@ -108,7 +108,6 @@ struct Node {
   bool is_replaced_soon = false;  // it failed because of that
 
   // Whether its machine has vanished: see vanished.h.
-  Duration unacknowledged{};  // on our link
   quorum::Vanishing vanishing{};
   AwakeInstant suspected_until{};  // by one of its deputies
   quorum::OpinionsOf<NodeId> vanish_reports{};
@@ -222,6 +221,7 @@ struct State {
   // None: not known yet.
   std::optional<Epoch> votes_above = Epoch{};
   Instant minority_at{};              // when we last had no majority
+  bool was_ok = false;                // since then
   Instant fence_at = Instant::max();  // when it closes: see fence.h
   bool is_cut_off = false;            // it has closed, and no majority is within reach
   std::optional<EarlyWin> early_win;  // by which we came to lead

@@ -10,16 +10,7 @@
 namespace banyan::cluster {
 namespace {
 
-constexpr Duration kSuspectAfter = 300ms;  // by then TCP has repeated a segment that was lost
-constexpr Duration kSuspicionLasts = 1s;   // and so does a voter's answer to it
-
-// Zero: it is within reach. nullopt: there is no link that could tell.
-std::optional<Duration> out_of_reach_for(const Node& node) {
-  if (node.has(kNoAddress) || (!node.is_connected && node.has_broken))
-    return quorum::kVanishedAfter;
-  if (!node.is_connected) return std::nullopt;
-  return node.waiting_since ? node.unacknowledged : Duration{};
-}
+constexpr Duration kSuspicionLasts = 1s;  // and so does a voter's answer to a suspicion
 
 // Our primary, if we are its deputy for long enough to win an election.
 const Node* find_deputed(const Step& step) {
@@ -31,21 +22,25 @@ const Node* find_deputed(const Step& step) {
   return is_deputy ? primary : nullptr;
 }
 
-bool suspects_primary(const Step& step) {
-  const Node* primary = find_deputed(step);
-  if (!primary || !primary->waiting_since) return false;
-  return primary->vanishing.has_vanished() ||
-         (step.now - *primary->waiting_since >= kSuspectAfter &&
-          out_of_reach_for(*primary) >= kSuspectAfter);
-}
-
 void judge_reach(Node& node, Step& step) {
+  if (node.is_connected && !node.waiting_since) node.vanishing.end();
+  if (node.has(kNoAddress) || (!node.is_connected && node.has_broken))
+    node.vanishing.lose_link(step.now);
   const bool had_vanished = node.vanishing.has_vanished();
-  if (const auto length = out_of_reach_for(node)) node.vanishing.report(*length, step.now);
+  node.vanishing.advance(step.now);
+  if (node.link != 0 && node.vanishing.needs_new_link(node.linked_at)) replace_link(node, step);
   if (had_vanished || !node.vanishing.has_vanished() || !node.is_voter()) return;
   step.log(Level::notice, fmt::format("Node {} ({}) is out of reach: its machine does not answer.",
                                       node.id.text(), node.labels.node_name));
   if (step.now < node.suspected_until) ping_replicas(node, step);
+}
+
+void excuse_all_if_cut_off(State& state) {
+  const auto within_reach = std::ranges::count_if(state.nodes, [](const auto& each) {
+    return each.second.is_voter() && !each.second.vanishing.is_missed();
+  });
+  if (static_cast<std::size_t>(within_reach) >= quorum::majority(state.voters())) return;
+  for (auto& [id, node] : state.nodes) node.vanishing.excuse();
 }
 
 }  // namespace
@@ -59,7 +54,9 @@ void watch_machines(Step& step) {
     const bool is_deputed = id == step.self().primary && node.marks.is_deputy;
     if (is_deputed || step.now < node.suspected_until) beat(node, step);
   }
-  state.suspects_primary = suspects_primary(step);
+  excuse_all_if_cut_off(state);
+  const Node* primary = find_deputed(step);
+  state.suspects_primary = primary && primary->vanishing.is_missed();
   if (!state.suspects_primary) return;
   for (auto& [id, node] : state.nodes)
     if (node.is_voter() && node.marks.watches) beat(node, step);

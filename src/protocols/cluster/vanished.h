@@ -6,10 +6,8 @@
 //   3. They ping the primary, too, and tell the deputy when it has vanished for them.
 //   4. When it has vanished for the deputy and for a majority, it holds an *early* election.
 //
-// Vocabulary   A node is *out of reach* while its kernel does not acknowledge our pings, while no
-//              new link replaces one that broke, or while another node answers at its address. It
-//              has *vanished* when that has lasted for quorum::kVanishedAfter without any message
-//              from it. A process that is busy or stopped is never out of reach.
+// Vocabulary   quorum/vanishing.h says when a node is *out of reach* and when it has *vanished*.
+//              Any message from it shows that it is within reach.
 // Invariants   Only nodes with Settings::watches take part. The primary is marked as failed only
 //              afterwards, or servers of other makes would vote for replicas that are no deputies.
 // Threads      None.

@@ -19,13 +19,15 @@ inline History guess_history(const Position& previous, const Position& present, 
   return history;
 }
 
-// Of a primary. One without keys has probably restarted without its files.
+// Guesses how a primary came to its role. If it has no keys, it has probably restarted without its
+// files.
 inline Tenure guess_tenure(bool has_keys, bool has_started_empty, bool is_behind, Duration uptime) {
   if (!has_keys || (has_started_empty && (is_behind || uptime < kYoung))) return Tenure::blank;
   return is_behind ? Tenure::restarted : Tenure::settled;
 }
 
-// A promoted Redis offers an id without any past. Only its offset hints that it continues `own`.
+// A Redis that was promoted offers a full synchronisation under a new replication id, and does not
+// name the history that it continues. Returns whether that history may be `own`.
 inline bool may_continue(const History& offer, const History& own) {
   return offer.line.size() == 1 && !Lineage::of(offer.id()).is_marked &&
          (!Lineage::of(own.id()).is_marked ||

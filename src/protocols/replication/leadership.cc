@@ -109,7 +109,10 @@ void Leadership::report(Instant now, std::vector<LogLine>& out) {
 }
 
 void Leadership::tick(Instant now, std::vector<LogLine>& out) {
-  std::erase_if(heard_, [&](const auto& entry) { return now - entry.second.at > kForgetAfter; });
+  // A silent Sentinel may know of more voters than the others. That counts until they are a
+  // majority even of those: then they know of a later change.
+  const Duration memory = is_on() && now < until_ ? length_ : kForgetAfter;
+  std::erase_if(heard_, [&](const auto& entry) { return now - entry.second.at > memory; });
   if (state_ == State::behind && now - claimed_at_ >= kClaimLasts) {
     lead(Cause::rejoin, now);  // the Sentinels were not bound meanwhile
     out.push_back(

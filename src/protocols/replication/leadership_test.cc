@@ -44,6 +44,16 @@ TEST_F(LeadershipTest, a_lease_lasts_as_long_as_a_majority_answers) {
   EXPECT_TRUE(may_write());
 }
 
+TEST_F(LeadershipTest, the_count_of_a_sentinel_that_is_gone_holds_until_its_majority_differs) {
+  start(Cause::order);
+  leadership.hear("gone", 4, now, now);
+  heard_by(2, 2s);
+  EXPECT_FALSE(may_write());
+  heard_by(3, 1s);
+  heard_by(2, 2s);
+  EXPECT_TRUE(may_write());
+}
+
 TEST_F(LeadershipTest, a_restarted_primary_serves_no_clients_before_it_has_asked) {
   start(Cause::restart);
   heard_by(1, 5s);

@@ -19,17 +19,20 @@ void forget(Group& group, std::list<Peer>::iterator peer, Step& step) {
   group.sentinels.erase(peer);
 }
 
-// Another Sentinel uses this address now. If the old entry stayed, that Sentinel would have two
-// votes.
-void forget_others_there(Group& group, const Hello& hello, Step& step) {
-  for (auto peer = group.sentinels.begin(); peer != group.sentinels.end();) {
-    const auto next = std::next(peer);
-    if (peer->address == hello.sentinel && peer->run_id != hello.run_id) {
-      step.announce(Level::notice, "+sentinel-invalid-addr", group, *peer);
-      forget(group, peer, step);
-    }
-    peer = next;
+// The sender of `hello` has an address at which we know another Sentinel. If the sender has moved
+// there from `vacated`, the two change places, so that the other one keeps its seat until it tells
+// its address. A new sender takes that seat. Returns whether it has.
+bool make_room(Group& group, const Hello& hello, const Address* vacated, Step& step) {
+  const auto other = std::ranges::find(group.sentinels, hello.sentinel, &Peer::address);
+  if (other == group.sentinels.end()) return false;
+  step.announce(Level::notice, "+sentinel-invalid-addr", group, *other);
+  if (!vacated) {
+    forget(group, other, step);
+    return true;
   }
+  other->commands.drop(step.now, step.out);
+  other->address = *vacated;
+  return false;
 }
 
 // Failovers forced on both sides of a partition may have the same epoch: then all Sentinels choose
@@ -49,7 +52,7 @@ Peer* find_or_add(Group& group, const Hello& hello, Step& step) {
   if (!step.self.may_be_host(hello.sentinel.host) ||
       (!has_moved && group.sentinels.size() >= kSentinelsMax))
     return known;
-  forget_others_there(group, hello, step);
+  const bool has_taken_seat = make_room(group, hello, known ? &known->address : nullptr, step);
   if (has_moved)
     forget(group, std::ranges::find(group.sentinels, hello.run_id, &Peer::run_id), step);
   // A Sentinel that is listed twice would have two votes.
@@ -59,6 +62,7 @@ Peer* find_or_add(Group& group, const Hello& hello, Step& step) {
   Peer& peer = group.sentinels.emplace_back(step.self.next_peer(), Peer::Kind::sentinel,
                                             hello.sentinel, step.now);
   peer.run_id = hello.run_id;
+  if (!has_moved && !has_taken_seat) peer.joined_at = step.now;
   if (has_moved) {
     step.announce(Level::notice, "+sentinel-address-switch", group, group.primary,
                   fmt::format("ip {} port {} for {}", hello.sentinel.host, hello.sentinel.port,
@@ -72,10 +76,20 @@ Peer* find_or_add(Group& group, const Hello& hello, Step& step) {
 
 }  // namespace
 
+bool is_for_us(Group& group, const Hello& hello, const Step& step) {
+  const Address named = step.ours(group, hello.primary);
+  if (group.find_sentinel(hello.run_id) || named == group.primary.address ||
+      group.find_replica(named))
+    return true;
+  // We have started from a first configuration, and its primary is gone.
+  return group.sentinels.empty() && group.replicas.empty() && !group.primary.info &&
+         step.now - group.primary.role_since > step.self.periods.ping;
+}
+
 void follow_sentinel(Group& group, const Hello& hello, Step& step) {
   Peer* const known = group.find_sentinel(hello.run_id);
   if (!known || known->address == hello.sentinel || known->commands.is_up()) return;
-  forget_others_there(group, hello, step);
+  (void)make_room(group, hello, &known->address, step);
   known->address = hello.sentinel;
   step.announce(Level::notice, "+sentinel-address-update", group, *known);
   step.self.promises.make();
@@ -88,7 +102,7 @@ void on_hello(Group& group, Hello hello, Step& step) {
   sender->hello_at = step.now;
   if (step.now - sender->round_at >= step.self.periods.publish / 2)
     sender->previous_round_at = std::exchange(sender->round_at, step.now);
-  step.see_epoch(hello.current_epoch, group);
+  step.see_epoch(std::max(hello.current_epoch, hello.config_epoch), group);
   hello.primary = step.ours(group, hello.primary);
   if (!step.self.may_be_host(hello.primary.host)) return;  // our file could not hold the name
   if (!is_newer(hello, group)) return;

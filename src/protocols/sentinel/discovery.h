@@ -12,6 +12,11 @@
 
 namespace banyan::sentinel {
 
+// For a hello that was sent to this Sentinel itself, and not over a member: whether it is about
+// this group. Another group may have the same name, and one of its Sentinels may have had our
+// address.
+bool is_for_us(Group& group, const Hello& hello, const Step& step);
+
 // `hello` is about this group and from another Sentinel.
 void on_hello(Group& group, Hello hello, Step& step);
 

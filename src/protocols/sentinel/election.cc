@@ -65,7 +65,7 @@ bool is_elected(const Group& group, const Step& step) {
   };
   count(group.ballot.last(), group.failover.has_turned);
   for (const Peer& peer : group.sentinels) count(peer.vote, peer.has_turned);
-  const std::size_t needed = std::max(quorum::majority(votes.size()), group.settings.quorum);
+  const std::size_t needed = std::max(quorum::majority(group.electorate()), group.settings.quorum);
   return quorum::winner(votes, group.failover.epoch, needed) == step.self.run_id;
 }
 

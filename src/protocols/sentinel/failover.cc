@@ -76,12 +76,17 @@ bool keeps_its_primary(Group& group, Step& step) {
   return true;
 }
 
+// Whether it has taken a write meanwhile, or by which names it knows its replicas.
+bool needs_word_of_primary(const Group& group) {
+  return group.primary.has_lost_writes || group.failover.order.is_coordinated;
+}
+
 void ask_info_of_members(Group& group, Step& step) {
   for (Peer& replica : group.replicas)
     if (replica.commands.is_up() && !replica.commands.is_overloaded())
       ask_info(group, replica, step);
-  if (group.primary.has_lost_writes && group.primary.commands.is_up())
-    ask_info(group, group.primary, step);  // whether it has taken a write meanwhile
+  if (needs_word_of_primary(group) && group.primary.commands.is_up())
+    ask_info(group, group.primary, step);
 }
 
 void wait_for_votes(Group& group, Step& step) {
@@ -109,7 +114,7 @@ void select(Group& group, Step& step) {
            replica.info_at < group.failover.started;
   });
   const bool awaits_primary =
-      group.primary.has_lost_writes && group.primary.info_at < group.failover.started;
+      needs_word_of_primary(group) && group.primary.info_at < group.failover.started;
   if ((is_stale || awaits_primary) && step.now - group.failover.since < kFreshInfoWait) return;
   const Peer* chosen = select_replica(group, step);
   if (!chosen) {
@@ -160,7 +165,7 @@ void send_no_one(Group& group, Peer& chosen, Step& step) {
   if (group.failover.order.is_coordinated) {
     if (!group.primary.commands.is_up() || group.primary.identity == Peer::Identity::stranger)
       return abort(group, "-failover-abort-master-unreachable", step);
-    const Address to = step.self.told(chosen.address);
+    const Address to = chosen.listed_as.value_or(step.self.told(chosen.address));
     const auto limit = std::chrono::ceil<std::chrono::milliseconds>(handover_max(group));
     group.primary.commands.send(CommandLink::Request::handover,
                                 {command_name(group, group.primary, "FAILOVER"), "TO", to.host,
@@ -248,6 +253,7 @@ void wait_for_promotion(Group& group, Peer& chosen, Step& step) {
       may_order(group.primary))
     send_replicaof(group, group.primary, &chosen.address, step);
   if (!group.failover.order.is_coordinated) return;
+  group.primary.handed_over_at = step.now;
   for (Peer* const peer : {&chosen, &group.primary})  // they got no order, so their files are old
     if (may_order(*peer))
       peer->commands.send(CommandLink::Request::other,
@@ -407,6 +413,7 @@ void switch_primary(Group& group, const Address& to, Step& step) {
     group.replicas.emplace_back(step.self.next_peer(), Peer::Kind::replica, to, step.now);
   std::swap(group.primary, *group.find_replica(to));
   group.primary.kind = Peer::Kind::primary;
+  group.primary.handed_over_at.reset();
   Peer& old = *group.find_replica(from);
   old.kind = Peer::Kind::replica;
   if (group.unaware != old.id) group.unaware = old.commands.is_up() ? 0 : old.id;

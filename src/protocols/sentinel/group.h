@@ -11,6 +11,7 @@
 #pragma once
 
 #include <list>
+#include <set>
 
 #include "base/check.h"
 #include "base/rng.h"
@@ -26,6 +27,14 @@ namespace banyan::sentinel {
 
 // For so long after a primary is back, another Sentinel may still be replacing it.
 inline constexpr Duration kSettled = 100ms;
+
+// What lies between us and a server, which decides whether a closed link ends a lease (lease.h).
+struct Route {
+  std::optional<Address> unchecked{};  // our end of the link, until we have asked the server for it
+  Address asked{};                     // the same afterwards
+  bool is_direct = false;              // the server sees that address: there is no TCP proxy
+  bool is_closed = false;              // in an orderly way, since the last reply
+};
 
 struct Peer {
   enum class Kind : std::uint8_t { primary, replica, sentinel };
@@ -59,21 +68,21 @@ struct Peer {
   std::optional<AwakeInstant> down_since{};
   std::optional<AwakeInstant> last_down{};
   std::optional<AwakeInstant> hello_sent_at{};
+  Identity identity = Identity::unknown;  // of the process at its address
+  bool is_info_current = false;           // its INFO or its id came over the present connection
 
   // Of servers of data:
   std::optional<Info> info{};
   std::string info_text{};
   AwakeInstant info_at{};
-  bool is_info_current = false;  // it came over the present connection
   std::optional<AwakeInstant> info_asked_at{};
-  AwakeInstant role_since;                // since when it reports the role that it reports
-  AwakeInstant source_since;              // since when it follows the primary that it follows
-  AwakeInstant linked_since;              // or not
-  AwakeInstant refuses_since{};           // to copy that primary
-  Identity identity = Identity::unknown;  // of its present process
-  AwakeInstant met_at{};                  // that process
-  quorum::History member_history{};       // of the last member that was there before
-  bool may_hang = false;                  // on its link to a primary that has restarted
+  AwakeInstant role_since;           // since when it reports the role that it reports
+  AwakeInstant source_since;         // since when it follows the primary that it follows
+  AwakeInstant linked_since;         // or not
+  AwakeInstant refuses_since{};      // to copy that primary
+  AwakeInstant met_at{};             // its present process
+  quorum::History member_history{};  // of the last member that was there before
+  bool may_hang = false;             // on its link to a primary that has restarted
   std::optional<AwakeInstant> rebooted_at{};
   bool is_script_ended = false;  // by us, since it counts as down
   bool is_behind = false;        // a primary that says so: a replica holds newer data
@@ -85,9 +94,15 @@ struct Peer {
   AwakeInstant stamped_at{};
   std::optional<AwakeInstant> lease_sent_at{};
   bool is_lease_given = false;  // by what was sent then
+  Route route{};
+  std::optional<Address> listed_as{};  // by its primary, which knows it by no other name
+  std::set<std::string> missing_rights{};
+  bool are_rights_checked = false;               // on the present connection
+  std::optional<AwakeInstant> handed_over_at{};  // its role; its clients are still connected
 
   // Of Sentinels:
   AwakeInstant hello_at{};
+  std::optional<AwakeInstant> joined_at{};  // as an additional one, which has taken no other's seat
   // The hellos that arrive together, over all servers, are one *round*.
   AwakeInstant round_at{}, previous_round_at{};
   std::optional<AwakeInstant> asked_at{};
@@ -157,6 +172,14 @@ struct Group {
   // the primary.
   const Peer& leader() const;
   const Address& current_primary() const { return leader().address; }
+  // The number of Sentinels among which a majority is counted, this one included.
+  std::size_t electorate() const;
+  // Whether this Sentinel and the others for which `holds` is true are a majority.
+  template <class Condition>
+  bool is_majority(Condition&& holds) const {
+    const auto others = static_cast<std::size_t>(std::ranges::count_if(sentinels, holds));
+    return 1 + others >= quorum::majority(electorate());
+  }
   template <class F>
   void for_each_peer(F&& visit) {
     visit(primary);

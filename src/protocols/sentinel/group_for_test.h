@@ -26,10 +26,12 @@ struct GroupForTest : testing::Test {
     std::string run_id{};
     std::string more{};          // lines of INFO
     std::int64_t lease_ms = -1;  // that it wants; less than 0: it is of another make
+    bool is_behind_proxy = false;
   };
   struct Other {  // a Sentinel: what it answers
     bool says_down = true;
     bool votes_for_us = true;
+    std::string run_id{};  // empty: it is too old to tell
   };
 
   static std::string id(char c) { return std::string(40, c); }
@@ -51,6 +53,7 @@ struct GroupForTest : testing::Test {
   std::set<std::string> silent;            // hosts that answer nothing
   std::set<std::string> unreachable;       // hosts that cannot be connected to
   std::set<std::string> refusing;          // those of them that say so
+  std::set<std::string> forbidden;         // commands that our user may not run
   std::set<std::string> refusals;          // commands that are answered with an error
   bool stores = true, is_disk_full = false, resolves = true, hears_hellos = true;
 
@@ -111,9 +114,9 @@ struct GroupForTest : testing::Test {
     refusing.erase(host);
     unreachable.erase(host);
   }
-  void break_links(const std::string& host) {
+  void break_links(const std::string& host, bool is_orderly = true) {
     for (const auto& [link, to] : std::map(links))
-      if (to == host && links.erase(link) == 1) tell(Closed{link});
+      if (to == host && links.erase(link) == 1) tell(Closed{link, false, is_orderly});
   }
   // The process continues, and gets the requests that arrived meanwhile.
   void wake(const std::string& host) {
@@ -212,6 +215,11 @@ struct GroupForTest : testing::Test {
       reply = resp::Value::of_items(Kind::array,
                                     {resp::Value::of_integer(now.time_since_epoch().count()),
                                      resp::Value::of_integer(servers[host].lease_ms)});
+    if (name == "LEASE" && send.words[1] == "PEER")
+      reply.items = {
+          resp::Value::of_text(Kind::bulk, servers[host].is_behind_proxy ? "proxy" : "me"),
+          resp::Value::of_integer(0)};
+    if (forbidden.contains(name)) reply = resp::Value::of_text(Kind::error, "NOPERM no");
     tell(Replied{send.link, std::move(reply)});
   }
 
@@ -229,6 +237,7 @@ struct GroupForTest : testing::Test {
 
   static resp::Value opinion(const Other& other, const std::vector<std::string>& words) {
     using Kind = resp::Value::Kind;
+    if (words[1] == "MYID") return resp::Value::of_text(Kind::bulk, other.run_id);
     const bool votes = other.votes_for_us && words[5] != "*";
     return resp::Value::of_items(
         Kind::array, {resp::Value::of_integer(other.says_down),

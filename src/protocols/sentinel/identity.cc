@@ -122,6 +122,12 @@ Identity identity_of(const Group& group, const Peer& peer, const Step& step) {
   return may_tell && is_confirmed ? Identity::member : Identity::unknown;
 }
 
+void set_identity(const Group& group, Peer& peer, Identity identity, Step& step) {
+  const bool was_stranger = std::exchange(peer.identity, identity) == Identity::stranger;
+  if (was_stranger != (identity == Identity::stranger))
+    step.announce(Level::warning, was_stranger ? "-stranger" : "+stranger", group, peer);
+}
+
 // The name leads elsewhere now. A member that still answers has two addresses.
 void leave_old_address(Peer& peer, Step& step) {
   const CommandLink& link = peer.commands;
@@ -158,15 +164,18 @@ void note_process(Peer& peer, const Info& info, const Step& step) {
   peer.met_at = step.now;
 }
 
+void note_sentinel_id(const Group& group, Peer& sentinel, const resp::Value& reply, Step& step) {
+  const bool is_other = is_run_id(reply.text) && reply.text != sentinel.run_id;
+  sentinel.is_info_current = true;
+  set_identity(group, sentinel, is_other ? Identity::stranger : Identity::member, step);
+}
+
 void judge_identities(Group& group, Step& step) {
   group.for_each_peer([&](Peer& peer) {
     if (!peer.is_data()) return;
     leave_old_address(peer, step);
     if (peer.identity == Identity::member || !peer.info) return;
-    const Identity before = std::exchange(peer.identity, identity_of(group, peer, step));
-    if ((before == Identity::stranger) != (peer.identity == Identity::stranger))
-      step.announce(Level::warning, before == Identity::stranger ? "-stranger" : "+stranger", group,
-                    peer);
+    set_identity(group, peer, identity_of(group, peer, step), step);
     if (peer.identity == Identity::unknown)
       step.self.names.ask_again(peer.address.host, peer.met_at, step.now, step.out);
   });

@@ -21,6 +21,9 @@ namespace banyan::sentinel {
 
 // `info` is about to replace what is known of the peer.
 void note_process(Peer& peer, const Info& info, const Step& step);
+// The reply to SENTINEL MYID. A Sentinel with another id is a stranger at this address, and has no
+// vote there. One that cannot tell its id is believed.
+void note_sentinel_id(const Group& group, Peer& sentinel, const resp::Value& reply, Step& step);
 // Judges the processes that are not known to be members, and leaves addresses that their names no
 // longer have.
 void judge_identities(Group& group, Step& step);

@@ -35,7 +35,8 @@ bool is_numbered(Bytes name, Bytes what) {
          name[what.size()] <= '9';
 }
 
-// What is known only when all fields have been read.
+// The fields of INFO from which the history and the tenure are derived at the end, since they may
+// come in any order.
 struct Clues {
   std::optional<quorum::History> history;
   std::optional<quorum::Tenure> tenure;

@@ -44,16 +44,16 @@ bool may_give(Group& group, const Peer& peer, const Step& step) {
          peer.commands.silence(step.now) < lease.length && step.self.promises.kept(lease.promise);
 }
 
-// A Sentinel that knows fewer Sentinels than its quorum has lost its state, or has yet to meet the
-// others. It must not pass for a majority, and assumes that the quorum is one.
-std::size_t count_sentinels(const Group& group) {
-  const std::size_t known = 1 + group.sentinels.size();
-  const auto wanted = static_cast<std::size_t>(group.settings.quorum);
-  return known < wanted ? 2 * wanted - 1 : known;
+void check_route(const Group& group, Peer& peer, Step& step) {
+  if (group.lease.length == 0s || !peer.route.unchecked) return;
+  peer.route.asked = *std::exchange(peer.route.unchecked, std::nullopt);
+  peer.commands.send(CommandLink::Request::route, {command_name(group, peer, "LEASE"), "PEER"},
+                     step.out);
 }
 
 void send(Group& group, Peer& peer, Step& step) {
   Lease& lease = group.lease;
+  check_route(group, peer, step);
   std::int64_t stamp = 0;
   if (may_give(group, peer, step)) {
     stamp = std::exchange(peer.stamp, 0);
@@ -64,7 +64,7 @@ void send(Group& group, Peer& peer, Step& step) {
   peer.is_lease_given = stamp != 0;
   peer.commands.send(CommandLink::Request::lease,
                      {command_name(group, peer, "LEASE"), step.self.run_id,
-                      std::to_string(count_sentinels(group)), std::to_string(stamp)},
+                      std::to_string(group.electorate()), std::to_string(stamp)},
                      step.out);
 }
 
@@ -96,6 +96,7 @@ void renew_lease(Group& group, Step& step) {
 
 void on_lease(Group& group, Peer& peer, const resp::Value& reply, Step& step) {
   using Kind = resp::Value::Kind;
+  note_right(group, peer, "+lease", reply, step);
   const auto& items = reply.items;
   if (items.size() != 2 || items[0].kind != Kind::integer || items[1].kind != Kind::integer) return;
   Lease& lease = group.lease;
@@ -112,13 +113,22 @@ void on_lease(Group& group, Peer& peer, const resp::Value& reply, Step& step) {
   if (!peer.is_lease_given && may_give(group, peer, step)) send(group, peer, step);
 }
 
+void on_route(Peer& peer, const resp::Value& reply) {
+  const auto& items = reply.items;
+  const Address& ours = peer.route.asked;
+  peer.route.is_direct =
+      items.size() == 2 && items[0].text == ours.host && items[1].integer == ours.port;
+}
+
 bool is_bound_to(const Group& group, const Peer& peer, const Step& step) {
   const Lease& lease = group.lease;
   return step.now < lease.until && (!lease.holder || *lease.holder == peer.address);
 }
 
 void release_gone_primary(Group& group) {
-  if (group.lease.holder == group.primary.address) group.lease.until = {};
+  const Route& route = group.primary.route;
+  if (group.lease.holder == group.primary.address && route.is_direct && route.is_closed)
+    group.lease.until = {};
 }
 
 bool turn_against_primary(Group& group, const Step& step) {

@@ -8,8 +8,9 @@
 //              gives the old one no lease for a while.
 // Invariants   We are bound to one server at a time. A Sentinel never turns against the server that
 //              it is bound to. A new length is on disk before the first lease of that length: a
-//              Sentinel that restarts regards itself as bound for that long, to any server. If the
-//              primary's process has ended, the lease ends, too.
+//              Sentinel that restarts regards itself as bound for that long, to any server. A lease
+//              ends early only if the primary's process has ended for certain: its own kernel has
+//              closed our link, and refuses new ones. A TCP proxy that ends does the same.
 // Threads      None.
 #pragma once
 
@@ -24,8 +25,11 @@ inline constexpr Duration kTurnedFor = 4s;
 // Sends the requests that are due to the primary, and to the last one while we are bound to it.
 void renew_lease(Group& group, Step& step);
 void on_lease(Group& group, Peer& peer, const resp::Value& reply, Step& step);
+// The reply to LEASE PEER: the address from which the server sees our link come.
+void on_route(Peer& peer, const resp::Value& reply);
 
 bool is_bound_to(const Group& group, const Peer& peer, const Step& step);
+// The primary refuses connections.
 void release_gone_primary(Group& group);
 // False while we are bound to the primary.
 bool turn_against_primary(Group& group, const Step& step);

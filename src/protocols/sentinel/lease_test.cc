@@ -15,7 +15,7 @@ struct LeaseTest : GroupForTest {
   std::vector<std::int64_t> stamps(const std::string& host, std::size_t from = 0) const {
     std::vector<std::int64_t> result;
     for (const auto& [to, line] : std::span(commands).subspan(from))
-      if (to == host && line.starts_with("LEASE "))
+      if (to == host && line.starts_with("LEASE " + id('m')))
         result.push_back(std::stoll(line.substr(line.rfind(' ') + 1)));
     return result;
   }
@@ -82,6 +82,26 @@ TEST_F(LeaseTest, a_process_that_has_ended_binds_no_sentinel) {
   run_for(1s);
   EXPECT_NE(group().current_primary().host, "p");
   EXPECT_GT(leases(group().current_primary().host), 0) << "the new one need not wait either";
+}
+
+TEST_F(LeaseTest, a_tcp_proxy_that_ends_does_not_end_the_lease) {
+  servers["p"].is_behind_proxy = true;
+  begin(4000);
+  end_process("p");
+  run_for(3s);
+  EXPECT_FALSE(heard("+sdown"));
+  run_for(2s);
+  EXPECT_NE(group().current_primary().host, "p");
+}
+
+TEST_F(LeaseTest, a_firewall_that_resets_connections_does_not_end_the_lease) {
+  begin(4000);
+  refusing = unreachable = {"p"};
+  break_links("p", false);
+  run_for(3s);
+  EXPECT_FALSE(heard("+sdown"));
+  run_for(2s);
+  EXPECT_TRUE(heard("+sdown"));
 }
 
 TEST_F(LeaseTest, a_restart_forgets_no_lease) {

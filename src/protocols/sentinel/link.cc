@@ -74,7 +74,10 @@ void CommandLink::on_refused(AwakeInstant now) {
   on_closed(now);
   refusals_ = before;
   refusals_.add(now);
-  vanishing_.end();
+}
+
+void CommandLink::on_unacknowledged(Duration length, AwakeInstant now) {
+  is_up() ? vanishing_.report(length, now) : vanishing_.report_attempt(length);
 }
 
 void CommandLink::drop(AwakeInstant now, Actions& out) {

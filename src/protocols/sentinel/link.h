@@ -52,7 +52,17 @@ class Link {
 
 class CommandLink : public Link {
  public:
-  enum class Request : std::uint8_t { ping, info, opinion, handover, lease, other };
+  enum class Request : std::uint8_t {
+    ping,
+    info,
+    id,
+    opinion,
+    handover,
+    lease,
+    route,
+    rights,
+    other
+  };
   static constexpr std::size_t kPendingMax = 100;
 
   CommandLink(PeerId peer, AwakeInstant now)
@@ -65,7 +75,7 @@ class CommandLink : public Link {
   void on_ping_reply(bool is_alive, AwakeInstant now);
   void on_closed(AwakeInstant now);
   void on_refused(AwakeInstant now);
-  void on_unacknowledged(Duration length, AwakeInstant now) { vanishing_.report(length, now); }
+  void on_unacknowledged(Duration length, AwakeInstant now);
   void on_connected(std::string local_host, AwakeInstant now);
   void drop(AwakeInstant now, Actions& out);
 
@@ -76,7 +86,8 @@ class CommandLink : public Link {
   // For how long every attempt to connect has been refused; 0: the last one was not, or is the
   // first.
   Duration refused_for() const { return refusals_.length(); }
-  bool has_vanished() const { return vanishing_.has_vanished(); }  // the peer's machine
+  quorum::Vanishing& vanishing() { return vanishing_; }  // of the peer's machine
+  const quorum::Vanishing& vanishing() const { return vanishing_; }
   bool is_refused() const { return refusals_.is_on(); }
   AwakeInstant refused_at() const { return refusals_.last(); }
   AwakeInstant alive_at() const { return alive_at_; }  // the last answer that counts as life

@@ -15,8 +15,6 @@ constexpr Duration kConnectMax = 3s;
 constexpr std::size_t kReplicasMax = 10'000;  // what INFO may make us remember
 // A refused connection is retried soon, to find out whether the process has ended or only restarts.
 constexpr Duration kRefusedPause = 20ms, kRefusedPauses = 30s;
-// TCP repeats ever more rarely, and the server may be back at another address.
-constexpr Duration kVanishedLinkMax = 4s;
 constexpr Duration kLostMax = 3s;  // since its last sign of life
 
 bool is_urgent(const Group& group, const Peer& peer) {
@@ -28,6 +26,15 @@ bool is_urgent(const Group& group, const Peer& peer) {
   return in_trouble || (peer.info && (peer.info->link_down > 0s || !peer.info->is_link_up));
 }
 
+// FAILOVER is needed only in a handover, when it is too late to learn that it is not allowed. With
+// this argument it has no effect, and the answer shows whether we may use it.
+void check_rights(const Group& group, Peer& peer, Step& step) {
+  const bool was_checked = std::exchange(peer.are_rights_checked, true);
+  if (group.settings.auth_user.empty() || (was_checked && peer.missing_rights.empty())) return;
+  peer.commands.send(CommandLink::Request::rights,
+                     {command_name(group, peer, "FAILOVER"), "CHECK-PERMISSION"}, step.out);
+}
+
 void drop_stale_links(const Group& group, Peer& peer, Step& step) {
   const AwakeInstant now = step.now;
   const Periods& periods = step.self.periods;
@@ -36,10 +43,10 @@ void drop_stale_links(const Group& group, Peer& peer, Step& step) {
       link == &peer.messages ? peer.messages.drop(now, step.out)
                              : peer.commands.drop(now, step.out);
 
-  if (peer.commands.is_up() && peer.commands.has_vanished() &&
-      peer.commands.silence(now) > kVanishedLinkMax) {
+  if (peer.commands.vanishing().needs_new_link(peer.commands.since())) {
     peer.commands.drop(now, step.out);
     peer.messages.drop(now, step.out);
+    look_again(peer, step);
   }
   const Duration patience = group.settings.down_after / 2;
   const auto owed = peer.commands.owed_since();
@@ -73,7 +80,10 @@ void publish_hello(const Group& group, Peer& peer, Step& step) {
               .group = group.settings.name,
               .primary = self.told(group.current_primary()),
               .config_epoch = group.config_epoch};
-  if (hello.sentinel.host.empty()) hello.sentinel.host = peer.commands.local_host();
+  // At an address that stands for all of a machine's, every Sentinel would reach itself.
+  if (const std::string& host = hello.sentinel.host;
+      host.empty() || host == "0.0.0.0" || host == "::")
+    hello.sentinel.host = peer.commands.local_host();
   if (hello.sentinel.port == 0) hello.sentinel.port = self.listening_port;
   peer.hello_sent_at = step.now;
   const auto publish = [&](std::string text) {
@@ -102,7 +112,10 @@ void send_what_is_due(Group& group, Peer& peer, Step& step) {
                        step.now - peer.met_at < period && step.now - peer.info_at >= kSettled;
     const bool needs_word =
         (loads || (peer.is_doubted && !peer.has_lost_writes)) && peer.info_asked_at <= peer.info_at;
-    if ((is_old && !is_asked) || needs_word) ask_info(group, peer, step);
+    if ((is_old && !is_asked) || needs_word) {
+      check_rights(group, peer, step);
+      ask_info(group, peer, step);
+    }
   }
   peer.commands.ping_if_due(command_name(group, peer, "PING"),
                             std::min(periods.ping, group.settings.down_after), step.now, step.out);
@@ -180,6 +193,12 @@ void end_dead_link(const Group& group, Peer& replica, Step& step) {
                           step.out);
 }
 
+void judge_reach(Group& group, const Step& step) {
+  group.for_each_peer([&](Peer& peer) { peer.commands.vanishing().advance(step.now); });
+  if (!group.is_majority([](const Peer& peer) { return !peer.commands.vanishing().is_missed(); }))
+    group.for_each_peer([](Peer& peer) { peer.commands.vanishing().excuse(); });
+}
+
 }  // namespace
 
 // A process that ends closes its connections first: one that it still takes then breaks, too.
@@ -192,10 +211,10 @@ bool may_be_back_soon(const Peer& peer, AwakeInstant now) {
 void look_again(Peer& peer, Step& step) { connect(peer.commands, peer, Duration{}, step); }
 
 void watch(Group& group, Step& step) {
+  judge_reach(group, step);
   group.for_each_peer([&](Peer& peer) {
     drop_stale_links(group, peer, step);
-    const bool is_reached = peer.commands.is_up() && !peer.commands.has_vanished() &&
-                            (!peer.is_data() || peer.identity == Peer::Identity::member);
+    const bool is_reached = peer.commands.is_up() && peer.identity == Peer::Identity::member;
     step.self.names.ask_if_due(peer.address.host, is_reached, step.now, step.out);
     connect(peer, step);
     send_what_is_due(group, peer, step);
@@ -228,6 +247,10 @@ void on_connected(Group& group, Peer& peer, const Connected& event, Step& step) 
     peer.info_asked_at.reset();
     peer.lease_sent_at.reset();
     peer.stamp = 0;  // of a clock that may have been another
+    peer.route.unchecked = {event.local_host, event.local_port};
+    peer.are_rights_checked = false;
+    if (!peer.is_data())
+      peer.commands.send(CommandLink::Request::id, {"SENTINEL", "MYID"}, step.out);
     send_what_is_due(group, peer, step);
   } else {
     peer.message_at = step.now;
@@ -241,7 +264,9 @@ void on_closed(const Group& group, Peer& peer, const Closed& event, Step& step) 
     step.announce(Level::debug,
                   is_commands ? "-cmd-link-reconnection" : "-pubsub-link-reconnection", group, peer,
                   event.is_refused ? "#Connection refused" : "#Failed to establish connection");
+  if (event.is_orderly) peer.route.is_closed = true;
   if (!is_commands) return peer.messages.on_closed(step.now);
+  if (peer.commands.is_up()) peer.commands.vanishing().lose_link(step.now);
   if (event.is_refused) {
     peer.commands.on_refused(step.now);
   } else {
@@ -272,6 +297,13 @@ void on_ping_reply(Group& group, Peer& peer, const resp::Value& reply, Step& ste
                      step.out);
 }
 
+void note_right(const Group& group, Peer& peer, const std::string& right, const resp::Value& reply,
+                Step& step) {
+  if (!reply.text.starts_with("NOPERM")) return void(peer.missing_rights.erase(right));
+  if (peer.missing_rights.insert(right).second)
+    step.announce(Level::warning, "+missing-permission", group, peer, right);
+}
+
 void on_info(Group& group, Peer& peer, Bytes text, Step& step) {
   DCHECK(peer.is_data());
   Info info = parse_info(text);
@@ -293,8 +325,9 @@ void on_info(Group& group, Peer& peer, Bytes text, Step& step) {
       peer.identity == Peer::Identity::stranger)
     return;
   for (Address& address : peer.info->replicas) {
-    address = step.ours(group, address);
+    const Address listed_as = std::exchange(address, step.ours(group, address));
     add_replica(group, address, step);
+    if (Peer* const replica = group.find_replica(address)) replica->listed_as = listed_as;
   }
   // A replica that came just before a failure may have the only copy. Beside a primary without a
   // history it could also be a stranger, so it is not taken while a known replica may have keys.
@@ -334,9 +367,14 @@ void send_replicaof(const Group& group, Peer& peer, const Address* primary, Step
   }
   if (!primary) send("SLAVEOF", {"NO", "ONE"});
   send("CONFIG", {"REWRITE"});
-  send("CLIENT", {"KILL", "TYPE", "normal"});
-  send("CLIENT", {"KILL", "TYPE", "pubsub"});
+  disconnect_clients(group, peer, step);
   send("EXEC", {});
+}
+
+void disconnect_clients(const Group& group, Peer& peer, Step& step) {
+  for (const char* type : {"normal", "pubsub"})
+    peer.commands.send(CommandLink::Request::other,
+                       {command_name(group, peer, "CLIENT"), "KILL", "TYPE", type}, step.out);
 }
 
 void add_replica(Group& group, const Address& address, Step& step) {

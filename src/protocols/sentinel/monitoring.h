@@ -21,6 +21,9 @@ void on_connected(Group& group, Peer& peer, const Connected& event, Step& step);
 void on_closed(const Group& group, Peer& peer, const Closed& event, Step& step);
 // The reply to PING.
 void on_ping_reply(Group& group, Peer& peer, const resp::Value& reply, Step& step);
+// `reply` answers a command that needs `right`, such as "+failover".
+void note_right(const Group& group, Peer& peer, const std::string& right, const resp::Value& reply,
+                Step& step);
 void on_info(Group& group, Peer& peer, Bytes text, Step& step);
 
 void ask_info(const Group& group, Peer& peer, Step& step);
@@ -29,6 +32,7 @@ std::string command_name(const Group& group, const Peer& peer, const std::string
 // Makes `peer` a replica of `primary` (nullptr: a primary), rewrites its configuration file, and
 // disconnects its clients.
 void send_replicaof(const Group& group, Peer& peer, const Address* primary, Step& step);
+void disconnect_clients(const Group& group, Peer& peer, Step& step);
 void add_replica(Group& group, const Address& address, Step& step);
 
 }  // namespace banyan::sentinel

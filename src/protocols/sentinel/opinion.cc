@@ -39,9 +39,9 @@ bool loads_needlessly(const Group& group) {
 
 bool seems_down(const Group& group, const Peer& peer, const Step& step) {
   const Duration patience = group.settings.down_after;
-  if (is_gone(group, peer)) return true;
   if (peer.kind == Peer::Kind::primary && is_bound_to(group, peer, step)) return false;
-  if (is_silent(group, peer, step) || has_vanished(group, peer)) return true;
+  if (is_gone(group, peer) || is_silent(group, peer, step) || has_vanished(group, peer))
+    return true;
   if (peer.kind != Peer::Kind::primary) return peer.identity == Peer::Identity::stranger;
   if (is_unfit(peer)) return true;
   const bool has_left_role = successor_of(group) || (peer.info && peer.info->has_only_loaded);
@@ -78,8 +78,8 @@ bool has_ended(const Group& group, const Peer& peer) {
 bool has_vanished(const Group& group, const Peer& peer) {
   const auto& primary = group.primary.info;
   const bool is_fenced = group.lease.length > 0s || (primary && primary->has_quorum);
-  return peer.commands.has_vanished() && is_fenced && group.settings.is_down_if_refused &&
-         !group.settings.has_own_timeout();
+  return peer.commands.vanishing().has_vanished() && is_fenced &&
+         group.settings.is_down_if_refused && !group.settings.has_own_timeout();
 }
 
 bool is_down_early(const Group& group, const Step& step) {
@@ -112,9 +112,8 @@ void judge_agreement(Group& group, Step& step) {
       group.primary.is_down()
           ? 1 + group.opinions.count(step.now, is_early ? quorum::kRefusalFresh : fresh)
           : 0;
-  const std::size_t needed =
-      std::max(group.settings.quorum,
-               is_early ? quorum::majority(1 + group.sentinels.size()) : std::size_t{1});
+  const std::size_t needed = std::max(
+      group.settings.quorum, is_early ? quorum::majority(group.electorate()) : std::size_t{1});
   const bool is_agreed = agreeing >= needed;
   if (is_agreed == group.agreed_down_since.has_value()) return;
   group.agreed_down_since = is_agreed ? std::optional(step.now) : std::nullopt;
@@ -138,8 +137,7 @@ void ask_others(Group& group, bool at_once, Step& step) {
       is_urgent ? std::min<Duration>(kUrgentPause, step.self.periods.ask) : step.self.periods.ask;
   for (Peer& peer : group.sentinels) {
     const bool is_recent = peer.asked_at && step.now - *peer.asked_at < period;
-    if (!peer.commands.is_up() || peer.commands.is_overloaded() || (is_recent && !at_once))
-      continue;
+    if (!may_order(peer) || peer.commands.is_overloaded() || (is_recent && !at_once)) continue;
     peer.asked_at = step.now;
     const Address address = step.self.told(group.primary.address);
     peer.commands.send(

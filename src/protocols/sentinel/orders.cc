@@ -68,6 +68,9 @@ Result<> Sentinel::fail_over(const std::string& name, bool is_coordinated, Insta
     return fail(Errc::custom, "INPROG Failover already in progress");
   if (is_coordinated && !group->primary.commands.is_up())
     return fail("The primary cannot be reached to hand over its role");
+  if (is_coordinated && group->primary.missing_rights.contains("+failover"))
+    return fail(fmt::format("The user {} lacks the permission +failover on the primary",
+                            group->settings.auth_user));
   Step step{advance_clock(now, out), self_, out};
   if (!select_replica(*group, step))
     return fail(Errc::custom, "NOGOODSLAVE No suitable replica to promote");

@@ -52,23 +52,20 @@ AwakeInstant back_since(const Peer& replica) {
 // A Sentinel that was cut off together with an old primary reconnects to the others before it
 // learns their decisions. What they say in the first moment may be old, too: it was on its way.
 bool is_with_majority(const Group& group, AwakeInstant since, Duration publish_period) {
-  const auto others =
-      static_cast<std::size_t>(std::ranges::count_if(group.sentinels, [&](const Peer& sentinel) {
-        const AwakeInstant back = back_since(sentinel);
-        const bool was_away = back != AwakeInstant{};
-        return !sentinel.is_down() && back <= since &&
-               (!was_away || sentinel.hello_at >= back + publish_period);
-      }));
-  return 2 * (others + 1) > group.sentinels.size() + 1;
+  return group.is_majority([&](const Peer& sentinel) {
+    const AwakeInstant back = back_since(sentinel);
+    const bool was_away = back != AwakeInstant{};
+    return !sentinel.is_down() && back <= since &&
+           (!was_away || sentinel.hello_at >= back + publish_period);
+  });
 }
 
 // A partition can be too short for anybody to count as down, and afterwards TCP revives each
 // connection at a time of its own. So only hellos show that no failover has caused what we saw at
 // `since`. The first round after that moment may have been sent before it.
 bool has_heard_majority(const Group& group, AwakeInstant since) {
-  const auto others = static_cast<std::size_t>(std::ranges::count_if(
-      group.sentinels, [&](const Peer& sentinel) { return sentinel.previous_round_at > since; }));
-  return 2 * (others + 1) > group.sentinels.size() + 1;
+  return group.is_majority(
+      [&](const Peer& sentinel) { return sentinel.previous_round_at > since; });
 }
 
 // A report that is seconds old may be outdated: ask the server again first.

@@ -136,6 +136,7 @@ void Sentinel::decide(Group& group, Step& step) {
   advance_failover(group, step);
   ask_others(group, false, step);
   repair_replicas(group, step);
+  dismiss_clients(group, step);
   relieve_primary(group, step);
   give_role_back(group, step);
   forget_the_gone(group, step);
@@ -187,12 +188,16 @@ void Sentinel::handle(const Replied& event, Step& step) {
   }
   const auto request = peer.commands.take_request();
   if (!request) return peer.commands.drop(step.now, step.out);
+  peer.route.is_closed = false;
   switch (*request) {
     case CommandLink::Request::ping:
       on_ping_reply(*group, peer, event.reply, step);
       break;
     case CommandLink::Request::info:
       if (event.reply.is_text()) on_info(*group, peer, event.reply.text, step);
+      break;
+    case CommandLink::Request::id:
+      note_sentinel_id(*group, peer, event.reply, step);
       break;
     case CommandLink::Request::opinion:
       on_opinion(*group, peer, event.reply, step);
@@ -202,13 +207,21 @@ void Sentinel::handle(const Replied& event, Step& step) {
       break;
     case CommandLink::Request::lease:
       return on_lease(*group, peer, event.reply, step);
+    case CommandLink::Request::route:
+      return on_route(peer, event.reply);
+    case CommandLink::Request::rights:
+      return note_right(*group, peer, "+failover", event.reply, step);
     case CommandLink::Request::other:
       return;
   }
   decide(*group, step);
 }
 
-void Sentinel::handle(const HelloHeard& event, Step& step) { hear(parse_hello(event.text), step); }
+void Sentinel::handle(const HelloHeard& event, Step& step) {
+  const std::optional<Hello> hello = parse_hello(event.text);
+  Group* const group = hello ? find_group(hello->group) : nullptr;
+  if (group && is_for_us(*group, *hello, step)) hear(hello, step);
+}
 
 void Sentinel::hear(const std::optional<Hello>& hello, Step& step) {
   if (!hello || hello->run_id == self_.run_id) return;

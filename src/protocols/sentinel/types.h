@@ -72,12 +72,15 @@ struct LinkId {
 struct Connected {
   LinkId link;
   std::string local_host;  // our end's address: what others can reach us at
+  int local_port = 0;
 };
 struct Closed {  // or could not be connected
   LinkId link;
   bool is_refused = false;  // the machine answers, but refuses the connection
+  bool is_orderly = false;  // the other end has closed it, which a firewall's reset does not
 };
-// At each tick, for each link that waits for a reply: what Stream::unacknowledged_for() says.
+// At each tick, for each link that is being opened or waits for a reply: what
+// Stream::unacknowledged_for() says.
 struct Unacknowledged {
   LinkId link;
   Duration length{};

@@ -4,9 +4,15 @@
 
 #include "protocols/sentinel/election.h"
 #include "protocols/sentinel/failover.h"
+#include "protocols/sentinel/identity.h"
+#include "protocols/sentinel/monitoring.h"
 
 namespace banyan::sentinel {
 namespace {
+
+// Proxies have left the old primary by then. They could not tell whether it had run the writes that
+// were under way on a connection that it closes.
+constexpr Duration kDismissAfter = 500ms;
 
 // Since when this replica has met all conditions.
 AwakeInstant stable_since(const Group& group, const Peer& replica) {
@@ -50,7 +56,30 @@ void forget(Group& group, std::list<Peer>& peers, std::list<Peer>::iterator peer
   step.self.promises.make();
 }
 
+void forget_replaced_sentinel(Group& group, Step& step) {
+  if (!group.is_majority([](const Peer& peer) { return !peer.is_down(); })) return;
+  for (auto gone = group.sentinels.begin(); gone != group.sentinels.end(); ++gone) {
+    if (!is_gone(*gone, step)) continue;
+    const auto successor = std::ranges::find_if(group.sentinels, [&](const Peer& peer) {
+      return !peer.is_down() && peer.joined_at > gone->commands.alive_at();
+    });
+    if (successor == group.sentinels.end()) continue;
+    // If the gone one was itself an additional one, its successor still is.
+    successor->joined_at = gone->joined_at;
+    return forget(group, group.sentinels, gone, step);
+  }
+}
+
 }  // namespace
+
+void dismiss_clients(Group& group, Step& step) {
+  for (Peer& old : group.replicas) {
+    if (!old.handed_over_at || step.now - *old.handed_over_at < kDismissAfter || !may_order(old))
+      continue;
+    old.handed_over_at.reset();
+    disconnect_clients(group, old, step);
+  }
+}
 
 void relieve_primary(Group& group, Step& step) {
   if (!group.leaving_since || group.failover.state != Failover::State::none ||
@@ -79,14 +108,7 @@ void give_role_back(Group& group, Step& step) {
 }
 
 void forget_the_gone(Group& group, Step& step) {
-  const auto sentinel =
-      std::ranges::find_if(group.sentinels, [&](const Peer& peer) { return is_gone(peer, step); });
-  const auto present =
-      1 + std::ranges::count_if(group.sentinels, [](const Peer& peer) { return !peer.is_down(); });
-  if (sentinel != group.sentinels.end() &&
-      static_cast<std::size_t>(present) >= quorum::majority(1 + group.sentinels.size()))
-    forget(group, group.sentinels, sentinel, step);
-
+  forget_replaced_sentinel(group, step);
   if (group.failover.state != Failover::State::none) return;
   const auto twice = std::ranges::find_if(group.replicas,
                                           [&](const Peer& peer) { return is_double(group, peer); });

@@ -316,13 +316,17 @@ TEST_F(UpkeepTest, a_sentinel_with_two_addresses_does_not_move_to_and_fro) {
   EXPECT_TRUE(heard("+sentinel-address-switch"));
 }
 
-TEST_F(UpkeepTest, a_majority_forgets_a_sentinel_that_is_gone_for_good) {
+TEST_F(UpkeepTest, a_majority_forgets_a_sentinel_only_when_another_has_taken_its_place) {
   run_for(5s);
   kill("s1");
   kill("r1");
   run_for(kGoneAfter + 10s);
-  EXPECT_EQ(group().sentinels.size(), 1U);
+  EXPECT_EQ(group().sentinels.size(), 2U);
   EXPECT_EQ(group().replicas.size(), 1U);
+  hear_hello("s3", 'c', Epoch{0}, "p");
+  run_for(1s);
+  EXPECT_EQ(group().sentinels.size(), 2U);
+  EXPECT_EQ(group().sentinels.front().address.host, "s2");
 }
 
 TEST_F(UpkeepTest, a_replica_that_has_another_address_is_known_once) {

@@ -94,6 +94,16 @@ void advise_on_watched_replica(const std::string& group, const Fields& replica, 
                             field(replica, "port"))});
 }
 
+void advise_on_rights(const std::string& group, const Fields& server, Advices& to) {
+  const std::string& missing = field(server, "missing-permissions");
+  if (missing.empty()) return;
+  to.push_back({fmt::format("The Sentinel's user lacks {} on {}:{}. Without +failover the primary "
+                            "of {} cannot hand its role over, and without +lease it gets no lease.",
+                            missing, field(server, "ip"), field(server, "port"), group),
+                fmt::format("redis-cli -h {} -p {} ACL SETUSER USER {}     # and save the users",
+                            field(server, "ip"), field(server, "port"), missing)});
+}
+
 }  // namespace
 
 void advise_on_copies(const Machine& machine, const Node& node, Advices& to) {
@@ -161,7 +171,11 @@ void advise_on_sentinel(const Node& sentinel, const Watched& watched, Advices& t
     to.push_back(
         {fmt::format("{} at {}:{} is down.", name, field(primary, "ip"), field(primary, "port")),
          fmt::format("redis-cli -h {} -p {} PING", field(primary, "ip"), field(primary, "port"))});
-  for (const Fields& replica : watched.replicas) advise_on_watched_replica(name, replica, to);
+  advise_on_rights(name, primary, to);
+  for (const Fields& replica : watched.replicas) {
+    advise_on_watched_replica(name, replica, to);
+    advise_on_rights(name, replica, to);
+  }
 }
 
 std::vector<std::string> voter_addresses(const Node& node) {

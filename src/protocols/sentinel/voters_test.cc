@@ -1,0 +1,80 @@
+// Which Sentinels count as voters, and whose hellos are believed.
+#include "protocols/sentinel/group_for_test.h"
+
+namespace banyan::sentinel {
+namespace {
+
+using VotersTest = GroupForTest;
+
+TEST_F(VotersTest, a_sentinel_that_reaches_itself_at_the_address_of_another_votes_once) {
+  others["s1"].run_id = id('m');
+  others["s2"] = {.says_down = false, .votes_for_us = false, .run_id = id('b')};
+  run_for(5s);
+  EXPECT_TRUE(heard("+stranger"));
+  silent.insert("p");
+  run_for(10s);
+  EXPECT_TRUE(group().primary.is_down());
+  EXPECT_FALSE(heard("+odown"));
+  others["s1"].run_id = id('a');
+  break_links("s1");
+  run_for(3s);
+  EXPECT_TRUE(heard("+elected-leader"));
+}
+
+TEST_F(VotersTest, a_sentinel_of_another_group_with_the_same_name_is_not_believed) {
+  run_for(5s);
+  hear_hello("foreign", 'f', Epoch{9}, "their-primary");
+  EXPECT_EQ(group().sentinels.size(), 2U);
+  EXPECT_EQ(group().primary.address.host, "p");
+  hear_hello("new", 'n', Epoch{9}, "r1");
+  EXPECT_EQ(group().primary.address.host, "r1");
+}
+
+TEST_F(VotersTest, a_sentinel_without_its_state_believes_anybody_only_if_its_primary_is_gone) {
+  Configuration first = configuration();
+  first.groups[0].replicas.clear();
+  first.groups[0].sentinels.clear();
+  for (const bool is_gone : {false, true}) {
+    core = Sentinel(first, 1, now);
+    links.clear();
+    if (is_gone) unreachable.insert("p");
+    run_for(3s);
+    hear_hello("s1", 'a', Epoch{9}, "r1");
+    EXPECT_EQ(group().primary.address.host, is_gone ? "r1" : "p");
+  }
+}
+
+TEST_F(VotersTest, a_sentinel_whose_address_another_one_has_got_keeps_its_seat) {
+  hears_hellos = false;
+  run_for(5s);
+  kill("s1");
+  hear_hello("s2", 'a', Epoch{0}, "p");
+  EXPECT_EQ(group().electorate(), 3U);
+  EXPECT_EQ(group().sentinels.back().run_id, id('a'));
+  EXPECT_EQ(group().sentinels.back().address.host, "s2");
+}
+
+TEST_F(VotersTest, a_failover_outranks_a_configuration_epoch_above_the_epoch_of_its_sender) {
+  run_for(5s);
+  tell(HelloHeard{write_hello({.sentinel = {"s1", 26379},
+                               .run_id = id('a'),
+                               .current_epoch = Epoch{5},
+                               .group = "g",
+                               .primary = {"p", 6379},
+                               .config_epoch = Epoch{5000}})});
+  tell([&](Actions& out) { ASSERT_TRUE(core.fail_over("g", false, now, out)); });
+  run_for(3s);
+  EXPECT_GT(group().config_epoch, Epoch{5000});
+}
+
+TEST_F(VotersTest, an_address_that_stands_for_all_is_not_announced) {
+  Configuration general = configuration();
+  general.announced.host = "0.0.0.0";
+  tell([&](Actions& out) { core.configure(general, now, out); });
+  run_for(3s);
+  EXPECT_TRUE(was_sent("p", "PUBLISH __sentinel__:hello me,"));
+  EXPECT_FALSE(was_sent("p", "0.0.0.0"));
+}
+
+}  // namespace
+}  // namespace banyan::sentinel
