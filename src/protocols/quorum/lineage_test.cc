@@ -2,8 +2,6 @@
 
 #include <gtest/gtest.h>
 
-#include "protocols/quorum/vanishing.h"
-
 namespace banyan::quorum {
 namespace {
 
@@ -36,20 +34,6 @@ TEST(Lineage, an_id_of_voters_names_their_epoch_and_group) {
   EXPECT_EQ(epoch_of(history_id('1', 'a', 7)), 0U);
   EXPECT_FALSE(is_of_other_voters(id, "abcdabcd") || is_of_other_voters(old, "abcdabcd"));
   EXPECT_TRUE(is_of_other_voters(id, "12341234"));
-}
-
-TEST(Vanishing, counts_from_the_first_report_or_the_last_acknowledgement) {
-  Vanishing vanishing;
-  const AwakeInstant start{1000s};
-  vanishing.report(1h, start);  // the connection was idle
-  vanishing.report(1h, start + kVanishedAfter - 1ms);
-  EXPECT_FALSE(vanishing.has_vanished());
-  vanishing.report(200ms, start + kVanishedAfter);  // a part has got through
-  EXPECT_FALSE(vanishing.has_vanished());
-  vanishing.report(kVanishedAfter + 200ms, start + 2 * kVanishedAfter);
-  EXPECT_TRUE(vanishing.has_vanished());
-  vanishing.report({}, start + 1min);
-  EXPECT_FALSE(vanishing.has_vanished());
 }
 
 }  // namespace

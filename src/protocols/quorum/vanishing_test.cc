@@ -35,6 +35,19 @@ TEST_F(VanishingTest,
   EXPECT_EQ(attempts, (std::vector<Duration>{1200ms, 1400ms, 2400ms, 3400ms}));
 }
 
+TEST_F(VanishingTest, counts_from_the_first_report_or_the_last_acknowledgement) {
+  const auto has_vanished = [&](Duration unacknowledged, Duration at) {
+    peer.report(unacknowledged, start + at);
+    peer.advance(start + at);
+    return peer.has_vanished();
+  };
+  EXPECT_FALSE(has_vanished(1h, 0s)) << "the connection was idle";
+  EXPECT_FALSE(has_vanished(1h, kVanishedAfter - 1ms));
+  EXPECT_FALSE(has_vanished(200ms, kVanishedAfter)) << "a part has got through";
+  EXPECT_TRUE(has_vanished(kVanishedAfter + 200ms, 2 * kVanishedAfter));
+  EXPECT_FALSE(has_vanished(0s, 1min));
+}
+
 TEST_F(VanishingTest, a_connection_that_is_accepted_proves_life) {
   pass(1300ms);
   peer.report_attempt(0s);

@@ -253,7 +253,7 @@ void wait_for_promotion(Group& group, Peer& chosen, Step& step) {
       may_order(group.primary))
     send_replicaof(group, group.primary, &chosen.address, step);
   if (!group.failover.order.is_coordinated) return;
-  group.primary.handed_over_at = step.now;
+  group.primary.handed_over_at = group.primary.moved_at = step.now;  // its last INFO is outdated
   for (Peer* const peer : {&chosen, &group.primary})  // they got no order, so their files are old
     if (may_order(*peer))
       peer->commands.send(CommandLink::Request::other,

@@ -309,13 +309,29 @@ struct VanishingTest : GroupForTest {
     tell([&](Actions& out) { EXPECT_TRUE(core.set("g", std::span(&option, 1), now, out)); });
     run_for(5s);
     silent.insert("p");
+    if (!accepts) unreachable.insert("p");
     for (int tick = 0; tick < 20; ++tick) {
-      tell(Unacknowledged{group().primary.commands.id(), unacknowledged});
+      if (group().primary.commands.is_up())
+        tell(Unacknowledged{group().primary.commands.id(), unacknowledged});
       run_for(100ms);
     }
     return heard("+odown");
   }
+  bool accepts = false;  // new connections
 };
+
+TEST_F(VanishingTest, not_if_a_new_connection_is_accepted) {
+  accepts = true;
+  EXPECT_FALSE(is_down_soon(1000, "default"));
+}
+
+TEST_F(VanishingTest, not_while_the_other_sentinels_are_out_of_reach_too) {
+  run_for(1s);
+  kill("s1");
+  kill("s2");
+  (void)is_down_soon(1000, "default");
+  EXPECT_FALSE(group().primary.is_down());
+}
 
 TEST_F(VanishingTest, counts_with_leases) { EXPECT_TRUE(is_down_soon(1000, "default")); }
 TEST_F(VanishingTest, not_without_leases) { EXPECT_FALSE(is_down_soon(0, "default")); }

@@ -22,7 +22,8 @@ bool is_urgent(const Group& group, const Peer& peer) {
                           group.failover.state != Failover::State::none;
   if (peer.identity != Peer::Identity::member) return true;
   if (peer.kind == Peer::Kind::primary)
-    return is_unfit(peer) || (peer.info && (peer.info->is_replica || peer.info->is_leaving));
+    return is_unfit(peer) || group.failover.order.is_coordinated ||
+           (peer.info && (peer.info->is_replica || peer.info->is_leaving));
   return in_trouble || (peer.info && (peer.info->link_down > 0s || !peer.info->is_link_up));
 }
 

@@ -303,8 +303,9 @@ TEST_F(UpkeepTest, a_sentinel_that_took_the_address_of_another_votes_once_in_eve
   kill("s1");
   kill("s2");
   hear_hello("s2", 'a', Epoch{}, "p");
-  ASSERT_EQ(core.groups().back().sentinels.size(), 1U);
-  EXPECT_EQ(core.groups().back().sentinels.front().run_id, id('a'));
+  const std::list<Peer>& known = core.groups().back().sentinels;
+  ASSERT_EQ(known.size(), 2U) << "the other one keeps its seat";
+  for (const Peer& peer : known) EXPECT_EQ(peer.address.host == "s2", peer.run_id == id('a'));
 }
 
 TEST_F(UpkeepTest, a_sentinel_with_two_addresses_does_not_move_to_and_fro) {
