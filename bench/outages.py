@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""How long a group or a cluster takes no writes when its primary loses power or gets SIGTERM.
+"""How long a group or a cluster takes no writes when its primary loses power or ends.
 
 Each run starts a new deployment with default timeouts, every server in a network namespace of its
 own; this needs root. A client sends INCR to one server after the other until one takes it. The
@@ -74,6 +74,7 @@ def measure(kind: str, fault: str) -> tuple[float, bool]:
         first = len(counter.answers)
         if fault == "power":
             network.cut_off(network.machines[0])
+        if fault != "sigterm":
             primary.kill()
         else:
             primary.stop()
@@ -89,7 +90,7 @@ def measure(kind: str, fault: str) -> tuple[float, bool]:
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("kind", choices=["leases", "quorum", "cluster"])
-    parser.add_argument("fault", choices=["power", "sigterm"])
+    parser.add_argument("fault", choices=["power", "kill", "sigterm"])
     parser.add_argument("--runs", type=int, default=10)
     parser.add_argument("--server", type=Path, help="default: build/release/bin/banyan-server")
     options = parser.parse_args()

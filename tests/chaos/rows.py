@@ -54,12 +54,13 @@ class Choices:
             and len(chosen & table.rows.keys()) < table.most
 
     def open_needs(self, chosen: set[str]) -> Iterator[list[str]]:
-        """For each condition that is not met yet, the rows that would meet it."""
-        needs = [need.split() for name in sorted(chosen) for need in self.row[name].needs]
-        needs += [list(table.rows) for table in self.tables if table.least]
-        for names in needs:
-            if chosen.isdisjoint(names):
-                yield [name for name in names if self.fits(name, chosen)]
+        """For each condition that is not met yet, the rows that would meet it. The needs of the
+        chosen rows come first, so that a contradiction shows before the other tables are filled."""
+        of_rows = [need.split() for name in sorted(chosen) for need in self.row[name].needs]
+        of_tables = [list(table.rows) for table in self.tables if table.least]
+        for needs in (of_rows, of_tables):
+            yield from sorted(([name for name in names if self.fits(name, chosen)]
+                               for names in needs if chosen.isdisjoint(names)), key=len)
 
     def shuffled(self, names: Iterable[str], chance: random.Random) -> list[str]:
         """Heavier rows tend to come first."""
@@ -75,7 +76,7 @@ class Choices:
         needs = list(self.open_needs(chosen))
         if not needs:
             return chosen
-        for name in self.shuffled(sorted(needs, key=len)[0], chance):
+        for name in self.shuffled(needs[0], chance) if all(needs) else []:
             if found := self.complete(chosen, [name], chance):
                 return found
         return None
