@@ -75,9 +75,9 @@ void BusLinks::Link::flush() {
   stream->watch_writable(!unsent.empty());
 }
 
-void BusLinks::close(LinkId id, bool is_refused) {
+void BusLinks::close(LinkId id, bool is_refused, bool is_reset) {
   links_.erase(id);
-  on_event_(cluster::Closed{id, is_refused});
+  on_event_(cluster::Closed{id, is_refused, is_reset});
 }
 
 // An event may end the link, and destroy `link`.
@@ -86,7 +86,8 @@ void BusLinks::receive(Link& link) {
   std::array<char, 16 * 1024> room;
   const IoResult got = link.stream->read(room.data(), room.size());
   if (got.status == IoResult::Status::would_block) return;
-  if (got.status != IoResult::Status::ok) return close(id);
+  if (got.status != IoResult::Status::ok)
+    return close(id, false, got.status != IoResult::Status::closed);
   link.input.append(room.data(), got.count);
   bool is_there = true;
   while (is_there) is_there = take_frame(link);

@@ -57,7 +57,7 @@ class BusLinks {
   void hold_back(bool on);
   void close_all() { links_.clear(); }
   // Closes the link and reports it, as if the peer had closed it.
-  void close(cluster::LinkId id, bool is_refused = false);
+  void close(cluster::LinkId id, bool is_refused = false, bool is_reset = false);
   // Closes inbound links of strangers that send nothing, and links with more than `unsent_max`
   // unsent bytes (0: no limit).
   void close_useless(std::size_t unsent_max);

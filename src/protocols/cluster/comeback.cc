@@ -37,8 +37,10 @@ bool knows_offsets(const Step& step) {
   const std::vector<NodeId>& successors = step.state.data.successors;
   return step.real - since >= kOffsetsKnown ||
          std::ranges::all_of(step.state.nodes, [&](const auto& each) {
+           // A former primary reports an offset only after it has heard that we are behind.
            const bool has_claimed =
-               successors.empty() || std::ranges::count(successors, each.first) > 0;
+               successors.empty() ||
+               (std::ranges::count(successors, each.first) > 0 && each.second.offset > 0);
            return !is_working_replica(each.second, step.state) ||
                   (each.second.answered_at >= since && has_claimed);
          });
@@ -102,7 +104,9 @@ void run_comeback(Step& step) {
     for (auto& [id, node] : state.nodes)
       if (node.is_voter() || node.primary == state.id) ping(node, step);
   }
-  if (knows_offsets(step)) give_way(step);
+  if (knows_offsets(step)) return give_way(step);
+  for (auto& [id, node] : state.nodes)
+    if (is_working_replica(node, state)) beat(node, step);
 }
 
 void on_comeback_marks(const Node& sender, Step& step) {

@@ -52,6 +52,16 @@ struct EndedForReplica : EndedTest {
   EndedForReplica() : EndedTest('x') {}
 };
 
+TEST_F(EndedTest, is_no_process_behind_a_firewall_that_resets_both_links) {
+  Step now_step = step();
+  for (const LinkId link : {LinkId{kItsLink, true}, LinkId{node('a').link}})
+    on_closed({.link = link, .is_reset = true}, now_step);
+  refuse();
+  tick_after(quorum::kRestartMax);
+  refuse();
+  EXPECT_FALSE(has_ended());
+}
+
 TEST_F(EndedTest, is_a_process_whose_machine_refuses_connections_for_longer_than_a_restart) {
   end_process();
   EXPECT_FALSE(has_ended());

@@ -39,6 +39,7 @@ struct Connected {
 struct Closed {  // or could not be connected
   LinkId link;
   bool is_refused = false;  // the machine answers, but refuses the connection
+  bool is_reset = false;    // and not closed in an orderly way; a firewall does that, too
 };
 struct Received {
   LinkId link;

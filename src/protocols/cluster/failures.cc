@@ -65,7 +65,7 @@ bool is_covered(const Step& step) {
 }  // namespace
 
 bool has_ended(const Node& node, AwakeInstant now) {
-  return !node.is_connected && node.its_link == 0 &&
+  return !node.is_connected && node.its_link == 0 && node.has_hung_up &&
          node.refusals.length() >= quorum::kRestartMax &&
          now - node.refusals.last() <= quorum::kRefusalFresh;
 }

@@ -4,9 +4,10 @@
 //   works --its process has ended, and a majority reports it--> failed
 //   works --its machine has vanished, and its replica has taken over (vanished.h)--> failed
 //
-// A process has *ended* when both links with it have broken and its machine has refused connections
-// for quorum::kRestartMax. So its replica does not wait for node_timeout. A firewall that refuses
-// new connections leaves the link open that the node opened itself.
+// A process has *ended* when both links with it have broken, at least one by an orderly close, and
+// its machine has refused connections for quorum::kRestartMax. So its replica does not wait for
+// node_timeout. A TCP proxy that ends leaves the link open that the node opened itself, and a
+// firewall resets links.
 //
 // Vocabulary   A *report* is the opinion of another node about a node, received by gossip; it
 //              counts for 2 × node_timeout. Only reports of voters count, because there may be many

@@ -138,7 +138,7 @@ void forget_link(Node& node, Step& step) {
 }
 
 void forget_break(Node& node) {
-  node.has_broken = false;
+  node.has_broken = node.has_hung_up = false;
   node.refusals.end();
 }
 
@@ -195,8 +195,11 @@ void on_connected(std::uint64_t link, Step& step) {
 
 void on_closed(const Closed& event, Step& step) {
   if (event.link.is_inbound) {
-    for (auto& [id, node] : step.state.nodes)
-      if (node.its_link == event.link.number) node.its_link = 0;
+    for (auto& [id, node] : step.state.nodes) {
+      if (node.its_link != event.link.number) continue;
+      node.its_link = 0;
+      node.has_hung_up |= !event.is_reset;
+    }
     return;
   }
   const auto found = step.state.links.find(event.link.number);
@@ -205,6 +208,7 @@ void on_closed(const Closed& event, Step& step) {
   const bool breaks = node.is_connected;
   forget_link(node, step);
   if (breaks) {
+    node.has_hung_up |= !event.is_reset;
     node.has_broken = true;
     node.refusals.add(step.now);
     step.state.urgent_until = step.now + kUrgent;

@@ -101,6 +101,7 @@ struct Node {
 
   // Whether its process has ended: see failures.h.
   bool has_broken = false;      // our link, and it has answered on none since
+  bool has_hung_up = false;     // since its last answer: one of the links was closed in order
   quorum::Refusals refusals{};  // since then; the break counts as the first
   std::uint64_t its_link = 0;   // the inbound link on which we heard it last; 0: closed
   quorum::OpinionsOf<NodeId> end_reports{};

@@ -7,6 +7,7 @@
 
 #include <gtest/gtest.h>
 
+#include <deque>
 #include <set>
 
 #include "base/overloaded.h"
@@ -84,7 +85,11 @@ struct GroupForTest : testing::Test {
   void tell(F&& act) {
     Actions actions;
     act(actions);
-    for (const Action& action : actions) carry_out(action);
+    // As with a driver, the actions that an action causes come after those that are waiting.
+    waiting_.insert(waiting_.end(), actions.begin(), actions.end());
+    if (std::exchange(is_acting_, true)) return;
+    for (; !waiting_.empty(); waiting_.pop_front()) carry_out(waiting_.front());
+    is_acting_ = false;
   }
   bool heard(const std::string& name) const {
     return std::ranges::find(events, name, &Announce::name) != events.end();
@@ -136,6 +141,8 @@ struct GroupForTest : testing::Test {
 
  private:
   Instant hellos_at_{};
+  std::deque<Action> waiting_;
+  bool is_acting_ = false;
 
   // The other Sentinels that can be reached have the same configuration as ours.
   void hear_hellos_if_due() {

@@ -13,6 +13,8 @@ constexpr int kRenewals = 5;          // in the length of a lease
 constexpr Duration kQuestion = 1s;    // to a server that needs none or does not answer
 constexpr Duration kProbe = 200ms;    // to a leader of voters: only traffic shows that it vanished
 constexpr Duration kRelease = 100ms;  // to a holder that may not need its lease any more
+// In this time other Sentinels answer our first hello, if they know of a later primary.
+constexpr Duration kObjectionTime = 300ms;
 constexpr Duration kLengthMax = 10s;  // that a server may make us promise
 
 // The primary that clients are told.
@@ -40,7 +42,8 @@ bool may_give(Group& group, const Peer& peer, const Step& step) {
       peer.identity == Peer::Identity::stranger || peer.has_lost_writes)
     return false;
   if (lease.length == 0s) return may_confirm(group, peer, step);
-  return (step.now >= lease.turned_until || lease.against != peer.address) &&
+  return step.now - peer.met_at >= kObjectionTime &&
+         (step.now >= lease.turned_until || lease.against != peer.address) &&
          peer.commands.silence(step.now) < lease.length && step.self.promises.kept(lease.promise);
 }
 

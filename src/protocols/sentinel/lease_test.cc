@@ -54,6 +54,22 @@ TEST_F(LeaseTest, a_sentinel_that_knows_no_others_does_not_pass_for_a_majority) 
   EXPECT_FALSE(was_sent("p", "LEASE " + id('m') + " 1 "));
 }
 
+TEST_F(LeaseTest, a_primary_that_was_just_met_gets_none_until_others_could_object) {
+  for (auto& [host, server] : servers) server.lease_ms = 1000;
+  run_for(200ms);
+  EXPECT_EQ(leases("p"), 0);
+  run_for(500ms);
+  EXPECT_GT(leases("p"), 0);
+}
+
+TEST_F(LeaseTest, a_replica_that_connects_soon_after_the_first_lease_is_found_soon) {
+  for (auto& [host, server] : servers) server.lease_ms = 1000;
+  run_for(2s);
+  servers["p"].more = "slave0:ip=r3,port=6379,state=online\r\n";
+  run_for(1500ms);
+  EXPECT_EQ(group().replicas.size(), 3U);
+}
+
 TEST_F(LeaseTest, a_server_without_leases_is_asked_now_and_then) {
   begin(0);
   EXPECT_EQ(leases("p"), 0);

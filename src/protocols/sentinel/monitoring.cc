@@ -17,12 +17,14 @@ constexpr std::size_t kReplicasMax = 10'000;  // what INFO may make us remember
 constexpr Duration kRefusedPause = 20ms, kRefusedPauses = 30s;
 constexpr Duration kLostMax = 3s;  // since its last sign of life
 
-bool is_urgent(const Group& group, const Peer& peer) {
+bool is_urgent(const Group& group, const Peer& peer, const Step& step) {
   const bool in_trouble = group.primary.is_down() || group.agreed_down_since ||
                           group.failover.state != Failover::State::none;
   if (peer.identity != Peer::Identity::member) return true;
+  // The replicas of a primary that has just started are still to come.
   if (peer.kind == Peer::Kind::primary)
-    return is_unfit(peer) || group.failover.order.is_coordinated ||
+    return step.now - peer.met_at < step.self.periods.info || is_unfit(peer) ||
+           group.failover.order.is_coordinated ||
            (peer.info && (peer.info->is_replica || peer.info->is_leaving));
   return in_trouble || (peer.info && (peer.info->link_down > 0s || !peer.info->is_link_up));
 }
@@ -103,7 +105,7 @@ void send_what_is_due(Group& group, Peer& peer, Step& step) {
   const Periods& periods = step.self.periods;
   if (peer.is_data()) {
     const Duration period =
-        is_urgent(group, peer) ? std::min<Duration>(1s, periods.info) : periods.info;
+        is_urgent(group, peer, step) ? std::min<Duration>(1s, periods.info) : periods.info;
     // After a reconnect, it may be another process with other data.
     const bool is_old = !peer.is_info_current || step.now - peer.info_at >= period;
     const bool is_asked =

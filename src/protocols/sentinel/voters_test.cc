@@ -67,6 +67,17 @@ TEST_F(VotersTest, a_failover_outranks_a_configuration_epoch_above_the_epoch_of_
   EXPECT_GT(group().config_epoch, Epoch{5000});
 }
 
+TEST_F(VotersTest, a_hello_with_an_older_configuration_is_answered_at_once) {
+  hears_hellos = false;
+  run_for(3s);
+  hear_hello("s1", 'a', Epoch{9}, "r1");
+  run_for(300ms);
+  commands.clear();
+  hear_hello("s2", 'b', Epoch{0}, "p");
+  run_for(100ms);
+  EXPECT_TRUE(was_sent("p", ",g,r1,6379,9"));
+}
+
 TEST_F(VotersTest, an_address_that_stands_for_all_is_not_announced) {
   Configuration general = configuration();
   general.announced.host = "0.0.0.0";
