@@ -20,6 +20,7 @@ TEST(HistoriesWorld, a_stale_former_primary_does_not_succeed_the_primary_that_fo
 
 TEST(HistoriesWorld, a_cluster_prefers_a_former_primary_with_all_writes_to_a_replica_with_less) {
   expect_to_hold(Mode::cluster, "promote-b,crash-c,stop-b,crash-a");
+  expect_to_hold(Mode::cluster, "promote-b,crash-c,stop-b,stop-a,start-empty-a");
 }
 
 }  // namespace
