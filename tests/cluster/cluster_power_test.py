@@ -70,7 +70,9 @@ test_a_vanished_primary_stops_and_is_replaced_within_seconds.limit_s = 300 if IS
 def test_a_replica_that_has_just_restarted_replaces_a_vanished_primary(nodes: Nodes):
     with cluster(nodes) as (network, members):
         old, heir, key = members[0], members[3], key_of(members[0])
-        heir.restart()
+        heir.kill()
+        write_for(LONGER_THAN_THE_FENCE_S, old, key)
+        heir.start()
         heir.wait_link_up()
         write_for(1, old, key)
         network.cut_off(old.machine)

@@ -148,7 +148,7 @@ Result<std::string> check_quorum(const sentinel::Group& group) {
   std::string missing;
   if (usable < group.settings.quorum)
     missing += ". Not enough available Sentinels to reach the specified quorum for this master";
-  if (usable < quorum::majority(group.electorate()))
+  if (usable < quorum::majority(group.sentinels.size() + 1))
     missing += ". Not enough available Sentinels to reach the majority and authorize a failover";
   if (!missing.empty())
     return fail(Errc::custom, fmt::format("NOQUORUM {} usable Sentinels{}", usable, missing));
