@@ -253,7 +253,7 @@
 {.name = "latency|latest", .arity = 2},
 {.name = "latency|reset", .arity = -2, .spread = Spread::everywhere, .gather = Gather::sum},
 {.name = "lcs", .is_readonly = true, .first_key = 1, .last_key = 1, .arity = -3},
-{.name = "lease", .arity = 4},
+{.name = "lease", .arity = -2},
 {.name = "lindex", .is_readonly = true, .first_key = 1, .arity = 3},
 {.name = "linsert", .first_key = 1, .arity = 5},
 {.name = "llen", .is_readonly = true, .first_key = 1, .arity = 2},

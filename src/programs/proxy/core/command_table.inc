@@ -339,7 +339,7 @@ constexpr CommandSpec kCommands[] = {
     {.name = "lastsave", .summary = {}, .complexity = {}, .since = {}, .group = Group{3}, .arity = {1}, .flags = Flag{16781696}, .categories = Category{10}},
     {.name = "latency", .summary = {}, .complexity = {}, .since = {}, .group = Group{3}, .arity = {-2}, .flags = Flag{0}, .subcommands = kLatency},
     {.name = "lcs", .summary = {}, .complexity = {}, .since = {}, .group = Group{0}, .arity = {-3}, .flags = Flag{2}, .keys = {{{KeyFlag{17}, KeySpec::Begin{1}, 1, "", KeySpec::Find{0}, 1, 1, 0, 0, 0}}}},
-    {.name = "lease", .summary = {}, .complexity = {}, .since = {}, .group = Group{3}, .arity = {4}, .flags = Flag{1048872}},
+    {.name = "lease", .summary = {}, .complexity = {}, .since = {}, .group = Group{3}, .arity = {-2}, .flags = Flag{1048872}},
     {.name = "lindex", .summary = {}, .complexity = {}, .since = {}, .group = Group{4}, .arity = {3}, .flags = Flag{2}, .keys = {{{KeyFlag{17}, KeySpec::Begin{1}, 1, "", KeySpec::Find{0}, 0, 1, 0, 0, 0}}}},
     {.name = "linsert", .summary = {}, .complexity = {}, .since = {}, .group = Group{4}, .arity = {5}, .flags = Flag{5}, .keys = {{{KeyFlag{66}, KeySpec::Begin{1}, 1, "", KeySpec::Find{0}, 0, 1, 0, 0, 0}}}},
     {.name = "llen", .summary = {}, .complexity = {}, .since = {}, .group = Group{4}, .arity = {2}, .flags = Flag{4098}, .keys = {{{KeyFlag{1}, KeySpec::Begin{1}, 1, "", KeySpec::Find{0}, 0, 1, 0, 0, 0}}}},
