@@ -138,7 +138,6 @@ Result<> replconf(Call& call) {
   return {};
 }
 
-// A Sentinel regards this node as the primary, and returns the stamp of our last answer.
 // A Sentinel compares the reply with its own end of the connection, to find a TCP proxy.
 Result<> tell_peer(Call& call) {
   const Connection* const connection = static_cast<ClientSession&>(call.session).connection;
@@ -149,6 +148,7 @@ Result<> tell_peer(Call& call) {
   return {};
 }
 
+// A Sentinel regards this node as the primary, and returns the stamp of our last answer.
 Result<> lease(Call& call) {
   if (call.size() == 2 && equals_ignoring_case(call.arg(1), "peer")) return tell_peer(call);
   if (call.size() != 4) return fail("wrong number of arguments for 'lease' command");
