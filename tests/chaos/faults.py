@@ -1,5 +1,4 @@
 """The tables of faults, and of the members that they strike."""
-import itertools
 import random
 import signal
 import time
@@ -183,7 +182,8 @@ def cut_one_way(scene: Scene) -> AbstractContextManager[None]:
 
 def cut_everybody_off(scene: Scene) -> AbstractContextManager[None]:
     hosts = [member.host for member in scene.deployment.members()]
-    return scene.deployment.network.cut(list(itertools.permutations(hosts, 2)))
+    return scene.deployment.network.cut(
+        [(one, other) for one in hosts for other in hosts if one is not other])
 
 
 def on_each(trouble: Callable[[Scene, Member], AbstractContextManager[None]],
