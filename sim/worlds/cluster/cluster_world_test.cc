@@ -37,7 +37,7 @@ TEST(ClusterCrowd, replaces_ten_vanished_primaries_early_with_traffic_only_withi
   constexpr std::size_t kNodes = 60;
   const auto report = run_crowd(kNodes, 15s, true);
   ASSERT_TRUE(report);
-  EXPECT_LT(report->replaced, 15s / 2);  // ten elections at once split some votes
+  EXPECT_LT(report->replaced, 4500ms);  // The ten candidates take turns, and split few votes.
   EXPECT_LT(report->messages_per_s, 2 * (kNodes / 5 + 5) + 1);
 }
 

@@ -84,11 +84,14 @@ std::size_t rank(const Step& step) {
          }));
 }
 
-// The rank of our primary among all failed primaries.
+// The rank of our primary among all primaries whose replicas may stand for election now. A primary
+// that is replaced early has not been declared failed, so those that are out of reach count, too.
 std::size_t place(const Step& step) {
   const NodeId& primary = step.state.self().primary;
   return static_cast<std::size_t>(std::ranges::count_if(step.state.nodes, [&](const auto& each) {
-    return each.second.has(kFailed) && each.second.is_voter() && each.first < primary;
+    const Node& node = each.second;
+    return (node.has(kFailed) || node.vanishing.is_missed()) && node.is_voter() &&
+           each.first < primary;
   }));
 }
 
