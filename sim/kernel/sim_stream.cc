@@ -55,7 +55,8 @@ void SimStream::watch_writable(bool on) {
   if (on && process_->is_alive()) owner_->wake(id_);
 }
 
-// Only the request for a connection is modelled.
+// The simulated network has no acknowledgements of data. A stream therefore reports a wait only
+// while its request for a connection is unanswered.
 Duration SimStream::unacknowledged_for() const {
   const Socket* socket = process_->is_alive() ? network_.find(id_) : nullptr;
   return socket && !socket->is_connected ? 1us : Duration{};

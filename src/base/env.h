@@ -100,8 +100,8 @@ class Stream {
   virtual int descriptor() const = 0;  // what CLIENT LIST shows as fd; -1 where there is none
   virtual bool is_encrypted() const { return false; }
   virtual CertifiedNames certified_names() const { return {}; }
-  // While bytes that we have sent are not acknowledged: the time since the peer's kernel last
-  // acknowledged anything, which may have been before they were sent. Otherwise zero.
+  // Returns zero unless the peer's kernel owes us an answer. For sent bytes it returns the time
+  // since the last acknowledgement, which may precede them; for a connection attempt, its age.
   virtual Duration unacknowledged_for() const { return {}; }
   virtual void set_keep_alive(std::chrono::seconds interval) = 0;  // 0 = off
   virtual void set_no_delay(bool on) = 0;

@@ -75,8 +75,9 @@ void PrimarySearch::on_verdict(Group& group, const std::optional<Sentinels::Verd
   }
 }
 
-// Sentinels that were set up again count from zero. But the majority may also be about to hear of a
-// failover, so it does not take us away from a primary that still has the role.
+// A majority of the Sentinels names a primary in a lower epoch than the one we know. Either they
+// were set up again and count from zero, or they have not yet heard of a failover. We therefore
+// follow them only if they name our primary, or if our primary has lost its role.
 void PrimarySearch::on_lower_epoch(Group& group, Server& named, std::uint64_t epoch) {
   const auto start_over = [this, &group, &named, epoch] {
     group.epoch = epoch;

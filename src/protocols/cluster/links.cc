@@ -73,7 +73,8 @@ Marks marks_for(const Node* to, const Step& step) {
   const State& state = step.state;
   if (!to) return {.watches = state.settings.watches};
   const Node* its_primary = state.find(to->primary);
-  // The answer of a replica vouches for its primary as that of a deputy, not of a voter.
+  // A voter disowns a primary for a while after an early vote against it. We never disown our own
+  // primary for that reason, because it counts our answer as that of a deputy, not of a voter.
   const bool is_disowned = step.real < to->disowned_until && to->id != state.self().primary;
   return {.watches = state.settings.watches,
           .suspects = state.suspects_primary,

@@ -105,7 +105,8 @@ void on_hello(Group& group, Hello hello, Step& step) {
   step.see_epoch(std::max(hello.current_epoch, hello.config_epoch), group);
   hello.primary = step.ours(group, hello.primary);
   if (!step.self.may_be_host(hello.primary.host)) return;  // our file could not hold the name
-  // The sender may be about to give a lease to a primary that was replaced.
+  // A sender with an older configuration may be about to give a lease to a primary that was
+  // replaced, so we publish our own configuration at once.
   if (hello.config_epoch < group.config_epoch)
     group.for_each_peer([](Peer& peer) { peer.hello_sent_at.reset(); });
   if (!is_newer(hello, group)) return;

@@ -25,7 +25,8 @@ inline constexpr Duration kTurnedFor = 4s;
 // Sends the requests that are due to the primary, and to the last one while we are bound to it.
 void renew_lease(Group& group, Step& step);
 void on_lease(Group& group, Peer& peer, const resp::Value& reply, Step& step);
-// The reply to LEASE PEER: the address from which the server sees our link come.
+// Handles the reply to LEASE PEER, in which the server names the address that our link comes from.
+// If that is our own address, then no proxy or source NAT stands between us and the server.
 void on_route(Peer& peer, const resp::Value& reply);
 
 bool is_bound_to(const Group& group, const Peer& peer, const Step& step);
