@@ -70,10 +70,22 @@ IoResult KernelStream::read(char* to, std::size_t room) {
       if (has_unread_) remind_of_unread();
       return {.count = static_cast<std::size_t>(count)};
     }
+    if (count == 0 && write_error_ != 0)
+      return {.status = IoResult::Status::error, .error = write_error_};
     if (count == 0) return {.status = IoResult::Status::closed};
     if (errno == EAGAIN) has_unread_ = false;
     if (errno != EINTR) return failed_call();
   }
+}
+
+// The kernel reports a reset or a timeout to one call only. If that call is a write, later reads
+// look as if the peer had closed the connection in an orderly way, which the failure detectors take
+// for the end of a process. We therefore keep the error for them. EPIPE is not such an error: it
+// follows an orderly close, or an error that was reported before.
+IoResult KernelStream::failed_write() {
+  const IoResult result = failed_call();
+  if (result.error != 0 && result.error != EPIPE) write_error_ = result.error;
+  return result;
 }
 
 IoResult KernelStream::write(Bytes data) {
@@ -82,7 +94,7 @@ IoResult KernelStream::write(Bytes data) {
   while (true) {
     const ssize_t count = ::send(socket_.get(), data.data(), data.size(), MSG_NOSIGNAL | flags_);
     if (count > 0) return {.count = static_cast<std::size_t>(count)};
-    if (errno != EINTR) return failed_call();
+    if (errno != EINTR) return failed_write();
   }
 }
 
@@ -99,7 +111,7 @@ IoResult KernelStream::write_pieces(std::span<const Bytes> pieces) {
     const ssize_t count = ::sendmsg(socket_.get(), &message, MSG_NOSIGNAL | flags_);
     CHECK(count != 0);
     if (count > 0) return {.count = static_cast<std::size_t>(count)};
-    if (errno != EINTR) return failed_call();
+    if (errno != EINTR) return failed_write();
   }
 }
 

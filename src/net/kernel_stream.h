@@ -88,6 +88,7 @@ class KernelStream final : public Stream, private Source {
   void report_failure();
   void report_success();
 
+  IoResult failed_write();
   void want(std::uint32_t event, bool on);
   void remind_of_unread();
   void watch(std::uint32_t events);
@@ -107,6 +108,7 @@ class KernelStream final : public Stream, private Source {
   State state_;
   bool has_unread_ = false;
   bool has_ended_ = false;  // the peer sends no more
+  int write_error_ = 0;     // see failed_write()
   bool will_be_reminded_ = false;
   bool is_read_ahead_ = false;  // keep_unread() is in use
   bool has_no_delay_ = false;   // these three are kept for the sockets of later candidates

@@ -346,6 +346,8 @@ TEST_F(StreamTest, writing_to_a_peer_that_has_gone_is_an_error_not_a_signal) {
     EXPECT_EQ(first.status, Status::error);
     EXPECT_EQ(second.status, Status::error);
     EXPECT_EQ(second.error, EPIPE);
+    // The write has taken the kernel's report, but a read must not show an orderly close.
+    EXPECT_EQ(client.read_all().error, ECONNRESET);
     finish();
   };
   client.stream = loop.connect(server.address(), client);
