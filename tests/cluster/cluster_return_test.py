@@ -1,6 +1,6 @@
 """Nodes that return without their data, or at other addresses."""
 from cluster.cluster_death_test import key_of
-from cluster.slot_migration_test import move, wait_over
+from cluster.slot_migration_test import move, moves, wait_over
 from lib.cluster import ClusterClient, join, make_cluster, my_id, slot_of, table, wait_ok
 from lib.dropped import wait_saved
 from lib.nodes import Node, Nodes, server_path
@@ -38,6 +38,26 @@ def test_a_primary_that_returns_empty_gives_its_slots_to_its_replica(nodes: Node
 def test_a_primary_that_returns_empty_gives_its_slots_to_a_replica_of_redis(nodes: Nodes):
     primary, replica = nodes.banyan(**OPTIONS), nodes.redis(**OPTIONS)
     expect_takeover(primary, replica, return_empty(nodes, primary, replica))
+
+
+def test_a_primary_that_returns_empty_takes_no_slots_before_it_has_given_way(nodes: Nodes):
+    (target, source, _), (heir,) = make_cluster(nodes, 3, 1, cluster_node_timeout=15_000)
+    kept, moving = key_of(target), key_of(source)
+    target.call("SET", kept, "kept")
+    source.call("SET", moving, "moving")
+    nodes.wait_in_step(target, heir)
+    heir.pause()
+    target.kill()
+    target.start()
+    move(source, target, slot_of(moving), slot_of(moving))
+    wait_until(lambda: "does not serve its own slots" in moves(source)[0]["message"],
+               "the source waits for the target")
+    assert target.call("DBSIZE") == 0
+    heir.resume()
+    wait_until(lambda: leads(heir) and heir.call("GET", kept) == b"kept", "the replica serves", 20)
+    client = ClusterClient(source)
+    wait_until(lambda: client.call("GET", moving) == b"moving", "no key is lost")
+    client.close()
 
 
 def test_a_replica_that_must_not_take_over_saves_its_data_and_follows(nodes: Nodes):

@@ -37,6 +37,10 @@ Result<> MigrationTarget::begin(std::uint64_t client, cluster::SlotMigration mig
   if (!state.self().is_primary()) return fail("I'm a replica");
   if (source == nullptr) return fail("I don't know the source");
   if (incoming_.contains(client)) return fail("Slots migrate over this connection already");
+  // A primary that has restarted may have fewer data than its replica. An import would give it
+  // writes that the replica lacks, and then it would no longer give way to that replica.
+  if (state.self().is_voter() && !state.is_ok)
+    return fail(Errc::custom, "TRYAGAIN The target does not serve its own slots yet");
   const SlotSet others = slots();
   SlotSet taken;
   bool is_left = false;
