@@ -85,7 +85,9 @@ OPTIONS = [
     Table("memory", [
         Option("no-memory-limit", weight=3),
         Option("near-maxmemory"),
-        Option("full-cache", lines=("maxmemory-policy volatile-lru",), excludes="renewed-expiry"),
+        # The keys of these two kinds of data have an expiry time, so the server may evict them.
+        Option("full-cache", lines=("maxmemory-policy volatile-lru",),
+               excludes="renewed-expiry bounded-counters"),
         # As near-maxmemory, with a derived limit above that one, and any waste begins a pass.
         Option("defragmenting", excludes="with-previous-banyan from-previous-banyan", own_lines=(
             "maxmemory-auto yes", "active-defrag-ignore-bytes 1",
