@@ -7,6 +7,8 @@ from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 
+from lib.nodes import working_folders
+
 from . import assembly, configuration, copies, setups, shards
 from .deployment import Group, any_group
 from .faults import FAULTS, terminate
@@ -79,8 +81,8 @@ def replace_proxy(operator: Operator, proxy: Member, version: Path) -> None:
     operator.note(f"{proxy} is replaced")
 
     def successor() -> int:
-        found = [int(place.parent.name) for place in Path("/proc").glob("[0-9]*/cwd")
-                 if place.parent.name != str(proxy.pid) and place.resolve() == proxy.folder]
+        found = [pid for pid, folder in working_folders().items()
+                 if pid != proxy.pid and folder == proxy.folder]
         require(found, f"{proxy} starts no successor")
         return found[0]
     with proxy.lock:

@@ -1,4 +1,5 @@
 """Servers under test: ours and the reference, each in a directory of its own, stopped by pid."""
+import contextlib
 import os
 import re
 import shutil
@@ -23,6 +24,15 @@ def end_of(log: str, length: int = 2500) -> str:
              "BUG REPORT START|runtime error")
     report = re.search(f"^.*(?:{signs})", log, re.MULTILINE)
     return log[report.start():][:20_000] if report else log[-length:]
+
+
+def working_folders() -> dict[int, Path]:
+    """The working directory of each process that we may look at, by process id."""
+    folders = {}
+    for name in filter(str.isdigit, os.listdir("/proc")):
+        with contextlib.suppress(OSError):  # The process has ended, or belongs to another user.
+            folders[int(name)] = Path("/proc", name, "cwd").readlink()
+    return folders
 
 
 class Skip(Exception):
@@ -245,9 +255,7 @@ class Nodes:
 
     def _end_successors(self) -> None:
         """Processes that took the place of nodes are no children of ours."""
-        for place in Path("/proc").glob("[0-9]*/cwd"):
-            try:
-                if place.readlink().is_relative_to(self.folder):
-                    os.kill(int(place.parent.name), signal.SIGKILL)
-            except OSError:
-                pass  # it has ended, or is not ours
+        for pid, folder in working_folders().items():
+            if folder.is_relative_to(self.folder):
+                with contextlib.suppress(ProcessLookupError):
+                    os.kill(pid, signal.SIGKILL)
