@@ -103,6 +103,9 @@ Result<> Dispatcher::judge_memory(const Session& session, Flag flags, bool is_qu
   const bool needs_memory = is_queued || has(flags, Flag::deny_oom);
   if (!lacks_memory(needs_memory || has(flags, Flag::may_replicate) ? Flag::deny_oom : flags))
     return {};
+  // The keys of a slot that moves here are taken in any case, and cannot be evicted yet. When no
+  // other key may go, the next search is the periodic one, instead of one for each of these keys.
+  if (session.imports_slots && shared_.memory_limit->is_full(host_.host_loop().now())) return {};
   if (shared_.memory_limit->make_room(*this)) return {};
   if (needs_memory && session.is_client()) return fail(Errc::oom);
   scripts_->set_memory_full(true);

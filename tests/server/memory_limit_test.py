@@ -96,6 +96,20 @@ def test_a_cache_keeps_its_keys_while_its_slot_moves(nodes: Nodes):
     wait_for_empty_buffers(source)
 
 
+def test_a_cache_keeps_its_keys_while_the_writes_of_an_imported_slot_wait(nodes: Nodes):
+    (source, target), _ = cluster.make_cluster(nodes, 2, 0, cluster_node_timeout=60_000, threads=2)
+    target.call("CONFIG", "SET", "maxmemory", LIMIT, "maxmemory-policy", "allkeys-lru")
+    cache, slot = Cache(target), cluster.slot_of("b")
+    with target.client() as link:  # The test plays the source, and asks what is never answered.
+        link.call("CLUSTER", "SYNCSLOTS", "IMPORT", "0" * 40, cluster.my_id(source), slot, slot)
+        link.send("CLUSTER", "SYNCSLOTS", "SERVE")
+        for _ in range(3000):
+            link.send("SET", "b", "x" * 10_000)
+        wait_until(lambda: figure(target, "mem_transfer_buffers") > 25 * MEGABYTE, "they wait", 30)
+        cache.stays_full(3)
+    wait_for_empty_buffers(target)
+
+
 def test_a_cache_keeps_its_keys_while_migrate_waits_with_a_large_value(nodes: Nodes):
     source, target = nodes.banyan(maxmemory_policy="allkeys-lru"), nodes.banyan()
     run_all(source, [("RPUSH", "large", *pieces(100_000)) for _ in range(100)])

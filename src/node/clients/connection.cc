@@ -2,6 +2,7 @@
 
 #include <array>
 
+#include "data/encodings/allocation_class.h"
 #include "node/clients/worker_base.h"
 
 namespace banyan::node {
@@ -112,13 +113,28 @@ void Connection::gather() {
     room = std::min(parser_.wanted() - not_run, kReadAtOnceMax);
   if (old + room > pending_.capacity()) {
     std::string larger;  // reserve() of one that is not empty would double it
-    larger.reserve(session_.authenticated ? std::max(old + room, old * 2) : old + room);
+    const std::size_t size = session_.authenticated ? std::max(old + room, old * 2) : old + room;
+    charge_imported(size);
+    larger.reserve(size);
     larger = pending_;
     pending_ = std::move(larger);
   }
   pending_.resize_and_overwrite(old + room, [&](char* data, std::size_t) {
     return old + read({data + old, room});
   });
+  charge_imported(0);
+}
+
+// The writes to slots that move here pile up while this node compares its copy with the source's.
+// Like the buffers of the source, they are no reason to evict keys. `more` is the size of a second
+// buffer that is about to be made.
+void Connection::charge_imported(std::size_t more) {
+  if (!session_.imports_slots) return;
+  if (imported_input_ == nullptr)
+    imported_input_ =
+        std::make_unique<store::Charge>(worker_.shared().keyspace.snapshots().memory());
+  imported_input_->set(encodings::allocation_class(pending_.capacity() + 1) +
+                       encodings::allocation_class(more + 1));
 }
 
 // Counts input that has not run yet, including commands queued in a transaction.
@@ -139,6 +155,7 @@ void Connection::drop_pending(std::size_t count) {
   CHECK(pending_begin_ <= pending_.size());
   if (pending_begin_ == pending_.size()) {
     std::string().swap(pending_);
+    charge_imported(0);
   } else if (pending_begin_ > pending_.size() / 2) {
     pending_.erase(0, pending_begin_);
   } else {
@@ -187,7 +204,8 @@ dispatch::Dispatcher::Outcome Connection::run_with(dispatch::Dispatcher& dispatc
   }
   Bytes rest = input.substr(outcome.consumed);
   if (parser_.gathers_apart()) {
-    pending_ = std::string(rest.substr(0, parser_.kept()));
+    std::string(rest.substr(0, parser_.kept())).swap(pending_);
+    charge_imported(0);
     pending_begin_ = 0;
   } else if (in_pending) {
     drop_pending(outcome.consumed);

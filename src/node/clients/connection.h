@@ -17,6 +17,7 @@
 #include "base/env.h"
 #include "config/settings.h"
 #include "data/log/ancestry.h"
+#include "data/store/transfer_memory.h"
 #include "dispatch/dispatcher.h"
 #include "protocols/replication/replica_feed.h"
 #include "resp/output.h"
@@ -141,6 +142,7 @@ class Connection final : public StreamHandler, private resp::OutputOwner {
   void receive_more();
   void receive_rest();
   void gather();
+  void charge_imported(std::size_t more);
   bool is_evicted();
   void yield();
   Bytes pending() const { return Bytes(pending_).substr(pending_begin_); }
@@ -180,6 +182,7 @@ class Connection final : public StreamHandler, private resp::OutputOwner {
   ClientSession session_;
   Address peer_, local_;
   std::unique_ptr<replication::ReplicaFeed> feed_core_;
+  std::unique_ptr<store::Charge> imported_input_;
   friend class Worker;  // flush_queued_, answered_, withh* and last_sync_ are its marks
 };
 
