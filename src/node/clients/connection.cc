@@ -13,6 +13,15 @@ constexpr std::size_t kReadAtOnceMax = 1024 * 1024;
 // There may be thousands of unauthenticated clients, each with half a command.
 constexpr std::size_t kUnauthenticatedReadMax = 16 * 1024;
 constexpr std::size_t kLargeReplyBytes = 256 * 1024;
+
+// `more` is the size of a second buffer that is about to be made.
+void charge_input(const std::unique_ptr<store::Charge>& charge, const std::string& buffer,
+                  std::size_t more = 0) {
+  if (charge == nullptr) return;
+  charge->set(encodings::allocation_class(buffer.capacity() + 1) +
+              encodings::allocation_class(more + 1));
+}
+
 }  // namespace
 
 Connection::Connection(WorkerBase& worker, std::unique_ptr<Stream> stream, std::uint64_t id)
@@ -106,6 +115,9 @@ bool Connection::is_evicted() {
 
 // Appends to the pending input.
 void Connection::gather() {
+  if (session_.imports_slots && imported_input_ == nullptr)
+    imported_input_ =
+        std::make_unique<store::Charge>(worker_.shared().keyspace.snapshots().memory());
   const std::size_t old = pending_.size(), not_run = pending().size();
   std::size_t room =
       session_.authenticated ? worker_.read_buffer().size() : kUnauthenticatedReadMax;
@@ -114,7 +126,7 @@ void Connection::gather() {
   if (old + room > pending_.capacity()) {
     std::string larger;  // reserve() of one that is not empty would double it
     const std::size_t size = session_.authenticated ? std::max(old + room, old * 2) : old + room;
-    charge_imported(size);
+    charge_input(imported_input_, pending_, size);
     larger.reserve(size);
     larger = pending_;
     pending_ = std::move(larger);
@@ -122,19 +134,7 @@ void Connection::gather() {
   pending_.resize_and_overwrite(old + room, [&](char* data, std::size_t) {
     return old + read({data + old, room});
   });
-  charge_imported(0);
-}
-
-// The writes to slots that move here pile up while this node compares its copy with the source's.
-// Like the buffers of the source, they are no reason to evict keys. `more` is the size of a second
-// buffer that is about to be made.
-void Connection::charge_imported(std::size_t more) {
-  if (!session_.imports_slots) return;
-  if (imported_input_ == nullptr)
-    imported_input_ =
-        std::make_unique<store::Charge>(worker_.shared().keyspace.snapshots().memory());
-  imported_input_->set(encodings::allocation_class(pending_.capacity() + 1) +
-                       encodings::allocation_class(more + 1));
+  charge_input(imported_input_, pending_);
 }
 
 // Counts input that has not run yet, including commands queued in a transaction.
@@ -155,7 +155,7 @@ void Connection::drop_pending(std::size_t count) {
   CHECK(pending_begin_ <= pending_.size());
   if (pending_begin_ == pending_.size()) {
     std::string().swap(pending_);
-    charge_imported(0);
+    charge_input(imported_input_, pending_);
   } else if (pending_begin_ > pending_.size() / 2) {
     pending_.erase(0, pending_begin_);
   } else {
@@ -205,7 +205,7 @@ dispatch::Dispatcher::Outcome Connection::run_with(dispatch::Dispatcher& dispatc
   Bytes rest = input.substr(outcome.consumed);
   if (parser_.gathers_apart()) {
     std::string(rest.substr(0, parser_.kept())).swap(pending_);
-    charge_imported(0);
+    charge_input(imported_input_, pending_);
     pending_begin_ = 0;
   } else if (in_pending) {
     drop_pending(outcome.consumed);

@@ -142,7 +142,6 @@ class Connection final : public StreamHandler, private resp::OutputOwner {
   void receive_more();
   void receive_rest();
   void gather();
-  void charge_imported(std::size_t more);
   bool is_evicted();
   void yield();
   Bytes pending() const { return Bytes(pending_).substr(pending_begin_); }
@@ -182,6 +181,8 @@ class Connection final : public StreamHandler, private resp::OutputOwner {
   ClientSession session_;
   Address peer_, local_;
   std::unique_ptr<replication::ReplicaFeed> feed_core_;
+  // The writes to slots that move here pile up in pending_ while this node compares its copy with
+  // the source's. Like the buffers of the source, they are no reason to evict keys.
   std::unique_ptr<store::Charge> imported_input_;
   friend class Worker;  // flush_queued_, answered_, withh* and last_sync_ are its marks
 };
