@@ -117,6 +117,11 @@ class ShardedSource final : public Source {
     servers.slots = 0;
     servers.login = context_.servers.login;
     servers.sentinel_login = context_.servers.sentinel_login;
+    // Without Sentinels, a router learns of a planned failover from a refused write, and this one
+    // sends none. With a limit on the lag, it asks the servers for their roles regularly.
+    const client::Origin& group = servers.origins.front();
+    if (group.sentinel_group.empty() && group.servers.size() > 1)
+      servers.lag_max = 4 * kGroupPeriod;
     return servers;
   }
 
