@@ -79,6 +79,8 @@ Result<> ConfigReader::read_opened(Bytes text, const std::string& path) {
 }
 
 Result<> ConfigReader::read_text(Bytes text, const std::string& name) {
+  // The command line replaces the sites and homes that the files name.
+  if (open_.empty()) state_.active_peer_seen = state_.active_home_seen = false;
   for (std::size_t line = 1; !text.empty(); ++line) {
     const std::size_t end = text.find('\n');
     TRY_DO(read_line({name, line, trim(text.substr(0, end))}));

@@ -40,6 +40,19 @@ TEST_F(ConfigFileTest, comments_quotes_and_blank_lines_are_read) {
   EXPECT_EQ(settings.network.unix_socket, "/tmp/it's");
 }
 
+TEST_F(ConfigFileTest, lines_for_sites_add_up_and_the_command_line_replaces_them) {
+  files.contents["/r.conf"] =
+      "active-peer fra f 1\nactive-home a* fra b* fra\ninclude /more.conf\nactive-home a* rom\n";
+  files.contents["/more.conf"] = "active-peer rom r 2\n";
+  ConfigReader reader(files, settings, false);
+  ASSERT_TRUE(reader.read_file("/r.conf"));
+  const ActiveSite& site = settings.replication.active;
+  EXPECT_EQ(site.peers, (std::vector<ActiveSite::Peer>{{"fra", "f", 1}, {"rom", "r", 2}}));
+  EXPECT_EQ(site.homes, (std::vector<ActiveSite::Home>{{"b*", "fra"}, {"a*", "rom"}}));
+  ASSERT_TRUE(reader.read_text("active-peer ams a 3\nactive-peer fra f 4", "the command line"));
+  EXPECT_EQ(site.peers, (std::vector<ActiveSite::Peer>{{"ams", "a", 3}, {"fra", "f", 4}}));
+}
+
 TEST_F(ConfigFileTest, the_conformance_suites_start_file_loads) {
   files.contents["/r.conf"] =
       "always-show-logo yes\nnotify-keyspace-events KEA\ndaemonize no\npidfile /var/run/redis.pid\n"

@@ -145,8 +145,9 @@ std::optional<Settings> Rewriter::settings_of_lines(const std::string& key) {
   if (found == lines_of_.end()) return std::nullopt;
   Settings settings;
   ConfigReader reader(files_, settings, options_.sentinel_mode);
-  for (const std::size_t line : found->second)
-    if (!reader.read_text(*lines_[line], path_)) return std::nullopt;
+  std::string lines;
+  for (const std::size_t line : found->second) lines += *lines_[line] + '\n';
+  if (!reader.read_text(lines, path_)) return std::nullopt;
   return settings;
 }
 

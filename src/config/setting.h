@@ -38,6 +38,7 @@ struct Line {
 // What reading a configuration has to remember from line to line; none for CONFIG SET.
 struct LoadState {
   bool save_seen = false;  // the first `save` replaces the defaults, later ones add to it
+  bool active_peer_seen = false, active_home_seen = false;  // likewise
 };
 
 struct Boolean {

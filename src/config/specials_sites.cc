@@ -42,13 +42,16 @@ Lines active_site_lines(const Settings& settings, std::string_view name) {
   return line(name, active_site_text(settings));
 }
 
-Result<> assign_active_peer(Settings& settings, Words words, LoadState*) {
+Result<> assign_active_peer(Settings& settings, Words words, LoadState* state) {
   constexpr std::size_t kPeersMax = 7;
   std::vector<ActiveSite::Peer> peers;
   if (is_nothing(words)) words = {};
+  if (state != nullptr && state->active_peer_seen && !words.empty())
+    peers = settings.replication.active.peers;
   if (words.size() % 3 != 0)
     return fail("name each other site, and the host and port of one of its nodes");
   std::set<std::string> names;
+  for (const ActiveSite::Peer& peer : peers) names.insert(peer.name);
   for (std::size_t i = 0; i < words.size(); i += 3) {
     const auto port = parse_int(words[i + 2]);
     if (!is_name(words[i])) return fail(kBadName);
@@ -58,6 +61,7 @@ Result<> assign_active_peer(Settings& settings, Words words, LoadState*) {
     peers.push_back({words[i], words[i + 1], static_cast<std::uint16_t>(*port)});
   }
   settings.replication.active.peers = std::move(peers);
+  if (state != nullptr) state->active_peer_seen = true;
   return {};
 }
 
@@ -72,15 +76,19 @@ Lines active_peer_lines(const Settings& settings, std::string_view name) {
   return line(name, active_peer_text(settings));
 }
 
-Result<> assign_active_home(Settings& settings, Words words, LoadState*) {
+Result<> assign_active_home(Settings& settings, Words words, LoadState* state) {
   std::vector<ActiveSite::Home> homes;
   if (is_nothing(words)) words = {};
+  if (state != nullptr && state->active_home_seen && !words.empty())
+    homes = settings.replication.active.homes;
   if (words.size() % 2 != 0) return fail("each pattern needs a site");
   for (std::size_t i = 0; i < words.size(); i += 2) {
     if (!is_name(words[i + 1])) return fail(kBadName);
+    std::erase_if(homes, [&](const ActiveSite::Home& home) { return home.pattern == words[i]; });
     homes.push_back({words[i], words[i + 1]});
   }
   settings.replication.active.homes = std::move(homes);
+  if (state != nullptr) state->active_home_seen = true;
   return {};
 }
 

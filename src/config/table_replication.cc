@@ -180,12 +180,14 @@ constexpr Setting kTable[] = {
      .flags = Flag::several_words,
      .summary =
          "Of each other site: its name, and the host and port of one of its nodes. A name "
-         "may come again with another node; with port 0 its writes come through other sites."},
+         "may come again with another node; with port 0 its writes come through other sites. "
+         "Several lines add up."},
     {.name = "active-home",
      .kind = kActiveHome,
      .flags = Flag::several_words,
      .summary = "Pairs of a pattern and a site: keys that match are written at that site only, the "
-                "others refuse it with -HOMESITE."},
+                "others refuse it with -HOMESITE. Several lines add up. ACTIVE HOME overrides "
+                "them."},
     {.name = "active-user",
      .kind = optional_text<In<&Replication::active_user>>(),
      .flags = Flag::sensitive,
