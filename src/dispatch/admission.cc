@@ -99,19 +99,6 @@ Result<> admit_on_replica(const Policy& policy, const Session& session, const At
   return {};
 }
 
-// Keys whose home is another site are written there.
-Result<> admit_at_home(const Policy& policy, const Session& session, const CommandSpec& spec,
-                       std::span<const store::Key> keys) {
-  if (session.kind != SessionKind::normal || !has(spec.flags, Flag::write)) return {};
-  for (const store::Key& key : keys)
-    for (const Home& home : policy.other_homes)
-      if (glob_match(home.pattern, key.text))
-        return fail(Errc::custom, home.site.empty() ? "SITELAG Another site exceeds active-max-lag"
-                                                    : fmt::format("HOMESITE {} is written at {}",
-                                                                  excerpt(key.text), home.site));
-  return {};
-}
-
 }  // namespace
 
 bool is_paused(const Policy& policy, const Session& session, const CommandSpec& spec) {
@@ -151,8 +138,23 @@ Result<> admit_by_policy(const Policy& policy, const Session& session, const Att
   if (policy.standing != Standing::leads) TRY_DO(admit_unless_led(policy.standing, spec, flags));
   TRY_DO(policy.is_replica ? admit_on_replica(policy, session, attempt, flags)
                            : admit_on_primary(policy, spec, flags));
-  if (policy.other_homes.empty()) return {};
+  // FLUSHALL stays possible, because it is the remedy for sites that refuse each other.
+  const bool has_keys = !attempt.keys.empty() || has(spec.flags, Flag::runs_queue);
+  if (policy.site_lags && session.kind == SessionKind::normal && has(flags, Flag::write) &&
+      has_keys)
+    return fail(Errc::custom, "SITELAG Another site exceeds active-max-lag");
   return admit_at_home(policy, session, spec, attempt.keys);
+}
+
+Result<> admit_at_home(const Policy& policy, const Session& session, const CommandSpec& spec,
+                       std::span<const store::Key> keys) {
+  if (session.kind != SessionKind::normal || !has(spec.flags, Flag::write)) return {};
+  for (const Home& home : policy.other_homes)
+    for (const store::Key& key : keys)
+      if (glob_match(home.pattern, key.text))
+        return fail(Errc::custom,
+                    fmt::format("HOMESITE {} is written at {}", excerpt(key.text), home.site));
+  return {};
 }
 
 Error disk_is_silent() {

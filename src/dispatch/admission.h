@@ -34,6 +34,10 @@ struct Attempt {
 // is added here. Nothing is refused unless the policy is `restricted` or the lease is over.
 Result<> admit_by_policy(const Policy& policy, const commands::Session& session,
                          const Attempt& attempt);
+// Refuses a write to a key whose home is another site. This part of admit_by_policy() depends on
+// the keys, so transactions and scripts ask it for each of their commands.
+Result<> admit_at_home(const Policy& policy, const commands::Session& session,
+                       const commands::CommandSpec& spec, std::span<const store::Key> keys);
 // Why writes are not acknowledged while the disk stalls or hangs.
 Error disk_is_silent();
 // A pause concerns the command. It may be one of our primary's: a paused replica stands still.

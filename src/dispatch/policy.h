@@ -46,7 +46,7 @@ class WriteLease {
 
 // Keys that only another site writes (active-home).
 struct Home {
-  std::string pattern, site;  // without a site: refused for active-max-lag
+  std::string pattern, site;
 };
 
 struct Policy {
@@ -71,6 +71,7 @@ struct Policy {
   bool debug_command_allowed = false;  // for this node; else only with enable-debug-command local
 
   std::vector<Home> other_homes = {};
+  bool site_lags = false;  // another site exceeds active-max-lag
 
   bool restricted = false;
   WriteLease lease = {};
@@ -82,7 +83,8 @@ struct Policy {
   void refresh() {
     restricted = loading || imports || is_replica || save_failed || !aof_error.empty() ||
                  lacks_good_replicas || is_monitored || pause != PauseKind::none ||
-                 standing != Standing::leads || !other_homes.empty() || disk != Disk::works;
+                 standing != Standing::leads || !other_homes.empty() || site_lags ||
+                 disk != Disk::works;
   }
 };
 

@@ -293,10 +293,12 @@ Result<> Scripts::admit_command(const Found& found, std::span<const Bytes> words
   return has(spec->flags, Flag::write | Flag::readonly) ? admit_access(*spec) : Result<>();
 }
 
-// A command that reads or writes data. Once it has written, a program is not stopped in the middle.
+// A command that reads or writes data. Once it has written, a program is not stopped by the state
+// of the node, but only by the keys that it uses.
 Result<> Scripts::admit_access(const CommandSpec& spec) {
-  if (running_->has_written) return {};
   const Policy& policy = shared_.policy;
+  if (running_->has_written)
+    return policy.restricted ? admit_at_home(policy, running_->session, spec, keys_) : Result<>();
   const bool writes = has(spec.flags, Flag::write);
   if (writes || policy.restricted) {
     const Instant now = host_.host_loop().now();

@@ -27,9 +27,7 @@ TEST(Service, is_what_a_client_is_told_in_every_pair_of_states) {
       [](Policy& policy) { policy.lacks_good_replicas = true; },
       [](Policy& policy) { policy.standing = Standing::asks; },
       [](Policy& policy) { policy.lease.set(Instant()); },
-      [](Policy& policy) {
-        policy.other_homes = {{"*", ""}};
-      },
+      [](Policy& policy) { policy.site_lags = true; },
   };
   TestNode node;
   for (const auto& one : states) {

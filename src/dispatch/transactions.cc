@@ -1,6 +1,7 @@
 #include "dispatch/transactions.h"
 
 #include "commands/lone_commands.h"
+#include "dispatch/admission.h"
 #include "dispatch/guarded_commands.h"
 #include "dispatch/monitor.h"
 #include "dispatch/rights.h"
@@ -63,6 +64,15 @@ Result<> Transactions::exec(Call& call) {
     call.reply.null_array();
     return {};
   }
+  // The home of a key may have moved since its command was queued.
+  for (std::size_t i = 0, key = 0;
+       !shared_.policy.other_homes.empty() && i < transaction.commands.size();
+       key += plan_.key_counts[i++])
+    if (const Result<> admitted =
+            admit_at_home(shared_.policy, call.session, *transaction.commands[i].found.spec,
+                          std::span(plan_.keys).subspan(key, plan_.key_counts[i]));
+        !admitted)
+      return std::unexpected(execabort(admitted.error()));
   const Ticks began = runner_.last_ticks();
   run(call.session, transaction, call.reply.output());
   runner_.count_from(began);

@@ -238,7 +238,10 @@ def test_a_large_key_in_a_copy_evicts_nothing(nodes: Nodes):
         wait_until(lambda: node.info("active")["active_traced_keys"] != "0", "the journal is full")
     sites.mend()
     wait_until(lambda: {(node.call("SET", "hot", 1), node.call("HLEN", "large"))
-                        for node in sites.nodes} == {("OK", 32)}, "both have both fields", 30)
+                        for node in sites.nodes} == {("OK", 32)},
+               lambda: "both have both fields; their fields and evicted keys are " + str(
+                   [(node.call("HLEN", "large"), node.info()["evicted_keys"])
+                    for node in sites.nodes]), 30)
 
 
 def test_maxmemory_limits_the_keys_of_a_site(nodes: Nodes):

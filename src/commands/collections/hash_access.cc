@@ -16,6 +16,13 @@ bool erase_if_empty(Database& db, const Key& key) {
   return true;
 }
 
+// When the last field has expired, other active sites may have added more. They learn from the DEL
+// that the key, with its expiry time, was gone here.
+static void erase_if_all_expired(Database& db, const Key& key) {
+  if (erase_if_empty(db, key) && db.context().site != nullptr)
+    db.context().effects.before({"DEL", key.text});
+}
+
 void drop_field(Call& call, Bytes field) {
   Context& context = call.db.context();
   if (context.expiry != ExpiryMode::remove) return;
@@ -25,7 +32,7 @@ void drop_field(Call& call, Bytes field) {
   context.effects.before({resp::by_server("HDEL"), key.text, field});
   call.db.notify(key, EventKind::hash, "hexpired");
   call.db.notify_fields(key, "hexpired", {&field, 1});
-  erase_if_empty(call.db, key);
+  erase_if_all_expired(call.db, key);
 }
 
 std::optional<HashField> live_field(Call& call, const Entry* entry, Bytes field, HashRoom& room) {
@@ -53,7 +60,7 @@ std::size_t expire_fields(Database& db, const Key& key, std::size_t count) {
   context.counters.expired_fields += expired;
   db.notify(key, EventKind::hash, "hexpired");
   db.notify_fields(key, "hexpired", std::vector<Bytes>(told.begin(), told.end()));
-  erase_if_empty(db, key);
+  erase_if_all_expired(db, key);
   return expired;
 }
 

@@ -38,7 +38,6 @@ void RdbEncoder::begin(const RdbInfo& info) {
   if (!info.last_write.empty()) aux(kAuxLastWrite, info.last_write);
   if (info.is_watched) aux_int(kAuxWatched, 1);
   if (info.as_of_ms) aux_int(kAuxAsOfMs, *info.as_of_ms);
-  if (!info.site_note.empty()) aux("active-site", info.site_note);
   aux_int("aof-base", info.is_aof_base ? 1 : 0);
   if (info.cut_ms == 0) return;
   aux_int(kAuxCutMs, info.cut_ms);

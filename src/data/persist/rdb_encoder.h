@@ -13,10 +13,12 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 
 #include "base/bytes.h"
+#include "data/persist/long_aux.h"
 #include "data/persist/rdb_append.h"
 #include "data/persist/values.h"
 
@@ -32,7 +34,9 @@ struct RdbInfo {
     std::int64_t offset = 0;
   };
   std::optional<Replication> replication = std::nullopt;
-  std::string site_note = {};  // of one of several active sites (protocols/active)
+  // What one of several active sites knows (protocols/active). The encoder leaves this field out,
+  // and the walk of a snapshot writes it behind the keys.
+  std::shared_ptr<LongAux> site_state = nullptr;
   bool is_aof_base = false;
   // When there are two copies of the data, this tells which is newer (data/persist/rdb_head.h).
   UnixMs cut_ms = 0;  // 0: of no account

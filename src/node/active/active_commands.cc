@@ -30,14 +30,17 @@ Result<> verify(Call& call) {
   return {};
 }
 
+void answer_done(const DeferredReply& client, const Result<>& done) {
+  if (!done) return answer_error(client, done.error().reply_line());
+  answer(client, [](resp::ReplyWriter& reply) { reply.ok(); });
+}
+
 Result<> forget(Call& call) {
   TRY(const DeferredReply client, defer_reply(call));
   Node& node = node_of(call);
   node.env().main_loop().post([&node, client, site = std::string(call.arg(2))] {
     const Worker::Inside inside(node.main_worker());
-    const Result<> done = node.active_site().give_up(site);
-    if (!done) return answer_error(client, done.error().reply_line());
-    answer(client, [](resp::ReplyWriter& reply) { reply.ok(); });
+    answer_done(client, node.active_site().give_up(site));
   });
   return {};
 }
@@ -100,14 +103,15 @@ Result<> home(Call& call) {
   const config::ActiveSite& settings = node.settings().replication.active;
   const Bytes site = call.arg(3);
   if (settings.name.empty() ||
-      (site != settings.name &&
+      (!site.empty() && site != settings.name &&
        std::ranges::count(settings.peers, site, &config::ActiveSite::Peer::name) == 0))
     return fail(fmt::format("No site is called '{}'.", site.substr(0, 128)));
-  auto& homes = node.config().edit().replication.active.homes;
-  std::erase_if(homes, [&](const auto& each) { return each.pattern == call.arg(2); });
-  homes.push_back({std::string(call.arg(2)), std::string(site)});
-  node.active_site().on_settings();
-  call.reply.ok();
+  TRY(const DeferredReply client, defer_reply(call));
+  node.env().main_loop().post(
+      [&node, client, pattern = std::string(call.arg(2)), name = std::string(site)] {
+        const Worker::Inside inside(node.main_worker());
+        answer_done(client, node.active_site().move_home(pattern, name));
+      });
   return {};
 }
 
@@ -158,12 +162,12 @@ constexpr CommandSpec kSubcommands[] = {
      .syntax = "site",
      .run = forget},
     {.name = "active|home",
-     .summary = "Names the only site that writes keys of a pattern, on this node.",
+     .summary = "Names the only site that writes keys of a pattern, and tells all sites.",
      .complexity = "O(N) with N patterns",
      .since = "7.2.0",
      .group = Group::server,
      .arity = exactly(4),
-     .flags = kFlags | Flag::main_worker,
+     .flags = kWaiting | Flag::stale,
      .syntax = "pattern site",
      .run = home},
     {.name = "active|peer",

@@ -56,6 +56,7 @@ std::string ActiveSite::info() {
       "active_traced_keys:{}\r\nactive_merged:{}\r\nactive_locks_without_home:{}\r\n",
       site.name(),
       !leads_            ? "replica"
+      : is_alone()       ? "alone"
       : worst != nullptr ? worst->state_name()
                          : "online",
       peers, site.journal().section_bytes(), site.journal().index_bytes(), site.traces().keys(),

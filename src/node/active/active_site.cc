@@ -12,6 +12,11 @@ constexpr std::size_t kRepairBytesAtOnce = 64 * 1024;
 // Sections that stay so long belong to a cut. Their index will be needed, and is made meanwhile.
 constexpr active::Time kUnindexedTimeMax = 1000 * active::kTimePerMs;
 
+void set_home(config::ActiveSite& settings, const std::string& pattern, const std::string& site) {
+  std::erase_if(settings.homes, [&](const auto& home) { return home.pattern == pattern; });
+  if (!site.empty()) settings.homes.push_back({pattern, site});
+}
+
 }  // namespace
 
 // ---- The role.
@@ -41,7 +46,11 @@ void ActiveSite::on_role() {
 void ActiveSite::set_leading(bool leads) {
   generation_ = data().generation();
   if (std::exchange(leads_, leads) == leads) return;
-  if (leads) node_.main_worker().alone([&] { node_.log_history().activate(); });
+  if (leads) {
+    node_.main_worker().alone([&] { node_.log_history().activate(); });
+    data().read();
+    apply_homes();
+  }
   if (!leads) {
     data().begin_writer();
     feeds_->end_all();
@@ -58,7 +67,11 @@ void ActiveSite::set_leading(bool leads) {
 void ActiveSite::on_settings() {
   if (!has_started_) return;
   make_peers();
-  set_homes(lags_);
+  apply_homes();
+  if (is_alone())
+    node_.logger().warning(
+        "active-peer names no other site than this one, {}. Each site needs a name of its own.",
+        data().site().name());
 }
 
 void ActiveSite::make_peers() {
@@ -88,23 +101,44 @@ void ActiveSite::make_peers() {
   peers_.sort([](const SitePeer& one, const SitePeer& other) { return one.name() < other.name(); });
 }
 
-void ActiveSite::set_homes(bool lags) {
-  const config::ActiveSite& settings = node_.settings().replication.active;
+bool ActiveSite::is_alone() const {
+  return context_->names.size() == 1 && !node_.settings().replication.active.peers.empty();
+}
+
+// The settings show the homes that are in force, and CONFIG REWRITE stores these.
+void ActiveSite::apply_homes() {
   node_.main_worker().alone([&] {
+    config::ActiveSite& settings = node_.config().edit().replication.active;
+    applied_moves_ = data().site().home_moves();
+    for (const auto& [pattern, move] : applied_moves_.by_pattern)
+      set_home(settings, pattern, move.site);
     std::vector<dispatch::Home>& homes = node_.policy().other_homes;
     homes.clear();
-    lags_ = lags;
-    if (lags) homes.push_back({"*", ""});
     for (const config::ActiveSite::Home& home : settings.homes)
       if (home.site != settings.name) homes.push_back({home.pattern, home.site});
     node_.policy().refresh();
   });
 }
 
-std::string ActiveSite::state_for_snapshot() {
-  if (!is_on()) return "";
+// A node that does not lead changes only its settings, until its primary tells of a move.
+Result<> ActiveSite::move_home(const std::string& pattern, const std::string& site) {
+  if (leads_ && !context_->may_write()) return fail(Errc::custom, "TRYAGAIN Writes are paused.");
+  data().alone([&] {
+    if (!leads_) return set_home(node_.config().edit().replication.active, pattern, site);
+    active::HomeMoves moves = data().site().home_moves();
+    active::HomeMoves::Move& move = moves.by_pattern[pattern];
+    move = {std::max(move.time + 1, data().site().time_at(data().now())), site};
+    data().site().write_home_moves(moves, data());
+  });
+  apply_homes();
+  ++context_->version;
+  return {};
+}
+
+std::shared_ptr<active::SavedSite> ActiveSite::state_for_snapshot() {
+  if (!is_on()) return nullptr;
   data().read();
-  return data().site().save();
+  return data().site().begin_saving(node_.keyspace().snapshots().memory());
 }
 
 // ---- Slots.
@@ -165,6 +199,7 @@ bool ActiveSite::on_turn() {
   if (generation_ != data().generation()) on_role();
   if (data().unread_bytes() > kUnreadBytesMax) data().read();
   data().free_garbage();
+  if (applied_moves_ != data().site().home_moves()) apply_homes();
   bool more = data().site().journal().unindexed_time() > kUnindexedTimeMax && data().index_some();
   if (!leads_) return more;
   for (SitePeer& peer : peers_)
@@ -191,7 +226,11 @@ void ActiveSite::tick() {
     lags = lags || (max_lag > 0ms && !data().site().given_up().contains(peer.name()) &&
                     peer.lag_ms() > max_lag.count());
   }
-  if (lags != lags_) set_homes(lags);
+  if (lags != node_.policy().site_lags)
+    node_.main_worker().alone([&] {
+      node_.policy().site_lags = lags;
+      node_.policy().refresh();
+    });
   if (!leads_) return;
   advance_kept();
   is_maintaining_ = true;

@@ -31,7 +31,7 @@ class ActiveSite {
 
   bool is_on() const { return context_ != nullptr; }  // active-site is set
   bool leads() const { return leads_; }
-  std::string state_for_snapshot();
+  std::shared_ptr<active::SavedSite> state_for_snapshot();  // null unless is_on()
 
   // ---- For the driver of a cluster.
   void set_nodes(std::function<std::vector<SiteNode>()> nodes) { nodes_ = std::move(nodes); }
@@ -50,6 +50,7 @@ class ActiveSite {
   Acknowledgements& acknowledgements() { return acknowledgements_; }
   void verify(const DeferredReply& client, Bytes site);  // `site`: empty if there is only one
   Result<> give_up(Bytes site);
+  Result<> move_home(const std::string& pattern, const std::string& site);  // empty: no home
   // ACTIVE PEER (active_requests.cc).
   void serve(const DeferredReply& client, std::span<const std::string> words);
 
@@ -57,7 +58,8 @@ class ActiveSite {
   void set_leading(bool leads);
   void make_peers();
   void write_slots();
-  void set_homes(bool lags);
+  void apply_homes();
+  bool is_alone() const;
   void advance_kept();
   bool maintain();
   void acknowledge();
@@ -78,8 +80,9 @@ class ActiveSite {
   std::function<std::vector<SiteNode>()> nodes_;
   SiteSlots slots_{active::Slots::all(), active::Slots::all(), {}};
 
-  bool has_started_ = false, leads_ = false, lags_ = false, is_maintaining_ = false;
+  bool has_started_ = false, leads_ = false, is_maintaining_ = false;
   std::uint64_t generation_ = 0, acknowledged_version_ = 0;
+  active::HomeMoves applied_moves_;
   // What the site had at offsets that not all replicas have acknowledged.
   std::deque<std::pair<log::Offset, active::Progress>> unkept_;
 };

@@ -9,7 +9,8 @@
 namespace banyan::node {
 
 const char* name_of(active::Conflict::Kind kind) {
-  constexpr const char* kNames[active::Conflict::kKinds] = {"value", "type", "increment", "pop"};
+  constexpr const char* kNames[active::Conflict::kKinds] = {"value", "type", "increment", "pop",
+                                                            "uncertain"};
   return kNames[static_cast<std::size_t>(kind)];
 }
 
@@ -179,6 +180,13 @@ void SiteData::on_conflict(active::Conflict conflict) {
   conflicts_.push_front(std::move(conflict));
   while (std::cmp_greater(conflicts_.size(), node_.settings().replication.active_conflicts_max))
     conflicts_.pop_back();
+}
+
+bool SiteData::is_home_of(Bytes key) const {
+  const config::ActiveSite& settings = node_.settings().replication.active;
+  return std::ranges::any_of(settings.homes, [&](const config::ActiveSite::Home& home) {
+    return home.site == settings.name && glob_match(home.pattern, key);
+  });
 }
 
 void SiteData::on_lock(Bytes key) {

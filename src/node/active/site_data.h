@@ -57,6 +57,7 @@ class SiteData final : public active::Data, private HistoryObserver {
   store::Keyspace& keyspace() override { return node_.keyspace(); }
   UnixMs now() const override { return node_.env().unix_ms(); }
   void on_conflict(active::Conflict conflict) override;
+  bool is_home_of(Bytes key) const override;
 
   std::size_t memory_bytes() const override;
 

@@ -107,12 +107,15 @@ bool SiteFeeds::send(Feed& feed) {
   const bool is_complete = report.is_complete = feed.next == journal.end();
   feed.version = context_.version;
   const Instant now = context_.now();
-  if (out.bytes.empty() && (report == feed.told || !is_complete) &&
+  const active::HomeMoves& moves = context_.data.site().home_moves();
+  if (out.bytes.empty() && ((report == feed.told && moves == feed.told_moves) || !is_complete) &&
       now < feed.sent_at + kHeartbeatPeriod)
     return !is_complete;
   out.number(0);
   report.pack(out);
   out.number(static_cast<std::uint64_t>(context_.data.now()));
+  // A move of a home follows all earlier writes, so the new home knows the locks of the old one.
+  if (is_complete) (feed.told_moves = moves).pack(out);
   feed.told = std::move(report);
   feed.sent_at = is_complete ? now : now - kSendPeriod;
   answer_counted(*std::exchange(feed.pull, std::nullopt),

@@ -31,6 +31,7 @@ class SiteFeeds {
     active::Journal::Number next = 0, end = 0;  // `end`: of the journal, at the last answer
     std::optional<DeferredReply> pull{};
     active::Report told{};
+    active::HomeMoves told_moves{};
     std::uint64_t version = 0;
     Instant sent_at{}, pulled_at{};
     std::shared_ptr<HeldBytes> unsent{};  // in the client's buffer, at the last answer

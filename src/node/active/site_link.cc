@@ -133,6 +133,7 @@ bool SiteLink::on_turn() {
     }
     const bool has_waited = site.waiting_size() > 0;
     site.finish(out);
+    site.write_home_moves(std::exchange(heard_moves_, {}), context_.data);
     // After such a long step clients get as much time, and more writes arrive for the next one.
     if (const Instant now = loop.precise_now(); has_waited && now - start > 2 * kMergeSliceMax)
       resumes_at_ = now + (now - start);
@@ -163,7 +164,11 @@ bool SiteLink::take_some(active::Block& out) {
   }
   active::Report report = active::Report::unpack(in);
   const auto sent_at = static_cast<UnixMs>(in.number(INT64_MAX));
+  const active::HomeMoves moves = active::HomeMoves::unpack(in);
   if (!in.is_good()) return false;
+  if (!moves.by_pattern.empty() && context_.data.site().has().has(report.has) &&
+      plan_->follow == slots_)
+    heard_moves_.add(moves);
   if (report.is_complete && answers_.size() == 1) skew_ms_ = sent_at - context_.data.now();
   first_answer_.reset();
   answer_bytes_.remove(answers_.front().capacity());

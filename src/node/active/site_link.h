@@ -60,7 +60,8 @@ class SiteLink {
   std::optional<Instant> paused_at_;  // with answers left
   std::optional<active::Unpacker> first_answer_;
   std::optional<active::Section> last_section_;
-  bool is_busy_ = false;  // with that one
+  bool is_busy_ = false;           // with that one
+  active::HomeMoves heard_moves_;  // until the sections before them are in the log
   bool is_complete_ = false, is_exchanging_ = false, is_refused_ = false;
   std::string failure_;
   std::int64_t skew_ms_ = 0;

@@ -6,6 +6,7 @@
 #include "node/node.h"
 #include "node/storage/replayed_writes.h"
 #include "node/storage/stream_databases.h"
+#include "protocols/active/notes.h"
 #include "resp/client_write.h"
 #include "resp/receipt_note.h"
 
@@ -113,6 +114,13 @@ Result<> AofLoader::end_file() {
 }
 
 // The snapshot becomes the node's data, on which the following commands run.
+// The files were written by an active site. If this node is none, it marks its writes, so that it
+// does not take them for those of the site when it is one again.
+void AofLoader::on_past_as_site() {
+  if (node_.log_history().observer() == nullptr)
+    node_.log().stamp_with(active::note_text(active::Note::stamp, "0:"));
+}
+
 void AofLoader::adopt_snapshot() {
   CHECK(snapshot_ != nullptr);
   const std::unique_ptr<DataLoader> loaded = std::move(snapshot_);
@@ -121,6 +129,7 @@ void AofLoader::adopt_snapshot() {
     (void)node_.keyspace().exchange(loaded->take());
     loaded->adopt_rest(node_);
   });
+  if (!loaded->origin().site_note.empty()) on_past_as_site();
   restored_ = restored_by(*loaded);
   loaded_to_ = restored_.position;
   loaded->report(node_.logger());
@@ -188,6 +197,8 @@ Result<> AofLoader::on_command(std::span<const Bytes> words) {
   if (is_for_replicas(words[0]) && !resp::ReceiptNote::parse(words)) {
     if (const auto ancestor = log::Ancestry::parse_note(words.back()))
       restored_.ancestry.add(*ancestor);
+    if (const auto note = active::read_note(words); note && note->kind == active::Note::slots)
+      on_past_as_site();
     return {};
   }
   if (is_cluster_note(words)) return {};

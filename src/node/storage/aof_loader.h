@@ -57,6 +57,7 @@ class AofLoader final : private persist::AofSink {
   Result<> end_file();
   Result<> cut(const persist::AofVerdict& verdict);
   void adopt_snapshot();
+  void on_past_as_site();
   const std::string& name() const { return files_[next_ - 1].name; }
 
   Node& node_;

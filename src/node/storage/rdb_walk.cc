@@ -51,6 +51,7 @@ void RdbWalk::drop_target(RdbTarget& target) {
 
 void RdbWalk::abandon() {
   targets_.clear();
+  options_.info.site_state = nullptr;
   if (walk_ == nullptr) return;
   keyspace_.snapshots().abandon(*walk_);
   chunks_ = no_chunks();  // no writer is left
@@ -164,6 +165,16 @@ bool RdbWalk::write_kept() {
   return wrote;
 }
 
+// Writes a piece of it, when all keys are written. False if nothing was left.
+bool RdbWalk::write_site_state() {
+  std::shared_ptr<persist::LongAux>& state = options_.info.site_state;
+  if (state == nullptr) return false;
+  walk_->locked([&] {
+    if (!state->append_some(chunks_.room())) state = nullptr;
+  });
+  return true;
+}
+
 [[gnu::noinline]] bool RdbWalk::go_on(std::size_t& work) {
   if (!write_on(chunks_, *half_, half_progress_, work)) return false;
   half_ = nullptr;
@@ -242,6 +253,7 @@ bool RdbWalk::step(Worker& worker, Duration budget, KeyDelay* delay) {
     if (delay != nullptr && delay->must_wait()) return false;
     if (write_kept()) continue;
     if (walk_->next_table() == nullptr) {
+      if (write_site_state()) continue;
       finish(worker);
       return false;
     }

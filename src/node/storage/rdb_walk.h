@@ -117,6 +117,7 @@ class RdbWalk final : private store::SnapshotSink {
   bool on_entry(unsigned database, store::Entry& entry, std::size_t& work) override;
   void keep(unsigned database, store::Entry& entry);
   bool write_kept();
+  bool write_site_state();
   void select(std::string& out, unsigned database);
   void begin_entry(std::string& out, unsigned database, const store::Entry& entry);
   bool write(std::string& out, const store::Entry& entry, persist::ValueProgress& progress,

@@ -327,7 +327,7 @@ persist::RdbInfo Server::rdb_info(bool is_aof_base) {
   info.is_aof_base = is_aof_base;
   log_history_.describe_cut(info);
   if (info.replication) info.as_of_ms = mark_of_data(*this, replication_->upstream());
-  info.site_note = active_site_.state_for_snapshot();
+  info.site_state = active_site_.state_for_snapshot();
   // While the first base is written, a crash may leave the new append-only file or an old one. The
   // times of the files tell which.
   if (!is_aof_base && aof_.is_enabled() && !aof_.is_complete()) info.cut_ms = 0;

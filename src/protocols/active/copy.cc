@@ -4,6 +4,7 @@
 
 #include "base/number.h"
 #include "data/persist/value_commands.h"
+#include "protocols/active/removals.h"
 #include "resp/request_writer.h"
 
 namespace banyan::active {
@@ -45,18 +46,28 @@ struct Side {
   Traces traces;
   std::span<const std::string> sites;
   const Progress& other_has;
-  Slots untraced{};  // the other side lacks what is at rest here: anything may be new
+  // What is at rest here, in the slots where the other side lacks some of it. Any value may then be
+  // new to the other side, unless that has removed it later than all of those writes.
+  Progress untraced{};
+  Removals other_removals{};
 
   Traces::Question question(const KeyName& name) const {
     return {sites, *other_has.at(store::slot_of(name.second)), name.first, name.second};
   }
-  bool is_untraced(const KeyName& name) const { return untraced.at(store::slot_of(name.second)); }
+  // No write without a trace is later than this; 0 if the other side lacks none.
+  Time untraced_until(const KeyName& name) const {
+    const Seen* const rested = untraced.at(store::slot_of(name.second));
+    return rested != nullptr ? rested->latest() : 0;
+  }
+  bool is_untraced(const KeyName& name, std::optional<Bytes> cell = std::nullopt) const {
+    return untraced_until(name) > other_removals.time_of(name, cell);
+  }
   bool has_changed(const KeyName& name) const {
     return is_untraced(name) || traces.has_key(question(name));
   }
   Traces::Changes changes(const KeyName& name, Bytes cell) const {
     Traces::Changes found = traces.of_cell(question(name), cell);
-    if (is_untraced(name) && found.put == 0) found.put = 1;
+    if (is_untraced(name, cell) && found.put == 0) found.put = 1;
     return found;
   }
 };
@@ -124,6 +135,11 @@ class Rewrite {
     const bool takes_ours = ours.put != 0 || theirs.put != 0 ? ours.put > theirs.put : was_removed;
     if (ours.put > 1 && theirs.put > 1 && *our_value != *their_value)
       lose(Conflict::Kind::value, {name, takes_ours ? *their_value : *our_value});
+    if (ours.put > 1 && theirs.put == 1 && ours.put < theirs_.untraced_until(name_) &&
+        *our_value != *their_value)
+      lose(Conflict::Kind::uncertain, {name, *their_value});
+    if (our_value == nullptr && theirs.put == 1 && theirs_.other_removals.time_of(name_, name) != 0)
+      lose(Conflict::Kind::uncertain, {name});
     if (takes_ours && our_value == nullptr) {
       add(remove_command(type, key_, name));
     } else if (takes_ours) {
@@ -267,10 +283,15 @@ Slots take_copy(Site& site, Bytes copy, const Offer& offer, const Slots& wanted,
   const Slots& slots = state->slots;
   const Progress has = site.has().only(slots);
   Side ours{site.traces().only(slots), {&site.name(), 1}, state->has};
-  Side theirs{std::move(state->traces), sites, has, has.lacking(state->rested)};
-  for (const Section& section : site.journal().sections())
-    if (section.site == site.name() && !section.lacking_in(state->has).only(slots).empty())
-      ours.traces.add(section.narrowed(slots), state->has);
+  Side theirs{std::move(state->traces), sites, has, state->rested.only(has.lacking(state->rested))};
+  // A site with a past of its own has removed its own keys, not those of the other site.
+  const Progress related =
+      state->has.only(theirs.untraced).without(state->has.lacking(site.rested()));
+  for (const Section& section : site.journal().sections()) {
+    if (section.site != site.name() || section.lacking_in(state->has).only(slots).empty()) continue;
+    ours.traces.add(section.narrowed(slots), state->has);
+    if (!related.empty()) theirs.other_removals.add(section, related);
+  }
   for (const Section& section : state->sections) theirs.traces.add(section, has);
   for (unsigned database = 0; database < data.keyspace().database_count(); ++database)
     data.for_each(database, slots, [&](const store::Entry& entry) {
@@ -284,7 +305,7 @@ Slots take_copy(Site& site, Bytes copy, const Offer& offer, const Slots& wanted,
   for (const auto& [name, commands] : keys) {
     const auto& [database, key] = name;
     const store::Entry* const entry = data.find(database, key);
-    if (entry != nullptr || !theirs.is_untraced(name))
+    if (entry != nullptr || !theirs.is_untraced(name) || theirs.other_removals.mentions(name))
       if (std::string rewrite = Rewrite(name, ours, theirs, data).of(entry, commands);
           !rewrite.empty())
         rewrites.emplace_back(database, std::move(rewrite));

@@ -15,8 +15,8 @@ class StreamValue;
 namespace banyan::active {
 
 struct Conflict {
-  enum class Kind : std::uint8_t { value, type, increment, pop };
-  static constexpr std::size_t kKinds = 4, kLostBytesMax = 128;
+  enum class Kind : std::uint8_t { value, type, increment, pop, uncertain };
+  static constexpr std::size_t kKinds = 5, kLostBytesMax = 128;
 
   Kind kind = Kind::value;
   unsigned database = 0;
@@ -33,6 +33,7 @@ class Data {
   virtual store::Keyspace& keyspace() = 0;
   virtual UnixMs now() const = 0;
   virtual void on_conflict(Conflict conflict) = 0;
+  virtual bool is_home_of(Bytes key) const = 0;  // no other site may write it
 
   // Also one whose time is over.
   const store::Entry* find(unsigned database, Bytes key);
@@ -78,6 +79,8 @@ class Block {
 
 // The commands that make a key hold what `entry` does, whatever it held. Null: it is deleted.
 std::string whole_commands(Bytes key, const store::Entry* entry);
+// The commands that give a field of this hash its value and deadline again. Empty if it is missing.
+std::string field_commands(const store::Entry& entry, Bytes name);
 // Of a stream, all that sites agree on beside its entries: its groups, their positions, and the
 // consumer of each pending entry that exists. Empty for other types.
 std::string groups_text(const store::Entry& entry);

@@ -45,6 +45,7 @@ void Journal::drop_last() {
 }
 
 void Journal::trim_front() {
+  give_to_cuts(first_ + 1);
   const auto ends = by_writer_.find(sections_.front().writer);
   ends->second.pop_front();
   if (ends->second.empty()) by_writer_.erase(ends);
@@ -62,6 +63,7 @@ void Journal::forget(const Slots& slots) {
   bool has_changed = false;
   for (Section& section : sections_) {
     if (section.had->only(slots).empty()) continue;
+    if (!has_changed) give_to_cuts(end());
     bytes_ -= section.memory_bytes();
     section = section.narrowed(section.had->without(slots));
     bytes_ += section.memory_bytes();
@@ -74,6 +76,38 @@ void Journal::forget(const Slots& slots) {
   drop_index();
   flushes_ = {};
   indexed_ = first_;
+}
+
+// ---- Cuts.
+
+JournalCut::JournalCut(const Journal& journal, std::shared_ptr<store::TransferMemory> memory)
+    : journal_(journal),
+      first_(journal.first()),
+      size_(journal.sections().size()),
+      charge_(std::move(memory)) {}
+
+const Section& JournalCut::at(std::size_t index) const {
+  return index < kept_.size() ? kept_[index] : journal_.at(first_ + index);
+}
+
+void JournalCut::keep_before(std::uint64_t number) {
+  while (kept_.size() < size_ && first_ + kept_.size() < number) {
+    const Section* const before = kept_.empty() ? nullptr : &kept_.back();
+    kept_.push_back(journal_.at(first_ + kept_.size()));
+    charge_.add(static_cast<std::int64_t>(heap_bytes_of(kept_.back(), before)));
+  }
+}
+
+std::shared_ptr<const JournalCut> Journal::cut(std::shared_ptr<store::TransferMemory> memory) {
+  std::erase_if(cuts_, [](const std::weak_ptr<JournalCut>& each) { return each.expired(); });
+  auto added = std::make_shared<JournalCut>(*this, std::move(memory));
+  cuts_.push_back(added);
+  return added;
+}
+
+void Journal::give_to_cuts(Number end) {
+  for (const std::weak_ptr<JournalCut>& each : cuts_)
+    if (const std::shared_ptr<JournalCut> cut = each.lock()) cut->keep_before(end);
 }
 
 // ---- Windows.

@@ -14,6 +14,7 @@
 #include <map>
 
 #include "base/hash.h"
+#include "data/store/transfer_memory.h"
 #include "protocols/active/section.h"
 
 namespace banyan::active {
@@ -31,12 +32,36 @@ struct Author {
   }
 };
 
+class Journal;
+
+// The sections that a journal had at one moment. They stay in the journal, and are copied here only
+// if it is about to lose them.
+class JournalCut {
+ public:
+  JournalCut(const Journal& journal, std::shared_ptr<store::TransferMemory> memory);
+
+  std::size_t size() const { return size_; }
+  const Section& at(std::size_t index) const;
+
+ private:
+  friend class Journal;
+  void keep_before(std::uint64_t number);
+
+  const Journal& journal_;  // not used any more when all sections are kept
+  const std::uint64_t first_;
+  const std::size_t size_;
+  std::deque<Section> kept_;
+  store::Charge charge_;
+};
+
 class Journal {
  public:
   using Number = std::uint64_t;
   using Ref = std::uint64_t;  // 0: none
 
   explicit Journal(const HashSecret& secret) : secret_(secret) {}
+  ~Journal() { give_to_cuts(end()); }
+  Journal(const Journal&) = delete;
 
   Number first() const { return first_; }
   Number end() const { return first_ + sections_.size(); }
@@ -55,6 +80,9 @@ class Journal {
   void trim_front();
   // Sections say nothing more of these slots. All refs and views end.
   void forget(const Slots& slots);
+
+  // `memory` is charged for the sections that only the cut still needs.
+  std::shared_ptr<const JournalCut> cut(std::shared_ptr<store::TransferMemory> memory);
 
   // From where on the journal matters to its last section. What comes before counts as if at rest.
   struct Window {
@@ -127,6 +155,7 @@ class Journal {
   };
   static constexpr std::size_t kShards = 1024;  // one of them grows at a time
 
+  void give_to_cuts(Number end);
   void add_lacked(const Section& section, const Progress& has, std::vector<Number>& numbers) const;
   Number first_beyond(Writer writer, Position position) const;
   bool is_within(Ref ref, Number from) const { return is_kept(ref) && number_of(ref) >= from; }
@@ -153,6 +182,7 @@ class Journal {
   Ref first_ref_ = 1, end_ref_ = 1;
   std::vector<Shard> shards_;
   std::deque<Flush> flushes_;
+  std::vector<std::weak_ptr<JournalCut>> cuts_;
 };
 
 }  // namespace banyan::active

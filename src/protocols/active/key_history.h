@@ -11,6 +11,7 @@
 // Types        An addition is void if one of a higher type is concurrent with it. Of concurrent
 //              whole values (RENAME, SORT STORE) the latest stays.
 // Deadlines    merge as a cell of their own, of which the longest counts. So do those of fields.
+//              What survives a removal keeps the deadline that the key had where it was added.
 // Trimming     may have taken writes that are concurrent with the first ones here. So only the
 //              keyspace knows its type, and a removal that it has had may have left something.
 // Threads      None. It holds views of the journal.
@@ -45,6 +46,8 @@ class KeyHistory {
   void take(const Write& write, const Edit& edit, const Author& by, bool is_shown, Findings& found);
   // Before take() of a removal by expiry: what this site must write behind it.
   std::string answer_to_expiry(const Edit& edit, const Author& by, Data& data) const;
+  // The same for any other write. It is written only if something of the key remains.
+  std::string answer_to_removal(const Edit& edit, const Author& by, Data& data) const;
   // Lists and streams may be shown once for many writes; all else after each.
   bool may_wait(const Edit& edit) const;
   void show(Block& out, Findings& found);

@@ -48,14 +48,21 @@ std::string KeyHistory::answer_to_field_expiry(Bytes name, const Author& by,
     if (expires && std::ranges::any_of(cell.changes | std::views::values, is_ours))
       resp::append_command(commands, {resp::by_server("HDEL"), key_, name});
   } else if (std::ranges::any_of(cell.deadlines, is_ours)) {
-    resp::append_command(commands, {"HSET", key_, name, field->value});
-    if (expires)
-      resp::append_command(
-          commands, {"HPEXPIREAT", key_, std::to_string(field->expiry), "FIELDS", "1", name});
-    if (hash.size() == 1 && entry.has_expiry())
-      resp::append_command(commands, {"PEXPIREAT", key_, std::to_string(entry.expiry())});
+    commands = field_commands(entry, name);
   }
   return commands;
+}
+
+// The removal takes the deadline with it. What this site has added meanwhile was written to a key
+// that would expire, so it must not stay for ever.
+std::string KeyHistory::answer_to_removal(const Edit& edit, const Author& by, Data& data) const {
+  if (edit.action != Edit::Action::remove_key || edit.whole != 0 || by.has_seen(own_additions_))
+    return "";
+  const store::Entry* const entry = data.find(database_, key_);
+  const auto is_seen = [&](const Deadline& each) { return by.has_seen(each.dot); };
+  if (entry == nullptr || !entry->has_expiry() || !std::ranges::all_of(deadlines_, is_seen))
+    return "";
+  return resp::encode_command({"PEXPIREAT", key_, std::to_string(entry->expiry())});
 }
 
 // The longest. That of a SET counts only with its value.

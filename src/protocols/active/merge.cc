@@ -5,6 +5,7 @@
 #include "data/persist/value_commands.h"
 #include "data/values/hash_value.h"
 #include "data/values/sorted_set.h"
+#include "resp/by_server.h"
 #include "resp/request_writer.h"
 
 namespace banyan::active {
@@ -75,6 +76,14 @@ std::string repair_command(const store::Entry& entry, Bytes cell) {
   return "";
 }
 
+// Whether writing these keys again takes fewer bytes than deleting all others of so many.
+bool is_cheaper_to_write(std::span<const store::Entry* const> survivors, std::size_t keys) {
+  constexpr std::size_t kDeletionBytes = 32, kSamples = 5;
+  std::size_t bytes = 0;
+  for (const store::Entry* const entry : survivors) bytes += entry->memory_bytes(kSamples);
+  return bytes < (keys - survivors.size()) * kDeletionBytes;
+}
+
 }  // namespace
 
 // ---- Sections.
@@ -100,6 +109,7 @@ Merge::Taken Merge::take_last(const Progress& had, Block* out) {
   while (const Write* const write = writes.next()) {
     std::optional<Block> outcome;
     if (out != nullptr) run.out = &outcome.emplace(out->data());
+    std::string restoration = out != nullptr ? answer_to_early_expiry(*write, run) : "";
     Way way = Way::done;
     if (is_indexed && write->is_flush())
       take_flush(*write, journal_.add_flush(*write), had.without(*section.had).empty(), run);
@@ -116,11 +126,34 @@ Merge::Taken Merge::take_last(const Progress& had, Block* out) {
     if (has_run && !run.taken.is_verbatim) out->add(write->database, write->raw, write->database);
     out->add(*outcome);
     run.taken.last_database = write->database;
+    if (!restoration.empty())
+      run.taken.answers.emplace_back(write->database, std::move(restoration));
     if (run.taken.answers.empty()) continue;
     journal_.cut_last(*write);
     break;
   }
   return run.taken;
+}
+
+// A key with a home expires by the clock of that site. If a site whose clock is ahead has removed
+// it, the home writes it again. An eviction, which comes before the deadline, is obeyed.
+std::string Merge::answer_to_early_expiry(const Write& write, const Run& run) const {
+  if (write.words.size() < 2 || !resp::is_by_server(write.words[0])) return "";
+  Data& data = run.out->data();
+  const Bytes key = write.words[1];
+  if (!data.is_home_of(key) || waiting_.contains({write.database, std::string(key)})) return "";
+  const store::Entry* const entry = data.find(write.database, key);
+  if (entry == nullptr) return "";
+  const auto is_early = [&](UnixMs deadline) {
+    return deadline != kNoExpiry && deadline > data.now() &&
+           static_cast<Time>(deadline) <= run.section.time / kTimePerMs;
+  };
+  if (write.name != short_name("hdel"))
+    return is_early(entry->expiry()) ? whole_commands(key, entry) : "";
+  if (type_of(*entry) != Type::hash) return "";
+  values::HashRoom room;
+  const auto field = values::HashView(entry->body()).find(write.words.back(), room);
+  return field && is_early(field->expiry) ? field_commands(*entry, write.words.back()) : "";
 }
 
 // A section is merged in one step, so long histories are read before. True if more is left.
@@ -197,14 +230,16 @@ void Merge::merge(const Write& write, const Edit& edit, Journal::Ref ref, Run& r
   const KeyHistory& history = histories_.at(name);
   Findings found;
   std::string answer;
-  if (edit.is_expiry && run.out != nullptr)
-    answer = history.answer_to_expiry(edit, by, run.out->data());
+  if (run.out != nullptr)
+    answer = edit.is_expiry ? history.answer_to_expiry(edit, by, run.out->data())
+                            : history.answer_to_removal(edit, by, run.out->data());
   histories_.take(name, need, write, edit, by, found);
   note(name, found, run.out, run.taken.answers);
   if (run.out == nullptr) return histories_.release(name);
-  if (history.may_wait(edit)) return void(waiting_.insert(name));
+  if (answer.empty() && history.may_wait(edit)) return void(waiting_.insert(name));
   show(name, *run.out, run.taken.answers);
-  if (!answer.empty()) run.taken.answers.emplace_back(name.first, std::move(answer));
+  if (!answer.empty() && (edit.is_expiry || run.out->data().find(name.first, name.second)))
+    run.taken.answers.emplace_back(name.first, std::move(answer));
 }
 
 void Merge::show(const KeyName& name, Block& out, Answers& answers) {
@@ -267,12 +302,16 @@ void Merge::take_flush(const Write& write, Journal::Ref ref, bool has_all_slots,
   for (unsigned database = 0; database < data.keyspace().database_count(); ++database) {
     if (write.name == short_name("flushdb") && database != write.database) continue;
     if (data.keyspace().database(database).size() == 0) continue;
+    std::vector<const store::Entry*> survivors;
+    for (const auto& [number, key] : unseen)
+      if (const store::Entry* const entry = number == database ? data.find(number, key) : nullptr)
+        survivors.push_back(entry);
     std::string commands;
-    if (has_all_slots) {
+    if (has_all_slots &&
+        is_cheaper_to_write(survivors, data.keyspace().database(database).size())) {
       resp::append_command(commands, {"FLUSHDB", "ASYNC"});
-      for (const auto& [number, key] : unseen)
-        if (const store::Entry* const entry = number == database ? data.find(number, key) : nullptr)
-          persist::append_as_commands(commands, *entry);
+      for (const store::Entry* const entry : survivors)
+        persist::append_as_commands(commands, *entry);
     } else {
       data.for_each(database, *run.section.had, [&](const store::Entry& entry) {
         if (!unseen.contains({database, std::string(entry.key())}))

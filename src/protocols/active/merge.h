@@ -63,6 +63,7 @@ class Merge {
   };
   enum class Way : std::uint8_t { done, as_it_is, as_it_is_or_merged };
 
+  std::string answer_to_early_expiry(const Write& write, const Run& run) const;
   bool read_ahead(const Run& run);
   Way take(const Write& write, Run& run);
   void merge(const Write& write, Run& run);

@@ -14,13 +14,14 @@ namespace banyan::active {
 
 enum class Note : char {
   // What changes the state of the site (site.h).
-  stamp = 't',     // "writer:milliseconds" of the own writes behind it
+  stamp = 't',     // "writer:milliseconds" of the own writes behind it; 0: the node is no site
   slots = 's',     // that own writes belong to from here on
   merged = 'm',    // a section of another writer; the rest of the transaction is its outcome
   replaced = 'x',  // all that is known of some slots; the rest of the transaction are their keys
   own = 'o',       // ends what these two began: own writes follow, which must not be lost alone
   trimmed = 'r',   // the journal was trimmed
   given_up = 'f',  // the sites for which nothing is kept
+  homes = 'h',     // that have moved (home_moves.h)
   // Parts of sections (section.h).
   gap = 'g',     // writes to other slots are left out: the next one begins at this position
   floor = 'c',   // raises the floor (progress.h)

@@ -257,6 +257,51 @@ TEST(Copy, a_site_that_lost_everything_keeps_its_new_writes) {
   EXPECT_EQ(sites[1].content()["s"], "x y");
 }
 
+TEST(Copy, a_site_that_went_back_in_time_keeps_its_removals_and_gets_what_it_lost) {
+  TestSites sites(2, true);
+  const auto early = commands_in(
+      "MSET gone 1 n 5 expiring 1; SADD s x y; SADD last x; HSET h f 1 g 1; ZADD z 1 x 2 y;"
+      "RPUSH l x; RPUSH dropped x");
+  write_all(sites, 0, early);
+  ASSERT_TRUE(sites.settle());
+  const std::string snapshot = sites[1].site().save();
+  write_all(sites, 0, commands_in("SADD s lost; SADD last lost; RPUSH l lost"));
+  ASSERT_TRUE(sites.settle());
+  sites[1].restore(snapshot, early);
+  write_all(sites, 1,
+            commands_in("DEL gone n dropped; INCR n; SREM s x; SREM last x; HDEL h f; ZREM z x;"
+                        "LPOP l; dEL expiring"));
+  EXPECT_EQ(copy_one(sites), 1U);
+  Keys content = sites[0].content();
+  EXPECT_TRUE(content.extract("l").mapped().ends_with("lost"));
+  EXPECT_EQ(content, (Keys{{"expiring", "1"},
+                           {"h", "g=1"},
+                           {"last", "lost"},
+                           {"n", "1"},
+                           {"s", "lost y"},
+                           {"z", "y=2"}}));
+  EXPECT_TRUE(sites[1].conflicts.empty());
+}
+
+TEST(Copy, a_site_that_was_given_up_tells_what_may_have_been_the_later_write) {
+  TestSites sites(2, true);
+  write_all(sites, 0, commands_in("MSET price sunday stock 1"));
+  ASSERT_TRUE(sites.settle());
+  write_all(sites, 1, commands_in("SET price monday; DEL stock"));
+  Site::write_given_up({"b"}, sites[0]);
+  write_all(sites, 0, commands_in("MSET price friday stock 2"));
+  sites[0].maintain();
+  Site::write_given_up({}, sites[0]);
+  EXPECT_EQ(copy_one(sites), 1U);
+  EXPECT_EQ(sites[0].content(), (Keys{{"price", "monday"}, {"stock", "2"}}));
+  std::string told;
+  for (const Conflict& conflict : sites[1].conflicts) {
+    EXPECT_EQ(conflict.kind, Conflict::Kind::uncertain);
+    told += conflict.key + "=" + conflict.lost + " ";
+  }
+  EXPECT_EQ(told, "price=friday stock= ");
+}
+
 TEST(Copy, a_site_that_was_given_up_for_hours_keeps_its_writes) {
   TestSites sites(2, true);
   write_all(sites, 1, {{"INCR", "n"}});
@@ -284,6 +329,8 @@ TEST(Copy, sites_with_data_that_the_other_never_had_refuse_each_other) {
   write_all(sites, 0, {{"DEL", "k"}});
   EXPECT_EQ(sites[0].plan(sites[1]).copy, Slots::all());
   EXPECT_TRUE(sites[1].plan(sites[0]).copy.empty());
+  sites[0].copy(sites[1], Slots::all());
+  EXPECT_EQ(sites[0].content(), (Keys{{"k", "v"}})) << "it has deleted only its own key";
 }
 
 }  // namespace

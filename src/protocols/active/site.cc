@@ -79,6 +79,7 @@ void Site::read_note(const NoteView& note, Bytes raw, Bytes behind) {
   if (note.kind == Note::own) is_in_outcome_ = false;
   if (note.kind == Note::trimmed) read_trim(in);
   if (note.kind == Note::given_up) given_up_ = unpack_names(in);
+  if (note.kind == Note::homes) home_moves_.add(HomeMoves::unpack(in));
   if (note.kind == Note::replaced) {
     is_in_outcome_ = true;
     if (std::optional<SlotState> state = SlotState::unpack(in)) replace(*std::move(state));
@@ -104,6 +105,8 @@ void Site::read_stamp(Bytes text) {
   if (std::exchange(writer_, *writer) == *writer) return;
   position_ = own_database_ = 0;
   has_seen_more_ = true;
+  // The writes of a node that is no site cannot be merged. So its keys are of a past of their own.
+  if (writer_ == 0) replace({.slots = Slots::all()});
 }
 
 // The time does not depend on where sections end: a replica ends them elsewhere.
@@ -209,19 +212,23 @@ void Site::replace(SlotState state) {
   has_seen_more_ = true;
 }
 
-std::string Site::pack(const Slots& slots) const {
-  Packer out;
+void Site::pack_before_sections(const Slots& slots, Packer& out) const {
   slots.slots().pack(out);
   for (const Progress* const progress : {&has_, &trimmed_, &rested_})
     progress->only(slots).pack(out);
-  for (const Section& section : journal_.sections()) {
-    if (section.had->only(slots).empty()) continue;
-    out.number(1);
-    section.narrowed(slots).pack(out);
-  }
+}
+
+void Site::pack_behind_sections(const Slots& slots, Packer& out) const {
   out.number(0);
   merge_.pack(out, slots);
   traces_.pack(out, slots);
+}
+
+std::string Site::pack(const Slots& slots) const {
+  Packer out;
+  pack_before_sections(slots, out);
+  for (const Section& section : journal_.sections()) pack_listed(section, slots, out);
+  pack_behind_sections(slots, out);
   return std::move(out.bytes);
 }
 
@@ -238,8 +245,8 @@ std::optional<SlotState> SlotState::unpack(Unpacker& in) {
   return in.is_good() ? std::optional(std::move(state)) : std::nullopt;
 }
 
-std::string Site::save() const {
-  Packer out;
+std::shared_ptr<SavedSite> Site::begin_saving(std::shared_ptr<store::TransferMemory> memory) {
+  Packer out, tail;
   out.number(kFormat);
   own_slots_.pack(out);
   out.number(given_up_.size());
@@ -248,7 +255,19 @@ std::string Site::save() const {
   for (const std::uint64_t number : {clock_, stamp_}) out.number(number);
   for (const unsigned number : {own_database_, database_, has_seen_more_ ? 1U : 0U})
     out.number(number);
-  return out.bytes += pack(has_);
+  pack_before_sections(has_, out);
+  pack_behind_sections(has_, tail);
+  home_moves_.pack(tail);
+  return std::make_shared<SavedSite>(std::move(out.bytes), journal_.cut(std::move(memory)),
+                                     has_.slots(), std::move(tail.bytes));
+}
+
+std::string Site::save() {
+  const std::shared_ptr<SavedSite> saved = begin_saving(std::make_shared<store::TransferMemory>());
+  std::string all;
+  while (saved->append_piece(all)) {
+  }
+  return all;
 }
 
 bool Site::load(Bytes saved) {
@@ -265,6 +284,7 @@ bool Site::load(Bytes saved) {
   replace(*std::move(state));
   own_slots_ = std::move(own_slots);
   given_up_ = std::move(given_up);
+  home_moves_ = HomeMoves::unpack(in);
   own_time_ = own.time;
   writer_ = own.writer;
   position_ = own.position;

@@ -10,7 +10,9 @@
 // Failure      Notes that cannot be read are passed over.
 #pragma once
 
+#include "protocols/active/home_moves.h"
 #include "protocols/active/merge.h"
+#include "protocols/active/saved_site.h"
 #include "protocols/active/traces.h"
 
 namespace banyan::active {
@@ -37,6 +39,7 @@ class Site {
   const Progress& rested() const { return rested_; }
   const Slots& own_slots() const { return own_slots_; }
   const std::set<std::string>& given_up() const { return given_up_; }
+  const HomeMoves& home_moves() const { return home_moves_; }
   const Journal& journal() const { return journal_; }
   const Traces& traces() const { return traces_; }
   bool is_at_rest() const {
@@ -51,7 +54,9 @@ class Site {
 
   // ---- From the log. `entries`: whole ones.
   void read(Bytes entries);
-  std::string save() const;
+  // `memory` is charged for what leaves the journal before it is saved.
+  std::shared_ptr<SavedSite> begin_saving(std::shared_ptr<store::TransferMemory> memory);
+  std::string save();                          // all of that at once
   bool load(Bytes saved);                      // into a new Site
   std::string pack(const Slots& slots) const;  // a SlotState
   // Some of what will be needed when a site returns. True if there is more to do.
@@ -64,6 +69,8 @@ class Site {
   static void write_own_slots(const Slots& slots, bool has_keys, Data& data);
   static void write_forget(const Slots& slots, Data& data);
   static void write_given_up(const std::set<std::string>& sites, Data& data);
+  // Writes nothing unless one of them is later than the move that this site knows.
+  void write_home_moves(const HomeMoves& moves, Data& data) const;
   // The journal loses the sections that `to` has. `stable`: what all sites have.
   static void write_trim(const Progress& to, const Progress& stable, Data& data);
   // If that lets it forget a writer. `kept`: by all sites, also those that were given up.
@@ -89,6 +96,8 @@ class Site {
   void read_merged(Unpacker in, Bytes behind);
   void read_trim(Unpacker in);
   void replace(SlotState state);
+  void pack_before_sections(const Slots& slots, Packer& out) const;
+  void pack_behind_sections(const Slots& slots, Packer& out) const;
   void add_own(Bytes raw, std::size_t bytes_left);
   void end_own();
   void add_last();
@@ -102,6 +111,7 @@ class Site {
   Progress has_, trimmed_, rested_;
   Slots own_slots_;
   std::set<std::string> given_up_;
+  HomeMoves home_moves_;
   Time clock_ = 0;  // the latest that it has, or later
   Time merged_time_ = 0;
 

@@ -39,13 +39,13 @@ class TestSite final : public Data {
     Site::write_own_slots(Slots::all(), false, *this);
   }
   // The replica goes on from a snapshot of itself, as a new writer.
-  void fail_over() {
-    const std::string saved = replica_->save();
-    for (auto* const each : {&site_, &replica_}) {
-      *each = std::make_unique<Site>(names_[number_], keyspace_.secret());
-      CHECK((*each)->load(saved));
-    }
-    set_site(std::move(site_));
+  void fail_over() { load(replica_->save()); }
+  // It starts from an earlier snapshot: the state `saved`, and the keys that `writes` make.
+  void restore(const std::string& saved, const std::vector<std::vector<std::string>>& writes) {
+    (void)keyspace_.detach(0);
+    for (const std::vector<std::string>& words : writes)
+      CHECK(run(0, Command(words.begin(), words.end())));
+    load(saved);
   }
 
   Site& site() { return *site_; }
@@ -141,13 +141,22 @@ class TestSite final : public Data {
   store::Keyspace& keyspace() override { return keyspace_; }
   UnixMs now() const override { return context_.now; }
   void on_conflict(Conflict conflict) override { conflicts.push_back(std::move(conflict)); }
+  bool is_home_of(Bytes key) const override { return key == homed_key; }
 
+  std::string homed_key = "none";
   std::vector<Conflict> conflicts;
   std::size_t transactions = 0;                  // in its log
   std::size_t commands_run = 0;                  // by the merge
   Site::Verdict verdict = Site::Verdict::taken;  // of the last section
 
  private:
+  void load(const std::string& saved) {
+    for (auto* const each : {&site_, &replica_}) {
+      *each = std::make_unique<Site>(names_[number_], keyspace_.secret());
+      CHECK((*each)->load(saved));
+    }
+    set_site(std::move(site_));
+  }
   void set_site(std::unique_ptr<Site> site) {
     site_ = std::move(site);
     peers_.emplace(*site_);

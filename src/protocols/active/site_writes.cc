@@ -44,6 +44,13 @@ void Site::write_given_up(const std::set<std::string>& sites, Data& data) {
   write_note(Note::given_up, out.bytes, data);
 }
 
+void Site::write_home_moves(const HomeMoves& moves, Data& data) const {
+  if (!HomeMoves(home_moves_).add(moves)) return;
+  Packer out;
+  moves.pack(out);
+  write_note(Note::homes, out.bytes, data);
+}
+
 void Site::write_trim(const Progress& to, const Progress& stable, Data& data) {
   Packer out;
   to.pack(out);

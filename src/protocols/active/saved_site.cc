@@ -1,0 +1,43 @@
+#include "protocols/active/saved_site.h"
+
+#include <utility>
+
+namespace banyan::active {
+
+void pack_listed(const Section& section, const Slots& slots, Packer& out) {
+  const bool is_whole = section.had->is_one_span_like(slots);
+  if (!is_whole && section.had->only(slots).empty()) return;
+  out.number(1);
+  is_whole ? section.pack(out) : section.narrowed(slots).pack(out);
+}
+
+SavedSite::SavedSite(std::string head, std::shared_ptr<const JournalCut> journal, Slots slots,
+                     std::string tail)
+    : LongAux("active-site"),
+      head_(std::move(head)),
+      journal_(std::move(journal)),
+      slots_(std::move(slots)),
+      tail_(std::move(tail)) {}
+
+bool SavedSite::append_piece(std::string& out) {
+  constexpr std::size_t kPieceBytes = 32 * 1024;
+  if (!std::exchange(has_begun_, true)) out += head_;
+  if (sections_done_ < journal_->size()) {
+    Packer packer{std::move(out)};
+    for (std::size_t done = 0; done < kPieceBytes && sections_done_ < journal_->size();) {
+      const Section& section = journal_->at(sections_done_++);
+      pack_listed(section, slots_, packer);
+      done += section.memory_bytes();
+    }
+    out = std::move(packer.bytes);
+    return true;
+  }
+  out.append(tail_, tail_done_, kPieceBytes);
+  tail_done_ += kPieceBytes;
+  if (tail_done_ < tail_.size()) return true;
+  has_begun_ = false;
+  sections_done_ = tail_done_ = 0;
+  return false;
+}
+
+}  // namespace banyan::active
