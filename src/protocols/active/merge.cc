@@ -12,6 +12,8 @@ namespace banyan::active {
 
 namespace {
 
+constexpr std::size_t kSizeSamples = 5;  // elements that tell how large a collection is
+
 bool is_plain_set(const Write& write) { return write.name == short_name("set") && !write.note; }
 
 // The usual conflict needs no history: among SETs alone the latest counts. Whether that is the one
@@ -76,11 +78,20 @@ std::string repair_command(const store::Entry& entry, Bytes cell) {
   return "";
 }
 
+// The commands that make a key. Empty if it is missing, or too large to be compared in one step.
+std::string commands_if_small(const store::Entry* entry) {
+  constexpr std::size_t kBytesMax = 1024 * 1024;
+  std::string commands;
+  if (entry != nullptr && entry->memory_bytes(kSizeSamples) <= kBytesMax)
+    persist::append_as_commands(commands, *entry);
+  return commands;
+}
+
 // Whether writing these keys again takes fewer bytes than deleting all others of so many.
 bool is_cheaper_to_write(std::span<const store::Entry* const> survivors, std::size_t keys) {
-  constexpr std::size_t kDeletionBytes = 32, kSamples = 5;
+  constexpr std::size_t kDeletionBytes = 32;
   std::size_t bytes = 0;
-  for (const store::Entry* const entry : survivors) bytes += entry->memory_bytes(kSamples);
+  for (const store::Entry* const entry : survivors) bytes += entry->memory_bytes(kSizeSamples);
   return bytes < (keys - survivors.size()) * kDeletionBytes;
 }
 
@@ -288,16 +299,30 @@ std::set<KeyName> Merge::unseen_keys(const Write& flush, const Run& run) const {
   return names;
 }
 
+// A removal builds what survives anew. If that is all that the key held, the log need not show it.
+void Merge::flush_key(const Write& flush, Bytes key, Journal::Ref ref, Run& run) {
+  const Edit removal{.action = Edit::Action::remove_key, .key = key};
+  if (run.out == nullptr) return merge(flush, removal, ref, run);
+  Block& out = *run.out;
+  const std::string before = commands_if_small(out.data().find(flush.database, key));
+  Block outcome(out.data());
+  run.out = &outcome;
+  merge(flush, removal, ref, run);
+  finish(outcome, run.taken.answers);
+  run.out = &out;
+  if (before.empty() || before != commands_if_small(out.data().find(flush.database, key)))
+    out.add(outcome);
+}
+
 void Merge::take_flush(const Write& write, Journal::Ref ref, bool has_all_slots, Run& run) {
   if (run.out != nullptr) finish(*run.out, run.taken.answers);
   const std::set<KeyName> unseen = unseen_keys(write, run);
   Write in_database = write;
   for (const auto& [database, key] : unseen) {
     in_database.database = database;
-    merge(in_database, {.action = Edit::Action::remove_key, .key = key}, ref, run);
+    flush_key(in_database, key, ref, run);
   }
   if (run.out == nullptr) return;
-  finish(*run.out, run.taken.answers);
   Data& data = run.out->data();
   for (unsigned database = 0; database < data.keyspace().database_count(); ++database) {
     if (write.name == short_name("flushdb") && database != write.database) continue;
@@ -313,10 +338,12 @@ void Merge::take_flush(const Write& write, Journal::Ref ref, bool has_all_slots,
       for (const store::Entry* const entry : survivors)
         persist::append_as_commands(commands, *entry);
     } else {
-      data.for_each(database, *run.section.had, [&](const store::Entry& entry) {
+      const auto remove_if_seen = [&](const store::Entry& entry) {
         if (!unseen.contains({database, std::string(entry.key())}))
           resp::append_command(commands, {"DEL", entry.key()});
-      });
+      };
+      has_all_slots ? data.keyspace().for_each(database, remove_if_seen)
+                    : data.for_each(database, *run.section.had, remove_if_seen);
     }
     run.out->run_all(database, commands);
   }

@@ -69,6 +69,7 @@ class Merge {
   void merge(const Write& write, Run& run);
   void merge(const Write& write, const Edit& edit, Journal::Ref ref, Run& run);
   void take_flush(const Write& write, Journal::Ref ref, bool has_all_slots, Run& run);
+  void flush_key(const Write& flush, Bytes key, Journal::Ref ref, Run& run);
   void take_function(const Write& write, Run& run);
   std::set<KeyName> unseen_keys(const Write& flush, const Run& run) const;
   void show(const KeyName& name, Block& out, Answers& answers);

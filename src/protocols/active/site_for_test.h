@@ -134,6 +134,7 @@ class TestSite final : public Data {
     resp::append_command(entry, {"SELECT", std::to_string(database)});
     resp::append_command(entry += commands, {"EXEC"});
     ++transactions;
+    logged_bytes += entry.size();
     site_->read(entry);
     replica_->read(entry);
     CHECK(site_->last_own() == replica_->last_own());
@@ -145,7 +146,8 @@ class TestSite final : public Data {
 
   std::string homed_key = "none";
   std::vector<Conflict> conflicts;
-  std::size_t transactions = 0;                  // in its log
+  std::size_t transactions = 0;  // in its log
+  std::size_t logged_bytes = 0;
   std::size_t commands_run = 0;                  // by the merge
   Site::Verdict verdict = Site::Verdict::taken;  // of the last section
 

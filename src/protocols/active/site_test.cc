@@ -85,17 +85,23 @@ TEST(SavedSite, has_the_state_of_its_cut_whatever_happens_to_the_journal) {
   }
 }
 
-TEST(Flush, deletes_the_old_keys_if_that_is_less_than_writing_the_new_ones_again) {
+TEST(Flush, does_not_log_the_keys_again_that_survive_it_unchanged) {
   TestSites sites(2);
+  run_commands(sites[0], "SET old 1; SADD mixed old");
+  ASSERT_TRUE(sites.settle());
   for (int i = 0; i < 10; ++i) {
-    run_commands(sites[0], "SET old 1");
     (void)sites[0].run(0, Command{"FLUSHDB"});
     sites[0].log(0, resp::encode_command({"FLUSHDB"}), 0);
   }
-  for (int i = 0; i < 100; ++i) run_commands(sites[1], "SET " + std::to_string(i) + " new");
+  run_commands(sites[1], "SADD mixed new");
+  for (int i = 0; i < 100; ++i)
+    run_commands(sites[1], (i % 2 == 0 ? "SET " : "RPUSH ") + std::to_string(i) + " new");
+  const std::size_t before = sites[1].logged_bytes;
+  ASSERT_TRUE(sites[1].take(sites[0]));
+  EXPECT_LT(sites[1].logged_bytes - before, 2000U);
   ASSERT_TRUE(sites.settle() && sites.agree());
-  EXPECT_EQ(sites[1].content().size(), 100U);
-  EXPECT_LT(sites[1].commands_run, 100U);
+  EXPECT_EQ(sites[1].content().size(), 101U);
+  EXPECT_EQ(sites[1].content().at("mixed"), "new");
 }
 
 }  // namespace
