@@ -346,7 +346,7 @@ TEST_F(StreamTest, writing_to_a_peer_that_has_gone_is_an_error_not_a_signal) {
     EXPECT_EQ(first.status, Status::error);
     EXPECT_EQ(second.status, Status::error);
     EXPECT_EQ(second.error, EPIPE);
-    // The write has taken the kernel's report, but a read must not show an orderly close.
+    // The kernel reports a reset to one call only, which was the write. The read must still fail.
     EXPECT_EQ(client.read_all().error, ECONNRESET);
     finish();
   };

@@ -18,9 +18,9 @@ await browse(async (open, shot) => {
   await press("Start");
   await page.getByRole("link", { name: replica }).first().waitFor();
   await page.getByRole("link", { name: "Slots" }).click();
-  // The costs of the slots move the controls below them when they arrive.
-  await page.getByRole("columnheader", { name: "Heaviest" }).waitFor();
-  await page.getByRole("cell", { name: "–", exact: true }).waitFor({ state: "detached" });
+  // This line and the list of running operations move the controls below them as they come and go.
+  await page.getByText("What slots cost is not known").waitFor();
+  await page.getByRole("list", { name: "Operations" }).waitFor({ state: "detached" });
   await page.getByRole("textbox", { name: "Empty group" }).fill(`redis://${group}`);
   await press("Add the group");
   await page.getByRole("button", { name: "Remove the group" }).waitFor();
