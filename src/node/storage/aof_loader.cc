@@ -113,7 +113,6 @@ Result<> AofLoader::end_file() {
   return {};
 }
 
-// The snapshot becomes the node's data, on which the following commands run.
 // The files were written by an active site. If this node is none, it marks its writes, so that it
 // does not take them for those of the site when it is one again.
 void AofLoader::on_past_as_site() {
@@ -121,6 +120,7 @@ void AofLoader::on_past_as_site() {
     node_.log().stamp_with(active::note_text(active::Note::stamp, "0:"));
 }
 
+// The snapshot becomes the node's data, on which the following commands run.
 void AofLoader::adopt_snapshot() {
   CHECK(snapshot_ != nullptr);
   const std::unique_ptr<DataLoader> loaded = std::move(snapshot_);

@@ -261,18 +261,20 @@ TEST(Copy, a_site_that_went_back_in_time_keeps_its_removals_and_gets_what_it_los
   TestSites sites(2, true);
   const auto early = commands_in(
       "MSET gone 1 n 5 expiring 1; SADD s x y; SADD last x; HSET h f 1 g 1; ZADD z 1 x 2 y;"
-      "RPUSH l x; RPUSH dropped x");
+      "RPUSH l x; RPUSH dropped x; SADD popped x");
   write_all(sites, 0, early);
   ASSERT_TRUE(sites.settle());
   const std::string snapshot = sites[1].site().save();
-  write_all(sites, 0, commands_in("SADD s lost; SADD last lost; RPUSH l lost"));
+  write_all(sites, 0, commands_in("SADD s lost; SADD last lost; RPUSH l lost; SADD popped lost"));
   ASSERT_TRUE(sites.settle());
   sites[1].restore(snapshot, early);
   write_all(sites, 1,
             commands_in("DEL gone n dropped; INCR n; SREM s x; SREM last x; HDEL h f; ZREM z x;"
-                        "LPOP l; dEL expiring"));
+                        "LPOP l; dEL expiring; SPOP popped 5"));
   EXPECT_EQ(copy_one(sites), 1U);
   Keys content = sites[0].content();
+  EXPECT_TRUE(content["popped"].contains("lost"));
+  content.erase("popped");
   EXPECT_TRUE(content.extract("l").mapped().ends_with("lost"));
   EXPECT_EQ(content, (Keys{{"expiring", "1"},
                            {"h", "g=1"},
