@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
-"""Checks that every header can be included alone. Most are the first thing that their own source
-includes, or the first thing in such a header, so every build shows that they have what they need of
-ours. The others are compiled. What a header needs of the standard library is told from its text,
+"""Checks that headers can be included alone. Most are the first thing that their own source
+includes, or the first thing in such a header. A build with -DBANYAN_BATCHES=OFF shows that those
+have what they need of ours, and this check compiles them only with --all, which takes ten minutes.
+It always compiles the others. What a header needs of the standard library is told from its text,
 since that library is parsed before, here as in the builds (cmake/parsed_headers.cmake). Only the
 public headers are compiled without it. What compiled once, in any clone, ccache knows."""
 import argparse
@@ -123,11 +124,14 @@ class Tree:
 def main() -> int:
     arguments = argparse.ArgumentParser(description=__doc__)
     arguments.add_argument("--root", type=Path, default=ROOT, help="the tree to check")
-    tree = Tree(arguments.parse_args().root.resolve())
+    arguments.add_argument("--all", action="store_true", help="compile every header")
+    options = arguments.parse_args()
+    tree = Tree(options.root.resolve())
     errors = [tree.lacks(name) for name in tree.headers]
+    skipped = set() if options.all else tree.first_of_a_source()
     with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
         errors += pool.map(partial(tree.compile_alone, parsed=tree.parse_standard_headers()),
-                           tree.headers.keys() - tree.first_of_a_source())
+                           tree.headers.keys() - skipped)
     errors = list(filter(None, errors))
     print("\n".join(errors) or f"headers: {len(tree.headers)} can be included alone")
     return 1 if errors else 0

@@ -24,6 +24,18 @@ MARKS = CACHE / "lint"
 PART = "check:tidy"
 
 
+def first_includes(source: Path) -> str:
+    """The #include lines with which a source begins, as a file in another folder can use them."""
+    lines = []
+    for line in source.read_text().splitlines():
+        if header := re.match(r'#include (<.*?>|"(.*?)")', line):
+            is_beside = header[2] is not None and (source.parent / header[2]).is_file()
+            lines.append(f'#include "{source.parent / header[2]}"' if is_beside else header[0])
+        elif line and not line.startswith("//"):
+            break
+    return "".join(f"{line}\n" for line in lines)
+
+
 @dataclass(frozen=True)
 class Unit:
     """A batch, or a source that is compiled alone."""
@@ -37,10 +49,17 @@ class Unit:
         return "batches" in self.path.parts
 
     def text_with(self, sources: list[Path]) -> str:
-        """The batch without its other sources."""
-        def keep(line: re.Match[str]) -> str:
-            return line[0] if ROOT / line[1] in sources else ""
-        return re.sub(r'#include "(.*)"\n', keep, self.path.read_text())
+        """The batch without its other sources. One that precedes a wanted source leaves its headers
+        behind. So a source sees the same headers as in the build, and the verdict on it does not
+        depend on which of its neighbours are known to be fine."""
+        waiting = set(sources)
+
+        def replace(line: re.Match[str]) -> str:
+            if (source := ROOT / line[1]) in waiting:
+                waiting.remove(source)
+                return line[0]
+            return first_includes(source) if waiting else ""
+        return re.sub(r'#include "(.*)"\n', replace, self.path.read_text())
 
 
 def units() -> list[Unit]:

@@ -52,6 +52,16 @@ class LintTest(Repository):
         self.assertTrue(self.is_fine(files))
         self.assertEqual(self.read, [f'#include "src/b{number}.cc"\n' for number in range(50)])
 
+    def test_a_file_sees_the_headers_of_the_files_before_it_as_in_the_build(self):
+        before, wanted, behind = self.batch("before", "wanted", "behind")
+        beside = self.write("src/beside.h")
+        before.write_text('// Why.\n#include "a/first.h"\n\n#include <set>\n#include "beside.h"\n'
+                          'int table[] = {\n#include "table.inc"\n};\n')
+        behind.write_text('#include "last.h"\n')
+        self.assertTrue(self.is_fine([wanted]))
+        self.assertEqual(self.read, ['#include "a/first.h"\n#include <set>\n'
+                                     f'#include "{beside}"\n#include "src/wanted.cc"\n'])
+
     def test_a_header_is_read_through_a_source_that_includes_it(self):
         header = self.write("src/only.h")
         self.batch("a", "b")[1].write_text('#include "only.h"\n')

@@ -20,6 +20,8 @@
 
 namespace banyan::node {
 
+class Node;
+
 class DataLoader final : private persist::RdbSink {
  public:
   using Options = EntryMaker::Options;
