@@ -1,6 +1,8 @@
 """Sites that all take writes (active-site). src/protocols/active has the tests of what merges."""
 import random
+from contextlib import ExitStack
 
+from lib.load import Writer
 from lib.nodes import Node, Nodes
 from lib.sites import Sites
 from lib.wait import wait_until
@@ -225,6 +227,8 @@ def test_traces_and_copies_evict_nothing(nodes: Nodes):
 def test_a_large_key_in_a_copy_evicts_nothing(nodes: Nodes):
     sites = Sites(nodes, threads=2, active_backlog_size="1mb")
     ams = sites.nodes[0]
+    for database in range(1, Writer.DATABASES):  # the first key makes the tables of all slots
+        ams.client().pipeline([("SELECT", database), ("SET", "first", 1)])
     for at in range(30):
         ams.call("HSET", "large", at, "x" * 400_000)
         assert ams.call("WAITSITES", 1, 10_000) == 1
@@ -236,12 +240,18 @@ def test_a_large_key_in_a_copy_evicts_nothing(nodes: Nodes):
         node.call("HSET", "large", node.port, 1)
         node.client().pipeline([("SET", "hot", "x" * 100_000)] * 20)
         wait_until(lambda: node.info("active")["active_traced_keys"] != "0", "the journal is full")
-    sites.mend()
-    wait_until(lambda: {(node.call("SET", "hot", 1), node.call("HLEN", "large"))
-                        for node in sites.nodes} == {("OK", 32)},
-               lambda: "both have both fields; their fields and evicted keys are " + str(
-                   [(node.call("HLEN", "large"), node.info()["evicted_keys"])
-                    for node in sites.nodes]), 30)
+
+    def evicted() -> int:
+        return sum(int(node.info()["evicted_keys"]) for node in sites.nodes)
+
+    with ExitStack() as stack:
+        # Each node has two writers, so that one thread takes writes while the other sends the copy.
+        writers = [stack.enter_context(Writer(node, every_s=0.001)) for node in 2 * sites.nodes]
+        sites.mend()
+        wait_until(lambda: evicted() or all(n.call("HLEN", "large") == 32 for n in sites.nodes),
+                   "both have both fields", 30)
+    assert evicted() == 0
+    assert all(writer.acknowledged and not writer.failed for writer in writers)
 
 
 def test_maxmemory_limits_the_keys_of_a_site(nodes: Nodes):

@@ -52,10 +52,10 @@ void answer(const DeferredReply& client, WriteReply reply, bool closes) {
       if (state == nullptr ||
           !dispatch::Transactions::fill_part(*state, client.part, text.text(), whole))
         return;
-    } else if (!client.silent) {
-      whole.append(text.text());
     }
-    if (dispatch::pass_reply(session, whole.text(), connection->output())) connection->release();
+    // A reply can be large, and SiteFeeds::answer_counted() relies on the number of its copies.
+    const resp::Output& sent = client.part != 0 || client.silent ? whole : text;
+    if (dispatch::pass_reply(session, sent.text(), connection->output())) connection->release();
   });
 }
 
