@@ -16,7 +16,7 @@ BlockChain::~BlockChain() {
   clear();
   CHECK(in_use_ == 0);
   destroy(take_garbage());
-  destroy(spare_);
+  while (spare_) delete std::exchange(spare_, spare_->next);
 }
 
 std::size_t BlockChain::find(Offset at) const {
@@ -63,7 +63,11 @@ void BlockChain::drop_front() {
 }
 
 void BlockChain::destroy(Block* garbage) {
-  while (garbage) delete std::exchange(garbage, garbage->next);
+  while (garbage) {
+    const std::size_t bytes = sizeof(Block) + garbage->marks.memory_bytes();
+    delete std::exchange(garbage, garbage->next);
+    garbage_bytes_ -= bytes;
+  }
 }
 
 Block* BlockChain::take(Offset base) {
@@ -112,6 +116,7 @@ void BlockChain::recycle(Block* block) {
     return;
   }
   mark_bytes_ -= block->marks.memory_bytes();
+  garbage_bytes_ += sizeof(Block) + block->marks.memory_bytes();
   block->next = std::exchange(garbage_, block);
 }
 

@@ -12,8 +12,11 @@
 //              the blocks that it pins, up to the offset that the log has published (see reader.h).
 // Memory       Blocks that are not needed any more go to a small pool. The caller frees those that
 //              do not fit there after it has unlocked, because freeing may cost a system call.
+//              They count as spare until they are freed. Otherwise another worker would take them
+//              for data, and evict keys.
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <vector>
@@ -68,7 +71,7 @@ class BlockChain {
   }
 
   std::size_t bytes_in_use() const { return in_use_ * sizeof(Block) + mark_bytes_; }
-  std::size_t spare_bytes() const { return spare_count_ * sizeof(Block); }
+  std::size_t spare_bytes() const { return spare_count_ * sizeof(Block) + garbage_bytes_; }
 
   // Unlinks what waits to be freed; hand it to destroy() after unlocking.
   Block* take_garbage() {
@@ -76,7 +79,7 @@ class BlockChain {
     garbage_ = nullptr;
     return garbage;
   }
-  static void destroy(Block* garbage);
+  void destroy(Block* garbage);
 
  private:
   Block* take(Offset base);
@@ -93,6 +96,7 @@ class BlockChain {
   std::size_t spare_count_ = 0;
   std::size_t in_use_ = 0;
   std::size_t mark_bytes_ = 0;
+  std::atomic<std::size_t> garbage_bytes_ = 0;  // destroy() lowers it without the lock
 };
 
 }  // namespace banyan::log

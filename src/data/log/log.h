@@ -46,7 +46,7 @@ struct Figures {
   std::int64_t backlog_size_bytes = 0;
   std::int64_t unfinished_bytes = 0;
   std::size_t held_bytes = 0;   // blocks that the window or a reader needs, with their marks
-  std::size_t spare_bytes = 0;  // blocks kept for reuse
+  std::size_t spare_bytes = 0;  // blocks that are kept for reuse, or are being freed
   std::size_t readers = 0;
 
   std::size_t all_bytes() const { return held_bytes + spare_bytes; }
@@ -135,7 +135,7 @@ class Log {
       Block* garbage = log_.chain_.take_garbage();
       log_.mutex_.unlock();
       if (garbage) [[unlikely]]
-        BlockChain::destroy(garbage);
+        log_.chain_.destroy(garbage);
     }
     Locked(const Locked&) = delete;
     Locked& operator=(const Locked&) = delete;

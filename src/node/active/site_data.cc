@@ -59,9 +59,9 @@ void SiteData::read() {
   constexpr std::size_t kEndsKept = 65536, kRoomKept = 1024 * 1024;
   const auto size = static_cast<std::size_t>(unread_bytes());
   if (size == 0) return;
-  // Other workers go on meanwhile, and must not evict keys because of this copy, or because of
-  // the blocks that the log no longer counts and has not freed yet.
-  bytes_.fetch_add(3 * size, std::memory_order_relaxed);
+  // Other workers go on meanwhile, and must not evict keys because of this copy. A string
+  // that grows may take twice the room that it needs.
+  bytes_.fetch_add(2 * size, std::memory_order_relaxed);
   entries_.reserve(size);
   std::array<Bytes, 64> pieces;
   for (entries_.clear(); entries_.size() < size;) {
