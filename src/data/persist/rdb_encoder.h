@@ -34,8 +34,8 @@ struct RdbInfo {
     std::int64_t offset = 0;
   };
   std::optional<Replication> replication = std::nullopt;
-  // What one of several active sites knows (protocols/active). The encoder leaves this field out,
-  // and the walk of a snapshot writes it behind the keys.
+  // An active site saves its journal and its progress here (protocols/active). The value can be
+  // large, so RdbWalk writes it in pieces after the last key, and the encoder ignores it.
   std::shared_ptr<LongAux> site_state = nullptr;
   bool is_aof_base = false;
   // When there are two copies of the data, this tells which is newer (data/persist/rdb_head.h).

@@ -165,7 +165,8 @@ bool RdbWalk::write_kept() {
   return wrote;
 }
 
-// Writes a piece of it, when all keys are written. False if nothing was left.
+// Writes the next piece of the site's state, which follows the last key. Returns false if there is
+// nothing left to write.
 bool RdbWalk::write_site_state() {
   std::shared_ptr<persist::LongAux>& state = options_.info.site_state;
   if (state == nullptr) return false;

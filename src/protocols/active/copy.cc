@@ -284,7 +284,9 @@ Slots take_copy(Site& site, Bytes copy, const Offer& offer, const Slots& wanted,
   const Progress has = site.has().only(slots);
   Side ours{site.traces().only(slots), {&site.name(), 1}, state->has};
   Side theirs{std::move(state->traces), sites, has, state->rested.only(has.lacking(state->rested))};
-  // A site with a past of its own has removed its own keys, not those of the other site.
+  // A removal of ours counts against a key of the other site only in the slots where that site has
+  // all that is at rest here. Elsewhere the two sites began with different data, and we may have
+  // removed another key of the same name.
   const Progress related =
       state->has.only(theirs.untraced).without(state->has.lacking(site.rested()));
   for (const Section& section : site.journal().sections()) {

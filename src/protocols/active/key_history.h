@@ -46,7 +46,8 @@ class KeyHistory {
   void take(const Write& write, const Edit& edit, const Author& by, bool is_shown, Findings& found);
   // Before take() of a removal by expiry: what this site must write behind it.
   std::string answer_to_expiry(const Edit& edit, const Author& by, Data& data) const;
-  // The same for any other write. It is written only if something of the key remains.
+  // Call this before take() of any other write. If that write removes the key, it returns the
+  // command that restores the expiry time. The site writes it only if a part of the key remains.
   std::string answer_to_removal(const Edit& edit, const Author& by, Data& data) const;
   // Lists and streams may be shown once for many writes; all else after each.
   bool may_wait(const Edit& edit) const;

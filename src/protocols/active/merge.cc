@@ -87,7 +87,8 @@ std::string commands_if_small(const store::Entry* entry) {
   return commands;
 }
 
-// Whether writing these keys again takes fewer bytes than deleting all others of so many.
+// A database of `keys` keys must be reduced to the survivors. Returns true if flushing it and
+// writing the survivors again logs fewer bytes than deleting every other key.
 bool is_cheaper_to_write(std::span<const store::Entry* const> survivors, std::size_t keys) {
   constexpr std::size_t kDeletionBytes = 32;
   std::size_t bytes = 0;
