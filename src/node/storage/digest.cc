@@ -1,8 +1,11 @@
 #include "node/storage/digest.h"
 
 #include <fmt/core.h>
-#include <openssl/sha.h>
+#include <openssl/evp.h>
 
+#include <memory>
+
+#include "base/check.h"
 #include "base/number.h"
 #include "data/persist/values.h"
 #include "data/values/hash_value.h"
@@ -15,9 +18,21 @@ namespace banyan::node {
 
 namespace {
 
+// OpenSSL's SHA1() looks up the algorithm at each call, which takes longer than hashing an element.
+// Each thread therefore keeps a context, which remembers the algorithm.
 std::array<unsigned char, 20> sha1(Bytes data) {
+  using HashContext = std::unique_ptr<EVP_MD_CTX, decltype(&EVP_MD_CTX_free)>;
+  thread_local const HashContext context = [] {
+    HashContext made(EVP_MD_CTX_new(), EVP_MD_CTX_free);
+    const bool is_ready = made && EVP_DigestInit_ex2(made.get(), EVP_sha1(), nullptr) == 1;
+    CHECK(is_ready);
+    return made;
+  }();
   std::array<unsigned char, 20> hash;
-  SHA1(reinterpret_cast<const unsigned char*>(data.data()), data.size(), hash.data());
+  const bool is_hashed = EVP_DigestInit_ex2(context.get(), nullptr, nullptr) == 1 &&
+                         EVP_DigestUpdate(context.get(), data.data(), data.size()) == 1 &&
+                         EVP_DigestFinal_ex(context.get(), hash.data(), nullptr) == 1;
+  CHECK(is_hashed);
   return hash;
 }
 
