@@ -212,6 +212,8 @@ def test_an_old_state_file_does_not_bring_slots_back(nodes: Nodes):
         page.state_file.write_text(old)
         page.start()
         wait_until(lambda: "100-511" in slot_map(page), "it has the map of the servers", 20)
+        wait_until(lambda: any(group["primary"] == second.address
+                               for group in page.deployment()["groups"]), "it sees the target")
         wait_job(page, carry_out(page, "/api/slots/move", slots="100-199", to=second.address))
         wait_until(lambda: "200-511" in slot_map(page), "a move goes on from there")
         assert client.call("MGET", *keys) == [key.encode() for key in keys]
