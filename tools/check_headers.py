@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Checks that headers can be included alone. Most are the first thing that their own source
-includes, or the first thing in such a header. A build with -DBANYAN_BATCHES=OFF shows that those
-have what they need of ours, and this check compiles them only with --all, which takes ten minutes.
+includes, or the first thing in such a header. Compiling all of those takes long, so this check does
+it only with --all. The builds do not prove them, as a batch gives a file its neighbours' headers.
 It always compiles the others. What a header needs of the standard library is told from its text,
 since that library is parsed before, here as in the builds (cmake/parsed_headers.cmake). Only the
 public headers are compiled without it. What compiled once, in any clone, ccache knows."""

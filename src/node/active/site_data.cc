@@ -59,8 +59,9 @@ void SiteData::read() {
   constexpr std::size_t kEndsKept = 65536, kRoomKept = 1024 * 1024;
   const auto size = static_cast<std::size_t>(unread_bytes());
   if (size == 0) return;
-  // Other workers go on meanwhile, and must not evict keys because of this copy. A string
-  // that grows may take twice the room that it needs.
+  // The unread part of the log is copied into entries_ below. Other workers keep running and must
+  // not evict keys to make room for that copy, so it is excluded from maxmemory beforehand. Twice
+  // the size is excluded, because a string that grows may double its capacity.
   bytes_.fetch_add(2 * size, std::memory_order_relaxed);
   entries_.reserve(size);
   std::array<Bytes, 64> pieces;

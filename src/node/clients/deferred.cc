@@ -53,7 +53,9 @@ void answer(const DeferredReply& client, WriteReply reply, bool closes) {
           !dispatch::Transactions::fill_part(*state, client.part, text.text(), whole))
         return;
     }
-    // A reply can be large, and SiteFeeds::answer_counted() relies on the number of its copies.
+    // An active site sends replies of many megabytes through this function, and excludes a fixed
+    // number of copies of each reply from maxmemory (see SiteFeeds::answer_counted()). If this
+    // function made one more copy, other workers would evict keys to make room for it.
     const resp::Output& sent = client.part != 0 || client.silent ? whole : text;
     if (dispatch::pass_reply(session, sent.text(), connection->output())) connection->release();
   });
