@@ -15,11 +15,14 @@ using namespace banyan::active;
 
 static Section section_of_lines(Bytes lines, const Progress& had) {
   Section section{.site = "b", .writer = 2, .time = 1, .had = std::make_shared<Progress>(had)};
+  const auto bytes = std::make_shared<std::string>();
   for (const auto line : std::views::split(lines, '\n')) {
     Command words;
     for (const auto word : std::views::split(line, ' ')) words.emplace_back(word);
-    if (!words.empty()) resp::append_command(section.bytes, words);
+    if (!words.empty()) resp::append_command(*bytes, words);
   }
+  section.owner = bytes;
+  section.bytes = *bytes;
   section.to = section.bytes.size();
   return section;
 }

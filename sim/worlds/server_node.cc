@@ -1,5 +1,6 @@
 #include "sim/worlds/server_node.h"
 
+#include "base/pages_for_test.h"
 #include "config/config_file.h"
 
 namespace banyan::sim {
@@ -35,6 +36,7 @@ std::unique_ptr<Node> ServerNode::start(Env& env, const config::Settings& settin
   auto loaded = load(env, settings, text);
   if (!loaded) return give_up(loaded.error());
   auto node = std::make_unique<ServerNode>(env, *std::move(loaded));
+  node->server().active_site().use_pages(make_test_pages);
   if (const auto started = node->server().start(); !started) return give_up(started.error());
   return node;
 }

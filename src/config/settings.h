@@ -76,6 +76,7 @@ struct Replication {
   ActiveSite active;
   std::string active_user, active_password;
   std::int64_t active_backlog_bytes = std::int64_t{1} << 30;
+  std::int64_t active_backlog_disk_bytes = std::int64_t{16} << 30;
   std::chrono::milliseconds active_max_lag{0};
   std::int64_t active_conflicts_max = 1024;
   bool active_compression = false;

@@ -199,8 +199,13 @@ constexpr Setting kTable[] = {
                 "and `masterauth` are used."},
     {.name = "active-backlog-size",
      .kind = integer<In<&Replication::active_backlog_bytes>>(1, kInt64Max, Notation::memory),
-     .summary = "Bytes of writes kept for a site that lacks them. After a longer cut, one site "
-                "copies the other and writes its own changes again."},
+     .summary = "Bytes of memory for the writes that another site lacks. Further writes are kept "
+                "on disk."},
+    {.name = "active-backlog-disk-size",
+     .kind = integer<In<&Replication::active_backlog_disk_bytes>>(0, std::int64_t{128} << 30,
+                                                                  Notation::memory),
+     .summary = "Bytes of such writes that are kept in `dir`; 0 keeps none there. After a longer "
+                "outage, one site needs a full copy of the other."},
     {.name = "active-compression",
      .kind = boolean<In<&Replication::active_compression>>(),
      .summary = "Compresses what this node sends to other sites."},

@@ -20,6 +20,7 @@
 #include "os/allowance.h"
 #include "os/counted_thread.h"
 #include "os/descriptor.h"
+#include "os/mapped_pages.h"
 
 // Null where the program is not linked with jemalloc, or not with a sanitizer.
 extern "C" {
@@ -39,11 +40,14 @@ std::string read_proc(const std::string& path) {
   return std::string(text.data(), count > 0 ? static_cast<std::size_t>(count) : 0);
 }
 
+// Pages that were moved to disk and read again belong to the kernel's cache of files, which it can
+// drop at any time. While there are such pages, those of all mapped files are left out.
 std::uint64_t resident_bytes() {
-  unsigned long long total_pages = 0, resident_pages = 0;
-  if (std::sscanf(read_proc("/proc/self/statm").c_str(), "%llu %llu", &total_pages,
-                  &resident_pages) != 2)
+  unsigned long long total_pages = 0, resident_pages = 0, file_pages = 0;
+  if (std::sscanf(read_proc("/proc/self/statm").c_str(), "%llu %llu %llu", &total_pages,
+                  &resident_pages, &file_pages) != 3)
     return 0;
+  if (has_pages_on_disk()) resident_pages -= file_pages;
   return resident_pages * static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
 }
 

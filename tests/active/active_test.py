@@ -7,6 +7,9 @@ from lib.nodes import Node, Nodes
 from lib.sites import Sites
 from lib.wait import wait_until
 
+# An outage that outlasts the backlog then ends in a full copy.
+NO_DISK = {"active_backlog_disk_size": 0}
+
 
 def state_of(node: Node) -> str:
     return node.info("active")["active_state"]
@@ -103,7 +106,7 @@ def test_a_site_that_lost_everything_copies_the_other(nodes: Nodes):
 
 
 def test_a_cut_may_outlast_the_backlog_of_both(nodes: Nodes):
-    sites = Sites(nodes, active_backlog_size="16kb")
+    sites = Sites(nodes, active_backlog_size="16kb", **NO_DISK)
     ams, fra = sites.nodes
     ams.call("MSET", "count", 100, "gone:ams", 1, "gone:fra", 1)
     sites.wait_equal()
@@ -121,7 +124,7 @@ def test_a_cut_may_outlast_the_backlog_of_both(nodes: Nodes):
 
 
 def test_a_copy_in_many_pieces_ends_while_both_write(nodes: Nodes):
-    sites = Sites(nodes, active_backlog_size="256kb")
+    sites = Sites(nodes, active_backlog_size="256kb", **NO_DISK)
     sites.cut()
     for node in sites.nodes:
         node.client().pipeline([("SET", f"{node.port}:{key}", "x" * 4000) for key in range(300)])
@@ -133,7 +136,7 @@ def test_a_copy_in_many_pieces_ends_while_both_write(nodes: Nodes):
 
 
 def test_writes_and_copies_may_be_compressed(nodes: Nodes):
-    sites = Sites(nodes, active_compression="yes", active_backlog_size="256kb")
+    sites = Sites(nodes, active_compression="yes", active_backlog_size="256kb", **NO_DISK)
     ams, fra = sites.nodes
     assert ams.client().pipeline([("SET", "sent", "ab" * 50_000), ("WAITSITES", 1, 5000)])[1] == 1
     sites.cut()
@@ -147,7 +150,7 @@ def test_writes_and_copies_may_be_compressed(nodes: Nodes):
 
 def test_a_merge_has_room_for_the_backlogs_of_both_sites(nodes: Nodes):
     """A copy would bring back the element that one of them has removed."""
-    sites = Sites(nodes, active_backlog_size="100mb")
+    sites = Sites(nodes, active_backlog_size="100mb", **NO_DISK)
     ams, fra = sites.nodes
     ams.call("RPUSH", "jobs", "done", "open")
     sites.wait_equal()
@@ -166,7 +169,7 @@ def test_a_merge_has_room_for_the_backlogs_of_both_sites(nodes: Nodes):
 
 
 def test_of_three_sites_the_one_that_was_cut_off_copies(nodes: Nodes):
-    sites = Sites(nodes, ("ams", "fra", "rom"), active_backlog_size="16kb")
+    sites = Sites(nodes, ("ams", "fra", "rom"), active_backlog_size="16kb", **NO_DISK)
     ams, _, rom = sites.nodes
     sites.cut("rom")
     for _ in range(50):
@@ -181,7 +184,7 @@ def test_of_three_sites_the_one_that_was_cut_off_copies(nodes: Nodes):
 
 
 def test_sites_that_stay_connected_need_no_copy_however_small_the_backlog(nodes: Nodes):
-    sites = Sites(nodes, active_backlog_size="16kb")
+    sites = Sites(nodes, active_backlog_size="16kb", **NO_DISK)
     ams, fra = sites.nodes
     for door in sites.doors.values():
         door.stall()
@@ -193,8 +196,8 @@ def test_sites_that_stay_connected_need_no_copy_however_small_the_backlog(nodes:
     assert "+peer-exchange" not in ams.log() + fra.log()
 
 
-def cut_with_little_memory(nodes: Nodes, backlog: str) -> None:
-    sites = Sites(nodes, threads=2, active_backlog_size=backlog)
+def cut_with_little_memory(nodes: Nodes, backlog: str, **settings) -> None:
+    sites = Sites(nodes, threads=2, active_backlog_size=backlog, **settings)
     ams, fra = sites.nodes
     ams.call("MSET", *[word for key in range(100) for word in (f"key:{key}", 1)])
     sites.wait_equal()
@@ -221,11 +224,15 @@ def test_the_journal_evicts_nothing(nodes: Nodes):
 
 
 def test_traces_and_copies_evict_nothing(nodes: Nodes):
+    cut_with_little_memory(nodes, "1mb", **NO_DISK)
+
+
+def test_a_journal_on_disk_evicts_nothing(nodes: Nodes):
     cut_with_little_memory(nodes, "1mb")
 
 
 def test_a_large_key_in_a_copy_evicts_nothing(nodes: Nodes):
-    sites = Sites(nodes, threads=2, active_backlog_size="1mb")
+    sites = Sites(nodes, threads=2, active_backlog_size="1mb", **NO_DISK)
     ams = sites.nodes[0]
     for database in range(1, Writer.DATABASES):  # the first key makes the tables of all slots
         ams.client().pipeline([("SELECT", database), ("SET", "first", 1)])

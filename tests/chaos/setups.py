@@ -98,6 +98,12 @@ OPTIONS = [
         Option("small-backlog", lines=("repl-backlog-size 16kb",),
                own_lines=("active-backlog-size 16kb",)),
     ]),
+    Table("journal", [
+        Option("journal-on-disk", weight=2),
+        Option("journal-in-memory", needs=(SITES, "small-backlog"),
+               excludes="with-previous-banyan from-previous-banyan",
+               own_lines=("active-backlog-disk-size 0",)),
+    ]),
     Table("transport", [
         Option("plain-text", weight=5),
         Option("tls", excludes=SHARDED),  # the dashboard does not speak it

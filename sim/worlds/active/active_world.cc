@@ -83,7 +83,8 @@ class SitesScenario {
       text += fmt::format(" {} {} {}", kSiteNames[other.site], ip_of(other.node),
                           is_linked ? ServerNode::kPort : 0);
     }
-    text += has_copies_ ? "\nactive-backlog-size 64kb\n" : "\n";
+    text += has_small_backlog_ ? "\nactive-backlog-size 64kb\n" : "\n";
+    if (has_copies_) text += "active-backlog-disk-size 0\n";
     if (!loses(site))
       text += "appendonly yes\nappendfsync always\nauto-aof-rewrite-min-size 200kb\n";
     if (shape_ == Shape::clusters)
@@ -292,6 +293,8 @@ class SitesScenario {
   const bool has_flushes_ = rng_.chance(0.2);
   const bool is_chain_ = site_count_ == 3 && rng_.chance(0.3);  // the outer two have no link
   const Faults faults_ = draw_site_faults();
+  // Without copies, the journal then continues on disk.
+  const bool has_small_backlog_ = has_copies_ || Rng(rng_).chance(0.6);
   World world_;
   std::vector<Member> members_;
   std::vector<std::size_t> primaries_;  // by site; of a cluster, its first member

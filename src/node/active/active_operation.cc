@@ -53,13 +53,15 @@ std::string ActiveSite::info() {
   }
   std::string out = fmt::format(
       "active_site:{}\r\nactive_state:{}\r\n{}active_fresh_bytes:{}\r\nactive_index_bytes:{}\r\n"
-      "active_traced_keys:{}\r\nactive_merged:{}\r\nactive_locks_without_home:{}\r\n",
+      "active_disk_bytes:{}\r\nactive_traced_keys:{}\r\nactive_merged:{}\r\nactive_locks_without_"
+      "home:{}\r\n",
       site.name(),
       !leads_            ? "replica"
       : is_alone()       ? "alone"
       : worst != nullptr ? worst->state_name()
                          : "online",
-      peers, site.journal().section_bytes(), site.journal().index_bytes(), site.traces().keys(),
+      peers, site.journal().section_bytes() - site.journal().sections().section_bytes_on_disk(),
+      site.journal().index_bytes(), data().disk().shelf()->disk_bytes(), site.traces().keys(),
       data().merged(), data().locks());
   for (std::size_t i = 0; i < active::Conflict::kKinds; ++i) {
     const auto kind = static_cast<active::Conflict::Kind>(i);

@@ -28,6 +28,10 @@ void ActiveSite::prepare() {
   if (node_.settings().cluster.enabled) slots_ = {};
 }
 
+void ActiveSite::use_pages(MakePages make) {
+  if (is_on()) data().disk().shelf()->use_pages(make);
+}
+
 void ActiveSite::start() {
   const Worker::Inside inside(node_.main_worker());
   has_started_ = is_on();
@@ -138,7 +142,7 @@ Result<> ActiveSite::move_home(const std::string& pattern, const std::string& si
 std::shared_ptr<active::SavedSite> ActiveSite::state_for_snapshot() {
   if (!is_on()) return nullptr;
   data().read();
-  return data().site().begin_saving(node_.keyspace().snapshots().memory());
+  return data().site().begin_saving();
 }
 
 // ---- Slots.
@@ -161,6 +165,17 @@ void ActiveSite::write_slots() {
     });
   for (SitePeer& peer : peers_) peer.make_links();
   ++context_->version;
+}
+
+// The writes of moving slots are found by reading all of the journal, in one step.
+Result<> ActiveSite::check_export() {
+  if (!is_on()) return {};
+  const std::size_t bytes = data().site().journal().section_bytes();
+  if (bytes <= std::max(data().disk().shelf()->limit(), SiteData::kSpareBytes)) return {};
+  return fail(
+      fmt::format("The source keeps {} bytes of writes for other sites, which is more than "
+                  "active-backlog-size. Move the slots when those sites have caught up.",
+                  bytes));
 }
 
 std::string ActiveSite::export_slots(const active::Slots& slots) {
@@ -198,10 +213,10 @@ bool ActiveSite::on_turn() {
   if (!has_started_) return false;
   if (generation_ != data().generation()) on_role();
   if (data().unread_bytes() > kUnreadBytesMax) data().read();
-  data().free_garbage();
+  data().on_turn();
   if (applied_moves_ != data().site().home_moves()) apply_homes();
   bool more = data().site().journal().unindexed_time() > kUnindexedTimeMax && data().index_some();
-  if (!leads_) return more;
+  if (!leads_) return data().trim_alone_if_full() || more;
   for (SitePeer& peer : peers_)
     for (SiteLink& link : peer.links()) more = link.on_turn() || more;
   if (is_maintaining_) more = (is_maintaining_ = maintain()) || more;
@@ -214,6 +229,7 @@ void ActiveSite::tick() {
   if (!has_started_) return;
   on_role();
   data().read();
+  data().tick();
   const auto max_lag = node_.settings().replication.active_max_lag;
   bool lags = false;
   if (context_->now() > context_->copies_until) context_->sent_copies.clear();
@@ -264,28 +280,46 @@ void ActiveSite::advance_kept() {
     node_.acknowledgements().request();
 }
 
+active::Peers::Limit ActiveSite::journal_limit() {
+  constexpr active::Time kSparedTime = 5000 * active::kTimePerMs;
+  const active::Site& site = data().site();
+  const config::Replication& settings = node_.settings().replication;
+  // After a cut, the writes of each other site join those that have waited here.
+  const auto for_all_sites = [&](std::int64_t bytes) {
+    return std::min(static_cast<std::size_t>(bytes), SIZE_MAX / 2 / active::kSitesMax) *
+           (1 + context_->online.size());
+  };
+  std::size_t bytes = for_all_sites(settings.active_backlog_bytes);
+  // Once a site lacks writes that were trimmed, it needs a copy, and the disk is of no use to it.
+  const bool is_copied = context_->now() < context_->copies_until;
+  if (!is_copied && site.rested().has(site.trimmed()) &&
+      data().journal_memory_bytes() <= bytes + SiteData::kSpareBytes)
+    bytes += for_all_sites(settings.active_backlog_disk_bytes);
+  // However small the backlog is, a site that follows or copies must not fall behind it at once.
+  if ((is_copied || !context_->online.empty()) &&
+      site.journal().section_bytes() <= bytes + SiteData::kSpareBytes)
+    return {is_copied ? std::min(bytes, SiteContext::kCopyJournalBytes) : bytes,
+            site.time_at(data().now()) - kSparedTime};
+  return {bytes};
+}
+
 // Repairs come first: replicas take a trim for the word that all of them are written.
 bool ActiveSite::maintain() {
-  constexpr active::Time kSparedTime = 5000 * active::kTimePerMs;
-  constexpr std::size_t kSparedBytesMax = 64 * 1024 * 1024;
   active::Site& site = data().site();
   context_->is_trimming = false;
   if (!context_->may_write() || site.is_at_rest()) return false;
-  // After a cut, the writes of each other site join those that have waited here.
-  const auto backlog = static_cast<std::size_t>(node_.settings().replication.active_backlog_bytes);
-  active::Peers::Limit limit{std::min(backlog, SIZE_MAX / active::kSitesMax) *
-                             (1 + context_->online.size())};
-  // However small the backlog is, a site that follows or copies must not fall behind it at once.
-  const bool is_copied = context_->now() < context_->copies_until;
-  if ((is_copied || !context_->online.empty()) &&
-      site.journal().section_bytes() <= limit.bytes + kSparedBytesMax)
-    limit = {is_copied ? std::min(limit.bytes, SiteContext::kCopyJournalBytes) : limit.bytes,
-             site.time_at(data().now()) - kSparedTime};
+  const active::Peers::Limit limit = journal_limit();
+  const bool was_whole = site.rested().has(site.trimmed());
   data().alone([&] {
     context_->is_trimming =
         site.write_repairs(data(), kRepairBytesAtOnce) || data().peers().trim(limit, data());
     if (!context_->is_trimming) site.write_floor(data().peers().kept_by_all(), data());
   });
+  if (was_whole && !site.rested().has(site.trimmed()))
+    node_.logger().warning(
+        "The journal has dropped writes that another site lacks, so a full copy will be needed. "
+        "The journal takes {} bytes of memory and {} bytes of disk.",
+        data().journal_memory_bytes(), data().disk().shelf()->disk_bytes());
   return context_->is_trimming;
 }
 

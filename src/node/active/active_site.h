@@ -22,8 +22,9 @@ class ActiveSite {
  public:
   explicit ActiveSite(Node& node) : node_(node), acknowledgements_(node) {}
 
-  void prepare();  // when the workers exist, before data are loaded
-  void start();    // when they are loaded
+  void prepare();                  // when the workers exist, before data are loaded
+  void use_pages(MakePages make);  // then too; otherwise the journal stays in memory
+  void start();                    // when they are loaded
   void on_role();
   void on_settings();
   bool on_turn();  // true if there is more to do at once
@@ -36,6 +37,7 @@ class ActiveSite {
   // ---- For the driver of a cluster.
   void set_nodes(std::function<std::vector<SiteNode>()> nodes) { nodes_ = std::move(nodes); }
   void set_slots(SiteSlots slots, bool is_primary);
+  Result<> check_export();  // fails if export_slots() would take too long
   std::string export_slots(const active::Slots& slots);
   Result<> import_slots(Bytes state, const active::Slots& slots);  // alone on the node
   void forget_slots(const active::Slots& slots);  // their keys are about to be deleted
@@ -61,6 +63,7 @@ class ActiveSite {
   void apply_homes();
   bool is_alone() const;
   void advance_kept();
+  active::Peers::Limit journal_limit();
   bool maintain();
   void acknowledge();
 

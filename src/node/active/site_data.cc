@@ -22,19 +22,38 @@ SiteData::SiteData(Node& node)
   rules_.set_unlogged(session_);
   for (const auto& worker : node.workers()) worker->dispatcher().context().site = &rules_;
   node.log_history().set_observer(*this);
-  on_snapshot("");
+  on_snapshot(nullptr);
 }
 
 // ---- The log.
 
-void SiteData::on_snapshot(Bytes state) {
-  known_ = std::make_unique<Known>(node_.settings().replication.active.name, keyspace().secret());
-  if (!state.empty() && !site().load(state))
+SiteData::Known::Known(SiteData& data)
+    : disk(data.disk_),
+      site(data.node_.settings().replication.active.name, data.keyspace().secret(), disk.shelf()) {}
+
+void SiteData::Known::add(Bytes part) {
+  is_readable = is_readable && site.load_part(part);
+  disk.catch_up(site.heap_bytes());
+}
+
+void SiteData::on_snapshot(std::unique_ptr<Loaded> state) {
+  known_.reset(static_cast<Known*>(state.release()));
+  if (known_ != nullptr && !(known_->is_readable && site().end_loading())) {
     node_.logger().warning(
         "What the snapshot says of active sites cannot be read, and is left out.");
+    known_.reset();
+  }
+  if (known_ == nullptr) known_ = std::make_unique<Known>(*this);
   ++generation_;
   begin_writer();
   on_log();
+}
+
+void SiteData::on_record(Bytes commands) {
+  site().read(commands);
+  disk_.catch_up(site().journal().heap_bytes());
+  while (trim_alone_if_full()) {
+  }
 }
 
 void SiteData::on_log() {
@@ -98,9 +117,31 @@ log::Offset SiteData::offset_reached(const active::Progress& progress) {
 }
 
 void SiteData::measure_memory() {
-  bytes_.store(
-      site().memory_bytes() + entries_.capacity() + own_ends_.size() * sizeof(own_ends_[0]),
-      std::memory_order_relaxed);
+  bytes_.store(site().heap_bytes() + disk_.shelf()->heap_bytes() + entries_.capacity() +
+                   own_ends_.size() * sizeof(own_ends_[0]),
+               std::memory_order_relaxed);
+  page_bytes_.store(disk_.shelf()->page_bytes(), std::memory_order_relaxed);
+}
+
+std::size_t SiteData::journal_memory_bytes() const {
+  return known_->site.heap_bytes() + disk_.shelf()->heap_bytes() + disk_.shelf()->page_bytes();
+}
+
+// The limit is higher than that of a primary, so it is reached only if the disks differ.
+bool SiteData::trim_alone_if_full() {
+  const config::Replication& settings = node_.settings().replication;
+  const std::size_t bytes = std::min(journal_memory_bytes(), site().journal().section_bytes());
+  if (site().is_at_rest()) has_trimmed_alone_ = false;
+  if (bytes <= 2 * kSpareBytes ||
+      std::cmp_less_equal((bytes - 2 * kSpareBytes) / (1 + settings.active.peers.size()),
+                          settings.active_backlog_bytes))
+    return false;
+  if (!std::exchange(has_trimmed_alone_, true))
+    node_.logger().warning(
+        "This node has no room for the journal of its site, and drops the oldest writes. If it "
+        "leads before the other sites have them, a full copy will be needed.");
+  run_and_measure([&] { site().trim_alone(); });
+  return true;
 }
 
 std::size_t SiteData::memory_bytes() const {
@@ -120,7 +161,13 @@ bool SiteData::index_some(std::size_t bytes) {
   return has_more;
 }
 
-void SiteData::free_garbage() {
+void SiteData::tick() {
+  disk_.tick();
+  measure_memory();
+}
+
+void SiteData::on_turn() {
+  disk_.move_some(site().heap_bytes());
   active::Histories::Garbage garbage = site().take_garbage();
   if (garbage.all.empty()) return;
   auto held = std::make_shared<HeldBytes>(*this);

@@ -11,6 +11,7 @@
 #include <deque>
 
 #include "data/log/reader.h"
+#include "node/active/site_disk.h"
 #include "node/log/log_history.h"
 #include "protocols/active/peers.h"
 #include "protocols/active/site_rules.h"
@@ -21,8 +22,12 @@ class SiteData final : public active::Data, private HistoryObserver {
  public:
   explicit SiteData(Node& node);
 
+  // The journal may exceed its limit by this much while it waits for another site or for the disk.
+  static constexpr std::size_t kSpareBytes = 64 * 1024 * 1024;
+
   active::Site& site() { return known_->site; }
   active::Peers& peers() { return known_->peers; }
+  SiteDisk& disk() { return disk_; }
   active::Rules& rules() { return rules_; }
   // Changes when another state takes the place of site().
   std::uint64_t generation() const { return generation_; }
@@ -45,7 +50,14 @@ class SiteData final : public active::Data, private HistoryObserver {
   std::uint64_t merged() const { return merged_; }
   std::uint64_t locks() const { return locks_.load(std::memory_order_relaxed); }
   bool index_some(std::size_t bytes = 16 * 1024);  // see Site
-  void free_garbage();                             // in the background; the main worker only
+  // The main worker calls these in each turn, and ten times a second. They free memory, or move it
+  // to disk, in the background.
+  void on_turn();
+  void tick();
+  // The memory of the journal and of the merges.
+  std::size_t journal_memory_bytes() const;
+  // A replica that has no room for the journal of its primary trims some. False if it has room.
+  bool trim_alone_if_full();
   // Until end_receiving(), or the next call: what is allocated from now on does not count for
   // maxmemory. A piece of a copy has whole keys, and its size is known only when it is here.
   void begin_receiving() { receiving_from_ = node_.env().allocated_bytes(); }
@@ -60,19 +72,25 @@ class SiteData final : public active::Data, private HistoryObserver {
   bool is_home_of(Bytes key) const override;
 
   std::size_t memory_bytes() const override;
+  std::size_t page_bytes() const override { return page_bytes_; }
 
  private:
   friend class HeldBytes;
-  struct Known {
-    Known(const std::string& name, const HashSecret& secret) : site(name, secret), peers(site) {}
+  struct Known final : Loaded {
+    explicit Known(SiteData& data);
+    void add(Bytes part) override;
+
+    SiteDisk& disk;
     active::Site site;
-    active::Peers peers;
+    active::Peers peers{site};
+    bool is_readable = true;
   };
 
   static constexpr std::int64_t kNotAtWork = INT64_MAX;
 
-  void on_snapshot(Bytes state) override;
-  void on_record(Bytes commands) override { site().read(commands); }
+  std::unique_ptr<Loaded> begin_loading() override { return std::make_unique<Known>(*this); }
+  void on_snapshot(std::unique_ptr<Loaded> state) override;
+  void on_record(Bytes commands) override;
   void on_log() override;
   void measure_memory();
   // What `work` allocates does not count for maxmemory while it runs, and is measured after it.
@@ -82,10 +100,12 @@ class SiteData final : public active::Data, private HistoryObserver {
   void publish(Bytes name, Bytes text);
 
   Node& node_;
+  SiteDisk disk_{node_};
   active::Rules rules_;
   commands::Session session_;
   std::unique_ptr<Known> known_;
   std::uint64_t generation_ = 0;
+  bool has_trimmed_alone_ = false;  // since the journal was last at rest
   std::unique_ptr<log::Reader> reader_;
   std::string entries_;
   // Where own writes end in the log: their position, and the offset.
@@ -97,6 +117,7 @@ class SiteData final : public active::Data, private HistoryObserver {
   std::uint64_t merged_ = 0;
   std::atomic<std::uint64_t> locks_ = 0;
   std::atomic<std::size_t> bytes_ = 0;  // maxmemory leaves them out, so they are never stale
+  std::atomic<std::size_t> page_bytes_ = 0;
   const std::shared_ptr<std::atomic<std::size_t>> held_bytes_ =
       std::make_shared<std::atomic<std::size_t>>();
   std::atomic<std::uint64_t> receiving_from_ = UINT64_MAX;

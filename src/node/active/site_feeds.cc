@@ -93,10 +93,11 @@ bool SiteFeeds::send(Feed& feed) {
   std::size_t bytes = kAnswerBytes;
   for (auto added = std::max(feed.next, std::exchange(feed.end, journal.end()));
        added < journal.end() && bytes < kAnswerBytesMax; ++added)
-    if (journal.at(added).site != feed.site) bytes += 2 * journal.at(added).bytes.size();
+    if (const active::Section each = journal.at(added); each.site != feed.site)
+      bytes += 2 * each.bytes.size();
   const auto end = std::min(journal.end(), feed.next + kSectionsLookedAt);
   for (; feed.next < end && out.bytes.size() < bytes; ++feed.next) {
-    const active::Section& section = journal.at(feed.next);
+    const active::Section section = journal.at(feed.next);
     if (section.is_in(feed.has)) continue;
     const active::Slots lacking = section.lacking_in(feed.has).only(feed.has);
     if (lacking.empty()) continue;

@@ -115,6 +115,7 @@ bool SiteLink::on_turn() {
     return false;
   Loop& loop = context_.node.main_worker().loop();
   active::Site& site = context_.data.site();
+  if (context_.data.disk().is_behind(site.heap_bytes())) return false;
   // With more to do than one slice takes, merging gets as much time as the clients have had.
   const Instant start = loop.precise_now();
   const Instant end =

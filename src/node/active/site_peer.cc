@@ -1,5 +1,7 @@
 #include "node/active/site_peer.h"
 
+#include <ranges>
+
 #include <fmt/core.h>
 
 namespace banyan::node {
@@ -25,11 +27,12 @@ const char* SitePeer::state_name() const {
 std::int64_t SitePeer::lag_ms() {
   const active::Site& site = context_.data.site();
   const active::Progress has = context_.data.peers().has(name_);
-  const auto& sections = site.journal().sections();
-  const auto first = std::ranges::partition_point(sections, [&](const active::Section& section) {
-    return section.lacking_in(has).only(context_.served).empty();
+  const active::Journal& journal = site.journal();
+  const auto numbers = std::views::iota(journal.first(), journal.end());
+  const auto first = std::ranges::partition_point(numbers, [&](active::Journal::Number number) {
+    return journal.at(number).lacking_in(has).only(context_.served).empty();
   });
-  active::Time time = first == sections.end() ? UINT64_MAX : first->time;
+  active::Time time = first == numbers.end() ? UINT64_MAX : journal.at(*first).time;
   const active::Progress behind = has.only(has.lacking(site.trimmed())).only(context_.served);
   for (const active::Progress::Span& span : behind.spans())
     if (span.seen.latest() != 0) time = std::min(time, span.seen.latest());

@@ -43,8 +43,10 @@ MemoryFigures::Waste MemoryFigures::waste(std::uint64_t larger, std::uint64_t sm
 MemoryFigures memory_figures(Node& node) {
   MemoryFigures figures;
   const ProcessStats process = node.env().process_stats();
-  node.metrics().note_used_bytes(process.allocated_bytes);
-  figures.used = process.allocated_bytes;
+  const HistoryObserver* const site = node.log_history().observer();
+  const std::uint64_t site_pages = site != nullptr ? site->page_bytes() : 0;
+  figures.used = process.allocated_bytes + site_pages;
+  node.metrics().note_used_bytes(figures.used);
   figures.peak = node.metrics().peak_bytes();
   figures.startup = node.metrics().startup_bytes();
   figures.resident = process.resident_bytes;
@@ -57,12 +59,11 @@ MemoryFigures memory_figures(Node& node) {
   const log::Figures log = node.log().figures();
   const auto backlog_size = static_cast<std::uint64_t>(log.backlog_size_bytes);
   figures.replication_buffers = log.all_bytes();
-  figures.not_counted = node.eviction().bytes_not_counted();
+  figures.not_counted = node.eviction().bytes_not_counted() + site_pages;
   figures.transfers = node.keyspace().snapshots().memory()->bytes();
   figures.tracking = node.shared().tracking.memory_bytes();
   figures.receipts = node.shared().receipts.memory_bytes();
-  if (const HistoryObserver* const site = node.log_history().observer())
-    figures.site = site->memory_bytes();
+  if (site != nullptr) figures.site = site->memory_bytes() + site_pages;
   figures.aof_buffer = static_cast<std::uint64_t>(node.aof().figures().waiting_bytes);
   if (ClusterDriver* const driver = node.cluster_driver())
     figures.cluster_links = driver->links().figures().bytes.load();

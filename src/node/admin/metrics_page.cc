@@ -261,7 +261,9 @@ void add_sites(Exposition& page, Node& node) {
   add("banyan_site_lag_milliseconds", "The age of the oldest write that the other site lacks.",
       [](SitePeer& peer) { return peer.lag_ms(); });
   page.one("banyan_site_fresh_bytes", Type::gauge, "Memory for writes that some site may lack.",
-           static_cast<double>(site.data().memory_bytes()));
+           static_cast<double>(site.data().memory_bytes() + site.data().page_bytes()));
+  page.one("banyan_site_disk_bytes", Type::gauge, "Disk space for writes that some site may lack.",
+           static_cast<double>(site.data().disk().shelf()->disk_bytes()));
   page.begin("banyan_site_conflicts_total", Type::counter, "Writes lost to those of other sites.");
   for (std::size_t i = 0; i < active::Conflict::kKinds; ++i) {
     const auto kind = static_cast<active::Conflict::Kind>(i);

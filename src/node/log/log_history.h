@@ -30,10 +30,19 @@ struct ClientSession;
 // Keeps a state that follows from a snapshot and the log behind it. Alone on the node, or loading.
 class HistoryObserver {
  public:
-  virtual void on_snapshot(Bytes state) = 0;     // empty: the snapshot has none
-  virtual void on_record(Bytes commands) = 0;    // of the append-only file
-  virtual void on_log() = 0;                     // it goes on behind the data, from its present end
-  virtual std::size_t memory_bytes() const = 0;  // any thread
+  // The state that a snapshot has, while it is loaded beside the one in use.
+  class Loaded {
+   public:
+    virtual ~Loaded() = default;
+    virtual void add(Bytes part) = 0;
+  };
+  virtual std::unique_ptr<Loaded> begin_loading() = 0;
+  virtual void on_snapshot(std::unique_ptr<Loaded> state) = 0;  // null: the snapshot has none
+  virtual void on_record(Bytes commands) = 0;                   // of the append-only file
+  virtual void on_log() = 0;  // it goes on behind the data, from its present end
+  // Any thread. Env::allocated_bytes() includes the first figure, but not the second.
+  virtual std::size_t memory_bytes() const = 0;
+  virtual std::size_t page_bytes() const = 0;
 
  protected:
   ~HistoryObserver() = default;

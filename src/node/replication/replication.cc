@@ -32,6 +32,7 @@ Replication::Replication(Node& node)
       failover_(node, *this),
       lease_(node),
       guardian_(node, upstream_.safekeeping(), lease_) {
+  upstream_.site = node_.log_history().observer();
   upstream_.loader_options.keep_expired = true;
   upstream_.loader_options.helpers = loading_helpers(node_);
   acknowledgements_.set_on_disk([this](log::Offset synced) {

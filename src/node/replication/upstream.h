@@ -91,6 +91,7 @@ class Upstream final : private StreamHandler {
     session_.database = static_cast<unsigned>(database);
   }
   DataLoader::Options loader_options;  // for the next snapshot
+  HistoryObserver* site = nullptr;     // which takes its part of a snapshot
   // The number of commands of the stream that failed.
   std::uint64_t stream_errors() const { return errors_; }
 

@@ -15,7 +15,7 @@ void Upstream::handle(const link::BeginSnapshot& action) {
   loader_options.now = worker_.loop().unix_ms();
   loader_options.lfu = worker_.dispatcher().context().lfu;
   loader_options.limits = worker_.dispatcher().context().limits;
-  loader_ = std::make_unique<DataLoader>(worker_.shared().keyspace, loader_options);
+  loader_ = std::make_unique<DataLoader>(worker_.shared().keyspace, loader_options, site);
   rdb_ = std::make_unique<persist::RdbLoader>(
       loader_->sink(),
       persist::RdbLoader::Limits{.verify_checksum = loader_options.verify_checksum});

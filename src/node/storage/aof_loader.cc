@@ -84,7 +84,8 @@ Result<> AofLoader::open_next() {
   const persist::AofFile& file = files_[next_++];
   has_commands_ = false;
   file_started_ = node_.main_worker().loop().precise_now();
-  snapshot_ = std::make_unique<DataLoader>(node_.keyspace(), options_);
+  snapshot_ =
+      std::make_unique<DataLoader>(node_.keyspace(), options_, node_.log_history().observer());
   TRY(reader_, persist::AofFileReader::open(
                    node_.env().files(), folder_.path_of(file), snapshot_->sink(),
                    {.verify_checksum = options_.verify_checksum}, *this, restored_.position));
@@ -129,7 +130,7 @@ void AofLoader::adopt_snapshot() {
     (void)node_.keyspace().exchange(loaded->take());
     loaded->adopt_rest(node_);
   });
-  if (!loaded->origin().site_note.empty()) on_past_as_site();
+  if (loaded->origin().has_site_state) on_past_as_site();
   restored_ = restored_by(*loaded);
   loaded_to_ = restored_.position;
   loaded->report(node_.logger());

@@ -3,23 +3,33 @@
 #include <algorithm>
 
 #include "base/number.h"
+#include "data/persist/long_aux.h"
 #include "data/persist/rdb_head.h"
-#include "node/log/log_history.h"
 #include "node/storage/stream_databases.h"
 
 namespace banyan::node {
 
 namespace {
 // Fields that are informational, or read elsewhere.
-constexpr Bytes kKnownAux[] = {"active-site",       "aof-base",
-                               "aof-preamble",      "ctime",
-                               "redis-bits",        "redis-ver",
-                               "repl-id",           "repl-offset",
-                               "repl-stream-db",    "used-mem",
-                               "valkey-ver",        persist::kAuxCutMs,
-                               persist::kAuxHadAof, persist::kAuxAncestry,
-                               persist::kAuxAsOfMs, "slot-info",
-                               "cluster-asm-task",  persist::kAuxLastWrite,
+constexpr Bytes kKnownAux[] = {persist::kAuxSite,
+                               persist::kAuxSiteContinued,
+                               "aof-base",
+                               "aof-preamble",
+                               "ctime",
+                               "redis-bits",
+                               "redis-ver",
+                               "repl-id",
+                               "repl-offset",
+                               "repl-stream-db",
+                               "used-mem",
+                               "valkey-ver",
+                               persist::kAuxCutMs,
+                               persist::kAuxHadAof,
+                               persist::kAuxAncestry,
+                               persist::kAuxAsOfMs,
+                               "slot-info",
+                               "cluster-asm-task",
+                               persist::kAuxLastWrite,
                                persist::kAuxWatched};
 constexpr std::size_t kUnknownAuxMax = 16;  // that are named in the log
 }  // namespace
@@ -36,8 +46,7 @@ void DataLoader::report(Logger& logger) const {
 
 void DataLoader::adopt_rest(Node& node) {
   node.shared().functions.replace_by(functions_);
-  if (HistoryObserver* const observer = node.log_history().observer())
-    observer->on_snapshot(origin_.site_note);
+  if (site_ != nullptr) site_->on_snapshot(std::move(site_state_));
 }
 
 Result<> DataLoader::on_aux(Bytes key, Bytes value) {
@@ -48,7 +57,12 @@ Result<> DataLoader::on_aux(Bytes key, Bytes value) {
   if (std::ranges::find(kKnownAux, key) == std::end(kKnownAux) &&
       unknown_aux_.size() < kUnknownAuxMax)
     unknown_aux_.emplace(key.substr(0, 128));
-  if (key == "active-site") origin_.site_note = value;
+  if (key == persist::kAuxSite && !value.empty()) {
+    origin_.has_site_state = true;
+    if (site_ != nullptr) site_state_ = site_->begin_loading();
+  }
+  if (site_state_ != nullptr && (key == persist::kAuxSite || key == persist::kAuxSiteContinued))
+    site_state_->add(value);
   if (key == "repl-id") origin_.replication_id = value;
   if (key == "repl-offset") origin_.offset = parse_int(value).value_or(-1);
   if (key == "repl-stream-db") {

@@ -13,6 +13,7 @@
 
 #include "data/persist/foreign_keys.h"
 #include "data/persist/rdb_loader.h"
+#include "node/log/log_history.h"
 #include "node/log/restored.h"
 #include "node/logger.h"
 #include "node/storage/entry_maker.h"
@@ -20,12 +21,12 @@
 
 namespace banyan::node {
 
-class Node;
-
 class DataLoader final : private persist::RdbSink {
  public:
   using Options = EntryMaker::Options;
-  DataLoader(const store::Keyspace& keyspace, const Options& options) : maker_(keyspace, options) {}
+  DataLoader(const store::Keyspace& keyspace, const Options& options,
+             HistoryObserver* site = nullptr)
+      : maker_(keyspace, options), site_(site) {}
 
   // Pass this as the sink to `load_from` to read a file.
   persist::RdbSink& sink() { return *this; }
@@ -50,7 +51,7 @@ class DataLoader final : private persist::RdbSink {
     std::int64_t offset = -1;
     std::int64_t stream_db = 0;
     bool has_stream_db = true;  // this node has that database
-    std::string site_note;      // of one of several active sites
+    bool has_site_state = false;
     log::Ancestry ancestry;
     std::optional<log::Position> last_write;  // as in Restored
     bool was_watched = false;
@@ -70,6 +71,8 @@ class DataLoader final : private persist::RdbSink {
   Result<> on_end() override;
 
   EntryMaker maker_;
+  HistoryObserver* const site_;
+  std::unique_ptr<HistoryObserver::Loaded> site_state_;
   persist::ForeignKeys foreign_;
   std::size_t database_ = 0;
   std::uint64_t keys_seen_ = 0;

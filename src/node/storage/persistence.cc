@@ -39,7 +39,8 @@ Result<> Persistence::start_loading() {
     return {};
   }
   const std::string path = node_.snapshots().path();
-  loader_ = std::make_unique<DataLoader>(node_.keyspace(), loader_options());
+  loader_ = std::make_unique<DataLoader>(node_.keyspace(), loader_options(),
+                                         node_.log_history().observer());
   TRY_IN(
       reader_,
       persist::RdbFileReader::open(node_.env().files(), path, loader_->sink(),
@@ -136,7 +137,7 @@ void Persistence::finish_loading() {
 Result<> Persistence::reload() {
   DataLoader::Options options = loader_options();
   options.keep_expired = true;  // our replicas still have them
-  DataLoader loader(node_.keyspace(), options);
+  DataLoader loader(node_.keyspace(), options, node_.log_history().observer());
   TRY(auto reader, persist::RdbFileReader::open(node_.env().files(), node_.snapshots().path(),
                                                 loader.sink(), {}));
   while (true) {

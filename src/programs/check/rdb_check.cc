@@ -1,6 +1,7 @@
 #include "programs/check/rdb_check.h"
 
 #include "base/number.h"
+#include "data/persist/long_aux.h"
 #include "data/persist/owned_entry.h"
 #include "data/persist/values.h"
 #include "programs/check/file_parts.h"
@@ -42,7 +43,10 @@ Result<> RdbCheck::on_aux(Bytes key, Bytes value) {
   if (key == "ctime") created_ = parse_int(value);
   if (key == "repl-id") history_ = value;
   if (key == "repl-offset") offset_ = parse_int(value).value_or(-1);
-  console_.say("[offset {}] AUX FIELD {} = '{}'", loader_.offset(), key, value);
+  if (key == persist::kAuxSite)
+    console_.say("[offset {}] AUX FIELD {}, the state of an active site", loader_.offset(), key);
+  else if (key != persist::kAuxSiteContinued)
+    console_.say("[offset {}] AUX FIELD {} = '{}'", loader_.offset(), key, value);
   return {};
 }
 

@@ -13,6 +13,7 @@
 #include "options/render.h"
 #include "os/daemon.h"
 #include "os/kernel_files.h"
+#include "os/mapped_pages.h"
 #include "programs/server/service.h"
 #include "protocols/sentinel/conf_lines.h"
 
@@ -81,6 +82,7 @@ int run_program(const std::vector<std::string>& arguments) {
   const bool watches_machines = loaded->sentinel || loaded->settings.cluster.enabled;
   net::KernelEnv env;
   Server server(env, *std::move(loaded), &env);
+  server.active_site().use_pages(os::map_pages);
   server.watch_scripts(env.start_worker("scripts"));
   const Service service(env, server);
   if (const Result<> started = server.start(); !started) {

@@ -289,7 +289,8 @@ Slots take_copy(Site& site, Bytes copy, const Offer& offer, const Slots& wanted,
   // removed another key of the same name.
   const Progress related =
       state->has.only(theirs.untraced).without(state->has.lacking(site.rested()));
-  for (const Section& section : site.journal().sections()) {
+  for (auto number = site.journal().first(); number < site.journal().end(); ++number) {
+    const Section section = site.journal().at(number);
     if (section.site != site.name() || section.lacking_in(state->has).only(slots).empty()) continue;
     ours.traces.add(section.narrowed(slots), state->has);
     if (!related.empty()) theirs.other_removals.add(section, related);

@@ -219,7 +219,7 @@ bool is_list_write(const Write& write) {
 bool is_obeyed(const Write& write) {
   // Sentinels find each other by this channel, and those of two sites must not meet.
   if (write.is_message()) return write.words.size() > 1 && write.words[1] != "__sentinel__:hello";
-  return write.is_flush() || write.name == short_name("function") || reading_of(write) != nullptr;
+  return write.is_flush() || write.is_function() || reading_of(write) != nullptr;
 }
 
 Command put_command(Type type, Bytes key, const Edit::Cell& cell) {

@@ -16,7 +16,7 @@ static std::vector<Edit> edits_of(const Write& write, Bytes key) {
 Author author_of(const Section& section, const Write& write, Bytes key) {
   const Seen* const had = section.had->is_one_span_of_all() ? &section.had->spans()[0].seen
                                                             : section.had->at(store::slot_of(key));
-  return {&section, had, {section.time, section.writer, write.position}};
+  return {section.site, {section.had, had}, {section.time, section.writer, write.position}};
 }
 
 // ---- Reading.
@@ -99,25 +99,26 @@ void Histories::take(const KeyName& name, const Need& need, const Write& write, 
 
 void Histories::take(Kept& kept, const Write& write, const Edit& edit, const Author& by,
                      bool is_shown, Findings& found) {
-  constexpr std::size_t kCellBytes = 400;  // rather too many than too few
   const ListHistory* const list = kept.history.list();
   if (list != nullptr) bytes_ -= list->memory_bytes();
   kept.history.take(write, edit, by, is_shown, found);
   if (list != nullptr) bytes_ += list->memory_bytes();
-  const std::size_t bytes = kCellBytes * std::max<std::size_t>(edit.cells.size(), 1);
   kept.last_dot = by.dot;
   ++kept.writes;
-  kept.bytes += bytes;
-  bytes_ += bytes;
+  bytes_ -= std::exchange(kept.bytes, sizeof(Kept) + 512 + kept.history.memory_bytes());
+  bytes_ += kept.bytes;
 }
 
 // ---- Their end.
 
-// A site that lags needs much of it now and then, so the writes of some time decide.
+// A site that lags needs much of it now and then, so the writes of some time decide. When histories
+// take half of the backlog, those of moderate length are read again for each write instead.
 void Histories::release(const KeyName& name) {
-  constexpr std::size_t kWritesBetweenMin = 256;
+  constexpr std::size_t kWritesBetweenMin = 256, kBytesAlwaysAllowed = 32 * 1024 * 1024;
   Kept& kept = kept_.at(name);
-  if (kept.writes < kWritesMin) return drop(name);
+  const bool is_short_of_memory =
+      bytes_ > std::max(journal_.shelf().limit() / 2, kBytesAlwaysAllowed);
+  if (kept.writes < (is_short_of_memory ? kWritesBetweenMin : kWritesMin)) return drop(name);
   if (kept.writes < kept.judged_at) return;
   const Journal::Number needed = std::exchange(kept.needed, UINT64_MAX);
   kept.judged_at = kept.writes + std::max(kept.writes / 4, kWritesBetweenMin);

@@ -4,25 +4,25 @@
 // Vocabulary   Sections have *numbers*, which go on when the front is trimmed. A *ref* numbers a
 //              write in the index, once for each of its keys.
 // Cost         The index is made when it is first asked, so writes that no other site is concurrent
-//              with never enter it. It takes 24 bytes a write, and 8 to 21 a key.
+//              with never enter it. It takes 24 bytes a write, and 11 to 21 a key. The part for the
+//              keys stays in memory. The rest can be moved to disk (shelf.h), and adding a write
+//              reads the disk only for a merge with what lies there.
 // Threads      None.
 #pragma once
 
 #include <algorithm>
-#include <array>
 #include <deque>
 #include <map>
 
 #include "base/hash.h"
-#include "data/store/transfer_memory.h"
-#include "protocols/active/section.h"
+#include "protocols/active/section_list.h"
 
 namespace banyan::active {
 
 // A write as the merge meets it.
 struct Author {
-  const Section* section;
-  const Seen* had;  // in the slot of the key
+  Bytes site;
+  std::shared_ptr<const Seen> had;  // in the slot of the key
   Dot dot;
 
   // Of writes before this one in the journal.
@@ -32,57 +32,35 @@ struct Author {
   }
 };
 
-class Journal;
-
-// The sections that a journal had at one moment. They stay in the journal, and are copied here only
-// if it is about to lose them.
-class JournalCut {
- public:
-  JournalCut(const Journal& journal, std::shared_ptr<store::TransferMemory> memory);
-
-  std::size_t size() const { return size_; }
-  const Section& at(std::size_t index) const;
-
- private:
-  friend class Journal;
-  void keep_before(std::uint64_t number);
-
-  const Journal& journal_;  // not used any more when all sections are kept
-  const std::uint64_t first_;
-  const std::size_t size_;
-  std::deque<Section> kept_;
-  store::Charge charge_;
-};
-
 class Journal {
  public:
-  using Number = std::uint64_t;
+  using Number = SectionList::Number;
   using Ref = std::uint64_t;  // 0: none
 
-  explicit Journal(const HashSecret& secret) : secret_(secret) {}
-  ~Journal() { give_to_cuts(end()); }
-  Journal(const Journal&) = delete;
+  Journal(const HashSecret& secret, std::shared_ptr<Shelf> shelf)
+      : secret_(secret), shelf_(std::move(shelf)) {}
 
-  Number first() const { return first_; }
-  Number end() const { return first_ + sections_.size(); }
+  Number first() const { return sections_.first(); }
+  Number end() const { return sections_.end(); }
   bool empty() const { return sections_.empty(); }
-  const Section& at(Number number) const { return sections_[number - first_]; }
-  const std::deque<Section>& sections() const { return sections_; }
-  std::size_t section_bytes() const { return bytes_; }
-  std::size_t index_bytes() const { return chunks_.size() * sizeof(Chunk) + bucket_bytes_; }
-  // Both, with what the allocator adds.
-  std::size_t memory_bytes() const { return heap_bytes_ + index_bytes() * 9 / 8; }
+  Section at(Number number) const { return sections_.at(number); }
+  Section last() const { return at(end() - 1); }
+  const SectionList& sections() const { return sections_; }
+  Shelf& shelf() const { return *shelf_; }
+  std::size_t section_bytes() const { return sections_.section_bytes(); }
+  std::size_t index_bytes() const {
+    return (places_.end() - places_.first()) * sizeof(Place) + bucket_bytes_;
+  }
+  // What it takes beside the shelf.
+  std::size_t heap_bytes() const;
 
-  const Section& append(Section section);
+  void append(const Section& section);
   // The last section ends with this write.
   void cut_last(const Write& write);
   void drop_last();  // the index must not have it
   void trim_front();
   // Sections say nothing more of these slots. All refs and views end.
   void forget(const Slots& slots);
-
-  // `memory` is charged for the sections that only the cut still needs.
-  std::shared_ptr<const JournalCut> cut(std::shared_ptr<store::TransferMemory> memory);
 
   // From where on the journal matters to its last section. What comes before counts as if at rest.
   struct Window {
@@ -97,52 +75,56 @@ class Journal {
   // Indexes sections up to `end`, until about `bytes` of them are done; true if all are.
   bool index(Number end, std::size_t bytes = SIZE_MAX);
   // How much older than the last section the first one is that the index lacks.
-  Time unindexed_time() const {
-    const Number next = std::max(indexed_, first_);
-    return next < end() ? sections_.back().time - std::min(at(next).time, sections_.back().time)
-                        : 0;
-  }
-  // The caller indexes the last section itself, in order: all before it must be done.
-  void take_over_last() { indexed_ = end(); }
+  Time unindexed_time() const;
+  // The caller indexes the last section itself, in order: all before it must be done. Its author
+  // had seen the sections before `unseen`.
+  void take_over_last(Number unseen);
   Ref add(const Write& write, Bytes key) { return add(end() - 1, write, key); }
-  void mark_has_seen_all(Ref ref) { place(ref).has_seen_all = 1; }
+  void mark_has_seen_all() { places_.pushed().has_seen_all = 1; }  // of the last ref
   Ref add_flush(const Write& write) { return add_flush(end() - 1, write); }
+  void add_function(const Write& write) { functions_.push_back(add_place(end() - 1, write, {})); }
 
-  // What add() reads for these keys, and if so wanted their last writes. True if one has many.
-  bool prefetch(const SomeKeys& keys, bool with_writes) const;
+  // What add() reads for these keys, and their last writes in the sections `from` on. False if none
+  // has more than a few.
+  bool prefetch(const SomeKeys& keys, Number from) const;
   Ref last_of(unsigned database, Bytes key) const;
   bool has_writes(unsigned database, Bytes key) const {
     return last_of(database, key) != 0 || !flushes_.empty();
   }
-  bool is_kept(Ref ref) const { return ref >= first_ref_; }
+  bool is_kept(Ref ref) const { return ref >= places_.first(); }
+  const std::deque<Ref>& functions() const { return functions_; }  // FUNCTION commands
 
   // These look at the writes to one key up to `last`, in the sections `from` on. Rarely, some are
   // to another key.
-  bool has_many(Ref last, std::size_t many = 256) const;
+  bool has_many(Ref last, Number from) const;
   enum class Unseen : std::uint8_t { none, commuting, other };
   // What the author of `write` had not seen of them, and of the flushes.
   Unseen unseen_by(const Write& write, const Author& by, Ref last, Number from) const;
   // Those behind `after`, and the flushes between them, the latest first.
   std::vector<Ref> chain(Ref last, Ref after, Number from, unsigned database) const;
+  // If all are plain SETs, a few of them, among which the latest one is. Otherwise it is empty.
+  std::vector<Ref> rival_sets(Ref last, Number from, unsigned database) const;
+  Ref before(Ref ref) const { return place(ref).previous != 0 ? ref - place(ref).previous : 0; }
 
-  Number number_of(Ref ref) const;
+  Number number_of(Ref ref) const { return number_of(place(ref)); }
   Writes writes_from(Ref ref, unsigned database) const;
 
  private:
   struct Place {
     std::uint32_t section, offset;
     std::uint32_t begin;  // its position, less `from` of the section
-    // How far back the write before it to its key is, and the last one of another writer; 0: none.
+    // How far back the write before it to its key is; 0: none. All writes between this one and
+    // `other` are of the same writer.
     std::uint32_t previous, other;
-    // Writes of one kind but 0 commute. All to its key in so many sections up to its own are of
+    // Kind 0 has nothing in common. All writes to its key in so many sections up to its own are of
     // its kind; 0: an earlier one in its own section is not.
-    std::uint32_t kind : 2, alike : 29;
+    std::uint32_t kind : 3, alike : 28;
     std::uint32_t has_seen_all : 1;  // the earlier writes to its key; 0 if that is not known
   };
-  static constexpr std::size_t kChunkPlaces = 512;
-  using Chunk = std::array<Place, kChunkPlaces>;  // those of a deque are too small to stay cached
   struct Bucket {
-    std::uint32_t tag = 0, ref = 0;
+    std::uint32_t tag : 29 = 0;
+    std::uint32_t kind : 3 = 0;  // of all writes to the key; 0 if they differ
+    std::uint32_t ref = 0;
   };
   struct Shard {
     std::vector<Bucket> buckets;
@@ -153,18 +135,25 @@ class Journal {
     std::optional<unsigned> database;  // none: all
     bool empties(unsigned number) const { return database.value_or(number) == number; }
   };
+  // A section of some writer, with the furthest position of that writer up to there.
+  struct End {
+    Position position;
+    Number number;
+  };
   static constexpr std::size_t kShards = 1024;  // one of them grows at a time
 
-  void give_to_cuts(Number end);
   void add_lacked(const Section& section, const Progress& has, std::vector<Number>& numbers) const;
   Number first_beyond(Writer writer, Position position) const;
-  bool is_within(Ref ref, Number from) const { return is_kept(ref) && number_of(ref) >= from; }
+  bool is_on_disk_before(Ref ref, Number from) const;
+  bool is_within(Ref ref, Number from) const {
+    return is_kept(ref) && !is_on_disk_before(ref, from) && number_of(ref) >= from;
+  }
   Ref add(Number number, const Write& write, Bytes key);
   Ref add_flush(Number number, const Write& write);
-  Ref add_place(Number number, const Write& write, Ref previous);
-  void push_place(const Place& added);
-  Place& place(Ref ref) const {
-    return (*chunks_[ref / kChunkPlaces - first_ref_ / kChunkPlaces])[ref % kChunkPlaces];
+  Ref add_place(Number number, const Write& write, const Bucket& earlier);
+  const Place& place(Ref ref) const { return places_[ref]; }
+  Number number_of(const Place& place) const {
+    return first() + static_cast<std::uint32_t>(place.section - first());
   }
   Dot dot_of(Ref ref) const;
   Ref ref_in(const Bucket& bucket) const;
@@ -173,16 +162,18 @@ class Journal {
   void drop_index();
 
   HashSecret secret_;
-  std::deque<Section> sections_;
-  // The sections of each writer, with the furthest position of all up to there.
-  std::map<Writer, std::deque<std::pair<Position, Number>>> by_writer_;
-  Number first_ = 0, indexed_ = 0;
-  std::size_t bytes_ = 0, heap_bytes_ = 0, bucket_bytes_ = 0;
-  std::deque<std::unique_ptr<Chunk>> chunks_;
-  Ref first_ref_ = 1, end_ref_ = 1;
+  const std::shared_ptr<Shelf> shelf_;
+  Appender section_room_{*shelf_}, index_room_{*shelf_};
+  SectionList sections_;
+  Slots slots_;  // of all sections, and perhaps more
+  std::map<Writer, ShelvedQueue<End, 256>> by_writer_;
+  Number indexed_ = 0;
+  Number linked_from_ = 0;  // add() does not read the disk for sections before this one
+  ShelvedQueue<Place, 512> places_{1};
   std::vector<Shard> shards_;
+  std::size_t bucket_bytes_ = 0;
   std::deque<Flush> flushes_;
-  std::vector<std::weak_ptr<JournalCut>> cuts_;
+  std::deque<Ref> functions_;
 };
 
 }  // namespace banyan::active

@@ -12,7 +12,7 @@ void KeyHistory::take(const Write& write, const Edit& edit, const Author& by, bo
   const bool is_void = !beaten.empty();
   if (edit.deadline) {
     std::erase_if(deadlines_, [&](const Deadline& each) { return by.has_seen(each.dot); });
-    if (!is_void) deadlines_.push_back({by.dot, *edit.deadline, by.section->site == site_});
+    if (!is_void) deadlines_.push_back({by.dot, *edit.deadline, by.site == site_});
     has_new_deadline_ = has_new_deadline_ || !is_shown;
   }
   if (edit.action == Edit::Action::remove_key || edit.action == Edit::Action::deadline) return;
@@ -20,7 +20,7 @@ void KeyHistory::take(const Write& write, const Edit& edit, const Author& by, bo
     added_[static_cast<std::size_t>(edit.type)].add(by.dot);
     if (list_ != nullptr && edit.type > Type::list)
       typed_[{edit.type, {by.dot.writer, by.dot.position}}] = by.dot;
-    if (by.section->site == site_) own_additions_.add(by.dot);
+    if (by.site == site_) own_additions_.add(by.dot);
     const Seen& pushes = added_[static_cast<std::size_t>(Type::list)];
     if (edit.type > Type::list && is_new_to_list_ && !by.has_seen(pushes) &&
         std::exchange(made_void_[by.dot.writer], pushes) != pushes)
@@ -28,22 +28,28 @@ void KeyHistory::take(const Write& write, const Edit& edit, const Author& by, bo
   }
   const bool is_gone = is_shown && edit.type < shown_type_;
   const bool applies = !is_void && !is_gone && take_type(edit, by, found);
-  if (is_void && type_ != edit.type)
-    lose(Conflict::Kind::type, edit.cells[0], by.section->site, found);
+  if (is_void && type_ != edit.type) lose(Conflict::Kind::type, edit.cells[0], by.site, found);
   // Void or not, it makes the concurrent additions of a lower type void.
   if (is_void && !is_gone && edit.is_addition && type_ && *type_ < edit.type)
     (void)take_type(edit, by, found);
   // The list must know all that its authors saw, also what is void.
   if (edit.action == Edit::Action::list) {
     if (is_new_to_list_ && list_->take(write, by, beaten) > 0)
-      lose(Conflict::Kind::pop, {}, by.section->site, found);
+      lose(Conflict::Kind::pop, {}, by.site, found);
   } else if (applies && edit.type == Type::stream) {
+    stream_cells_ += std::max<std::size_t>(edit.cells.size(), 1);
     if (stream_ == nullptr) stream_ = std::make_unique<StreamHistory>();
     if (const auto lost = stream_->take(write, edit, by, by.has_seen(removals_), is_shown))
       lose(Conflict::Kind::value, {lost->cell, lost->lost}, lost->site, found);
   } else if (applies) {
     for (const Edit::Cell& cell : edit.cells) take_cell(write, edit, cell, by, found);
   }
+}
+
+// The figures include the nodes of the containers, and are rather too high than too low.
+std::size_t KeyHistory::memory_bytes() const {
+  return cells_.size() * (sizeof(Cell) + 400) + additions_.size() * 320 + stream_cells_ * 400 +
+         (typed_.size() + wholes_.size()) * 100;
 }
 
 // ---- The whole key.
@@ -55,14 +61,15 @@ void KeyHistory::remove_key(const Edit& edit, const Author& by) {
   has_new_deadline_ = has_new_deadline_ || !is_shown_;
   std::erase_if(deadlines_, [&](const Deadline& each) { return is_seen(each.dot); });
   for (auto addition = additions_.begin(); addition != additions_.end();) {
-    const auto [dot, name] = addition->second;
+    const auto [key, dot] = *addition;
     if (!is_seen(dot)) {
-      addition = additions_.upper_bound({dot.writer, UINT64_MAX});
+      addition = additions_.upper_bound({{dot.writer, UINT64_MAX}, {}});
       continue;
     }
-    remove_from(cells_[name], is_seen);
-    touch(name);
-    addition = additions_.erase(addition);
+    additions_.erase(addition);
+    remove_from(key.second, is_seen);
+    touch(key.second);
+    addition = additions_.upper_bound(key);
   }
   // Repairs that are concurrent with it are void.
   for (const Bytes name : std::exchange(repaired_, {})) {
@@ -144,7 +151,7 @@ bool KeyHistory::take_type(const Edit& edit, const Author& by, Findings& found) 
     is_removed_ = is_removed_ || !is_shown_;
   }
   type_ = edit.type;
-  type_site_ = by.section->site;
+  type_site_ = by.site;
   return true;
 }
 
@@ -162,7 +169,10 @@ void KeyHistory::touch(Bytes cell) {
 }
 
 // Requires: with a write, the earlier ones of its writer are removed, too.
-void KeyHistory::remove_from(Cell& cell, const IsRemoved& is_removed) {
+void KeyHistory::remove_from(Bytes name, const IsRemoved& is_removed) {
+  Cell& cell = cells_[name];
+  for (const Value& value : cell.values)
+    if (is_removed(value.dot)) additions_.erase({{value.dot.writer, value.dot.position}, name});
   std::erase_if(cell.values, [&](const Value& value) { return is_removed(value.dot); });
   std::erase_if(cell.deadlines, [&](const Changed& each) { return is_removed(each.dot); });
   for (auto each = cell.changes.begin(); each != cell.changes.end();) {
@@ -172,6 +182,7 @@ void KeyHistory::remove_from(Cell& cell, const IsRemoved& is_removed) {
       continue;
     }
     cell.count(change, -1);
+    additions_.erase({each->first, name});
     each = cell.changes.erase(each);
   }
 }
@@ -187,19 +198,19 @@ void KeyHistory::take_cell(const Write& write, const Edit& edit, const Edit::Cel
     if (!is_shown_) steps_.push_back({write.raw, given.name, by});
     return;
   }
-  remove_from(cell, [&](const Dot& dot) { return by.has_seen(dot); });
+  remove_from(given.name, [&](const Dot& dot) { return by.has_seen(dot); });
   cell.resets.add(by.dot);
   cell.repaired = {};
   touch(given.name);
   if (edit.action != Edit::Action::put) return;
-  const Value value{by.dot, given.value, by.section->site};
+  const Value value{by.dot, given.value, by.site};
   for (const Value& other : cell.values) {
     const Value& lost = other.dot < value.dot ? other : value;
     if (other.text != value.text)
       lose(Conflict::Kind::value, {given.name, lost.text}, lost.site, found);
   }
   cell.values.push_back(value);
-  additions_.insert({{by.dot.writer, by.dot.position}, {by.dot, given.name}});
+  additions_[{{by.dot.writer, by.dot.position}, given.name}] = by.dot;
 }
 
 void KeyHistory::take_change(const Write& write, const Edit& edit, Bytes name, const Author& by,
@@ -213,10 +224,10 @@ void KeyHistory::take_change(const Write& write, const Edit& edit, Bytes name, c
   cell.changed[edit.change].add(by.dot);
   // A write may name a field twice.
   const Order order{by.dot.writer, by.dot.position};
-  const Changed change{by.dot, write.raw, edit.change, edit.amount, by.section->site == site_};
+  const Changed change{by.dot, write.raw, edit.change, edit.amount, by.site == site_};
   if (!cell.changes.insert({order, change}).second) return;
   cell.count(change, 1);
-  additions_.insert({order, {by.dot, name}});
+  additions_[{order, name}] = by.dot;
   if (edit.change == Change::bit) {
     Dot& latest = cell.bits[write.words[2]];
     const auto kept = cell.changes.find({latest.writer, latest.position});

@@ -54,6 +54,7 @@ class KeyHistory {
   void show(Block& out, Findings& found);
 
   const ListHistory* list() const { return list_; }
+  std::size_t memory_bytes() const;  // an estimate, without the list
 
  private:
   using Order = std::pair<Writer, Position>;
@@ -113,7 +114,7 @@ class KeyHistory {
                  Findings& found);
   void take_change(const Write& write, const Edit& edit, Bytes name, const Author& by,
                    Findings& found);
-  static void remove_from(Cell& cell, const IsRemoved& is_removed);
+  void remove_from(Bytes name, const IsRemoved& is_removed);
   void touch(Bytes cell);
   bool has_content() const;
   void lose(Conflict::Kind kind, const Edit::Cell& cell, Bytes site, Findings& found) const;
@@ -136,10 +137,11 @@ class KeyHistory {
   bool knows_all_ = false;  // that the keyspace has
   Bytes type_site_;         // that added to it last
   std::map<Bytes, Cell> cells_;
-  std::multimap<Order, std::pair<Dot, Bytes>> additions_;  // to cells
+  std::map<std::pair<Order, Bytes>, Dot> additions_;  // to cells, with their names
   std::set<Bytes> repaired_;
   ListHistory* list_;
   std::unique_ptr<StreamHistory> stream_;
+  std::size_t stream_cells_ = 0;  // that it has taken
   std::vector<Deadline> deadlines_;
   std::vector<Whole> wholes_;
   // If there is a list: all additions of higher types, and the list's own that each writer of

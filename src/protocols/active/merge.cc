@@ -14,22 +14,24 @@ namespace {
 
 constexpr std::size_t kSizeSamples = 5;  // elements that tell how large a collection is
 
-bool is_plain_set(const Write& write) { return write.name == short_name("set") && !write.note; }
+bool is_plain_set(const Write& write) {
+  return write.name == short_name("set") && !write.note && write.words.size() >= 3;
+}
 
 // The usual conflict needs no history: among SETs alone the latest counts. Whether that is the one
 // at `ref`; none if the key has other writes.
 std::optional<bool> is_latest_set(const Journal& journal, const Write& write, Journal::Ref ref,
                                   Journal::Number from, const Author& by, Block* out) {
-  if (journal.has_many(ref, Histories::kWritesMin) || by.had == nullptr) return std::nullopt;
+  const std::vector<Journal::Ref> rivals =
+      journal.rival_sets(journal.before(ref), from, write.database);
+  if (rivals.empty() || by.had == nullptr) return std::nullopt;
   Dot latest;
   Bytes value, site;
-  for (const Journal::Ref each : journal.chain(ref, 0, from, write.database)) {
-    if (each == ref) continue;
+  for (const Journal::Ref each : rivals) {
     Writes writes = journal.writes_from(each, write.database);
     const Write& other = *writes.next();
-    if (!is_plain_set(other) || other.words.size() < 3 || other.words[1] != write.words[1])
-      return std::nullopt;
-    const Section& section = journal.at(journal.number_of(each));
+    if (!is_plain_set(other) || other.words[1] != write.words[1]) return std::nullopt;
+    const Section section = journal.at(journal.number_of(each));
     const Dot dot{section.time, section.writer, other.position};
     if (dot < latest) continue;
     latest = dot;
@@ -42,7 +44,7 @@ std::optional<bool> is_latest_set(const Journal& journal, const Write& write, Jo
         {.database = write.database,
          .key = std::string(write.words[1]),
          .lost = std::string((wins ? value : write.words[2]).substr(0, Conflict::kLostBytesMax)),
-         .site = std::string(wins ? site : Bytes(by.section->site))});
+         .site = std::string(wins ? site : by.site)});
   return wins;
 }
 
@@ -101,7 +103,7 @@ bool is_cheaper_to_write(std::span<const store::Entry* const> survivors, std::si
 // ---- Sections.
 
 Merge::Taken Merge::take_last(const Progress& had, Block* out) {
-  const Section& section = journal_.sections().back();
+  const Section section = journal_.last();
   const Journal::Window window = journal_.window(had);
   Run run{section, out, window, window.unseen < journal_.end() - 1};
   run.taken.last_database = section.database;
@@ -110,8 +112,8 @@ Merge::Taken Merge::take_last(const Progress& had, Block* out) {
   find_some_keys(section, some_keys_);
   if (is_indexed) {
     (void)journal_.index(journal_.end() - 1);
-    if (journal_.prefetch(some_keys_, run.lacks) && read_ahead(run)) return {.is_busy = true};
-    journal_.take_over_last();
+    if (journal_.prefetch(some_keys_, window.context) && read_ahead(run)) return {.is_busy = true};
+    journal_.take_over_last(window.unseen);
   }
   may_read_ahead_ = true;
   if (out != nullptr) out->data().prefetch(some_keys_);
@@ -122,10 +124,11 @@ Merge::Taken Merge::take_last(const Progress& had, Block* out) {
     std::optional<Block> outcome;
     if (out != nullptr) run.out = &outcome.emplace(out->data());
     std::string restoration = out != nullptr ? answer_to_early_expiry(*write, run) : "";
+    if (is_indexed && write->is_function()) journal_.add_function(*write);
     Way way = Way::done;
     if (is_indexed && write->is_flush())
       take_flush(*write, journal_.add_flush(*write), had.without(*section.had).empty(), run);
-    else if (write->name == short_name("function") && out != nullptr && run.lacks)
+    else if (write->is_function() && out != nullptr && run.lacks)
       take_function(*write, run);
     else
       way = is_indexed ? take(*write, run) : Way::as_it_is;
@@ -184,7 +187,8 @@ bool Merge::read_ahead(const Run& run) {
         .from = run.window.context, .list = is_list_write(*write), .data = &run.out->data()};
     if (by.had != nullptr &&
         journal_.unseen_by(*write, by, last, run.window.unseen) == Journal::Unseen::other &&
-        (histories_.has(name) || journal_.has_many(last)) &&
+        (!is_plain_set(*write) || journal_.rival_sets(last, need.from, name.first).empty()) &&
+        (histories_.has(name) || journal_.has_many(last, need.from)) &&
         !histories_.read(name, need, kWritesAtOnce))
       return true;
   }
@@ -211,11 +215,11 @@ Merge::Way Merge::take(const Write& write, Run& run) {
     unseen = by.had == nullptr || waits(key)
                  ? Unseen::other
                  : journal_.unseen_by(write, by, refs_.back(), run.window.unseen);
-    if (unseen == Unseen::none) journal_.mark_has_seen_all(refs_.back());
+    if (unseen == Unseen::none) journal_.mark_has_seen_all();
   }
   if (unseen == Unseen::none) return Way::as_it_is;
   if (unseen == Unseen::commuting) return Way::as_it_is_or_merged;  // a sum may overflow
-  if (is_plain_set(write) && write.words.size() >= 3 && !waits(write.words[1]))
+  if (is_plain_set(write) && !waits(write.words[1]))
     if (const auto wins = is_latest_set(journal_, write, refs_[0], run.window.context,
                                         author_of(run.section, write, write.words[1]), run.out))
       return *wins ? Way::as_it_is : Way::done;
@@ -285,7 +289,7 @@ std::set<KeyName> Merge::unseen_keys(const Write& flush, const Run& run) const {
   const Section& section = run.section;
   std::set<KeyName> names;
   for (Journal::Number number = run.window.unseen; number < journal_.end(); ++number) {
-    const Section& other = journal_.at(number);
+    const Section other = journal_.at(number);
     if (other.writer == section.writer || other.lacking_in(*section.had).only(*section.had).empty())
       continue;
     Writes writes(other);
@@ -352,17 +356,20 @@ void Merge::take_flush(const Write& write, Journal::Ref ref, bool has_all_slots,
 
 // ---- Libraries of functions have no keys: their writes count in the order of their times.
 
+// The later commands run again behind this one. Of equal ones, only the last has an effect.
 void Merge::take_function(const Write& write, Run& run) {
   const Dot dot{run.section.time, run.section.writer, write.position};
-  std::map<Dot, Command> commands{{dot, write.words}};
-  for (const Section& other : journal_.sections()) {
+  std::map<Bytes, Dot> latest{{write.raw, dot}};
+  for (const Journal::Ref ref : journal_.functions()) {
+    const SectionList::Header& other = journal_.sections().header(journal_.number_of(ref));
     if (other.time < dot.time || other.writer == dot.writer) continue;
-    Writes writes(other);
-    while (const Write* const each = writes.next())
-      if (const Dot at{other.time, other.writer, each->position};
-          each->name == write.name && at > dot)
-        commands[at] = each->words;
+    Writes writes = journal_.writes_from(ref, write.database);
+    const Write& each = *writes.next();
+    if (const Dot at{other.time, other.writer, each.position}; at > dot)
+      latest[each.raw] = std::max(latest[each.raw], at);
   }
+  std::map<Dot, Command> commands;
+  for (const auto& [raw, at] : latest) commands[at] = Writes(raw, 0, 0).next()->words;
   for (auto& [at, words] : commands) {
     const std::uint64_t verb = words.size() > 2 ? short_name(words[1]) : 0;
     if (verb == short_name("load")) words = {words[0], words[1], "REPLACE", words.back()};

@@ -287,7 +287,7 @@ TEST(Merge, sites_agree_when_one_returns_to_a_long_history) {
 
 std::size_t history_bytes(TestSite& site) {
   (void)site.site().take_garbage();
-  return site.site().memory_bytes() - site.site().journal().memory_bytes();
+  return site.site().heap_bytes() - site.site().journal().heap_bytes();
 }
 
 TEST(Merge, writes_that_are_read_together_take_little_more_than_their_size) {
@@ -296,8 +296,10 @@ TEST(Merge, writes_that_are_read_together_take_little_more_than_their_size) {
   std::string entries;
   for (int i = 0; i < 100; ++i) resp::append_command(entries, {"SET", "k", std::string(4100, 'x')});
   sites[0].site().read(entries);
-  EXPECT_GT(sites[0].site().memory_bytes(), entries.size());
-  EXPECT_LT(sites[0].site().memory_bytes(), entries.size() * 3 / 2);
+  const Site& site = sites[0].site();
+  const std::size_t bytes = site.heap_bytes() + site.journal().shelf().heap_bytes();
+  EXPECT_GT(bytes, entries.size());
+  EXPECT_LT(bytes, entries.size() * 3 / 2);
 }
 
 TEST(Merge, sums_and_added_members_need_no_history) {
@@ -337,7 +339,7 @@ TEST(Merge, a_long_history_is_read_in_steps_while_clients_go_on) {
   for (auto verdict = Site::Verdict::busy; verdict == Site::Verdict::busy; ++steps) {
     call_all(sites, 0, "INCR k");
     Block out(sites[0]);
-    verdict = sites[0].site().take(sites[1].site().journal().sections().back(), Slots::all(), out);
+    verdict = sites[0].site().take(sites[1].site().journal().last(), Slots::all(), out);
     sites[0].site().finish(out);
   }
   EXPECT_GT(steps, 3);
@@ -410,7 +412,7 @@ class AllHistories {
       (void)sites_[steps_[i].site].call(words);
     }
     sites_.exchange();
-    for (const Section& section : sites_[1].site().journal().sections()) {
+    for (const Section& section : sites_[1].sections()) {
       Block out(sites_[0]);
       (void)sites_[0].site().take(section, Slots::all(), out);
       sites_[0].site().finish(out);

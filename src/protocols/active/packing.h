@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
 #include <string>
 
 #include "base/bytes.h"
@@ -75,5 +76,16 @@ class Unpacker {
   Bytes rest_;
   bool is_good_ = true;
 };
+
+inline void pack_names(const std::set<std::string>& names, Packer& out) {
+  out.number(names.size());
+  for (const std::string& name : names) out.text(name);
+}
+
+inline std::set<std::string> unpack_names(Unpacker& in) {
+  std::set<std::string> names;
+  for (std::size_t left = in.count(); left > 0; --left) names.emplace(in.text());
+  return names;
+}
 
 }  // namespace banyan::active

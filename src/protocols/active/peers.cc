@@ -124,7 +124,7 @@ bool Peers::trim(const Limit& limit, Data& data) {
   Journal::Number end = journal.first();
   std::size_t bytes = journal.section_bytes(), traced = 0;
   for (; end < journal.end(); ++end) {
-    const Section& section = journal.at(end);
+    const Section section = journal.at(end);
     const bool is_forced = bytes > limit.bytes && section.time <= limit.spared;
     if (end >= trimmable_end_ && !is_forced) break;
     if (end - journal.first() == kSectionsAtOnce || traced > kTracedBytesAtOnce) {

@@ -129,7 +129,7 @@ TEST(Sections, one_is_not_taken_before_what_its_writer_had_seen) {
   (void)sites[1].take(sites[0]);
   write_all(sites, 1, {{"APPEND", "k", "b"}});
   Block out(sites[2]);
-  EXPECT_EQ(sites[2].site().take(sites[1].site().journal().sections().back(), Slots::all(), out),
+  EXPECT_EQ(sites[2].site().take(sites[1].site().journal().last(), Slots::all(), out),
             Site::Verdict::early);
 }
 
@@ -140,8 +140,9 @@ TEST(Sections, of_one_whose_beginning_is_here_only_the_rest_is_taken) {
   Section section{
       .site = "b", .writer = 2, .time = 1, .had = std::make_shared<Progress>(Slots::all())};
   Block out(sites[0]);
+  std::string bytes;
   for (int count = 1; count <= 2; ++count) {
-    section.bytes += increment;
+    section.bytes = bytes += increment;
     section.to = section.bytes.size();
     EXPECT_EQ(sites[0].site().take(section, Slots::all(), out), Site::Verdict::taken);
   }
@@ -229,7 +230,7 @@ TEST(Copy, leaves_out_equal_values_and_writes_only_changed_cells_again) {
   ASSERT_TRUE(sites.settle());
   for (TestSite& site : sites) {
     EXPECT_EQ(site.content(), (Keys{{"s", "y"}, {"t", "f:until:1800000000000 f=1"}}));
-    EXPECT_EQ(site.site().memory_bytes(), 0U);
+    EXPECT_EQ(site.site().heap_bytes(), 0U);
   }
 }
 

@@ -11,9 +11,8 @@ void pack_listed(const Section& section, const Slots& slots, Packer& out) {
   is_whole ? section.pack(out) : section.narrowed(slots).pack(out);
 }
 
-SavedSite::SavedSite(std::string head, std::shared_ptr<const JournalCut> journal, Slots slots,
-                     std::string tail)
-    : LongAux("active-site"),
+SavedSite::SavedSite(std::string head, SectionList journal, Slots slots, std::string tail)
+    : LongAux(persist::kAuxSite, persist::kAuxSiteContinued),
       head_(std::move(head)),
       journal_(std::move(journal)),
       slots_(std::move(slots)),
@@ -22,22 +21,26 @@ SavedSite::SavedSite(std::string head, std::shared_ptr<const JournalCut> journal
 bool SavedSite::append_piece(std::string& out) {
   constexpr std::size_t kPieceBytes = 32 * 1024;
   if (!std::exchange(has_begun_, true)) out += head_;
-  if (sections_done_ < journal_->size()) {
+  if (next_ < journal_.end()) {
     Packer packer{std::move(out)};
-    for (std::size_t done = 0; done < kPieceBytes && sections_done_ < journal_->size();) {
-      const Section& section = journal_->at(sections_done_++);
+    for (std::size_t done = 0; done < kPieceBytes && next_ < journal_.end(); ++next_) {
+      const Section section = journal_.at(next_);
       pack_listed(section, slots_, packer);
       done += section.memory_bytes();
+      journal_.pass(next_);
     }
     out = std::move(packer.bytes);
     return true;
   }
   out.append(tail_, tail_done_, kPieceBytes);
   tail_done_ += kPieceBytes;
-  if (tail_done_ < tail_.size()) return true;
+  return tail_done_ < tail_.size();
+}
+
+void SavedSite::rewind() {
   has_begun_ = false;
-  sections_done_ = tail_done_ = 0;
-  return false;
+  next_ = journal_.first();
+  tail_done_ = 0;
 }
 
 }  // namespace banyan::active

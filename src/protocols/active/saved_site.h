@@ -1,5 +1,5 @@
 // SavedSite: the state of a site at the cut of a snapshot, which is written in pieces while the
-// site goes on. Site::load() reads it.
+// site goes on. Site::load_part() reads it.
 //
 // Cost      Making it takes no time for the journal, but copies the traces and the lists.
 // Threads   Those of the site.
@@ -9,25 +9,26 @@
 #include <string>
 
 #include "data/persist/long_aux.h"
-#include "protocols/active/journal.h"
+#include "protocols/active/section_list.h"
 
 namespace banyan::active {
 
 class SavedSite final : public persist::LongAux {
  public:
   // The sections of `journal`, narrowed to `slots`, stand between `head` and `tail`.
-  SavedSite(std::string head, std::shared_ptr<const JournalCut> journal, Slots slots,
-            std::string tail);
+  SavedSite(std::string head, SectionList journal, Slots slots, std::string tail);
 
   bool append_piece(std::string& out) override;
+  void rewind() override;
 
  private:
   const std::string head_;
-  const std::shared_ptr<const JournalCut> journal_;
+  const SectionList journal_;
   const Slots slots_;
   const std::string tail_;
   bool has_begun_ = false;
-  std::size_t sections_done_ = 0, tail_done_ = 0;
+  SectionList::Number next_ = journal_.first();
+  std::size_t tail_done_ = 0;
 };
 
 // One item of the list of sections in a SlotState; nothing if the section has none of the slots.

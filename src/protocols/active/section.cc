@@ -33,21 +33,24 @@ Section Section::narrowed(const Slots& slots, Position position) const {
                .previous = position > from ? time : previous,
                .floor = floor,
                .database = database};
+  std::string kept;
   Position end = part.from;
   unsigned selected = database;
   Writes writes(*this);
   while (const Write* const write = writes.next()) {
     const Position begin = write->position - write->raw.size();
     if (begin < part.from || !write->concerns(*part.had)) continue;
-    if (part.bytes.empty()) part.database = selected = write->database;
+    if (kept.empty()) part.database = selected = write->database;
     if (write->database != selected)
-      resp::append_command(part.bytes, {"SELECT", std::to_string(write->database)});
+      resp::append_command(kept, {"SELECT", std::to_string(write->database)});
     if (begin != end || write->database != selected)
-      resp::append_command(part.bytes, {"PING", note_text(Note::gap, std::to_string(begin))});
-    part.bytes += write->raw;
+      resp::append_command(kept, {"PING", note_text(Note::gap, std::to_string(begin))});
+    kept += write->raw;
     selected = write->database;
     end = write->position;
   }
+  part.owner = std::make_shared<std::string>(std::move(kept));
+  part.bytes = *part.owner;
   return part;
 }
 
@@ -59,11 +62,11 @@ void Section::pack(Packer& out, bool with_bytes) const {
   out.number(previous);
   out.number(floor);
   out.number(database);
-  out.text(with_bytes ? Bytes(bytes) : Bytes());
+  out.text(with_bytes ? bytes : Bytes());
 }
 
 Section Section::unpack(Unpacker& in, const Section* before) {
-  Section section{.site = std::string(in.text())};
+  Section section{.site = in.text()};
   const Dot last = Dot::unpack(in);
   section.writer = last.writer;
   section.time = last.time;

@@ -3,7 +3,7 @@
 //
 // Invariants   Its bytes are commands as the log has them, without MULTI and EXEC; a transaction
 //              lies in one section. Each of them concerns one of its slots, or none at all.
-// Threads      None; values.
+// Threads      None. A section holds views of its site and its bytes.
 // Failure      Bytes that are no commands end a walk over the writes.
 #pragma once
 
@@ -16,7 +16,9 @@
 namespace banyan::active {
 
 struct Section {
-  std::string site{};  // of the writer
+  static constexpr std::size_t kHeaderBytes = 104;  // that the journal needs beside the commands
+
+  Bytes site{};  // of the writer
   Writer writer = 0;
   Time time = 0;
   Position from = 0, to = 0;
@@ -26,7 +28,8 @@ struct Section {
   Time previous = 0;
   Time floor = 0;         // that it raises
   unsigned database = 0;  // of its first write
-  std::string bytes{};
+  Bytes bytes{};
+  std::shared_ptr<const std::string> owner{};  // of the bytes, if narrowed() has made them
 
   Dot last() const { return {time, writer, to}; }
   Progress needed() const;  // all that must come before it
@@ -39,10 +42,10 @@ struct Section {
   Slots lacking_in(const Progress& progress) const;
   // With the writes to `slots` only that end behind `position`.
   Section narrowed(const Slots& slots, Position position = 0) const;
-  std::size_t memory_bytes() const { return sizeof(Section) + bytes.size(); }
+  std::size_t memory_bytes() const { return kHeaderBytes + bytes.size(); }
 
   void pack(Packer& out, bool with_bytes = true) const;
-  // `before` shares its `had`, if that is equal.
+  // The result views the input. `before` shares its `had`, if that is equal.
   static Section unpack(Unpacker& in, const Section* before = nullptr);
 };
 
@@ -65,6 +68,7 @@ struct Write {
   Position position = 0;
 
   bool is_flush() const { return name == short_name("flushdb") || name == short_name("flushall"); }
+  bool is_function() const { return name == short_name("function"); }
   bool is_message() const {
     return name == short_name("publish") || name == short_name("spublish");
   }

@@ -2,35 +2,27 @@
 #include "protocols/active/site.h"
 
 #include "base/number.h"
-#include "base/spare_room.h"
 #include "resp/request_writer.h"
 
 namespace banyan::active {
 
 namespace {
 
-constexpr std::uint64_t kFormat = 1;
 // Another site merges a section in one piece.
 constexpr std::size_t kSectionBytes = 4096;
 constexpr Time kClockStepMax = 60'000 * kTimePerMs;  // more may be a jump of the wall clock
 
-std::set<std::string> unpack_names(Unpacker& in) {
-  std::set<std::string> names;
-  for (std::size_t left = in.count(); left > 0; --left) names.emplace(in.text());
-  return names;
-}
-
 }  // namespace
 
-Site::Site(std::string name, const HashSecret& secret)
-    : name_(std::move(name)), journal_(secret), merge_(name_, journal_) {}
+Site::Site(std::string name, const HashSecret& secret, std::shared_ptr<Shelf> shelf)
+    : name_(std::move(name)), journal_(secret, std::move(shelf)), merge_(name_, journal_) {}
 
 void Site::read(Bytes entries) {
   Write write;
   Bytes remark;  // a note that belongs to the next write
   bool is_in_transaction = false;
   while (!entries.empty()) {
-    if (open_ && open_->bytes.size() >= kSectionBytes && !is_in_transaction) end_own();
+    if (open_bytes_.size() >= kSectionBytes && !is_in_transaction) end_own();
     write.words.clear();
     if (parser_.parse(entries, kAnyCommand, write.words) != resp::RequestParser::Outcome::command) {
       parser_.reset();
@@ -62,7 +54,7 @@ void Site::read(Bytes entries) {
       default:
         // The keys of other slots arrive here by a migration, or are deleted after one.
         if (!is_in_outcome_ && (own_slots_.is_one_span_of_all() || write.concerns(own_slots_)))
-          add_own(remark.empty() ? raw : Bytes(remark.data(), raw.end()), entries.size());
+          add_own(remark.empty() ? raw : Bytes(remark.data(), raw.end()));
         remark = {};
     }
   }
@@ -85,7 +77,7 @@ void Site::read_note(const NoteView& note, Bytes raw, Bytes behind) {
     if (std::optional<SlotState> state = SlotState::unpack(in)) replace(*std::move(state));
   }
   if (note.kind == Note::floor) {
-    add_own(raw, 0);
+    add_own(raw);
     if (open_) open_->floor = std::min(parse_unsigned(note.content).value_or(0), open_->time);
     end_own();
     had_.reset();
@@ -110,7 +102,7 @@ void Site::read_stamp(Bytes text) {
 }
 
 // The time does not depend on where sections end: a replica ends them elsewhere.
-void Site::add_own(Bytes raw, std::size_t bytes_left) {
+void Site::add_own(Bytes raw) {
   if (!open_) {
     if (writer_ == 0 || own_slots_.empty()) return;
     const bool is_first = has_seen_more_ || had_ == nullptr;
@@ -124,19 +116,20 @@ void Site::add_own(Bytes raw, std::size_t bytes_left) {
                     .previous = is_first ? 0 : own_time_,
                     .database = own_database_};
     own_time_ = clock_;
-    open_->bytes.reserve(std::min(bytes_left + raw.size(), kSectionBytes + raw.size() + 64));
   }
   if (std::exchange(own_database_, database_) != database_)
-    resp::append_command(open_->bytes, {"SELECT", std::to_string(database_)});
-  open_->bytes += raw;
+    resp::append_command(open_bytes_, {"SELECT", std::to_string(database_)});
+  open_bytes_ += raw;
 }
 
 void Site::end_own() {
   if (!open_) return;
-  open_->to = position_ += open_->bytes.size();
-  if (open_->bytes.capacity() > open_->bytes.size() * 9 / 8 + 256) free_spare_room(open_->bytes);
+  open_->bytes = open_bytes_;
+  open_->to = position_ += open_bytes_.size();
   open_->add_to(has_);
   journal_.append(*std::exchange(open_, std::nullopt));
+  open_bytes_.clear();
+  if (open_bytes_.capacity() > 4 * kSectionBytes) std::string().swap(open_bytes_);
 }
 
 void Site::read_own_slots(Unpacker in) {
@@ -157,7 +150,7 @@ void Site::read_own_slots(Unpacker in) {
 // ---- What the primary has done.
 
 void Site::add_last() {
-  const Section& section = journal_.sections().back();
+  const Section section = journal_.last();
   section.add_to(has_);
   merged_time_ = std::max(merged_time_, section.time);
   has_seen_more_ = true;
@@ -166,10 +159,10 @@ void Site::add_last() {
 void Site::read_merged(Unpacker in, Bytes behind) {
   is_in_outcome_ = true;
   if (!has_merged_) {
-    Section section = Section::unpack(in, journal_.empty() ? nullptr : &journal_.sections().back());
+    Section section = Section::unpack(in);
     if (const std::size_t size = in.number(behind.size())) section.bytes = behind.substr(0, size);
     if (!in.is_good()) return;
-    journal_.append(std::move(section));
+    journal_.append(section);
     (void)merge_.take_last(has_, nullptr);
     add_last();
   }
@@ -179,15 +172,26 @@ void Site::read_merged(Unpacker in, Bytes behind) {
 void Site::read_trim(Unpacker in) {
   const Progress to = Progress::unpack(in), stable = Progress::unpack(in);
   if (!in.is_good()) return;
-  while (!journal_.empty() && journal_.sections().front().is_in(to)) {
-    const Section& section = journal_.sections().front();
-    if (!section.is_in(stable)) traces_.add(section);
-    section.add_to(trimmed_);
-    journal_.trim_front();
-  }
+  while (!journal_.empty() && journal_.at(journal_.first()).is_in(to)) trim_front(stable);
   rested_.add(trimmed_.common(stable));
   traces_.erase(trimmed_.without(rested_.lacking(trimmed_)));
   merge_.after_trim(trimmed_);
+  journal_.shelf().sweep();
+}
+
+void Site::trim_alone() {
+  constexpr std::size_t kBytesAtOnce = 64 * 1024;
+  const std::size_t before = journal_.section_bytes();
+  while (!journal_.empty() && before - journal_.section_bytes() < kBytesAtOnce) trim_front(rested_);
+  merge_.after_trim(trimmed_);
+  journal_.shelf().sweep();
+}
+
+void Site::trim_front(const Progress& stable) {
+  const Section section = journal_.at(journal_.first());
+  if (!section.is_in(stable)) traces_.add(section);
+  section.add_to(trimmed_);
+  journal_.trim_front();
 }
 
 // ---- The state of slots.
@@ -195,7 +199,7 @@ void Site::read_trim(Unpacker in) {
 void Site::replace(SlotState state) {
   const Slots& slots = state.slots;
   journal_.forget(slots);
-  for (Section& section : state.sections) journal_.append(std::move(section));
+  for (const Section& section : state.sections) journal_.append(section);
   merge_.replace(slots, std::move(state.merge));
   traces_.erase(slots);
   traces_.merge(state.traces.only(slots));
@@ -210,90 +214,6 @@ void Site::replace(SlotState state) {
   for (const Progress::Span& span : state.has.spans())
     clock_ = std::max(clock_, span.seen.latest());
   has_seen_more_ = true;
-}
-
-void Site::pack_before_sections(const Slots& slots, Packer& out) const {
-  slots.slots().pack(out);
-  for (const Progress* const progress : {&has_, &trimmed_, &rested_})
-    progress->only(slots).pack(out);
-}
-
-void Site::pack_behind_sections(const Slots& slots, Packer& out) const {
-  out.number(0);
-  merge_.pack(out, slots);
-  traces_.pack(out, slots);
-}
-
-std::string Site::pack(const Slots& slots) const {
-  Packer out;
-  pack_before_sections(slots, out);
-  for (const Section& section : journal_.sections()) pack_listed(section, slots, out);
-  pack_behind_sections(slots, out);
-  return std::move(out.bytes);
-}
-
-std::optional<SlotState> SlotState::unpack(Unpacker& in) {
-  SlotState state{.slots = Progress::unpack(in),
-                  .has = Progress::unpack(in),
-                  .trimmed = Progress::unpack(in),
-                  .rested = Progress::unpack(in)};
-  while (in.number(1) != 0)
-    state.sections.push_back(
-        Section::unpack(in, state.sections.empty() ? nullptr : &state.sections.back()));
-  state.merge = MergeState::unpack(in);
-  state.traces = Traces::unpack(in);
-  return in.is_good() ? std::optional(std::move(state)) : std::nullopt;
-}
-
-std::shared_ptr<SavedSite> Site::begin_saving(std::shared_ptr<store::TransferMemory> memory) {
-  Packer out, tail;
-  out.number(kFormat);
-  own_slots_.pack(out);
-  out.number(given_up_.size());
-  for (const std::string& name : given_up_) out.text(name);
-  last_own().pack(out);
-  for (const std::uint64_t number : {clock_, stamp_}) out.number(number);
-  for (const unsigned number : {own_database_, database_, has_seen_more_ ? 1U : 0U})
-    out.number(number);
-  pack_before_sections(has_, out);
-  pack_behind_sections(has_, tail);
-  home_moves_.pack(tail);
-  return std::make_shared<SavedSite>(std::move(out.bytes), journal_.cut(std::move(memory)),
-                                     has_.slots(), std::move(tail.bytes));
-}
-
-std::string Site::save() {
-  const std::shared_ptr<SavedSite> saved = begin_saving(std::make_shared<store::TransferMemory>());
-  std::string all;
-  while (saved->append_piece(all)) {
-  }
-  return all;
-}
-
-bool Site::load(Bytes saved) {
-  Unpacker in(saved);
-  if (in.number() != kFormat) return false;
-  Slots own_slots = Progress::unpack(in);
-  std::set<std::string> given_up = unpack_names(in);
-  const Dot own = Dot::unpack(in);
-  const Time clock = in.number(UINT64_MAX / 2), stamp = in.number(UINT64_MAX / 2);
-  const auto own_database = in.number(UINT16_MAX), database = in.number(UINT16_MAX);
-  const bool has_seen_more = in.number(1) != 0;
-  std::optional<SlotState> state = SlotState::unpack(in);
-  if (!state) return false;
-  replace(*std::move(state));
-  own_slots_ = std::move(own_slots);
-  given_up_ = std::move(given_up);
-  home_moves_ = HomeMoves::unpack(in);
-  own_time_ = own.time;
-  writer_ = own.writer;
-  position_ = own.position;
-  clock_ = clock;
-  stamp_ = stamp;
-  own_database_ = static_cast<unsigned>(own_database);
-  database_ = static_cast<unsigned>(database);
-  has_seen_more_ = has_seen_more;
-  return true;
 }
 
 }  // namespace banyan::active

@@ -21,7 +21,7 @@ namespace banyan::active {
 struct SlotState {
   Slots slots{};  // those that `has` lacks are forgotten
   Progress has{}, trimmed{}, rested{};
-  std::vector<Section> sections{};
+  std::vector<Section> sections{};  // views of what was unpacked
   MergeState merge{};
   Traces traces{};
 
@@ -30,7 +30,8 @@ struct SlotState {
 
 class Site {
  public:
-  Site(std::string name, const HashSecret& secret);
+  Site(std::string name, const HashSecret& secret,
+       std::shared_ptr<Shelf> shelf = std::make_shared<Shelf>());
   Site(const Site&) = delete;
 
   const std::string& name() const { return name_; }
@@ -45,8 +46,9 @@ class Site {
   bool is_at_rest() const {
     return journal_.empty() && !merge_.has_repairs() && rested_ == trimmed_;
   }
-  std::size_t memory_bytes() const {
-    return journal_.memory_bytes() + merge_.memory_bytes() + traces_.memory_bytes();
+  // What it takes beside the shelf.
+  std::size_t heap_bytes() const {
+    return journal_.heap_bytes() + merge_.memory_bytes() + traces_.memory_bytes();
   }
   // The wall clock, or the time of the site that is furthest ahead of it.
   Time time_at(UnixMs now) const { return std::max(clock_, static_cast<Time>(now) * kTimePerMs); }
@@ -54,14 +56,21 @@ class Site {
 
   // ---- From the log. `entries`: whole ones.
   void read(Bytes entries);
-  // `memory` is charged for what leaves the journal before it is saved.
-  std::shared_ptr<SavedSite> begin_saving(std::shared_ptr<store::TransferMemory> memory);
-  std::string save();                          // all of that at once
-  bool load(Bytes saved);                      // into a new Site
-  std::string pack(const Slots& slots) const;  // a SlotState
+  // A replica that has no room for its journal turns some of it into traces, without its primary.
+  void trim_alone();
   // Some of what will be needed when a site returns. True if there is more to do.
   bool index_some(std::size_t bytes = 16 * 1024) { return !journal_.index(journal_.end(), bytes); }
   Histories::Garbage take_garbage() { return merge_.take_garbage(); }
+
+  // ---- In snapshots (site_saving.cc).
+  std::shared_ptr<SavedSite> begin_saving() const;
+  std::string save() const;  // all of that at once
+  // A new Site takes what was saved in parts, each of which has whole pieces. If one of these
+  // returns false, the Site is of no use.
+  bool load_part(Bytes part);
+  bool end_loading();
+  bool load(Bytes saved) { return load_part(saved) && end_loading(); }
+  std::string pack(const Slots& slots) const;  // a SlotState
 
   // ---- On a primary, which has read all of its log. What these write, it reads.
   static std::string stamp_text(Writer writer);  // for Log::stamp_with()
@@ -95,13 +104,15 @@ class Site {
   void read_own_slots(Unpacker in);
   void read_merged(Unpacker in, Bytes behind);
   void read_trim(Unpacker in);
+  void trim_front(const Progress& stable);
   void replace(SlotState state);
+  bool load_head(Unpacker& in);
   void pack_before_sections(const Slots& slots, Packer& out) const;
   void pack_behind_sections(const Slots& slots, Packer& out) const;
-  void add_own(Bytes raw, std::size_t bytes_left);
+  void add_own(Bytes raw);
   void end_own();
   void add_last();
-  std::optional<Position> take_part(Section part, Block& out);
+  std::optional<Position> take_part(const Section& part, Block& out);
   void finish(Block& out, Merge::Answers answers);
 
   const std::string name_;
@@ -123,6 +134,11 @@ class Site {
   bool has_seen_more_ = true;  // since its last write
   std::shared_ptr<const Progress> had_;
   std::optional<Section> open_;
+  std::string open_bytes_;
+
+  enum class Loading : std::uint8_t { head, sections, tail };
+  Loading loading_ = Loading::head;
+  std::string loaded_tail_;
 
   // The log.
   unsigned database_ = 0;

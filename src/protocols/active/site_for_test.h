@@ -2,6 +2,7 @@
 // core that reads the same log. Sites take each other's sections by a call.
 #pragma once
 
+#include "base/pages_for_test.h"
 #include "commands/keys.h"
 #include "commands/keys/families.h"
 #include "data/persist/value_commands.h"
@@ -28,12 +29,17 @@ class TestSite final : public Data {
     rules_.set_site_number(number);
     rules_.set_unlogged(merging_);
     context_.site = &rules_;
+    // In every other site, each volume of the journal counts as on disk as soon as it is full.
+    if (number % 2 == 1) {
+      shelf_->use_pages(make_test_pages);
+      shelf_->set_limit(0);
+    }
     start();
   }
   // Empty, as new.
   void start() {
     for (unsigned database = 0; database < 2; ++database) (void)keyspace_.detach(database);
-    set_site(std::make_unique<Site>(names_[number_], keyspace_.secret()));
+    set_site(std::make_unique<Site>(names_[number_], keyspace_.secret(), shelf_));
     replica_ = std::make_unique<Site>(names_[number_], keyspace_.secret());
     conflicts.clear();
     Site::write_own_slots(Slots::all(), false, *this);
@@ -50,6 +56,12 @@ class TestSite final : public Data {
 
   Site& site() { return *site_; }
   Peers& peers() { return *peers_; }
+  std::vector<Section> sections() const {
+    std::vector<Section> all;
+    for (auto number = site_->journal().first(); number < site_->journal().end(); ++number)
+      all.push_back(site_->journal().at(number));
+    return all;
+  }
   UnixMs& clock() { return context_.now; }
 
   // As a client. The reply as RESP.
@@ -70,7 +82,7 @@ class TestSite final : public Data {
   bool take(TestSite& other, std::size_t count = SIZE_MAX) {
     const Progress before = site_->has();
     Block out(*this);
-    for (const Section& section : other.site().journal().sections()) {
+    for (const Section& section : other.sections()) {
       if (section.lacking_in(site_->has()).empty()) continue;
       if (count-- == 0) break;
       Packer packed;
@@ -137,6 +149,9 @@ class TestSite final : public Data {
     logged_bytes += entry.size();
     site_->read(entry);
     replica_->read(entry);
+    while (const std::shared_ptr<Volume> volume = shelf_->begin_move())
+      shelf_->end_move(*volume, true);
+    (void)shelf_->take_garbage();
     CHECK(site_->last_own() == replica_->last_own());
   }
   store::Keyspace& keyspace() override { return keyspace_; }
@@ -154,7 +169,7 @@ class TestSite final : public Data {
  private:
   void load(const std::string& saved) {
     for (auto* const each : {&site_, &replica_}) {
-      *each = std::make_unique<Site>(names_[number_], keyspace_.secret());
+      *each = std::make_unique<Site>(names_[number_], keyspace_.secret(), shelf_);
       CHECK((*each)->load(saved));
     }
     set_site(std::move(site_));
@@ -219,6 +234,7 @@ class TestSite final : public Data {
   commands::Context context_{.keyspace = keyspace_, .rng = Rng(1), .now = 1'700'000'000'000};
   commands::Session client_{.authenticated = true}, merging_{.authenticated = true};
   Rules rules_;
+  const std::shared_ptr<Shelf> shelf_ = std::make_shared<Shelf>();
   std::unique_ptr<Site> site_, replica_;
   std::optional<Peers> peers_;
 };

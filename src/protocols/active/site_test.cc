@@ -70,9 +70,10 @@ TEST(SavedSite, has_the_state_of_its_cut_whatever_happens_to_the_journal) {
     for (int i = 0; i < 200; ++i)
       run_commands(sites[0], "SET " + std::to_string(i) + " " + std::string(1000, 'x'));
     const std::string at_cut = sites[0].site().save();
-    const auto memory = std::make_shared<store::TransferMemory>();
-    std::shared_ptr<SavedSite> saved = sites[0].site().begin_saving(memory);
-    EXPECT_EQ(memory->bytes(), 0U);
+    Shelf& shelf = sites[0].site().journal().shelf();
+    const std::size_t bytes = shelf.heap_bytes();
+    std::shared_ptr<SavedSite> saved = sites[0].site().begin_saving();
+    EXPECT_EQ(shelf.heap_bytes(), bytes);
     std::string written;
     ASSERT_TRUE(saved->append_piece(written));
     EXPECT_LT(written.size(), at_cut.size() / 4);
@@ -81,7 +82,9 @@ TEST(SavedSite, has_the_state_of_its_cut_whatever_happens_to_the_journal) {
     }
     EXPECT_TRUE(written == at_cut);
     saved.reset();
-    EXPECT_EQ(memory->bytes(), 0U);
+    sites[0].start();
+    shelf.sweep();
+    EXPECT_EQ(shelf.heap_bytes(), 0U);
   }
 }
 

@@ -39,8 +39,7 @@ void Site::write_forget(const Slots& slots, Data& data) {
 
 void Site::write_given_up(const std::set<std::string>& sites, Data& data) {
   Packer out;
-  out.number(sites.size());
-  for (const std::string& name : sites) out.text(name);
+  pack_names(sites, out);
   write_note(Note::given_up, out.bytes, data);
 }
 
@@ -94,11 +93,11 @@ Site::Verdict Site::take(const Section& section, const Slots& slots, Block& out)
   for (const Progress::Span& span : lacking.spans())
     parts[std::max(section.from, span.seen.of(section.writer))].append({span.first, span.last});
   for (const auto& [from, part_slots] : parts) {
-    Section part = section.narrowed(part_slots, from);
+    const Section part = section.narrowed(part_slots, from);
     const Progress needed = part.needed();
     if (!has_.has(needed)) return Verdict::early;
     if (!needed.has(trimmed_.only(part_slots))) return Verdict::too_old;
-    std::optional<Position> end = take_part(std::move(part), out);
+    std::optional<Position> end = take_part(part, out);
     if (!end) return Verdict::busy;
     while (*end < section.to)
       end = take_part(section.narrowed(part_slots, *end), out).value_or(*end);
@@ -107,12 +106,13 @@ Site::Verdict Site::take(const Section& section, const Slots& slots, Block& out)
 }
 
 // Returns the position up to which it has taken it; none if the merge is busy.
-std::optional<Position> Site::take_part(Section part, Block& out) {
-  const Section& section = journal_.append(std::move(part));
+std::optional<Position> Site::take_part(const Section& part, Block& out) {
+  journal_.append(part);
   Block outcome(out.data());
   Merge::Taken taken = merge_.take_last(has_, &outcome);
   if (taken.is_busy) return journal_.drop_last(), std::nullopt;
   add_last();
+  const Section section = journal_.last();  // the merge may have cut it
   Packer note;
   section.pack(note, !taken.is_verbatim);
   note.number(taken.is_verbatim ? section.bytes.size() : 0);

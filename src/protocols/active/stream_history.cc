@@ -108,7 +108,7 @@ std::optional<Conflict> StreamHistory::take(const Write& write, const Edit& edit
     if (!is_shown) changed_.insert(id);
     if (edit.action != Edit::Action::put) continue;
     if (trim_ && id < trim_->second) trim_.reset();
-    const Kept added{by.dot, cell.value, by.section->site};
+    const Kept added{by.dot, cell.value, by.site};
     for (const Kept& other : entries_[id])
       if (const Kept& lost = other.dot < added.dot ? other : added;
           fields_of(other.command) != fields_of(added.command))

@@ -85,6 +85,9 @@ void MigrationSource::report_copy() {
   if (!attempt_ || !attempt_->stream) return;
   const SlotStream& stream = *attempt_->stream;
   if (!stream.result()) return tell(moving::CopyFailed{stream.result().error().describe()});
+  if (const Result<> checked = node_.active_site().check_export();
+      !checked && !attempt_->has_sent_site)
+    return tell(moving::CopyFailed{std::string(checked.error().text())});
   if (stream.is_copied() && !std::exchange(attempt_->is_copy_told, true)) tell(moving::Copied{});
 }
 

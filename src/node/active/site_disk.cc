@@ -1,0 +1,85 @@
+#include "node/active/site_disk.h"
+
+#include "node/clients/worker.h"
+
+namespace banyan::node {
+
+SiteDisk::SiteDisk(Node& node) : node_(node) {
+  if (node.env().has_threads()) thread_ = &node.env().start_worker("journal");
+  shelf_->set_limit(static_cast<std::size_t>(node.settings().replication.active_backlog_bytes));
+}
+
+void SiteDisk::offload(Task work, Task done) {
+  Loop& main = node_.env().main_loop();
+  if (thread_ == nullptr) return main.offload(std::move(work), std::move(done));
+  thread_->post([&main, work = std::move(work), done = std::move(done)]() mutable {
+    work();
+    main.post(std::move(done));
+  });
+}
+
+bool SiteDisk::may_move() const {
+  return node_.settings().replication.active_backlog_disk_bytes > 0 &&
+         (!has_failed_ || node_.env().main_loop().precise_now() >= retries_at_);
+}
+
+// A snapshot and a rewritten append-only file each contain the journal, so room is left for both.
+std::function<Result<>()> SiteDisk::move_of(const std::shared_ptr<active::Volume>& volume) const {
+  return [volume, directory = node_.settings().persistence.directory,
+          reserve = 2 * shelf_->disk_bytes() + node_.env().allocated_bytes()] {
+    return volume->pages->move_to_disk(volume->used, directory, reserve);
+  };
+}
+
+void SiteDisk::end_move(active::Volume& volume, const Result<>& result) {
+  constexpr Duration kRetryPause = 5s;
+  shelf_->end_move(volume, result.has_value());
+  retries_at_ = node_.env().main_loop().precise_now() + kRetryPause;
+  if (std::exchange(has_failed_, !result) == !result) return;
+  if (result) return node_.logger().notice("The journal of this site continues on disk again.");
+  node_.logger().warning(
+      "The journal of this site cannot continue on disk: {}. If it outgrows the memory that "
+      "active-backlog-size allows, a site that lacks its writes will need a full copy.",
+      result.error().describe());
+}
+
+void SiteDisk::move_some(std::size_t other_bytes) {
+  if (active::Volumes garbage = shelf_->take_garbage(); !garbage.empty())
+    offload([garbage = std::move(garbage)]() mutable { garbage.clear(); }, [] {});
+  if (is_moving_ || shelf_->excess(other_bytes) == 0 || !may_move()) return;
+  std::shared_ptr<active::Volume> volume = shelf_->begin_move();
+  if (volume == nullptr) return;
+  is_moving_ = true;
+  const auto result = std::make_shared<Result<>>();
+  offload([result, move = move_of(volume)] { *result = move(); },
+          [this, result, volume] {
+            const Worker::Inside inside(node_.main_worker());
+            is_moving_ = false;
+            end_move(*volume, *result);
+          });
+}
+
+bool SiteDisk::is_behind(std::size_t other_bytes) const {
+  constexpr std::size_t kWaitingBytesMax = 16 * 1024 * 1024;
+  return shelf_->excess(other_bytes) > kWaitingBytesMax && may_move();
+}
+
+void SiteDisk::catch_up(std::size_t other_bytes) {
+  while (is_behind(other_bytes))
+    if (const std::shared_ptr<active::Volume> volume = shelf_->begin_move())
+      end_move(*volume, move_of(volume)());
+  (void)shelf_->take_garbage();
+}
+
+void SiteDisk::tick() {
+  shelf_->set_limit(static_cast<std::size_t>(node_.settings().replication.active_backlog_bytes));
+  shelf_->sweep();
+  if (active::Volumes idle = shelf_->take_idle(); !idle.empty())
+    offload(
+        [idle = std::move(idle)] {
+          for (const std::shared_ptr<active::Volume>& volume : idle) volume->pages->release();
+        },
+        [] {});
+}
+
+}  // namespace banyan::node

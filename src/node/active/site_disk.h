@@ -1,0 +1,40 @@
+// SiteDisk: moves volumes of the journal to disk when it outgrows active-backlog-size
+// (protocols/active/shelf.h).
+//
+// Threads   The main worker's, inside the gate. A thread of its own waits for the disk.
+// Failure   A failed move is logged, and tried again some seconds later. Meanwhile the journal
+//           grows in memory, until the site trims it.
+#pragma once
+
+#include "node/node.h"
+#include "protocols/active/shelf.h"
+
+namespace banyan::node {
+
+class SiteDisk {
+ public:
+  explicit SiteDisk(Node& node);
+
+  const std::shared_ptr<active::Shelf>& shelf() const { return shelf_; }
+  // In these calls, `other_bytes` is memory outside the shelf that counts for the backlog.
+  void move_some(std::size_t other_bytes);
+  // While data are loaded, the caller waits for the disk if that has fallen behind.
+  void catch_up(std::size_t other_bytes);
+  // True if the disk works, but has fallen behind. Whatever can wait should then wait.
+  bool is_behind(std::size_t other_bytes) const;
+  void tick();
+
+ private:
+  bool may_move() const;
+  std::function<Result<>()> move_of(const std::shared_ptr<active::Volume>& volume) const;
+  void end_move(active::Volume& volume, const Result<>& result);
+  void offload(Task work, Task done);
+
+  Node& node_;
+  const std::shared_ptr<active::Shelf> shelf_ = std::make_shared<active::Shelf>();
+  Loop* thread_ = nullptr;
+  bool is_moving_ = false, has_failed_ = false;
+  Instant retries_at_{};
+};
+
+}  // namespace banyan::node

@@ -1,0 +1,275 @@
+// The index of a Journal.
+#include <bit>
+
+#include "base/touch.h"
+#include "protocols/active/journal.h"
+
+namespace banyan::active {
+
+constexpr std::uint32_t kAlikeMax = (1U << 28) - 1, kTagMax = (1U << 29) - 1;
+constexpr std::uint32_t kPlainSet = 4;
+
+// Writes of the same kind from 1 to 3 commute.
+static std::uint32_t kind_of(const Write& write) {
+  switch (write.name) {
+    case short_name("incr"):
+    case short_name("incrby"):
+    case short_name("decr"):
+    case short_name("decrby"):
+      return 1;
+    case short_name("hincrby"):
+      return 2;
+    case short_name("sadd"):
+      return 3;
+    case short_name("set"):
+      return write.note ? 0 : kPlainSet;
+    default:
+      return 0;
+  }
+}
+
+void Journal::drop_index() {
+  places_ = decltype(places_)(places_.end());
+  index_room_.close();
+  flushes_.clear();
+  functions_.clear();
+  shards_.clear();
+  bucket_bytes_ = 0;
+}
+
+bool Journal::index(Number end, std::size_t bytes) {
+  std::size_t done = 0;
+  SomeKeys some;
+  linked_from_ = UINT64_MAX;
+  for (indexed_ = std::max(indexed_, first()); indexed_ < end && done < bytes; ++indexed_) {
+    const Section section = at(indexed_);
+    find_some_keys(section, some);
+    (void)prefetch(some, UINT64_MAX);
+    Writes writes(section);
+    while (const Write* const write = writes.next()) {
+      if (write->is_flush()) add_flush(indexed_, *write);
+      if (write->is_function()) functions_.push_back(add_place(indexed_, *write, {}));
+      const Write::Keys keys = write->is_message() ? Write::Keys() : write->keys();
+      for (std::size_t i = keys.first; i != 0 && i < write->words.size(); i += keys.step)
+        add(indexed_, *write, write->words[i]);
+    }
+    done += section.memory_bytes();
+    sections_.pass(indexed_);
+  }
+  return indexed_ >= end;
+}
+
+Time Journal::unindexed_time() const {
+  const Number next = std::max(indexed_, first());
+  if (next == end()) return 0;
+  const Time latest = sections_.header(end() - 1).time;
+  return latest - std::min(sections_.header(next).time, latest);
+}
+
+void Journal::take_over_last(Number unseen) {
+  indexed_ = end();
+  linked_from_ = unseen;
+}
+
+// True if the index has this write on disk, and it belongs to a section before `from`. The disk is
+// not read for that, so the answer may be false for a write that is just before `from`.
+bool Journal::is_on_disk_before(Ref ref, Number from) const {
+  const Place* const bound = places_.bound_on_disk(ref);
+  return bound != nullptr && number_of(*bound) < from;
+}
+
+// One key in two databases never has one tag.
+std::pair<std::size_t, std::uint32_t> Journal::hash_of(unsigned database, Bytes key) const {
+  const std::uint64_t hash = hash_bytes(key, secret_);
+  return {(hash >> 32) % kShards, (static_cast<std::uint32_t>(hash) + database) & kTagMax};
+}
+
+// Buckets hold the low bits of refs.
+Journal::Ref Journal::ref_in(const Bucket& bucket) const {
+  const std::uint32_t back = static_cast<std::uint32_t>(places_.end()) - bucket.ref;
+  const bool is_used = bucket.ref != 0 && back != 0 && back <= places_.end() - places_.first();
+  return is_used ? places_.end() - back : 0;
+}
+
+// Keys whose writes were all trimmed stay until then.
+void Journal::grow(Shard& shard) {
+  bucket_bytes_ -= shard.buckets.size() * sizeof(Bucket);
+  std::erase_if(shard.buckets, [&](const Bucket& each) { return ref_in(each) == 0; });
+  shard.used = shard.buckets.size();
+  std::vector<Bucket> buckets(std::bit_ceil(std::max<std::size_t>(8, shard.used * 2)));
+  for (const Bucket& bucket : shard.buckets) {
+    std::size_t at = bucket.tag & (buckets.size() - 1);
+    while (buckets[at].ref != 0) at = (at + 1) & (buckets.size() - 1);
+    buckets[at] = bucket;
+  }
+  bucket_bytes_ += buckets.size() * sizeof(Bucket);
+  shard.buckets = std::move(buckets);
+}
+
+// Step by step for all keys, so that their waits for memory overlap.
+bool Journal::prefetch(const SomeKeys& keys, Number from) const {
+  if (shards_.empty()) return false;
+  for (const auto& [database, key] : keys) {
+    const auto [number, tag] = hash_of(database, key);
+    const std::vector<Bucket>& buckets = shards_[number].buckets;
+    if (!buckets.empty()) prefetch_line(&buckets[tag & (buckets.size() - 1)]);
+  }
+  const auto is_wanted = [&](Ref ref) { return is_kept(ref) && !is_on_disk_before(ref, from); };
+  std::vector<Ref> refs, earlier;
+  refs.reserve(keys.size());
+  for (const auto& [database, key] : keys)
+    if (const Ref ref = last_of(database, key); is_wanted(ref)) refs.push_back(ref);
+  for (int depth = 4; depth > 0; --depth) {
+    for (const Ref ref : refs) prefetch_line(&place(ref));
+    for (const Ref ref : refs) prefetch_line(&sections_.header(number_of(ref)));
+    if (from >= end() - 1) return false;
+    earlier.clear();
+    for (const Ref ref : refs) {
+      const char* const write = sections_.header(number_of(ref)).commands + place(ref).offset;
+      prefetch_line(write);
+      prefetch_line(write + 48);
+      if (is_wanted(before(ref))) earlier.push_back(before(ref));
+    }
+    refs.swap(earlier);
+  }
+  return !refs.empty();
+}
+
+Journal::Ref Journal::last_of(unsigned database, Bytes key) const {
+  const auto [number, tag] = hash_of(database, key);
+  if (shards_.empty() || shards_[number].buckets.empty()) return 0;
+  const std::vector<Bucket>& buckets = shards_[number].buckets;
+  for (std::size_t at = tag;; ++at) {
+    const Bucket& bucket = buckets[at & (buckets.size() - 1)];
+    if (bucket.ref == 0) return 0;
+    if (bucket.tag == tag) return ref_in(bucket);
+  }
+}
+
+Journal::Ref Journal::add(Number number, const Write& write, Bytes key) {
+  const auto [shard_number, tag] = hash_of(write.database, key);
+  shards_.resize(kShards);
+  Shard& shard = shards_[shard_number];
+  if (shard.used * 4 >= shard.buckets.size() * 3) grow(shard);
+  for (std::size_t at = tag;; ++at) {
+    Bucket& bucket = shard.buckets[at & (shard.buckets.size() - 1)];
+    if (bucket.ref != 0 && bucket.tag != tag) continue;
+    if (bucket.ref == 0) ++shard.used;
+    const std::uint32_t kind =
+        ref_in(bucket) == 0 || bucket.kind == kind_of(write) ? kind_of(write) : 0;
+    const Ref ref = add_place(number, write, bucket);
+    bucket = {tag & kTagMax, kind & 7, static_cast<std::uint32_t>(ref)};
+    return ref;
+  }
+}
+
+Journal::Ref Journal::add_flush(Number number, const Write& write) {
+  const bool is_of_all = write.name == short_name("flushall");
+  flushes_.push_back(
+      {add_place(number, write, {}), is_of_all ? std::nullopt : std::optional(write.database)});
+  return flushes_.back().ref;
+}
+
+Journal::Ref Journal::add_place(Number number, const Write& write, const Bucket& earlier) {
+  const SectionList::Header& section = sections_.header(number);
+  const Ref previous = ref_in(earlier);
+  Place added{.section = static_cast<std::uint32_t>(number),
+              .offset = static_cast<std::uint32_t>(write.raw.data() - section.commands),
+              .begin = static_cast<std::uint32_t>(write.position - write.raw.size() - section.from),
+              .previous = 0,
+              .other = 0,
+              .kind = kind_of(write) & 7,
+              .alike = kAlikeMax,
+              .has_seen_all = 0};
+  // In a bucket, 0 means that it is empty.
+  if (static_cast<std::uint32_t>(places_.end()) == 0) places_.push_back(added, index_room_);
+  if (previous != 0) {
+    added.previous = added.other = static_cast<std::uint32_t>(places_.end() - previous);
+    Number alike = 0;
+    if (is_on_disk_before(previous, linked_from_)) {
+      alike = number - number_of(*places_.bound_on_disk(previous));
+    } else {
+      const Place& last = place(previous);
+      if (sections_.header(number_of(last)).writer == section.writer)
+        added.other =
+            last.other != 0 && is_kept(previous - last.other) ? added.previous + last.other : 0;
+      alike = number - number_of(last) + (last.kind == added.kind ? last.alike : 0U);
+    }
+    if (earlier.kind != added.kind) added.alike = std::min<Number>(alike, kAlikeMax) & kAlikeMax;
+  }
+  places_.push_back(added, index_room_);
+  return places_.end() - 1;
+}
+
+// Of the first byte of the write, which a site has exactly if it has the write.
+Dot Journal::dot_of(Ref ref) const {
+  const SectionList::Header& section = sections_.header(number_of(ref));
+  return {section.time, section.writer, section.from + place(ref).begin + 1};
+}
+
+Writes Journal::writes_from(Ref ref, unsigned database) const {
+  const Number number = number_of(ref);
+  return {sections_.bytes(number).substr(place(ref).offset), database,
+          sections_.header(number).from + place(ref).begin};
+}
+
+bool Journal::has_many(Ref last, Number from) const {
+  constexpr std::size_t kMany = 256;
+  for (std::size_t left = kMany; left > 0; --left, last = before(last))
+    if (!is_within(last, from)) return false;
+  return true;
+}
+
+Journal::Unseen Journal::unseen_by(const Write& write, const Author& by, Ref last,
+                                   Number from) const {
+  for (auto flush = flushes_.rbegin(); flush != flushes_.rend() && is_within(flush->ref, from);
+       ++flush)
+    if (flush->empties(write.database) && !by.has_seen(dot_of(flush->ref))) return Unseen::other;
+  // With the last write of a writer it had seen the earlier ones.
+  for (Ref ref = last; is_within(ref, from); ref -= place(ref).other) {
+    if (!by.has_seen(dot_of(ref))) {
+      const bool are_alike = number_of(last) < from + place(last).alike;
+      const std::uint32_t kind = place(last).kind;
+      return are_alike && kind != 0 && kind != kPlainSet && kind == kind_of(write)
+                 ? Unseen::commuting
+                 : Unseen::other;
+    }
+    if (place(ref).other == 0 || place(ref).has_seen_all != 0) break;
+  }
+  return Unseen::none;
+}
+
+std::vector<Journal::Ref> Journal::chain(Ref last, Ref after, Number from,
+                                         unsigned database) const {
+  std::vector<Ref> refs;
+  for (Ref ref = last; ref > after && is_within(ref, from); ref -= place(ref).previous) {
+    refs.push_back(ref);
+    if (place(ref).previous == 0) break;
+  }
+  const std::size_t writes = refs.size();
+  for (auto flush = flushes_.rbegin();
+       flush != flushes_.rend() && flush->ref > after && is_within(flush->ref, from); ++flush)
+    if (flush->empties(database)) refs.push_back(flush->ref);
+  if (refs.size() > writes) std::ranges::sort(refs, std::greater());
+  return refs;
+}
+
+// Of the writes that one writer made in a row, only the last can be the latest.
+std::vector<Journal::Ref> Journal::rival_sets(Ref last, Number from, unsigned database) const {
+  constexpr std::size_t kRivalsMax = 16;
+  if (!is_within(last, from) || place(last).kind != kPlainSet ||
+      number_of(last) >= from + place(last).alike)
+    return {};
+  for (auto flush = flushes_.rbegin(); flush != flushes_.rend() && is_within(flush->ref, from);
+       ++flush)
+    if (flush->empties(database)) return {};
+  std::vector<Ref> refs;
+  for (Ref ref = last; is_within(ref, from); ref -= place(ref).other) {
+    if (refs.size() == kRivalsMax) return {};
+    refs.push_back(ref);
+    if (place(ref).other == 0 || sections_.header(number_of(ref)).is_latest) break;
+  }
+  return refs;
+}
+
+}  // namespace banyan::active

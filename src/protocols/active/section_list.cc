@@ -1,0 +1,129 @@
+#include "protocols/active/section_list.h"
+
+namespace banyan::active {
+
+const SectionList::Run& SectionList::run_of(Number number) const {
+  return *std::ranges::upper_bound(runs_, number, {}, &Run::end);
+}
+
+const SectionList::View& SectionList::view_of(const Header& header) const {
+  View& view = views_[header.view_number % views_.size()];
+  if (view.number == header.view_number) return view;
+  Unpacker in(Bytes(header.view, header.view_size));
+  view = {.number = header.view_number,
+          .site = in.text(),
+          .had = std::make_shared<Progress>(Progress::unpack(in))};
+  CHECK(in.is_good());
+  return view;
+}
+
+Bytes SectionList::bytes(Number number) const {
+  run_of(number).volume->note_read();
+  return header(number).bytes();
+}
+
+Section SectionList::at(Number number) const {
+  const Header& found = header(number);
+  const View& view = view_of(found);
+  return {.site = view.site,
+          .writer = found.writer,
+          .time = found.time,
+          .from = found.from,
+          .to = found.to,
+          .had = view.had,
+          .previous = found.previous,
+          .floor = found.floor,
+          .database = found.database,
+          .bytes = bytes(number)};
+}
+
+std::size_t SectionList::section_bytes_on_disk() const {
+  std::size_t bytes = 0;
+  for (const Run& run : runs_) bytes += run.volume->is_on_disk() ? run.bytes : 0;
+  return bytes;
+}
+
+void SectionList::push_back(const Section& section, Appender& appender) {
+  Header added = may_share_view_ ? header(end() - 1) : Header();
+  headers_.push_back(added, appender);  // which may allocate
+  bool shares = may_share_view_ && runs_.back().volume == appender.volume() &&
+                appender.has_room(section.bytes.size());
+  if (shares) {
+    const View& view = view_of(added);
+    shares = view.site == section.site && (view.had == section.had || *view.had == *section.had);
+  }
+  Packer packed;
+  if (!shares) {
+    packed.text(section.site);
+    section.had->pack(packed);
+  }
+  char* const room = appender.allocate(packed.bytes.size() + section.bytes.size());
+  char* const commands = std::ranges::copy(packed.bytes, room).out;
+  std::ranges::copy(section.bytes, commands);
+  if (!shares) {
+    added.view = room;
+    added.view_size = static_cast<std::uint32_t>(packed.bytes.size());
+    added.view_number = ++views_made_;
+    views_[views_made_ % views_.size()] = {views_made_, Unpacker(Bytes(room, commands)).text(),
+                                           section.had};
+  }
+  const Dot begin{section.time, section.writer, 0};
+  headers_.pushed() = {.writer = section.writer,
+                       .time = section.time,
+                       .previous = section.previous,
+                       .floor = section.floor,
+                       .from = section.from,
+                       .to = section.to,
+                       .commands = commands,
+                       .size = section.bytes.size(),
+                       .view = added.view,
+                       .view_number = added.view_number,
+                       .view_size = added.view_size,
+                       .database = static_cast<std::uint16_t>(section.database),
+                       .is_latest = begin >= latest_};
+  latest_ = std::max(latest_, begin);
+  may_share_view_ = true;
+  if (runs_.empty() || runs_.back().volume != appender.volume())
+    runs_.push_back({appender.volume(), 0, 0});
+  runs_.back().end = end();
+  runs_.back().bytes += section.memory_bytes();
+  bytes_ += section.memory_bytes();
+}
+
+void SectionList::remove_bytes(Run& run, std::size_t bytes) {
+  run.bytes -= bytes;
+  bytes_ -= bytes;
+}
+
+void SectionList::cut_back(std::size_t size, Position to, Appender& appender) {
+  Header& last = headers_.pushed();
+  remove_bytes(runs_.back(), last.size - size);
+  last.size = size;
+  last.to = to;
+  appender.take_back(last.commands + size);
+}
+
+void SectionList::pop_back(Appender& appender) {
+  const Header last = headers_.pushed();
+  headers_.pop_back();
+  const bool has_own_view = empty() || header(end() - 1).view_number != last.view_number;
+  appender.take_back(has_own_view ? last.view : last.commands);
+  may_share_view_ = !has_own_view;
+  remove_bytes(runs_.back(), Section::kHeaderBytes + last.size);
+  --runs_.back().end;
+  if (runs_.back().bytes == 0) runs_.pop_back();
+}
+
+void SectionList::pop_front() {
+  remove_bytes(runs_.front(), Section::kHeaderBytes + header(first()).size);
+  headers_.pop_front();
+  if (runs_.front().end == first()) runs_.pop_front();
+  if (empty()) may_share_view_ = false;
+}
+
+void SectionList::pass(Number number) const {
+  const Run& run = run_of(number);
+  if (run.end == number + 1 && run.volume->is_on_disk()) run.volume->pages->release();
+}
+
+}  // namespace banyan::active

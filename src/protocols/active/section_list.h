@@ -1,0 +1,85 @@
+// SectionList: sections in order, stored on the shelf (shelf.h).
+//
+// Invariants   The views of a stored section stay valid as long as some list has that section.
+// Cost         A copy shares the volumes, so a snapshot can hold one while the original goes on. A
+//              section takes about 90 bytes beside its commands.
+// Threads      None.
+#pragma once
+
+#include <array>
+
+#include "protocols/active/section.h"
+#include "protocols/active/shelved_queue.h"
+
+namespace banyan::active {
+
+class SectionList {
+ public:
+  using Number = std::uint64_t;
+
+  // All of a section but its site and what it had seen, which take time to unpack.
+  struct Header {
+    Writer writer;
+    Time time, previous, floor;
+    Position from, to;
+    const char* commands;
+    std::size_t size;
+    const char* view;  // the site and `had`, packed; neighbours share them
+    std::uint64_t view_number;
+    std::uint32_t view_size;
+    std::uint16_t database;
+    bool is_latest;  // no earlier section of the list has a later write
+
+    Bytes bytes() const { return {commands, size}; }
+  };
+
+  explicit SectionList(Number first = 0) : headers_(first) {}
+
+  Number first() const { return headers_.first(); }
+  Number end() const { return headers_.end(); }
+  bool empty() const { return headers_.empty(); }
+  const Header& header(Number number) const { return headers_[number]; }
+  Bytes bytes(Number number) const;
+  Section at(Number number) const;
+
+  // The sum of Section::memory_bytes(), for all sections or for those on disk.
+  std::size_t section_bytes() const { return bytes_; }
+  std::size_t section_bytes_on_disk() const;
+  std::size_t heap_bytes() const { return headers_.heap_bytes() + runs_.size() * sizeof(Run); }
+
+  // `appender` must be the same for all sections, and allocate nothing else before cut_back() or
+  // pop_back().
+  void push_back(const Section& section, Appender& appender);
+  void cut_back(std::size_t size, Position to, Appender& appender);
+  void pop_back(Appender& appender);
+  void pop_front();
+  // A reader that goes through the list calls this behind each section, so that the volumes which
+  // it has read from disk do not stay in the memory of the process.
+  void pass(Number number) const;
+
+ private:
+  struct Run {  // the sections in one volume
+    std::shared_ptr<Volume> volume;
+    Number end;
+    std::size_t bytes;
+  };
+  struct View {
+    std::uint64_t number = 0;
+    Bytes site{};
+    std::shared_ptr<const Progress> had{};
+  };
+
+  const Run& run_of(Number number) const;
+  const View& view_of(const Header& header) const;
+  void remove_bytes(Run& run, std::size_t bytes);
+
+  ShelvedQueue<Header, 64> headers_;
+  std::deque<Run> runs_;
+  std::size_t bytes_ = 0;
+  Dot latest_;
+  std::uint64_t views_made_ = 0;
+  bool may_share_view_ = false;        // of the last section
+  mutable std::array<View, 8> views_;  // that were unpacked recently
+};
+
+}  // namespace banyan::active

@@ -1,0 +1,104 @@
+#include "protocols/active/shelf.h"
+
+#include <algorithm>
+
+namespace banyan::active {
+
+namespace {
+
+constexpr std::size_t kVolumeBytesMin = 16 * 1024, kVolumeBytesMax = 8 * 1024 * 1024;
+constexpr std::size_t kHeapVolumesBytesMax = 32 * 1024 * 1024;
+
+std::size_t aligned(std::size_t size) { return (size + 7) / 8 * 8; }
+
+}  // namespace
+
+std::size_t& Shelf::bytes_of_kind(const Volume& volume) {
+  return volume.pages == nullptr ? heap_bytes_ : volume.is_on_disk() ? disk_bytes_ : page_bytes_;
+}
+
+// A volume that is made for one large section has some room left, because a merge may take back the
+// end of the section and append it again.
+std::shared_ptr<Volume> Shelf::open_volume(std::size_t least) {
+  sweep();
+  const std::size_t total = heap_bytes_ + page_bytes_ + disk_bytes_;
+  auto volume = std::make_shared<Volume>();
+  volume->capacity =
+      std::max(std::clamp(total / 8, kVolumeBytesMin, kVolumeBytesMax), least + least / 16);
+  if (make_pages_ != nullptr &&
+      heap_bytes_ + volume->capacity > std::min(limit_ / 4, kHeapVolumesBytesMax))
+    volume->pages = make_pages_(volume->capacity);
+  if (volume->pages == nullptr)  // NOLINTNEXTLINE(modernize-avoid-c-arrays): its size varies
+    volume->heap = std::make_unique_for_overwrite<char[]>(volume->capacity);
+  bytes_of_kind(*volume) += volume->capacity;
+  return volumes_.emplace_back(std::move(volume));
+}
+
+// A quarter of the limit is left for what is written while the disk catches up.
+std::size_t Shelf::excess(std::size_t other_bytes) const {
+  const std::size_t bytes = heap_bytes_ + page_bytes_ + other_bytes;
+  return std::min(movable_bytes_, bytes - std::min(bytes, limit_ / 4 * 3));
+}
+
+std::shared_ptr<Volume> Shelf::begin_move() {
+  sweep();
+  const auto found = std::ranges::find_if(volumes_, [](const std::shared_ptr<Volume>& volume) {
+    return volume->pages != nullptr && volume->state == Volume::State::full;
+  });
+  if (found == volumes_.end()) return nullptr;
+  (*found)->state = Volume::State::moving;
+  movable_bytes_ -= (*found)->capacity;
+  return *found;
+}
+
+void Shelf::end_move(Volume& volume, bool has_moved) {
+  page_bytes_ -= volume.capacity;
+  volume.state = has_moved ? Volume::State::on_disk : Volume::State::full;
+  bytes_of_kind(volume) += volume.capacity;
+  if (!has_moved) movable_bytes_ += volume.capacity;
+}
+
+void Shelf::sweep() {
+  volumes_.remove_if([&](const std::shared_ptr<Volume>& volume) {
+    if (volume.use_count() > 1) return false;
+    bytes_of_kind(*volume) -= volume->capacity;
+    if (volume->pages == nullptr) return true;
+    if (!volume->is_on_disk()) movable_bytes_ -= volume->capacity;
+    garbage_.push_back(volume);
+    return true;
+  });
+}
+
+Volumes Shelf::take_idle() {
+  Volumes idle;
+  for (const std::shared_ptr<Volume>& volume : volumes_)
+    if (volume->is_on_disk() && volume->rounds_left > 0 && --volume->rounds_left == 0)
+      idle.push_back(volume);
+  return idle;
+}
+
+bool Appender::has_room(std::size_t size) const {
+  return open_ != nullptr && aligned(open_->used) + size <= open_->capacity;
+}
+
+char* Appender::allocate(std::size_t size) {
+  if (!has_room(size)) {
+    close();
+    open_ = shelf_.open_volume(size);
+  }
+  char* const room = open_->data() + aligned(open_->used);
+  open_->used = aligned(open_->used) + size;
+  return room;
+}
+
+// Pages that were never written take neither memory nor disk, so they stop counting.
+void Appender::close() {
+  const std::shared_ptr<Volume> volume = std::exchange(open_, nullptr);
+  if (volume == nullptr) return;
+  volume->state = Volume::State::full;
+  if (volume->pages == nullptr) return;
+  shelf_.page_bytes_ -= std::exchange(volume->capacity, volume->used) - volume->used;
+  shelf_.movable_bytes_ += volume->used;
+}
+
+}  // namespace banyan::active

@@ -1,0 +1,93 @@
+// Shelf: the memory of a node's journal, in volumes that can be moved to disk.
+//
+// How it works An Appender fills one volume after the other. The first volumes come from the heap,
+//              so a short journal costs no system calls. Further ones are Pages (base/pages.h),
+//              which keep their address when they are moved, so views of them stay valid. The shelf
+//              frees a volume when nobody else holds it.
+// Threads      None. The owner may move and release Pages on another thread.
+// Failure      A volume that cannot be moved stays in memory.
+#pragma once
+
+#include <list>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "base/pages.h"
+
+namespace banyan::active {
+
+struct Volume {
+  enum class State : std::uint8_t { open, full, moving, on_disk };
+
+  char* data() const { return pages != nullptr ? pages->data() : heap.get(); }
+  bool is_on_disk() const { return state == State::on_disk; }
+  void note_read() { rounds_left = 3; }
+
+  std::unique_ptr<char[]> heap{};  // NOLINT(modernize-avoid-c-arrays): its size varies
+  std::unique_ptr<Pages> pages{};
+  std::size_t capacity = 0, used = 0;
+  State state = State::open;
+  unsigned rounds_left = 0;  // calls of Shelf::take_idle() until it counts as idle
+};
+using Volumes = std::vector<std::shared_ptr<Volume>>;
+
+class Shelf {
+ public:
+  // Until this is called, all volumes come from the heap.
+  void use_pages(MakePages make) { make_pages_ = make; }
+  // Volumes are moved before the journal takes more memory than this.
+  void set_limit(std::size_t bytes) { limit_ = bytes; }
+  std::size_t limit() const { return limit_; }
+
+  std::size_t heap_bytes() const { return heap_bytes_; }
+  std::size_t page_bytes() const { return page_bytes_; }  // that are still in memory
+  std::size_t disk_bytes() const { return disk_bytes_; }
+
+  // The bytes that should be moved. `other_bytes` is memory that counts for the limit too.
+  std::size_t excess(std::size_t other_bytes) const;
+  // Returns the oldest volume that can be moved, or null. The caller moves it, and then calls
+  // end_move().
+  std::shared_ptr<Volume> begin_move();
+  void end_move(Volume& volume, bool has_moved);
+
+  // Frees the volumes that nobody holds. Those with Pages are left for take_garbage().
+  void sweep();
+  Volumes take_garbage() { return std::exchange(garbage_, {}); }
+  // The volumes on disk that were read some calls ago, and not since. The caller releases them.
+  Volumes take_idle();
+
+ private:
+  friend class Appender;
+  std::shared_ptr<Volume> open_volume(std::size_t least);
+  std::size_t& bytes_of_kind(const Volume& volume);
+
+  MakePages make_pages_ = nullptr;
+  std::size_t limit_ = SIZE_MAX;
+  std::list<std::shared_ptr<Volume>> volumes_;  // the oldest first
+  Volumes garbage_;
+  std::size_t heap_bytes_ = 0, page_bytes_ = 0, disk_bytes_ = 0;
+  std::size_t movable_bytes_ = 0;  // of page_bytes_
+};
+
+class Appender {
+ public:
+  explicit Appender(Shelf& shelf) : shelf_(shelf) {}
+  Appender(const Appender&) = delete;
+  Appender& operator=(const Appender&) = delete;
+  ~Appender() { close(); }
+
+  // Returns room in volume(), aligned for numbers. It may be written until the next call.
+  char* allocate(std::size_t size);
+  // Takes back what follows `end` in the last allocation.
+  void take_back(const char* end) { open_->used = static_cast<std::size_t>(end - open_->data()); }
+  bool has_room(std::size_t size) const;
+  const std::shared_ptr<Volume>& volume() const { return open_; }
+  void close();
+
+ private:
+  Shelf& shelf_;
+  std::shared_ptr<Volume> open_;
+};
+
+}  // namespace banyan::active

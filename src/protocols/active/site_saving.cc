@@ -1,0 +1,120 @@
+// How a Site is written to a snapshot or sent to another node, and read again.
+#include "protocols/active/site.h"
+
+namespace banyan::active {
+
+static constexpr std::uint64_t kFormat = 1;
+
+void Site::pack_before_sections(const Slots& slots, Packer& out) const {
+  slots.slots().pack(out);
+  for (const Progress* const progress : {&has_, &trimmed_, &rested_})
+    progress->only(slots).pack(out);
+}
+
+void Site::pack_behind_sections(const Slots& slots, Packer& out) const {
+  out.number(0);
+  merge_.pack(out, slots);
+  traces_.pack(out, slots);
+}
+
+std::string Site::pack(const Slots& slots) const {
+  Packer out;
+  pack_before_sections(slots, out);
+  for (Journal::Number number = journal_.first(); number < journal_.end(); ++number)
+    pack_listed(journal_.at(number), slots, out);
+  pack_behind_sections(slots, out);
+  return std::move(out.bytes);
+}
+
+static SlotState unpack_before_sections(Unpacker& in) {
+  return {.slots = Progress::unpack(in),
+          .has = Progress::unpack(in),
+          .trimmed = Progress::unpack(in),
+          .rested = Progress::unpack(in)};
+}
+
+std::optional<SlotState> SlotState::unpack(Unpacker& in) {
+  SlotState state = unpack_before_sections(in);
+  while (in.number(1) != 0)
+    state.sections.push_back(
+        Section::unpack(in, state.sections.empty() ? nullptr : &state.sections.back()));
+  state.merge = MergeState::unpack(in);
+  state.traces = Traces::unpack(in);
+  return in.is_good() ? std::optional(std::move(state)) : std::nullopt;
+}
+
+std::shared_ptr<SavedSite> Site::begin_saving() const {
+  Packer out, tail;
+  out.number(kFormat);
+  own_slots_.pack(out);
+  pack_names(given_up_, out);
+  last_own().pack(out);
+  for (const std::uint64_t number : {clock_, stamp_}) out.number(number);
+  for (const unsigned number : {own_database_, database_, has_seen_more_ ? 1U : 0U})
+    out.number(number);
+  pack_before_sections(has_, out);
+  pack_behind_sections(has_, tail);
+  home_moves_.pack(tail);
+  return std::make_shared<SavedSite>(std::move(out.bytes), journal_.sections(), has_.slots(),
+                                     std::move(tail.bytes));
+}
+
+std::string Site::save() const {
+  const std::shared_ptr<SavedSite> saved = begin_saving();
+  std::string all;
+  while (saved->append_piece(all)) {
+  }
+  return all;
+}
+
+bool Site::load_head(Unpacker& in) {
+  if (in.number() != kFormat) return false;
+  Slots own_slots = Progress::unpack(in);
+  std::set<std::string> given_up = unpack_names(in);
+  const Dot own = Dot::unpack(in);
+  const Time clock = in.number(UINT64_MAX / 2), stamp = in.number(UINT64_MAX / 2);
+  const auto own_database = in.number(UINT16_MAX), database = in.number(UINT16_MAX);
+  const bool has_seen_more = in.number(1) != 0;
+  SlotState state = unpack_before_sections(in);
+  if (!in.is_good()) return false;
+  replace(std::move(state));
+  own_slots_ = std::move(own_slots);
+  given_up_ = std::move(given_up);
+  own_time_ = own.time;
+  writer_ = own.writer;
+  position_ = own.position;
+  clock_ = clock;
+  stamp_ = stamp;
+  own_database_ = static_cast<unsigned>(own_database);
+  database_ = static_cast<unsigned>(database);
+  has_seen_more_ = has_seen_more;
+  return true;
+}
+
+bool Site::load_part(Bytes part) {
+  Unpacker in(part);
+  if (loading_ == Loading::head && !load_head(in)) return false;
+  loading_ = std::max(loading_, Loading::sections);
+  while (loading_ == Loading::sections && !in.is_at_end()) {
+    if (in.number(1) == 0)
+      loading_ = Loading::tail;
+    else if (const Section section = Section::unpack(in); in.is_good())
+      journal_.append(section);
+  }
+  loaded_tail_ += in.rest();
+  return in.is_good();
+}
+
+bool Site::end_loading() {
+  const std::string tail = std::exchange(loaded_tail_, {});
+  Unpacker in(tail);
+  MergeState merge = MergeState::unpack(in);
+  const Traces traces = Traces::unpack(in);
+  if (loading_ != Loading::tail || !in.is_good()) return false;
+  merge_.replace(has_, std::move(merge));
+  traces_.merge(traces.only(has_));
+  home_moves_ = HomeMoves::unpack(in);
+  return true;
+}
+
+}  // namespace banyan::active
