@@ -1,14 +1,15 @@
 // Property: nothing that another site sends, and no state in a log or a snapshot, ends a site; and
 // what a site has saved can be loaded.
 //
-// The first byte says what the rest is: a section, standings, a report or a compressed message; a
-// saved state or traces; a log; or lines of commands, for which a section is made that is
+// The first byte says what the rest is: a section; standings, a report, a compressed message or a
+// copy; a saved state or traces; a log; or lines of commands, for which a section is made that is
 // concurrent with some writes of this site.
 #include <cstdint>
 #include <ranges>
 
 #include "protocols/active/compression.h"
 #include "protocols/active/site_for_test.h"
+#include "protocols/active/streamed_copy.h"
 
 using namespace banyan;
 using namespace banyan::active;
@@ -51,6 +52,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
       (void)make_plan(Standing::unpack(in), Standing::unpack(in), true);
       (void)site.peers().hear("b", Report::unpack(in));
       (void)uncompressed(std::string(input));
+      (void)read_copy(input, {});
+      (void)StreamedCopy({}).add(input);
       CHECK(uncompressed(compressed("1" + std::string(input))) == "1" + std::string(input));
       break;
     case 2:

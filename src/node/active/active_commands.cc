@@ -115,6 +115,18 @@ Result<> home(Call& call) {
   return {};
 }
 
+Result<> homes(Call& call) {
+  const config::ActiveSite& settings = node_of(call).settings().replication.active;
+  if (settings.name.empty()) return fail("This server has no active-site.");
+  call.reply.array(1 + 2 * settings.homes.size());
+  call.reply.bulk(settings.name);
+  for (const config::ActiveSite::Home& each : settings.homes) {
+    call.reply.bulk(each.pattern);
+    call.reply.bulk(each.site);
+  }
+  return {};
+}
+
 Result<> conflicts(Call& call) {
   std::int64_t count = 10;
   if (call.size() > 3) return fail(Errc::syntax);
@@ -170,6 +182,15 @@ constexpr CommandSpec kSubcommands[] = {
      .flags = kWaiting | Flag::stale,
      .syntax = "pattern site",
      .run = home},
+    {.name = "active|homes",
+     .summary = "The name of this site, and the patterns of keys that have a home.",
+     .complexity = "O(N) with N patterns",
+     .since = "7.2.0",
+     .group = Group::server,
+     .arity = exactly(2),
+     .flags = Flag::no_script | Flag::stale,
+     .categories = Category::connection,
+     .run = homes},
     {.name = "active|peer",
      .summary = "What active sites ask each other.",
      .complexity = "Depends on the request.",

@@ -47,9 +47,10 @@ std::string ActiveSite::info() {
   int number = 0;
   for (SitePeer& peer : peers_) {
     if (peer.state() < (worst != nullptr ? worst->state() : SiteLink::State::online)) worst = &peer;
-    peers += fmt::format("active_peer{}:name={},state={},lag_ms={},unsent_bytes={},skew_ms={}\r\n",
-                         number++, peer.name(), peer.state_name(), peer.lag_ms(),
-                         peer.unsent_bytes(), peer.skew_ms());
+    peers += fmt::format(
+        "active_peer{}:name={},state={},lag_ms={},unsent_bytes={},skew_ms={},protocol={}\r\n",
+        number++, peer.name(), peer.state_name(), peer.lag_ms(), peer.unsent_bytes(),
+        peer.skew_ms(), peer.protocol());
   }
   std::string out = fmt::format(
       "active_site:{}\r\nactive_state:{}\r\n{}active_fresh_bytes:{}\r\nactive_index_bytes:{}\r\n"

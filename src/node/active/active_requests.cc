@@ -2,7 +2,9 @@
 //
 //   NODES site                                  the nodes of this site, with their slots
 //   FOLLOW from standing site names databases   a Plan; then this client may PULL (site_feeds.h)
-//   COPY from standing digests                  some slots, then the functions; or nothing
+//   COPY from standing digests                  some slots, then the functions; or nothing. For a
+//                                               large slot, its first part (slot_senders.h)
+//   PART                                        the next part
 //   COMPARE keys                                those that differ (site_check.h)
 #include <fmt/format.h>
 
@@ -53,7 +55,8 @@ void ActiveSite::serve(const DeferredReply& client, std::span<const std::string>
   if (!leads_) return answer_error(client, "TRYAGAIN This server is not a primary.", true);
   if (is("PULL", 0)) return feeds_->pull(client);
   if (is("FOLLOW", 5)) return answer_peer(client, begin_feed(client.id, words));
-  if (is("COPY", 3)) return answer_peer(client, make_copy(client.id, words));
+  if (is("COPY", 3)) return send_copy(client, words);
+  if (is("PART", 0)) return senders_->ask(client);
   if (is("COMPARE", 1))
     return answer_peer<std::string>(client, SiteCheck::compare(*context_, words[1]));
   answer_error(client, "ERR syntax error");
@@ -76,6 +79,11 @@ Result<active::Standing> ActiveSite::admit(std::span<const std::string> words) {
   active::Unpacker in(words[2]);
   active::Standing standing = active::Standing::unpack(in);
   if (!in.is_good()) return fail("The sites have different versions");
+  if (!standing.protocol())
+    return fail(fmt::format(
+        "{} speaks versions {} to {} of the protocol between sites, and {} speaks {} to {}",
+        data().site().name(), active::kOldestProtocol, active::kNewestProtocol, words[1],
+        standing.oldest_protocol, standing.newest_protocol));
   welcome(words[1]);
   return standing;
 }
@@ -98,35 +106,48 @@ Result<std::string> ActiveSite::begin_feed(std::uint64_t client,
   TRY(const active::Standing asking, admit(words));
   const active::Plan plan =
       active::make_plan(asking, context_->standing(asking.has, words[1]), words[1] > name);
-  feeds_->follow(client, words[1], asking.has.only(plan.follow));
+  feeds_->follow(client, words[1], *asking.protocol(), asking.has.only(plan.follow));
   active::Packer out;
   for (const active::Slots* const slots : {&plan.shared, &plan.follow, &plan.copy, &plan.refused})
     slots->pack(out);
+  out.number(*asking.protocol());
   return std::move(out.bytes);
 }
 
-Result<std::vector<std::string>> ActiveSite::make_copy(std::uint64_t client,
-                                                       std::span<const std::string> words) {
-  TRY(const active::Standing asking, admit(words));
+void ActiveSite::send_copy(const DeferredReply& client, std::span<const std::string> words) {
+  const Result<active::Standing> asking = admit(words);
+  if (!asking) return answer_error(client, asking.error().reply_line());
   const bool has_later_name = words[1] > data().site().name();
   // Two sites never copy a slot from each other.
-  if (has_later_name && !context_->copying.only(asking.has).empty()) context_->copier->end_copy();
+  if (has_later_name && !context_->copying.only(asking->has).empty()) context_->copier->end_copy();
   std::vector<std::string> reply;
-  if (!context_->prepare_copy()) return reply;
-  data().alone([&] {
-    const active::Plan plan =
-        active::make_plan(asking, context_->standing(asking.has, words[1]), has_later_name);
-    if (plan.copy.empty()) return;
-    reply.push_back(
-        active::make_copy(data().site(), plan.copy, words[3], context_->copy_bytes(), data()));
-    context_->sent_copies.try_emplace(client, data()).first->second.set(4 * reply[0].capacity());
-    reply[0] = context_->for_sending(std::move(reply[0]));
-    for (const auto& [name, library] : node_.shared().functions.all())
-      reply.push_back(library->text);
-    for (SitePeer& peer : peers_)
-      for (SiteLink& link : peer.links())
-        if (peer.name() == words[1]) link.stop_following(plan.copy);
-  });
+  bool is_streamed = false;
+  if (context_->prepare_copy())
+    data().alone([&] {
+      const active::Slots slots =
+          active::make_plan(*asking, context_->standing(asking->has, words[1]), has_later_name)
+              .copy;
+      if (slots.empty()) return;
+      const active::Slot first = slots.spans()[0].first;
+      is_streamed = asking->protocol() >= 2 && active::is_large(first, data());
+      if (is_streamed)
+        senders_->begin(client, first);
+      else
+        reply = make_copy(client.id, slots, words[3]);
+      for (SitePeer& peer : peers_)
+        for (SiteLink& link : peer.links())
+          if (peer.name() == words[1]) link.stop_following(slots);
+    });
+  if (!is_streamed) answer_peer<std::vector<std::string>>(client, std::move(reply));
+}
+
+std::vector<std::string> ActiveSite::make_copy(std::uint64_t client, const active::Slots& slots,
+                                               Bytes digests) {
+  std::vector<std::string> reply;
+  reply.push_back(active::make_copy(data().site(), slots, digests, context_->copy_bytes(), data()));
+  context_->sent_copies.try_emplace(client, data()).first->second.set(4 * reply[0].capacity());
+  reply[0] = context_->for_sending(std::move(reply[0]));
+  for (const auto& [name, library] : node_.shared().functions.all()) reply.push_back(library->text);
   return reply;
 }
 

@@ -25,6 +25,8 @@ void ActiveSite::prepare() {
   if (node_.settings().replication.active.name.empty()) return;
   context_ = std::make_unique<SiteContext>(node_);
   feeds_.emplace(*context_);
+  senders_.emplace(*context_);
+  uses_.emplace(*context_, *feeds_);
   if (node_.settings().cluster.enabled) slots_ = {};
 }
 
@@ -58,6 +60,7 @@ void ActiveSite::set_leading(bool leads) {
   if (!leads) {
     data().begin_writer();
     feeds_->end_all();
+    senders_->end_all();
     if (check_) check_->cancel();
     check_.reset();
     unkept_.clear();
@@ -216,7 +219,9 @@ bool ActiveSite::on_turn() {
   data().on_turn();
   if (applied_moves_ != data().site().home_moves()) apply_homes();
   bool more = data().site().journal().unindexed_time() > kUnindexedTimeMax && data().index_some();
+  more = senders_->on_turn() || more;
   if (!leads_) return data().trim_alone_if_full() || more;
+  more = uses_->on_turn() || more;
   for (SitePeer& peer : peers_)
     for (SiteLink& link : peer.links()) more = link.on_turn() || more;
   if (is_maintaining_) more = (is_maintaining_ = maintain()) || more;
@@ -249,6 +254,7 @@ void ActiveSite::tick() {
     });
   if (!leads_) return;
   advance_kept();
+  uses_->tick();
   is_maintaining_ = true;
   // Of a migration that a crash or a failover has ended.
   const active::Slots others = data().site().has().without(slots_.owned).without(slots_.importing);
@@ -292,14 +298,15 @@ active::Peers::Limit ActiveSite::journal_limit() {
   std::size_t bytes = for_all_sites(settings.active_backlog_bytes);
   // Once a site lacks writes that were trimmed, it needs a copy, and the disk is of no use to it.
   const bool is_copied = context_->now() < context_->copies_until;
-  if (!is_copied && site.rested().has(site.trimmed()) &&
+  const std::optional<active::Time> cut = senders_->earliest_cut();
+  if ((cut || (!is_copied && site.rested().has(site.trimmed()))) &&
       data().journal_memory_bytes() <= bytes + SiteData::kSpareBytes)
     bytes += for_all_sites(settings.active_backlog_disk_bytes);
   // However small the backlog is, a site that follows or copies must not fall behind it at once.
-  if ((is_copied || !context_->online.empty()) &&
+  if ((cut || is_copied || !context_->online.empty()) &&
       site.journal().section_bytes() <= bytes + SiteData::kSpareBytes)
     return {is_copied ? std::min(bytes, SiteContext::kCopyJournalBytes) : bytes,
-            site.time_at(data().now()) - kSparedTime};
+            cut.value_or(site.time_at(data().now())) - kSparedTime};
   return {bytes};
 }
 

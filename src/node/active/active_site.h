@@ -6,7 +6,9 @@
 // Failure   Clients never wait for another site.
 #pragma once
 
+#include "node/active/key_uses.h"
 #include "node/active/site_check.h"
+#include "node/active/slot_senders.h"
 #include "node/log/acknowledgements.h"
 
 namespace banyan::node {
@@ -69,14 +71,17 @@ class ActiveSite {
 
   Result<std::string> tell_nodes(std::span<const std::string> words);
   Result<std::string> begin_feed(std::uint64_t client, std::span<const std::string> words);
-  Result<std::vector<std::string>> make_copy(std::uint64_t client,
-                                             std::span<const std::string> words);
+  void send_copy(const DeferredReply& client, std::span<const std::string> words);
+  std::vector<std::string> make_copy(std::uint64_t client, const active::Slots& slots,
+                                     Bytes digests);
   Result<active::Standing> admit(std::span<const std::string> words);
   void welcome(const std::string& site);
 
   Node& node_;
   std::unique_ptr<SiteContext> context_;
   std::optional<SiteFeeds> feeds_;
+  std::optional<SlotSenders> senders_;
+  std::optional<KeyUses> uses_;
   std::list<SitePeer> peers_;
   std::optional<SiteCheck> check_;
   Acknowledgements acknowledgements_;

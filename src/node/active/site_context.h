@@ -6,6 +6,7 @@
 #pragma once
 
 #include "node/active/site_data.h"
+#include "node/clients/deferred.h"
 #include "node/clients/pause.h"
 #include "node/clients/worker.h"
 #include "protocols/active/compression.h"
@@ -58,6 +59,9 @@ struct SiteContext {
     if (!node.settings().replication.active_compression) return message;
     return active::compressed(std::move(message));
   }
+  // Sends a message. It does not count for maxmemory on its way, and `unsent` is then set to the
+  // size of the client's buffer.
+  void answer(const DeferredReply& client, std::string message, std::shared_ptr<HeldBytes> unsent);
 
   Node& node;
   SiteData data;

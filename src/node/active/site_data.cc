@@ -4,6 +4,7 @@
 
 #include "base/glob.h"
 #include "node/clients/worker.h"
+#include "resp/by_server.h"
 #include "resp/value.h"
 
 namespace banyan::node {
@@ -198,7 +199,15 @@ bool SiteData::run(unsigned database, std::span<const Bytes> words) {
       node_.main_worker().dispatcher().apply(session_, words, replies_).has_value();
   replies_.rollback(mark);
   ++merged_;
+  if (resp::is_by_server(words[0])) ++merged_removals_;
   return has_run;
+}
+
+void SiteData::insert(unsigned database, persist::OwnedEntry entry) {
+  commands::Database keys(node_.main_worker().dispatcher().context(), database);
+  const store::Key key = keys.key(entry->key());
+  keys.insert(key, entry.release());
+  keys.changed(key, commands::EventKind::generic, "restore");
 }
 
 void SiteData::log(unsigned first_database, Bytes commands, unsigned last_database) {

@@ -48,6 +48,7 @@ class SiteData final : public active::Data, private HistoryObserver {
     return conflict_counts_[static_cast<std::size_t>(kind)];
   }
   std::uint64_t merged() const { return merged_; }
+  std::uint64_t merged_removals() const { return merged_removals_; }  // by eviction or expiry
   std::uint64_t locks() const { return locks_.load(std::memory_order_relaxed); }
   bool index_some(std::size_t bytes = 16 * 1024);  // see Site
   // The main worker calls these in each turn, and ten times a second. They free memory, or move it
@@ -66,6 +67,7 @@ class SiteData final : public active::Data, private HistoryObserver {
   // active::Data
   bool run(unsigned database, std::span<const Bytes> words) override;
   void log(unsigned first_database, Bytes commands, unsigned last_database) override;
+  void insert(unsigned database, persist::OwnedEntry entry) override;
   store::Keyspace& keyspace() override { return node_.keyspace(); }
   UnixMs now() const override { return node_.env().unix_ms(); }
   void on_conflict(active::Conflict conflict) override;
@@ -114,7 +116,7 @@ class SiteData final : public active::Data, private HistoryObserver {
 
   std::deque<active::Conflict> conflicts_;
   std::array<std::uint64_t, active::Conflict::kKinds> conflict_counts_{};
-  std::uint64_t merged_ = 0;
+  std::uint64_t merged_ = 0, merged_removals_ = 0;
   std::atomic<std::uint64_t> locks_ = 0;
   std::atomic<std::size_t> bytes_ = 0;  // maxmemory leaves them out, so they are never stale
   std::atomic<std::size_t> page_bytes_ = 0;

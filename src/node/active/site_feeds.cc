@@ -1,7 +1,5 @@
 #include "node/active/site_feeds.h"
 
-#include "node/clients/connection.h"
-
 namespace banyan::node {
 
 namespace {
@@ -20,8 +18,10 @@ void SiteFeeds::end_all() {
     if (feed.pull) answer_error(*feed.pull, kFollowAnew, true);
 }
 
-void SiteFeeds::follow(std::uint64_t client, std::string site, active::Progress has) {
+void SiteFeeds::follow(std::uint64_t client, std::string site, unsigned protocol,
+                       active::Progress has) {
   feeds_[client] = {.site = std::move(site),
+                    .protocol = protocol,
                     .has = std::move(has),
                     .end = context_.data.site().journal().end(),
                     .pulled_at = context_.now(),
@@ -59,7 +59,7 @@ bool SiteFeeds::on_turn() {
     } else if (feed.pull) {
       (void)context_.node.log().arm();  // for writes of other workers
       const bool has_news = feed.version != context_.version || context_.data.unread_bytes() > 0 ||
-                            feed.next < context_.data.site().journal().end();
+                            !feed.uses.empty() || feed.next < context_.data.site().journal().end();
       if (has_news || now >= feed.sent_at + kHeartbeatPeriod) more = send(feed) || more;
     }
     ++each;
@@ -67,15 +67,11 @@ bool SiteFeeds::on_turn() {
   return more;
 }
 
-void SiteFeeds::answer_counted(const DeferredReply& client, std::string bytes,
-                               std::shared_ptr<HeldBytes> unsent) {
-  auto on_the_way = std::make_unique<HeldBytes>(context_.data);
-  on_the_way->set(bytes.capacity() + 2 * bytes.size());  // answer() copies them twice
-  answer(client, [client, held = std::move(on_the_way), bytes = std::move(bytes),
-                  unsent = std::move(unsent)](resp::ReplyWriter& reply) {
-    unsent->set(client.worker->find(client.id)->output().memory_bytes() + bytes.size());
-    reply.bulk(bytes);
-  });
+void SiteFeeds::tell_use(active::Slot slot, Bytes use) {
+  constexpr std::size_t kUsesBytesMax = 128 * 1024;
+  for (auto& [client, feed] : feeds_)
+    if (feed.protocol >= 2 && feed.uses.size() < kUsesBytesMax && feed.has.at(slot) != nullptr)
+      feed.uses += use;
 }
 
 // True if it has not looked at all sections.
@@ -96,7 +92,7 @@ bool SiteFeeds::send(Feed& feed) {
     if (const active::Section each = journal.at(added); each.site != feed.site)
       bytes += 2 * each.bytes.size();
   const auto end = std::min(journal.end(), feed.next + kSectionsLookedAt);
-  for (; feed.next < end && out.bytes.size() < bytes; ++feed.next) {
+  for (; feed.next < end && out.bytes.size() < bytes; journal.sections().pass(feed.next++)) {
     const active::Section section = journal.at(feed.next);
     if (section.is_in(feed.has)) continue;
     const active::Slots lacking = section.lacking_in(feed.has).only(feed.has);
@@ -109,18 +105,21 @@ bool SiteFeeds::send(Feed& feed) {
   feed.version = context_.version;
   const Instant now = context_.now();
   const active::HomeMoves& moves = context_.data.site().home_moves();
-  if (out.bytes.empty() && ((report == feed.told && moves == feed.told_moves) || !is_complete) &&
-      now < feed.sent_at + kHeartbeatPeriod)
+  const bool has_news = report != feed.told || moves != feed.told_moves || !feed.uses.empty();
+  if (out.bytes.empty() && !(has_news && is_complete) && now < feed.sent_at + kHeartbeatPeriod)
     return !is_complete;
   out.number(0);
   report.pack(out);
   out.number(static_cast<std::uint64_t>(context_.data.now()));
   // A move of a home follows all earlier writes, so the new home knows the locks of the old one.
   if (is_complete) (feed.told_moves = moves).pack(out);
+  if (is_complete && !feed.uses.empty()) {
+    if (moves.by_pattern.empty()) out.number(0);
+    out.text(std::exchange(feed.uses, {}));
+  }
   feed.told = std::move(report);
   feed.sent_at = is_complete ? now : now - kSendPeriod;
-  answer_counted(*std::exchange(feed.pull, std::nullopt),
-                 context_.for_sending(std::move(out.bytes)), feed.unsent);
+  context_.answer(*std::exchange(feed.pull, std::nullopt), std::move(out.bytes), feed.unsent);
   return false;
 }
 

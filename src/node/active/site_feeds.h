@@ -17,28 +17,30 @@ class SiteFeeds {
   explicit SiteFeeds(SiteContext& context) : context_(context) {}
   ~SiteFeeds();
 
-  void follow(std::uint64_t client, std::string site, active::Progress has);
+  void follow(std::uint64_t client, std::string site, unsigned protocol, active::Progress has);
   void pull(const DeferredReply& client);
   // That site has sent the section, so it has it.
   void on_section(const std::string& site, const active::Section& section);
+  // Adds the use of a key (key_uses.h) to the next answers.
+  void tell_use(active::Slot slot, Bytes use);
   bool on_turn();  // true if there is more to do at once
   void end_all();
 
  private:
   struct Feed {
     std::string site;
+    unsigned protocol;
     active::Progress has;                       // in the slots that it follows
     active::Journal::Number next = 0, end = 0;  // `end`: of the journal, at the last answer
     std::optional<DeferredReply> pull{};
     active::Report told{};
     active::HomeMoves told_moves{};
+    std::string uses{};
     std::uint64_t version = 0;
     Instant sent_at{}, pulled_at{};
     std::shared_ptr<HeldBytes> unsent{};  // in the client's buffer, at the last answer
   };
   bool send(Feed& feed);
-  void answer_counted(const DeferredReply& client, std::string bytes,
-                      std::shared_ptr<HeldBytes> unsent);
   void wake_at(Instant at);
 
   SiteContext& context_;

@@ -2,6 +2,9 @@
 
 #include <fmt/format.h>
 
+#include "node/active/key_uses.h"
+#include "node/storage/eviction.h"
+
 namespace banyan::node {
 
 using active::Slots;
@@ -65,6 +68,7 @@ void SiteLink::take_plan(const resp::Value& reply) {
   const auto next = [&] { return slots_.only(active::Progress::unpack(in)); };
   plan_ = active::Plan{
       .shared = next(), .follow = next().without(left_out_), .copy = next(), .refused = next()};
+  protocol_ = in.is_at_end() ? 1 : static_cast<unsigned>(in.number(active::kNewestProtocol));
   too_old_ = too_old_.only(plan_->copy);
   if (context_.copier != this) to_copy_ = plan_->copy;
   is_exchanging_ = plan_->follow != plan_->shared;
@@ -93,6 +97,7 @@ void SiteLink::tick() {
     connect_later(is_refused_ ? kLinkRefusalPause : kLinkRetryPause);
   }
   if (context_.now() >= connects_at_) connect();
+  if (receiver_ && copy_connection_->awaited() == 0) ask_for_part();
   ask_for_copy();
 }
 
@@ -111,7 +116,7 @@ void SiteLink::pull() {
 }
 
 bool SiteLink::on_turn() {
-  if ((answers_.empty() && !copy_) || !context_.may_write() || context_.now() < resumes_at_)
+  if ((answers_.empty() && !has_copy()) || !context_.may_write() || context_.now() < resumes_at_)
     return false;
   Loop& loop = context_.node.main_worker().loop();
   active::Site& site = context_.data.site();
@@ -120,10 +125,11 @@ bool SiteLink::on_turn() {
   const Instant start = loop.precise_now();
   const Instant end =
       start + std::clamp(start - paused_at_.value_or(start), kMergeSlice, kMergeSliceMax);
-  bool is_indexed = is_complete_ || copy_, goes_on = true;
+  bool is_indexed = is_complete_ || has_copy(), goes_on = true;
   while (!is_indexed && loop.precise_now() < end) is_indexed = !context_.data.index_some();
   const auto merge = [&] {
-    if (copy_) return take_copy();
+    if (has_copy()) return take_copy();
+    if (!is_complete_) context_.node.eviction().use_common_order();
     active::Block out(context_.data);
     // To show a list costs as much as its history is long, however little has changed.
     const std::size_t before = site.journal().section_bytes();
@@ -166,6 +172,7 @@ bool SiteLink::take_some(active::Block& out) {
   active::Report report = active::Report::unpack(in);
   const auto sent_at = static_cast<UnixMs>(in.number(INT64_MAX));
   const active::HomeMoves moves = active::HomeMoves::unpack(in);
+  if (!in.is_at_end()) KeyUses::take(context_, in.text());
   if (!in.is_good()) return false;
   if (!moves.by_pattern.empty() && context_.data.site().has().has(report.has) &&
       plan_->follow == slots_)
@@ -183,7 +190,9 @@ bool SiteLink::take_some(active::Block& out) {
 // ---- Copies.
 
 void SiteLink::ask_for_copy() {
-  if (to_copy_.empty() || copy_ || (copy_connection_ && copy_connection_->awaited() > 0)) return;
+  if (to_copy_.empty() || copy_ || receiver_ ||
+      (copy_connection_ && copy_connection_->awaited() > 0))
+    return;
   if ((context_.copier != nullptr && context_.copier != this) || !context_.prepare_copy()) return;
   if (std::exchange(context_.copier, this) == nullptr) {
     // Other sites may have writes of this one that the copy replaces, under their positions.
@@ -196,22 +205,43 @@ void SiteLink::ask_for_copy() {
   context_.data.alone(
       [&] { offer_ = active::Offer::of(to_copy_, context_.copy_bytes(), context_.data); });
   copy_connection_->ask({"COPY", context_.data.site().name(), standing(to_copy_), offer_.digests},
-                        [this](resp::Value reply) { copy_ = std::move(reply); });
+                        [this](resp::Value reply) { on_copy(std::move(reply)); });
 }
 
-// The keys, then the libraries of functions.
+// The site goes on asking for parts until it has taken the slot, so that the other one keeps the
+// writes that it will need next.
+void SiteLink::on_copy(resp::Value reply) {
+  if (reply.kind == resp::Value::Kind::array) return void(copy_ = std::move(reply));
+  if (!receiver_) receiver_.emplace(context_.node);
+  receiver_->add(active::uncompressed(std::move(reply.text)));
+  (void)context_.prepare_copy();
+  if (!receiver_->has_last()) ask_for_part();
+}
+
+void SiteLink::ask_for_part() {
+  copy_connection_->ask({"PART"}, [this](resp::Value reply) {
+    if (receiver_) on_copy(std::move(reply));
+  });
+}
+
+// The reply has the keys, and then the libraries of functions.
 void SiteLink::take_copy() {
-  resp::Value reply = *std::exchange(copy_, std::nullopt);
-  if (!reply.items.empty())
+  resp::Value reply = std::exchange(copy_, std::nullopt).value_or(resp::Value());
+  active::Copy copy;
+  if (!reply.items.empty()) {
     reply.items[0].text = active::uncompressed(std::move(reply.items[0].text));
-  const Slots taken = reply.items.empty()
-                          ? Slots()
-                          : active::take_copy(context_.data.site(), reply.items[0].text, offer_,
-                                              to_copy_, context_.names, context_.data);
-  active::Block out(context_.data);
-  for (std::size_t i = 1; i < reply.items.size(); ++i)
-    out.run(0, {"FUNCTION", "LOAD", reply.items[i].text});
-  out.commit();
+    copy = active::read_copy(reply.items[0].text, offer_);
+    for (const resp::Value& library : std::span(reply.items).subspan(1))
+      copy.functions.emplace_back(library.text);
+  }
+  const bool is_streamed = receiver_ && *receiver_->result();
+  if (receiver_ && !is_streamed)
+    context_.node.logger().warning("The copy of a slot from {} cannot be read: {}", site_,
+                                   receiver_->result()->error().describe());
+  const Slots taken =
+      active::take_copy(context_.data.site(), is_streamed ? receiver_->copy() : copy, to_copy_,
+                        context_.names, context_.data);
+  receiver_.reset();
   context_.kept = context_.kept.without(taken);
   context_.copied.add(taken);
   context_.copied_at = context_.node.log().next();
@@ -225,6 +255,7 @@ void SiteLink::take_copy() {
 void SiteLink::end_copy() {
   to_copy_ = {};
   copy_.reset();
+  receiver_.reset();
   offer_ = {};
   copy_connection_.reset();
   if (context_.copier != this) return;

@@ -8,7 +8,7 @@
 
 #include "node/active/site_connection.h"
 #include "node/active/site_feeds.h"
-#include "protocols/active/copy.h"
+#include "node/active/slot_receiver.h"
 
 namespace banyan::node {
 
@@ -27,6 +27,7 @@ class SiteLink {
   State state() const;
   const std::string& failure() const { return failure_; }
   std::int64_t skew_ms() const { return skew_ms_; }
+  unsigned protocol() const { return plan_ ? protocol_ : 0; }  // 0 until it is agreed on
 
   void tick();
   bool on_turn();  // true if there is more to do at once
@@ -42,6 +43,9 @@ class SiteLink {
   bool take_some(active::Block& out);
   std::string standing(const active::Slots& slots);
   void ask_for_copy();
+  void on_copy(resp::Value reply);
+  void ask_for_part();
+  bool has_copy() const { return copy_ || (receiver_ && receiver_->result()); }
   void take_copy();
 
   SiteContext& context_;
@@ -65,11 +69,13 @@ class SiteLink {
   bool is_complete_ = false, is_exchanging_ = false, is_refused_ = false;
   std::string failure_;
   std::int64_t skew_ms_ = 0;
+  unsigned protocol_ = 0;
 
   std::optional<SiteConnection> copy_connection_;
   active::Slots to_copy_;
   active::Offer offer_;
   std::optional<resp::Value> copy_;
+  std::optional<SlotReceiver> receiver_;  // instead, for a large slot
 };
 
 }  // namespace banyan::node

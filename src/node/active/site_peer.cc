@@ -24,6 +24,10 @@ const char* SitePeer::state_name() const {
   return addresses_.empty() ? "indirect" : kNames[static_cast<std::size_t>(state())];
 }
 
+unsigned SitePeer::protocol() const {
+  return links_.empty() ? 0 : std::ranges::min(links_ | std::views::transform(&SiteLink::protocol));
+}
+
 std::int64_t SitePeer::lag_ms() {
   const active::Site& site = context_.data.site();
   const active::Progress has = context_.data.peers().has(name_);

@@ -28,6 +28,7 @@ class SitePeer {
   const char* state_name() const;
   std::int64_t skew_ms() const { return links_.empty() ? 0 : links_.front().skew_ms(); }
   // How old the oldest write is that this site has and the other one lacks.
+  unsigned protocol() const;  // the oldest of its links; 0 if one is down
   std::int64_t lag_ms();
   std::uint64_t unsent_bytes();
 

@@ -87,8 +87,9 @@ bool Eviction::is_forbidden() const {
 }
 
 bool Eviction::is_random() const {
-  return settings().policy == EvictionPolicy::allkeys_random ||
-         settings().policy == EvictionPolicy::volatile_random;
+  return (settings().policy == EvictionPolicy::allkeys_random ||
+          settings().policy == EvictionPolicy::volatile_random) &&
+         !has_common_order_;
 }
 
 // A replica that is loading its primary's data holds both old and new: that is no reason to evict.
@@ -167,7 +168,11 @@ bool Eviction::is_full(Instant now) const {
 void Eviction::tick() {
   guard_.tick();
   if (next_slice_ == TimerId::none) run_slice();
+  if (!std::exchange(keeps_common_order_, false) && next_slice_ == TimerId::none)
+    has_common_order_ = false;
 }
+
+void Eviction::use_common_order() { has_common_order_ = keeps_common_order_ = true; }
 
 void Eviction::run_slice() {
   next_slice_ = TimerId::none;
@@ -251,7 +256,10 @@ bool Eviction::gather(commands::Context& context, Share& share) {
     return !routes.is_on() || routes.is_ours(table);
   };
   const std::size_t samples =
-      is_random() ? 1 : static_cast<std::size_t>(std::min(settings().samples, kSamplesMax));
+      is_random()
+          ? 1
+          : static_cast<std::size_t>(has_common_order_ ? kSamplesMax
+                                                       : std::min(settings().samples, kSamplesMax));
   unsigned sampled = 0;
   for (unsigned i = 0; i < keyspace.database_count() && sampled < kDatabasesAtOnce; ++i) {
     if (++share.database >= keyspace.database_count()) share.database = 0;  // spares a division
@@ -265,6 +273,9 @@ bool Eviction::gather(commands::Context& context, Share& share) {
 }
 
 std::uint64_t Eviction::score(const store::Entry& entry, commands::Context& context) const {
+  // These scores lie between those of LFU and the others, so the pool need not be cleared.
+  if (has_common_order_.load(std::memory_order_relaxed)) [[unlikely]]
+    return hash_bytes(entry.key(), {0x9e3779b97f4a7c15, 0xc2b2ae3d27d4eb4f}) >> 1;
   switch (settings().policy) {
     case EvictionPolicy::volatile_lrm:
     case EvictionPolicy::allkeys_lrm:

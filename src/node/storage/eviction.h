@@ -39,6 +39,9 @@ class Eviction final : public dispatch::MemoryLimit {
   void on_settings();
   // `maxmemory` has changed: warns if more is in use, and begins to evict.
   void on_new_limit();
+  // Until memory is below the limit again, keys go in an order that is the same on all servers.
+  // Active sites that have too many keys after a merge then evict the same ones, not twice as many.
+  void use_common_order();
   const MemoryBudget& budget() const { return budget_; }
   MemoryGuard& guard() { return guard_; }
 
@@ -94,6 +97,8 @@ class Eviction final : public dispatch::MemoryLimit {
   std::int64_t allowance_max_ = 0;  // of a worker
 
   TimerId next_slice_ = TimerId::none;
+  std::atomic<bool> has_common_order_ = false;
+  bool keeps_common_order_ = false;                  // beyond the next tick
   std::atomic<bool> has_failed_ = false;             // the last round found no key that may go
   std::atomic<std::int64_t> exceeded_since_us_ = 0;  // of the loops' clock; 0: it is not exceeded
   std::atomic<std::int64_t> exceeded_total_us_ = 0;  // without the present one

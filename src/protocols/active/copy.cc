@@ -197,7 +197,7 @@ std::uint64_t key_digest(unsigned database, const store::Entry& entry, Bytes com
 }
 
 // Calls visit(database, entry, its commands) for the keys of the first slots, until these are about
-// so many bytes. Returns those slots.
+// so many bytes, or a large slot comes. Returns those slots.
 template <class Visit>
 Slots visit_first_slots(const Slots& slots, std::size_t bytes, Data& data, const Visit& visit) {
   Slots taken;
@@ -205,6 +205,7 @@ Slots visit_first_slots(const Slots& slots, std::size_t bytes, Data& data, const
   std::size_t done = 0;
   for (const Slots::Span& span : slots.spans())
     for (Slot slot = span.first; slot <= span.last && done < bytes; ++slot) {
+      if (!taken.empty() && is_large(slot, data)) return taken;
       taken.append({slot, slot});
       for (unsigned database = 0; database < data.keyspace().database_count(); ++database) {
         if (data.keyspace().database(database).size() == 0) continue;
@@ -219,9 +220,63 @@ Slots visit_first_slots(const Slots& slots, std::size_t bytes, Data& data, const
   return taken;
 }
 
+// Takes the keys of a copy, and returns what this site has to write again.
+Merge::Answers take_keys(Copy& copy, const Side& ours, const Side& theirs, Block& out) {
+  Data& data = out.data();
+  Merge::Answers rewrites;
+  std::string text;
+  for (auto& [name, copied] : copy.keys) {
+    const auto& [database, key] = name;
+    const store::Entry* const entry = data.find(database, key);
+    if (entry != nullptr ? ours.has_changed(name)
+                         : !theirs.is_untraced(name) || theirs.other_removals.mentions(name)) {
+      text.clear();
+      if (copied.large != nullptr) persist::append_as_commands(text, *copied.large);
+      std::string rewrite =
+          Rewrite(name, ours, theirs, data).of(entry, text.empty() ? copied.commands : text);
+      if (!rewrite.empty()) rewrites.emplace_back(database, std::move(rewrite));
+    }
+    if (entry != nullptr && copied.large == nullptr && !is_large(*entry)) {
+      text.clear();
+      persist::append_as_commands(text, *entry);
+      if (text == copied.commands) continue;
+    }
+    if (entry != nullptr) out.run(database, {is_large(*entry) ? "UNLINK" : "DEL", key});
+    if (copied.large == nullptr) {
+      out.run_all(database, copied.commands);
+    } else {
+      data.insert(database, std::move(copied.large));
+      out.add(database, copied.commands, database);
+    }
+  }
+  return rewrites;
+}
+
+// About what one step can turn into commands in 30 ms.
+constexpr std::size_t kLargeBytes = 6 * 1024 * 1024, kLargeSlotKeys = 30'000;
+constexpr std::size_t kLargeSamples = 16;  // elements that tell the size of a collection
+
 }  // namespace
 
+bool is_large(const store::Entry& entry) {
+  return !entry.is_string() && entry.memory_bytes(kLargeSamples) > kLargeBytes;
+}
+
+bool is_large(Slot slot, Data& data) {
+  std::size_t keys = 0, bytes = 0;
+  for (unsigned database = 0; database < data.keyspace().database_count(); ++database) {
+    const store::TableSet& tables = data.keyspace().database(database);
+    if (tables.size() == 0) continue;
+    keys += tables.table(slot).size();
+    if (keys > kLargeSlotKeys) return true;
+    data.for_each(database, Slots::of(slot, slot),
+                  [&](const store::Entry& entry) { bytes += entry.memory_bytes(kLargeSamples); });
+  }
+  return bytes > kLargeBytes;
+}
+
 Offer Offer::of(const Slots& slots, std::size_t bytes, Data& data) {
+  if (!slots.empty() && is_large(slots.spans()[0].first, data)) bytes = 0;
   const HashSecret& own = data.keyspace().secret();
   const HashSecret secret{hash_bytes("offer", own), hash_bytes("of keys", own)};
   Offer offer;
@@ -258,28 +313,34 @@ std::string make_copy(const Site& site, const Slots& slots, Bytes digests, std::
   return out.bytes += keys.bytes;
 }
 
-Slots take_copy(Site& site, Bytes copy, const Offer& offer, const Slots& wanted,
-                std::span<const std::string> sites, Data& data) {
-  Unpacker in(copy);
-  const Bytes packed = in.text();
-  Unpacker state_in(packed);
-  std::optional<SlotState> state = SlotState::unpack(state_in);
-  std::map<KeyName, Bytes> keys;
+Copy read_copy(Bytes bytes, const Offer& offer) {
+  Unpacker in(bytes);
+  Copy copy;
+  copy.state = in.text();
   while (!in.is_at_end()) {
-    std::pair<KeyName, Bytes> key;
     if (const std::size_t number = in.number(offer.keys.size())) {
-      key = offer.keys[number - 1];
-    } else {
-      key.first.first = static_cast<unsigned>(in.number(data.keyspace().database_count() - 1));
-      key.first.second = in.text();
-      key.second = in.text();
+      copy.keys[offer.keys[number - 1].first].commands = offer.keys[number - 1].second;
+      continue;
     }
-    if (state && state->slots.at(store::slot_of(key.first.second)) == nullptr) in.spoil();
-    keys.insert(std::move(key));
+    const auto database = static_cast<unsigned>(in.number(UINT16_MAX));
+    const KeyName name(database, in.text());
+    copy.keys[name].commands = in.text();
   }
-  if (!state || !in.is_good() || !state->slots.without(wanted).empty() ||
-      state->has.slots() != state->slots || !state->slots.without(site.has()).empty())
+  if (!in.is_good()) copy.state = {};
+  return copy;
+}
+
+Slots take_copy(Site& site, Copy& copy, const Slots& wanted, std::span<const std::string> sites,
+                Data& data) {
+  Unpacker state_in(copy.state);
+  std::optional<SlotState> state = SlotState::unpack(state_in);
+  if (!state || !state->slots.without(wanted).empty() || state->has.slots() != state->slots ||
+      !state->slots.without(site.has()).empty())
     return {};
+  for (const auto& [name, copied] : copy.keys)
+    if (name.first >= data.keyspace().database_count() ||
+        state->slots.at(store::slot_of(name.second)) == nullptr)
+      return {};
   const Slots& slots = state->slots;
   const Progress has = site.has().only(slots);
   Side ours{site.traces().only(slots), {&site.name(), 1}, state->has};
@@ -298,27 +359,14 @@ Slots take_copy(Site& site, Bytes copy, const Offer& offer, const Slots& wanted,
   for (const Section& section : state->sections) theirs.traces.add(section, has);
   for (unsigned database = 0; database < data.keyspace().database_count(); ++database)
     data.for_each(database, slots, [&](const store::Entry& entry) {
-      keys.emplace(KeyName(database, entry.key()), Bytes());
+      copy.keys.try_emplace(KeyName(database, entry.key()));
     });
 
   Block out(data);
-  out.note(0, Note::replaced, packed);
-  Merge::Answers rewrites;
-  std::string present;
-  for (const auto& [name, commands] : keys) {
-    const auto& [database, key] = name;
-    const store::Entry* const entry = data.find(database, key);
-    if (entry != nullptr || !theirs.is_untraced(name) || theirs.other_removals.mentions(name))
-      if (std::string rewrite = Rewrite(name, ours, theirs, data).of(entry, commands);
-          !rewrite.empty())
-        rewrites.emplace_back(database, std::move(rewrite));
-    present.clear();
-    if (entry != nullptr) persist::append_as_commands(present, *entry);
-    if (present == commands) continue;
-    if (entry != nullptr) out.run(database, {"DEL", key});
-    out.run_all(database, commands);
-  }
-  out.run_own(rewrites);
+  out.note(0, Note::replaced, copy.state);
+  out.run_own(take_keys(copy, ours, theirs, out));
+  out.commit();
+  for (const Bytes library : copy.functions) out.run(0, {"FUNCTION", "LOAD", library});
   out.commit();
   return slots;
 }

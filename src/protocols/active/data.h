@@ -4,6 +4,7 @@
 // Threads   The caller is alone on the node.
 #pragma once
 
+#include "data/persist/owned_entry.h"
 #include "data/store/keyspace.h"
 #include "data/values/stream_id.h"
 #include "protocols/active/edit.h"
@@ -30,6 +31,8 @@ class Data {
   virtual bool run(unsigned database, std::span<const Bytes> words) = 0;
   // One transaction of the log. Site::read() must get it before this returns.
   virtual void log(unsigned first_database, Bytes commands, unsigned last_database) = 0;
+  // Adds a key that does not exist, without logging it.
+  virtual void insert(unsigned database, persist::OwnedEntry entry) = 0;
   virtual store::Keyspace& keyspace() = 0;
   virtual UnixMs now() const = 0;
   virtual void on_conflict(Conflict conflict) = 0;

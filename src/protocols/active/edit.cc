@@ -39,6 +39,8 @@ struct Reading {
 // All that site_rules.cc lets into the log, by name.
 constexpr Reading kReadings[] = {
     {"append", Action::change},
+    {"bf.add", Action::change, Type::filter, Shape::nothing, 3, Change::items},
+    {"bf.madd", Action::change, Type::filter, Shape::nothing, 3, Change::items},
     {"bitfield", Action::change},
     {"decr", Action::change, Type::string, Shape::one, 2, Change::sum},
     {"decrby", Action::change, Type::string, Shape::amount, 3, Change::sum},

@@ -20,9 +20,9 @@ enum class Type : std::uint8_t { set, hash, sorted_set, list, stream, filter, st
 inline constexpr std::size_t kTypes = 7;
 Type type_of(const store::Entry& entry);
 
-// Sums, and bits, come out the same in any order.
-enum class Change : std::uint8_t { sum, bit, real_sum, field_deadline, other };
-inline constexpr std::size_t kChanges = 5;
+// Sums and bits come out the same in any order, and so do most items (bloom_additions.h).
+enum class Change : std::uint8_t { sum, bit, items, real_sum, field_deadline, other };
+inline constexpr std::size_t kChanges = 6;
 
 struct Edit {
   enum class Action : std::uint8_t {

@@ -50,10 +50,9 @@ Histories::Kept& Histories::open(const KeyName& name, const Need& need) {
   }
   Kept& kept = kept_.at(name);
   kept.needed = std::min(kept.needed, need.from);
-  if (kept.unread.empty()) {
-    kept.unread = journal_.chain(journal_.last_of(database, key), kept.last, kept.from, database);
-    std::erase_if(kept.unread, [&](Journal::Ref ref) { return ref >= need.before; });
-  }
+  if (kept.unread.empty())
+    kept.unread = journal_.chain(journal_.last_of(database, key), kept.last, need.before, kept.from,
+                                 database);
   if (is_new) {
     kept.first = kept.unread.empty() ? journal_.end() - 1 : journal_.number_of(kept.unread.back());
     kept_until_.emplace(kept.first, name);
@@ -122,7 +121,9 @@ void Histories::release(const KeyName& name) {
   if (kept.writes < kept.judged_at) return;
   const Journal::Number needed = std::exchange(kept.needed, UINT64_MAX);
   kept.judged_at = kept.writes + std::max(kept.writes / 4, kWritesBetweenMin);
-  if (journal_.chain(kept.last, 0, needed, name.first).size() * 2 + kWritesBetweenMin < kept.writes)
+  const Journal::Ref last = journal_.last_of(name.first, name.second);
+  if (journal_.chain(last, 0, kept.last + 1, needed, name.first).size() * 2 + kWritesBetweenMin <
+      kept.writes)
     drop(name);
 }
 

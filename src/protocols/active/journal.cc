@@ -36,6 +36,7 @@ void Journal::trim_front() {
   ends->second.pop_front();
   if (ends->second.empty()) by_writer_.erase(ends);
   while (!places_.empty() && number_of(places_.first()) == first()) places_.pop_front();
+  sections_.pass(first());
   sections_.pop_front();
   while (!flushes_.empty() && !is_kept(flushes_.front().ref)) flushes_.pop_front();
   while (!functions_.empty() && !is_kept(functions_.front())) functions_.pop_front();
@@ -85,10 +86,9 @@ void Journal::add_lacked(const Section& section, const Progress& has,
         const Number number = first_beyond(dot.writer, had.of(dot.writer));
         if (number == end()) continue;
         add(number);
-        const std::shared_ptr<const Slots> slots = at(number).had;
-        if (!slots->is_one_span_of_all() &&
+        if (!sections_.header(number).has_all_slots &&
             !Slots::of(std::max(first, ours->first), std::min(last, ours->last))
-                 .without(*slots)
+                 .without(*at(number).had)
                  .empty())
           add(sections_.first());
       }
@@ -112,7 +112,8 @@ Journal::Number Journal::last_with(const Seen& dots, Slot slot) const {
   Number last = first();
   for (const Dot& dot : dots.dots())
     if (const Number number = first_beyond(dot.writer, dot.position - 1);
-        number < end() && at(number).from < dot.position && at(number).had->at(slot) != nullptr)
+        number < end() && sections_.header(number).from < dot.position &&
+        (sections_.header(number).has_all_slots || at(number).had->at(slot) != nullptr))
       last = std::max(last, number);
   return last;
 }

@@ -92,6 +92,8 @@ class Journal {
     return last_of(database, key) != 0 || !flushes_.empty();
   }
   bool is_kept(Ref ref) const { return ref >= places_.first(); }
+  // If the flush at `ref` repeats the flush before it, the section of that one.
+  std::optional<Number> repeated_flush(Ref ref) const;
   const std::deque<Ref>& functions() const { return functions_; }  // FUNCTION commands
 
   // These look at the writes to one key up to `last`, in the sections `from` on. Rarely, some are
@@ -100,8 +102,9 @@ class Journal {
   enum class Unseen : std::uint8_t { none, commuting, other };
   // What the author of `write` had not seen of them, and of the flushes.
   Unseen unseen_by(const Write& write, const Author& by, Ref last, Number from) const;
-  // Those behind `after`, and the flushes between them, the latest first.
-  std::vector<Ref> chain(Ref last, Ref after, Number from, unsigned database) const;
+  // Those behind `after` and before `end`, and the flushes between them, the latest first. A flush
+  // is left out if its neighbours repeat it.
+  std::vector<Ref> chain(Ref last, Ref after, Ref end, Number from, unsigned database) const;
   // If all are plain SETs, a few of them, among which the latest one is. Otherwise it is empty.
   std::vector<Ref> rival_sets(Ref last, Number from, unsigned database) const;
   Ref before(Ref ref) const { return place(ref).previous != 0 ? ref - place(ref).previous : 0; }
@@ -133,6 +136,9 @@ class Journal {
   struct Flush {
     Ref ref;
     std::optional<unsigned> database;  // none: all
+    // Flushes that follow each other form a *run* if they are of the same databases and writer, and
+    // that had seen the same of the others. This is the ref of the first one.
+    Ref run;
     bool empties(unsigned number) const { return database.value_or(number) == number; }
   };
   // A section of some writer, with the furthest position of that writer up to there.
@@ -150,6 +156,10 @@ class Journal {
   }
   Ref add(Number number, const Write& write, Bytes key);
   Ref add_flush(Number number, const Write& write);
+  template <class Visit>
+  bool any_last_of_runs(Number from, unsigned database, const Visit& visit) const;
+  void add_flushes(Ref after, Ref before, Number from, unsigned database,
+                   std::vector<Ref>& refs) const;
   Ref add_place(Number number, const Write& write, const Bucket& earlier);
   const Place& place(Ref ref) const { return places_[ref]; }
   Number number_of(const Place& place) const {

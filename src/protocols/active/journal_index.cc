@@ -119,10 +119,14 @@ bool Journal::prefetch(const SomeKeys& keys, Number from) const {
   refs.reserve(keys.size());
   for (const auto& [database, key] : keys)
     if (const Ref ref = last_of(database, key); is_wanted(ref)) refs.push_back(ref);
+  bool has_more_on_disk = false;
   for (int depth = 4; depth > 0; --depth) {
     for (const Ref ref : refs) prefetch_line(&place(ref));
-    for (const Ref ref : refs) prefetch_line(&sections_.header(number_of(ref)));
     if (from >= end() - 1) return false;
+    std::erase_if(refs, [&](Ref ref) { return number_of(ref) < from; });
+    if (std::erase_if(refs, [&](Ref ref) { return sections_.is_on_disk(number_of(ref)); }) > 0)
+      has_more_on_disk = true;
+    for (const Ref ref : refs) prefetch_line(&sections_.header(number_of(ref)));
     earlier.clear();
     for (const Ref ref : refs) {
       const char* const write = sections_.header(number_of(ref)).commands + place(ref).offset;
@@ -132,7 +136,7 @@ bool Journal::prefetch(const SomeKeys& keys, Number from) const {
     }
     refs.swap(earlier);
   }
-  return !refs.empty();
+  return has_more_on_disk || !refs.empty();
 }
 
 Journal::Ref Journal::last_of(unsigned database, Bytes key) const {
@@ -165,9 +169,47 @@ Journal::Ref Journal::add(Number number, const Write& write, Bytes key) {
 
 Journal::Ref Journal::add_flush(Number number, const Write& write) {
   const bool is_of_all = write.name == short_name("flushall");
-  flushes_.push_back(
-      {add_place(number, write, {}), is_of_all ? std::nullopt : std::optional(write.database)});
-  return flushes_.back().ref;
+  const Ref ref = add_place(number, write, {});
+  Flush added{ref, is_of_all ? std::nullopt : std::optional(write.database), ref};
+  if (!flushes_.empty() && flushes_.back().database == added.database) {
+    const Section section = at(number), earlier = at(number_of(flushes_.back().ref));
+    if (section.writer == earlier.writer && *section.had == *earlier.had)
+      added.run = flushes_.back().run;
+  }
+  return flushes_.emplace_back(added).ref;
+}
+
+std::optional<Journal::Number> Journal::repeated_flush(Ref ref) const {
+  const auto flush = std::ranges::lower_bound(flushes_, ref, {}, &Flush::ref);
+  if (flush == flushes_.begin() || flush->run == ref) return std::nullopt;
+  return number_of(std::prev(flush)->ref);
+}
+
+// Calls visit(ref) for the last flush of each run in the sections `from` on, until it returns true.
+template <class Visit>
+bool Journal::any_last_of_runs(Number from, unsigned database, const Visit& visit) const {
+  for (auto end = flushes_.end(); end != flushes_.begin();) {
+    const Flush& last = *std::prev(end);
+    if (!is_within(last.ref, from)) break;
+    if (last.empties(database) && visit(last.ref)) return true;
+    end = std::ranges::lower_bound(flushes_, last.run, {}, &Flush::ref);
+  }
+  return false;
+}
+
+// Adds the first and the last flush of each run between two refs, the latest first. The others
+// remove nothing from a key that has no write there.
+void Journal::add_flushes(Ref after, Ref before, Number from, unsigned database,
+                          std::vector<Ref>& refs) const {
+  const auto begin = std::ranges::partition_point(
+      flushes_, [&](const Flush& each) { return each.ref <= after || !is_within(each.ref, from); });
+  for (auto end = std::ranges::lower_bound(flushes_, before, {}, &Flush::ref); end > begin;) {
+    const Flush& last = *std::prev(end);
+    end = std::ranges::lower_bound(begin, end, last.run, {}, &Flush::ref);
+    if (!last.empties(database)) continue;
+    refs.push_back(last.ref);
+    if (end->ref != last.ref) refs.push_back(end->ref);
+  }
 }
 
 Journal::Ref Journal::add_place(Number number, const Write& write, const Bucket& earlier) {
@@ -190,7 +232,9 @@ Journal::Ref Journal::add_place(Number number, const Write& write, const Bucket&
       alike = number - number_of(*places_.bound_on_disk(previous));
     } else {
       const Place& last = place(previous);
-      if (sections_.header(number_of(last)).writer == section.writer)
+      const bool may_read =
+          number_of(last) >= linked_from_ || !sections_.is_on_disk(number_of(last));
+      if (may_read && sections_.header(number_of(last)).writer == section.writer)
         added.other =
             last.other != 0 && is_kept(previous - last.other) ? added.previous + last.other : 0;
       alike = number - number_of(last) + (last.kind == added.kind ? last.alike : 0U);
@@ -222,9 +266,8 @@ bool Journal::has_many(Ref last, Number from) const {
 
 Journal::Unseen Journal::unseen_by(const Write& write, const Author& by, Ref last,
                                    Number from) const {
-  for (auto flush = flushes_.rbegin(); flush != flushes_.rend() && is_within(flush->ref, from);
-       ++flush)
-    if (flush->empties(write.database) && !by.has_seen(dot_of(flush->ref))) return Unseen::other;
+  if (any_last_of_runs(from, write.database, [&](Ref ref) { return !by.has_seen(dot_of(ref)); }))
+    return Unseen::other;
   // With the last write of a writer it had seen the earlier ones.
   for (Ref ref = last; is_within(ref, from); ref -= place(ref).other) {
     if (!by.has_seen(dot_of(ref))) {
@@ -239,18 +282,15 @@ Journal::Unseen Journal::unseen_by(const Write& write, const Author& by, Ref las
   return Unseen::none;
 }
 
-std::vector<Journal::Ref> Journal::chain(Ref last, Ref after, Number from,
+std::vector<Journal::Ref> Journal::chain(Ref last, Ref after, Ref end, Number from,
                                          unsigned database) const {
   std::vector<Ref> refs;
-  for (Ref ref = last; ref > after && is_within(ref, from); ref -= place(ref).previous) {
-    refs.push_back(ref);
-    if (place(ref).previous == 0) break;
+  for (Ref ref = last; ref > after && is_within(ref, from); ref = before(ref)) {
+    if (ref >= end) continue;
+    if (!flushes_.empty()) add_flushes(ref, end, from, database, refs);
+    refs.push_back(end = ref);
   }
-  const std::size_t writes = refs.size();
-  for (auto flush = flushes_.rbegin();
-       flush != flushes_.rend() && flush->ref > after && is_within(flush->ref, from); ++flush)
-    if (flush->empties(database)) refs.push_back(flush->ref);
-  if (refs.size() > writes) std::ranges::sort(refs, std::greater());
+  add_flushes(after, end, from, database, refs);
   return refs;
 }
 
@@ -260,9 +300,7 @@ std::vector<Journal::Ref> Journal::rival_sets(Ref last, Number from, unsigned da
   if (!is_within(last, from) || place(last).kind != kPlainSet ||
       number_of(last) >= from + place(last).alike)
     return {};
-  for (auto flush = flushes_.rbegin(); flush != flushes_.rend() && is_within(flush->ref, from);
-       ++flush)
-    if (flush->empties(database)) return {};
+  if (any_last_of_runs(from, database, [](Ref) { return true; })) return {};
   std::vector<Ref> refs;
   for (Ref ref = last; is_within(ref, from); ref -= place(ref).other) {
     if (refs.size() == kRivalsMax) return {};

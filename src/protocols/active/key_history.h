@@ -21,7 +21,9 @@
 #include <map>
 #include <set>
 
+#include "protocols/active/bloom_additions.h"
 #include "protocols/active/list_history.h"
+#include "protocols/active/restoration.h"
 #include "protocols/active/stream_history.h"
 
 namespace banyan::active {
@@ -46,11 +48,13 @@ class KeyHistory {
   void take(const Write& write, const Edit& edit, const Author& by, bool is_shown, Findings& found);
   // Before take() of a removal by expiry: what this site must write behind it.
   std::string answer_to_expiry(const Edit& edit, const Author& by, Data& data) const;
-  // Call this before take() of any other write. If that write removes the key, it returns the
-  // command that restores the expiry time. The site writes it only if a part of the key remains.
+  // Call this before take() of any other write. The result is empty unless that write removes the
+  // key. It is then the command that restores the expiry time, which the site writes only if a part
+  // of the key remains.
   std::string answer_to_removal(const Edit& edit, const Author& by, Data& data) const;
-  // Lists and streams may be shown once for many writes; all else after each.
-  bool may_wait(const Edit& edit) const;
+  // Lists and streams may be shown once for many writes, and so may a value that has to be built
+  // anew from many additions. All else is shown after each write. `entry` is that of the keyspace.
+  bool may_wait(const Edit& edit, const store::Entry* entry) const;
   void show(Block& out, Findings& found);
 
   const ListHistory* list() const { return list_; }
@@ -106,6 +110,8 @@ class KeyHistory {
   };
   using IsRemoved = std::function<bool(const Dot&)>;
 
+  void follow_expiry(const Edit& edit, const Author& by, Findings& found);
+  std::vector<Restoration::Addition> own_additions() const;
   void remove_key(const Edit& edit, const Author& by);
   void remove_if(const IsRemoved& is_removed, const Author& by);
   std::vector<Dot> beaten_by(const Edit& edit, const Author& by) const;
@@ -142,6 +148,8 @@ class KeyHistory {
   ListHistory* list_;
   std::unique_ptr<StreamHistory> stream_;
   std::size_t stream_cells_ = 0;  // that it has taken
+  BloomAdditions items_;
+  std::unique_ptr<Restoration> restoration_;  // since another site has expired the key
   std::vector<Deadline> deadlines_;
   std::vector<Whole> wholes_;
   // If there is a list: all additions of higher types, and the list's own that each writer of

@@ -11,9 +11,13 @@
 
 namespace banyan::active {
 
-bool KeyHistory::may_wait(const Edit& edit) const {
-  if (edit.is_expiry || !type_ || (*type_ != Type::list && *type_ != Type::stream)) return false;
-  return steps_.empty() && touched_.empty();
+bool KeyHistory::may_wait(const Edit& edit, const store::Entry* entry) const {
+  constexpr std::size_t kManyAdditions = 16;
+  if (edit.is_expiry || !type_) return false;
+  if (*type_ == Type::list || *type_ == Type::stream) return steps_.empty() && touched_.empty();
+  // The answer to a removal depends on the deadline in the keyspace, which must be up to date.
+  return *type_ == Type::string && touched_.contains({}) && additions_.size() >= kManyAdditions &&
+         entry != nullptr && !entry->has_expiry() && deadline() == kNoExpiry;
 }
 
 // A key, or a field, whose time is over on another site.
@@ -146,8 +150,8 @@ bool KeyHistory::replay_sum(Bytes name, Block& out, Findings& found) {
   const bool is_exact = cell.count(Change::sum) == cell.changes.size();
   const bool is_real = cell.count(Change::real_sum) > 0;
   const long double sum = cell.sum + cell.real_sum;
-  if (cell.count(Change::bit) + cell.count(Change::other) > 0 || !(std::abs(sum) < kSumMax) ||
-      (!is_exact && cell.changes.size() < kMany))
+  if (cell.count(Change::bit) + cell.count(Change::items) + cell.count(Change::other) > 0 ||
+      !(std::abs(sum) < kSumMax) || (!is_exact && cell.changes.size() < kMany))
     return false;
   if ((is_real || cell.count(Change::sum) > 0) &&
       !out.run(database_, add_command(*type_, key_, {name, format_long_double(sum)}, is_real)))
@@ -179,6 +183,10 @@ bool KeyHistory::run_change(Bytes command, Bytes name, Block& out, Findings& fou
     return out.run(database_, {write.words[0], key_, write.words[2], "FIELDS", "1", name});
   if (write.name == short_name("hpersist"))
     return out.run(database_, {write.words[0], key_, "FIELDS", "1", name});
+  if (write.name == short_name("bf.add") || write.name == short_name("bf.madd")) {
+    if (!items_.run(write, out)) found.repairs.emplace_back(name);
+    return true;
+  }
   if (out.run(database_, write.words)) return true;
   // Another site may have made a fraction of an integer. Sums of reals depend on their order.
   const Edit edit = read_edit(write, write.keys().first);

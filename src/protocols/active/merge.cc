@@ -2,7 +2,6 @@
 
 #include "base/number.h"
 #include "commands/keys/dump_codec.h"
-#include "data/persist/value_commands.h"
 #include "data/values/hash_value.h"
 #include "data/values/sorted_set.h"
 #include "resp/by_server.h"
@@ -11,8 +10,6 @@
 namespace banyan::active {
 
 namespace {
-
-constexpr std::size_t kSizeSamples = 5;  // elements that tell how large a collection is
 
 bool is_plain_set(const Write& write) {
   return write.name == short_name("set") && !write.note && write.words.size() >= 3;
@@ -78,24 +75,6 @@ std::string repair_command(const store::Entry& entry, Bytes cell) {
       break;
   }
   return "";
-}
-
-// The commands that make a key. Empty if it is missing, or too large to be compared in one step.
-std::string commands_if_small(const store::Entry* entry) {
-  constexpr std::size_t kBytesMax = 1024 * 1024;
-  std::string commands;
-  if (entry != nullptr && entry->memory_bytes(kSizeSamples) <= kBytesMax)
-    persist::append_as_commands(commands, *entry);
-  return commands;
-}
-
-// A database of `keys` keys must be reduced to the survivors. Returns true if flushing it and
-// writing the survivors again logs fewer bytes than deleting every other key.
-bool is_cheaper_to_write(std::span<const store::Entry* const> survivors, std::size_t keys) {
-  constexpr std::size_t kDeletionBytes = 32;
-  std::size_t bytes = 0;
-  for (const store::Entry* const entry : survivors) bytes += entry->memory_bytes(kSizeSamples);
-  return bytes < (keys - survivors.size()) * kDeletionBytes;
 }
 
 }  // namespace
@@ -240,7 +219,8 @@ void Merge::merge(const Write& write, const Edit& edit, Journal::Ref ref, Run& r
   const KeyName name{write.database, edit.key};
   const Histories::Need need{run.window.context, ref, edit.type == Type::list,
                              run.out != nullptr ? &run.out->data() : nullptr};
-  if (waiting_.contains(name) && (edit.is_expiry || !histories_.serves(name, need)))
+  if (waiting_.contains(name) &&
+      (edit.is_expiry || edit.action == Edit::Action::repair || !histories_.serves(name, need)))
     show(name, *run.out, run.taken.answers);
   (void)histories_.read(name, need);
   const KeyHistory& history = histories_.at(name);
@@ -252,7 +232,8 @@ void Merge::merge(const Write& write, const Edit& edit, Journal::Ref ref, Run& r
   histories_.take(name, need, write, edit, by, found);
   note(name, found, run.out, run.taken.answers);
   if (run.out == nullptr) return histories_.release(name);
-  if (answer.empty() && history.may_wait(edit)) return void(waiting_.insert(name));
+  if (answer.empty() && history.may_wait(edit, run.out->data().find(name.first, name.second)))
+    return void(waiting_.insert(name));
   show(name, *run.out, run.taken.answers);
   if (!answer.empty() && (edit.is_expiry || run.out->data().find(name.first, name.second)))
     run.taken.answers.emplace_back(name.first, std::move(answer));
@@ -261,6 +242,15 @@ void Merge::merge(const Write& write, const Edit& edit, Journal::Ref ref, Run& r
 void Merge::show(const KeyName& name, Block& out, Answers& answers) {
   Findings found;
   histories_.at(name).show(out, found);
+  // A replica does not run this step, but must write these repairs if it is promoted.
+  const auto tell = [&](const MergeState::Repair& repair) {
+    if (!repairs_.insert(repair).second) return;
+    Packer packed;
+    repair.pack(packed);
+    out.note(name.first, Note::due, packed.bytes);
+  };
+  for (const std::string& cell : found.repairs) tell({name, cell});
+  if (found.repairs_deadline) tell({name, std::nullopt});
   note(name, found, &out, answers);
   histories_.release(name);
   waiting_.erase(name);
@@ -281,77 +271,6 @@ std::size_t Merge::waiting_size() const {
   std::size_t size = 0;
   for (const KeyName& name : waiting_) size += histories_.length(name);
   return size;
-}
-
-// ---- FLUSHDB and FLUSHALL: a removal of each key.
-
-std::set<KeyName> Merge::unseen_keys(const Write& flush, const Run& run) const {
-  const Section& section = run.section;
-  std::set<KeyName> names;
-  for (Journal::Number number = run.window.unseen; number < journal_.end(); ++number) {
-    const Section other = journal_.at(number);
-    if (other.writer == section.writer || other.lacking_in(*section.had).only(*section.had).empty())
-      continue;
-    Writes writes(other);
-    while (const Write* const write = writes.next()) {
-      if (flush.name == short_name("flushdb") && write->database != flush.database) continue;
-      const Write::Keys keys = write->is_message() ? Write::Keys() : write->keys();
-      for (std::size_t i = keys.first; i != 0 && i < write->words.size(); i += keys.step)
-        if (section.had->at(store::slot_of(write->words[i])) != nullptr)
-          names.emplace(write->database, write->words[i]);
-    }
-  }
-  return names;
-}
-
-// A removal builds what survives anew. If that is all that the key held, the log need not show it.
-void Merge::flush_key(const Write& flush, Bytes key, Journal::Ref ref, Run& run) {
-  const Edit removal{.action = Edit::Action::remove_key, .key = key};
-  if (run.out == nullptr) return merge(flush, removal, ref, run);
-  Block& out = *run.out;
-  const std::string before = commands_if_small(out.data().find(flush.database, key));
-  Block outcome(out.data());
-  run.out = &outcome;
-  merge(flush, removal, ref, run);
-  finish(outcome, run.taken.answers);
-  run.out = &out;
-  if (before.empty() || before != commands_if_small(out.data().find(flush.database, key)))
-    out.add(outcome);
-}
-
-void Merge::take_flush(const Write& write, Journal::Ref ref, bool has_all_slots, Run& run) {
-  if (run.out != nullptr) finish(*run.out, run.taken.answers);
-  const std::set<KeyName> unseen = unseen_keys(write, run);
-  Write in_database = write;
-  for (const auto& [database, key] : unseen) {
-    in_database.database = database;
-    flush_key(in_database, key, ref, run);
-  }
-  if (run.out == nullptr) return;
-  Data& data = run.out->data();
-  for (unsigned database = 0; database < data.keyspace().database_count(); ++database) {
-    if (write.name == short_name("flushdb") && database != write.database) continue;
-    if (data.keyspace().database(database).size() == 0) continue;
-    std::vector<const store::Entry*> survivors;
-    for (const auto& [number, key] : unseen)
-      if (const store::Entry* const entry = number == database ? data.find(number, key) : nullptr)
-        survivors.push_back(entry);
-    std::string commands;
-    if (has_all_slots &&
-        is_cheaper_to_write(survivors, data.keyspace().database(database).size())) {
-      resp::append_command(commands, {"FLUSHDB", "ASYNC"});
-      for (const store::Entry* const entry : survivors)
-        persist::append_as_commands(commands, *entry);
-    } else {
-      const auto remove_if_seen = [&](const store::Entry& entry) {
-        if (!unseen.contains({database, std::string(entry.key())}))
-          resp::append_command(commands, {"DEL", entry.key()});
-      };
-      has_all_slots ? data.keyspace().for_each(database, remove_if_seen)
-                    : data.for_each(database, *run.section.had, remove_if_seen);
-    }
-    run.out->run_all(database, commands);
-  }
 }
 
 // ---- Libraries of functions have no keys: their writes count in the order of their times.
@@ -413,21 +332,35 @@ void Merge::replace(const Slots& slots, MergeState state) {
   repairs_.merge(state.repairs);
 }
 
+void MergeState::Repair::pack(Packer& out) const {
+  out.number(key.first + 1);
+  out.text(key.second);
+  out.number(cell ? 1 : 0);
+  out.text(cell.value_or(""));
+}
+
+std::optional<MergeState::Repair> MergeState::Repair::unpack(Unpacker& in) {
+  const auto database = static_cast<unsigned>(in.number(UINT16_MAX));
+  if (database == 0) return std::nullopt;
+  Repair repair{{database - 1, std::string(in.text())}, std::nullopt};
+  const bool has_cell = in.number(1) != 0;
+  if (const Bytes cell = in.text(); has_cell) repair.cell = cell;
+  return repair;
+}
+
 void Merge::pack(Packer& out, const Slots& slots) const {
-  const auto pack_name = [&](const KeyName& name) {
-    if (slots.at(store::slot_of(name.second)) == nullptr) return false;
+  const auto is_wanted = [&](const KeyName& name) {
+    return slots.at(store::slot_of(name.second)) != nullptr;
+  };
+  for (const auto& [name, list] : histories_.lists()) {
+    if (!is_wanted(name)) continue;
     out.number(name.first + 1);
     out.text(name.second);
-    return true;
-  };
-  for (const auto& [name, list] : histories_.lists())
-    if (pack_name(name)) list.pack(out);
-  out.number(0);
-  for (const MergeState::Repair& repair : repairs_) {
-    if (!pack_name(repair.key)) continue;
-    out.number(repair.cell ? 1 : 0);
-    out.text(repair.cell.value_or(""));
+    list.pack(out);
   }
+  out.number(0);
+  for (const MergeState::Repair& repair : repairs_)
+    if (is_wanted(repair.key)) repair.pack(out);
   out.number(0);
 }
 
@@ -435,12 +368,8 @@ MergeState MergeState::unpack(Unpacker& in) {
   MergeState state;
   while (const auto database = static_cast<unsigned>(in.number(UINT16_MAX)))
     state.lists[{database - 1, std::string(in.text())}].unpack(in);
-  while (const auto database = static_cast<unsigned>(in.number(UINT16_MAX))) {
-    Repair repair{{database - 1, std::string(in.text())}, std::nullopt};
-    const bool has_cell = in.number(1) != 0;
-    if (const Bytes cell = in.text(); has_cell) repair.cell = cell;
-    state.repairs.insert(std::move(repair));
-  }
+  while (std::optional<Repair> repair = Repair::unpack(in))
+    state.repairs.insert(*std::move(repair));
   return state;
 }
 

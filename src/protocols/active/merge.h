@@ -15,6 +15,8 @@ struct MergeState {
     KeyName key;
     std::optional<std::string> cell;  // none: the deadline
     friend auto operator<=>(const Repair&, const Repair&) = default;
+    void pack(Packer& out) const;
+    static std::optional<Repair> unpack(Unpacker& in);  // none at the end of a list
   };
   Lists lists;
   std::set<Repair> repairs;  // that this site has still to write
@@ -47,6 +49,7 @@ class Merge {
   // Writes some of the repairs, about so many bytes.
   void write_repairs(Data& data, std::size_t bytes);
   Histories::Garbage take_garbage() { return histories_.take_garbage(); }
+  void add_repair(MergeState::Repair repair) { repairs_.insert(std::move(repair)); }
   bool has_repairs() const { return !repairs_.empty(); }
 
   void after_trim(const Progress& trimmed);
@@ -71,6 +74,7 @@ class Merge {
   void take_flush(const Write& write, Journal::Ref ref, bool has_all_slots, Run& run);
   void flush_key(const Write& flush, Bytes key, Journal::Ref ref, Run& run);
   void take_function(const Write& write, Run& run);
+  void repeat_flush(const Write& write, Journal::Ref ref, Journal::Number earlier, Run& run);
   std::set<KeyName> unseen_keys(const Write& flush, const Run& run) const;
   void show(const KeyName& name, Block& out, Answers& answers);
   void note(const KeyName& name, Findings& found, Block* out, Answers& answers);

@@ -234,6 +234,7 @@ std::string disagreement(TestSites& sites, std::uint64_t seed, unsigned family, 
       const TestWords words = draw_write(rng, family, "k");
       (void)site.call(words);
       story += fmt::format("{}: {}", number, fmt::join(words, " "));
+      for (; seed % 3 == 0 && rng.chance(0.1); story += ", FLUSHDB") site.flush();
     } else if (what < writes + (20 - writes) * 2 / 3) {
       if (std::max(number, other) == sites.size() - 1 && std::abs(step * 200 / steps - 100) < cut)
         continue;
@@ -318,6 +319,8 @@ TEST(Merge, work_and_memory_do_not_grow_with_the_writes_of_both_sites_multiplied
       {"ZINCRBY k 0.5 m", "ZADD k 0 m"},
       {"HINCRBY k f 1; HEXPIRE k 100 FIELDS 1 f", "HSET k f 0"},
       {"RPUSH k x", "SET k x"},
+      {"APPEND k a", "SET k x; APPEND k b"},
+      {"PFADD k a; SETBIT o 9 1", "DEL k o; SET k x; SET o x"},
       {"RPUSH t a; RENAME t k", "RPUSH t b; RENAME t k"}};
   for (const auto& [first, second] : kRivals) {
     TestSites sites(2);

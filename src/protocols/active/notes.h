@@ -22,6 +22,7 @@ enum class Note : char {
   trimmed = 'r',   // the journal was trimmed
   given_up = 'f',  // the sites for which nothing is kept
   homes = 'h',     // that have moved (home_moves.h)
+  due = 'd',       // a repair that the primary will write, and that only its keyspace has shown
   // Parts of sections (section.h).
   gap = 'g',     // writes to other slots are left out: the next one begins at this position
   floor = 'c',   // raises the floor (progress.h)

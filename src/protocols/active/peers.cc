@@ -37,11 +37,24 @@ void Standing::pack(Packer& out) const {
   for (const Progress* const each : {&has, &trimmed, &rested, &filled, &too_old, &copying})
     each->pack(out);
   out.number(followed);
+  out.number(oldest_protocol);
+  out.number(newest_protocol);
 }
 
 Standing Standing::unpack(Unpacker& in) {
-  return {Progress::unpack(in), Progress::unpack(in), Progress::unpack(in), Progress::unpack(in),
-          Progress::unpack(in), Progress::unpack(in), in.number()};
+  Standing standing{Progress::unpack(in), Progress::unpack(in), Progress::unpack(in),
+                    Progress::unpack(in), Progress::unpack(in), Progress::unpack(in),
+                    in.number()};
+  // Version 1 names no versions.
+  for (unsigned* const version : {&standing.oldest_protocol, &standing.newest_protocol})
+    *version = in.is_at_end() ? 1 : static_cast<unsigned>(in.number(UINT16_MAX));
+  return standing;
+}
+
+std::optional<unsigned> Standing::protocol() const {
+  const unsigned common = std::min(newest_protocol, kNewestProtocol);
+  if (common < std::max(oldest_protocol, kOldestProtocol)) return std::nullopt;
+  return common;
 }
 
 Plan make_plan(const Standing& asking, const Standing& asked, bool has_later_name) {
@@ -115,7 +128,8 @@ bool Peers::trim(const Limit& limit, Data& data) {
   stable.add(site_.rested());
   stable_end_ = std::max(stable_end_, journal.first());
   const Journal::Number look_end = std::min(journal.end(), stable_end_ + kSectionsAtOnce);
-  while (stable_end_ < look_end && journal.at(stable_end_).is_in(stable)) ++stable_end_;
+  while (stable_end_ < look_end && journal.at(stable_end_).is_in(stable))
+    journal.sections().pass(stable_end_++);
   if (stable_end_ >= checkpoint_.end) {
     trimmable_end_ = stable_end_ == journal.end() ? stable_end_ : checkpoint_.stable;
     checkpoint_ = {stable_end_, journal.end()};

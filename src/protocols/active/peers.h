@@ -13,6 +13,10 @@
 
 namespace banyan::active {
 
+// The versions of the protocol between sites that this program speaks. Two sites use the newest one
+// that both speak. Version 2 adds the uses of keys, and sends large slots in parts.
+inline constexpr unsigned kOldestProtocol = 1, kNewestProtocol = 2;
+
 // What a primary says behind the sections that it sends.
 struct Report {
   Progress has{};
@@ -31,6 +35,10 @@ struct Standing {
   Slots too_old{};           // it cannot merge what the other one sends
   Slots copying{};           // it is about to replace them
   std::size_t followed = 0;  // how many third sites it is in step with
+  unsigned oldest_protocol = kOldestProtocol, newest_protocol = kNewestProtocol;
+
+  // The version to use with the site that has sent this; none if there is no common one.
+  std::optional<unsigned> protocol() const;
 
   static Standing of(const Site& site, const Slots& slots, Data& data);
   void pack(Packer& out) const;

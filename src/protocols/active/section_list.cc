@@ -6,15 +6,19 @@ const SectionList::Run& SectionList::run_of(Number number) const {
   return *std::ranges::upper_bound(runs_, number, {}, &Run::end);
 }
 
+const SectionList::View& SectionList::remember(std::uint64_t number, View view) const {
+  constexpr std::size_t kViewsMax = 1024;
+  if (views_.size() == kViewsMax) views_.clear();
+  return views_[number] = std::move(view);
+}
+
 const SectionList::View& SectionList::view_of(const Header& header) const {
-  View& view = views_[header.view_number % views_.size()];
-  if (view.number == header.view_number) return view;
+  if (const auto found = views_.find(header.view_number); found != views_.end())
+    return found->second;
   Unpacker in(Bytes(header.view, header.view_size));
-  view = {.number = header.view_number,
-          .site = in.text(),
-          .had = std::make_shared<Progress>(Progress::unpack(in))};
+  View view{.site = in.text(), .had = std::make_shared<Progress>(Progress::unpack(in))};
   CHECK(in.is_good());
-  return view;
+  return remember(header.view_number, std::move(view));
 }
 
 Bytes SectionList::bytes(Number number) const {
@@ -64,8 +68,7 @@ void SectionList::push_back(const Section& section, Appender& appender) {
     added.view = room;
     added.view_size = static_cast<std::uint32_t>(packed.bytes.size());
     added.view_number = ++views_made_;
-    views_[views_made_ % views_.size()] = {views_made_, Unpacker(Bytes(room, commands)).text(),
-                                           section.had};
+    (void)remember(views_made_, {Unpacker(Bytes(room, commands)).text(), section.had});
   }
   const Dot begin{section.time, section.writer, 0};
   headers_.pushed() = {.writer = section.writer,
@@ -80,6 +83,7 @@ void SectionList::push_back(const Section& section, Appender& appender) {
                        .view_number = added.view_number,
                        .view_size = added.view_size,
                        .database = static_cast<std::uint16_t>(section.database),
+                       .has_all_slots = section.had->is_one_span_of_all(),
                        .is_latest = begin >= latest_};
   latest_ = std::max(latest_, begin);
   may_share_view_ = true;
@@ -109,6 +113,7 @@ void SectionList::pop_back(Appender& appender) {
   const bool has_own_view = empty() || header(end() - 1).view_number != last.view_number;
   appender.take_back(has_own_view ? last.view : last.commands);
   may_share_view_ = !has_own_view;
+  if (has_own_view) views_.erase(last.view_number);
   remove_bytes(runs_.back(), Section::kHeaderBytes + last.size);
   --runs_.back().end;
   if (runs_.back().bytes == 0) runs_.pop_back();
@@ -116,7 +121,9 @@ void SectionList::pop_back(Appender& appender) {
 
 void SectionList::pop_front() {
   remove_bytes(runs_.front(), Section::kHeaderBytes + header(first()).size);
+  const std::uint64_t view = header(first()).view_number;
   headers_.pop_front();
+  if (empty() || header(first()).view_number != view) views_.erase(view);
   if (runs_.front().end == first()) runs_.pop_front();
   if (empty()) may_share_view_ = false;
 }

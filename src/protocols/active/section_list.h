@@ -6,7 +6,7 @@
 // Threads      None.
 #pragma once
 
-#include <array>
+#include <unordered_map>
 
 #include "protocols/active/section.h"
 #include "protocols/active/shelved_queue.h"
@@ -28,7 +28,8 @@ class SectionList {
     std::uint64_t view_number;
     std::uint32_t view_size;
     std::uint16_t database;
-    bool is_latest;  // no earlier section of the list has a later write
+    bool has_all_slots;  // in one span
+    bool is_latest;      // no earlier section of the list has a later write
 
     Bytes bytes() const { return {commands, size}; }
   };
@@ -39,13 +40,16 @@ class SectionList {
   Number end() const { return headers_.end(); }
   bool empty() const { return headers_.empty(); }
   const Header& header(Number number) const { return headers_[number]; }
+  bool is_on_disk(Number number) const { return headers_.bound_on_disk(number) != nullptr; }
   Bytes bytes(Number number) const;
   Section at(Number number) const;
 
   // The sum of Section::memory_bytes(), for all sections or for those on disk.
   std::size_t section_bytes() const { return bytes_; }
   std::size_t section_bytes_on_disk() const;
-  std::size_t heap_bytes() const { return headers_.heap_bytes() + runs_.size() * sizeof(Run); }
+  std::size_t heap_bytes() const {
+    return headers_.heap_bytes() + runs_.size() * sizeof(Run) + views_.size() * 256;
+  }
 
   // `appender` must be the same for all sections, and allocate nothing else before cut_back() or
   // pop_back().
@@ -64,13 +68,13 @@ class SectionList {
     std::size_t bytes;
   };
   struct View {
-    std::uint64_t number = 0;
     Bytes site{};
     std::shared_ptr<const Progress> had{};
   };
 
   const Run& run_of(Number number) const;
   const View& view_of(const Header& header) const;
+  const View& remember(std::uint64_t number, View view) const;
   void remove_bytes(Run& run, std::size_t bytes);
 
   ShelvedQueue<Header, 64> headers_;
@@ -78,8 +82,8 @@ class SectionList {
   std::size_t bytes_ = 0;
   Dot latest_;
   std::uint64_t views_made_ = 0;
-  bool may_share_view_ = false;        // of the last section
-  mutable std::array<View, 8> views_;  // that were unpacked recently
+  bool may_share_view_ = false;                            // of the last section
+  mutable std::unordered_map<std::uint64_t, View> views_;  // some that are unpacked, by number
 };
 
 }  // namespace banyan::active

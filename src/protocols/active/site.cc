@@ -72,6 +72,8 @@ void Site::read_note(const NoteView& note, Bytes raw, Bytes behind) {
   if (note.kind == Note::trimmed) read_trim(in);
   if (note.kind == Note::given_up) given_up_ = unpack_names(in);
   if (note.kind == Note::homes) home_moves_.add(HomeMoves::unpack(in));
+  if (note.kind == Note::due)
+    if (auto repair = MergeState::Repair::unpack(in)) merge_.add_repair(*std::move(repair));
   if (note.kind == Note::replaced) {
     is_in_outcome_ = true;
     if (std::optional<SlotState> state = SlotState::unpack(in)) replace(*std::move(state));

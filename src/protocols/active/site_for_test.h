@@ -74,6 +74,10 @@ class TestSite final : public Data {
     if (!logged.empty()) log(0, logged, 0);
     return reply;
   }
+  void flush() {
+    (void)run(0, Command{"FLUSHDB"});
+    log(0, resp::encode_command({"FLUSHDB"}), 0);
+  }
   void expire() {
     for (const auto& [key, value] : content()) (void)call({"EXISTS", key});
   }
@@ -112,7 +116,8 @@ class TestSite final : public Data {
     ++writer_;
     const Offer offer = Offer::of(slots, SIZE_MAX, *this);
     const std::string copy = make_copy(other.site(), slots, offer.digests, SIZE_MAX, other);
-    CHECK(take_copy(*site_, copy, offer, slots, names_, *this) == slots.slots());
+    Copy read = read_copy(copy, offer);
+    CHECK(take_copy(*site_, read, slots, names_, *this) == slots.slots());
     return copy.size();
   }
 
@@ -154,7 +159,11 @@ class TestSite final : public Data {
     (void)shelf_->take_garbage();
     CHECK(site_->last_own() == replica_->last_own());
   }
-  store::Keyspace& keyspace() override { return keyspace_; }
+  void insert(unsigned database, persist::OwnedEntry entry) override {
+    const store::Key key = keyspace_.key(entry->key());
+    commands::Database(context_, database).insert(key, entry.release());
+  }
+  store::Keyspace& keyspace() override { return ++lookups, keyspace_; }
   UnixMs now() const override { return context_.now; }
   void on_conflict(Conflict conflict) override { conflicts.push_back(std::move(conflict)); }
   bool is_home_of(Bytes key) const override { return key == homed_key; }
@@ -163,7 +172,8 @@ class TestSite final : public Data {
   std::vector<Conflict> conflicts;
   std::size_t transactions = 0;  // in its log
   std::size_t logged_bytes = 0;
-  std::size_t commands_run = 0;                  // by the merge
+  std::size_t lookups = 0;       // about three for each time that the merge finds a key
+  std::size_t commands_run = 0;  // by the merge
   Site::Verdict verdict = Site::Verdict::taken;  // of the last section
 
  private:

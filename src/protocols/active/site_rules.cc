@@ -3,6 +3,7 @@
 #include "commands/keys.h"
 #include "commands/streams/stream_args.h"
 #include "commands/streams/stream_handlers.h"
+#include "data/values/filter_body.h"
 #include "data/values/list.h"
 #include "protocols/active/data.h"
 
@@ -59,6 +60,20 @@ Result<> add_members(Call& call, const Rules&) {
   TRY(const bool has_changed, changes(call));
   const bool has_options = call.spec.name == "zadd" && !parse_double(call.arg(2));
   if (!has_changed && !has_options) call.effects().instead(call.words);
+  return {};
+}
+
+// Other sites expect that each item was new here (bloom_additions.h).
+Result<> add_items(Call& call, const Rules&) {
+  const store::Entry* const entry = call.db.peek(call.key());
+  if (entry == nullptr || entry->type() != values::Type::bloom_filter) return run_handler(call);
+  const sketches::BloomFilter* const filter = &values::BloomBody::of(entry->body());
+  Command words{call.arg(0), call.arg(1)};
+  std::set<Bytes> added;
+  for (const Bytes item : call.words.subspan(2))
+    if (!filter->contains(item) && added.insert(item).second) words.push_back(item);
+  TRY(const bool has_changed, changes(call));
+  if (has_changed && call.effects().verbatim()) call.effects().instead(words);
   return {};
 }
 
@@ -306,6 +321,7 @@ Rules::Form Rules::form_of(const commands::CommandSpec& spec) {
   const std::pair<Form, Bytes> forms[] = {
       {set, " set "},
       {add_members, " sadd setbit zadd "},
+      {add_items, " bf.madd "},
       {add_real, " incrbyfloat hincrbyfloat "},
       {move_member, " smove "},
       {set_deadline, " expire expireat pexpire pexpireat "},

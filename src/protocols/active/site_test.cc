@@ -92,10 +92,7 @@ TEST(Flush, does_not_log_the_keys_again_that_survive_it_unchanged) {
   TestSites sites(2);
   run_commands(sites[0], "SET old 1; SADD mixed old");
   ASSERT_TRUE(sites.settle());
-  for (int i = 0; i < 10; ++i) {
-    (void)sites[0].run(0, Command{"FLUSHDB"});
-    sites[0].log(0, resp::encode_command({"FLUSHDB"}), 0);
-  }
+  for (int i = 0; i < 10; ++i) sites[0].flush();
   run_commands(sites[1], "SADD mixed new");
   for (int i = 0; i < 100; ++i)
     run_commands(sites[1], (i % 2 == 0 ? "SET " : "RPUSH ") + std::to_string(i) + " new");
@@ -105,6 +102,110 @@ TEST(Flush, does_not_log_the_keys_again_that_survive_it_unchanged) {
   ASSERT_TRUE(sites.settle() && sites.agree());
   EXPECT_EQ(sites[1].content().size(), 101U);
   EXPECT_EQ(sites[1].content().at("mixed"), "new");
+}
+
+TEST(Flush, that_is_repeated_does_not_look_at_the_concurrent_keys_again) {
+  TestSites sites(2);
+  for (int i = 0; i < 300; ++i) {
+    run_commands(sites[0], "RPUSH " + std::to_string(1000 + i) + " a; RPUSH shared a");
+    run_commands(sites[1], "SET gone 1; RPUSH shared b");
+    sites[1].flush();
+  }
+  run_commands(sites[1], "SET kept 1");
+  ASSERT_TRUE(sites.settle() && sites.agree());
+  EXPECT_EQ(sites[0].content().size(), 302U);
+  EXPECT_EQ(sites[0].call({"LLEN", "shared"}), ":300\r\n");
+  EXPECT_LT(sites[0].lookups, 100'000U);
+}
+
+// The key expires in the first site, while the two others extend its life.
+std::string after_two_restorations(Bytes before, Bytes second, Bytes third, Bytes meanwhile = "") {
+  TestSites sites(3);
+  run_commands(sites[0], before);
+  run_commands(sites[0], "PEXPIRE k 1000");
+  EXPECT_TRUE(sites.settle());
+  run_commands(sites[1], second);
+  run_commands(sites[1], "PEXPIREAT k 1800000000009");
+  sites.advance(20);
+  run_commands(sites[2], third);
+  run_commands(sites[2], "PEXPIREAT k 1800000000001");
+  sites.advance(2000);
+  sites[0].expire();
+  EXPECT_TRUE(sites[1].take(sites[0]));
+  run_commands(sites[1], meanwhile);
+  sites.advance(100);
+  EXPECT_TRUE(sites[2].take(sites[0]));
+  EXPECT_TRUE(sites.settle() && sites.agree());
+  return sites[0].content()["k"];
+}
+
+TEST(Restoration, keeps_the_additions_of_both_sites_and_the_longer_life) {
+  const std::string until = " until:1800000000009";
+  EXPECT_EQ(after_two_restorations("SET k 10", "INCRBY k 5", "INCRBY k 7"), "22" + until);
+  EXPECT_EQ(after_two_restorations("SET k 10", "INCRBY k 5", "INCRBY k 7", "INCR k"), "23" + until);
+  EXPECT_EQ(after_two_restorations("SADD k a", "SADD k b", "SADD k c"), "a b c" + until);
+  EXPECT_EQ(after_two_restorations("HSET k f 1", "HINCRBY k f 2; HSET k g 1", "HINCRBY k f 4"),
+            "f=7 g=1" + until);
+}
+
+TEST(Restoration, does_not_bring_back_what_its_site_has_removed_since) {
+  EXPECT_EQ(after_two_restorations("SADD k a", "SADD k b d", "SADD k c", "SREM k b"),
+            "a c d until:1800000000009");
+}
+
+// Returns how many bytes the first site has logged for the merge.
+std::size_t add_in_both_sites(TestSites& sites, int first, int count) {
+  const std::size_t before = sites[0].logged_bytes;
+  for (int item = first; item < first + count; ++item) {
+    const std::string number = std::to_string(item);
+    run_commands(sites[0], "BF.ADD f a" + number + "; BF.ADD f both" + number);
+    run_commands(sites[1], "BF.MADD f b" + number + " both" + number + " b0");
+  }
+  EXPECT_TRUE(sites.settle() && sites.agree()) << first;
+  return sites[0].logged_bytes - before;
+}
+
+TEST(BloomAdditions, cost_the_size_of_their_items) {
+  TestSites sites(2);
+  run_commands(sites[0], "BF.RESERVE f 0.01 100000");
+  ASSERT_TRUE(sites.settle());
+  for (int first = 0; first < 50; first += 10)
+    EXPECT_LT(add_in_both_sites(sites, first, 10), 20'000U);
+  EXPECT_EQ(sites[1].call({"BF.CARD", "f"}), ":150\r\n");
+}
+
+TEST(BloomAdditions, agree_when_the_filter_grows_or_hides_an_item) {
+  for (const Bytes options : {"0.01 10", "0.4 300", "0.2 40 NONSCALING"}) {
+    TestSites sites(2);
+    run_commands(sites[0], "BF.RESERVE f " + std::string(options));
+    ASSERT_TRUE(sites.settle());
+    for (int first = 0; first < (options.ends_with("G") ? 12 : 120); first += 4)
+      (void)add_in_both_sites(sites, first, 4);
+  }
+}
+
+TEST(BloomAdditions, a_promoted_replica_writes_the_repair_that_its_primary_owed) {
+  TestSites sites(2);
+  run_commands(sites[0], "BF.RESERVE f 0.01 2");
+  ASSERT_TRUE(sites.settle());
+  run_commands(sites[0], "BF.MADD f a b");
+  run_commands(sites[1], "BF.MADD f c d");
+  sites.exchange();
+  for (TestSite& site : sites) site.fail_over();
+  ASSERT_TRUE(sites.settle());
+  EXPECT_EQ(sites[0].call({"DUMP", "f"}), sites[1].call({"DUMP", "f"}));
+}
+
+TEST(Standing, sites_use_the_newest_protocol_that_both_speak) {
+  const auto protocol_with = [](unsigned oldest, unsigned newest, std::size_t left_out = 0) {
+    Packer out;
+    Standing{.oldest_protocol = oldest, .newest_protocol = newest}.pack(out);
+    Unpacker in(Bytes(out.bytes).substr(0, out.bytes.size() - left_out));
+    return Standing::unpack(in).protocol();
+  };
+  EXPECT_EQ(protocol_with(1, kNewestProtocol + 1), kNewestProtocol);
+  EXPECT_EQ(protocol_with(1, 2, 2), 1U) << "the first version names none";
+  EXPECT_EQ(protocol_with(kNewestProtocol + 1, kNewestProtocol + 2), std::nullopt);
 }
 
 }  // namespace

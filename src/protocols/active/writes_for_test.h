@@ -44,7 +44,7 @@ inline constexpr Bytes kTestWrites[] = {
     "XGROUP DESTROY k g; XGROUP SETID k g i; XGROUP DELCONSUMER k g m; XAUTOCLAIM k g m 0 0 COUNT "
     "1;"
     "XREADGROUP GROUP g m NOACK STREAMS k >; XGROUP CREATE k g $",
-    "PFADD k n; PFCOUNT k; PFMERGE k o; BF.ADD f n; DEL f"};
+    "PFADD k n; PFCOUNT k; PFMERGE k o; BF.ADD f n; BF.MADD f n m r; DEL f"};
 // One more mixes the types on one key.
 inline constexpr unsigned kTestFamilies = std::size(kTestWrites) + 1;
 

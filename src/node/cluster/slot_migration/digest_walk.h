@@ -5,44 +5,14 @@
 // Failure   Reported to `over`.
 #pragma once
 
-#include <vector>
-
 #include "node/cluster/slot_migration/chunk_worker.h"
+#include "node/storage/abandoned_walks.h"
 #include "protocols/cluster/types.h"
 
 namespace banyan::node {
 
-// The length of a slice of a walk, and of the time for others between slices.
-inline constexpr Duration kWalkSlice = 200us, kWalkRest = 2 * kWalkSlice;
-
 // A walk over these slots, as fast as possible.
 RdbWalk::Options walk_options(const cluster::SlotSet& slots);
-
-// Walks whose result is not needed any more: they must run to their end, but no caller waits for
-// it.
-class AbandonedWalks {
- public:
-  explicit AbandonedWalks(Worker& worker) : worker_(worker) {}
-  ~AbandonedWalks() {
-    while (step()) {
-    }
-  }
-  void take(std::unique_ptr<RdbWalk> walk) {
-    if (walk == nullptr || walk->is_over()) return;
-    walk->abandon();
-    walks_.push_back(std::move(walk));
-  }
-  bool empty() const { return walks_.empty(); }
-  bool step() {  // true when there is more to do
-    for (const auto& walk : walks_) (void)walk->step(worker_, kWalkSlice);
-    std::erase_if(walks_, [](const auto& walk) { return walk->is_over(); });
-    return !walks_.empty();
-  }
-
- private:
-  Worker& worker_;
-  std::vector<std::unique_ptr<RdbWalk>> walks_;
-};
 
 class DigestWalk {
  public:

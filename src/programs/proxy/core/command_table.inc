@@ -18,6 +18,7 @@ constexpr CommandSpec kActive[] = {
     {.name = "active|conflicts", .summary = {}, .complexity = {}, .since = {}, .group = Group{3}, .arity = {-2}, .flags = Flag{16777512}},
     {.name = "active|forget", .summary = {}, .complexity = {}, .since = {}, .group = Group{3}, .arity = {3}, .flags = Flag{33554472}},
     {.name = "active|home", .summary = {}, .complexity = {}, .since = {}, .group = Group{3}, .arity = {4}, .flags = Flag{33554728}},
+    {.name = "active|homes", .summary = {}, .complexity = {}, .since = {}, .group = Group{3}, .arity = {2}, .flags = Flag{288}, .categories = Category{4}},
     {.name = "active|peer", .summary = {}, .complexity = {}, .since = {}, .group = Group{3}, .arity = {-3}, .flags = Flag{168822056}},
     {.name = "active|status", .summary = {}, .complexity = {}, .since = {}, .group = Group{3}, .arity = {2}, .flags = Flag{16777512}},
     {.name = "active|verify", .summary = {}, .complexity = {}, .since = {}, .group = Group{3}, .arity = {-2}, .flags = Flag{33554472}},

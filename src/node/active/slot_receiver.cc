@@ -1,0 +1,33 @@
+#include "node/active/slot_receiver.h"
+
+#include "node/clients/worker.h"
+
+namespace banyan::node {
+
+SlotReceiver::SlotReceiver(Node& node)
+    : loop_(node.main_worker().loop()),
+      shared_(std::make_shared<Shared>(node.main_worker().dispatcher().context().limits)) {}
+
+SlotReceiver::~SlotReceiver() {
+  loop_.offload([shared = std::move(shared_)]() mutable { shared.reset(); }, [] {});
+}
+
+// An answer that comes behind the last part only shows that the other site is still there.
+void SlotReceiver::add(std::string part) {
+  if (has_last_) return;
+  const bool is_last = has_last_ = !part.starts_with('\0');
+  const auto outcome = std::make_shared<Result<>>();
+  loop_.offload(
+      [shared = shared_, part = std::move(part), is_last, outcome] {
+        if (shared->read)
+          shared->read = shared->reader.add(Bytes(part).substr(part.empty() ? 0 : 1));
+        if (shared->read && is_last) shared->read = shared->reader.finish();
+        *outcome = shared->read;
+      },
+      [weak = std::weak_ptr(shared_), is_last, outcome] {
+        const std::shared_ptr<Shared> shared = weak.lock();
+        if (shared != nullptr && (is_last || !*outcome)) shared->result = *outcome;
+      });
+}
+
+}  // namespace banyan::node

@@ -1,0 +1,126 @@
+// How a Merge takes FLUSHDB and FLUSHALL, which count as a removal of each key.
+#include "data/persist/value_commands.h"
+#include "protocols/active/merge.h"
+#include "resp/request_writer.h"
+
+namespace banyan::active {
+
+namespace {
+
+constexpr std::size_t kSizeSamples = 5;  // elements that tell how large a collection is
+
+// The commands that make a key. Empty if it is missing, or too large to be compared in one step.
+std::string commands_if_small(const store::Entry* entry) {
+  constexpr std::size_t kBytesMax = 1024 * 1024;
+  std::string commands;
+  if (entry != nullptr && entry->memory_bytes(kSizeSamples) <= kBytesMax)
+    persist::append_as_commands(commands, *entry);
+  return commands;
+}
+
+// A database of `keys` keys must be reduced to the survivors. Returns true if flushing it and
+// writing the survivors again logs fewer bytes than deleting every other key.
+bool is_cheaper_to_write(std::span<const store::Entry* const> survivors, std::size_t keys) {
+  constexpr std::size_t kDeletionBytes = 32;
+  std::size_t bytes = 0;
+  for (const store::Entry* const entry : survivors) bytes += entry->memory_bytes(kSizeSamples);
+  return bytes < (keys - survivors.size()) * kDeletionBytes;
+}
+
+// Adds the keys that `section` writes, and that a flush of these slots concerns.
+void add_flushed_keys(const Section& section, const Write& flush, const Slots& slots,
+                      std::set<KeyName>& names) {
+  Writes writes(section);
+  while (const Write* const write = writes.next()) {
+    if (flush.name == short_name("flushdb") && write->database != flush.database) continue;
+    const Write::Keys keys = write->is_message() ? Write::Keys() : write->keys();
+    for (std::size_t i = keys.first; i != 0 && i < write->words.size(); i += keys.step)
+      if (slots.at(store::slot_of(write->words[i])) != nullptr)
+        names.emplace(write->database, write->words[i]);
+  }
+}
+
+}  // namespace
+
+std::set<KeyName> Merge::unseen_keys(const Write& flush, const Run& run) const {
+  const Section& section = run.section;
+  std::set<KeyName> names;
+  for (Journal::Number number = run.window.unseen; number < journal_.end(); ++number) {
+    const Section other = journal_.at(number);
+    if (other.writer == section.writer || other.lacking_in(*section.had).only(*section.had).empty())
+      continue;
+    add_flushed_keys(other, flush, *section.had, names);
+  }
+  return names;
+}
+
+// A removal builds what survives anew. If that is all that the key held, the log need not show it.
+void Merge::flush_key(const Write& flush, Bytes key, Journal::Ref ref, Run& run) {
+  const Edit removal{.action = Edit::Action::remove_key, .key = key};
+  if (run.out == nullptr) return merge(flush, removal, ref, run);
+  Block& out = *run.out;
+  const std::size_t repairs = repairs_.size();
+  const std::string before = commands_if_small(out.data().find(flush.database, key));
+  Block outcome(out.data());
+  run.out = &outcome;
+  merge(flush, removal, ref, run);
+  finish(outcome, run.taken.answers);
+  run.out = &out;
+  if (before.empty() || repairs != repairs_.size() ||
+      before != commands_if_small(out.data().find(flush.database, key)))
+    out.add(outcome);
+}
+
+// The author has flushed before, in the section `earlier`, and has seen nothing of other sites
+// since. So only the keys that were written in between can change.
+void Merge::repeat_flush(const Write& write, Journal::Ref ref, Journal::Number earlier, Run& run) {
+  std::set<KeyName> names;
+  for (Journal::Number number = earlier; number < journal_.end(); ++number)
+    add_flushed_keys(journal_.at(number), write, *run.section.had, names);
+  Write in_database = write;
+  for (const auto& [database, key] : names) {
+    in_database.database = database;
+    flush_key(in_database, key, ref, run);
+  }
+}
+
+void Merge::take_flush(const Write& write, Journal::Ref ref, bool has_all_slots, Run& run) {
+  if (run.out != nullptr) finish(*run.out, run.taken.answers);
+  if (const auto earlier = journal_.repeated_flush(ref);
+      earlier && *earlier > run.window.unseen &&
+      journal_.end() - *earlier < *earlier - run.window.unseen)
+    return repeat_flush(write, ref, *earlier, run);
+  const std::set<KeyName> unseen = unseen_keys(write, run);
+  Write in_database = write;
+  for (const auto& [database, key] : unseen) {
+    in_database.database = database;
+    flush_key(in_database, key, ref, run);
+  }
+  if (run.out == nullptr) return;
+  Data& data = run.out->data();
+  for (unsigned database = 0; database < data.keyspace().database_count(); ++database) {
+    if (write.name == short_name("flushdb") && database != write.database) continue;
+    if (data.keyspace().database(database).size() == 0) continue;
+    std::vector<const store::Entry*> survivors;
+    for (const auto& [number, key] : unseen)
+      if (const store::Entry* const entry = number == database ? data.find(number, key) : nullptr)
+        survivors.push_back(entry);
+    std::string commands;
+    if (has_all_slots &&
+        is_cheaper_to_write(survivors, data.keyspace().database(database).size())) {
+      resp::append_command(commands, {"FLUSHDB", "ASYNC"});
+      for (const store::Entry* const entry : survivors)
+        persist::append_as_commands(commands, *entry);
+    } else {
+      const auto remove_if_seen = [&](const store::Entry& entry) {
+        if (!unseen.contains({database, std::string(entry.key())}))
+          resp::append_command(commands, {"DEL", entry.key()});
+      };
+      has_all_slots ? data.keyspace().for_each(database, remove_if_seen)
+                    : data.for_each(database, *run.section.had, remove_if_seen);
+    }
+    run.out->run_all(database, commands);
+  }
+}
+
+}  // namespace banyan::active

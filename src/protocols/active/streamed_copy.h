@@ -1,0 +1,40 @@
+// StreamedCopy: reads the copy of a large slot, which arrives in parts (copy.h).
+//
+// How it works The stream begins with the state of the slot, as a text (packing.h). An RDB file
+//              with the keys of the slot and all functions follows it. Large values are built here,
+//              so that taking the copy only has to put them into the keyspace.
+// Threads      One at a time, which need not be that of the site.
+// Failure      add() and finish() report what the stream lacks.
+#pragma once
+
+#include "data/persist/rdb_loader.h"
+#include "data/values/encoding_limits.h"
+#include "protocols/active/copy.h"
+
+namespace banyan::active {
+
+class StreamedCopy final : private persist::RdbSink {
+ public:
+  explicit StreamedCopy(const values::EncodingLimits& limits) : limits_(limits) {}
+
+  // The first part must contain all of the state.
+  Result<> add(Bytes part);
+  Result<> finish() { return loader_.finish(); }
+  Copy& copy() { return copy_; }  // it holds views of this object
+
+ private:
+  Result<> on_aux(Bytes, Bytes) override { return {}; }
+  Result<> on_select(std::uint64_t database) override;
+  Result<> on_resize(std::uint64_t, std::uint64_t) override { return {}; }
+  Result<> on_key(const persist::RdbKey& key) override;
+  Result<> on_function(Bytes code) override;
+  Result<> on_end() override { return {}; }
+
+  const values::EncodingLimits limits_;
+  persist::RdbLoader loader_{*this, {.verify_checksum = false}};
+  unsigned database_ = 0;
+  std::deque<std::string> texts_;
+  Copy copy_;
+};
+
+}  // namespace banyan::active
