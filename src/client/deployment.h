@@ -16,6 +16,7 @@ namespace banyan::client {
 struct Origin {
   std::vector<Address> servers;
   std::string sentinel_group = {};  // set: `servers` are Sentinels, that watch a group by this name
+  std::string site = {};            // set: it is this other active site (home_follower.h)
 };
 
 // Of all its groups.
@@ -37,6 +38,7 @@ struct Deployment {
   EjectionRule ejection = {};  // of origins that are one server, which nothing can replace
 
   bool has_slots() const { return is_cluster || slots != 0; }
+  bool has_sites() const { return !origins.empty() && !origins.back().site.empty(); }
   bool has_prefixes() const { return placement != nullptr && !placement->prefixes().empty(); }
 };
 

@@ -35,6 +35,7 @@ void Discovery::start() {
   }
   if (deployment_.slots != 0)
     slot_map_.emplace(loop_, rng_.next(), servers_, groups_, search_, tick_, owner_).poll();
+  if (deployment_.has_sites()) homes_.emplace(loop_, deployment_, groups_, owner_).poll();
   const bool may_change = deployment_.has_slots() || !deployment_.tracking.empty() ||
                           std::ranges::any_of(groups_.all(), &Group::has_alternatives);
   if (!may_change) return;

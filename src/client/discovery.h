@@ -9,6 +9,7 @@
 //                 PrimarySearch    ROLE and Sentinels: which server is the primary of a group
 //                 ClusterFollower  CLUSTER SLOTS and redirections: a cluster's groups and slots
 //                 SlotMapFollower  the groups and slots of a SlotMap; it has a timer of its own
+//                 HomeFollower     the homes of keys in active sites; it has one too
 //
 //               A source finds servers in the ServerSet, asks them through TopologyOwner, and
 //               applies the result through Roles and GroupTable. To add a source, make it a member
@@ -25,6 +26,7 @@
 #include "client/alarm.h"
 #include "client/cluster_follower.h"
 #include "client/heartbeat.h"
+#include "client/home_follower.h"
 #include "client/primary_search.h"
 #include "client/roles.h"
 #include "client/slot_map_follower.h"
@@ -43,6 +45,7 @@ class Discovery {
   // These return null if the deployment is of another kind.
   ClusterFollower* cluster() { return cluster_ ? &*cluster_ : nullptr; }
   SlotMapFollower* slot_map() { return slot_map_ ? &*slot_map_ : nullptr; }
+  HomeFollower* homes() { return homes_ ? &*homes_ : nullptr; }
 
   bool lacks_slot_map() const { return slot_map_ && !slot_map_->has_map(); }
   // Returns whether connections to a replaced primary are still to be closed.
@@ -72,6 +75,7 @@ class Discovery {
   PrimarySearch search_;
   std::optional<ClusterFollower> cluster_;
   std::optional<SlotMapFollower> slot_map_;
+  std::optional<HomeFollower> homes_;
 };
 
 }  // namespace banyan::client

@@ -5,7 +5,8 @@
 
 namespace banyan::client {
 
-GroupTable::GroupTable(const Deployment& deployment) : is_cluster_(deployment.is_cluster) {
+GroupTable::GroupTable(const Deployment& deployment)
+    : is_cluster_(deployment.is_cluster), has_sites_(deployment.has_sites()) {
   if (deployment.slots != 0)
     slots_.resize(deployment.slots);
   else if (is_cluster_)
@@ -28,6 +29,7 @@ void GroupTable::assign_slots(std::size_t first, std::size_t count, Group& owner
 // Prefers a group whose primary seems to work. A server without alternatives has no heartbeat, so
 // only its requests show whether it is frozen.
 Group* GroupTable::find_any() const {
+  if (has_sites_) return groups_[0].get();
   Group *found = nullptr, *stalled = nullptr;
   for (const auto& group : groups_) {
     if (group->primary == nullptr || group->is_retired) continue;
@@ -46,6 +48,7 @@ std::size_t GroupTable::index_of(const Group* group) const {
 }
 
 std::vector<Place> GroupTable::all_places() const {
+  if (has_sites_) return {0};
   std::vector<Place> places;
   if (!is_cluster_) {
     for (std::size_t i = 0; i < groups_.size(); ++i)

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "client/question.h"
 #include "client/refusal.h"
 #include "resp/request_writer.h"
 
@@ -24,30 +25,6 @@ constexpr Duration kUnblockTimeout = 1s;
 std::int64_t ms(Duration length) { return length / 1ms; }
 
 std::string name_of(const Server& server) { return server.address().to_string(); }
-
-// Asks on behalf of the Router itself.
-class Question final : public Answer {
- public:
-  Question(std::size_t replies, Asker::OnAnswers on_answers)
-      : replies_(replies), on_answers_(std::move(on_answers)) {}
-
-  void on_reply(Bytes replies) override {
-    const std::unique_ptr<Question> self(this);
-    std::vector<resp::Value> values;
-    if (const Result<> parsed = resp::ReplyParser().feed(replies, values); !parsed)
-      return on_answers_(std::unexpected(parsed.error()));
-    CHECK(values.size() == replies_);
-    on_answers_(std::move(values));
-  }
-  void on_failure(const Failure& failure) override {
-    const std::unique_ptr<Question> self(this);
-    on_answers_(std::unexpected(failure.error));
-  }
-
- private:
-  const std::size_t replies_;
-  Asker::OnAnswers on_answers_;
-};
 
 bool may_run_twice(const Command& command, const Deployment& deployment) {
   return command.is_readonly || command.is_patient || deployment.repeats_writes;
@@ -132,6 +109,7 @@ void RequestDispatcher::dispatch(Request& request) {
       !request.answer->renew(request.command.bytes)) [[unlikely]]
     return parked_.reject(request, Error(Errc::timed_out, request.delay().last_error));
   if (parked_.would_overtake(request)) return parked_.park(request, 0us);
+  if (discovery_.homes() != nullptr && !find_home(request)) return;
   Server* const server = find_server(request);
   if (server == nullptr) return;
   if (request.is_delayed() && request.delay().losses > 0) [[unlikely]] {
@@ -176,6 +154,7 @@ void RequestDispatcher::dispatch_in_session(Request& request) {
     return parked_.reject(request, Error(Errc::closed, "the connection of this session has ended"));
   if (session.link == nullptr) {
     request.command.place = session.place;
+    if (discovery_.homes() != nullptr && !find_home(request)) return;
     Server* const server = find_server(request);
     if (server == nullptr) return;
     sessions_.connect(request.command.session, *server);
@@ -183,6 +162,17 @@ void RequestDispatcher::dispatch_in_session(Request& request) {
   if (session.server->is_silent) return parked_.park(request, kFirstPause);
   hand_over(request, *session.server, session.link);
   session.link->flush();
+}
+
+// Sets the place of the request. If it has to wait, parks it and returns false.
+bool RequestDispatcher::find_home(Request& request) {
+  if (request.only != nullptr) return true;
+  const std::optional<Place> place = discovery_.homes()->place_of(request.command.bytes);
+  request.command.place = place.value_or(0);
+  if (place && !parked_.would_overtake(request)) return true;
+  if (!place) request.delay().last_error = "the local site has not answered ACTIVE HOMES";
+  parked_.park(request, place ? 0us : kLongestPause);
+  return false;
 }
 
 // If no server can take the request at present, parks it and returns null.
@@ -296,7 +286,11 @@ void RequestDispatcher::on_replies(Request& request, Bytes replies) {
 bool RequestDispatcher::react(Request& request, Server& from, Bytes error) {
   if (request.only != nullptr) return false;
   error = request.command.is_transaction ? reason_in(error) : error.substr(1, error.size() - 3);
-  if (!is_refusal(error, deployment_.has_slots(), request.command.runs_script) &&
+  // A script may have written other keys before it was refused.
+  const bool has_other_home = discovery_.homes() != nullptr && error.starts_with("HOMESITE ") &&
+                              discovery_.homes()->on_refused(request.command.bytes, error) &&
+                              (!request.command.runs_script || deployment_.repeats_writes);
+  if (!has_other_home && !is_refusal(error, deployment_.has_slots(), request.command.runs_script) &&
       !(is_unconfirmed(error) && may_run_twice(request.command, deployment_)))
     return false;
   const Bytes code = error.substr(0, error.find(' '));

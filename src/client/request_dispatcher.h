@@ -87,6 +87,7 @@ class RequestDispatcher final : private RequestOwner {
   void dispatch(Request& request);
   void dispatch_after_loss(Request& request, Server& server);
   void dispatch_in_session(Request& request);
+  bool find_home(Request& request);
   Server* find_server(Request& request);
   void hand_over(Request& request, Server& server, Link* link);
   void hand_over_alone(Request& request, Server& server);

@@ -97,7 +97,8 @@ class Router final : private Server::Owner, private TopologyOwner {
   // Grows when a server is ejected from the ring or put back.
   std::uint64_t ring_changes() const { return ring_.changes(); }
   bool is_cluster() const { return deployment_.is_cluster; }
-  bool has_one_group() const { return !deployment_.has_slots() && groups_.size() == 1; }
+  // Also true for active sites, each of which has all keys.
+  bool has_one_group() const { return has_one_group_; }
   // One server, that nothing can replace.
   bool is_plain() const { return has_one_group() && !groups_.at(0).has_alternatives; }
   // The questions that the Router asks for itself do not count.
@@ -153,6 +154,8 @@ class Router final : private Server::Owner, private TopologyOwner {
   // whose connections call on_gone() when they are destroyed.
   Loop& loop_;
   const Deployment deployment_;
+  const bool has_one_group_ =
+      !deployment_.has_slots() && (deployment_.origins.size() == 1 || deployment_.has_sites());
   Rng rng_;
   TrackerFeed tracker_;
   ServerEvents events_;

@@ -33,9 +33,11 @@ class Program(Node):
 class Application:
     """The commands that start an application's script and, for a job queue, its worker."""
 
-    def __init__(self, nodes: Nodes, url: str, name: str, script: list, worker: list):
+    def __init__(self, nodes: Nodes, url: str, name: str, script: list, worker: list,
+                 site: str):
         self.nodes, self.name, self.script, self.worker = nodes, name, script, worker
-        self.runs_file = nodes.folder / f"{name}.runs"
+        self.file_name = name + site
+        self.runs_file = nodes.folder / f"{self.file_name}.runs"
         self.runs_file.touch()
         self.environment = {"REDIS_URL": url, "RUNS_FILE": str(self.runs_file),
                             "PYTHONPATH": str(SCRIPTS), "PYTHONUNBUFFERED": "1"}
@@ -47,7 +49,7 @@ class Application:
         return self._start("worker", self.worker)
 
     def _start(self, role: str, words: list) -> Program:
-        program = Program(self.nodes.folder / f"{self.name}-{role}", words, self.environment)
+        program = Program(self.nodes.folder / f"{self.file_name}-{role}", words, self.environment)
         self.nodes.nodes.append(program)
         return program
 
@@ -62,18 +64,18 @@ def skip_without_packages() -> None:
             raise Skip(f"{package} is not installed")
 
 
-def applications(nodes: Nodes, server: Node) -> list[Application]:
-    """All of them, as clients of this server or proxy. None is started yet."""
+def applications(nodes: Nodes, server: Node, site: str = "") -> list[Application]:
+    """All of them, as clients of this server or proxy. None is started yet. Those of one `site`
+    have their own files."""
     skip_without_packages()
     url = f"redis://{server.address}"
     bullmq, sidekiq = node_scripts(nodes.folder) / "bullmq_app.mjs", SCRIPTS / "sidekiq_app.rb"
-    return [
-        Application(nodes, url, "BullMQ", ["node", bullmq], ["node", bullmq, "work"]),
-        Application(nodes, url, "Celery", [PYTHON, SCRIPTS / "celery_app.py"],
-                    [PYTHON, "-m", "celery", "--app", "celery_app", "worker"]),
-        Application(nodes, url, "RQ", [PYTHON, SCRIPTS / "rq_app.py"],
-                    [PYTHON, "/usr/bin/rq", "worker", "--url", url]),
-        Application(nodes, url, "Sidekiq", [RUBY, sidekiq],
-                    [RUBY, "/usr/bin/sidekiq", "--require", sidekiq]),
-        Application(nodes, url, "Django", [PYTHON, SCRIPTS / "django_app.py"], []),
+    commands: list[tuple[str, list, list]] = [
+        ("BullMQ", ["node", bullmq], ["node", bullmq, "work"]),
+        ("Celery", [PYTHON, SCRIPTS / "celery_app.py"],
+         [PYTHON, "-m", "celery", "--app", "celery_app", "worker"]),
+        ("RQ", [PYTHON, SCRIPTS / "rq_app.py"], [PYTHON, "/usr/bin/rq", "worker", "--url", url]),
+        ("Sidekiq", [RUBY, sidekiq], [RUBY, "/usr/bin/sidekiq", "--require", sidekiq]),
+        ("Django", [PYTHON, SCRIPTS / "django_app.py"], []),
     ]
+    return [Application(nodes, url, *each, site) for each in commands]

@@ -15,6 +15,8 @@ def node_scripts(folder: Path) -> Path:
     """Where our scripts are, with exact versions of what their package.json names."""
     if not shutil.which("npm"):
         raise Skip("npm is not installed")
+    if (scripts := folder / "scripts").exists():
+        return scripts
     MODULES.mkdir(parents=True, exist_ok=True)
     with open(MODULES / "lock", "w") as lock, on_the_machines_network():
         fcntl.flock(lock, fcntl.LOCK_EX)  # another test may want them too
@@ -22,6 +24,6 @@ def node_scripts(folder: Path) -> Path:
         done = subprocess.run(["npm", "install", "--no-package-lock", "--no-audit", "--no-fund"],
                               cwd=MODULES, capture_output=True, text=True)
     assert done.returncode == 0, done.stderr[-2000:]
-    scripts = shutil.copytree(SCRIPTS, folder / "scripts")
+    shutil.copytree(SCRIPTS, scripts)
     (scripts / "node_modules").symlink_to(MODULES / "node_modules")
     return scripts

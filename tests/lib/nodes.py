@@ -9,6 +9,7 @@ import tempfile
 from pathlib import Path
 
 from .cutter import Cutter
+from .distance import Distance
 from .ports import free_port
 from .resp import Client, ReplyError, info
 from .tls import Certificates
@@ -200,7 +201,7 @@ class Nodes:
     def __init__(self):
         self.folder = Path(tempfile.mkdtemp(prefix="banyan-test-"))
         self.nodes: list[Node] = []
-        self.cutters: list[Cutter] = []
+        self.cutters: list[Cutter | Distance] = []
         self.tls: Certificates | None = None  # for the nodes that are started from then on
 
     def banyan(self, **settings) -> Node:

@@ -1,5 +1,6 @@
 """Active sites, each one server, whose links can be cut."""
 from .cutter import Cutter
+from .distance import Distance
 from .nodes import Node, Nodes, Skip, server_path
 from .ports import free_port
 from .wait import wait_until
@@ -13,13 +14,17 @@ def is_at_rest(node: Node) -> bool:
 class Sites:
     """What one gets of another passes a cutter: doors["ams", "fra"] is where ams follows fra."""
 
-    def __init__(self, nodes: Nodes, names: tuple[str, ...] = ("ams", "fra"), **settings):
+    def __init__(self, nodes: Nodes, names: tuple[str, ...] = ("ams", "fra"),
+                 one_way_s: float = 0, **settings):
         if not server_path().exists():
             raise Skip(f"{server_path().name} is not built")
         ports = {name: free_port() for name in names}
-        self.doors = {(name, other): Cutter(ports[other])
+        # Through these, the clients of other sites reach a site. They exist only with a delay.
+        self.distances = {name: Distance(ports[name], one_way_s) for name in names if one_way_s}
+        far_ports = ports | {name: each.port for name, each in self.distances.items()}
+        self.doors = {(name, other): Cutter(far_ports[other])
                       for name in names for other in names if name != other}
-        nodes.cutters.extend(self.doors.values())
+        nodes.cutters.extend([*self.doors.values(), *self.distances.values()])
         self.nodes: list[Node] = []
         for name in names:
             peers = [word for other in names if other != name

@@ -220,8 +220,34 @@ Result<> add_prefix(Pool& pool, const Given& given) {
   return {};
 }
 
+Result<> add_site(Pool& pool, const Given& given) {
+  const std::string& name = given.values[0];
+  client::Deployment& servers = pool.servers;
+  TRY_IN(client::Deployment more, client::parse_url(given.values[1]), "--site " + name);
+  if (name.empty()) return fail("--site: the name is empty");
+  if (more.is_cluster || servers.is_cluster)
+    return fail(fmt::format("--site {}: the sites of a --listen cannot be clusters", name));
+  if (!client::have_same_login(more, servers))
+    return fail(
+        fmt::format("--site {}: user, password and database must be those of --listen", name));
+  if (std::ranges::count(servers.origins, name, &client::Origin::site) > 0)
+    return fail(fmt::format("--site {}: it is there twice", name));
+  servers.origins.emplace_back(std::move(more.origins[0])).site = name;
+  return {};
+}
+
+Result<> check_sites(const Pool& pool) {
+  const client::Deployment& servers = pool.servers;
+  if (std::ranges::all_of(servers.origins, &std::string::empty, &client::Origin::site)) return {};
+  if (servers.placement != nullptr || servers.slots != 0)
+    return fail("--site cannot be used with a ring, with --prefix or with --slots");
+  if (pool.reads != client::ReadFrom::primary) return fail("--site cannot be used with --reads");
+  return {};
+}
+
 Result<> complete_listener(Pool& pool) {
   client::Deployment& servers = pool.servers;
+  TRY_DO(check_sites(pool));
   servers.login.asks_for_zone = !servers.zone.empty();
   if (!servers.sentinel_login.user.empty() && servers.sentinel_login.password.empty())
     return fail("--sentinel-user needs --sentinel-password");
@@ -312,6 +338,12 @@ options::Section pool_options(std::vector<Pool>& pools) {
                        "the longest one counts.",
                .set = for_last_pool(pools, add_prefix),
                .needs = "a prefix and a URL"},
+              {.name = "--site",
+               .value = "NAME URL",
+               .help = "The servers of another active site. Keys that have their home in that site "
+                       "are read and written there. The option may be repeated.",
+               .set = for_last_pool(pools, add_site),
+               .needs = "the name of a site and a URL"},
               {.name = "--pin",
                .value = "[USER=]TAG",
                .help = "Keep all keys of the clients, or of this user, on one shard, so that any "

@@ -1,0 +1,103 @@
+#include "client/home_follower.h"
+
+#include <algorithm>
+
+#include "base/glob.h"
+#include "client/command_facts.h"
+#include "resp/request_parser.h"
+
+namespace banyan::client {
+
+void HomeFollower::poll() {
+  constexpr Duration kPollPeriod = 1s;
+  alarm_.ring_by(loop_.now() + kPollPeriod);
+  Server* const primary = groups_.at(0).primary;
+  if (primary == nullptr || std::exchange(is_asking_, true)) return;
+  owner_.ask(*primary, {{"ACTIVE", "HOMES"}},
+             [this, primary](const Result<std::vector<resp::Value>>& answers) {
+               is_asking_ = false;
+               if (answers) take(*primary, answers->front());
+             });
+}
+
+std::optional<Place> HomeFollower::place_of_site(Bytes name) const {
+  if (name == local_name_) return 0;
+  const auto found = std::ranges::find(deployment_.origins, name, &Origin::site);
+  if (name.empty() || found == deployment_.origins.end()) return std::nullopt;
+  return static_cast<Place>(found - deployment_.origins.begin());
+}
+
+// The reply has the name of the site, and then each pattern with its home. A home that the
+// deployment does not name is left out, so the local site refuses the writes to its keys.
+void HomeFollower::take(const Server& from, const resp::Value& reply) {
+  if (reply.is_error() || reply.items.empty()) {
+    if (!homes_ && !reply.text.starts_with("LOADING"))
+      owner_.on_refused(from, "ACTIVE HOMES has failed: " + reply.text);
+    return;
+  }
+  local_name_ = reply.items[0].text;
+  std::vector<Home> homes;
+  for (std::size_t i = 1; i + 1 < reply.items.size(); i += 2)
+    if (const std::optional<Place> place = place_of_site(reply.items[i + 1].text))
+      homes.push_back({reply.items[i].text, *place});
+  if (homes_ == homes) return;
+  for (const Home& former : std::exchange(homes_, homes).value_or(homes))
+    if (Server* const server = groups_.at(former.place).primary;
+        server != nullptr && std::ranges::count(homes, former) == 0)
+      leave_if_lost(*server);
+  owner_.on_route_changed();
+  owner_.on_tracking_lost();
+  owner_.on_route_available();
+}
+
+// A former home that is alive refuses the commands that wait there. A lost one would keep them.
+void HomeFollower::leave_if_lost(Server& server) {
+  constexpr Duration kPatience = 2s;
+  owner_.probe(kPatience, server, [&server](const Result<std::vector<resp::Value>>& answers) {
+    if (!answers) server.close_silent(Error(Errc::closed, "its home has moved"));
+  });
+}
+
+std::vector<Place> HomeFollower::homes_in(Bytes commands, bool& has_keys) const {
+  constexpr resp::Limits kAnySize{.bulk_max = SIZE_MAX / 2, .arguments_max = INT32_MAX};
+  std::vector<Place> places;
+  std::vector<Bytes> words;
+  std::vector<std::size_t> keys;
+  for (resp::RequestParser parser;
+       parser.parse(commands, kAnySize, words) == resp::RequestParser::Outcome::command;
+       words.clear(), keys.clear()) {
+    commands.remove_prefix(parser.consumed());
+    const CommandFacts* const facts = words.empty() ? nullptr : find_command(words);
+    if (facts != nullptr && has_right_arity(*facts, words.size())) find_keys(*facts, words, keys);
+    has_keys = has_keys || !keys.empty();
+    if (!homes_) continue;
+    for (const std::size_t key : keys)
+      for (const Home& home : *homes_)
+        if (std::ranges::count(places, home.place) == 0 && glob_match(home.pattern, words[key]))
+          places.push_back(home.place);
+  }
+  return places;
+}
+
+std::optional<Place> HomeFollower::place_of(Bytes commands) {
+  if (homes_ && homes_->empty()) return 0;
+  bool has_keys = false;
+  const std::vector<Place> places = homes_in(commands, has_keys);
+  if (homes_ || !has_keys) return places.empty() ? 0 : places[0];
+  alarm_.ring_by(loop_.now());
+  return std::nullopt;
+}
+
+// The error is "HOMESITE key is written at site", and that of a script goes on behind the name.
+bool HomeFollower::on_refused(Bytes commands, Bytes error) {
+  constexpr Bytes kBeforeName = " is written at ";
+  alarm_.ring_by(loop_.now());
+  const std::size_t at = error.rfind(kBeforeName);
+  if (at == Bytes::npos) return false;
+  const Bytes rest = error.substr(at + kBeforeName.size());
+  bool has_keys = false;
+  return place_of_site(rest.substr(0, rest.find(' '))) &&
+         homes_in(commands, has_keys).size() <= 1 && has_keys;
+}
+
+}  // namespace banyan::client

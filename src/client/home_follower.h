@@ -1,0 +1,56 @@
+// HomeFollower: finds the site that is to run a command, in a deployment of active sites.
+//
+// Vocabulary   The first origin is the *local* site. The *home* of a key is the only site that may
+//              write it.
+// How it works The local primary is asked for the homes once a second, and whenever a site refuses
+//              a write. A command goes to the home of its first key that has one, and otherwise to
+//              the local site.
+// Threads      The loop's.
+// Failure      Commands with keys wait for the first answer. If that is an error, they fail with
+//              it.
+// Callbacks    No Answer is called inside a call.
+#pragma once
+
+#include <optional>
+
+#include "client/alarm.h"
+#include "client/group_table.h"
+#include "client/topology_owner.h"
+
+namespace banyan::client {
+
+class HomeFollower {
+ public:
+  HomeFollower(Loop& loop, const Deployment& deployment, const GroupTable& groups,
+               TopologyOwner& owner)
+      : loop_(loop), deployment_(deployment), groups_(groups), owner_(owner) {}
+
+  void poll();
+  // `commands` are those of one request. Returns nothing if they have to wait for the homes.
+  std::optional<Place> place_of(Bytes commands);
+  // A site has refused these commands with HOMESITE. Returns whether another one will take them
+  // once all sites agree on the homes.
+  bool on_refused(Bytes commands, Bytes error);
+
+ private:
+  struct Home {
+    std::string pattern;
+    Place place;
+    friend bool operator==(const Home&, const Home&) = default;
+  };
+  std::optional<Place> place_of_site(Bytes name) const;
+  std::vector<Place> homes_in(Bytes commands, bool& has_keys) const;
+  void take(const Server& from, const resp::Value& reply);
+  void leave_if_lost(Server& server);
+
+  Loop& loop_;
+  const Deployment& deployment_;
+  const GroupTable& groups_;
+  TopologyOwner& owner_;
+  Alarm alarm_{loop_, [this] { poll(); }};
+  std::optional<std::vector<Home>> homes_;
+  std::string local_name_;
+  bool is_asking_ = false;
+};
+
+}  // namespace banyan::client
