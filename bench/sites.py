@@ -2,7 +2,7 @@
 """What a second site that takes writes costs, and how soon it has them (active-site).
 
 usage: sites.py [--rounds N] [--rate WRITES] [--seconds S] [--keys N] [--writes N]
-                [--only NAME] {cost,lag,cut,hot} BANYAN-SERVER
+                [--only NAME] {cost,lag,cut,hot,outage} BANYAN-SERVER
 
 cost  The processor time of a GET and a SET, as requests.py measures it, of a server that has a
       peer, of one that has a replica instead, and of one that has neither.
@@ -12,6 +12,9 @@ cut   Both sites get random SETs while they are apart. Then how long they take t
       long a client waits meanwhile.
 hot   The same with one key that gets all writes, and goes on getting some. Then, while a third
       site is away and nothing comes to rest, the processor time that these take.
+outage  Both sites write far more than their backlog of 100 MB while they are apart, and one of
+      them saves a snapshot. Its memory, and the processor time and the longest wait of a client
+      during the writes, the snapshot and the merge.
 """
 import argparse
 import contextlib
@@ -219,6 +222,49 @@ def measure_hot(program: str, name: str, writes: int) -> None:
             load.join()
 
 
+def resident_mb(site: Site, name: str) -> int:
+    with open(f"/proc/{site.process.pid}/status") as status:
+        return int(re.findall(name + r":\s+(\d+)", status.read())[0]) >> 10
+
+
+def measure_outage(program: str, writes: int) -> None:
+    ports, cores = two_ports(), os.sched_getaffinity(0)
+    with Site(program, 0, ports, cores) as ams, Site(program, 1, ports, cores) as fra:
+        sites = [ams, fra]
+
+        def start_writes(site: Site, count: int) -> subprocess.Popen[bytes]:
+            return subprocess.Popen(
+                ["redis-benchmark", "-p", str(site.port), "-P", "4", "-c", "1", "-n", str(count),
+                 "-r", "100000", "SET", "key:__rand_int__", NAMES[site.at] * 330],
+                stdout=subprocess.DEVNULL)
+
+        def report(phase: str, is_over: Callable[[], bool]) -> None:
+            began, before = time.monotonic(), processor_s(ams)
+            longest = probe(ams, is_over, 1)
+            print(f"{phase:<10}{time.monotonic() - began:>6.1f} s, processor "
+                  f"{processor_s(ams) - before:.1f} s, longest wait {longest:.0f} ms, peak memory "
+                  f"{resident_mb(ams, 'VmHWM')} MB, disk {field(ams, b'disk_bytes') >> 20} MB",
+                  flush=True)
+
+        wait_for_peer(ams)
+        start_writes(ams, 700_000).wait()
+        Client(ams.port).call(b"WAITSITES", b"1", b"0")
+        report("at rest", lambda: field(ams, b"fresh_bytes") == 0)
+        link(sites, False)
+        for site in sites:
+            Client(site.port).call(b"CONFIG", b"SET", b"active-backlog-size", b"100mb")
+        start_writes(fra, writes).wait()
+        load = start_writes(ams, writes)
+        report("writes", lambda: load.poll() is not None)
+        client = Client(ams.port)
+        client.call(b"BGSAVE")
+        report("snapshot",
+               lambda: b"rdb_bgsave_in_progress:0" in client.call(b"INFO", b"persistence"))
+        assert all(field(site, b"traced_keys") == 0 for site in sites), "the disk was too slow"
+        link(sites, True)
+        report("merge", lambda: all(field(site, b"fresh_bytes") == 0 for site in sites))
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
@@ -226,9 +272,10 @@ def main() -> None:
     parser.add_argument("--rate", type=int, default=50_000)
     parser.add_argument("--seconds", type=int, default=10)
     parser.add_argument("--keys", type=int, default=10_000_000)
-    parser.add_argument("--writes", type=int, help="12,000,000 for cut, 500,000 for hot")
+    parser.add_argument("--writes", type=int,
+                        help="12,000,000 for cut, 500,000 for hot, 2,000,000 for outage")
     parser.add_argument("--only", choices=list(HOT_KEYS))
-    parser.add_argument("what", choices=["cost", "lag", "cut", "hot"])
+    parser.add_argument("what", choices=["cost", "lag", "cut", "hot", "outage"])
     parser.add_argument("program", metavar="BANYAN-SERVER")
     options = parser.parse_args()
     if options.what == "cost":
@@ -237,6 +284,8 @@ def main() -> None:
         measure_lag(options.program, options.rate, options.seconds)
     elif options.what == "cut":
         measure_cut(options.program, options.keys, options.writes or 12_000_000)
+    elif options.what == "outage":
+        measure_outage(options.program, options.writes or 2_000_000)
     else:
         print(f"{'':<12}{'merged, longest wait':>22}{'a site is away':>22}{'at rest':>22}"
               f"{'a write':>12}")
