@@ -4,9 +4,12 @@
 
 namespace banyan::node {
 
+SlotReceiver::Shared::Shared(Node& node)
+    : charge(node.keyspace().snapshots().memory()),
+      reader(node.main_worker().dispatcher().context().limits) {}
+
 SlotReceiver::SlotReceiver(Node& node)
-    : loop_(node.main_worker().loop()),
-      shared_(std::make_shared<Shared>(node.main_worker().dispatcher().context().limits)) {}
+    : env_(node.env()), loop_(node.main_worker().loop()), shared_(std::make_shared<Shared>(node)) {}
 
 SlotReceiver::~SlotReceiver() {
   loop_.offload([shared = std::move(shared_)]() mutable { shared.reset(); }, [] {});
@@ -18,10 +21,12 @@ void SlotReceiver::add(std::string part) {
   const bool is_last = has_last_ = !part.starts_with('\0');
   const auto outcome = std::make_shared<Result<>>();
   loop_.offload(
-      [shared = shared_, part = std::move(part), is_last, outcome] {
-        if (shared->read)
-          shared->read = shared->reader.add(Bytes(part).substr(part.empty() ? 0 : 1));
-        if (shared->read && is_last) shared->read = shared->reader.finish();
+      [shared = shared_, part = std::move(part), is_last, outcome, &env = env_] {
+        shared->charge.measure(env.thread_memory(), [&] {
+          const Bytes content = Bytes(part).substr(part.empty() ? 0 : 1);
+          if (shared->read) shared->read = shared->reader.add(content);
+          if (shared->read && is_last) shared->read = shared->reader.finish();
+        });
         *outcome = shared->read;
       },
       [weak = std::weak_ptr(shared_), is_last, outcome] {

@@ -25,13 +25,15 @@ class SlotReceiver {
 
  private:
   struct Shared {
-    explicit Shared(const values::EncodingLimits& limits) : reader(limits) {}
+    explicit Shared(Node& node);
 
+    store::Charge charge;         // for the reader, which is freed after the copy has ended
     active::StreamedCopy reader;  // the background thread's until there is a result, as is `read`
     Result<> read;
     std::optional<Result<>> result;
   };
 
+  Env& env_;
   Loop& loop_;
   std::shared_ptr<Shared> shared_;
   bool has_last_ = false;

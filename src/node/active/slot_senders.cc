@@ -4,7 +4,7 @@ namespace banyan::node {
 
 namespace {
 
-constexpr std::size_t kPartBytes = 4 * 1024 * 1024;
+constexpr std::size_t kPartBytes = 1024 * 1024;  // a walk pauses when its target has more
 constexpr Duration kPartWaitMax = 1s, kSenderPatience = 10s;
 constexpr const char* kCopyAnew = "TRYAGAIN This node sends no copy to this client";
 
@@ -18,8 +18,6 @@ void SlotSenders::Sender::on_chunk(const Chunk& chunk) {
   chunks.push_back(chunk);
   bytes += chunk->size();
 }
-
-std::size_t SlotSenders::Sender::bytes_behind() const { return bytes < kPartBytes ? 0 : bytes; }
 
 void SlotSenders::begin(const DeferredReply& client, active::Slot slot) {
   Node& node = context_.node;
@@ -40,7 +38,8 @@ void SlotSenders::begin(const DeferredReply& client, active::Slot slot) {
   sender.client = client.id;
   sender.cut = site.time_at(context_.data.now());
   sender.unsent = std::make_shared<HeldBytes>(context_.data);
-  sender.on_chunk(std::make_shared<const std::string>(std::move(state.bytes)));
+  sender.stepped = std::make_unique<HeldBytes>(context_.data);
+  sender.state = std::move(state.bytes);
   sender.walk = std::make_unique<RdbWalk>(node.keyspace(), options, context_.data.now());
   sender.walk->add_target(sender);
   ask(client);
@@ -59,6 +58,7 @@ void SlotSenders::end(Sender& sender) {
   abandoned_.take(std::move(sender.walk));
   sender.client = 0;
   sender.chunks.clear();
+  sender.stepped->set(0);
 }
 
 void SlotSenders::end_all() {
@@ -80,8 +80,7 @@ bool SlotSenders::on_turn() {
       each = senders_.erase(each);
       continue;
     }
-    if (sender.walk != nullptr)
-      more = sender.walk->step(context_.node.main_worker(), kWalkSlice) || more;
+    if (sender.walk != nullptr) more = step(sender) || more;
     if (sender.asking &&
         (sender.bytes >= kPartBytes || sender.has_ended || now >= sender.asked_at + kPartWaitMax)) {
       send(sender);
@@ -92,15 +91,38 @@ bool SlotSenders::on_turn() {
   return more;
 }
 
+// A walk charges a chunk only when it is complete, and a chunk with large elements takes megabytes.
+// So what a step allocates is left out of maxmemory until the next step has handed it out.
+bool SlotSenders::step(Sender& sender) {
+  Node& node = context_.node;
+  const ThreadMemory thread = node.env().thread_memory();
+  const std::int64_t before = thread.bytes();
+  bool more = false;
+  store::Charge running(node.keyspace().snapshots().memory());
+  running.measure(thread, [&] { more = sender.walk->step(node.main_worker(), kWalkSlice); });
+  if (more || thread.bytes() != before)
+    sender.stepped->set(
+        static_cast<std::size_t>(std::max<std::int64_t>(thread.bytes() - before, 0)));
+  return more;
+}
+
 void SlotSenders::send(Sender& sender) {
+  const std::size_t size = std::min(sender.bytes, kPartBytes);
   HeldBytes building(context_.data);
-  building.set(2 * sender.bytes);
-  std::string part(1, '\0');
-  part.reserve(1 + std::min(sender.bytes, 2 * kPartBytes));
-  for (; !sender.chunks.empty() && part.size() <= kPartBytes; sender.chunks.pop_front())
-    part += *sender.chunks.front();
-  sender.bytes -= part.size() - 1;
-  part[0] = sender.has_ended && sender.chunks.empty() ? 1 : 0;
+  building.set(2 * (sender.state.size() + size));
+  std::string part = '\0' + std::exchange(sender.state, {});
+  part.reserve(part.size() + size);
+  sender.bytes -= size;
+  for (std::size_t left = size; left > 0;) {
+    const Bytes piece = Bytes(*sender.chunks.front()).substr(sender.sent_of_first, left);
+    part += piece;
+    left -= piece.size();
+    sender.sent_of_first += piece.size();
+    if (sender.sent_of_first < sender.chunks.front()->size()) break;
+    sender.chunks.pop_front();
+    sender.sent_of_first = 0;
+  }
+  part[0] = sender.has_ended && sender.bytes == 0 ? 1 : 0;
   context_.answer(*std::exchange(sender.asking, std::nullopt), std::move(part), sender.unsent);
 }
 

@@ -38,18 +38,21 @@ class SlotSenders {
   struct Sender final : RdbTarget {
     void on_chunk(const Chunk& chunk) override;
     void on_end() override { has_ended = true; }
-    std::size_t bytes_behind() const override;
+    std::size_t bytes_behind() const override { return bytes; }
 
     std::uint64_t client = 0;  // 0 when the client has gone on to another slot
     active::Time cut = 0;
     std::unique_ptr<RdbWalk> walk;
     std::deque<Chunk> chunks;
-    std::size_t bytes = 0;  // of those
+    std::size_t bytes = 0, sent_of_first = 0;  // of those
+    std::string state;                         // until the first part is sent
+    std::unique_ptr<HeldBytes> stepped;
     bool has_ended = false;
     std::optional<DeferredReply> asking;
     Instant asked_at{};
     std::shared_ptr<HeldBytes> unsent;
   };
+  bool step(Sender& sender);
   void send(Sender& sender);
   void end(Sender& sender);
 

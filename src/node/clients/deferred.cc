@@ -54,7 +54,7 @@ void answer(const DeferredReply& client, WriteReply reply, bool closes) {
         return;
     }
     // An active site sends replies of many megabytes through this function, and excludes a fixed
-    // number of copies of each reply from maxmemory (see SiteFeeds::answer_counted()). If this
+    // number of copies of each reply from maxmemory (see SiteContext::answer()). If this
     // function made one more copy, other workers would evict keys to make room for it.
     const resp::Output& sent = client.part != 0 || client.silent ? whole : text;
     if (dispatch::pass_reply(session, sent.text(), connection->output())) connection->release();
