@@ -20,7 +20,8 @@ foreach(folder base resp topology client/transport client library)
 endforeach()
 foreach(file
     net/kernel_listener net/kernel_stream net/mailbox net/poller net/resolver net/socket net/timers net/tls_context
-    net/tls_handshakes net/tls_names net/tls_stream os/allowance os/counted_thread os/descriptor os/process os/signals)
+    net/tls_handshakes net/tls_names net/tls_stream os/allowance os/counted_thread os/descriptor os/mapped_pages
+    os/process os/signals)
   list(APPEND files ${source}/${file}.cc)
 endforeach()
 list(FILTER files EXCLUDE REGEX "_test\\.cc$")
