@@ -6,6 +6,7 @@
 // Threads      None.
 #pragma once
 
+#include <algorithm>
 #include <cstring>
 #include <deque>
 
