@@ -5,17 +5,8 @@
 namespace banyan::node {
 
 SiteDisk::SiteDisk(Node& node) : node_(node) {
-  if (node.env().has_threads()) thread_ = &node.env().start_worker("journal");
+  thread_.start("journal");
   shelf_->set_limit(static_cast<std::size_t>(node.settings().replication.active_backlog_bytes));
-}
-
-void SiteDisk::offload(Task work, Task done) {
-  Loop& main = node_.env().main_loop();
-  if (thread_ == nullptr) return main.offload(std::move(work), std::move(done));
-  thread_->post([&main, work = std::move(work), done = std::move(done)]() mutable {
-    work();
-    main.post(std::move(done));
-  });
 }
 
 bool SiteDisk::may_move() const {
@@ -45,18 +36,18 @@ void SiteDisk::end_move(active::Volume& volume, const Result<>& result) {
 
 void SiteDisk::move_some(std::size_t other_bytes) {
   if (active::Volumes garbage = shelf_->take_garbage(); !garbage.empty())
-    offload([garbage = std::move(garbage)]() mutable { garbage.clear(); }, [] {});
+    thread_.offload([garbage = std::move(garbage)]() mutable { garbage.clear(); }, [] {});
   if (is_moving_ || shelf_->excess(other_bytes) == 0 || !may_move()) return;
   std::shared_ptr<active::Volume> volume = shelf_->begin_move();
   if (volume == nullptr) return;
   is_moving_ = true;
   const auto result = std::make_shared<Result<>>();
-  offload([result, move = move_of(volume)] { *result = move(); },
-          [this, result, volume] {
-            const Worker::Inside inside(node_.main_worker());
-            is_moving_ = false;
-            end_move(*volume, *result);
-          });
+  thread_.offload([result, move = move_of(volume)] { *result = move(); },
+                  [this, result, volume] {
+                    const Worker::Inside inside(node_.main_worker());
+                    is_moving_ = false;
+                    end_move(*volume, *result);
+                  });
 }
 
 bool SiteDisk::is_behind(std::size_t other_bytes) const {
@@ -75,7 +66,7 @@ void SiteDisk::tick() {
   shelf_->set_limit(static_cast<std::size_t>(node_.settings().replication.active_backlog_bytes));
   shelf_->sweep();
   if (active::Volumes idle = shelf_->take_idle(); !idle.empty())
-    offload(
+    thread_.offload(
         [idle = std::move(idle)] {
           for (const std::shared_ptr<active::Volume>& volume : idle) volume->pages->release();
         },

@@ -6,7 +6,7 @@
 //           grows in memory, until the site trims it.
 #pragma once
 
-#include "node/node.h"
+#include "node/storage/disk_thread.h"
 #include "protocols/active/shelf.h"
 
 namespace banyan::node {
@@ -28,11 +28,10 @@ class SiteDisk {
   bool may_move() const;
   std::function<Result<>()> move_of(const std::shared_ptr<active::Volume>& volume) const;
   void end_move(active::Volume& volume, const Result<>& result);
-  void offload(Task work, Task done);
 
   Node& node_;
   const std::shared_ptr<active::Shelf> shelf_ = std::make_shared<active::Shelf>();
-  Loop* thread_ = nullptr;
+  DiskThread thread_{node_};
   bool is_moving_ = false, has_failed_ = false;
   Instant retries_at_{};
 };

@@ -24,7 +24,7 @@ Result<> overwrite_mark(Files& files, std::unique_ptr<File>& file, Bytes text) {
 }  // namespace
 
 Result<> VoterFiles::load() {
-  if (node_.env().has_threads()) thread_ = &node_.env().start_worker("voter");
+  thread_.start("voter");
   Files& files = node_.env().files();
   if (files.exists(kPromiseFile)) {
     TRY_IN(const std::string text, read_text_file(files, kPromiseFile), kPromiseFile);
@@ -39,15 +39,6 @@ Result<> VoterFiles::load() {
     mark_ = quorum_mode::parse_mark(text);
   }
   return {};
-}
-
-void VoterFiles::in_background(Task work, Task done) {
-  Loop& main = node_.env().main_loop();
-  if (thread_ == nullptr) return main.offload(std::move(work), std::move(done));
-  thread_->post([&main, first = std::move(work), then = std::move(done)]() mutable {
-    first();
-    main.post(std::move(then));
-  });
 }
 
 void VoterFiles::store(Content content, Task done) {
@@ -71,7 +62,7 @@ void VoterFiles::write(Content content, Task done) {
       std::make_shared<Work>(Work{content.voter == stored_.voter ? "" : to_text(content.voter),
                                   content.seat == stored_.seat ? "" : to_text(content.seat),
                                   {}});
-  in_background(
+  thread_.offload(
       [work, &files = node_.env().files()] {
         if (!work->voter.empty()) work->result = write_whole_file(files, kPromiseFile, work->voter);
         if (!work->seat.empty() && work->result)
@@ -109,7 +100,7 @@ void VoterFiles::write_mark(quorum_mode::Rank rank) {
   mark_ = rank;
   is_marking_ = true;
   const auto result = std::make_shared<Result<>>();
-  in_background(
+  thread_.offload(
       [result, file = mark_file_, rank, &files = node_.env().files()] {
         *result = overwrite_mark(files, *file, quorum_mode::to_mark(rank));
       },

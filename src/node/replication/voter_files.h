@@ -13,7 +13,7 @@
 
 #include <memory>
 
-#include "node/node.h"
+#include "node/storage/disk_thread.h"
 #include "protocols/quorum_mode/voter_file.h"
 
 namespace banyan::node {
@@ -46,12 +46,11 @@ class VoterFiles {
   void forget_progress() { coming_mark_.reset(); }
 
  private:
-  void in_background(Task work, Task done);
   void write(Content content, Task done);
   void write_mark(quorum_mode::Rank rank);
 
   Node& node_;
-  Loop* thread_ = nullptr;  // null in a world without threads
+  DiskThread thread_{node_};
   Content stored_;
   std::optional<Instant> storing_since_;
   Duration last_store_time_{};

@@ -58,16 +58,11 @@ void AofFiles::offload(std::move_only_function<Result<>()> work,
     const Worker::Inside inside(node_.main_worker());
     done(*result);
   };
-  Loop& main = node_.env().main_loop();
-  if (thread_ == nullptr) return main.offload(std::move(first), std::move(then));
-  thread_->post([&main, first = std::move(first), then = std::move(then)]() mutable {
-    first();
-    main.post(std::move(then));
-  });
+  thread_.offload(std::move(first), std::move(then));
 }
 
 Result<> AofFiles::open() {
-  if (thread_ == nullptr && node_.env().has_threads()) thread_ = &node_.env().start_worker("aof");
+  thread_.start("aof");
   folder_.emplace(aof_folder(node_));
   bool migrated = false;
   TRY(std::optional<persist::AofManifest> manifest, folder_->open(migrated));

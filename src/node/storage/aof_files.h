@@ -17,6 +17,7 @@
 #include "base/yield_point.h"
 #include "data/persist/aof_folder.h"
 #include "node/storage/aof_writer.h"
+#include "node/storage/disk_thread.h"
 #include "node/storage/snapshots.h"
 
 namespace banyan::node {
@@ -52,7 +53,7 @@ class AofFiles {
   void offload(std::move_only_function<Result<>()> work,
                std::move_only_function<void(const Result<>&)> done);
   // Null in a world without threads, and before open(). Any thread.
-  Loop* thread() const { return thread_; }
+  Loop* thread() const { return thread_.loop(); }
 
  private:
   // The new files replace the old ones: this either happens completely or is cancelled.
@@ -75,7 +76,7 @@ class AofFiles {
 
   Node& node_;
   std::shared_ptr<AofWriter> writer_;
-  Loop* thread_ = nullptr;
+  DiskThread thread_{node_};
   std::optional<persist::AofFolder> folder_;
   persist::AofManifest manifest_;
   std::optional<Rewrite> rewrite_;
