@@ -130,7 +130,8 @@ class Writer(Client):
             witness = self.workload.witnesses[duty.tag]
             writes.append(witness.begin(self.name, f"{duty.data.name}/{writes[0].mark}"))
             commands.append(witness.data.write(witness.key, writes[1].mark))
-        is_away = duty.data.name == HOMED_PREFIX and self.site is not self.deployment.sites[0]
+        is_away = duty.data.name == HOMED_PREFIX and self.site is not self.deployment.sites[0] \
+            and not self.deployment.plan.has("home-proxy")
         try:
             self.send(duty.tag, commands)
         except TROUBLE as error:

@@ -158,6 +158,8 @@ def proxy(deployment: Deployment, site: Site, member: Member) -> list[str]:
         words += ["--pin", deployment.slots.moving_tags()[0]]
     if deployment.plan.has("repeating-proxy"):
         words += ["--repeat-writes", "--max-memory", "64mb"]
+    if deployment.plan.has("home-proxy") and site is not (home := deployment.sites[0]):
+        words += ["--site", home.name, site_url(deployment, home)]
     return [*words, "--timeout", str(PROXY_TIMEOUT_MS), *tls_options(deployment)]
 
 

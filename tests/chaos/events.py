@@ -126,6 +126,10 @@ class Events:
         can_do_without = self.can_do_without(fault, target, blow)
 
         def is_entitled(client: Client) -> bool:
+            home = self.deployment.sites[0]
+            if self.deployment.plan.has("home-proxy") and client.site is not home and \
+                    not struck.isdisjoint([client.site, home]):
+                return False  # the fault may lie between its proxy and the home of its keys
             if client.site not in struck:
                 return True
             return can_do_without and {"all": True, "servers": not client.needs_network,

@@ -265,6 +265,10 @@ ROUTES = Table("route", [
     Path("pinned-proxy", route=ThroughProxy, needs=(setups.CLUSTERS, "one-site", "no-relay"),
          excludes="from-previous-banyan functions replica-reads large-keys", weight=0.5),
     Path("repeating-proxy", route=ThroughProxy, excludes="from-previous-banyan", weight=0.5),
+    # A transaction goes to the home of the key that it watches, which here has none.
+    Path("home-proxy", route=ThroughProxy, needs=(configuration.HOMED_PREFIX,),
+         excludes=f"{setups.CLUSTERS} with-previous-banyan from-previous-banyan "
+                  "watched-transactions"),
     Path("library", route=ThroughLibrary, excludes=setups.SHARDED),
 ])
 
