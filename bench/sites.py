@@ -2,7 +2,7 @@
 """What a second site that takes writes costs, and how soon it has them (active-site).
 
 usage: sites.py [--rounds N] [--rate WRITES] [--seconds S] [--keys N] [--writes N]
-                [--only NAME] {cost,lag,cut,hot,outage} BANYAN-SERVER
+                [--only NAME] [--replica] {cost,lag,cut,hot,outage} BANYAN-SERVER
 
 cost  The processor time of a GET and a SET, as requests.py measures it, of a server that has a
       peer, of one that has a replica instead, and of one that has neither.
@@ -11,7 +11,8 @@ lag   One site gets writes at a steady rate, while another client writes and wai
 cut   Both sites get random SETs while they are apart. Then how long they take to agree, and how
       long a client waits meanwhile.
 hot   The same with one key that gets all writes, and goes on getting some. Then, while a third
-      site is away and nothing comes to rest, the processor time that these take.
+      site is away and nothing comes to rest, the processor time that these take. With
+      --replica, the client waits at a replica of a site.
 outage  Both sites write far more than their backlog of 100 MB while they are apart, and one of
       them saves a snapshot. Its memory, and the processor time and the longest wait of a client
       during the writes, the snapshot and the merge.
@@ -52,6 +53,16 @@ class Site(Server):
         other = 1 - self.at
         return [*super().options(), "--active-site", NAMES[self.at], "--active-peer", NAMES[other],
                 "127.0.0.1", str(self.ports[other])]
+
+
+class Replica(Server):
+    def __init__(self, program: str, primary: Site, cores: set[int]):
+        self.primary = primary
+        super().__init__(program, cores)
+
+    def options(self) -> list[str]:
+        return [*super().options(), "--active-site", NAMES[self.primary.at],
+                "--replicaof", "127.0.0.1", str(self.primary.port)]
 
 
 def two_ports() -> list[int]:
@@ -142,7 +153,7 @@ def link(sites: list[Site], on: bool, others: str = "") -> None:
         Client(site.port).call(b"CONFIG", b"SET", b"active-peer", peer.encode())
 
 
-def probe(site: Site, is_over: Callable[[], bool], part: float = 0.999) -> float:
+def probe(site: Server, is_over: Callable[[], bool], part: float = 0.999) -> float:
     """The time that this part of all GETs take at most, in milliseconds."""
     client, waits = Client(site.port), []
     with contextlib.suppress(PermissionError):  # a wait for a core is not the server's
@@ -189,11 +200,14 @@ def processor_s(site: Site) -> float:
     return sum(map(float, re.findall(rb"used_cpu_(?:sys|user):([\d.]+)", info)))
 
 
-def measure_hot(program: str, name: str, writes: int) -> None:
+def measure_hot(program: str, name: str, writes: int, at_replica: bool) -> None:
     ports, cores, done = two_ports(), os.sched_getaffinity(0), threading.Event()
-    with Site(program, 0, ports, cores) as ams, Site(program, 1, ports, cores) as fra:
+    with (Site(program, 0, ports, cores) as ams, Site(program, 1, ports, cores) as fra,
+          Replica(program, ams, cores) if at_replica else contextlib.nullcontext(ams) as probed):
         sites = [ams, fra]
         wait_for_peer(ams)
+        if at_replica:
+            Client(ams.port).call(b"WAIT", b"1", b"20000")
         link(sites, False, " rom - 0")
         for site in sites:
             write(Client(site.port), HOT_KEYS[name], writes)
@@ -205,12 +219,13 @@ def measure_hot(program: str, name: str, writes: int) -> None:
 
         def until_small(counter: bytes) -> str:
             began = time.monotonic()
-            longest = probe(ams, lambda: all(field(site, counter) < 100_000 for site in sites), 1)
+            longest = probe(probed, lambda: all(field(site, counter) < 100_000 for site in sites),
+                            1)
             return f"{time.monotonic() - began:>10.1f} s{longest:>7.0f} ms"
         link(sites, True, " rom - 0")
         print(f"{name:<12}{until_small(b'unsent_bytes')}", end="", flush=True)
         began, before = time.monotonic(), processor_s(ams)
-        longest = probe(ams, lambda: time.monotonic() > began + 3, 1)
+        longest = probe(probed, lambda: time.monotonic() > began + 3, 1)
         busy = (processor_s(ams) - before) / (time.monotonic() - began)
         memory = int(re.findall(rb"used_memory_peak:(\d+)",
                                 Client(ams.port).call(b"INFO", b"memory"))[0])
@@ -275,6 +290,7 @@ def main() -> None:
     parser.add_argument("--writes", type=int,
                         help="12,000,000 for cut, 500,000 for hot, 2,000,000 for outage")
     parser.add_argument("--only", choices=list(HOT_KEYS))
+    parser.add_argument("--replica", action="store_true")
     parser.add_argument("what", choices=["cost", "lag", "cut", "hot", "outage"])
     parser.add_argument("program", metavar="BANYAN-SERVER")
     options = parser.parse_args()
@@ -290,7 +306,7 @@ def main() -> None:
         print(f"{'':<12}{'merged, longest wait':>22}{'a site is away':>22}{'at rest':>22}"
               f"{'a write':>12}")
         for name in [options.only] if options.only else HOT_KEYS:
-            measure_hot(options.program, name, options.writes or 500_000)
+            measure_hot(options.program, name, options.writes or 500_000, options.replica)
 
 
 if __name__ == "__main__":

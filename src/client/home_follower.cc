@@ -27,8 +27,9 @@ std::optional<Place> HomeFollower::place_of_site(Bytes name) const {
   return static_cast<Place>(found - deployment_.origins.begin());
 }
 
-// The reply has the name of the site, and then each pattern with its home. A home that the
-// deployment does not name is left out, so the local site refuses the writes to its keys.
+// The reply has the name of the site, and then each pattern with its home. The first pattern that
+// matches a key counts. A home that the deployment does not name is left out, so the writes to its
+// keys are refused.
 void HomeFollower::take(const Server& from, const resp::Value& reply) {
   if (reply.is_error() || reply.items.empty()) {
     if (!homes_ && !reply.text.starts_with("LOADING"))
@@ -71,10 +72,12 @@ std::vector<Place> HomeFollower::homes_in(Bytes commands, bool& has_keys) const 
     if (facts != nullptr && has_right_arity(*facts, words.size())) find_keys(*facts, words, keys);
     has_keys = has_keys || !keys.empty();
     if (!homes_) continue;
-    for (const std::size_t key : keys)
-      for (const Home& home : *homes_)
-        if (std::ranges::count(places, home.place) == 0 && glob_match(home.pattern, words[key]))
-          places.push_back(home.place);
+    for (const std::size_t key : keys) {
+      const auto home = std::ranges::find_if(
+          *homes_, [&](const Home& each) { return glob_match(each.pattern, words[key]); });
+      if (home != homes_->end() && std::ranges::count(places, home->place) == 0)
+        places.push_back(home->place);
+    }
   }
   return places;
 }

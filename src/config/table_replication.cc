@@ -186,8 +186,8 @@ constexpr Setting kTable[] = {
      .kind = kActiveHome,
      .flags = Flag::several_words,
      .summary = "Pairs of a pattern and a site: keys that match are written at that site only, the "
-                "others refuse it with -HOMESITE. Several lines add up. ACTIVE HOME overrides "
-                "them."},
+                "others refuse it with -HOMESITE. The longest pattern that matches counts. Several "
+                "lines add up. ACTIVE HOME overrides them."},
     {.name = "active-user",
      .kind = optional_text<In<&Replication::active_user>>(),
      .flags = Flag::sensitive,

@@ -149,11 +149,13 @@ Result<> admit_by_policy(const Policy& policy, const Session& session, const Att
 Result<> admit_at_home(const Policy& policy, const Session& session, const CommandSpec& spec,
                        std::span<const store::Key> keys) {
   if (session.kind != SessionKind::normal || !has(spec.flags, Flag::write)) return {};
-  for (const Home& home : policy.other_homes)
-    for (const store::Key& key : keys)
-      if (glob_match(home.pattern, key.text))
-        return fail(Errc::custom,
-                    fmt::format("HOMESITE {} is written at {}", excerpt(key.text), home.site));
+  for (const store::Key& key : keys) {
+    const auto home = std::ranges::find_if(
+        policy.other_homes, [&](const Home& each) { return glob_match(each.pattern, key.text); });
+    if (home != policy.other_homes.end() && !home->site.empty())
+      return fail(Errc::custom,
+                  fmt::format("HOMESITE {} is written at {}", excerpt(key.text), home->site));
+  }
   return {};
 }
 

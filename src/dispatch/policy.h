@@ -44,9 +44,9 @@ class WriteLease {
   std::atomic<Instant> until_ = kForEver;
 };
 
-// Keys that only another site writes (active-home).
+// Keys that only one site writes (active-home). The first pattern that matches a key counts.
 struct Home {
-  std::string pattern, site;
+  std::string pattern, site;  // the site is empty for an exception, which this site may write
 };
 
 struct Policy {

@@ -1,4 +1,6 @@
 """Active sites that have replicas, Sentinels or shards."""
+import re
+
 from lib.cluster import ClusterClient, make_cluster, my_id
 from lib.nodes import Node, Nodes, server_path
 from lib.resp import ReplyError
@@ -34,6 +36,30 @@ def test_a_failover_by_sentinel_keeps_what_either_site_had(nodes: Nodes):
     replica.call("INCRBY", "count", 1000)
     for node in (replica, fra):
         wait_until(lambda: node.call("GET", "count") == b"1111", "all are counted", 30)
+
+
+def test_a_promoted_replica_finds_a_site_whose_named_node_is_gone(nodes: Nodes):
+    ams, ams_next, fra, fra_next = (nodes.banyan(active_site=name, repl_diskless_sync_delay=0)
+                                    for name in ("ams", "ams", "fra", "fra"))
+    for replica, primary in ((ams_next, ams), (fra_next, fra)):
+        replica.follow(primary)
+        nodes.wait_in_step(primary, replica)
+    name_peer([ams, ams_next], "fra", fra)
+    name_peer([fra, fra_next], "ams", ams)
+    wait_until(lambda: is_at_rest(ams) and is_at_rest(fra), "the sites are linked", 30)
+
+    def count_askers(node: Node) -> int:  # a second question shows that the first was answered
+        return sum(b"cmd=active|peer" in line and not re.search(rb"tot-cmds=[01]\b", line)
+                   for line in node.call("CLIENT", "LIST").splitlines())
+
+    wait_until(lambda: count_askers(ams) == count_askers(fra) == 3,
+               "each site has a link, and questions of both nodes of the other", 30)
+    for primary, replica in ((fra, fra_next), (ams, ams_next)):
+        primary.kill()
+        replica.call("REPLICAOF", "NO", "ONE")
+        replica.call("INCR", "count")
+    for node in (ams_next, fra_next):
+        wait_until(lambda: node.call("GET", "count") == b"2", "both are counted", 30)
 
 
 def test_a_stock_redis_follows_a_site(nodes: Nodes):
@@ -103,3 +129,40 @@ def test_clusters_of_different_sizes_agree_while_slots_move_and_a_shard_fails_ov
         wait_until(lambda: is_at_rest(node), "nothing is kept", 30)
         assert "+peer-exchange" not in node.log()
     assert "MIGRATESLOTS" in fra[0].error_of("CLUSTER", "SETSLOT", 8000, "MIGRATING", my_id(fra[1]))
+
+
+def test_slots_move_with_a_journal_on_disk_but_not_with_a_very_long_one(nodes: Nodes):
+    (source, target), _ = make_cluster(nodes, 2, 0, active_site="ams", active_backlog_size="1mb",
+                                       active_peer=["fra", "-", "0"], cluster_node_timeout=15000)
+    (fra,), _ = make_cluster(nodes, 1, 0, active_site="fra", active_peer=["ams", "-", "0"])
+    name_peer([source, target], "fra", fra)
+    name_peer([fra], "ams", source)
+    wait_until(lambda: all(map(is_at_rest, (source, target, fra))), "the sites are linked", 30)
+    for node in (source, target, fra):
+        node.call("CONFIG", "SET", "active-peer", "ams - 0 fra - 0")
+
+    def write(key: str, megabytes: int) -> None:
+        for _ in range(megabytes * 10):
+            source.call("SET", key, "x" * 100_000)
+            source.call("INCR", f"{{{key}}}count")
+
+    def move(key: str) -> list:
+        slot = source.call("CLUSTER", "KEYSLOT", key)
+        source.call("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", slot, slot, "NODE", my_id(target))
+        return wait_until(lambda: next((
+            job for job in source.call("CLUSTER", "GETSLOTMIGRATIONS")
+            if f"{slot}-{slot}".encode() in job and {b"success", b"failed"} & set(job)), None),
+            "the migration has ended", 60)
+
+    write("b", 30)
+    wait_until(lambda: source.info("active")["active_disk_bytes"] != "0", "the disk is used")
+    fra.call("INCRBY", "{b}count", 1000)
+    assert b"success" in move("b")
+    write("c", 70)
+    assert "more than active-backlog-size" in str(move("c"))
+    name_peer([source, target], "fra", fra)
+    name_peer([fra], "ams", source)
+    wait_until(lambda: all(map(is_at_rest, (source, target, fra))), "the sites have merged", 60)
+    assert target.call("GET", "{b}count") == fra.call("GET", "{b}count") == b"1300"
+    assert source.call("GET", "{c}count") == fra.call("GET", "{c}count") == b"700"
+    assert "+peer-exchange" not in fra.log()

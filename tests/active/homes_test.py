@@ -87,3 +87,9 @@ def test_a_lock_lasts_at_its_home_when_the_clock_of_another_site_is_ahead(nodes:
     clock.run_at(1.0)
     sites.wait_equal()
     assert fra.call("GET", "lock:a") == b"first"
+
+
+def test_a_home_that_is_no_site_is_logged(nodes: Nodes):
+    ams = nodes.banyan(active_site="ams", active_peer=["fra", "-", "0"])
+    ams.call("CONFIG", "SET", "active-home", "job:* frx")
+    wait_until(lambda: "The home of job:* is frx" in ams.log(), "the server warns")

@@ -64,3 +64,21 @@ def test_a_slot_with_very_many_keys_is_sent_in_parts(nodes: Nodes):
     fra.restart()
     sites.wait_equal()
     assert fra.call("DBSIZE") == 35_000
+
+
+def test_a_large_key_arrives_although_its_source_fails_over_in_the_middle(nodes: Nodes):
+    sites = sites_with_a_board(nodes, repl_diskless_sync_delay=0)
+    ams, fra = sites.nodes
+    replica = nodes.banyan(**ams.settings, replicaof=[ams.host, str(ams.port)])
+    nodes.wait_in_step(ams, replica)
+    sites.doors["fra", "ams"].cut_after(200_000)
+    sites.doors["fra", "ams"].refuse(False)
+    sites.doors["ams", "fra"].resume()
+    wait_until(lambda: "+peer-exchange" in fra.log(), "the copy has begun", 30)
+    ams.kill()
+    replica.call("REPLICAOF", "NO", "ONE")
+    replica.call("ZADD", "board", 1, "late")
+    fra.call("CONFIG", "SET", "active-peer", f"ams 127.0.0.1 {replica.port}")
+    sites.nodes[0] = replica
+    sites.wait_equal()
+    assert fra.call("ZCARD", "board") == MEMBERS + 1

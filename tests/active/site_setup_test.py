@@ -1,5 +1,5 @@
 """Active sites whose configuration changes, or is wrong, and their snapshots."""
-from lib.nodes import Nodes, server_path
+from lib.nodes import Node, Nodes, server_path
 from lib.sites import Sites
 from lib.wait import wait_until
 from sentinel.sentinel_test import fields, sentinel, wait_known
@@ -79,3 +79,33 @@ def test_what_a_site_deletes_after_a_restart_from_an_old_snapshot_stays_deleted(
     sites.wait_equal()
     assert ams.call("EXISTS", "session") == 0
     assert sorted(ams.call("SMEMBERS", "admins")) == [b"ann", b"bob"]
+
+
+def test_stream_ids_do_not_collide_while_the_sites_have_different_lists(nodes: Nodes):
+    sites = Sites(nodes)
+    ams, fra = sites.nodes
+
+    def add_site(node: Node) -> None:
+        peers = node.call("CONFIG", "GET", "active-peer")[1].decode()
+        node.call("CONFIG", "SET", "active-peer", f"{peers} aaa - 0")
+
+    def add_entries(key: str) -> list[bytes]:
+        return [node.call("XADD", key, "5-*", "n", n) for node in (ams, fra) for n in range(50)]
+
+    sites.cut()
+    assert add_entries("before")[::50] == [b"5-0", b"5-1"]
+    add_site(ams)  # it is now the second of its list, as fra is of the old one
+    assert len(set(add_entries("unnoticed"))) == 100
+    sites.mend()
+    wait_until(lambda: all("knows other sites" in node.log() for node in (ams, fra)),
+               "the sites refuse each other", 30)
+    assert len(set(add_entries("noticed"))) == 100
+    add_site(fra)
+    for node in (ams, fra):
+        wait_until(lambda: node.call("XLEN", "unnoticed") == node.call("XLEN", "noticed") == 100,
+                   "all entries have arrived", 30)
+
+
+def test_a_link_that_has_never_worked_is_logged_with_its_cause(nodes: Nodes):
+    ams = nodes.banyan(active_site="ams", active_peer=["fra", "127.0.0.1", "1"])
+    wait_until(lambda: "-peer-down fra: " in ams.log(), "the failure is logged")

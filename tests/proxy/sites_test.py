@@ -154,3 +154,19 @@ def test_bullmq_runs_each_job_once_with_workers_in_both_sites(nodes: Nodes):
 
 def test_celery_runs_each_job_once_with_workers_in_both_sites(nodes: Nodes):
     check_queue(nodes, "Celery", ("*celery*", "_kombu*", "unacked*"))
+
+
+def test_the_longest_pattern_that_matches_names_the_home(nodes: Nodes):
+    sites = Sites(nodes, active_home=["lock:*", "fra"])
+    ams, fra = sites.nodes
+    fra.call("ACTIVE", "HOME", "lock:eu:*", "ams")
+    wait_until(lambda: b"lock:eu:*" in ams.call("ACTIVE", "HOMES"), "ams knows of the move")
+    sites.cut()
+    assert fra.error_of("SET", "lock:eu:1", 1) == "HOMESITE lock:eu:1 is written at ams"
+    assert ams.error_of("SET", "lock:us:1", 1) == "HOMESITE lock:us:1 is written at fra"
+    for name in NAMES[:2]:
+        proxy = proxy_in(nodes, sites, name)
+        for key in ("lock:eu:1", "lock:us:1"):
+            proxy.call("INCR", key)
+    assert ams.call("MGET", "lock:eu:1", "lock:us:1") == [b"2", None]
+    assert fra.call("MGET", "lock:eu:1", "lock:us:1") == [None, b"2"]

@@ -2,6 +2,7 @@
 #include <fmt/core.h>
 
 #include "node/active/active_site.h"
+#include "node/active/homes.h"
 #include "node/clients/access.h"
 #include "node/clients/deferred.h"
 #include "node/families.h"
@@ -120,7 +121,7 @@ Result<> homes(Call& call) {
   if (settings.name.empty()) return fail("This server has no active-site.");
   call.reply.array(1 + 2 * settings.homes.size());
   call.reply.bulk(settings.name);
-  for (const config::ActiveSite::Home& each : settings.homes) {
+  for (const config::ActiveSite::Home& each : homes_in_order(settings)) {
     call.reply.bulk(each.pattern);
     call.reply.bulk(each.site);
   }

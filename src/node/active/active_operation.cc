@@ -40,7 +40,7 @@ bool ActiveSite::is_in_step() {
 
 std::string ActiveSite::info() {
   if (!is_on()) return "";
-  if (has_started_) data().read();
+  if (has_started_) read_log();
   const active::Site& site = data().site();
   std::string peers;
   const SitePeer* worst = nullptr;

@@ -101,6 +101,7 @@ Result<std::string> ActiveSite::begin_feed(std::uint64_t client,
   const std::string names = fmt::format("{}", fmt::join(context_->names, ","));
   const std::string databases = std::to_string(node_.keyspace().database_count());
   if (words[3] != name) return fail("This site is called " + name);
+  on_names_of(words[1], words[4] == names);
   if (words[4] != names) return fail(fmt::format("{} knows other sites: {}", name, names));
   if (words[5] != databases) return fail(fmt::format("{} has {} databases", name, databases));
   TRY(const active::Standing asking, admit(words));

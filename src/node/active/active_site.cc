@@ -1,5 +1,6 @@
 #include "node/active/active_site.h"
 
+#include "node/active/homes.h"
 #include "node/replication/replication.h"
 #include "node/storage/aof.h"
 
@@ -79,6 +80,12 @@ void ActiveSite::on_settings() {
     node_.logger().warning(
         "active-peer names no other site than this one, {}. Each site needs a name of its own.",
         data().site().name());
+  for (const config::ActiveSite::Home& home : node_.settings().replication.active.homes)
+    if (std::ranges::count(context_->names, home.site) == 0)
+      node_.logger().warning(
+          "The home of {} is {}, which active-peer does not name. No site "
+          "accepts writes to these keys.",
+          home.pattern, home.site);
 }
 
 void ActiveSite::make_peers() {
@@ -92,20 +99,48 @@ void ActiveSite::make_peers() {
   std::vector<std::string> names;
   for (const auto& [name, addresses] : wanted) names.push_back(name);
   data().peers().set_names(names);
-  const auto own = names.insert(std::ranges::upper_bound(names, settings.name), settings.name);
-  const auto number = static_cast<unsigned>(own - names.begin());
+  names.insert(std::ranges::upper_bound(names, settings.name), settings.name);
+  const bool is_first = context_->names.empty();
   const bool has_same_names = std::exchange(context_->names, names) == names;
-  if (!has_same_names) node_.main_worker().alone([&] { data().rules().set_site_number(number); });
+  if (!has_same_names) {
+    unconfirmed_.clear();
+    for (const auto& [name, addresses] : wanted)
+      if (!is_first || !addresses.empty()) unconfirmed_.insert(name);
+    apply_site_number();
+  }
   if (!has_same_names || !leads_)
     for (std::size_t site = 1; site <= active::kSitesMax; ++site)
       acknowledgements_.remove_replica(site);
+  peers_.splice(peers_.end(), watched_peers_);
   peers_.remove_if([&](const SitePeer& peer) {
-    return !leads_ || !has_same_names || wanted.at(peer.name()) != peer.addresses();
+    return !has_same_names || wanted.at(peer.name()) != peer.addresses();
   });
   for (auto& [name, addresses] : wanted)
-    if (leads_ && std::ranges::count(peers_, name, &SitePeer::name) == 0)
-      peers_.emplace_back(*context_, *feeds_, name, std::move(addresses)).tick();
+    if (std::ranges::count(peers_, name, &SitePeer::name) == 0)
+      peers_.emplace_back(*context_, *feeds_, name, std::move(addresses));
   peers_.sort([](const SitePeer& one, const SitePeer& other) { return one.name() < other.name(); });
+  if (!leads_) return watched_peers_.splice(watched_peers_.end(), peers_);
+  for (SitePeer& peer : peers_) {
+    peer.make_links();
+    peer.tick();
+  }
+}
+
+// The number of a site is its place in the list of all sites. While those lists differ, as when a
+// site is being added, two sites can have the same number.
+void ActiveSite::apply_site_number() {
+  const std::string& name = data().site().name();
+  const auto number = std::ranges::find(context_->names, name) - context_->names.begin();
+  node_.main_worker().alone([&] {
+    data().rules().set_site_number(static_cast<unsigned>(number));
+    if (!unconfirmed_.empty()) data().rules().add_name_to_ids(name);
+  });
+}
+
+void ActiveSite::on_names_of(const std::string& site, bool are_the_same) {
+  if (std::ranges::count(peers_, site, &SitePeer::name) == 0) return;
+  if (are_the_same ? unconfirmed_.erase(site) > 0 : unconfirmed_.insert(site).second)
+    apply_site_number();
 }
 
 bool ActiveSite::is_alone() const {
@@ -121,8 +156,9 @@ void ActiveSite::apply_homes() {
       set_home(settings, pattern, move.site);
     std::vector<dispatch::Home>& homes = node_.policy().other_homes;
     homes.clear();
-    for (const config::ActiveSite::Home& home : settings.homes)
-      if (home.site != settings.name) homes.push_back({home.pattern, home.site});
+    for (const config::ActiveSite::Home& home : homes_in_order(settings))
+      homes.push_back({home.pattern, home.site != settings.name ? home.site : ""});
+    while (!homes.empty() && homes.back().site.empty()) homes.pop_back();
     node_.policy().refresh();
   });
 }
@@ -212,14 +248,19 @@ void ActiveSite::forget_slots(const active::Slots& slots) {
 
 // ---- Work.
 
+void ActiveSite::read_log() {
+  if (leads_) data().read();
+  is_reading_ = !leads_ && data().read_some();
+}
+
 bool ActiveSite::on_turn() {
   if (!has_started_) return false;
   if (generation_ != data().generation()) on_role();
-  if (data().unread_bytes() > kUnreadBytesMax) data().read();
+  if (is_reading_ || data().unread_bytes() > kUnreadBytesMax) read_log();
   data().on_turn();
   if (applied_moves_ != data().site().home_moves()) apply_homes();
   bool more = data().site().journal().unindexed_time() > kUnindexedTimeMax && data().index_some();
-  more = senders_->on_turn() || more;
+  more = senders_->on_turn() || is_reading_ || more;
   if (!leads_) return data().trim_alone_if_full() || more;
   more = uses_->on_turn() || more;
   for (SitePeer& peer : peers_)
@@ -233,7 +274,7 @@ bool ActiveSite::on_turn() {
 void ActiveSite::tick() {
   if (!has_started_) return;
   on_role();
-  data().read();
+  read_log();
   data().tick();
   const auto max_lag = node_.settings().replication.active_max_lag;
   bool lags = false;
@@ -242,6 +283,7 @@ void ActiveSite::tick() {
   for (SitePeer& peer : peers_)
     if (!peer.addresses().empty() && peer.state() >= SiteLink::State::catching_up)
       context_->online.insert(peer.name());
+  for (SitePeer& peer : watched_peers_) peer.watch();
   for (SitePeer& peer : peers_) {
     peer.tick();
     lags = lags || (max_lag > 0ms && !data().site().given_up().contains(peer.name()) &&

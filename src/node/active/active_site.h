@@ -60,7 +60,10 @@ class ActiveSite {
 
  private:
   void set_leading(bool leads);
+  void read_log();
   void make_peers();
+  void apply_site_number();
+  void on_names_of(const std::string& site, bool are_the_same);
   void write_slots();
   void apply_homes();
   bool is_alone() const;
@@ -83,12 +86,17 @@ class ActiveSite {
   std::optional<SlotSenders> senders_;
   std::optional<KeyUses> uses_;
   std::list<SitePeer> peers_;
+  // While this node does not lead, the peers are here. They have no links, but keep track of the
+  // nodes of their sites, so that it finds them after a promotion.
+  std::list<SitePeer> watched_peers_;
+  std::set<std::string> unconfirmed_;  // the sites that may have another list of sites
   std::optional<SiteCheck> check_;
   Acknowledgements acknowledgements_;
   std::function<std::vector<SiteNode>()> nodes_;
   SiteSlots slots_{active::Slots::all(), active::Slots::all(), {}};
 
   bool has_started_ = false, leads_ = false, is_maintaining_ = false;
+  bool is_reading_ = false;  // a replica has more of its log to read
   std::uint64_t generation_ = 0, acknowledged_version_ = 0;
   active::HomeMoves applied_moves_;
   // What the site had at offsets that not all replicas have acknowledged.

@@ -59,8 +59,8 @@ struct SiteContext {
     if (!node.settings().replication.active_compression) return message;
     return active::compressed(std::move(message));
   }
-  // Sends a message. It does not count for maxmemory on its way, and `unsent` is then set to the
-  // size of the client's buffer.
+  // Answers a request of another site. The message does not count for maxmemory while it is passed
+  // to the client's worker. Afterwards `unsent` holds the size of that client's output buffer.
   void answer(const DeferredReply& client, std::string message, std::shared_ptr<HeldBytes> unsent);
 
   Node& node;

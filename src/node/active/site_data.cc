@@ -2,7 +2,7 @@
 
 #include <fmt/core.h>
 
-#include "base/glob.h"
+#include "node/active/homes.h"
 #include "node/clients/worker.h"
 #include "resp/by_server.h"
 #include "resp/value.h"
@@ -59,6 +59,7 @@ void SiteData::on_record(Bytes commands) {
 
 void SiteData::on_log() {
   reader_ = log::Reader::open(node_.log(), node_.log().next());
+  unread_ = {};
   own_ends_.clear();
 }
 
@@ -76,9 +77,27 @@ void SiteData::run_and_measure(const Work& work) {
 }
 
 void SiteData::read() {
-  constexpr std::size_t kEndsKept = 65536, kRoomKept = 1024 * 1024;
+  if (!unread_.empty()) read_entries(std::nullopt);
+  if (copy_entries()) read_entries(std::nullopt);
+}
+
+// The log keeps what is unread in memory, so a replica that is far behind takes longer steps.
+bool SiteData::read_some() {
+  constexpr Duration kReadSlice = 5ms;
+  constexpr std::size_t kPieceBytes = 16 * 1024;
+  Loop& loop = node_.main_worker().loop();
+  const Instant end = loop.precise_now() + kReadSlice;
+  while (!unread_.empty() || copy_entries()) {
+    read_entries(kPieceBytes);
+    if (loop.precise_now() > end && std::cmp_less(unread_bytes(), kSpareBytes)) return true;
+  }
+  return false;
+}
+
+// Returns false if the log has nothing new.
+bool SiteData::copy_entries() {
   const auto size = static_cast<std::size_t>(unread_bytes());
-  if (size == 0) return;
+  if (size == 0) return false;
   // The unread part of the log is copied into entries_ below. Other workers keep running and must
   // not evict keys to make room for that copy, so it is excluded from maxmemory beforehand. Twice
   // the size is excluded, because a string that grows may double its capacity.
@@ -89,17 +108,24 @@ void SiteData::read() {
     const std::size_t before = entries_.size();
     for (const Bytes piece : std::span(pieces).first(reader_->read(pieces, size - before)))
       entries_ += piece;
-    if (entries_.size() == before) return measure_memory();  // cut off
+    if (entries_.size() == before) return measure_memory(), false;  // cut off
     reader_->advance(entries_.size() - before);
   }
+  unread_ = entries_;
+  return true;
+}
+
+void SiteData::read_entries(std::optional<std::size_t> bytes) {
+  constexpr std::size_t kEndsKept = 65536, kRoomKept = 1024 * 1024;
   const active::Dot before = site().last_own();
   run_and_measure([&] {
-    site().read(entries_);
-    if (entries_.capacity() > kRoomKept) std::string().swap(entries_);
+    unread_ = site().read(unread_, bytes);
+    if (unread_.empty() && entries_.capacity() > kRoomKept) std::string().swap(entries_);
   });
   if (site().last_own().writer != before.writer) own_ends_.clear();
   if (site().last_own() != before)
-    own_ends_.emplace_back(site().last_own().position, reader_->position());
+    own_ends_.emplace_back(site().last_own().position,
+                           log::Offset(reader_->position().bytes() - std::ssize(unread_)));
   if (own_ends_.size() > kEndsKept) own_ends_.pop_front();
 }
 
@@ -241,14 +267,12 @@ void SiteData::on_conflict(active::Conflict conflict) {
 
 bool SiteData::is_home_of(Bytes key) const {
   const config::ActiveSite& settings = node_.settings().replication.active;
-  return std::ranges::any_of(settings.homes, [&](const config::ActiveSite::Home& home) {
-    return home.site == settings.name && glob_match(home.pattern, key);
-  });
+  const config::ActiveSite::Home* const home = home_of(settings, key);
+  return home != nullptr && home->site == settings.name;
 }
 
 void SiteData::on_lock(Bytes key) {
-  for (const config::ActiveSite::Home& home : node_.settings().replication.active.homes)
-    if (glob_match(home.pattern, key)) return;
+  if (home_of(node_.settings().replication.active, key) != nullptr) return;
   if (locks_.fetch_add(1, std::memory_order_relaxed) == 0)
     node_.logger().warning(
         "A client has used SET NX with a lifetime on a key without a home. If that is a lock, "

@@ -34,7 +34,12 @@ class SiteData final : public active::Data, private HistoryObserver {
 
   // Brings site() up to the end of the log.
   void read();
-  std::int64_t unread_bytes() const { return reader_ != nullptr ? reader_->lag_bytes() : 0; }
+  // A replica reads in steps instead, because its merges may need long histories. Returns true if
+  // more may be left.
+  bool read_some();
+  std::int64_t unread_bytes() const {
+    return std::ssize(unread_) + (reader_ != nullptr ? reader_->lag_bytes() : 0);
+  }
   void begin_writer();
   // Runs `change` alone on the node, with all of the log read.
   void alone(const std::function<void()>& change);
@@ -94,6 +99,8 @@ class SiteData final : public active::Data, private HistoryObserver {
   void on_snapshot(std::unique_ptr<Loaded> state) override;
   void on_record(Bytes commands) override;
   void on_log() override;
+  bool copy_entries();
+  void read_entries(std::optional<std::size_t> bytes);
   void measure_memory();
   // What `work` allocates does not count for maxmemory while it runs, and is measured after it.
   template <class Work>
@@ -110,6 +117,7 @@ class SiteData final : public active::Data, private HistoryObserver {
   bool has_trimmed_alone_ = false;  // since the journal was last at rest
   std::unique_ptr<log::Reader> reader_;
   std::string entries_;
+  Bytes unread_;  // the end of entries_ that the site has still to read
   // Where own writes end in the log: their position, and the offset.
   std::deque<std::pair<active::Position, log::Offset>> own_ends_;
   resp::Output replies_;

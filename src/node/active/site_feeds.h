@@ -21,7 +21,8 @@ class SiteFeeds {
   void pull(const DeferredReply& client);
   // That site has sent the section, so it has it.
   void on_section(const std::string& site, const active::Section& section);
-  // Adds the use of a key (key_uses.h) to the next answers.
+  // A client has read a key of this slot. The sites that follow the slot get the record `use`
+  // (key_uses.h) with their next answer, unless many such records wait already.
   void tell_use(active::Slot slot, Bytes use);
   bool on_turn();  // true if there is more to do at once
   void end_all();

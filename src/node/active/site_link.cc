@@ -131,14 +131,17 @@ bool SiteLink::on_turn() {
     if (has_copy()) return take_copy();
     if (!is_complete_) context_.node.eviction().use_common_order();
     active::Block out(context_.data);
-    // To show a list costs as much as its history is long, however little has changed.
+    // If the step will end by writing a long list or stream again, it takes enough writes to be
+    // worth that. Otherwise the merge would take quadratic time.
     const std::size_t before = site.journal().section_bytes();
     while (goes_on && !answers_.empty()) {
       goes_on = take_some(out);
       const std::size_t taken = site.journal().section_bytes() - before;
-      if (loop.precise_now() > end && (is_busy_ || taken >= 16 * site.waiting_size())) break;
+      if (loop.precise_now() > (site.waiting_bytes() > 0 ? start + kMergeSliceMax : end) &&
+          (is_busy_ || taken >= site.waiting_bytes() / 4))
+        break;
     }
-    const bool has_waited = site.waiting_size() > 0;
+    const bool has_waited = site.waiting_bytes() > 0;
     site.finish(out);
     site.write_home_moves(std::exchange(heard_moves_, {}), context_.data);
     // After such a long step clients get as much time, and more writes arrive for the next one.
@@ -224,7 +227,8 @@ void SiteLink::ask_for_part() {
   });
 }
 
-// The reply has the keys, and then the libraries of functions.
+// Replaces slots by the copy that has arrived. Small slots come in one reply, whose first item has
+// the keys and whose further items are the libraries of functions. A large slot is in receiver_.
 void SiteLink::take_copy() {
   resp::Value reply = std::exchange(copy_, std::nullopt).value_or(resp::Value());
   active::Copy copy;

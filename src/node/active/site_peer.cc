@@ -62,6 +62,11 @@ void SitePeer::tick() {
   tell_state();
 }
 
+void SitePeer::watch() {
+  told_.reset();
+  if (!addresses_.empty()) ask_for_nodes();
+}
+
 void SitePeer::ask_for_nodes() {
   const bool is_linked = state() > SiteLink::State::down;
   if (connection_ && connection_->has_failed()) {
@@ -120,10 +125,12 @@ void SitePeer::tell_state() {
   if (std::exchange(is_skew_told_, skew_ms() > kSkewMaxMs) < is_skew_told_)
     context_.data.tell("+clock-skew", fmt::format("{} is {} ms ahead", name_, skew_ms()));
   const SiteLink::State now = state();
-  if (now == SiteLink::State::catching_up || std::exchange(told_, now) == now) return;
+  if (now == SiteLink::State::catching_up || told_ == now) return;
   std::string why = failure_;
   for (const SiteLink& link : links_)
     if (link.state() == now && !link.failure().empty()) why = link.failure();
+  if (!told_ && now == SiteLink::State::down && why.empty()) return;  // it is still connecting
+  told_ = now;
   constexpr const char* kEvents[] = {"-peer-refused", "-peer-down", "+peer-exchange", "",
                                      "+peer-online"};
   const bool has_reason = now <= SiteLink::State::down && !why.empty();

@@ -27,12 +27,13 @@ class SitePeer {
   SiteLink::State state() const;
   const char* state_name() const;
   std::int64_t skew_ms() const { return links_.empty() ? 0 : links_.front().skew_ms(); }
-  // How old the oldest write is that this site has and the other one lacks.
   unsigned protocol() const;  // the oldest of its links; 0 if one is down
+  // How old the oldest write is that this site has and the other one lacks.
   std::int64_t lag_ms();
   std::uint64_t unsent_bytes();
 
   void tick();
+  void watch();  // in place of tick(), on a node that does not lead
   // This node serves other slots.
   void make_links();
 
@@ -55,7 +56,7 @@ class SitePeer {
   std::string failure_;
   bool is_refused_ = false;
 
-  SiteLink::State told_ = SiteLink::State::down;
+  std::optional<SiteLink::State> told_;
   bool is_skew_told_ = false;
 };
 

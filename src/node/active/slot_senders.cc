@@ -52,7 +52,8 @@ void SlotSenders::ask(const DeferredReply& client) {
   sender->asked_at = context_.now();
 }
 
-// It stays in the list for a while, because the other site has still to catch up from its cut.
+// Stops the copy. The sender stays in the list until its patience ends, because the journal must
+// keep the writes after its cut until the other site has fetched them.
 void SlotSenders::end(Sender& sender) {
   if (sender.asking) answer_error(*std::exchange(sender.asking, std::nullopt), kCopyAnew, true);
   abandoned_.take(std::move(sender.walk));

@@ -25,7 +25,8 @@ class SlotSenders {
   SlotSenders(const SlotSenders&) = delete;
   SlotSenders& operator=(const SlotSenders&) = delete;
 
-  // Alone on the node. The client gets the first part.
+  // Begins a snapshot of the slot, and answers the client when the first part is ready. The caller
+  // must be alone on the node.
   void begin(const DeferredReply& client, active::Slot slot);
   void ask(const DeferredReply& client);
   void end_all();

@@ -7,6 +7,7 @@
 // Threads      None. It holds views of the journal.
 #pragma once
 
+#include <deque>
 #include <map>
 #include <set>
 
@@ -60,7 +61,7 @@ class GroupHistory {
   void apply(const Write& write, const Author& by, bool is_shown);
   void show_consumers(const KeyPlace& place, Bytes name);
 
-  std::vector<Kept> writes_;
+  std::deque<Kept> writes_;
   Seen destructions_;
   // What follows from writes_.
   std::vector<Dot> creations_;

@@ -33,32 +33,47 @@ Journal::Number Histories::last_taken(const KeyName& name, const ListHistory& li
   return journal_.last_with(list.taken(), store::slot_of(name.second));
 }
 
-// With the writes that it has still to read.
+// Also begins the search for the writes that it has still to read.
 Histories::Kept& Histories::open(const KeyName& name, const Need& need) {
   const auto& [database, key] = name;
-  const bool is_new = !serves(name, need);
-  const bool has_new_list = is_new && need.list && lists_.try_emplace(name).second;
-  if (is_new) {
+  if (!serves(name, need)) {
     drop(name);
+    const bool has_new_list = need.list && lists_.try_emplace(name).second;
     const auto found = lists_.find(name);
     ListHistory* const list = found != lists_.end() ? &found->second : nullptr;
+    const Journal::Number from =
+        list != nullptr ? std::min(need.from, last_taken(name, *list)) : need.from;
     kept_.emplace(name, Kept{.history = KeyHistory(database, key, site_, list),
-                             .from = list != nullptr ? std::min(need.from, last_taken(name, *list))
-                                                     : need.from,
+                             .from = from,
+                             .first = from,
                              .knows_keyspace = need.data != nullptr});
-    if (has_new_list) bytes_ += list->memory_bytes();
+    kept_until_.emplace(from, name);
+    if (has_new_list) {
+      bytes_ += list->memory_bytes();
+      lists_until_.emplace(need.from, name);
+    }
   }
   Kept& kept = kept_.at(name);
   kept.needed = std::min(kept.needed, need.from);
-  if (kept.unread.empty())
-    kept.unread = journal_.chain(journal_.last_of(database, key), kept.last, need.before, kept.from,
-                                 database);
-  if (is_new) {
-    kept.first = kept.unread.empty() ? journal_.end() - 1 : journal_.number_of(kept.unread.back());
-    kept_until_.emplace(kept.first, name);
-  }
-  if (has_new_list) lists_until_.emplace(kept.first, name);
+  if (!kept.is_being_read())
+    kept.search = {journal_.last_of(database, key), kept.last, need.before, kept.from, database};
   return kept;
+}
+
+// Goes on with the search, for as long as it takes to read `most` writes. False if it has not
+// ended.
+bool Histories::find_unread(const KeyName& name, Kept& kept, std::size_t most) {
+  constexpr std::size_t kFoundPerRead = 16;
+  if (!kept.search) return true;
+  if (!journal_.follow(*kept.search, std::min(most, SIZE_MAX / kFoundPerRead) * kFoundPerRead,
+                       kept.unread))
+    return false;
+  kept.search.reset();
+  if (kept.last != 0) return true;
+  kept_until_.erase({kept.first, name});
+  kept.first = kept.unread.empty() ? journal_.end() - 1 : journal_.number_of(kept.unread.back());
+  kept_until_.emplace(kept.first, name);
+  return true;
 }
 
 bool Histories::read(const KeyName& name, Need need, std::size_t most) {
@@ -67,8 +82,9 @@ bool Histories::read(const KeyName& name, Need need, std::size_t most) {
   Findings earlier;
   for (bool goes_on = true; goes_on;) {
     const auto found = kept_.find(name);
-    goes_on = found != kept_.end() && !found->second.unread.empty();  // more may have come since
+    goes_on = found != kept_.end() && found->second.is_being_read();  // more may have come since
     Kept& kept = open(name, need);
+    if (!find_unread(name, kept, most)) return false;
     kept.history.set_shown_type(entry != nullptr ? std::optional(type_of(*entry)) : std::nullopt);
     for (; !kept.unread.empty(); kept.unread.pop_back()) {
       if (most-- == 0) return false;
@@ -121,9 +137,8 @@ void Histories::release(const KeyName& name) {
   if (kept.writes < kept.judged_at) return;
   const Journal::Number needed = std::exchange(kept.needed, UINT64_MAX);
   kept.judged_at = kept.writes + std::max(kept.writes / 4, kWritesBetweenMin);
-  const Journal::Ref last = journal_.last_of(name.first, name.second);
-  if (journal_.chain(last, 0, kept.last + 1, needed, name.first).size() * 2 + kWritesBetweenMin <
-      kept.writes)
+  if (kept.writes > kWritesBetweenMin &&
+      (journal_.end() - needed) * 2 < journal_.end() - kept.first)
     drop(name);
 }
 
@@ -145,7 +160,7 @@ bool Histories::after_trim(const Progress& trimmed) {
   bool has_undone = false;
   while (is_due(kept_until_)) {
     const KeyName name = kept_until_.begin()->second;
-    has_undone = has_undone || !kept_.at(name).unread.empty();
+    has_undone = has_undone || kept_.at(name).is_being_read();
     drop(name);
   }
   std::vector<KeyName> due;
@@ -154,8 +169,11 @@ bool Histories::after_trim(const Progress& trimmed) {
   for (const KeyName& name : due) {
     ListHistory& list = lists_.at(name);
     const Seen* const seen = trimmed.at(store::slot_of(name.second));
-    bytes_ -= list.memory_bytes();
-    if (seen != nullptr && !list.rest(*seen)) {
+    const std::size_t bytes = list.memory_bytes(), parts = garbage_.all.size();
+    bytes_ -= bytes;
+    const bool has_ended = seen != nullptr && !list.rest(*seen, garbage_.all);
+    if (garbage_.all.size() > parts) garbage_.bytes += bytes - list.memory_bytes();
+    if (has_ended) {
       drop(name);
       lists_.erase(name);
       continue;

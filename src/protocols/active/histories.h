@@ -61,17 +61,21 @@ class Histories {
     KeyHistory history;
     Journal::Number from = 0, first = 0;  // the sections that it covers, and of its first write
     bool knows_keyspace = false;
-    std::vector<Journal::Ref> unread{};  // the latest first
+    std::vector<Journal::Ref> unread{};      // the latest first
+    std::optional<Journal::Chain> search{};  // for earlier ones, which must be read before those
     Journal::Ref last = 0;
     Dot last_dot{};  // a write has a ref for each time that it names the key
     std::size_t writes = 0, bytes = 0;
     // What was needed since its length was last judged, and when that is due again.
     Journal::Number needed = UINT64_MAX;
     std::size_t judged_at = 0;
+
+    bool is_being_read() const { return search || !unread.empty(); }
   };
 
   Journal::Number last_taken(const KeyName& name, const ListHistory& list) const;
   Kept& open(const KeyName& name, const Need& need);
+  bool find_unread(const KeyName& name, Kept& kept, std::size_t most);
   void take(Kept& kept, const Write& write, const Edit& edit, const Author& by, bool is_shown,
             Findings& found);
   void drop(const KeyName& name);

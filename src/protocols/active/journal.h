@@ -102,9 +102,15 @@ class Journal {
   enum class Unseen : std::uint8_t { none, commuting, other };
   // What the author of `write` had not seen of them, and of the flushes.
   Unseen unseen_by(const Write& write, const Author& by, Ref last, Number from) const;
-  // Those behind `after` and before `end`, and the flushes between them, the latest first. A flush
-  // is left out if its neighbours repeat it.
-  std::vector<Ref> chain(Ref last, Ref after, Ref end, Number from, unsigned database) const;
+  // A search for those behind `after` and before `end`, and for the flushes between them.
+  struct Chain {
+    Ref last, after, end;
+    Number from;
+    unsigned database;
+  };
+  // Appends up to `most` of them, the latest first, and returns false if more are left. A flush is
+  // left out if its neighbours repeat it.
+  bool follow(Chain& chain, std::size_t most, std::vector<Ref>& refs) const;
   // If all are plain SETs, a few of them, among which the latest one is. Otherwise it is empty.
   std::vector<Ref> rival_sets(Ref last, Number from, unsigned database) const;
   Ref before(Ref ref) const { return place(ref).previous != 0 ? ref - place(ref).previous : 0; }

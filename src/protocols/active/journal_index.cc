@@ -282,16 +282,16 @@ Journal::Unseen Journal::unseen_by(const Write& write, const Author& by, Ref las
   return Unseen::none;
 }
 
-std::vector<Journal::Ref> Journal::chain(Ref last, Ref after, Ref end, Number from,
-                                         unsigned database) const {
-  std::vector<Ref> refs;
-  for (Ref ref = last; ref > after && is_within(ref, from); ref = before(ref)) {
+bool Journal::follow(Chain& chain, std::size_t most, std::vector<Ref>& refs) const {
+  auto& [ref, after, end, from, database] = chain;
+  for (; ref > after && is_within(ref, from); ref = before(ref)) {
+    if (most-- == 0) return false;
     if (ref >= end) continue;
     if (!flushes_.empty()) add_flushes(ref, end, from, database, refs);
     refs.push_back(end = ref);
   }
   add_flushes(after, end, from, database, refs);
-  return refs;
+  return true;
 }
 
 // Of the writes that one writer made in a row, only the last can be the latest.

@@ -52,7 +52,7 @@ void KeyHistory::take(const Write& write, const Edit& edit, const Author& by, bo
 // The figures include the nodes of the containers, and are rather too high than too low.
 std::size_t KeyHistory::memory_bytes() const {
   return cells_.size() * (sizeof(Cell) + 400) + additions_.size() * 320 + stream_cells_ * 400 +
-         (typed_.size() + wholes_.size() + items_.size()) * 100;
+         (stream_ != nullptr ? 2048 : 0) + (typed_.size() + wholes_.size() + items_.size()) * 100;
 }
 
 // ---- The whole key.

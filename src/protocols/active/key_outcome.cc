@@ -166,9 +166,13 @@ void KeyHistory::replay(Bytes name, const Author* unseen_by, Block& out, Finding
   const Cell& cell = cells_[name];
   if (cell.changes.empty() || (unseen_by == nullptr && replay_sum(name, out, found))) return;
   std::map<Dot, Bytes> commands;
-  for (const auto& [order, change] : cell.changes)
+  for (auto end = cell.changes.end(); end != cell.changes.begin();) {
+    const Changed& change = (--end)->second;
     if (unseen_by == nullptr || !unseen_by->has_seen(change.dot))
       commands[change.dot] = change.command;
+    else  // the author had seen the earlier changes of that writer, too
+      end = cell.changes.lower_bound({change.dot.writer, 0});
+  }
   for (const auto& [dot, command] : commands) (void)run_change(command, name, out, found);
   const auto is_replayed = [&](const Changed& each) { return commands.contains(each.dot); };
   if (cell.deadlines.size() > 1 && std::ranges::any_of(cell.deadlines, is_replayed))

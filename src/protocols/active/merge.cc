@@ -3,7 +3,9 @@
 #include "base/number.h"
 #include "commands/keys/dump_codec.h"
 #include "data/values/hash_value.h"
+#include "data/values/list.h"
 #include "data/values/sorted_set.h"
+#include "data/values/stream.h"
 #include "resp/by_server.h"
 #include "resp/request_writer.h"
 
@@ -45,6 +47,29 @@ std::optional<bool> is_latest_set(const Journal& journal, const Write& write, Jo
   return wins;
 }
 
+// A list or stream can only be changed at its ends, so all of it may have to be written again. A
+// string is built anew from the writes of its history. The first kilobytes do not count, because
+// they cost little more than a write does.
+std::size_t bytes_to_show(const store::Entry& entry, std::size_t writes) {
+  constexpr std::size_t kCommandBytes = 64, kWordBytes = 6, kFreeBytes = 4096, kSamples = 5;
+  std::size_t bytes = writes * kCommandBytes;
+  if (const Type type = type_of(entry); type == Type::list || type == Type::stream) {
+    const std::size_t framing = type == Type::list
+                                    ? values::ListView(entry.body()).size() * kWordBytes
+                                    : values::Stream::of(entry.body()).size() * kCommandBytes;
+    bytes = std::min(bytes, entry.memory_bytes(kSamples) + framing);
+  }
+  return bytes - std::min(bytes, kFreeBytes);
+}
+
+// The command that says which deadline a key has. If the key is missing here, a site that has more
+// of it must learn that the deadline is gone, because the next write here makes a key without one.
+std::string deadline_command(Bytes key, const store::Entry* entry) {
+  if (entry == nullptr) return resp::encode_command({"DEL", key});
+  if (!entry->has_expiry()) return resp::encode_command({"PERSIST", key});
+  return resp::encode_command({"PEXPIREAT", key, std::to_string(entry->expiry())});
+}
+
 // The command that says what a cell holds; empty if there is no such cell.
 std::string repair_command(const store::Entry& entry, Bytes cell) {
   const Bytes key = entry.key();
@@ -81,7 +106,7 @@ std::string repair_command(const store::Entry& entry, Bytes cell) {
 
 // ---- Sections.
 
-Merge::Taken Merge::take_last(const Progress& had, Block* out) {
+Merge::Taken Merge::take_last(const Progress& had, Block* out, bool may_be_busy) {
   const Section section = journal_.last();
   const Journal::Window window = journal_.window(had);
   Run run{section, out, window, window.unseen < journal_.end() - 1};
@@ -91,7 +116,8 @@ Merge::Taken Merge::take_last(const Progress& had, Block* out) {
   find_some_keys(section, some_keys_);
   if (is_indexed) {
     (void)journal_.index(journal_.end() - 1);
-    if (journal_.prefetch(some_keys_, window.context) && read_ahead(run)) return {.is_busy = true};
+    if (journal_.prefetch(some_keys_, window.context) && may_be_busy && read_ahead(run))
+      return {.is_busy = true};
     journal_.take_over_last(window.unseen);
   }
   may_read_ahead_ = true;
@@ -153,7 +179,7 @@ std::string Merge::answer_to_early_expiry(const Write& write, const Run& run) co
 // A section is merged in one step, so long histories are read before. True if more is left.
 bool Merge::read_ahead(const Run& run) {
   constexpr std::size_t kWritesAtOnce = 512;
-  if (run.out == nullptr || !may_read_ahead_) return false;
+  if (!may_read_ahead_) return false;
   Writes writes(run.section);
   while (const Write* const write = writes.next()) {
     const std::size_t word = write->is_message() ? 0 : write->keys().first;
@@ -162,8 +188,9 @@ bool Merge::read_ahead(const Run& run) {
     if (waiting_.contains(name)) continue;
     const Author by = author_of(run.section, *write, name.second);
     const Journal::Ref last = journal_.last_of(name.first, name.second);
-    const Histories::Need need{
-        .from = run.window.context, .list = is_list_write(*write), .data = &run.out->data()};
+    const Histories::Need need{.from = run.window.context,
+                               .list = is_list_write(*write),
+                               .data = run.out != nullptr ? &run.out->data() : nullptr};
     if (by.had != nullptr &&
         journal_.unseen_by(*write, by, last, run.window.unseen) == Journal::Unseen::other &&
         (!is_plain_set(*write) || journal_.rival_sets(last, need.from, name.first).empty()) &&
@@ -232,11 +259,18 @@ void Merge::merge(const Write& write, const Edit& edit, Journal::Ref ref, Run& r
   histories_.take(name, need, write, edit, by, found);
   note(name, found, run.out, run.taken.answers);
   if (run.out == nullptr) return histories_.release(name);
-  if (answer.empty() && history.may_wait(edit, run.out->data().find(name.first, name.second)))
-    return void(waiting_.insert(name));
+  if (const store::Entry* const entry = run.out->data().find(name.first, name.second);
+      answer.empty() && history.may_wait(edit, entry))
+    return wait(name, entry);
   show(name, *run.out, run.taken.answers);
   if (!answer.empty() && (edit.is_expiry || run.out->data().find(name.first, name.second)))
     run.taken.answers.emplace_back(name.first, std::move(answer));
+}
+
+void Merge::wait(const KeyName& name, const store::Entry* entry) {
+  const auto [place, is_new] = waiting_.try_emplace(name);
+  if (is_new && entry != nullptr)
+    waiting_bytes_ += place->second = bytes_to_show(*entry, histories_.length(name));
 }
 
 void Merge::show(const KeyName& name, Block& out, Answers& answers) {
@@ -253,7 +287,7 @@ void Merge::show(const KeyName& name, Block& out, Answers& answers) {
   if (found.repairs_deadline) tell({name, std::nullopt});
   note(name, found, &out, answers);
   histories_.release(name);
-  waiting_.erase(name);
+  if (const auto waited = waiting_.extract(name)) waiting_bytes_ -= waited.mapped();
 }
 
 void Merge::note(const KeyName& name, Findings& found, Block* out, Answers& answers) {
@@ -264,13 +298,7 @@ void Merge::note(const KeyName& name, Findings& found, Block* out, Answers& answ
 }
 
 void Merge::finish(Block& out, Answers& answers) {
-  for (const KeyName& name : std::exchange(waiting_, {})) show(name, out, answers);
-}
-
-std::size_t Merge::waiting_size() const {
-  std::size_t size = 0;
-  for (const KeyName& name : waiting_) size += histories_.length(name);
-  return size;
+  while (!waiting_.empty()) show(KeyName(waiting_.begin()->first), out, answers);
 }
 
 // ---- Libraries of functions have no keys: their writes count in the order of their times.
@@ -306,12 +334,8 @@ void Merge::write_repairs(Data& data, std::size_t bytes) {
     const auto [name, cell] = std::move(repairs_.extract(repairs_.begin()).value());
     const auto& [database, key] = name;
     const store::Entry* const entry = data.find(database, key);
-    if (entry == nullptr) continue;
-    std::string command =
-        cell ? repair_command(*entry, *cell)
-        : entry->has_expiry()
-            ? resp::encode_command({"PEXPIREAT", key, std::to_string(entry->expiry())})
-            : resp::encode_command({"PERSIST", key});
+    if (entry == nullptr && cell) continue;
+    const std::string command = cell ? repair_command(*entry, *cell) : deadline_command(key, entry);
     if (cell && !command.empty()) out.note(database, Note::repair, {});
     out.add(database, command, database);
     written += command.size();

@@ -39,11 +39,11 @@ class Merge {
   };
   // The last section of the journal. `had`: what this site had before it, in all its slots.
   // Without `out`, as on a replica, nothing is run.
-  Taken take_last(const Progress& had, Block* out);
+  Taken take_last(const Progress& had, Block* out, bool may_be_busy);
   // Shows what has waited for more writes.
   void finish(Block& out, Answers& answers);
-  // The length of the histories that wait.
-  std::size_t waiting_size() const;
+  // About how many bytes of commands finish() may have to run, however few writes were taken.
+  std::size_t waiting_bytes() const { return waiting_bytes_; }
   std::size_t memory_bytes() const { return histories_.memory_bytes() + repairs_.size() * 128; }
 
   // Writes some of the repairs, about so many bytes.
@@ -76,13 +76,15 @@ class Merge {
   void take_function(const Write& write, Run& run);
   void repeat_flush(const Write& write, Journal::Ref ref, Journal::Number earlier, Run& run);
   std::set<KeyName> unseen_keys(const Write& flush, const Run& run) const;
+  void wait(const KeyName& name, const store::Entry* entry);
   void show(const KeyName& name, Block& out, Answers& answers);
   void note(const KeyName& name, Findings& found, Block* out, Answers& answers);
 
   Journal& journal_;
   Histories histories_;
   std::set<MergeState::Repair> repairs_;
-  std::set<KeyName> waiting_;
+  std::map<KeyName, std::size_t> waiting_;  // with the share of each in waiting_bytes_
+  std::size_t waiting_bytes_ = 0;
   bool may_read_ahead_ = true;      // unless trims keep undoing that
   SomeKeys some_keys_;              // of the present section
   std::vector<Journal::Ref> refs_;  // of the present write

@@ -54,7 +54,8 @@ std::set<KeyName> Merge::unseen_keys(const Write& flush, const Run& run) const {
   return names;
 }
 
-// A removal builds what survives anew. If that is all that the key held, the log need not show it.
+// The merge of a removal deletes the key and writes the surviving part again. If the key then holds
+// what it held before, those commands are left out of the log.
 void Merge::flush_key(const Write& flush, Bytes key, Journal::Ref ref, Run& run) {
   const Edit removal{.action = Edit::Action::remove_key, .key = key};
   if (run.out == nullptr) return merge(flush, removal, ref, run);

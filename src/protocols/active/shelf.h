@@ -79,7 +79,7 @@ class Appender {
 
   // Returns room in volume(), aligned for numbers. It may be written until the next call.
   char* allocate(std::size_t size);
-  // Takes back what follows `end` in the last allocation.
+  // Shortens the last allocation so that it ends at `end`. The next one reuses the rest.
   void take_back(const char* end) { open_->used = static_cast<std::size_t>(end - open_->data()); }
   bool has_room(std::size_t size) const;
   const std::shared_ptr<Volume>& volume() const { return open_; }

@@ -17,12 +17,15 @@ constexpr Time kClockStepMax = 60'000 * kTimePerMs;  // more may be a jump of th
 Site::Site(std::string name, const HashSecret& secret, std::shared_ptr<Shelf> shelf)
     : name_(std::move(name)), journal_(secret, std::move(shelf)), merge_(name_, journal_) {}
 
-void Site::read(Bytes entries) {
+Bytes Site::read(Bytes entries, std::optional<std::size_t> bytes) {
+  const std::size_t left_at_end =
+      entries.size() - std::min(entries.size(), bytes.value_or(SIZE_MAX));
   Write write;
   Bytes remark;  // a note that belongs to the next write
-  bool is_in_transaction = false;
   while (!entries.empty()) {
-    if (open_bytes_.size() >= kSectionBytes && !is_in_transaction) end_own();
+    const bool may_end_section = (!is_in_transaction_ || is_in_outcome_) && remark.empty();
+    if (may_end_section && entries.size() < left_at_end) return end_own(), entries;
+    if (may_end_section && open_bytes_.size() >= kSectionBytes) end_own();
     write.words.clear();
     if (parser_.parse(entries, kAnyCommand, write.words) != resp::RequestParser::Outcome::command) {
       parser_.reset();
@@ -36,10 +39,10 @@ void Site::read(Bytes entries) {
         database_ = static_cast<unsigned>(parse_unsigned(write.words.back()).value_or(0));
         continue;
       case short_name("exec"):
-        is_in_outcome_ = is_in_transaction = false;
+        is_in_outcome_ = is_in_transaction_ = false;
         continue;
       case short_name("multi"):
-        is_in_transaction = true;
+        is_in_transaction_ = true;
         continue;
       case short_name("replconf"):
       case short_name("cluster"):
@@ -48,7 +51,10 @@ void Site::read(Bytes entries) {
         if (const auto note = active::read_note(write.words)) {
           const bool is_remark = note->kind == Note::list || note->kind == Note::below ||
                                  note->kind == Note::whole || note->kind == Note::repair;
-          is_remark ? void(remark = raw) : read_note(*note, raw, entries);
+          if (is_remark)
+            remark = raw;
+          else if (!read_note(*note, raw, entries, bytes.has_value()))
+            return {raw.data(), entries.end()};
         }
         continue;
       default:
@@ -59,15 +65,17 @@ void Site::read(Bytes entries) {
     }
   }
   end_own();
+  is_in_transaction_ = false;
+  return {};
 }
 
-void Site::read_note(const NoteView& note, Bytes raw, Bytes behind) {
-  if (note.kind == Note::gap || (note.kind == Note::floor && is_in_outcome_)) return;
+bool Site::read_note(const NoteView& note, Bytes raw, Bytes behind, bool may_be_busy) {
+  if (note.kind == Note::gap || (note.kind == Note::floor && is_in_outcome_)) return true;
   end_own();
   Unpacker in(note.content);
   if (note.kind == Note::stamp) read_stamp(note.content);
   if (note.kind == Note::slots) read_own_slots(in);
-  if (note.kind == Note::merged) read_merged(in, behind);
+  if (note.kind == Note::merged) return read_merged(in, behind, may_be_busy);
   if (note.kind == Note::own) is_in_outcome_ = false;
   if (note.kind == Note::trimmed) read_trim(in);
   if (note.kind == Note::given_up) given_up_ = unpack_names(in);
@@ -84,6 +92,7 @@ void Site::read_note(const NoteView& note, Bytes raw, Bytes behind) {
     end_own();
     had_.reset();
   }
+  return true;
 }
 
 // ---- Own writes.
@@ -158,17 +167,18 @@ void Site::add_last() {
   has_seen_more_ = true;
 }
 
-void Site::read_merged(Unpacker in, Bytes behind) {
+bool Site::read_merged(Unpacker in, Bytes behind, bool may_be_busy) {
   is_in_outcome_ = true;
   if (!has_merged_) {
     Section section = Section::unpack(in);
     if (const std::size_t size = in.number(behind.size())) section.bytes = behind.substr(0, size);
-    if (!in.is_good()) return;
+    if (!in.is_good()) return true;
     journal_.append(section);
-    (void)merge_.take_last(has_, nullptr);
+    if (merge_.take_last(has_, nullptr, may_be_busy).is_busy) return journal_.drop_last(), false;
     add_last();
   }
   clock_ = std::max(clock_, merged_time_);  // not before the stamp, on the primary either
+  return true;
 }
 
 void Site::read_trim(Unpacker in) {

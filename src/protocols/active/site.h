@@ -55,7 +55,9 @@ class Site {
   Dot last_own() const { return {own_time_, writer_, position_}; }
 
   // ---- From the log. `entries`: whole ones.
-  void read(Bytes entries);
+  // With `bytes`, it stops after about that many, or when it has read a part of a long history. It
+  // returns the entries that are left, with which the next call must begin.
+  Bytes read(Bytes entries, std::optional<std::size_t> bytes = std::nullopt);
   // A replica that has no room for its journal turns some of it into traces, without its primary.
   void trim_alone();
   // Some of what will be needed when a site returns. True if there is more to do.
@@ -96,13 +98,14 @@ class Site {
   // What it says of these slots. Call finish() before `out` goes, or anything else is written.
   Verdict take(const Section& section, const Slots& slots, Block& out);
   void finish(Block& out);
-  std::size_t waiting_size() const { return merge_.waiting_size(); }
+  std::size_t waiting_bytes() const { return merge_.waiting_bytes(); }
 
  private:
-  void read_note(const NoteView& note, Bytes raw, Bytes behind);
+  // These two return false if the merge is busy, so that the note must be read again.
+  bool read_note(const NoteView& note, Bytes raw, Bytes behind, bool may_be_busy);
+  bool read_merged(Unpacker in, Bytes behind, bool may_be_busy);
   void read_stamp(Bytes text);
   void read_own_slots(Unpacker in);
-  void read_merged(Unpacker in, Bytes behind);
   void read_trim(Unpacker in);
   void trim_front(const Progress& stable);
   void replace(SlotState state);
@@ -142,7 +145,7 @@ class Site {
 
   // The log.
   unsigned database_ = 0;
-  bool is_in_outcome_ = false;
+  bool is_in_transaction_ = false, is_in_outcome_ = false;
   bool has_merged_ = false;  // what it reads now is what take() wrote
   resp::RequestParser parser_;
 };

@@ -153,7 +153,8 @@ class TestSite final : public Data {
     ++transactions;
     logged_bytes += entry.size();
     site_->read(entry);
-    replica_->read(entry);
+    for (Bytes rest = entry; !(rest = replica_->read(rest, kReplicaStepBytes)).empty();)
+      ++replica_pauses;
     while (const std::shared_ptr<Volume> volume = shelf_->begin_move())
       shelf_->end_move(*volume, true);
     (void)shelf_->take_garbage();
@@ -172,11 +173,14 @@ class TestSite final : public Data {
   std::vector<Conflict> conflicts;
   std::size_t transactions = 0;  // in its log
   std::size_t logged_bytes = 0;
+  std::size_t replica_pauses = 0;
   std::size_t lookups = 0;       // about three for each time that the merge finds a key
   std::size_t commands_run = 0;  // by the merge
   Site::Verdict verdict = Site::Verdict::taken;  // of the last section
 
  private:
+  static constexpr std::size_t kReplicaStepBytes = 512;
+
   void load(const std::string& saved) {
     for (auto* const each : {&site_, &replica_}) {
       *each = std::make_unique<Site>(names_[number_], keyspace_.secret(), shelf_);

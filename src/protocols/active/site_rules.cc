@@ -1,5 +1,6 @@
 #include "protocols/active/site_rules.h"
 
+#include "base/crc.h"
 #include "commands/keys.h"
 #include "commands/streams/stream_args.h"
 #include "commands/streams/stream_handlers.h"
@@ -275,6 +276,20 @@ Result<> remove_consumer(Call& call, const Rules&) {
 
 }  // namespace
 
+void Rules::set_site_number(unsigned number) {
+  sequence_remainder_ = number;
+  sequence_step_ = kSitesMax;
+}
+
+// A site that counts in steps of eight would need half a million entries in one millisecond to
+// reach these numbers.
+void Rules::add_name_to_ids(Bytes name) {
+  constexpr std::uint64_t kMarks = 1 << 19;
+  const std::uint64_t mark = kMarks + crc64(0, name) % kMarks;
+  sequence_remainder_ = mark * kSitesMax + sequence_remainder_ % kSitesMax;
+  sequence_step_ = 2 * kMarks * kSitesMax;
+}
+
 Result<> Rules::add_entry(Call& call, const Rules& rules) {
   TRY(const streams::StreamAddOptions options, streams::parse_xadd(call));
   const values::StreamValue* stream = find_stream_value(call);
@@ -284,9 +299,10 @@ Result<> Rules::add_entry(Call& call, const Rules& rules) {
   if (!options.has_id) id.ms = std::max(last.ms, static_cast<std::uint64_t>(call.now()));
   Command words(call.words.begin(), call.words.end());
   std::optional<values::StreamId> own_id;
-  if (!(options.has_id && options.has_seq) && last.seq < UINT64_MAX - kSitesMax) {
+  const std::uint64_t step = rules.sequence_step_;
+  if (!(options.has_id && options.has_seq) && last.seq < UINT64_MAX - step) {
     const std::uint64_t least = id.ms == last.ms ? last.seq + 1 : 0;
-    id.seq = least + (rules.site_number_ + kSitesMax - least % kSitesMax) % kSitesMax;
+    id.seq = least + (rules.sequence_remainder_ + step - least % step) % step;
     own_id = id;
   }
   TRY_DO(streams::add_entry(call, options, own_id));

@@ -21,7 +21,10 @@ class Rules final : public commands::SiteRules {
   // `on_lock`: called by any worker for a SET NX with a lifetime, which may be a lock.
   Rules(const commands::Registry& registry, std::function<void(Bytes key)> on_lock);
 
-  void set_site_number(unsigned number) { site_number_ = number; }
+  void set_site_number(unsigned number);
+  // Another site may have the same number. Until the number is set again, the sequence numbers of
+  // new entries are large, and also depend on the name of this site.
+  void add_name_to_ids(Bytes name);
   // Commands of this session run as they are, and are not logged.
   void set_unlogged(const commands::Session& session) { unlogged_ = &session; }
 
@@ -35,7 +38,8 @@ class Rules final : public commands::SiteRules {
 
   std::vector<Form> forms_;  // by command; null: logged as on any primary
   std::function<void(Bytes)> on_lock_;
-  unsigned site_number_ = 0;
+  // The sequence number of a new entry leaves this remainder when it is divided by the step.
+  std::uint64_t sequence_remainder_ = 0, sequence_step_ = kSitesMax;
   const commands::Session* unlogged_ = nullptr;
 };
 

@@ -139,6 +139,20 @@ std::string after_two_restorations(Bytes before, Bytes second, Bytes third, Byte
   return sites[0].content()["k"];
 }
 
+TEST(Deadline, that_met_a_missing_key_does_not_stay_in_a_third_site_alone) {
+  TestSites sites(3);
+  run_commands(sites[0], "HSET k a 1");
+  ASSERT_TRUE(sites.settle());
+  run_commands(sites[0], "EXPIRE k 1000");
+  run_commands(sites[1], "DEL k");
+  for (const std::size_t site : {0U, 1U}) (void)sites[site].take(sites[1 - site]);
+  for (const std::size_t site : {0U, 1U}) sites[site].maintain();
+  run_commands(sites[1], "HSET k b 2");
+  run_commands(sites[2], "HSET k c 3");
+  EXPECT_TRUE(sites.settle() && sites.agree());
+  EXPECT_TRUE(sites[0].content().at("k").starts_with("b=2 c=3"));
+}
+
 TEST(Restoration, keeps_the_additions_of_both_sites_and_the_longer_life) {
   const std::string until = " until:1800000000009";
   EXPECT_EQ(after_two_restorations("SET k 10", "INCRBY k 5", "INCRBY k 7"), "22" + until);

@@ -109,7 +109,7 @@ Site::Verdict Site::take(const Section& section, const Slots& slots, Block& out)
 std::optional<Position> Site::take_part(const Section& part, Block& out) {
   journal_.append(part);
   Block outcome(out.data());
-  Merge::Taken taken = merge_.take_last(has_, &outcome);
+  Merge::Taken taken = merge_.take_last(has_, &outcome, true);
   if (taken.is_busy) return journal_.drop_last(), std::nullopt;
   add_last();
   const Section section = journal_.last();  // the merge may have cut it

@@ -38,8 +38,8 @@ class StreamHistory {
   std::string show_group(const KeyPlace& place, Bytes name, GroupHistory& group);
 
   std::map<Id, std::vector<Kept>> entries_;
-  std::vector<std::pair<Dot, Id>> additions_;  // that make the stream exist
-  std::vector<Kept> last_ids_;                 // writes that set it, and no entry
+  std::deque<std::pair<Dot, Id>> additions_;  // that make the stream exist
+  std::vector<Kept> last_ids_;                // writes that set it, and no entry
   std::map<Bytes, GroupHistory> groups_;
   // The last trim. Another one that had seen the same finds nothing to remove below its ID.
   std::optional<std::pair<Author, Id>> trim_;

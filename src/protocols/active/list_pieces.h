@@ -1,0 +1,143 @@
+// ListPieces: the elements of a list that several sites change at the same time, including those
+// that are removed. It counts through them as any author saw them.
+//
+// Vocabulary   A *piece* is a run of elements that the same writes have added and removed. The
+//              *viewer* is the author of the present write. The *open* piece holds the elements
+//              that are at rest, until a write tells how many they are.
+// How it works The pieces are the leaves of a tree. Each node knows the first and the last write of
+//              each writer below it, so it can answer at once for a viewer that had seen all of
+//              them or none. For other viewers it remembers the count that it found last.
+// Cost         An operation takes logarithmic time for each piece that it changes. A viewer that
+//              has seen more than before also pays for the pieces that this makes visible.
+// Threads      None.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <span>
+
+#include "protocols/active/progress.h"
+
+namespace banyan::active {
+
+class ListPieces {
+ public:
+  enum class End : std::uint8_t { none, head, tail };
+  struct Piece {
+    Dot added{};  // time 0: at rest
+    std::size_t count = 0;
+    End pushed = End::none;  // for the first piece of a push
+    bool is_open = false;
+    bool is_shown = true;  // the keyspace has it
+    std::vector<Dot> removed{};
+    Dot replaced{};               // by LSET
+    std::vector<Bytes> values{};  // that the keyspace lacks
+
+    bool is_in(const Seen& view) const;
+  };
+  using Visit = std::function<void(Piece&)>;
+
+  explicit ListPieces(std::vector<Piece> pieces);
+
+  std::size_t size() const { return root_.totals.pieces; }
+  std::size_t shown_length() const { return root_.totals.shown; }
+  bool has_new_elements() const { return root_.totals.has_new; }
+  void for_each(const std::function<void(const Piece&)>& visit) const;
+
+  // ---- What the present write sees and does.
+  void begin_write(const Dot& dot, const Seen& had);
+  const Seen& viewer() const { return viewer_; }
+  std::size_t length() { return visible(root_); }
+  // A push goes to its end, in the order of the times. Any other piece goes behind the first
+  // `index` elements, and behind later pieces that were inserted at that place.
+  void insert(Piece piece, std::size_t index);
+  // Visits the pieces with these elements, after it has split those at the borders.
+  void change(std::size_t index, std::size_t count, const Visit& visit);
+  // These also visit pieces that the viewer had not seen.
+  void change_open(const Visit& visit);
+  void change_all(const Visit& visit);
+
+  // ---- Between writes.
+  // Gives the open piece this many elements, if `is_meant` says so.
+  void close(std::size_t count, const std::function<bool(const Piece&)>& is_meant);
+  // Goes through the list in order. It visits the pieces in which the keyspace differs, and some of
+  // their neighbours. Of all others it tells `pass` how many elements the keyspace has.
+  void show(const Visit& visit, const std::function<void(std::size_t)>& pass);
+  void hide();  // the keyspace has none of the elements
+  // Joins the pieces whose writes are all in `seen`. If it has taken large parts out of the tree,
+  // it adds them to `garbage`.
+  void rest(const Seen& seen, std::vector<std::shared_ptr<void>>& garbage);
+
+ private:
+  // The first and the last of some writes, for each of their writers.
+  class Bounds {
+   public:
+    void add(const Dot& dot) { add({dot, dot}); }
+    void add(const Bounds& other);
+    bool are_all_in(const Seen& seen) const;
+    bool is_none_in(const Seen& seen) const;
+
+   private:
+    struct Span {
+      Dot first, last;
+    };
+    void add(const Span& span);
+    std::vector<Span> spans_;
+  };
+  // How many elements any viewer finds that had seen the one set of writes and not the other.
+  struct View {
+    Writer found_by = 0;
+    Bounds seen{}, unseen{};
+    std::size_t count = 0;
+  };
+  struct Totals {
+    std::size_t pieces = 0;
+    std::size_t present = 0, shown = 0;  // elements that no write has removed, and in the keyspace
+    Dot earliest{.time = UINT64_MAX};    // addition
+    Dot latest_at_tail{};
+    bool has_new = false, has_open = false, has_values = false;
+    bool differs = false;  // from the keyspace
+
+    static Totals of(const Piece& piece);
+    void add(const Totals& other);
+  };
+  // A leaf has pieces, and any other node has children. Leaves may lie at different depths.
+  struct Node {
+    std::vector<Piece> pieces{};
+    std::vector<Node> children{};
+    Totals totals{};
+    Bounds writes{};
+    std::vector<View> views{};     // a leaf keeps none
+    std::uint64_t counted_in = 0;  // the period in which `visible` holds
+    std::size_t visible = 0;
+
+    bool is_leaf() const { return children.empty(); }
+    void sum_up();
+    void rebuild();  // also finds `writes` anew
+    Node split_off();
+    void adopt(Node child);
+  };
+
+  std::size_t visible(Node& node);
+  std::size_t count_visible(Node& node);
+  const View& view_of(Node& node);
+  void add_view(Node& node, View& view);
+  template <class Enter, class VisitLeaf>
+  void walk(std::span<const Dot> writes, const Enter& enter, const VisitLeaf& visit_leaf);
+  template <class Enter, class VisitLeaf>
+  void walk(Node& node, bool is_last, std::span<const Dot> writes, const Enter& enter,
+            const VisitLeaf& visit_leaf);
+  template <class Wants>
+  void visit_leaves(std::span<const Dot> writes, const Wants& wants, const Visit& visit);
+  static void for_each(const Node& node, const std::function<void(const Piece&)>& visit);
+  static void rest(Node& node, const Seen& seen, std::vector<std::shared_ptr<void>>& garbage);
+
+  Node root_;
+  Dot write_;
+  Seen had_, viewer_;  // the second also has all writes of the viewer's own writer
+  // A period ends when the viewer changes, and after a number of writes.
+  std::uint64_t period_ = 1;
+  unsigned writes_in_period_ = 0;
+};
+
+}  // namespace banyan::active
