@@ -1,5 +1,5 @@
 // SiteDisk: moves volumes of the journal to disk when it outgrows active-backlog-size
-// (protocols/active/shelf.h).
+// (protocols/active/journal/shelf.h).
 //
 // Threads   The main worker's, inside the gate. A thread of its own waits for the disk.
 // Failure   A failed move is logged, and tried again some seconds later. Meanwhile the journal
@@ -7,7 +7,7 @@
 #pragma once
 
 #include "node/storage/disk_thread.h"
-#include "protocols/active/shelf.h"
+#include "protocols/active/journal/shelf.h"
 
 namespace banyan::node {
 

@@ -6,7 +6,7 @@
 #include "node/node.h"
 #include "node/storage/replayed_writes.h"
 #include "node/storage/stream_databases.h"
-#include "protocols/active/notes.h"
+#include "protocols/active/journal/notes.h"
 #include "resp/client_write.h"
 #include "resp/receipt_note.h"
 

@@ -6,7 +6,7 @@
 
 #include "base/check.h"
 #include "base/lzf.h"
-#include "protocols/active/packing.h"
+#include "protocols/active/journal/packing.h"
 
 namespace banyan::active {
 

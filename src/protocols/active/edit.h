@@ -7,7 +7,7 @@
 #pragma once
 
 #include "base/time.h"
-#include "protocols/active/section.h"
+#include "protocols/active/journal/section.h"
 
 namespace banyan::store {
 class Entry;

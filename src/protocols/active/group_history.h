@@ -13,7 +13,7 @@
 
 #include "data/values/stream_id.h"
 #include "protocols/active/data.h"
-#include "protocols/active/journal.h"
+#include "protocols/active/journal/journal.h"
 
 namespace banyan::active {
 

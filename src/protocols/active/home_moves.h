@@ -8,7 +8,7 @@
 #include <map>
 #include <string>
 
-#include "protocols/active/progress.h"
+#include "protocols/active/journal/progress.h"
 
 namespace banyan::active {
 

@@ -12,7 +12,7 @@
 #pragma once
 
 #include "protocols/active/data.h"
-#include "protocols/active/journal.h"
+#include "protocols/active/journal/journal.h"
 #include "protocols/active/list_pieces.h"
 
 namespace banyan::active {

@@ -16,7 +16,7 @@
 #include <memory>
 #include <span>
 
-#include "protocols/active/progress.h"
+#include "protocols/active/journal/progress.h"
 
 namespace banyan::active {
 

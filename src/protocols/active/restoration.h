@@ -11,7 +11,7 @@
 #include <set>
 
 #include "protocols/active/edit.h"
-#include "protocols/active/journal.h"
+#include "protocols/active/journal/journal.h"
 
 namespace banyan::active {
 

@@ -9,7 +9,7 @@
 #include <string>
 
 #include "data/persist/long_aux.h"
-#include "protocols/active/section_list.h"
+#include "protocols/active/journal/section_list.h"
 
 namespace banyan::active {
 

@@ -10,7 +10,7 @@
 #include <type_traits>
 
 #include "node/node.h"
-#include "protocols/active/progress.h"
+#include "protocols/active/journal/progress.h"
 #include "protocols/cluster/cluster.h"
 
 namespace banyan::node {

@@ -15,7 +15,7 @@
 #include <map>
 
 #include "base/hash.h"
-#include "protocols/active/section_list.h"
+#include "protocols/active/journal/section_list.h"
 
 namespace banyan::active {
 

@@ -15,7 +15,7 @@
 #include <optional>
 #include <vector>
 
-#include "protocols/active/packing.h"
+#include "protocols/active/journal/packing.h"
 
 namespace banyan::active {
 

@@ -1,4 +1,4 @@
-#include "protocols/active/section.h"
+#include "protocols/active/journal/section.h"
 
 #include "base/number.h"
 #include "data/store/keyspace.h"

@@ -8,8 +8,8 @@
 
 #include <unordered_map>
 
-#include "protocols/active/section.h"
-#include "protocols/active/shelved_queue.h"
+#include "protocols/active/journal/section.h"
+#include "protocols/active/journal/shelved_queue.h"
 
 namespace banyan::active {
 

@@ -1,5 +1,5 @@
 // The sections of a Journal. journal_index.cc has its index.
-#include "protocols/active/journal.h"
+#include "protocols/active/journal/journal.h"
 
 #include "base/check.h"
 

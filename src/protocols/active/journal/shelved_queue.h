@@ -11,7 +11,7 @@
 #include <deque>
 
 #include "base/check.h"
-#include "protocols/active/shelf.h"
+#include "protocols/active/journal/shelf.h"
 
 namespace banyan::active {
 

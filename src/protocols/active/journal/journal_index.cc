@@ -2,7 +2,7 @@
 #include <bit>
 
 #include "base/touch.h"
-#include "protocols/active/journal.h"
+#include "protocols/active/journal/journal.h"
 
 namespace banyan::active {
 

@@ -1,4 +1,4 @@
-#include "protocols/active/section_list.h"
+#include "protocols/active/journal/section_list.h"
 
 namespace banyan::active {
 

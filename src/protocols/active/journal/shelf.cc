@@ -1,4 +1,4 @@
-#include "protocols/active/shelf.h"
+#include "protocols/active/journal/shelf.h"
 
 #include <algorithm>
 

@@ -9,8 +9,8 @@
 
 #include <memory>
 
-#include "protocols/active/notes.h"
-#include "protocols/active/progress.h"
+#include "protocols/active/journal/notes.h"
+#include "protocols/active/journal/progress.h"
 #include "resp/request_parser.h"
 
 namespace banyan::active {

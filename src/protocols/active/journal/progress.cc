@@ -1,4 +1,4 @@
-#include "protocols/active/progress.h"
+#include "protocols/active/journal/progress.h"
 
 #include "base/check.h"
 
