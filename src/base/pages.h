@@ -21,6 +21,8 @@ class Pages {
   // afterwards. The call blocks on the disk, and fails unless `reserve` bytes of it remain free.
   virtual Result<> move_to_disk(std::size_t size, const std::string& directory,
                                 std::uint64_t reserve) = 0;
+  // After a move, asks the system to read the block into its cache. The call may block on the disk.
+  virtual void read_ahead() = 0;
   // After a move, gives back the memory that reading the block has taken.
   virtual void release() = 0;
 };

@@ -12,6 +12,7 @@ inline std::unique_ptr<Pages> make_test_pages(std::size_t size) {
     explicit TestPages(std::size_t size) : bytes(size) {}
     char* data() override { return bytes.data(); }
     Result<> move_to_disk(std::size_t, const std::string&, std::uint64_t) override { return {}; }
+    void read_ahead() override {}
     void release() override {}
 
     std::vector<char> bytes;

@@ -4,6 +4,7 @@
 #include <sys/mman.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
+#include <algorithm>
 #include <atomic>
 #include <cerrno>
 #include <cstdlib>
@@ -72,6 +73,13 @@ class MappedPages final : public Pages {
     moved_ = size;
     ++blocks_on_disk;
     return {};
+  }
+
+  // One call reads no more than the device's setting for read-ahead, which is usually 128 KB.
+  void read_ahead() override {
+    constexpr std::size_t kBytesAtOnce = std::size_t{128} * 1024;
+    for (std::size_t done = 0; done < moved_; done += kBytesAtOnce)
+      ::madvise(data_ + done, std::min(kBytesAtOnce, moved_ - done), MADV_WILLNEED);
   }
 
   void release() override { ::madvise(data_, moved_, MADV_DONTNEED); }

@@ -71,6 +71,12 @@ void SiteDisk::tick() {
           for (const std::shared_ptr<active::Volume>& volume : idle) volume->pages->release();
         },
         [] {});
+  if (active::Volumes upcoming = shelf_->take_upcoming(); !upcoming.empty())
+    thread_.offload(
+        [upcoming = std::move(upcoming)] {
+          for (const std::shared_ptr<active::Volume>& each : upcoming) each->pages->read_ahead();
+        },
+        [] {});
 }
 
 }  // namespace banyan::node

@@ -32,11 +32,18 @@ std::int64_t SitePeer::lag_ms() {
   const active::Site& site = context_.data.site();
   const active::Progress has = context_.data.peers().has(name_);
   const active::Journal& journal = site.journal();
-  const auto numbers = std::views::iota(journal.first(), journal.end());
-  const auto first = std::ranges::partition_point(numbers, [&](active::Journal::Number number) {
+  const auto is_had = [&](active::Journal::Number number) {
     return journal.at(number).lacking_in(has).only(context_.served).empty();
-  });
-  active::Time time = first == numbers.end() ? UINT64_MAX : journal.at(*first).time;
+  };
+  // The search widens from its last result, because a binary search would read all over the disk.
+  active::Journal::Number from = std::clamp(first_lacked_, journal.first(), journal.end());
+  if (from > journal.first() && !is_had(from - 1)) from = journal.first();
+  std::uint64_t step = 1;
+  for (; from + step < journal.end() && is_had(from + step - 1); step *= 2) from += step;
+  const auto numbers = std::views::iota(from, std::min(from + step, journal.end()));
+  first_lacked_ = from + static_cast<std::uint64_t>(std::ranges::partition_point(numbers, is_had) -
+                                                    numbers.begin());
+  active::Time time = first_lacked_ == journal.end() ? UINT64_MAX : journal.at(first_lacked_).time;
   const active::Progress behind = has.only(has.lacking(site.trimmed())).only(context_.served);
   for (const active::Progress::Span& span : behind.spans())
     if (span.seen.latest() != 0) time = std::min(time, span.seen.latest());

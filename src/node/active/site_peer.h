@@ -48,6 +48,7 @@ class SitePeer {
   const std::vector<Address> addresses_;
   std::vector<SiteNode> nodes_;
   std::list<SiteLink> links_;
+  std::uint64_t first_lacked_ = 0;  // the section that lag_ms() has found last
 
   std::optional<SiteConnection> connection_;
   Address asked_;

@@ -141,7 +141,7 @@ void ListPieces::Node::rebuild() {
   }
 }
 
-// Returns the second half.
+// Moves the second half of the pieces or children into a new node, and returns that node.
 ListPieces::Node ListPieces::Node::split_off() {
   Node second;
   move_items(pieces, pieces.size() / 2, second.pieces);

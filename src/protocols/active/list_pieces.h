@@ -51,7 +51,8 @@ class ListPieces {
   // A push goes to its end, in the order of the times. Any other piece goes behind the first
   // `index` elements, and behind later pieces that were inserted at that place.
   void insert(Piece piece, std::size_t index);
-  // Visits the pieces with these elements, after it has split those at the borders.
+  // Visits the pieces that hold `count` elements from `index` on. A piece that holds other elements
+  // too is split first.
   void change(std::size_t index, std::size_t count, const Visit& visit);
   // These also visit pieces that the viewer had not seen.
   void change_open(const Visit& visit);

@@ -17,36 +17,6 @@ bool is_plain_set(const Write& write) {
   return write.name == short_name("set") && !write.note && write.words.size() >= 3;
 }
 
-// The usual conflict needs no history: among SETs alone the latest counts. Whether that is the one
-// at `ref`; none if the key has other writes.
-std::optional<bool> is_latest_set(const Journal& journal, const Write& write, Journal::Ref ref,
-                                  Journal::Number from, const Author& by, Block* out) {
-  const std::vector<Journal::Ref> rivals =
-      journal.rival_sets(journal.before(ref), from, write.database);
-  if (rivals.empty() || by.had == nullptr) return std::nullopt;
-  Dot latest;
-  Bytes value, site;
-  for (const Journal::Ref each : rivals) {
-    Writes writes = journal.writes_from(each, write.database);
-    const Write& other = *writes.next();
-    if (!is_plain_set(other) || other.words[1] != write.words[1]) return std::nullopt;
-    const Section section = journal.at(journal.number_of(each));
-    const Dot dot{section.time, section.writer, other.position};
-    if (dot < latest) continue;
-    latest = dot;
-    value = other.words[2];
-    site = section.site;
-  }
-  const bool wins = latest < by.dot;
-  if (out != nullptr && !by.has_seen(latest) && value != write.words[2])
-    out->data().on_conflict(
-        {.database = write.database,
-         .key = std::string(write.words[1]),
-         .lost = std::string((wins ? value : write.words[2]).substr(0, Conflict::kLostBytesMax)),
-         .site = std::string(wins ? site : by.site)});
-  return wins;
-}
-
 // A list or stream can only be changed at its ends, so all of it may have to be written again. A
 // string is built anew from the writes of its history. The first kilobytes do not count, because
 // they cost little more than a write does.
@@ -226,11 +196,43 @@ Merge::Way Merge::take(const Write& write, Run& run) {
   if (unseen == Unseen::none) return Way::as_it_is;
   if (unseen == Unseen::commuting) return Way::as_it_is_or_merged;  // a sum may overflow
   if (is_plain_set(write) && !waits(write.words[1]))
-    if (const auto wins = is_latest_set(journal_, write, refs_[0], run.window.context,
-                                        author_of(run.section, write, write.words[1]), run.out))
+    if (const auto wins = is_latest_set(write, refs_[0], run))
       return *wins ? Way::as_it_is : Way::done;
   merge(write, run);
   return Way::done;
+}
+
+std::optional<Merge::LatestSet> Merge::latest_set(std::span<const Journal::Ref> rivals,
+                                                  unsigned database, Bytes key) const {
+  std::optional<LatestSet> latest;
+  for (const Journal::Ref each : rivals) {
+    Writes writes = journal_.writes_from(each, database);
+    const Write& other = *writes.next();
+    if (!is_plain_set(other) || other.words[1] != key) return std::nullopt;
+    const Section section = journal_.at(journal_.number_of(each));
+    const Dot dot{section.time, section.writer, other.position};
+    if (!latest || dot >= latest->dot) latest = {dot, other.words[2], section.site};
+  }
+  return latest;
+}
+
+// The usual conflict needs no history, because among SETs alone the latest one counts. Returns
+// whether that is the one at `ref`, or nothing if the key has other writes.
+std::optional<bool> Merge::is_latest_set(const Write& write, Journal::Ref ref, const Run& run) {
+  const Bytes key = write.words[1];
+  const Author by = author_of(run.section, write, key);
+  const std::optional<LatestSet> latest =
+      latest_set(journal_.rival_sets(journal_.before(ref), run.window.context, write.database),
+                 write.database, key);
+  if (!latest || by.had == nullptr) return std::nullopt;
+  const bool wins = latest->dot < by.dot;
+  const Bytes lost = wins ? latest->value : write.words[2];
+  if (run.out != nullptr && !by.has_seen(latest->dot) && latest->value != write.words[2])
+    run.out->data().on_conflict({.database = write.database,
+                                 .key = std::string(key),
+                                 .lost = std::string(lost.substr(0, Conflict::kLostBytesMax)),
+                                 .site = std::string(wins ? latest->site : by.site)});
+  return wins;
 }
 
 void Merge::merge(const Write& write, Run& run) {

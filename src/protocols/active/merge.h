@@ -65,10 +65,18 @@ class Merge {
     Taken taken{};
   };
   enum class Way : std::uint8_t { done, as_it_is, as_it_is_or_merged };
+  struct LatestSet {
+    Dot dot;
+    Bytes value, site;
+  };
 
   std::string answer_to_early_expiry(const Write& write, const Run& run) const;
   bool read_ahead(const Run& run);
   Way take(const Write& write, Run& run);
+  // Returns nothing unless there are rivals, and all of them are plain SETs of this key.
+  std::optional<LatestSet> latest_set(std::span<const Journal::Ref> rivals, unsigned database,
+                                      Bytes key) const;
+  std::optional<bool> is_latest_set(const Write& write, Journal::Ref ref, const Run& run);
   void merge(const Write& write, Run& run);
   void merge(const Write& write, const Edit& edit, Journal::Ref ref, Run& run);
   void take_flush(const Write& write, Journal::Ref ref, bool has_all_slots, Run& run);

@@ -57,6 +57,13 @@ std::set<KeyName> Merge::unseen_keys(const Write& flush, const Run& run) const {
 // The merge of a removal deletes the key and writes the surviving part again. If the key then holds
 // what it held before, those commands are left out of the log.
 void Merge::flush_key(const Write& flush, Bytes key, Journal::Ref ref, Run& run) {
+  // A key that has only SETs keeps its value if the author of the flush had not seen the latest.
+  const Author by = author_of(run.section, flush, key);
+  const std::optional<LatestSet> latest =
+      latest_set(journal_.rival_sets(journal_.last_of(flush.database, key), run.window.context,
+                                     flush.database, ref),
+                 flush.database, key);
+  if (latest && by.had != nullptr && !by.has_seen(latest->dot)) return;
   const Edit removal{.action = Edit::Action::remove_key, .key = key};
   if (run.out == nullptr) return merge(flush, removal, ref, run);
   Block& out = *run.out;

@@ -39,6 +39,25 @@ TEST(Shelf, counts_each_volume_once_wherever_it_is) {
   EXPECT_FALSE(shelf.take_garbage().empty());
 }
 
+TEST(Shelf, names_the_volumes_ahead_of_a_reader_once) {
+  Shelf shelf;
+  shelf.use_pages(make_test_pages);
+  shelf.set_limit(0);
+  Volumes held;
+  for (int i = 0; i < 12; ++i) {
+    Appender appender(shelf);
+    (void)appender.allocate(std::size_t{8} << 20);
+    held.push_back(appender.volume());
+  }
+  move_all(shelf, true);
+  held[0]->note_read();
+  EXPECT_EQ(shelf.take_upcoming(), Volumes()) << "a single read is no walk";
+  held[1]->is_walked = true;
+  EXPECT_EQ(shelf.take_upcoming(), Volumes(held.begin() + 1, held.begin() + 9));
+  held[2]->is_walked = true;
+  EXPECT_EQ(shelf.take_upcoming(), Volumes{held[9]});
+}
+
 TEST(ShelvedQueue, behaves_like_a_deque) {
   Shelf shelf;
   Appender appender(shelf);

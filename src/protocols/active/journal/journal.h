@@ -112,7 +112,8 @@ class Journal {
   // left out if its neighbours repeat it.
   bool follow(Chain& chain, std::size_t most, std::vector<Ref>& refs) const;
   // If all are plain SETs, a few of them, among which the latest one is. Otherwise it is empty.
-  std::vector<Ref> rival_sets(Ref last, Number from, unsigned database) const;
+  // A flush counts as another write, unless it is `flush`.
+  std::vector<Ref> rival_sets(Ref last, Number from, unsigned database, Ref flush = 0) const;
   Ref before(Ref ref) const { return place(ref).previous != 0 ? ref - place(ref).previous : 0; }
 
   Number number_of(Ref ref) const { return number_of(place(ref)); }

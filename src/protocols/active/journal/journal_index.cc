@@ -295,12 +295,15 @@ bool Journal::follow(Chain& chain, std::size_t most, std::vector<Ref>& refs) con
 }
 
 // Of the writes that one writer made in a row, only the last can be the latest.
-std::vector<Journal::Ref> Journal::rival_sets(Ref last, Number from, unsigned database) const {
+std::vector<Journal::Ref> Journal::rival_sets(Ref last, Number from, unsigned database,
+                                              Ref flush) const {
   constexpr std::size_t kRivalsMax = 16;
   if (!is_within(last, from) || place(last).kind != kPlainSet ||
       number_of(last) >= from + place(last).alike)
     return {};
-  if (any_last_of_runs(from, database, [](Ref) { return true; })) return {};
+  if (any_last_of_runs(from, database,
+                       [&](Ref ref) { return ref != flush || repeated_flush(ref); }))
+    return {};
   std::vector<Ref> refs;
   for (Ref ref = last; is_within(ref, from); ref -= place(ref).other) {
     if (refs.size() == kRivalsMax) return {};

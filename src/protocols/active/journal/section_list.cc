@@ -130,6 +130,7 @@ void SectionList::pop_front() {
 
 void SectionList::pass(Number number) const {
   const Run& run = run_of(number);
+  run.volume->is_walked = true;
   if (run.end == number + 1 && run.volume->is_on_disk()) run.volume->pages->release();
 }
 

@@ -57,8 +57,8 @@ class SectionList {
   void cut_back(std::size_t size, Position to, Appender& appender);
   void pop_back(Appender& appender);
   void pop_front();
-  // A reader that goes through the list calls this behind each section, so that the volumes which
-  // it has read from disk do not stay in the memory of the process.
+  // A reader that goes through the list calls this behind each section, so that the following
+  // volumes are read ahead, and those that it has read do not stay in the memory of the process.
   void pass(Number number) const;
 
  private:

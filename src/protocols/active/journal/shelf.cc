@@ -73,8 +73,21 @@ Volumes Shelf::take_idle() {
   Volumes idle;
   for (const std::shared_ptr<Volume>& volume : volumes_)
     if (volume->is_on_disk() && volume->rounds_left > 0 && --volume->rounds_left == 0)
-      idle.push_back(volume);
+      idle.emplace_back(volume)->is_upcoming = false;
   return idle;
+}
+
+Volumes Shelf::take_upcoming() {
+  constexpr std::size_t kAheadBytes = 8 * kVolumeBytesMax;
+  Volumes upcoming;
+  std::size_t ahead = 0;
+  for (const std::shared_ptr<Volume>& volume : volumes_) {
+    if (std::exchange(volume->is_walked, false)) ahead = kAheadBytes;
+    if (ahead > 0 && volume->is_on_disk() && !std::exchange(volume->is_upcoming, true))
+      upcoming.push_back(volume);
+    ahead -= std::min(ahead, volume->capacity);
+  }
+  return upcoming;
 }
 
 bool Appender::has_room(std::size_t size) const {

@@ -29,6 +29,8 @@ struct Volume {
   std::size_t capacity = 0, used = 0;
   State state = State::open;
   unsigned rounds_left = 0;  // calls of Shelf::take_idle() until it counts as idle
+  bool is_walked = false;    // a reader has gone through it in order since Shelf::take_upcoming()
+  bool is_upcoming = false;  // Shelf::take_upcoming() has returned it, and it was not idle since
 };
 using Volumes = std::vector<std::shared_ptr<Volume>>;
 
@@ -56,6 +58,9 @@ class Shelf {
   Volumes take_garbage() { return std::exchange(garbage_, {}); }
   // The volumes on disk that were read some calls ago, and not since. The caller releases them.
   Volumes take_idle();
+  // The volumes on disk that a reader who goes in order will need soon. The caller has them read
+  // ahead, so that the reader does not wait for the disk.
+  Volumes take_upcoming();
 
  private:
   friend class Appender;
