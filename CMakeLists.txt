@@ -144,7 +144,7 @@ banyan_folder(node dispatch keys replication quorum_mode active migration sentin
   resp config net os base
   BATCHES ". clients log replication active storage" "admin sentinel migration cluster cluster/slot_migration ../programs/server")
 target_link_libraries(banyan_node PUBLIC OpenSSL::Crypto)
-banyan_folder(changes client replication persist json resp base)
+banyan_folder(changes client replication persist json resp base BATCHES ". sources")
 banyan_folder(proxy_settings client base)
 target_link_libraries(banyan_proxy_settings PUBLIC yaml-cpp)
 
@@ -163,6 +163,9 @@ include(cmake/page.cmake)
 banyan_folder(programs/check changes persist store values encodings log resp config os options base)
 banyan_folder(programs/relay changes client http net os options base)
 target_include_directories(banyan_relay SYSTEM PRIVATE ${RDKAFKA_INCLUDE})  # the library is loaded at run time
+banyan_folder(programs/backup changes scripts keys client json http curl net os options base
+  BATCHES ". restoring" store recording)
+target_link_libraries(banyan_backup PUBLIC zstd OpenSSL::Crypto)
 banyan_folder(programs/banyan/doctor client net config os options base)
 banyan_folder(programs/banyan/takeover doctor client net config os options base)
 banyan_folder(programs/banyan AS front takeover doctor os options base)
@@ -174,6 +177,8 @@ banyan_second_name(banyan-server banyan-sentinel)
 banyan_program(banyan-proxy proxy_program ${programs}/proxy/main.cc)
 banyan_program(banyan-dashboard dashboard_program ${programs}/dashboard/main.cc)
 banyan_program(banyan-relay relay ${programs}/relay/main.cc)
+banyan_program(banyan-backup backup ${programs}/backup/main.cc)
+banyan_second_name(banyan-backup banyan-restore)
 banyan_program(banyan-check check ${programs}/check/main.cc)
 banyan_second_name(banyan-check redis-check-rdb)
 banyan_second_name(banyan-check redis-check-aof)

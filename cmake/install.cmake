@@ -4,7 +4,7 @@ include(GNUInstallDirs)
 
 # A new program joins by its name here, and by its table of options in banyan-render-manual below. `banyan NAME` runs it as
 # soon as it is installed.
-set(programs banyan banyan-server banyan-check banyan-proxy banyan-dashboard banyan-relay)
+set(programs banyan banyan-server banyan-check banyan-proxy banyan-dashboard banyan-relay banyan-backup banyan-restore)
 foreach(program ${programs})
   if(TARGET ${program})
     list(APPEND installed ${program})
@@ -12,6 +12,7 @@ foreach(program ${programs})
   endif()
 endforeach()
 install(FILES ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/banyan-sentinel  # a link to banyan-server
+  ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/banyan-restore  # and one to banyan-backup
   DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT programs)
 
 install(PROGRAMS ${PROJECT_SOURCE_DIR}/packaging/vip/check-proxy
@@ -47,7 +48,8 @@ endfunction()
 # The man pages of the programs and the completion are made from their tables of options (src/options/table.h).
 file(GLOB renderer CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/tools/render_manual/*.cc)
 banyan_program(banyan-render-manual front ${renderer})
-target_link_libraries(banyan-render-manual banyan_config banyan_check banyan_proxy_program banyan_dashboard_program banyan_relay)
+target_link_libraries(banyan-render-manual banyan_config banyan_check banyan_proxy_program banyan_dashboard_program banyan_relay
+  banyan_backup)
 
 set(manual ${PROJECT_SOURCE_DIR}/packaging/man)
 foreach(program ${programs})

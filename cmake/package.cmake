@@ -42,7 +42,10 @@ set(proxy "
 # Another process takes its place, with its clients.
 ExecReload=/bin/sh -c 'kill -USR1 $MAINPID'
 NotifyAccess=all")
-foreach(name proxy dashboard relay)
+set(backup "
+# It tries again for as long as the destination is out of reach.
+RestartSec=5")
+foreach(name proxy dashboard relay backup)
   if(TARGET banyan-${name} AND EXISTS ${packaging}/${name}.conf)
     banyan_service(banyan-${name} ${name} "${others}${${name}}")
   endif()
@@ -112,8 +115,8 @@ files and replication links of Redis work with it unchanged.
 .
 This package has the server, the Sentinel that replaces failed servers, a
 proxy that makes many servers look like one, a relay that passes changes on,
-and the command banyan, which examines a machine and takes over a running
-Redis.")
+a program for backups, and the command banyan, which examines a machine and
+takes over a running Redis.")
 set(CPACK_DEBIAN_BANYAN_PACKAGE_CONTROL_EXTRA ${written}/conffiles ${packaging}/debian/postinst ${packaging}/debian/prerm
   ${packaging}/debian/postrm)
 

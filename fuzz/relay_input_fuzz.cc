@@ -5,16 +5,16 @@
 
 #include "base/check.h"
 #include "changes/progress.h"
-#include "programs/relay/shard_table.h"
+#include "changes/sources/shard_table.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace banyan;
   const Bytes text(reinterpret_cast<const char*>(data), size);
   if (const auto progress = changes::parse_progress(text))
     CHECK(changes::parse_progress(to_text(*progress)) == progress);
-  relay::ShardTable table(true);
+  changes::ShardTable table(true);
   for (const Bytes part : {text.substr(0, size / 2), text})
-    (void)table.update(relay::parse_cluster_nodes(part), Instant{});
+    (void)table.update(changes::parse_cluster_nodes(part), Instant{});
   std::set<std::string> primaries;
   for (const auto& [name, shard] : table.shards()) CHECK(primaries.insert(shard.node).second);
   return 0;

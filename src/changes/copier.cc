@@ -82,6 +82,12 @@ void Copier::drop(const std::string& shard) {
   wake();
 }
 
+std::vector<ShardProgress> Copier::known_shards() const {
+  std::vector<ShardProgress> known;
+  for (const Shard& shard : shards_) known.push_back(shard.progress());
+  return known;
+}
+
 void Copier::on_claim() {
   std::vector<const Shard*> owners(layout_->slots);
   for (const Shard& shard : shards_)

@@ -17,10 +17,11 @@
 #include <memory>
 
 #include "changes/shard.h"
+#include "changes/shard_reader.h"
 
 namespace banyan::changes {
 
-class Copier final : private OutputOwner, private ShardOwner {
+class Copier final : public ShardReader, private OutputOwner, private ShardOwner {
  public:
   struct Listener {
     // The target has said where it is. The owner calls begin(), and then names the primaries.
@@ -40,11 +41,11 @@ class Copier final : private OutputOwner, private ShardOwner {
   Copier& operator=(const Copier&) = delete;
 
   void start();
-  // Makes a shard for each one that the target knows from a source of this layout.
-  void begin(Layout layout);
-  void follow(const std::string& shard, const Address& primary);
-  // The source has no such shard any more.
-  void drop(const std::string& shard);
+  void begin(Layout layout) override;
+  void follow(const std::string& shard, const Address& primary) override;
+  void drop(const std::string& shard) override;
+  std::vector<ShardProgress> known_shards() const override;
+  bool is_stuck() const override { return !troubles().empty(); }
   // Has the key compared with the target's copy, and replaced if it differs.
   void compare(const KeyView& key);
   // For a source without slots that takes no more writes: `done` is called when the target is equal

@@ -276,6 +276,7 @@ void Follower::receive_snapshot(Bytes& input) {
   const replication::PayloadReader::Piece piece = payload_->next(input);
   for (const Bytes part : {piece.held, piece.fresh}) {
     if (part.empty() || !load_error_.empty()) continue;
+    sink_.on_snapshot_bytes(part);
     if (const auto fed = rdb_->feed(part); !fed) load_error_ = fed.error().describe();
   }
   on(link::SnapshotProgress{static_cast<std::int64_t>(before - input.size())});
@@ -377,7 +378,7 @@ void Follower::take(std::span<const Bytes> words, std::size_t size) {
     end_block();
   } else if (resp::ReceiptNote::parse(words)) {
     has_receipt_ = true;
-  } else if (is("CLUSTER") || is("TRIMSLOTS")) {
+  } else if (!settings_.keeps_everything && (is("CLUSTER") || is("TRIMSLOTS"))) {
     // Slots move between the shards of the source; its data stay the same.
   } else if (in_block_ && !words.empty() && !is("PING")) {
     block_.push_back({database_, {words.begin(), words.end()}});

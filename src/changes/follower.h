@@ -28,6 +28,8 @@ class ChangeSink {
  public:
   // What the sink knows is outdated; all data of the primary follow.
   virtual void on_snapshot_begin() = 0;
+  // The bytes of the RDB file, before the keys that they complete.
+  virtual void on_snapshot_bytes(Bytes /*bytes*/) {}
   // `version` is that of the RDB format in which the primary wrote it.
   virtual void on_key(std::int64_t database, const persist::RdbKey& key, int version) = 0;
   virtual void on_function(Bytes code) = 0;
@@ -46,6 +48,9 @@ class Follower final : private StreamHandler, private persist::RdbSink {
   struct Settings {
     std::string user{}, password{};
     bool is_encrypted = false;
+    // The sink wants the state of this very server: it gets the commands that delete the keys of
+    // slots, and a snapshot may contain the data of modules.
+    bool keeps_everything = false;
   };
   // `from`: where an earlier run ended.
   Follower(Loop& loop, ChangeSink& sink, Settings settings, std::optional<StreamPosition> from);
@@ -94,6 +99,9 @@ class Follower final : private StreamHandler, private persist::RdbSink {
   Result<> on_resize(std::uint64_t, std::uint64_t) override { return {}; }
   Result<> on_key(const persist::RdbKey& key) override;
   Result<> on_function(Bytes code) override;
+  Result<> on_module(Bytes name) override {
+    return settings_.keeps_everything ? Result<>() : RdbSink::on_module(name);
+  }
   Result<> on_end() override { return {}; }
 
   void on(const replication::link::Event& event);

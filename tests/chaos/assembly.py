@@ -103,10 +103,13 @@ def start_site(deployment: Deployment, site: Site, limit: Limit) -> None:
     if site.proxy:
         site.proxy.arguments = configuration.proxy(deployment, site, site.proxy)
         site.proxy.start()
+    if site.backup:
+        site.backup.arguments = configuration.backup(deployment, site)
+        site.backup.start()
 
 
 def start(deployment: Deployment, limit: Limit) -> None:
     """The relays are started by start_relay, once there are primaries for them to follow."""
-    start_all(filter(None, [deployment.relay_target]), limit)
+    start_all(filter(None, [deployment.relay_target, deployment.restore_target]), limit)
     for site in deployment.sites:
         start_site(deployment, site, limit)

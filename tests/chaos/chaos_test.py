@@ -9,7 +9,8 @@ from chaos.programs import Programs
 from lib.nodes import ROOT, Nodes, Skip, server_path
 
 PLAIN = ("one-site banyan-only 1-thread no-memory-limit default-backlog plain-text no-passwords "
-         "addresses own-group-names no-relay short-timeouts direct commands lists").split()
+         "addresses own-group-names no-relay no-backups short-timeouts direct commands "
+         "lists").split()
 
 
 def carry_out(nodes: Nodes, plan: Plan, folder=None):
@@ -30,6 +31,7 @@ def carry_out(nodes: Nodes, plan: Plan, folder=None):
 def holds(nodes: Nodes, seed: int, only: str, *programs: str):
     """`programs` tell ./dev test --changed what the deployment has besides servers."""
     assert all(server_path().with_name(name).exists() for name in programs)
+    only += "" if "backups" in only.split() else " no-backups"
     allowed = allowed_rows(f"{only} banyan-only short-timeouts no-memory-limit plain-text".split())
     plan = Draw(seed, allowed, rounds=2).plan()
     failures = known.read(known.FILE)
@@ -45,6 +47,11 @@ def test_a_group_with_leases_keeps_its_promises(nodes: Nodes):
 def test_a_cluster_keeps_its_promises(nodes: Nodes):
     holds(nodes, 1, "cluster one-site aof-always direct no-relay power-loss move-slots as-it-was "
                     "a-primary")
+
+
+def test_the_backups_of_a_cluster_keep_their_promises(nodes: Nodes):
+    holds(nodes, 1, "cluster one-site aof-always direct no-relay backups kill as-it-was a-primary "
+                    "the-backup restore", "banyan-backup")
 
 
 def test_sharded_groups_keep_their_promises(nodes: Nodes):

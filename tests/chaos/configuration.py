@@ -13,6 +13,7 @@ ADMIN_PASSWORD = "admin-secret"  # of the user `default`
 APPLICATION = ("app", "app-secret")
 NODE_USER = "node"  # replicas, Sentinels and sites log in with it; its password may change
 HOMED_PREFIX = "homed-keys"
+BACKUPS = "backups"  # the destination, on the disk of the backup program
 MAX_LAG_MS = 1000
 PROXY_TIMEOUT_MS = 2000
 
@@ -172,6 +173,11 @@ def dashboard(deployment: Deployment, site: Site, member: Member) -> list[str]:
         return [*words, site_url(deployment, site)]
     return [*words, "--slots", str(deployment.slots.count),
             *(group_url(deployment, site, group) for group in site.groups)]
+
+
+def backup(deployment: Deployment, site: Site) -> list[str]:
+    return ["run", site_url(deployment, site), "--to", BACKUPS, *tls_options(deployment),
+            "--schedule", "* * * * *", "--keep", "30s"]
 
 
 def relay(deployment: Deployment, site: Site, group: Group) -> list[str]:

@@ -49,6 +49,7 @@ class Site:
     sentinels: list[Member] = field(default_factory=list)
     proxy: Member | None = None
     dashboard: Member | None = None
+    backup: Member | None = None
     owners: dict[str, Group] = field(default_factory=dict)  # of the tags whose slots have moved
 
     def servers(self) -> list[Member]:
@@ -61,7 +62,8 @@ class Site:
         return [group.relay for group in self.groups if group.relay]
 
     def members(self) -> list[Member]:
-        return [*self.nodes(), *self.relays(), *filter(None, [self.proxy, self.dashboard])]
+        return [*self.nodes(), *self.relays(),
+                *filter(None, [self.proxy, self.dashboard, self.backup])]
 
     def group_of(self, member: Member) -> Group:
         return next(group for group in self.groups if member in group.servers)
@@ -96,6 +98,7 @@ class Deployment:
         self.strangers: list[Member] = []
         self.relay_target = self.new_lone_server("target") \
             if plan.has(*setups.RELAYS_TO_SERVER.split()) else None
+        self.restore_target = self.new_lone_server("restored") if plan.has("backups") else None
         for _ in range(setups.SITE_COUNTS.among(plan.setup)[0].count):
             self.new_site()
 
@@ -124,7 +127,7 @@ class Deployment:
 
     def members(self) -> list[Member]:
         return [*(each for site in self.sites for each in site.members()),
-                *filter(None, [self.relay_target])]
+                *filter(None, [self.relay_target, self.restore_target])]
 
     def servers(self) -> list[Member]:
         return [each for site in self.sites for each in site.servers()]
@@ -220,6 +223,8 @@ class Deployment:
         if is_first and not self.certificates:
             site.dashboard = self.new_member("dashboard", Kind.dashboard,
                                              self.first_program("banyan-dashboard"))
+        if is_first and self.plan.has("backups"):
+            site.backup = self.new_member("backup", Kind.backup, self.programs.own("banyan-backup"))
         return site
 
 

@@ -23,7 +23,7 @@ NO_FAULTS = "no-faults"  # a word of --only: nothing happens to the deployments
 CANDIDATES = 3  # for each round; the one that covers the most new pairs is taken
 MISHAPS = "kill freeze cut one-way-cut wrong-clock as-it-was a-primary " \
     "short-timeouts direct no-memory-limit default-backlog plain-text no-passwords addresses " \
-    "no-relay 4-threads"
+    "no-relay no-backups 4-threads"
 # The rows of ./dev history quorum and ./dev history sites.
 SELECTIONS = {
     "quorum": f"quorum one-site banyan-only aof-always linearizable-reads lists a-replica "

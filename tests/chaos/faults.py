@@ -241,8 +241,8 @@ class Fault(Row):
 
 
 TARGETED = "a-primary a-replica a-sentinel a-machine a-site all-nodes the-proxy a-relay " \
-    "the-relay-target the-dashboard"
-WITH_DISK = "a-primary a-replica a-sentinel a-machine a-relay the-relay-target"
+    "the-relay-target the-backup the-dashboard"
+WITH_DISK = "a-primary a-replica a-sentinel a-machine a-relay the-relay-target the-backup"
 ENDS = (TARGETED, RETURNS.names())
 # Where a machine that has vanished is noticed by its kernel's silence, and not by a timeout.
 WATCHED = ("all-defaults", "banyan-only", "one-site", f"leases quorum {setups.CLUSTERS}")
@@ -269,7 +269,7 @@ FAULTS = Table("fault", [
     Fault("cut-from-servers", ("a-primary a-replica",), serves="servers", is_mild=True,
           strike=lambda scene: cut(scene, scene.deployment.servers())),
     Fault("one-way-cut", (TARGETED,), "all-nodes", strike=cut_one_way, is_mild=True),
-    Fault("slow-link", ("a-primary a-replica a-machine a-relay the-relay-target",),
+    Fault("slow-link", ("a-primary a-replica a-machine a-relay the-relay-target the-backup",),
           strike=on_each(slow_link), is_mild=True, weight=1.5),
     Fault("slow-disk", (WITH_DISK + " all-nodes",), is_mild=True, weight=0.7,
           strike=on_each(lambda _, member: member.disk.slow())),
@@ -321,6 +321,8 @@ TARGETS = Table("target", [
            choose=one_of(lambda deployment, *_: [*deployment.sites[0].relays()])),
     Target("the-relay-target", (*STRUCK, setups.RELAYS_TO_SERVER), weight=2,
            choose=one_of(lambda deployment, *_: [deployment.relay_target])),
+    Target("the-backup", (*STRUCK, "backups"), weight=2,
+           choose=one_of(lambda deployment, *_: [deployment.sites[0].backup])),
     Target("the-dashboard", (*STRUCK, setups.SHARDED),
            choose=one_of(lambda _, site, __: [site.dashboard])),
 ], least=0)

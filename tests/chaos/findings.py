@@ -7,8 +7,8 @@ from dataclasses import asdict, dataclass, field
 from pathlib import Path
 
 KINDS = {f"{check}/{word}" for check, words in {
-    "safety": "lost repeated half copies-differ relay-differs home stranger order two-primaries "
-              "crash",
+    "safety": "lost repeated half copies-differ relay-differs backup-differs home stranger order "
+              "two-primaries crash",
     "recovery": "start no-failover needless-failover unserved not-whole operation error "
                 "redirection script",
     "honesty": "health doctor dashboard false-alarm stale-read",

@@ -29,10 +29,11 @@ class Kind(Enum):
     proxy = "proxy"
     dashboard = "dashboard"
     relay = "relay"
+    backup = "backup"
 
 
 PORTS = {Kind.server: 6379, Kind.sentinel: 26379, Kind.proxy: 6380, Kind.dashboard: 8080,
-         Kind.relay: 0}
+         Kind.relay: 0, Kind.backup: 0}
 METRICS_PORT = 9121
 
 

@@ -9,7 +9,7 @@ from pathlib import Path
 
 from lib.nodes import working_folders
 
-from . import assembly, configuration, copies, setups, shards
+from . import assembly, backups, configuration, copies, setups, shards
 from .deployment import Group, any_group
 from .faults import FAULTS, terminate
 from .member import Kind, Member
@@ -270,4 +270,5 @@ OPERATIONS = Table("operation", [
     Operation("add-site", (setups.SITES,), ALONE, run=add_site),
     Operation("remove-site", (setups.SITES,), ALONE, run=remove_site),
     Operation("change-password", ("acl-users",), ALONE, run=change_password),
+    Operation("restore", ("backups",), ALONE, run=backups.restore_deleted_keys),
 ], least=0)

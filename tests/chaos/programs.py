@@ -44,6 +44,7 @@ class Programs:
                 (self.previous / name).exists() for name in DAEMONS),
                 f"--previous DIR with {', '.join(DAEMONS)}"),
             "library": (self.own(DRIVER).exists(), f"{DRIVER} in {self.folder}"),
+            "backups": (self.own("banyan-backup").exists(), f"banyan-backup in {self.folder}"),
             "refused-connections": (bool(shutil.which("nft")), "Debian's nftables"),
             "stock-clients": (bool(shutil.which("npm")), "npm"),
         }

@@ -120,6 +120,7 @@ OPTIONS = [
         Option("relay-per-shard", needs=(CLUSTERS,), weight=0.5),  # all write to one server
         Option("relay-to-file", excludes="large-keys", weight=0.7),  # each change sends the value
     ]),
+    Table("backup", [Option("no-backups", weight=3), Option("backups")]),
     Table("settings", [
         Option("short-timeouts", lines=("repl-diskless-sync-delay 0",), weight=20),
         Option("all-defaults", needs=("snapshots", "default-threads", "no-memory-limit",

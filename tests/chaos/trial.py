@@ -16,7 +16,7 @@ from typing import TypeVar
 
 from lib.nodes import end_of
 
-from . import assembly, copies, returns, safety, setups
+from . import assembly, backups, copies, returns, safety, setups
 from .bounds import Bounds
 from .deployment import Deployment
 from .disk import mount_memory
@@ -41,6 +41,7 @@ LOOK_S = 0.5   # between two looks at health and bounds
 RESTART_S = 1.0  # after which a program that has ended by itself is started again
 REPORT_DELAY_S = 15  # that health, doctor and dashboard may take to see a recovery
 RELAY_DELAY_S = 15
+BACKUP_DELAY_S = 30
 LONGEST_STALL_S, SATURATED = 0.9, 0.97  # beyond these, servers may miss their timeouts
 REDIRECTIONS = ("MOVED", "ASK")  # every route hides them from its client
 
@@ -192,6 +193,9 @@ class Trial:
                     lambda: copies.require_relayed(deployment, copies.require_equal_replicas(
                         deployment, deployment.sites[0])) if deployment.sites[0].relays() else None,
                     deployment.failure_timeout_s + RELAY_DELAY_S)
+        self.expect("safety/backup-differs", "the backups do not restore to the data",
+                    partial(backups.require_restored, deployment, time.time()),
+                    deployment.failure_timeout_s + BACKUP_DELAY_S)
         self.expect("honesty/false-alarm", "the deployment serves, but the reports do not say so",
                     self.honesty.require_content, REPORT_DELAY_S)
         if self.journal.is_over():

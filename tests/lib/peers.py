@@ -1,4 +1,4 @@
-"""Redis 8.8, Valkey 9.1 and Kubernetes, which ./dev setup takes from conda-forge."""
+"""Redis 8.8, Valkey 9.1, SeaweedFS and Kubernetes, which ./dev setup takes from conda-forge."""
 from collections.abc import Callable
 from pathlib import Path
 from typing import TypeVar

@@ -86,6 +86,13 @@ def test_a_filter_keeps_requests_for_absent_ids_from_the_database(nodes: Nodes):
     assert code == 0 and "100.0 % reached the database without the filter" in output, output
 
 
+def test_the_demo_of_a_restore_undoes_the_accident(nodes: Nodes):
+    if not server_path().with_name("banyan-backup").exists():
+        raise Skip("banyan-backup is not built")
+    code, output = dev(nodes, "demo", "restore", "--server", server_path())
+    assert code == 0 and re.search(r"[1-9]\d* of \d+ keys are back", output), output
+
+
 def test_the_demo_of_two_sites_counts_every_hit(nodes: Nodes):
     if not server_path().exists():
         raise Skip("banyan-server is not built")

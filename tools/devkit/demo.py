@@ -6,7 +6,7 @@ import signal
 from collections.abc import Callable
 from pathlib import Path
 
-from . import builds, cluster_demos, demos, packages, penetration, proxy_demo, sites
+from . import builds, cluster_demos, demos, packages, penetration, proxy_demo, restore_demo, sites
 from .cluster import Cluster
 from .common import DevError
 from .group import Group
@@ -18,7 +18,7 @@ from lib.ports import free_ports
 def demo_command(words: list[str]) -> int:
     known: dict[str, dict[str, Callable]] = {
         "of a primary with replicas and Sentinels": demos.DEMOS | proxy_demo.DEMOS,
-        "of one server": penetration.DEMOS,
+        "of one server": penetration.DEMOS | restore_demo.DEMOS,
         "of two sites": sites.DEMOS,
         "of a cluster (--cluster)": cluster_demos.DEMOS}
     options = argparse.ArgumentParser(prog="./dev demo", description=__doc__)
@@ -30,14 +30,14 @@ def demo_command(words: list[str]) -> int:
                          help="with repl-ack-mode quorum: a majority confirms each write")
     options.add_argument("--server", type=Path, help="another program; nothing is built then")
     chosen = options.parse_args(words)
-    without_cluster = demos.DEMOS | proxy_demo.DEMOS | penetration.DEMOS | sites.DEMOS
+    without_cluster = demos.DEMOS | proxy_demo.DEMOS | known["of one server"] | sites.DEMOS
     is_cluster = chosen.cluster or chosen.name not in without_cluster
     kinds: dict[str, Callable] = cluster_demos.DEMOS if is_cluster else without_cluster
     if chosen.name not in kinds:
         raise DevError(f"there is no demo {chosen.name}; there are {', '.join(kinds)}")
     if not chosen.server:
         packages.install("run", *(["vip"] if chosen.name == "proxy" and os.geteuid() == 0 else []))
-        builds.build("release", ["banyan-server"])
+        builds.build("release", ["banyan-server", *["banyan-backup"] * (chosen.name == "restore")])
     folder = VAR / "demo"
     shutil.rmtree(folder, ignore_errors=True)
     group: Cluster | Group = Cluster(folder) if is_cluster else Group(folder)

@@ -10,6 +10,7 @@ from .common import CACHE, DevError, run, say
 PACKAGES = {
     "redis": ["redis-server=8.8"],
     "valkey": ["valkey-server=9.1"],
+    "seaweedfs": ["seaweedfs=4.18"],
     "kubernetes": ["kubernetes-server=1.34", "kubernetes-node=1.34", "kubernetes-client=1.34",
                    "coredns"],
 }

@@ -14,7 +14,7 @@ SIM_SEEDS = 200  # of each world, in ./dev test --all
 FEWER_SEEDS = {"dashboard": 25}  # in its place
 SEARCH_MODES = ["sentinel", "leases", "cluster"]
 CHAOS_PROGRAMS = ["banyan", "banyan-server", "banyan-proxy", "banyan-dashboard", "banyan-relay",
-                  "banyan-client-driver"]
+                  "banyan-backup", "banyan-client-driver"]
 
 
 def parser(name: str, about: str) -> argparse.ArgumentParser:

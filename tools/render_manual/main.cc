@@ -11,6 +11,7 @@
 #include "config/server_options.h"
 #include "options/render.h"
 #include "os/kernel_files.h"
+#include "programs/backup/command_line.h"
 #include "programs/banyan/command_line.h"
 #include "programs/check/arguments.h"
 #include "programs/dashboard/command_line.h"
@@ -22,8 +23,9 @@ namespace {
 using namespace banyan;
 
 std::vector<options::Program> installed_programs() {
-  return {front::describe_program(), config::describe_program(),    check::describe_program(),
-          proxy::describe_program(), dashboard::describe_program(), relay::describe_program()};
+  return {front::describe_program(),  config::describe_program(),    check::describe_program(),
+          proxy::describe_program(),  dashboard::describe_program(), relay::describe_program(),
+          backup::describe_program(), backup::describe_restore()};
 }
 
 std::string completion() {

@@ -99,7 +99,7 @@ std::string lease_lines(Node& node, Instant now) {
 
 // What Sentinels must know about a primary. The lines after the second are absent unless they
 // apply.
-std::string standing_lines(Replication& replication) {
+std::string standing_lines(Replication& replication, Instant now) {
   if (replication.is_replica()) return "";
   std::string out = fmt::format("primary_started_empty:{:d}\r\nprimary_tenure:{}\r\n",
                                 replication.upstream().link().safekeeping().began_empty(),
@@ -108,6 +108,8 @@ std::string standing_lines(Replication& replication) {
   for (const auto& [address, history] : replication.guardian().successors())
     out += fmt::format("better_replica:ip={},port={}\r\n", address.host, address.port);
   if (replication.failover().is_wanted()) out += "primary_is_leaving:1\r\n";
+  if (const auto& report = replication.backup_report())
+    out += report->first.info_lines(std::max<std::int64_t>((now - report->second) / 1s, 0));
   return out;
 }
 
@@ -125,7 +127,7 @@ std::string replication_info(Node& node) {
   if (settings.min_replicas_to_write > 0 && settings.min_replicas_max_lag.count() > 0)
     out += fmt::format("min_slaves_good_slaves:{}\r\n", replication.replicas().count_good());
   out += feed_lines(node, now) + lease_lines(node, now) + replication.quorum().info();
-  out += standing_lines(node.replication());
+  out += standing_lines(node.replication(), now);
   out += "repl_history:" + node.log_history().describe().text() + "\r\n";
   const bool active = figures.window.active;
   const std::vector<std::string>& dropped = replication.dropped_writes().files();

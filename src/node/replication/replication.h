@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "base/backup_ages.h"
 #include "node/log/acknowledgements.h"
 #include "node/log/log_history.h"
 #include "node/replication/arrivals.h"
@@ -73,6 +74,9 @@ class Replication final : private UpstreamOwner,
   bool is_replica() const { return upstream_.link().primary().has_value(); }
   bool is_link_up() const;
   SyncCounters& counters() { return counters_; }
+  // What a backup program has reported last, and when.
+  using BackupReport = std::optional<std::pair<BackupAges, Instant>>;
+  BackupReport& backup_report() { return backup_report_; }
   // The header of a snapshot taken now.
   persist::RdbInfo rdb_info() const;
 
@@ -138,6 +142,7 @@ class Replication final : private UpstreamOwner,
   Guardian guardian_;
   bool is_from_aof_ = false;
   std::map<std::uint64_t, std::string> coming_ids_;  // by epoch: see adopt_id()
+  BackupReport backup_report_;
   SyncCounters counters_;
 };
 

@@ -119,8 +119,31 @@ Result<> become_replica(Call& call) {
   return {};
 }
 
+// REPLCONF BACKUP age max-age log-age, or REPLCONF BACKUP NONE.
+Result<> note_backup(Call& call) {
+  Replication::BackupReport report;
+  if (call.size() == 5) {
+    std::array<std::int64_t, 3> ages{};
+    for (std::size_t i = 0; i < ages.size(); ++i) {
+      TRY(ages.at(i), call.int_arg(i + 2));
+      if (ages.at(i) < 0 || ages.at(i) > INT32_MAX) return fail(Errc::out_of_range);
+    }
+    report = {{ages[0], ages[1], ages[2]}, worker_of(call).loop().now()};
+  } else if (call.size() != 3 || !call.is(2, "none")) {
+    return fail(Errc::syntax);
+  }
+  Node& node = node_of(call);
+  node.env().main_loop().post([&node, report] {
+    const Worker::Inside inside(node.main_worker());
+    node.replication().backup_report() = report;
+  });
+  call.reply.ok();
+  return {};
+}
+
 Result<> replconf(Call& call) {
   if (call.session.kind != SessionKind::normal) return {};
+  if (call.size() > 1 && call.is(1, "backup")) return note_backup(call);
   Node& node = node_of(call);
   Connection& connection = *static_cast<ClientSession&>(call.session).connection;
   replication::feed::Actions actions;

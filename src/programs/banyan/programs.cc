@@ -23,6 +23,8 @@ constexpr Known kKnown[] = {
     {"proxy", "run a proxy in front of many servers"},
     {"dashboard", "run a web page about servers"},
     {"relay", "pass every change on, to a file, another Redis or Kafka"},
+    {"backup", "take, list and verify backups, in a folder or in S3"},
+    {"restore", "restore a backup to any second, into a directory or into running servers"},
 };
 
 }  // namespace

@@ -5,6 +5,7 @@
 
 #include "changes/json_output.h"
 #include "changes/redis_output.h"
+#include "changes/sources/sentinel_check.h"
 #include "net/kernel_env.h"
 #include "options/options_file.h"
 #include "options/passwords.h"
@@ -16,7 +17,6 @@
 #include "programs/relay/kafka_writer.h"
 #include "programs/relay/pipe_writer.h"
 #include "programs/relay/relay.h"
-#include "programs/relay/sentinel_check.h"
 #include "programs/relay/status_pages.h"
 #include "programs/relay/stop_limit.h"
 #include "programs/relay/verification.h"
@@ -103,7 +103,7 @@ int main(int argc, char** argv) {
       return told->verifies ? 2 : 1;
     }
   }
-  relay::SentinelCheck sentinels(env.main_loop(), say);
+  changes::SentinelCheck sentinels(env.main_loop(), say);
   sentinels.watch(told->source, "--sentinel-password");
   if (told->target) sentinels.watch(*told->target, "--target-sentinel-password");
   return told->verifies ? verify(*told, env) : copy(*told, env);

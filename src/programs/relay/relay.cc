@@ -53,11 +53,8 @@ void Relay::stop() {
 }
 
 void Relay::watch_source() {
-  const client::Deployment& servers = told_.source;
-  const Source::Context context{env_, copier_, servers, !told_.target && !told_.gives_values, log_};
-  source_ = servers.slots != 0                           ? watch_sharded_groups(context)
-            : !servers.origins[0].sentinel_group.empty() ? watch_group(context)
-                                                         : watch_cluster(context);
+  source_ = changes::watch_source(
+      {env_, copier_, told_.source, !told_.target && !told_.gives_values, log_});
 }
 
 std::vector<std::string> Relay::troubles() const {

@@ -10,8 +10,8 @@
 #include <memory>
 
 #include "changes/copier.h"
+#include "changes/sources/source.h"
 #include "programs/relay/command_line.h"
-#include "programs/relay/source.h"
 
 namespace banyan::relay {
 
@@ -46,7 +46,7 @@ class Relay {
   const CommandLine& told_;
   const Log log_;
   changes::Copier copier_;
-  std::unique_ptr<Source> source_;
+  std::unique_ptr<changes::Source> source_;
   std::map<std::string, Instant> logged_;  // troubles, and when each was logged last
   bool had_troubles_ = false;
   std::map<std::string, Instant> noticed_;  // the same for kinds of notices that may come often

@@ -5,6 +5,7 @@
 #include <map>
 #include <set>
 
+#include "base/backup_ages.h"
 #include "base/number.h"
 #include "programs/banyan/doctor/advice.h"
 
@@ -104,9 +105,21 @@ void advise_on_rights(const std::string& group, const Fields& server, Advices& t
                             field(server, "ip"), field(server, "port"), missing)});
 }
 
+void advise_on_backups(const Node& node, Advices& to) {
+  BackupAges ages;
+  for (const auto& [name, value] : node.info) ages.take_info_field(name, value);
+  for (const std::string& warning : ages.warnings())
+    to.push_back(
+        {fmt::format("The backups are behind: {}. The log of `banyan backup run` says why. "
+                     "If they were ended on purpose, {} REPLCONF BACKUP NONE ends this warning.",
+                     warning, node.cli()),
+         "systemctl status banyan-backup     # on the machine that takes the backups"});
+}
+
 }  // namespace
 
 void advise_on_copies(const Machine& machine, const Node& node, Advices& to) {
+  advise_on_backups(node, to);
   if (field(node.info, "cluster_enabled") == "1") return advise_on_cluster(node, to);
   std::int64_t replicas = 0, here = 0;
   for (std::int64_t i = 0; i < number(node.info, "connected_slaves"); ++i) {

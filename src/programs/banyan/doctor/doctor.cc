@@ -19,7 +19,7 @@ namespace {
 
 constexpr const char* kFilesOfPackage = "/etc/banyan/*.conf";
 constexpr std::size_t kFilesMax = 1000;
-constexpr Bytes kNoServers[] = {"proxy", "relay", "dashboard"};  // programs with options there
+constexpr Bytes kNoServers[] = {"proxy", "relay", "dashboard", "backup"};  // with options there
 
 class Visit {
  public:

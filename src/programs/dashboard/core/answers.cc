@@ -63,6 +63,7 @@ void take_field(Facts& facts, Primary& primary, Bytes name, Bytes value) {
   if (name == "master_link_status") facts.is_linked = value == "up";
   if (name == "replica_failed_write") facts.copy_error = fmt::format("cannot apply {}", value);
   if (name == "master_copy_refused") facts.copy_error = "keeps writes that the primary lacks";
+  facts.backup.take_info_field(name, value);
   if (name == "dropped_writes_file") facts.dropped_file = value;
   if (name == "master_sync_error")
     facts.copy_error = fmt::format("cannot load the snapshot: {}", value);

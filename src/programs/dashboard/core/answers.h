@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "base/backup_ages.h"
 #include "base/env.h"
 #include "base/take_until.h"
 #include "resp/value.h"
@@ -28,6 +29,7 @@ struct Facts {
   std::string copy_error;         // why a replica is no copy, as in "cannot apply ..."
   std::string dropped_file = {};  // with writes that a new primary did not have
   std::string primary = {};       // address, of a replica
+  BackupAges backup = {};
   std::vector<Replica> replicas = {};
   std::int64_t offset = 0;
   std::int64_t memory = 0, memory_max = 0;  // bytes; 0: no limit

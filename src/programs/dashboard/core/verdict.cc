@@ -115,6 +115,8 @@ class Judge {
       if (!each.facts.dropped_file.empty())
         add(Level::warn, fmt::format("{} has saved writes that its new primary lacked to {}.",
                                      address, each.facts.dropped_file));
+      for (const std::string& warning : each.facts.backup.warnings())
+        add(Level::warn, fmt::format("The backups of {} are behind: {}.", address, warning));
       if (each.facts.memory_max > 0 && each.facts.memory > each.facts.memory_max / 10 * 9)
         add(Level::warn, fmt::format("{} has used 90 % of its maxmemory.", address));
     }

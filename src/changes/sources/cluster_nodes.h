@@ -1,0 +1,32 @@
+// The reply to CLUSTER NODES, as far as the readers of changes need it.
+//
+// Threads   None; a pure function.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "changes/copy_settings.h"
+
+namespace banyan::changes {
+
+inline constexpr std::uint32_t kClusterSlots = 16384;
+
+struct ClusterNode {
+  std::string id{};
+  std::string primary_id{};  // empty unless it is a replica
+  Address address{};         // the host is empty if the node does not know its own
+  std::string host_name{};   // that it announces, if any
+  bool is_self = false, is_primary = false;
+  bool is_away = false;  // it has failed, or has no address, or has not joined yet
+  std::uint64_t epoch = 0;
+  SlotRuns slots{};
+  SlotRuns migrating{};  // only the node that replies has these
+
+  Claim claim() const;
+};
+
+// Lines that cannot be understood are left out.
+std::vector<ClusterNode> parse_cluster_nodes(Bytes text);
+
+}  // namespace banyan::changes

@@ -1,0 +1,147 @@
+// The source that is a cluster, or one shard of it. Its nodes are asked in turn for CLUSTER NODES.
+#include <algorithm>
+
+#include "changes/sources/shard_table.h"
+#include "changes/sources/source.h"
+
+namespace banyan::changes {
+namespace {
+
+constexpr Duration kNodesPeriod = 250ms, kNodesPatience = 1s;
+constexpr Duration kUnknownMax = 3s;  // without a list from any node, before that is a trouble
+
+Result<std::optional<Claim>> read_node_claim(Bytes, const resp::Value& reply) {
+  for (const ClusterNode& node : parse_cluster_nodes(reply.text))
+    if (node.is_self) return node.claim();
+  return fail("CLUSTER NODES lacks the node itself");
+}
+
+class ClusterSource final : public Source {
+ public:
+  explicit ClusterSource(const Context& context)
+      : context_(context),
+        loop_(context.env.main_loop()),
+        line_(loop_, context.servers.login, kNodesPatience),
+        table_(context.servers.is_cluster),
+        listed_at_(loop_.now()) {
+    look();
+  }
+  ~ClusterSource() override { loop_.cancel(timer_); }
+  ClusterSource(const ClusterSource&) = delete;
+  ClusterSource& operator=(const ClusterSource&) = delete;
+
+  std::string trouble() const override {
+    if (group_ != nullptr) return group_->trouble();
+    if (!has_begun_ || loop_.now() - listed_at_ > kUnknownMax) return trouble_;
+    for (const auto& [name, shard] : table_.shards())
+      if (shard.absent_since && name.empty()) return "the shard has no primary in the cluster";
+    return {};
+  }
+
+ private:
+  // One node is asked for as long as it answers and sees no failure.
+  void look() {
+    const std::vector<Address>& seeds = context_.servers.origins[0].servers;
+    const std::size_t at = turn_ % (seeds.size() + others_.size());
+    const Address asked = at < seeds.size() ? seeds[at] : others_[at - seeds.size()];
+    Questions questions;
+    questions.add({"CLUSTER", "NODES"});
+    if (!has_begun_) questions.add({"ROLE"});
+    line_.ask(asked, std::move(questions), [this, asked](const Result<Replies>& replies) {
+      const Result<> taken = replies ? take(asked, *replies) : std::unexpected(replies.error());
+      trouble_ = taken ? "" : "source: " + taken.error().describe();
+      if (!taken) ++turn_;
+      if (group_ == nullptr) timer_ = loop_.call_after(kNodesPeriod, [this] { look(); });
+    });
+  }
+
+  Result<> take(const Address& asked, const Replies& replies) {
+    const auto error = std::ranges::find_if(replies, &resp::Value::is_error);
+    if (error != replies.end()) {
+      const bool is_final = error->text.starts_with("ERR") || is_forbidden(*error);
+      if (has_begun_ || context_.servers.is_cluster || !is_final) return fail(error->text);
+      if (error != replies.begin())
+        context_.log("failovers and slot moves of the cluster are not followed: " + error->text);
+      group_ = watch_group(context_);
+      return {};
+    }
+    const std::vector<ClusterNode> nodes = parse_cluster_nodes(replies[0].text);
+    const auto self = std::ranges::find_if(nodes, &ClusterNode::is_self);
+    if (self == nodes.end()) {
+      if (has_begun_ || context_.servers.is_cluster)
+        return fail("the reply to CLUSTER NODES cannot be understood");
+      group_ = watch_group(context_);  // it is no node of a cluster, though it may offer a stream
+      return {};
+    }
+    // A node that has been reset or removed knows nothing of the cluster that is being followed.
+    const bool is_stranger =
+        !table_.shards().empty() && !others_.empty() &&
+        std::ranges::all_of(nodes, [](const ClusterNode& node) { return node.slots.empty(); });
+    if (is_stranger) return fail(asked.to_string() + " knows of no slots");
+    if (!std::exchange(has_begun_, true)) begin();
+    if (std::ranges::count(context_.servers.origins[0].servers, asked) != 0)
+      reached_[self->id] = {self->address, asked};
+    follow(nodes);
+    return {};
+  }
+
+  void begin() {
+    const bool has_all = context_.servers.is_cluster;
+    context_.reader.begin({.slots = has_all || !context_.wants_whole_stream ? kClusterSlots : 0,
+                           .is_cluster = true,
+                           .has_all_shards = has_all,
+                           .question = {"CLUSTER", "NODES"},
+                           .read_claim = read_node_claim});
+    for (const ShardProgress& shard : context_.reader.known_shards())
+      table_.add_stored(shard.name, shard.slots.value_or(SlotRuns{}));
+  }
+
+  void follow(const std::vector<ClusterNode>& nodes) {
+    listed_at_ = loop_.now();
+    others_.clear();
+    for (const ClusterNode& node : nodes)
+      if (!node.is_away && !address_of(node).host.empty()) others_.push_back(address_of(node));
+    const std::vector<std::string> gone = table_.update(nodes, loop_.now());
+    bool is_whole = true;
+    for (const auto& [name, shard] : table_.shards()) {
+      const auto node = std::ranges::find(nodes, shard.node, &ClusterNode::id);
+      is_whole = is_whole && !shard.absent_since && node != nodes.end() && !node->is_away;
+      if (shard.absent_since || node == nodes.end() || address_of(*node).host.empty()) continue;
+      context_.reader.follow(name, address_of(*node));
+    }
+    for (const std::string& name : gone) context_.reader.drop(name);
+    if (!is_whole || context_.reader.is_stuck()) ++turn_;
+  }
+
+  // An address of the URL that has led to a node stays in use while the node announces the same one
+  // as then.
+  Address address_of(const ClusterNode& node) const {
+    const auto reached = reached_.find(node.id);
+    if (reached != reached_.end() &&
+        (reached->second.first == node.address || reached->second.first.host.empty()))
+      return reached->second.second;
+    const bool needs_name = context_.servers.login.is_encrypted && !node.host_name.empty();
+    return {needs_name ? node.host_name : node.address.host, node.address.port, {}};
+  }
+
+  const Context context_;
+  Loop& loop_;
+  ServerLine line_;
+  ShardTable table_;
+  std::unique_ptr<Source> group_;  // the server is in no cluster
+  std::vector<Address> others_;
+  std::map<std::string, std::pair<Address, Address>> reached_;  // by id: announced, and used
+  std::uint64_t turn_ = 0;
+  bool has_begun_ = false;
+  Instant listed_at_;
+  std::string trouble_;
+  TimerId timer_ = TimerId::none;
+};
+
+}  // namespace
+
+std::unique_ptr<Source> watch_cluster(const Source::Context& context) {
+  return std::make_unique<ClusterSource>(context);
+}
+
+}  // namespace banyan::changes

@@ -1,0 +1,53 @@
+// ShardTable: which node of a cluster is the primary of each shard that is followed.
+//
+// How it works  A shard keeps its name through failovers. Its successor is one of its former
+//               replicas that has slots under a later epoch. After a restart of the reader, a shard
+//               is recognised by the slots that it had.
+// Invariants    No node is the primary of two shards. A list of nodes from a member that has missed
+//               a failover does not take a shard back to its old primary.
+// Threads       None.
+#pragma once
+
+#include <map>
+#include <set>
+
+#include "changes/sources/cluster_nodes.h"
+
+namespace banyan::changes {
+
+class ShardTable {
+ public:
+  // A shard that has no primary for so long is gone.
+  static constexpr Duration kAbsenceMax = 5s;
+
+  struct Entry {
+    std::string node{};  // empty until it is recognised
+    std::uint64_t epoch = 0;
+    std::set<std::string> replicas{};
+    SlotRuns stored_slots{};
+    std::optional<Instant> absent_since{};
+  };
+
+  // With `has_all`, the table holds every shard of the cluster. Otherwise it holds only the shard
+  // of the node that sent the first list, and that shard has an empty name.
+  explicit ShardTable(bool has_all) : has_all_(has_all) {}
+
+  void add_stored(const std::string& name, SlotRuns slots) {
+    shards_[name].stored_slots = std::move(slots);
+  }
+  // Returns the names of the shards that are gone.
+  std::vector<std::string> update(const std::vector<ClusterNode>& nodes, Instant now);
+
+  const std::map<std::string, Entry>& shards() const { return shards_; }
+
+ private:
+  bool is_taken(const ClusterNode& node) const;
+  const ClusterNode* find_primary(const Entry& shard, const std::vector<ClusterNode>& nodes) const;
+  const ClusterNode* recognise(const Entry& shard, const std::vector<ClusterNode>& nodes) const;
+  void add_new(const std::vector<ClusterNode>& nodes);
+
+  const bool has_all_;
+  std::map<std::string, Entry> shards_;
+};
+
+}  // namespace banyan::changes

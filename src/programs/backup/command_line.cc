@@ -1,0 +1,369 @@
+#include "programs/backup/command_line.h"
+
+#include <fmt/core.h>
+
+#include "client/url.h"
+#include "options/address.h"
+#include "options/parse.h"
+#include "programs/backup/store/s3.h"
+#include "programs/backup/store/times.h"
+
+namespace banyan::backup {
+namespace {
+
+// What the options set. The URL is interpreted when all options are known.
+struct Variables {
+  CommandLine told;
+  UnixMs now = 0;
+  std::string url;
+  client::Login sentinels;
+};
+
+template <class T, class Parse>
+options::Setter store_parsed(std::optional<T>& variable, Parse parse) {
+  return [&variable, parse](const options::Given& given) -> Result<> {
+    Result<T> value = parse(given.value());
+    if (!value) return given.refuse(value.error().text());
+    variable = *std::move(value);
+    return {};
+  };
+}
+
+options::Option operand(Bytes name, Bytes help, std::string& variable) {
+  return {.value = name, .help = help, .set = [&variable](const options::Given& given) -> Result<> {
+            if (!variable.empty()) return fail(fmt::format("unknown argument '{}'", given.value()));
+            variable = given.value();
+            return {};
+          }};
+}
+
+options::Section recording_options(Variables& into) {
+  return {
+      .title = "For create and run",
+      .options = {
+          operand("URL", "The source, as described above.", into.url),
+          {.name = "--source",
+           .value = "URL",
+           .help = "The source, as an option for use in a settings file.",
+           .set = options::store(into.url)},
+          {.name = "--to",
+           .value = "DEST",
+           .help = "The destination.",
+           .set = options::store(into.told.destination)},
+          {.name = "--keep",
+           .value = "PERIOD",
+           .help = "Remove the backups that are not needed to restore the last PERIOD, such as "
+                   "36h or 14d. The last verified backup is never removed. With this option, "
+                   "create verifies its backup. Without it, all backups are kept.",
+           .set = store_parsed(into.told.keep_ms, parse_period)},
+          {.name = "--new-source",
+           .help = "Accept that the last backup in DEST was taken from another URL. Its backups "
+                   "then expire as if they were of this source.",
+           .set = options::assign(into.told.is_new_source, true)},
+      }};
+}
+
+options::Section running_options(CommandLine& told) {
+  return {.title = "For run",
+          .options = {
+              {.name = "--schedule",
+               .value = "CRON",
+               .help = "When to take a full backup, as the five fields of a crontab in the local "
+                       "time zone. The default is \"0 3 * * *\". A backup that was missed is "
+                       "taken at once.",
+               .set = store_parsed(told.schedule, Schedule::parse)},
+              {.name = "--segment-seconds",
+               .value = "N",
+               .help = "How often the log is stored, from 1 to 30. The default is 2. The writes of "
+                       "about one more second than this are lost if the source and this program "
+                       "fail together.",
+               .set = options::store_number(told.segment_seconds, 1, 30)},
+              {.name = "--metrics",
+               .value = "ADDRESS",
+               .help = "Serve /metrics (for Prometheus), /health and /alive over HTTP at this "
+                       "address, which is PORT or HOST:PORT.",
+               .set = options::store_address(told.metrics)},
+          }};
+}
+
+options::Section listing_options(CommandLine& told) {
+  return {.title = "For list",
+          .options = {{.name = "--json",
+                       .help = "Print one JSON object.",
+                       .set = options::assign(told.prints_json, true)}}};
+}
+
+options::Section verifying_options(CommandLine& told) {
+  return {.title = "For verify",
+          .options = {{.name = "--replay",
+                       .help = "Also restore each backup to its last time, and discard the result. "
+                               "This needs as much memory as the largest shard.",
+                       .set = options::assign(told.replays, true)}}};
+}
+
+options::Section restoring_options(Variables& into) {
+  CommandLine& told = into.told;
+  return {
+      .title = "What is restored, and where",
+      .options = {
+          operand("DEST", "The destination that holds the backups.", told.destination),
+          {.name = "--dir",
+           .value = "DIR",
+           .help = "Write all keys to DIR/dump.rdb, from which a single server can start.",
+           .set = options::store(told.directory)},
+          {.name = "--into",
+           .value = "URL",
+           .help = "Write the keys into a running server, group, cluster or sharded groups.",
+           .set = options::store(into.url)},
+          {.name = "--until",
+           .value = "TIME",
+           .help = "Restore the state at this time instead of the latest one. TIME is written as "
+                   "2026-12-30T13:40:41Z, as '2026-12-30 14:40' in the local time zone, as '15m "
+                   "ago', or in seconds since 1970.",
+           .set = store_parsed(told.until,
+                               [&into](Bytes text) { return parse_time(text, into.now); })},
+          {.name = "--key",
+           .value = "PATTERN",
+           .help = "Restore only the keys that match this pattern, and no functions. The option "
+                   "may be repeated.",
+           .set = options::append(told.extraction.filter.keys)},
+          {.name = "--database",
+           .value = "N",
+           .help = "Restore only the keys of this database, and no functions. The option may be "
+                   "repeated.",
+           .set = [&told](const options::Given& given) -> Result<> {
+             TRY(const std::int64_t number, given.number(0, INT32_MAX));
+             told.extraction.filter.databases.insert(number);
+             return {};
+           }},
+          {.name = "--shift-expiry",
+           .help = "Give each key and field the lifetime that it had left at the restored time. "
+                   "Without this option, what has expired since then is left out.",
+           .set = options::assign(told.extraction.shifts_expiry, true)},
+          {.name = "--replace",
+           .help = "Overwrite the keys and functions that exist, or the snapshot in DIR.",
+           .set = options::assign(told.replaces, true)},
+          {.name = "--keep-existing",
+           .help = "Do not count it as a failure if keys or functions exist and are left alone.",
+           .set = options::assign(told.keeps_existing, true)},
+          {.name = "--best-effort",
+           .help = "Leave out the keys and commands that Banyan cannot restore, such as those of "
+                   "modules, instead of stopping at the first one.",
+           .set = options::assign(told.extraction.is_best_effort, true)},
+      }};
+}
+
+options::Section destination_options(CommandLine& told) {
+  return {.title = "The destination",
+          .options = {
+              {.name = "--key-file",
+               .value = "FILE",
+               .help = "A file that age-keygen has made. Its first key encrypts the data, and all "
+                       "of its keys are tried to decrypt them.",
+               .set = options::store(told.key_file)},
+              {.name = "--s3-endpoint",
+               .value = "URL",
+               .help = "The S3 server, such as https://s3.example.org:9000. The default is "
+                       "AWS_ENDPOINT_URL_S3, AWS_ENDPOINT_URL, or else Amazon's.",
+               .set = options::store(told.s3.endpoint)},
+              {.name = "--s3-region",
+               .value = "NAME",
+               .help = "The region of the bucket. The default is AWS_REGION, or else us-east-1.",
+               .set = options::store(told.s3.region)},
+              {.name = "--s3-credentials",
+               .value = "FILE",
+               .help = "A file in the format of ~/.aws/credentials. Without it, the credentials "
+                       "come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, from "
+                       "AWS_WEB_IDENTITY_TOKEN_FILE and AWS_ROLE_ARN, or from that default file.",
+               .set = options::store(told.s3.credentials_file)},
+              {.name = "--s3-ca-cert-file",
+               .value = "FILE",
+               .help = "The authorities that are trusted for the S3 server. The default is "
+                       "AWS_CA_BUNDLE, or else those of the system.",
+               .set = options::store(told.s3.ca_file)},
+          }};
+}
+
+options::Section server_options(Variables& into) {
+  TlsOptions& tls = into.told.tls;
+  return {.title = "Reaching the servers",
+          .options = {
+              {.name = "--tls-ca-cert-file",
+               .value = "FILE",
+               .help = "The authorities that are trusted if the URL begins with rediss. The "
+                       "default is those of the system.",
+               .set = options::store(tls.ca_certificate_file)},
+              {.name = "--tls-cert-file",
+               .value = "FILE",
+               .help = "The certificate that is presented to servers that ask for one.",
+               .set = options::store(tls.client_certificate_file)},
+              {.name = "--tls-key-file",
+               .value = "FILE",
+               .help = "The private key of that certificate.",
+               .set = options::store(tls.client_key_file)},
+              {.name = "--tls-skip-name-check",
+               .help = "Accept a server's certificate even if it was not issued for the host name "
+                       "or IP address of that server. This requires --tls-ca-cert-file.",
+               .set = options::assign(into.told.checks_tls_names, false)},
+              {.name = "--sentinel-user",
+               .value = "NAME",
+               .help = "The user for the Sentinels.",
+               .set = options::store(into.sentinels.user)},
+              {.name = "--sentinel-password",
+               .value = "WORD",
+               .help = "The password for the Sentinels. The one in a URL is only for the servers.",
+               .set = options::store(into.sentinels.password),
+               .is_secret = true},
+          }};
+}
+
+options::Program declare_backup(Variables& into) {
+  const auto command = [](Bytes name, Bytes help) {
+    return options::Option{.name = name, .help = help};
+  };
+  return {
+      .name = "banyan-backup",
+      .summary = "take backups that can be restored to any second",
+      .version = options::version_of("backup"),
+      .forms = {"banyan-backup create URL --to DEST [OPTION...]",
+                "banyan-backup run URL --to DEST [OPTION...]",
+                "banyan-backup list|verify DEST [OPTION...]",
+                "banyan-backup FILE.conf [OPTION...]"},
+      .description =
+          "The program reads Banyan, Redis or Valkey as a replica would, and stores snapshots and "
+          "the writes between them. banyan-restore brings them back. "
+          "/usr/share/doc/banyan/backup.md describes the guarantees.\n"
+          "URL names a server, a group and its Sentinels, or a cluster. If the server belongs to a "
+          "cluster or to sharded groups, all of their shards are backed up.\n"
+          "  redis://[user:password@]host[:port]\n"
+          "  redis+sentinel://s1[:port],s2/group\n"
+          "  redis+cluster://node1[:port],node2\n"
+          "DEST is a folder, or s3://bucket/prefix.\n"
+          "FILE.conf is a settings file for run, such as /etc/banyan/backup.conf. Each of its "
+          "lines "
+          "is an option without the leading dashes.",
+      .table = {{.title = "Commands",
+                 .options = {command("create", "Take one full backup."),
+                             command("run",
+                                     "Take full backups on a schedule, verify them, and "
+                                     "record every write between them."),
+                             command("list",
+                                     "Show the backups, and the times that can be restored."),
+                             command("verify",
+                                     "Read all backups and the log, and compare their "
+                                     "checksums and counts.")}},
+                recording_options(into),
+                running_options(into.told),
+                listing_options(into.told),
+                verifying_options(into.told),
+                destination_options(into.told),
+                server_options(into),
+                options::general_options(into.told.request)},
+      .examples = {"banyan-backup create redis://10.0.0.1 --to /mnt/backups/shop",
+                   "banyan-backup run redis+cluster://10.0.0.1 --to s3://backups/shop --keep 14d"}};
+}
+
+options::Program declare_restore(Variables& into) {
+  return {
+      .name = "banyan-restore",
+      .summary = "restore a backup to any second",
+      .version = options::version_of("restore"),
+      .forms = {"banyan-restore DEST --dir DIR [OPTION...]",
+                "banyan-restore DEST --into URL [OPTION...]"},
+      .description =
+          "The program restores what banyan-backup has stored in DEST, which is a folder or "
+          "s3://bucket/prefix. It overwrites nothing unless it is told to, and it refuses a time "
+          "that `banyan-backup list` does not show. It needs as much memory as the largest shard "
+          "of the source. /usr/share/doc/banyan/backup.md describes the guarantees.",
+      .table = {restoring_options(into), destination_options(into.told), server_options(into),
+                options::general_options(into.told.request)},
+      .examples = {"banyan-restore /mnt/backups/shop --dir /var/lib/banyan/6380",
+                   "banyan-restore s3://backups/shop --into redis://10.0.0.1 --until '10m ago' "
+                   "--key 'cart:*'"}};
+}
+
+options::Table table_for(Action action, Variables& into) {
+  if (action == Action::restore) return declare_restore(into).table;
+  options::Table table{options::general_options(into.told.request)};
+  if (action == Action::none) return table;
+  table.push_back(destination_options(into.told));
+  if (action == Action::create || action == Action::run) {
+    table.push_back(recording_options(into));
+    table.push_back(server_options(into));
+  } else {
+    table.push_back({"", {operand("DEST", "", into.told.destination)}});
+  }
+  if (action == Action::run) table.push_back(running_options(into.told));
+  if (action == Action::list) table.push_back(listing_options(into.told));
+  if (action == Action::verify) table.push_back(verifying_options(into.told));
+  return table;
+}
+
+Result<> take_servers(Variables& given) {
+  CommandLine& told = given.told;
+  TRY(client::Deployment servers, client::parse_url(given.url));
+  if (servers.login.database != 0)
+    return fail("the URL must not name a database, because a backup covers all of them");
+  if (told.action != Action::restore && !servers.origins[0].servers[0].path.empty())
+    return fail("the source must be reached over TCP");
+  if (told.tls.client_certificate_file.empty() != told.tls.client_key_file.empty())
+    return fail("--tls-cert-file and --tls-key-file need each other");
+  // Anybody can get a certificate for some name from the authorities of the system.
+  if (!told.checks_tls_names && told.tls.ca_certificate_file.empty())
+    return fail("--tls-skip-name-check needs --tls-ca-cert-file");
+  if (!given.sentinels.user.empty() && given.sentinels.password.empty())
+    return fail("--sentinel-user needs --sentinel-password");
+  if (!given.sentinels.password.empty()) {
+    if (servers.origins[0].sentinel_group.empty())
+      return fail("--sentinel-password needs a URL that names Sentinels");
+    servers.sentinel_login.user = given.sentinels.user;
+    servers.sentinel_login.password = given.sentinels.password;
+  }
+  told.servers = std::move(servers);
+  told.servers_name = given.url;
+  if (const std::size_t login_end = given.url.rfind('@'); login_end != Bytes::npos)
+    told.servers_name =
+        given.url.substr(0, given.url.find("://") + 3) + given.url.substr(login_end + 1);
+  return {};
+}
+
+}  // namespace
+
+options::Program describe_program() { return options::describe(declare_backup); }
+options::Program describe_restore() { return options::describe(declare_restore); }
+
+Action action_named(Bytes word) {
+  if (word == "create") return Action::create;
+  if (word == "run") return Action::run;
+  if (word == "list") return Action::list;
+  if (word == "verify") return Action::verify;
+  return word == "restore" ? Action::restore : Action::none;
+}
+
+Result<CommandLine> parse_command_line(Action action, options::Words words, UnixMs now) {
+  Variables given{.told = {.action = action}, .now = now, .url = {}, .sentinels = {}};
+  CommandLine& told = given.told;
+  const Result<> parsed = options::parse(table_for(action, given), words);
+  if (action == Action::none && (!parsed || told.request == options::Request::run))
+    return fail(fmt::format("{}expected one of the commands create, run, list and verify",
+                            parsed ? "" : parsed.error().describe() + "; "));
+  TRY_DO(parsed);
+  if (told.request != options::Request::run) return told;
+  if (action == Action::create || action == Action::run) {
+    if (given.url.empty() || told.destination.empty())
+      return fail("expected a source, and a destination after --to");
+  } else if (told.destination.empty()) {
+    return fail("expected the destination that holds the backups");
+  }
+  if (told.destination.contains("://") && !told.destination.starts_with(kS3Scheme))
+    return fail("a destination is a folder or s3://bucket/prefix");
+  if (action == Action::restore && told.directory.empty() == given.url.empty())
+    return fail("expected either --dir or --into");
+  if (told.keeps_existing && (told.replaces || given.url.empty()))
+    return fail("--keep-existing needs --into, and excludes --replace");
+  if (action == Action::run && !told.schedule) told.schedule = *Schedule::parse("0 3 * * *");
+  if (!given.url.empty()) TRY_DO(take_servers(given));
+  return told;
+}
+
+}  // namespace banyan::backup

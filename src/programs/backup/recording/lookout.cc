@@ -1,0 +1,140 @@
+#include "programs/backup/recording/lookout.h"
+
+#include "base/number.h"
+#include "base/take_until.h"
+#include "changes/sources/cluster_nodes.h"
+#include "topology/slot_map.h"
+
+namespace banyan::backup {
+namespace {
+
+// Redis refuses the report, and counts that as an error.
+constexpr Duration kReportPeriod = 2s, kRefusedReportPause = 1h;
+
+// Returns the value of `name` in a text such as "ip=10.0.0.1,port=6379".
+Bytes part_named(Bytes list, Bytes name) {
+  while (!list.empty())
+    if (Bytes item = take_until(list, ','); take_until(item, '=') == name) return item;
+  return {};
+}
+
+// What has no port is a tool, such as this one.
+std::optional<Address> best_replica(Bytes info) {
+  std::optional<Address> best;
+  std::int64_t best_offset = -1;
+  while (!info.empty()) {
+    Bytes line = trim(take_until(info, '\n'));
+    if (!take_until(line, ':').starts_with("slave")) continue;
+    const std::uint64_t port = parse_unsigned(part_named(line, "port")).value_or(0);
+    const std::int64_t offset = parse_int(part_named(line, "offset")).value_or(-1);
+    if (part_named(line, "state") != "online" || port == 0 || port > UINT16_MAX ||
+        parse_int(part_named(line, "lag")).value_or(0) > 1 || offset <= best_offset)
+      continue;
+    best = {std::string(part_named(line, "ip")), static_cast<std::uint16_t>(port), {}};
+    best_offset = offset;
+  }
+  return best;
+}
+
+std::uint64_t count_keys(Bytes info) {
+  std::uint64_t keys = 0;
+  while (!info.empty())
+    if (Bytes line = take_until(info, '\n'); take_until(line, ':').starts_with("db"))
+      keys += parse_unsigned(part_named(line, "keys")).value_or(0);
+  return keys;
+}
+
+Result<SlotView> view_in_cluster(Bytes text) {
+  SlotView view{.assigned = changes::SlotSet(changes::kClusterSlots)};
+  for (const changes::ClusterNode& node : changes::parse_cluster_nodes(text)) {
+    if (node.is_self) view.claim = node.claim();
+    if (node.is_primary && !node.is_away) ++view.primaries;
+    for (const auto& [first, last] : node.slots)
+      std::fill(view.assigned.begin() + first, view.assigned.begin() + last + 1, true);
+  }
+  if (view.claim.owned.empty()) return fail("CLUSTER NODES lacks the node itself");
+  return view;
+}
+
+}  // namespace
+
+Lookout::Lookout(Loop& loop, const client::Login& login, const changes::Layout& layout,
+                 std::string shard)
+    : loop_(loop), layout_(layout), shard_(std::move(shard)), line_(loop, login, 4s) {}
+
+void Lookout::ask(const Address& primary, const std::optional<BackupAges>& report, Task done) {
+  if (std::exchange(asked_, primary) != primary) {
+    line_.cancel();
+    reports_at_ = {};
+  }
+  if (line_.is_busy()) return;
+  const std::vector<Bytes> for_slots(layout_.question.begin(), layout_.question.end());
+  changes::Questions questions;
+  if (layout_.slots != 0) questions.add(for_slots);
+  questions.add({"INFO", "replication"}).add({"INFO", "keyspace"});
+  if (layout_.slots != 0) questions.add(for_slots);
+  if (layout_.slots == 0) questions.add({"HGET", topology::SlotMap::kKey, "map"});
+  const bool reports = report && loop_.now() >= reports_at_;
+  if (reports)
+    questions.add({"REPLCONF", "BACKUP", std::to_string(report->base_age_s),
+                   std::to_string(report->base_age_max_s), std::to_string(report->log_age_s)});
+  Sighting sighting{.asked = loop_.precise_now(), .asked_at = loop_.unix_ms()};
+  line_.ask(
+      primary, std::move(questions),
+      [this, sighting, reports, done = std::move(done)](Result<changes::Replies> replies) mutable {
+        sighting.answered = loop_.precise_now();
+        sighting.answered_at = loop_.unix_ms() + 1;  // it is rounded down
+        if (replies && reports) {
+          reports_at_ = loop_.now() + (replies->back().text.starts_with("ERR") ? kRefusedReportPause
+                                                                               : kReportPeriod);
+          replies->pop_back();
+        }
+        const Result<> taken =
+            replies ? take(*replies, sighting) : std::unexpected(replies.error());
+        trouble_ = taken ? "" : "ask the primary for its offset: " + taken.error().describe();
+        done();
+      });
+}
+
+Result<> Lookout::take(const changes::Replies& replies, Sighting sighting) {
+  // A user who may not read the map cannot back up sharded groups, but can back up one group.
+  const bool has_map = !replies.back().is_error() && !replies.back().is_null();
+  has_become_sharded_ = has_become_sharded_ || (layout_.slots == 0 && has_map);
+  if (has_become_sharded_) return {};
+  for (const resp::Value& reply :
+       std::span(replies).first(replies.size() - (layout_.slots == 0 ? 1 : 0)))
+    if (reply.is_error()) return fail(reply.text);
+  const std::size_t first = layout_.slots != 0 ? 1 : 0;
+  const Bytes info = replies[first].text;
+  // Only a URL that names a single replica makes that the server which is followed.
+  if (!info.contains("role:master") && (first != 0 || !info.contains("master_link_status:up")))
+    return fail(asked_.to_string() + " is not a primary");
+  sighting.position = changes::position_in(info);
+  if (sighting.position.replid.empty())
+    return fail(asked_.to_string() + " has no replication stream; a proxy cannot be the source");
+  replica_ = best_replica(info);
+  keys_ = count_keys(replies[first + 1].text);
+  if (layout_.slots != 0) {
+    TRY(sighting.slots, read_slots(replies.front()));
+    TRY(const std::shared_ptr<const SlotView> after, read_slots(replies.back()));
+    if (after->claim != sighting.slots->claim) return {};
+  }
+  sighting_ = std::move(sighting);
+  return {};
+}
+
+Result<std::shared_ptr<const SlotView>> Lookout::read_slots(const resp::Value& reply) const {
+  const std::shared_ptr<const SlotView> known = sighting_ ? sighting_->slots : nullptr;
+  SlotView view;
+  if (layout_.is_cluster) {
+    TRY(view, view_in_cluster(reply.text));
+  } else {
+    TRY(std::optional<changes::Claim> claim, layout_.read_claim(shard_, reply));
+    if (!claim && known == nullptr) return fail(asked_.to_string() + " has no slot map");
+    if (!claim) return known;
+    view = {*std::move(claim), changes::SlotSet(layout_.slots, true)};
+  }
+  return known != nullptr && *known == view ? known : std::make_shared<SlotView>(std::move(view));
+}
+
+}  // namespace banyan::backup

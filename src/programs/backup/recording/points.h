@@ -1,0 +1,48 @@
+// How the answers of the primaries become a Point.
+//
+// Vocabulary   A *sighting* is what one primary said about its offset and its slots. A *round* has
+//              the latest sighting of each shard.
+// How it works The sightings of a round are of slightly different moments, between which a slot may
+//              have moved. If two shards claim it, the higher rank counts; if none does, the round
+//              makes no point. While a slot moves key by key, a key may have left its owner before
+//              one sighting and reached the other shard after the other. So the point also has the
+//              offsets of a later round, by which the key has arrived.
+// Threads      None; values and pure functions.
+#pragma once
+
+#include <memory>
+
+#include "changes/copy_settings.h"
+#include "programs/backup/store/formats.h"
+
+namespace banyan::backup {
+
+struct SlotView {
+  changes::Claim claim{};
+  changes::SlotSet assigned{};  // the slots that have an owner, as far as this primary knows
+  std::size_t primaries = 0;    // that it knows of; zero unless it is in a cluster
+  bool operator==(const SlotView&) const = default;
+};
+
+struct Sighting {
+  Instant asked{}, answered{};
+  UnixMs asked_at = 0, answered_at = 0;
+  replication::Position position{};
+  std::shared_ptr<const SlotView> slots{};  // null if the source is one group
+};
+
+// A sighting whose offset is known to lie on the timeline of `base`, at or behind that.
+struct PlacedSighting {
+  std::string shard{};
+  std::shared_ptr<const Base> base{};
+  Sighting sighting{};
+};
+using Round = std::vector<PlacedSighting>;
+
+bool has_moving_slots(const Round& round);
+// Whether each shard of `later` was asked after all shards of `round` had answered.
+bool follows(const Round& later, const Round& round);
+// `later` must follow `round` if that has moving slots. The error says why there is no point.
+Result<Point> make_point(const Round& round, const Round& later);
+
+}  // namespace banyan::backup

@@ -1,0 +1,96 @@
+#include "programs/backup/recording/schedule.h"
+
+#include <fmt/core.h>
+
+#include <ctime>
+#include <vector>
+
+#include "base/number.h"
+#include "base/take_until.h"
+
+namespace banyan::backup {
+namespace {
+
+struct CronField {
+  Bytes name;
+  std::size_t least, most;
+  Bytes words{};  // of three letters each, for the values from `least` on
+};
+constexpr std::array kCronFields{CronField{"minute", 0, 59}, CronField{"hour", 0, 23},
+                                 CronField{"day of the month", 1, 31},
+                                 CronField{"month", 1, 12, "janfebmaraprmayjunjulaugsepoctnovdec"},
+                                 CronField{"day of the week", 0, 7, "sunmontuewedthufrisat"}};
+
+std::optional<std::size_t> parse_cron_value(Bytes text, const CronField& field) {
+  for (std::size_t at = 0; at < field.words.size(); at += 3)
+    if (equals_ignoring_case(text, field.words.substr(at, 3))) return field.least + at / 3;
+  const auto number = parse_unsigned(text.size() == 2 && text[0] == '0' ? text.substr(1) : text);
+  if (number && *number >= field.least && *number <= field.most) return *number;
+  return std::nullopt;
+}
+
+// A field is a list of "*", "N" and "N-M", of which the first and the last may have "/STEP".
+std::optional<std::bitset<60>> parse_cron_field(Bytes text, const CronField& field) {
+  std::bitset<60> allowed;
+  while (!text.empty()) {
+    Bytes item = take_until(text, ',');
+    const bool has_step = item.contains('/');
+    Bytes range = take_until(item, '/');
+    const bool is_all = range == "*", is_range = range.contains('-');
+    const auto step = has_step ? parse_unsigned(item) : 1;
+    const auto first = is_all ? field.least : parse_cron_value(take_until(range, '-'), field);
+    const auto last = is_all ? field.most : is_range ? parse_cron_value(range, field) : first;
+    if (!first || !last || !step || *first > *last || *step == 0 || *step > field.most ||
+        (has_step && !is_all && !is_range))
+      return std::nullopt;
+    for (std::size_t value = *first; value <= *last; value += *step) allowed.set(value);
+  }
+  return allowed;
+}
+
+}  // namespace
+
+Result<Schedule> Schedule::parse(Bytes text) {
+  if (text == "@hourly") text = "0 * * * *";
+  if (text == "@daily") text = "0 0 * * *";
+  if (text == "@weekly") text = "0 0 * * 0";
+  std::vector<Bytes> words;
+  while (!text.empty())
+    if (const Bytes word = take_until(text, ' '); !word.empty()) words.push_back(word);
+  if (words.size() != kCronFields.size())
+    return fail("expected the five fields of a crontab in quotes, such as \"0 3 * * *\"");
+  Schedule schedule;
+  for (std::size_t i = 0; i < words.size(); ++i) {
+    const auto allowed = parse_cron_field(words[i], kCronFields.at(i));
+    if (!allowed) return fail(fmt::format("'{}' is no valid {}", words[i], kCronFields.at(i).name));
+    schedule.allowed_.at(i) = *allowed;
+  }
+  if (schedule.allowed_[4][7]) schedule.allowed_[4].set(0);
+  schedule.takes_either_day_ = !words[2].starts_with('*') && !words[4].starts_with('*');
+  if (!schedule.search(0)) return fail("there is no such day");
+  return schedule;
+}
+
+// The search goes through real time, so it passes over a local time that a change of the clocks
+// skips. It covers the longest distance between two equal days of a leap year.
+std::optional<UnixMs> Schedule::search(UnixMs after) const {
+  constexpr std::time_t kSearchedSeconds = std::time_t{29} * 366 * 86400;
+  const std::time_t first = (after / 60'000 + 1) * 60;
+  for (std::time_t time = first; time < first + kSearchedSeconds;) {
+    std::tm at{};
+    ::localtime_r(&time, &at);
+    const auto has = [this](std::size_t field, int value) {
+      return allowed_.at(field)[static_cast<std::size_t>(value)];
+    };
+    const bool is_day =
+        has(3, at.tm_mon + 1) && (takes_either_day_ ? has(2, at.tm_mday) || has(4, at.tm_wday)
+                                                    : has(2, at.tm_mday) && has(4, at.tm_wday));
+    const bool is_hour = is_day && has(1, at.tm_hour);
+    if (is_hour && has(0, at.tm_min)) return time * 1000;
+    const int hours = is_day ? 0 : std::max(21 - at.tm_hour, 0);  // a day may be shorter
+    time += is_hour ? 60 : 3600 * hours + 60 * (60 - at.tm_min);
+  }
+  return std::nullopt;
+}
+
+}  // namespace banyan::backup

@@ -1,0 +1,31 @@
+// Schedule: the times of a line of crontab, such as "0 3 * * *", in the local time zone.
+//
+// Threads   None; a value.
+#pragma once
+
+#include <array>
+#include <bitset>
+#include <optional>
+
+#include "base/bytes.h"
+#include "base/result.h"
+#include "base/time.h"
+
+namespace banyan::backup {
+
+class Schedule {
+ public:
+  // Fails if the text is malformed, or names no day that exists.
+  static Result<Schedule> parse(Bytes text);
+
+  // Returns the first time after `time`.
+  UnixMs next_after(UnixMs time) const { return search(time).value_or(INT64_MAX); }
+
+ private:
+  std::optional<UnixMs> search(UnixMs after) const;
+
+  std::array<std::bitset<60>, 5> allowed_{};  // minutes, hours, days, months and days of the week
+  bool takes_either_day_ = false;  // both fields of days are restricted, and one must match
+};
+
+}  // namespace banyan::backup

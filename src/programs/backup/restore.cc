@@ -1,0 +1,90 @@
+// The command restore.
+#include <fmt/core.h>
+
+#include "programs/backup/actions.h"
+#include "programs/backup/restoring/directory_target.h"
+#include "programs/backup/restoring/live_target.h"
+#include "programs/backup/store/times.h"
+
+namespace banyan::backup {
+namespace {
+
+void warn_of_stale_shards(Console& console, const Plan& plan) {
+  for (std::size_t i = 0; i < plan.point.shards.size(); ++i) {
+    const Point::Shard& shard = plan.point.shards[i];
+    if (shard.time + kPrecisionMs >= plan.point.latest) continue;
+    if (plan.backup->slots != 0 && shard.slots.empty()) continue;
+    const std::string& name = plan.backup->bases[i].shard;
+    console.say(fmt::format("{} was last recorded at {}, and is restored as of that time",
+                            name.empty() ? "the source" : "shard " + name, time_text(shard.time)));
+  }
+}
+
+Result<> report(const CommandLine& told, const Plan& plan, const Extracted& totals,
+                std::uint64_t keys, Bytes place) {
+  std::string text = fmt::format(
+      "Restored {} keys{} as of {} into {}.\n", keys,
+      totals.functions == 0 ? "" : fmt::format(" and {} libraries of functions", totals.functions),
+      time_text(plan.point.latest), place);
+  if (totals.expired > 0)
+    text += fmt::format("{} keys have expired since then; --shift-expiry would restore them.\n",
+                        totals.expired);
+  if (totals.strays > 0)
+    text += fmt::format(
+        "{} keys were left out, because they were in a shard that did not own their slot.\n",
+        totals.strays);
+  TRY_DO(print_result(text));
+  if (totals.keys == 0 && !told.extraction.filter.checksum().empty())
+    return fail("no key matches --key and --database");
+  if (totals.left_out == 0) return {};
+  return fail(fmt::format("{} keys and commands were left out", totals.left_out));
+}
+
+Result<> restore_to_directory(const Repository& repository, const CommandLine& told,
+                              const Plan& plan) {
+  DirectoryTarget target(repository.env, told.directory);
+  TRY_DO(target.open(told.replaces));
+  ExtractionOptions options = told.extraction;
+  options.temporary_directory = told.directory;
+  TRY(const Extracted totals, extract(repository, plan, options, target));
+  return report(told, plan, totals, totals.keys, told.directory + "/dump.rdb");
+}
+
+Result<> restore_to_servers(const Repository& repository, const CommandLine& told,
+                            const Plan& plan) {
+  TRY_IN(client::Deployment servers, find_shape(repository.env, *told.servers), told.servers_name);
+  LiveTarget target(repository.env, std::move(servers), told.replaces);
+  ExtractionOptions options = told.extraction;
+  options.temporary_directory = temporary_directory();
+  const Result<Extracted> totals = extract(repository, plan, options, target);
+  if (!totals && target.has_begun())
+    repository.console.say(fmt::format(
+        "the target may have some of the keys; once the following cause is removed, repeat the "
+        "command with {}--keep-existing or --replace",
+        plan.point.is_exact() ? "--until " + time_text(plan.point.latest) + " and " : ""));
+  TRY_DO(totals);
+  TRY_DO(report(told, plan, *totals, target.keys_written(), told.servers_name));
+  const LiveTarget::Existing& existing = target.existing();
+  if (existing.count == 0) return {};
+  const std::string text = fmt::format("{} keys or libraries exist and were left as they are ({})",
+                                       existing.count, existing.examples);
+  if (told.keeps_existing) return print_result(text + ".\n");
+  return fail(text + "; --replace overwrites them, and --keep-existing accepts this result");
+}
+
+}  // namespace
+
+std::string temporary_directory() {
+  const std::string chosen = from_environment({"TMPDIR"});
+  return chosen.empty() ? "/var/tmp" : chosen;
+}
+
+Result<> restore(const Repository& repository, const CommandLine& told) {
+  TRY(const Catalog catalog, read_catalog(repository.destination));
+  TRY(const Plan plan, make_plan(repository, catalog, told.until));
+  warn_of_stale_shards(repository.console, plan);
+  return told.servers ? restore_to_servers(repository, told, plan)
+                      : restore_to_directory(repository, told, plan);
+}
+
+}  // namespace banyan::backup

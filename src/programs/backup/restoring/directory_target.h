@@ -1,0 +1,43 @@
+// DirectoryTarget: writes the restored data as dump.rdb in a data directory.
+//
+// Invariants   The file appears only when it is complete. It names no replication history, so a
+//              server that starts from it begins a new one.
+// Threads      None. The calls block.
+#pragma once
+
+#include "data/persist/rdb_encoder.h"
+#include "programs/backup/restoring/extraction.h"
+
+namespace banyan::backup {
+
+class DirectoryTarget final : public Target {
+ public:
+  DirectoryTarget(Env& env, std::string directory);
+  ~DirectoryTarget() override;
+  DirectoryTarget(const DirectoryTarget&) = delete;
+  DirectoryTarget& operator=(const DirectoryTarget&) = delete;
+
+  // Fails if the directory has a snapshot or an append-only file, or if a server uses it. With
+  // `replaces`, a snapshot is allowed.
+  Result<> open(bool replaces);
+
+  Result<> add_key(unsigned database, const store::Entry& entry, UnixMs expiry) override;
+  Result<> add_function(const std::string& name, Bytes code) override;
+  Result<> finish() override;
+  bool is_live() const override { return false; }
+
+ private:
+  Result<> write_chunk();
+  Result<> raise_version();
+
+  Env& env_;
+  Files& files_;
+  const std::string directory_, path_, temporary_;
+  std::unique_ptr<File> lock_, file_;
+  std::string pending_, chunk_;
+  persist::RdbEncoder encoder_;
+  std::optional<unsigned> database_;
+  int version_ = persist::kRdbVersionWritten;  // that the values need
+};
+
+}  // namespace banyan::backup

@@ -1,0 +1,207 @@
+#include "programs/backup/restoring/extraction.h"
+
+#include <fmt/core.h>
+
+#include "data/values/hash_value.h"
+#include "programs/backup/restoring/base_reading.h"
+#include "programs/backup/restoring/log_spool.h"
+#include "programs/backup/restoring/replay.h"
+#include "programs/backup/store/times.h"
+#include "resp/value.h"
+#include "topology/slot_map.h"
+
+namespace banyan::backup {
+namespace {
+
+void shift_fields(store::Entry& entry, std::int64_t shift) {
+  if (entry.type() != values::Type::hash) return;
+  values::Hash hash(entry.body());
+  if (hash.soonest_expiry() == kNoExpiry) return;
+  std::vector<std::pair<std::string, UnixMs>> expiring;
+  hash.for_each([&](const values::HashField& field) {
+    if (field.expiry != kNoExpiry) expiring.emplace_back(field.member, field.expiry);
+  });
+  constexpr UnixMs kFieldExpiryMax = (UnixMs{1} << 46) - 1;  // what Redis accepts
+  for (const auto& [field, expiry] : expiring)
+    hash.set_expiry(field, std::max(expiry, std::min(expiry + shift, kFieldExpiryMax)));
+}
+
+std::string short_quote(Bytes text) { return resp::quoted(text.substr(0, 100)); }
+
+class Extraction {
+ public:
+  Extraction(const Repository& repository, const Plan& plan, const ExtractionOptions& options,
+             Target& target)
+      : repository_(repository),
+        plan_(plan),
+        options_(options),
+        target_(target),
+        filter_(options.filter),
+        slots_(plan.backup->slots),
+        now_(std::max(repository.env.unix_ms(), plan.point.latest)),
+        shift_(options.shifts_expiry ? now_ - plan.point.latest : 0),
+        spool_(repository, plan),
+        moving_(slots_) {
+    for (const Point::Shard& shard : plan.point.shards)
+      for (const auto& [first, last] : shard.moving)
+        for (std::uint32_t slot = first; slot <= last && slot < slots_; ++slot)
+          moving_[slot] = true;
+  }
+
+  Result<Extracted> run();
+
+ private:
+  Result<> take_shard(std::size_t shard, Progress& progress);
+  Result<> replay_log(std::size_t shard, Replay& replay, Progress& progress);
+  Result<> take_own(Replay& replay);
+  Result<> take_if_own(unsigned database, store::Entry& entry);
+  void keep_if_late(unsigned database, const store::Entry& entry);
+  Result<> pass_on(unsigned database, store::Entry& entry);
+  Result<> leave_out(const std::string& why);
+  bool is_wanted(std::uint64_t database, Bytes key) const {
+    return filter_.wants_key({static_cast<std::int64_t>(database), key}) &&
+           !topology::is_control_key(key);
+  }
+
+  const Repository& repository_;
+  const Plan& plan_;
+  const ExtractionOptions& options_;
+  Target& target_;
+  const changes::Filter filter_;
+  const std::uint32_t slots_;
+  const UnixMs now_;
+  const std::int64_t shift_;
+  LogSpool spool_;
+  changes::SlotSet owned_, moving_;  // by the present shard, and in any shard
+  std::set<changes::Key> unmoved_;   // keys of moving slots that their owners still had
+  std::map<changes::Key, persist::OwnedEntry> late_;
+  std::map<std::string, std::string> functions_;
+  Extracted totals_;
+};
+
+Result<Extracted> Extraction::run() {
+  TRY_DO(spool_.fill(options_.temporary_directory));
+  const std::vector<Base>& bases = plan_.backup->bases;
+  std::uint64_t base_bytes = 0, log_bytes = 0;
+  for (std::size_t shard = 0; shard < bases.size(); ++shard) {
+    base_bytes += bases[shard].bytes;
+    log_bytes += spool_.size(shard);
+  }
+  if (target_.is_live()) {
+    Progress progress(repository_.console, "checking the backup", base_bytes);
+    for (const Base& base : bases) TRY_DO(check_base(repository_, base, progress));
+  }
+  Progress progress(repository_.console, "restoring", base_bytes + log_bytes);
+  for (std::size_t shard = 0; shard < bases.size(); ++shard) TRY_DO(take_shard(shard, progress));
+  for (const auto& [key, entry] : late_)
+    if (!unmoved_.contains(key)) TRY_DO(pass_on(static_cast<unsigned>(key.database), *entry));
+  if (!filter_.checksum().empty()) functions_.clear();
+  for (const auto& [name, code] : functions_) TRY_DO(target_.add_function(name, code));
+  totals_.functions = functions_.size();
+  TRY_DO(target_.finish());
+  return totals_;
+}
+
+Result<> Extraction::take_shard(std::size_t shard, Progress& progress) {
+  owned_ = changes::set_of(plan_.point.shards[shard].slots, slots_);
+  const bool has_log = spool_.size(shard) > 0;
+  Replay replay(slots_ == topology::Placement::kClusterSlots);
+  const auto on_key = [&](std::uint64_t database, persist::OwnedEntry entry) -> Result<> {
+    if (has_log || database >= Replay::kDatabases) return replay.insert(database, std::move(entry));
+    keep_if_late(static_cast<unsigned>(database), *entry);
+    return take_if_own(static_cast<unsigned>(database), *entry);
+  };
+  const auto on_foreign_key = [&](std::uint64_t database, Bytes key,
+                                  const std::string& type) -> Result<> {
+    if (!is_wanted(database, key)) return {};
+    return leave_out(fmt::format("the key {} has the type {}, which Banyan does not have",
+                                 short_quote(key), type));
+  };
+  TRY_DO(
+      load_base(repository_, plan_.backup->bases[shard], progress,
+                {on_key, [&](Bytes code) { return replay.add_function(code); }, on_foreign_key}));
+  return replay_log(shard, replay, progress);
+}
+
+Result<> Extraction::replay_log(std::size_t shard, Replay& replay, Progress& progress) {
+  bool is_beyond_point = false;
+  const auto on_run = [&](UnixMs time, Bytes records) {
+    replay.set_time(time);
+    return read_records(records, [&](std::int64_t offset, const changes::Command& command) {
+      if (offset > plan_.point.shards[shard].offset && !std::exchange(is_beyond_point, true))
+        if (Result<> taken = take_own(replay); !taken) return taken;
+      Result<> ran = replay.run(command);
+      if (ran) return ran;
+      return leave_out(fmt::format("the command {} {} of about {} cannot be replayed: {}",
+                                   upper(command.words[0].substr(0, 100)),
+                                   command.words.size() > 1 ? short_quote(command.words[1]) : "",
+                                   time_text(time), ran.error().describe()));
+    });
+  };
+  TRY_DO(spool_.read(shard, progress, on_run));
+  if (!is_beyond_point) TRY_DO(take_own(replay));
+  if (std::ranges::count(moving_, true) == 0) return {};
+  return replay.for_each([&](unsigned database, store::Entry& entry) {
+    keep_if_late(database, entry);
+    return Result<>();
+  });
+}
+
+Result<> Extraction::take_own(Replay& replay) {
+  const bool has_slots = slots_ == 0 || std::ranges::count(owned_, true) > 0;
+  for (const auto& [name, code] : replay.functions())
+    if (has_slots && functions_.try_emplace(name, code).first->second != code)
+      repository_.console.say(fmt::format(
+          "the shards had different libraries named {}; that of the first one is restored", name));
+  return replay.for_each(
+      [this](unsigned database, store::Entry& entry) { return take_if_own(database, entry); });
+}
+
+Result<> Extraction::take_if_own(unsigned database, store::Entry& entry) {
+  if (repository_.console.is_stopping) return fail(Errc::closed, "interrupted");
+  const Bytes key = entry.key();
+  if (!is_wanted(database, key)) return {};
+  if (slots_ != 0) {
+    const std::uint32_t slot = topology::slot_of(key, slots_);
+    totals_.strays += !owned_[slot] && !moving_[slot] ? 1U : 0U;
+    if (!owned_[slot]) return {};
+    if (moving_[slot]) unmoved_.insert({database, std::string(key)});
+  }
+  return pass_on(database, entry);
+}
+
+void Extraction::keep_if_late(unsigned database, const store::Entry& entry) {
+  if (slots_ == 0) return;
+  const Bytes key = entry.key();
+  const std::uint32_t slot = topology::slot_of(key, slots_);
+  if (moving_[slot] && !owned_[slot] && is_wanted(database, key))
+    late_[{database, std::string(key)}].reset(store::Entry::make_copy(entry, key, entry.expiry()));
+}
+
+Result<> Extraction::pass_on(unsigned database, store::Entry& entry) {
+  UnixMs expiry = entry.expiry();
+  if (entry.has_expiry()) expiry += std::min(shift_, INT64_MAX - expiry);
+  if (entry.has_expiry() && expiry <= now_) {
+    totals_.expired += entry.expiry() > plan_.point.latest ? 1U : 0U;
+    return {};
+  }
+  if (shift_ != 0) shift_fields(entry, shift_);
+  ++totals_.keys;
+  return target_.add_key(database, entry, expiry);
+}
+
+Result<> Extraction::leave_out(const std::string& why) {
+  constexpr std::uint64_t kNamedMax = 10;
+  if (!options_.is_best_effort) return fail(why + "; --best-effort would leave it out");
+  if (++totals_.left_out <= kNamedMax) repository_.console.say(why);
+  return {};
+}
+
+}  // namespace
+
+Result<Extracted> extract(const Repository& repository, const Plan& plan,
+                          const ExtractionOptions& options, Target& target) {
+  return Extraction(repository, plan, options, target).run();
+}
+
+}  // namespace banyan::backup

@@ -1,0 +1,47 @@
+// Extraction: gives the keys and functions that the source had at a point to a Target.
+//
+// How it works  The shards are handled one after the other. A shard without commands in the log is
+//               passed on while its base is read, and any other one is replayed in memory. A shard
+//               gives the keys of its own slots. While a slot moves key by key, a key that its
+//               owner lacks may be in another shard, which gives it as of its later offset.
+// Invariants    The target gets each key at most once.
+// Threads       None. The call blocks.
+// Failure       After an error, the target may have received some of the keys.
+#pragma once
+
+#include "changes/filter.h"
+#include "data/store/entry.h"
+#include "programs/backup/restoring/plan.h"
+
+namespace banyan::backup {
+
+class Target {
+ public:
+  virtual ~Target() = default;
+
+  // `expiry` stands in for that of the entry.
+  virtual Result<> add_key(unsigned database, const store::Entry& entry, UnixMs expiry) = 0;
+  virtual Result<> add_function(const std::string& name, Bytes code) = 0;
+  virtual Result<> finish() = 0;
+  // Whether the keys take effect before finish(), so that the bases must be checked beforehand.
+  virtual bool is_live() const = 0;
+};
+
+struct ExtractionOptions {
+  changes::Filter filter{};  // if it has patterns or databases, functions are left out too
+  bool shifts_expiry = false;
+  bool is_best_effort = false;  // keys and commands that cannot be restored are left out
+  std::string temporary_directory{};
+};
+
+struct Extracted {
+  std::uint64_t keys = 0, functions = 0;
+  std::uint64_t expired = 0;   // between the point and now, and therefore left out
+  std::uint64_t strays = 0;    // in a shard that did not own their slot, and therefore left out
+  std::uint64_t left_out = 0;  // keys and commands, with `is_best_effort`
+};
+
+Result<Extracted> extract(const Repository& repository, const Plan& plan,
+                          const ExtractionOptions& options, Target& target);
+
+}  // namespace banyan::backup

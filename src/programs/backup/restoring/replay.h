@@ -1,0 +1,52 @@
+// Replay: the data of one shard in the memory of this process. It runs the commands of the log with
+// the server's own handlers, as a replica would.
+//
+// Invariants   No key expires, unless the log deletes it.
+// Threads      None.
+// Failure      A command fails if Banyan lacks it, or if its handler returns an error.
+#pragma once
+
+#include <map>
+
+#include "changes/change.h"
+#include "commands/context.h"
+#include "commands/keys.h"
+#include "commands/session.h"
+#include "data/persist/owned_entry.h"
+
+namespace banyan::backup {
+
+class Replay {
+ public:
+  static constexpr unsigned kDatabases = 4096;
+
+  explicit Replay(bool is_cluster);
+
+  // Returns whether run() knows the command.
+  static bool knows(std::span<const Bytes> words);
+
+  Result<> insert(std::uint64_t database, persist::OwnedEntry entry);
+  Result<> add_function(Bytes code);
+  // Old versions of Redis replicate relative expiry times, which count from this time.
+  void set_time(UnixMs time) { context_.now = time; }
+  Result<> run(const changes::Command& command);
+
+  // Stops at the first error of `visit`.
+  Result<> for_each(const std::function<Result<>(unsigned database, store::Entry& entry)>& visit);
+  const std::map<std::string, std::string>& functions() const { return functions_; }  // by name
+
+ private:
+  Result<> run_on_keys(const commands::CommandSpec& spec, std::span<const Bytes> words);
+  Result<> run_function_command(std::span<const Bytes> words);
+  Result<> swap_databases(std::span<const Bytes> words);
+  Result<> flush_slots(Bytes first, Bytes last);
+
+  store::Keyspace keyspace_;
+  commands::Context context_;
+  commands::Session session_;
+  std::map<std::string, std::string> functions_;
+  std::vector<commands::KeyPosition> positions_;
+  std::vector<store::Key> keys_;
+};
+
+}  // namespace banyan::backup

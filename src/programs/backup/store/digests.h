@@ -1,0 +1,38 @@
+// SHA-256 and HMAC-SHA256, from OpenSSL. The results are raw bytes.
+//
+// Threads   Any; pure functions.
+#pragma once
+
+#include <openssl/evp.h>
+#include <openssl/hmac.h>
+
+#include <string>
+
+#include "base/bytes.h"
+#include "base/check.h"
+
+namespace banyan::backup {
+
+inline constexpr std::size_t kDigestBytes = 32;
+
+inline const unsigned char* unsigned_bytes(Bytes bytes) {
+  return reinterpret_cast<const unsigned char*>(bytes.empty() ? "" : bytes.data());
+}
+inline unsigned char* room_in(std::string& text) {
+  return reinterpret_cast<unsigned char*>(text.data());
+}
+
+inline std::string sha256(Bytes data) {
+  std::string digest(kDigestBytes, '\0');
+  CHECK(EVP_Digest(data.data(), data.size(), room_in(digest), nullptr, EVP_sha256(), nullptr) == 1);
+  return digest;
+}
+
+inline std::string hmac_sha256(Bytes key, Bytes data) {
+  std::string digest(kDigestBytes, '\0');
+  CHECK(HMAC(EVP_sha256(), unsigned_bytes(key), static_cast<int>(key.size()), unsigned_bytes(data),
+             data.size(), room_in(digest), nullptr) != nullptr);
+  return digest;
+}
+
+}  // namespace banyan::backup

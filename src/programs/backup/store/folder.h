@@ -1,0 +1,14 @@
+// The Destination that is a folder. An object is written in the subfolder "unfinished", synced, and
+// then given its name.
+#pragma once
+
+#include "base/env.h"
+#include "programs/backup/store/destination.h"
+
+namespace banyan::backup {
+
+// Unless `may_create` is set, the folder must exist.
+Result<std::unique_ptr<Destination>> open_folder(Env& env, const std::string& path,
+                                                 bool may_create);
+
+}  // namespace banyan::backup

@@ -1,0 +1,19 @@
+// Repository: a destination, with what all work on it needs.
+//
+// Threads   Any.
+#pragma once
+
+#include "base/env.h"
+#include "programs/backup/store/catalog.h"
+#include "programs/backup/store/console.h"
+
+namespace banyan::backup {
+
+struct Repository {
+  Env& env;
+  Console& console;
+  Destination& destination;
+  const Identities& keys;
+};
+
+}  // namespace banyan::backup
