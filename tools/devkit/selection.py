@@ -18,8 +18,8 @@ NODE, COMMANDS = ROOT / "src/node", ROOT / "src/commands"
 TRANSCRIPT_FILES = ("tests/commands/", "tests/lib/", "tests/transcripts.py")
 BUILD_FILES = ("CMakeLists.txt", "CMakePresets.json", ".cmake")
 # Everything sends commands, so the graph would take every test for a change to one family of them.
-# These areas are the ones that test the commands themselves.
-FAMILY_AREAS = {"data", "scripts"}
+# These areas are the ones that test the commands themselves, or their replay in a restore.
+FAMILY_AREAS = {"data", "scripts", "backup"}
 # These areas start programs through ./dev, `banyan` or the installation, where no graph sees it.
 # They run when any program has changed, but for those of SHORT_NAMES only if the name of the test
 # says so, or if it is about ALL_PROGRAMS.
@@ -79,12 +79,15 @@ class Impact:
         return any(path.parent in folders or is_of_node and path.is_relative_to(NODE)
                    for path in self.sources)
 
-    @cached_property
-    def is_in_command_families(self) -> bool:
-        """Whether all that reaches the server lies in subfolders of src/commands."""
-        reaching = self.sources & graph.load().files("banyan-server")
+    def reaches_only_commands_of(self, program: str) -> bool:
+        """Whether all that reaches the program lies in subfolders of src/commands."""
+        reaching = self.sources & graph.load().files(program)
         return bool(reaching) and not self.changes_build and \
             all(path.parent.parent == COMMANDS for path in reaching)
+
+    @cached_property
+    def is_in_command_families(self) -> bool:
+        return self.reaches_only_commands_of("banyan-server")
 
 
 def has_threads(folder: Path) -> bool:
@@ -196,6 +199,8 @@ def affected(candidates: list[Part], change: Change) -> Selection:
                if name.startswith("banyan") and name != "banyan-sim" and impact.reaches(name)}
     if "banyan-server" in reached:
         reached.discard("banyan-render-docs")  # it links the server, for its tables
+    # Other programs link the commands to replay backups, and FAMILY_AREAS has the tests of that.
+    reached -= set(filter(impact.reaches_only_commands_of, reached - {"banyan-server"}))
     tests = {test.title for test in parts.all_process_tests()
              if affects_test(impact, test, reached)}
     slow = (*ONLY_IN_ALL, "tsan:", "transcripts-tsan", "fuzz:", "build:")

@@ -59,6 +59,13 @@ class SelectionTest(unittest.TestCase):
         self.assertEqual(self.areas(chosen), selection.FAMILY_AREAS)
         self.assertIn("only use the changed commands", chosen.not_run[-1])
 
+    def test_a_change_in_the_backup_program_takes_its_tests_in_all_areas(self):
+        for files in (["src/programs/backup/restoring/replay.cc"],
+                      ["src/programs/backup/restoring/replay.cc",
+                       "src/commands/collections/hash.cc"]):
+            chosen, _ = self.choose(selection.affected, *files)
+            self.assertLessEqual({"backup", "chaos", "packages"}, self.areas(chosen), files)
+
     def test_a_header_or_a_deleted_file_of_the_server_takes_every_area(self):
         for file in ("src/data/store/keyspace.h", "src/node/storage/gone.cc", "CMakeLists.txt"):
             chosen, names = self.choose(selection.affected, file)

@@ -136,14 +136,22 @@ TEST_F(AdviceTest, a_relay_on_this_machine_is_no_replica) {
 }
 
 TEST_F(AdviceTest, old_backups_are_named) {
+  const auto problems = [&] {
+    Advices found;
+    advise_on_node(machine, node, found);
+    std::string text;
+    for (const Advice& each : found) text += each.problem + '\n';
+    return text;
+  };
   node.info["backup_age_seconds"] = "86400";
   node.info["backup_age_max_seconds"] = "93600";
   node.info["backup_log_age_seconds"] = "3";
-  EXPECT_EQ(of_node(), "");
+  EXPECT_EQ(problems(), "");
   node.info["backup_log_age_seconds"] = "600";
-  EXPECT_TRUE(of_node().contains("the writes of the last 10 minutes are in no backup"));
+  EXPECT_TRUE(problems().contains("the writes of the last 10 minutes are in no backup"));
+  EXPECT_FALSE(problems().contains("no full backup"));
   node.info["backup_age_seconds"] = "108000";
-  EXPECT_TRUE(of_node().contains("no full backup has been verified for 30 hours"));
+  EXPECT_TRUE(problems().contains("no full backup has been verified for 30 hours"));
 }
 
 std::string cluster_line(const std::string& id, const std::string& host,
