@@ -1,6 +1,8 @@
 """The Debian packages on machines with nothing on them: ./dev package --prove."""
+import json
 import re
 import shutil
+import time
 from subprocess import run
 
 from lib.bare import Bare
@@ -162,6 +164,52 @@ def test_proxies_relays_and_dashboards_are_services(nodes: Nodes):
 
 
 test_proxies_relays_and_dashboards_are_services.limit_s = 240
+
+
+def test_the_backup_service_records_and_merges_its_log(nodes: Nodes):
+    machine = running(nodes)
+    place = "/var/lib/banyan/backups"
+
+    def restorable_until() -> float:
+        listed = machine.shell(f"banyan backup list {place} --json 2>/dev/null || true")
+        ranges = json.loads(listed)["ranges"] if listed else []
+        return ranges[-1]["to_ms"] / 1000 if ranges else 0
+
+    def store(value: str) -> int:
+        """Returns a restorable second at which the key had this value."""
+        machine.call(6379, "SET", "greeting", value)
+        second = int(time.time()) + 2
+        wait_until(lambda: restorable_until() > second + 1, f"{value} is stored", 30, every_s=0.5)
+        return second
+
+    try:
+        machine.install()
+        machine.answers(6379)
+        # Each new full backup makes the service merge the segments of the one before.
+        machine.shell(f"printf 'source redis://127.0.0.1\nto {place}\n' >>/etc/banyan/backup.conf;"
+                      "sed -i 's/^schedule .*/schedule \"* * * * *\"/' /etc/banyan/backup.conf;"
+                      "systemctl start banyan-backup")
+        wait_until(restorable_until, "the first backup", 30, every_s=0.5)
+        seconds = {value: store(value) for value in ("one", "two", "three")}
+        segments = set(machine.shell(f"ls {place}/log").split())
+        assert len(segments) > 3, segments
+        # A segment stays if it is the only one of its backup.
+        wait_until(lambda: len(segments & set(machine.shell(f"ls {place}/log").split())) <= 2,
+                   "the small segments are removed", 240, every_s=2)
+        machine.shell("systemctl stop banyan-backup; systemctl start banyan@6380")
+        assert machine.shell("systemctl show -P Result -P NRestarts banyan-backup").split() == \
+            ["success", "0"]
+        machine.answers(6380)
+        machine.shell(f"banyan backup verify {place}")
+        for value, second in seconds.items():
+            machine.call(6380, "FLUSHALL")
+            machine.shell(f"banyan restore {place} --until {second} --into redis://127.0.0.1:6380")
+            assert machine.call(6380, "GET", "greeting") == value.encode()
+    finally:
+        machine.close()
+
+
+test_the_backup_service_records_and_merges_its_log.limit_s = 400
 
 
 def test_a_cluster_runs(nodes: Nodes):
