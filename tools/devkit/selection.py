@@ -200,7 +200,8 @@ def affected(candidates: list[Part], change: Change) -> Selection:
     if "banyan-server" in reached:
         reached.discard("banyan-render-docs")  # it links the server, for its tables
     # Other programs link the commands to replay backups, and FAMILY_AREAS has the tests of that.
-    reached -= set(filter(impact.reaches_only_commands_of, reached - {"banyan-server"}))
+    reached = {name for name in reached
+               if name == "banyan-server" or not impact.reaches_only_commands_of(name)}
     tests = {test.title for test in parts.all_process_tests()
              if affects_test(impact, test, reached)}
     slow = (*ONLY_IN_ALL, "tsan:", "transcripts-tsan", "fuzz:", "build:")
