@@ -100,6 +100,14 @@ def test_the_voters_of_a_shard_are_its_nodes_if_no_list_is_written(nodes: Nodes)
 test_the_voters_of_a_shard_are_its_nodes_if_no_list_is_written.limit_s = 120
 
 
+def test_replicas_that_have_restarted_confirm_writes(nodes: Nodes):
+    (primary,), replicas = make_cluster(nodes, 1, 2, repl_ack_mode="quorum", appendonly="yes")
+    wait_voters([primary, *replicas])
+    for replica in replicas:
+        replica.restart().wait_link_up()
+        assert primary.call("INCR", KEY) > 0
+
+
 def test_replicas_become_voters_without_waiting_for_a_regular_ping(nodes: Nodes):
     primaries, replicas = make_cluster(nodes, 1, 0, repl_ack_mode="quorum",
                                        cluster_node_timeout=600000)

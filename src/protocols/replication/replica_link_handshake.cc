@@ -154,8 +154,10 @@ void ReplicaLink::send_step(State step, Instant now, Actions& out) const {
     }
     if (!session_.group.empty())
       capa.words.insert(capa.words.end(), {"capa", "group=" + session_.group});
-    if (!session_.voter.empty())
-      capa.words.insert(capa.words.end(), {"capa", "voter=" + session_.voter});
+    // The cluster names a voter only after its first attempt has begun, and the primary does not
+    // count the confirmations of a replica without a name.
+    if (!settings_.voter.empty())
+      capa.words.insert(capa.words.end(), {"capa", "voter=" + settings_.voter});
     out.emplace_back(std::move(capa));
   } else if (step == State::version_sent) {
     out.emplace_back(SendCommand{{"REPLCONF", "version", session_.version}});
