@@ -35,6 +35,7 @@ void Roles::set_primary(Group& group, Server& server) {
       before->is_unproven = true;
       on_replaced(*before, server);
     }
+    std::erase_if(replaced_, [&](const auto& each) { return each.first == &server; });
     std::erase(group.replicas, &server);
     group.samples.clear();
     server.group = &group;

@@ -12,8 +12,16 @@
 namespace banyan::node {
 
 void Shutdown::begin(const ShutdownRequest& request, std::move_only_function<void()> failed) {
-  Task over = [this, request, failed = std::move(failed)]() mutable {
-    start(request, std::move(failed));
+  // After a handover, clients go on sending writes here until one is redirected. If the connection
+  // ended instead, they could not know whether that write has run.
+  constexpr Duration kRedirectionTime = 300ms;
+  Task over = [this, request, failed = std::move(failed),
+               was_primary = !node_.replication().is_replica()]() mutable {
+    Task ending = [this, request, failed = std::move(failed)]() mutable {
+      start(request, std::move(failed));
+    };
+    if (!was_primary || !node_.replication().is_replica()) return ending();
+    node_.main_worker().loop().call_after(kRedirectionTime, std::move(ending));
   };
   if (request.now) return over();
   if (node_.cluster_driver() != nullptr) return node_.cluster_driver()->leave(std::move(over));

@@ -110,13 +110,14 @@ bool Worker::is_lease_over() const {
 }
 
 // This worker stalled for so long that another node may be the primary by now, and our writes may
-// be lost. Close the connection without a reply, as if this node had crashed.
+// be lost. Close the connection without a reply, as if this node had crashed. A redirection shows
+// no data and is sent: it tells the client that its command has not run.
 void Worker::drop_late_replies(bool is_term_over) {
-  for (Connection* connection : to_flush_)
-    if (connection->session().last_write_offset > 0 ||
-        (connection->session().shows_data &&
-         (is_term_over || shared_.policy.standing != dispatch::Standing::leads)))
-      connection->close();
+  const bool leads = !is_term_over && shared_.policy.standing == dispatch::Standing::leads;
+  for (Connection* connection : to_flush_) {
+    const ClientSession& session = connection->session();
+    if (session.shows_data && (session.last_write_offset > 0 || !leads)) connection->close();
+  }
 }
 
 void Worker::flush_all() {
