@@ -4,7 +4,8 @@ include(GNUInstallDirs)
 
 # A new program joins by its name here, and by its table of options in banyan-render-manual below. `banyan NAME` runs it as
 # soon as it is installed.
-set(programs banyan banyan-server banyan-check banyan-proxy banyan-dashboard banyan-relay banyan-backup banyan-restore)
+set(programs banyan banyan-server banyan-check banyan-proxy banyan-dashboard banyan-relay banyan-backup banyan-restore
+  banyan-deploy banyan-operator)
 foreach(program ${programs})
   if(TARGET ${program})
     list(APPEND installed ${program})
@@ -49,7 +50,7 @@ endfunction()
 file(GLOB renderer CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/tools/render_manual/*.cc)
 banyan_program(banyan-render-manual front ${renderer})
 target_link_libraries(banyan-render-manual banyan_config banyan_check banyan_proxy_program banyan_dashboard_program banyan_relay
-  banyan_backup)
+  banyan_backup banyan_deploy_program banyan_operator)
 
 set(manual ${PROJECT_SOURCE_DIR}/packaging/man)
 foreach(program ${programs})

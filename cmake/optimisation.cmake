@@ -6,6 +6,7 @@ set(cold_folders config options http curl protocols/sentinel protocols/cluster p
   protocols/quorum protocols/quorum_mode
   node/admin  # with the folders that share its unit: Sentinel, Cluster, MIGRATE and the server program
   proxy_settings programs/proxy programs/dashboard programs/dashboard/core
+  operations deploy deploy/yaml programs/deploy programs/operator
   programs/dashboard/store programs/banyan programs/banyan/doctor programs/banyan/takeover)
 
 # The build with ASan and UBSan is not optimised, except for these folders: their inner loops are where random tests spend
@@ -15,7 +16,7 @@ set(inner_folders base data/encodings data/sketches data/store data/log resp sim
 # Errors are values, so everything is compiled without exceptions, which spares the compiler a fifth of its time. These
 # folders are different: an error in Lua unwinds the stack through the C++ functions that a script has called, yaml-cpp
 # throws, and so does the public interface of the client library.
-set(unwinding_folders scripts scripts/libraries dispatch proxy_settings library)
+set(unwinding_folders scripts scripts/libraries dispatch proxy_settings library deploy/yaml)
 
 # banyan_optimise(folder units...): sets the level of optimisation of these units, which were made from the folder.
 function(banyan_optimise folder)

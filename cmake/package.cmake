@@ -6,7 +6,8 @@ set(written ${PROJECT_BINARY_DIR}/system)
 
 # The whole folder, because its pages link to each other. tools/check_docs.py ensures that no link leads out of it.
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/docs/ DESTINATION /usr/share/doc/banyan ${system})
-install(PROGRAMS ${packaging}/new-instance DESTINATION /usr/lib/banyan ${system})
+install(PROGRAMS ${packaging}/new-instance ${packaging}/install-deployment DESTINATION /usr/lib/banyan ${system})
+install(DIRECTORY ${PROJECT_SOURCE_DIR}/examples DESTINATION /usr/share/doc/banyan ${system})
 install(FILES ${packaging}/logrotate DESTINATION /etc/logrotate.d RENAME banyan ${system})
 set(conffiles "/etc/logrotate.d/banyan\n")
 
@@ -115,8 +116,8 @@ files and replication links of Redis work with it unchanged.
 .
 This package has the server, the Sentinel that replaces failed servers, a
 proxy that makes many servers look like one, a relay that passes changes on,
-a program for backups, and the command banyan, which examines a machine and
-takes over a running Redis.")
+a program for backups, and the command banyan, which sets up a deployment,
+examines a machine and takes over a running Redis.")
 set(CPACK_DEBIAN_BANYAN_PACKAGE_CONTROL_EXTRA ${written}/conffiles ${packaging}/debian/postinst ${packaging}/debian/prerm
   ${packaging}/debian/postrm)
 

@@ -26,7 +26,8 @@ target_link_libraries(banyan_history PUBLIC banyan_resp)
 # Most worlds with whole servers are one unit, since they share the heaviest headers.
 set(worlds)
 set(world_tests)
-foreach(batch "worlds;worlds/server;worlds/replication;worlds/active" worlds/histories worlds/sentinel worlds/cluster worlds/clients)
+foreach(batch "worlds;worlds/server;worlds/replication;worlds/active" worlds/histories worlds/sentinel worlds/cluster worlds/clients
+    worlds/operator)
   list(TRANSFORM batch PREPEND ${here}/)
   banyan_files(sources tests ${batch})
   banyan_batches(units ${sources})
@@ -35,7 +36,7 @@ foreach(batch "worlds;worlds/server;worlds/replication;worlds/active" worlds/his
 endforeach()
 banyan_sim_library(banyan_worlds ${worlds})
 target_link_libraries(banyan_worlds PUBLIC banyan_sim banyan_history banyan_node banyan_sentinel banyan_cluster banyan_migration
-  banyan_proxy banyan_dashboard_slots)
+  banyan_proxy banyan_dashboard_slots banyan_operator)
 
 banyan_program(banyan-sim worlds ${here}/main.cc)
 banyan_program(banyan-history history ${here}/history/main.cc)

@@ -9,6 +9,7 @@
 #include "sim/worlds/cluster/slot_migration_world.h"
 #include "sim/worlds/counter_world.h"
 #include "sim/worlds/histories/histories_world.h"
+#include "sim/worlds/operator/operator_world.h"
 #include "sim/worlds/replication/quorum_world.h"
 #include "sim/worlds/replication/replication_world.h"
 #include "sim/worlds/sentinel/sentinel_world.h"
@@ -62,6 +63,9 @@ constexpr WorldSpec kWorlds[] = {
        TRY_DO(run_key_migration_world(seed, trace));
        return {};
      }},
+    {.name = "operator",
+     .summary = "the operator changes whole servers and is killed at each step: no write is lost",
+     .run = run_operator_world},
     {.name = "proxy",
      .summary = "banyan-proxy: each client gets its replies in order, and its writes run in order",
      .run = [](std::uint64_t seed, bool trace) -> Result<> {

@@ -58,10 +58,11 @@ Server* ClusterFollower::choose_node() {
 
 void ClusterFollower::refresh() {
   if (is_refreshing_ || loop_.now() < next_refresh_) return;
-  Server* const chosen = choose_node();
-  if (chosen == nullptr) return;
-  Server& server = *chosen;
-  is_refreshing_ = true;
+  if (Server* const chosen = choose_node()) ask_for_slots(*chosen);
+}
+
+void ClusterFollower::ask_for_slots(Server& server) {
+  if (std::exchange(is_refreshing_, true)) return;
   owner_.ask(server, {{"CLUSTER", "SLOTS"}},
              [this, &server](const auto& answers) { on_answers(server, answers); });
 }
@@ -85,9 +86,10 @@ void ClusterFollower::on_answers(Server& from, const Result<std::vector<resp::Va
     from.renew();
     owner_.on_renewed(from);
   }
-  // The user may lack the right to ask, or this is no cluster.
+  // The client may not have logged in, its user may lack the right to ask, or this is no cluster.
   const std::string text = answers ? answers->front().text : std::string();
-  if (last_map_ == Instant() && (text.starts_with("NOPERM") || text.starts_with("ERR")))
+  if (last_map_ == Instant() &&
+      (text.starts_with("NOAUTH") || text.starts_with("NOPERM") || text.starts_with("ERR")))
     owner_.on_refused(from, text);
 }
 
@@ -163,6 +165,8 @@ bool ClusterFollower::redirect(Request& request, const Server& from, Bytes error
     request.target = &server;
     return true;
   }
+  const bool was_primary =
+      server.group != nullptr && server.group->primary == &server && !server.group->is_retired;
   Group& group = group_led_by(server, {});
   const Group* const before = groups_.slots()[*slot];
   groups_.assign_slots(*slot, 1, group);
@@ -170,7 +174,9 @@ bool ClusterFollower::redirect(Request& request, const Server& from, Bytes error
   if (before != nullptr && before != &group) owner_.on_tracking_lost();
   owner_.on_route_changed();
   request.command.from = ReadFrom::primary;  // a replica may say so, too
-  refresh();
+  // A new primary has probably taken all slots of a node that is about to end. The other nodes may
+  // not have heard of that yet.
+  was_primary ? refresh() : ask_for_slots(server);
   return true;
 }
 

@@ -38,6 +38,7 @@ class ClusterFollower {
 
  private:
   Server* choose_node();
+  void ask_for_slots(Server& server);
   void retire_groups_without_slots(const std::vector<Group*>& owners_before);
   void on_answers(Server& from, const Result<std::vector<resp::Value>>& answers);
   bool apply_slots(const Server& from, const resp::Value& reply);

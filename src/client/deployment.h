@@ -27,7 +27,8 @@ struct Deployment {
   std::optional<Place> channel_slot = {};  // whose group has all channels, instead of its first
   std::shared_ptr<const topology::Placement> placement = {};  // of keys over several groups
   Login login = {}, sentinel_login = {};
-  std::string zone = {};            // where the client is
+  std::string password_file = {}, sentinel_password_file = {};  // see read_password_files()
+  std::string zone = {};                                        // where the client is
   std::vector<Address> order = {};  // of replicas: the first one that will do is read from
   Duration lag_max = 0us;           // for reads from replicas; 0: any
   bool repeats_writes = false;      // also when they may have run

@@ -44,7 +44,7 @@ void PrimarySearch::poll(Group& group) {
 
 void PrimarySearch::watch_sentinels(Group& group, const Origin& origin) {
   group.sentinels = std::make_unique<Sentinels>(
-      asker_, servers_, origin,
+      owner_, servers_, origin,
       [this, &group](const auto& verdict) { on_verdict(group, verdict); });
   group.sentinels->listen(loop_, deployment_.sentinel_login);
 }
@@ -107,6 +107,8 @@ void PrimarySearch::confirm(Group& group, Server& server, std::uint64_t epoch) {
   CHECK(epoch >= group.epoch);
   ask_role(server, false,
            [this, &group, &server, epoch](const Result<std::vector<resp::Value>>& answers) {
+             if (answers && answers->front().text.starts_with("NOAUTH") && group.primary == nullptr)
+               return owner_.on_refused(server, answers->front().text);
              if (!answers || answers->front().items.empty() || epoch < group.epoch ||
                  group.is_retired || answers->front().items[0].text != "master")
                return;
@@ -123,7 +125,7 @@ void PrimarySearch::confirm(Group& group, Server& server, std::uint64_t epoch) {
 void PrimarySearch::ask_role(Server& server, bool pings, Asker::OnAnswers on_answers) {
   std::vector<Words> question = {{is_role_forbidden_ ? "HELLO" : "ROLE"}};
   if (pings) question.push_back({"PING"});
-  asker_.ask(server, question, [this, on_answers = std::move(on_answers)](auto answers) mutable {
+  owner_.ask(server, question, [this, on_answers = std::move(on_answers)](auto answers) mutable {
     if (answers) {
       resp::Value& reply = answers->front();
       is_role_forbidden_ |= reply.text.starts_with("NOPERM");

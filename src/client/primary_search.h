@@ -23,13 +23,13 @@ namespace banyan::client {
 class PrimarySearch {
  public:
   PrimarySearch(Loop& loop, const Deployment& deployment, ServerSet& servers, GroupTable& groups,
-                Roles& roles, Asker& asker)
+                Roles& roles, TopologyOwner& owner)
       : loop_(loop),
         deployment_(deployment),
         servers_(servers),
         groups_(groups),
         roles_(roles),
-        asker_(asker) {}
+        owner_(owner) {}
 
   // Adds a group to the table. It starts in doubt unless the origin is a single data server.
   Group& add_group(const Origin& origin);
@@ -58,7 +58,7 @@ class PrimarySearch {
   ServerSet& servers_;
   GroupTable& groups_;
   Roles& roles_;
-  Asker& asker_;
+  TopologyOwner& owner_;
   bool is_role_forbidden_ = false;  // to this user
 };
 

@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include "base/number.h"
+#include "base/password_file.h"
 #include "base/take_until.h"
 
 namespace banyan::client {
@@ -68,9 +69,34 @@ Result<> set_database(Deployment& out, Bytes text) {
 Result<> set_user(Deployment& out, Bytes text) {
   Bytes password = text;
   const Bytes user = take_until(password, ':');
-  if (text.find(':') == Bytes::npos) return fail("a user needs a password behind ':'");
+  const bool has_password = text.contains(':'), has_file = !out.password_file.empty();
+  if (!has_password && !has_file) return fail("a user needs a password behind ':'");
+  if (has_password && has_file) return fail("it has both a password and a password-file");
   TRY(out.login.user, decode(user));
   TRY(out.login.password, decode(password));
+  return {};
+}
+
+// Removes the parameters from the end of `rest`. A group may have a question mark in its name.
+Result<> take_parameters(Deployment& out, Bytes& rest) {
+  const std::size_t mark = rest.find('?');
+  if (mark == Bytes::npos || rest.find('=', mark) == Bytes::npos) return {};
+  Bytes parameters = rest.substr(mark + 1);
+  rest = rest.substr(0, mark);
+  while (!parameters.empty()) {
+    Bytes value = take_until(parameters, '&');
+    const Bytes name = take_until(value, '=');
+    std::string* const field = name == "password-file"            ? &out.password_file
+                               : name == "sentinel-password-file" ? &out.sentinel_password_file
+                               : name == "sentinel-user"          ? &out.sentinel_login.user
+                                                                  : nullptr;
+    if (field == nullptr)
+      return fail("its parameters may be password-file, sentinel-user and sentinel-password-file");
+    if (value.empty()) return fail(fmt::format("{} has no value", name));
+    TRY(*field, decode(value));
+  }
+  if (!out.sentinel_login.user.empty() && out.sentinel_password_file.empty())
+    return fail("sentinel-user needs sentinel-password-file");
   return {};
 }
 
@@ -101,10 +127,11 @@ Result<Deployment> parse(Bytes url) {
   const bool has_sentinels = scheme == "sentinel";
   out.is_cluster = scheme == "cluster";
   out.login.is_encrypted = out.sentinel_login.is_encrypted = base == "rediss";
-  if (const std::size_t at = rest.substr(0, rest.find('/')).rfind('@'); at != Bytes::npos) {
-    TRY_DO(set_user(out, rest.substr(0, at)));
-    rest.remove_prefix(at + 1);
-  }
+  const std::size_t at = rest.substr(0, rest.find('/')).rfind('@');
+  const Bytes login = rest.substr(0, at);
+  if (at != Bytes::npos) rest.remove_prefix(at + 1);
+  TRY_DO(take_parameters(out, rest));
+  if (at != Bytes::npos) TRY_DO(set_user(out, login));
   Bytes hosts = take_until(rest, '/');
   Origin& origin = out.origins.emplace_back();
   do {
@@ -129,10 +156,21 @@ Result<Deployment> parse_url(Bytes url) {
   return parsed;
 }
 
+Result<> read_password_files(Files& files, Deployment& deployment) {
+  if (!deployment.password_file.empty()) {
+    TRY(deployment.login.password, read_password(files, deployment.password_file));
+  }
+  if (!deployment.sentinel_password_file.empty()) {
+    TRY(deployment.sentinel_login.password,
+        read_password(files, deployment.sentinel_password_file));
+  }
+  return {};
+}
+
 bool have_same_login(const Deployment& first, const Deployment& second) {
   const Login &a = first.login, &b = second.login;
   return a.is_encrypted == b.is_encrypted && a.user == b.user && a.password == b.password &&
-         a.database == b.database;
+         a.database == b.database && first.password_file == second.password_file;
 }
 
 }  // namespace banyan::client

@@ -6,9 +6,12 @@
 //   redis+sentinel://s1[:port],s2/group[/database]       26379 without a port
 //   redis+cluster://node1[:port],node2
 //
-// Names and passwords may be percent-encoded; IPv6 addresses stand in brackets.
+// Names and passwords may be percent-encoded; IPv6 addresses stand in brackets. Except for a Unix
+// socket, a URL may end with parameters, which keep passwords out of it:
 //
-// Threads   A pure function.
+//   redis+sentinel://app@s1/group?password-file=/a&sentinel-user=ops&sentinel-password-file=/b
+//
+// Threads   None; the functions keep no state.
 #pragma once
 
 #include "client/deployment.h"
@@ -17,6 +20,9 @@ namespace banyan::client {
 
 // A deployment with one origin.
 Result<Deployment> parse_url(Bytes url);
+
+// Sets the passwords whose files the URL has named.
+Result<> read_password_files(Files& files, Deployment& deployment);
 
 // Whether two URLs agree in TLS, user, password and database, of which a Router has only one each.
 bool have_same_login(const Deployment& first, const Deployment& second);

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/version.h"
 #include "config/include_paths.h"
+#include "config/password_files.h"
 #include "config/server_options.h"
 #include "config/words.h"
 #include "options/parse.h"
@@ -162,6 +163,7 @@ Result<Loaded> load(Files& files, const CommandLine& command_line, ReadStdin rea
   if (const Result<> read = reader.read_text(command_line.options, "the command line"); !read)
     return std::unexpected(without_password(read.error(), command_line.options));
   TRY_DO(reader.finish(loaded.warnings));
+  TRY_DO(load_password_files(files, loaded.directory, loaded.settings));
   loaded.places = reader.places();
   return loaded;
 }

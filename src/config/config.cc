@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/glob.h"
 #include "base/text_file.h"
+#include "config/password_files.h"
 #include "config/rewrite.h"
 #include "config/typed_line.h"
 
@@ -152,6 +153,12 @@ Result<Config::Changes> Config::set(std::span<const NameAndValue> pairs, SetCont
 Result<> Config::check_effects(std::span<const Change> changes, const Settings& changed) {
   for (const Change& change : changes) {
     const Setting& setting = *change.setting;
+    if (const std::string file =
+            setting.has(Flag::sensitive) ? password_file_of(setting.name, changed) : "";
+        !file.empty())
+      loaded_.warnings.push_back(fmt::format(
+          "CONFIG SET: the next start takes {} from {} again, even after CONFIG REWRITE",
+          setting.name, file));
     if (setting.effect == Effect::full || is_default(setting, changed) ||
         to_text(setting, settings()) == to_text(setting, changed))
       continue;
@@ -201,7 +208,8 @@ std::move_only_function<Result<>(Files&) const> Config::rewriting(bool write_def
   const RewriteOptions options{.sentinel_mode = loaded_.sentinel,
                                .write_defaults = write_defaults,
                                .directory = loaded_.directory};
-  return [path = file(), settings = settings(), options](Files& files) -> Result<> {
+  return [path = file(), settings = without_passwords_of_files(settings()),
+          options](Files& files) -> Result<> {
     if (path.empty()) return fail("The server is running without a config file");
     std::string old_text;
     if (files.exists(path)) {

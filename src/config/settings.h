@@ -49,7 +49,7 @@ struct ActiveSite {
 struct Replication {
   std::string primary_host;  // empty = this node is a primary
   std::uint16_t primary_port = 0;
-  std::string primary_user, primary_password;
+  std::string primary_user, primary_password, primary_password_file;
   bool serve_stale_data = true, read_only = true, ignore_maxmemory = true, lazy_flush = false;
   bool ignore_disk_write_errors = false, announced = true;
   int priority = 100;  // 0 = never promote
@@ -119,7 +119,7 @@ struct RenamedCommand {
 };
 
 struct Security {
-  std::string password;
+  std::string password, password_file;
   std::string acl_file;
   PubsubDefault pubsub_default = PubsubDefault::reset_channels;
   std::uint64_t acl_log_length_max = 128;

@@ -55,6 +55,7 @@ struct Process {
   bool io_threads_do_reads = false;
   std::int64_t events_per_io_thread = 2;
   std::int64_t prefetch_batch_max = 16;
+  std::string described_settings;
   bool daemonize = false;
   Supervised supervised = Supervised::none;
   std::string pid_file;

@@ -40,6 +40,12 @@ constexpr Setting kTable[] = {
      .kind = integer<In<&Process::threads>>(0, 1024),
      .flags = kUnlisted,
      .summary = "The number of worker threads; 0 starts one for each processor core but one."},
+    {.name = "described-settings",
+     .kind = optional_text<In<&Process::described_settings>>(),
+     .summary =
+         "The names of the settings that come from the description of a deployment. `banyan "
+         "deploy` and the operator keep this list, so that they can reset a setting that was "
+         "removed from the description. The server only stores it."},
     {.name = "io-threads",
      .kind = integer<In<&Process::io_threads>>(1, 128),
      .flags = Flag::immutable,

@@ -43,6 +43,12 @@ constexpr Setting kTable[] = {
      .kind = optional_text<In<&Replication::primary_password>>(),
      .flags = Flag::sensitive,
      .summary = "The password with which a replica logs in to its primary."},
+    {.name = "masterauth-file",
+     .aliases = {{{"primaryauth-file"}}},
+     .kind = optional_text<In<&Replication::primary_password_file>>(),
+     .flags = Flag::immutable,
+     .summary = "A file whose first line is the value of `masterauth`, like `requirepass-file`. A "
+                "Sentinel uses it, with `masteruser`, for each group that has no `auth-pass`."},
     {.name = "replica-serve-stale-data",
      .aliases = {{{"slave-serve-stale-data"}}},
      .kind = boolean<In<&Replication::serve_stale_data>>(),

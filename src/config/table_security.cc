@@ -26,6 +26,12 @@ constexpr Setting kTable[] = {
      .kind = optional_text<In<&Security::password>>(),
      .flags = Flag::sensitive,
      .summary = "The password of the default user."},
+    {.name = "requirepass-file",
+     .kind = optional_text<In<&Security::password_file>>(),
+     .flags = Flag::immutable,
+     .summary =
+         "A file whose first line is the value of `requirepass`. It is read at the start and "
+         "on SIGHUP, and CONFIG REWRITE does not copy the password."},
     {.name = "aclfile",
      .kind = text<In<&Security::acl_file>>(),
      .flags = Flag::immutable,

@@ -105,7 +105,8 @@ std::string restore_bytes(Bytes text) {
 // Builds the tree from the parser's events. A handler stops the parser by returning false.
 class TreeBuilder final : public nlohmann::json::json_sax_t {
  public:
-  explicit TreeBuilder(bool is_disguised) : is_disguised_(is_disguised) {}
+  explicit TreeBuilder(bool is_disguised, bool is_foreign = false)
+      : is_disguised_(is_disguised), is_foreign_(is_foreign) {}
 
   Result<Value> build(Bytes text) && {
     const CountingIterator begin{text.data(), &taken_}, end{text.data() + text.size(), &taken_};
@@ -140,7 +141,8 @@ class TreeBuilder final : public nlohmann::json::json_sax_t {
   bool end_array() override { return add(close()); }
   bool end_object() override {
     Value map = close();
-    if (map.items.size() != 2 || map.items[0].text != "hex") return add(std::move(map));
+    if (is_foreign_ || map.items.size() != 2 || map.items[0].text != "hex")
+      return add(std::move(map));
     const std::optional<std::string> decoded = decode_hex(map.items[1].text);
     if (!decoded) return refuse("'hex' must have two hexadecimal digits for each byte");
     return add(Value::of_text(Value::Kind::bulk, *decoded));
@@ -159,8 +161,9 @@ class TreeBuilder final : public nlohmann::json::json_sax_t {
   }
 
   bool check_depth() {
-    return open_.size() <= kDepthMax ||
-           refuse(fmt::format("values are nested more than {} levels deep", kDepthMax));
+    const std::size_t most = is_foreign_ ? kForeignDepthMax : kDepthMax;
+    return open_.size() <= most ||
+           refuse(fmt::format("values are nested more than {} levels deep", most));
   }
 
   bool add(Value value) {
@@ -188,7 +191,7 @@ class TreeBuilder final : public nlohmann::json::json_sax_t {
     return closed;
   }
 
-  const bool is_disguised_;
+  const bool is_disguised_, is_foreign_;
   std::vector<Value> open_;  // the arrays and objects that are not closed yet, outermost first
   Value root_;
   std::size_t taken_ = 0;
@@ -203,6 +206,8 @@ Result<Value> read(Bytes text) {
   Result<Value> of_bytes = TreeBuilder(true).build(disguise_bytes(text));
   return of_bytes ? std::move(of_bytes) : std::move(value);  // the first has the true position
 }
+
+Result<Value> read_foreign(Bytes text) { return TreeBuilder(false, true).build(text); }
 
 const Value& member(const Value& object, Bytes name) {
   static const Value nothing;

@@ -23,6 +23,10 @@ namespace banyan::json {
 inline constexpr std::size_t kDepthMax = 8;
 
 Result<resp::Value> read(Bytes text);
+// For the documents of other programs, such as Kubernetes. They may be nested kForeignDepthMax
+// levels deep and must be UTF-8, and an object with the member "hex" is like any other.
+inline constexpr std::size_t kForeignDepthMax = 64;
+Result<resp::Value> read_foreign(Bytes text);
 
 // Returns the first member of that name, or a null value if there is none.
 const resp::Value& member(const resp::Value& object, Bytes name);

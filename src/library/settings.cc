@@ -35,9 +35,16 @@ client::Deployment Settings::complete() const {
   return out;
 }
 
+static ::banyan::Result<client::Deployment> read_url(std::string_view url) {
+  TRY(client::Deployment parsed, client::parse_url(url));
+  if (!parsed.password_file.empty() || !parsed.sentinel_password_file.empty())
+    return fail("server address: the library does not read password files; use Options::user()");
+  return parsed;
+}
+
 std::shared_ptr<Settings> make_settings(std::string_view url) {
   auto settings = std::make_shared<Settings>();
-  if (auto parsed = client::parse_url(url))
+  if (auto parsed = read_url(url))
     settings->deployment = *std::move(parsed);
   else
     settings->error = parsed.error().describe();
@@ -105,7 +112,7 @@ std::shared_ptr<Settings> make_ring(int places) {
 void add_member(Settings& ring, std::string_view url, int weight, std::string_view name) {
   const bool is_first = ring.deployment.origins.empty();
   if (!is_first && !ring.error.empty()) return;
-  auto parsed = client::parse_url(url);
+  auto parsed = read_url(url);
   if (!parsed || parsed->is_cluster || weight < 1 || weight > 10'000) {
     ring.error = !parsed ? parsed.error().describe()
                          : "a ring has servers and Sentinel groups, with weights from 1 to 10000";

@@ -22,6 +22,8 @@ struct Operation {
   TlsOptions tls = {};
   std::string acl_file = {};  // empty: the servers know the users
 
+  Duration drain = 0us;  // for so long after SIGTERM, the requests that have begun may end
+
   std::optional<Duration> slower_than = {};  // for the slow log, which is off without it
   bool coalesces = true;  // busy workers may sleep briefly, so that requests share a turn
 

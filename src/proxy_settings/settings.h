@@ -40,6 +40,7 @@ struct Pool {
   std::optional<topology::Tag> tag = {};  // of --hash-tag
   Duration timeout = 0us;                 // of a request; 0: none
   std::string password = {};              // that clients have to give; empty: none
+  std::string password_file = {};         // that `password` is read from at the start
   bool connects_early = false;            // before the first request
   client::ReadFrom reads = client::ReadFrom::primary;
   std::vector<std::string> readers = {};  // the users that `reads` is for; empty: all

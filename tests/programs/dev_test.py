@@ -38,6 +38,27 @@ def check_life(nodes: Nodes, server: str) -> None:
     assert dev(nodes, "status")[0] == 1
 
 
+def test_dev_up_runs_a_description_and_follows_its_changes(nodes: Nodes):
+    if not server_path().with_name("banyan-deploy").exists():
+        raise Skip("banyan-deploy is not built")
+    file, port = nodes.folder / "shop.yaml", free_ports(2)
+    text = f"name: shop\nmachines: [a, b, c]\nport: {port}\nsentinelPort: {port + 1}\ncopies: 2\n"
+    try:
+        for more in ("", "settings: {timeout: 900}\n"):
+            file.write_text(text + more)
+            code, output = dev(nodes, "up", "--file", file, "--server", server_path())
+            assert code == 0 and "The servers are as described." in output, output
+        assert "Setting timeout" in output and "Join" not in output, output
+        code, output = dev(nodes, "status")
+        assert code == 0 and output.count("running") == 5, output
+    finally:
+        code, output = dev(nodes, "down")
+    assert code == 0 and output.count("stopped") == 5, output
+
+
+test_dev_up_runs_a_description_and_follows_its_changes.limit_s = 120
+
+
 def pids(output: str) -> list[str]:
     return [line.split()[2] for line in output.splitlines() if line.startswith("node")]
 

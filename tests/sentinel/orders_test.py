@@ -37,6 +37,12 @@ def test_a_restored_backup_replaces_the_data_of_the_replicas(nodes: Nodes):
     wait_saved(group.data[1], "spoilt")
 
 
+def test_a_sentinel_obeys_shutdown(nodes: Nodes):
+    sentinel = Group(nodes).sentinels[0]
+    sentinel.client().send("SHUTDOWN")
+    assert sentinel.process.wait(20) == 0
+
+
 def test_a_saved_snapshot_becomes_the_data_of_the_group_as_the_manual_says(nodes: Nodes):
     group = Group(nodes, down_ms=60000, lines=PATIENT, **NO_LEASES, **{"replica-priority": 0})
     fill(nodes, group, "key")

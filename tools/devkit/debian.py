@@ -4,10 +4,10 @@ import subprocess
 from dataclasses import replace
 from pathlib import Path
 
-from . import builds, packages, process_tests
+from . import builds, image, packages, process_tests
 from .common import BUILD, ROOT, DevError, Tally, run, say
 from .programs import parser
-from .schedule import Schedule, total_of
+from .schedule import Lane, Schedule, total_of
 
 FOLDER = BUILD / "packages"
 
@@ -34,7 +34,10 @@ def make(number: int, folder: Path) -> list[Path]:
 
 
 def package_command(words: list[str]) -> int:
-    options = parser("package", "Builds the Debian packages banyan and libbanyan-dev.")
+    options = parser("package", "Builds the Debian packages banyan and libbanyan-dev, a container "
+                                "image, and the files that install the operator.")
+    options.add_argument("--image", default=image.default_name(),
+                         help="the name of the image, with the registry that it will be in")
     options.add_argument("--prove", action="store_true",
                          help="then try them on bare systems of Debian 12 (root; some minutes)")
     options.add_argument("--filter", default="", help="only proofs with this in their name")
@@ -43,14 +46,14 @@ def package_command(words: list[str]) -> int:
         tally = prove(chosen.filter)
         say(tally.line())
         return 1 if tally.failed else 0
-    made = make_current()
+    made = make_current(chosen.image)
     say(f"To install it: sudo apt install ./{made[0].relative_to(ROOT)}")
     return 0
 
 
-def make_current() -> list[Path]:
+def make_current(image_name: str) -> list[Path]:
     packages.install("run", "package")
-    made = make(revision(), FOLDER)
+    made = make(revision(), FOLDER) + image.make(BUILD / "release/bin", FOLDER, image_name)
     for path in made:
         say(str(path.relative_to(ROOT)))
     return made
@@ -58,12 +61,14 @@ def make_current() -> list[Path]:
 
 def prove(wanted: str) -> Tally:
     """Builds the packages and runs the proofs with `wanted` in their names."""
-    make_current()
-    packages.install("prove")
+    make_current(image.default_name())
+    packages.install("prove", "kubernetes")
     make(revision() - 1, FOLDER / "previous")  # to upgrade from
     tests = process_tests.discover(sorted(ROOT.glob("tests/packages/*_proof.py")), wanted)
     env = {"BANYAN_PACKAGES": str(FOLDER)}
     jobs = [process_tests.job_of(test, "proofs", env) for test in tests]
+    # A Kubernetes takes both cores of a small machine, and its proofs time the requests.
+    jobs = [replace(job, lane=Lane.last) if "kubernetes" in job.name else job for job in jobs]
     total = total_of(Schedule(jobs, {}, waiting_max=2).run())
     total.failures = [replace(each, case=each.name) for each in total.failures]
     return total

@@ -6,7 +6,8 @@ import signal
 from collections.abc import Callable
 from pathlib import Path
 
-from . import builds, cluster_demos, demos, packages, penetration, proxy_demo, restore_demo, sites
+from . import builds, cluster_demos, demos, kubernetes_demo, packages, penetration, proxy_demo
+from . import restore_demo, sites
 from .cluster import Cluster
 from .common import DevError
 from .group import Group
@@ -24,12 +25,15 @@ def demo_command(words: list[str]) -> int:
     options = argparse.ArgumentParser(prog="./dev demo", description=__doc__)
     options.add_argument("name", help="; ".join(
         f"{kind}: " + ", ".join(f"{name} ({str(demo.__doc__).split('.')[0]})"
-                                for name, demo in each.items()) for kind, each in known.items()))
+                                for name, demo in each.items()) for kind, each in known.items()
+    ) + "; kubernetes (a cluster under the operator; it needs root)")
     options.add_argument("--cluster", action="store_true", help="of a cluster")
     options.add_argument("--quorum", action="store_true",
                          help="with repl-ack-mode quorum: a majority confirms each write")
     options.add_argument("--server", type=Path, help="another program; nothing is built then")
     chosen = options.parse_args(words)
+    if chosen.name == "kubernetes":
+        return kubernetes_demo.run_demo(chosen.server)
     without_cluster = demos.DEMOS | proxy_demo.DEMOS | known["of one server"] | sites.DEMOS
     is_cluster = chosen.cluster or chosen.name not in without_cluster
     kinds: dict[str, Callable] = cluster_demos.DEMOS if is_cluster else without_cluster

@@ -3,9 +3,9 @@ import argparse
 import os
 from pathlib import Path
 
-from . import builds, packages, proxies
+from . import builds, described, packages, proxies
 from .cluster import Cluster
-from .common import ROOT, DevError, say
+from .common import ROOT, DevError, run, say
 from .dashboard import Dashboard
 from .group import NAME, SENTINELS_ABOVE, Group, Member
 from .sites import Sites
@@ -64,7 +64,13 @@ def up_command(words: list[str]) -> int:
     options.add_argument("--port-base", type=int,
                          help="the first node's port (6400; of a cluster 6500, of sites 6600)")
     options.add_argument("--server", type=Path, help="another program; nothing is built then")
+    options.add_argument("--file", type=Path,
+                         help="instead, the deployment of this description, as in examples/")
     chosen = options.parse_args(words)
+    if chosen.file:
+        if chosen.cluster or chosen.sites or chosen.proxy or chosen.port_base:
+            raise DevError("with --file, the description says what runs and on which ports")
+        return up_described(chosen.file, chosen.server)
     if chosen.sites:
         if chosen.cluster or chosen.proxy:
             raise DevError("--sites takes neither --cluster nor --proxy")
@@ -145,6 +151,24 @@ def up_sites(base: int, server: Path | None) -> int:
     return 0
 
 
+def up_described(file: Path, server: Path | None) -> int:
+    """Run again after an edit of the file, it changes what runs."""
+    if not server:
+        packages.install("run")
+        builds.build("release", described.PROGRAMS)
+    deployment = described.Described(file, VAR / "described" / file.stem,
+                                     (server or SERVER).absolute().parent)
+    deployment.install()
+    code = run(deployment.words("apply", "--yes"))
+    say(f"Logs: {deployment.folder}/*/data/*/server.log. Stop with ./dev down")
+    return code
+
+
+def described_units() -> list[described.Unit]:
+    return [unit for folder in sorted(VAR.glob("described/*"))
+            for unit in described.started_in(folder) if unit.pid()]
+
+
 def all_proxies() -> list[proxies.Proxy]:
     return proxies.in_front(VAR) + proxies.in_front(VAR, "cluster-")
 
@@ -161,6 +185,8 @@ def report_others() -> None:
 
 def down_command(_: list[str]) -> int:
     """Proxies first, then Sentinels and replicas: they would replace a primary."""
+    for unit in described_units():
+        say(f"{unit.name} on {unit.machine.name}: stopped (pid {unit.stop()})")
     members: list[Member] = [*all_dashboards(), *all_proxies(), *Sites(VAR).members,
                              *reversed(Cluster(VAR).members), *reversed(Group(VAR).members)]
     for member in [each for each in members if each.folder.exists()] or members[-3:]:
@@ -175,7 +201,9 @@ def status_command(_: list[str]) -> int:
     kinds: list[Cluster | Sites] = [Cluster(VAR), Sites(VAR)]
     others = [each for each in kinds if any(member.pid() for member in each.members)]
     is_well = all([each.report() for each in others])
-    if not others or any(member.pid() for member in group.members):
+    for unit in (units := described_units()):
+        say(f"{unit.name} on {unit.machine.name}: running (pid {unit.pid()})")
+    if not (others or units) or any(member.pid() for member in group.members):
         is_well = group.report() and is_well
     report_others()
     return 0 if is_well else 1

@@ -9,7 +9,7 @@ RENDERER = "banyan-render-docs"
 PRESET = "checked"  # of the check, since the tests need that build anyway
 PAGES = {"commands": ROOT / "docs/commands.md", "settings": ROOT / "docs/settings.md",
          "client": ROOT / "src/client/command_table.inc",
-         "proxy": ROOT / "src/programs/proxy/core/command_table.inc"}
+         "proxy": ROOT / "src/users/catalog/command_table.inc"}
 
 
 def render(preset: str) -> dict[str, str]:

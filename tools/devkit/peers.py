@@ -12,7 +12,7 @@ PACKAGES = {
     "valkey": ["valkey-server=9.1"],
     "seaweedfs": ["seaweedfs=4.18"],
     "kubernetes": ["kubernetes-server=1.34", "kubernetes-node=1.34", "kubernetes-client=1.34",
-                   "coredns"],
+                   "coredns", "kubernetes-helm"],
 }
 
 

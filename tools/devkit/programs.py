@@ -11,7 +11,7 @@ from . import builds
 from .common import BUILD, CPUS, ROOT, DevError, run, say
 
 SIM_SEEDS = 200  # of each world, in ./dev test --all
-FEWER_SEEDS = {"dashboard": 25}  # in its place
+FEWER_SEEDS = {"dashboard": 25, "operator": 24}  # in its place
 SEARCH_MODES = ["sentinel", "leases", "cluster"]
 CHAOS_PROGRAMS = ["banyan", "banyan-server", "banyan-proxy", "banyan-dashboard", "banyan-relay",
                   "banyan-backup", "banyan-client-driver"]

@@ -31,7 +31,7 @@ DATA = {"docs/proxy/applications.md": {"proxy"},
         "web/": {"dashboard"}, "packaging/": {"packages", "proxy"}, "dev": {"programs"},
         "tools/devkit/": {"programs"}, "tools/install": {"programs"},
         "tests/clients/": {"interop", "proxy", "chaos"}, "tests/chaos/": {"chaos", "quorum"},
-        "docs/promises.md": {"chaos"}}
+        "docs/promises.md": {"chaos"}, "examples/": {"deploy", "programs"}}
 
 
 @dataclass

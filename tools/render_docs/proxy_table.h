@@ -1,4 +1,4 @@
-// The table by which a proxy checks the rights of users, programs/proxy/core/command_table.inc: of
+// The table by which a proxy checks the rights of users, users/catalog/command_table.inc: of
 // each command, what ACL rules and key specs say.
 #pragma once
 

@@ -15,6 +15,8 @@
 #include "programs/banyan/command_line.h"
 #include "programs/check/arguments.h"
 #include "programs/dashboard/command_line.h"
+#include "programs/deploy/command_line.h"
+#include "programs/operator/command_line.h"
 #include "programs/proxy/command_line.h"
 #include "programs/relay/command_line.h"
 
@@ -23,9 +25,10 @@ namespace {
 using namespace banyan;
 
 std::vector<options::Program> installed_programs() {
-  return {front::describe_program(),  config::describe_program(),    check::describe_program(),
-          proxy::describe_program(),  dashboard::describe_program(), relay::describe_program(),
-          backup::describe_program(), backup::describe_restore()};
+  return {front::describe_program(),     config::describe_program(),    check::describe_program(),
+          proxy::describe_program(),     dashboard::describe_program(), relay::describe_program(),
+          backup::describe_program(),    backup::describe_restore(),    deploy::describe_program(),
+          kubernetes::describe_program()};
 }
 
 std::string completion() {

@@ -172,9 +172,10 @@ void take_shared(std::span<const CommandSpec> from, std::vector<CommandSpec>& in
 // ones.
 std::vector<CommandSpec> shared_commands() {
   std::vector<CommandSpec> result;
-  for (const Family& family : {acl_commands(), client_commands(), command_commands(),
-                               connection_commands(), info_commands(), persistence_commands(),
-                               replication_commands(), dispatch::pubsub_commands()})
+  for (const Family& family :
+       {acl_commands(), client_commands(), command_commands(), connection_commands(),
+        info_commands(), persistence_commands(), replication_commands(), shutdown_commands(),
+        dispatch::pubsub_commands()})
     take_shared(family, result);
   static std::list<std::vector<CommandSpec>> parts;
   for (CommandSpec& spec : result) {

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/overloaded.h"
+#include "base/password_file.h"
 #include "node/clients/worker.h"
 #include "protocols/sentinel/conf_lines.h"
 
@@ -20,9 +21,15 @@ Result<> SentinelDriver::start() {
   TRY(sentinel::Configuration configuration, sentinel::read_lines(config.settings().sentinel));
   TRY_DO(check_scripts(config.settings().sentinel));
   if (configuration.run_id.empty()) configuration.run_id = random_hex(node_.env(), 40);
+  if (!configuration.password_file.empty()) {
+    TRY_IN(configuration.password, read_password(node_.env().files(), configuration.password_file),
+           "sentinel-pass-file");
+  }
   sentinel_ =
       std::make_unique<sentinel::Sentinel>(configuration, random_seed(node_.env()), now(), sign_);
   sentinel_->serve_at(node_.replication_port(), config.settings().security.password);
+  if (const auto& login = config.settings().replication; !login.primary_password_file.empty())
+    sentinel_->log_in_with(login.primary_user, login.primary_password);
 
   if (config.file().empty())
     return fail("Sentinel needs config file on disk to save state. Exiting...");

@@ -319,11 +319,13 @@ Result<> take_servers(Variables& given) {
     servers.sentinel_login.user = given.sentinels.user;
     servers.sentinel_login.password = given.sentinels.password;
   }
+  std::string url = given.url;
+  if (!servers.password_file.empty() || !servers.sentinel_password_file.empty())
+    url.resize(url.rfind('?'));
   told.servers = std::move(servers);
-  told.servers_name = given.url;
-  if (const std::size_t login_end = given.url.rfind('@'); login_end != Bytes::npos)
-    told.servers_name =
-        given.url.substr(0, given.url.find("://") + 3) + given.url.substr(login_end + 1);
+  told.servers_name = url;
+  if (const std::size_t login_end = url.rfind('@'); login_end != Bytes::npos)
+    told.servers_name = url.substr(0, url.find("://") + 3) + url.substr(login_end + 1);
   return {};
 }
 

@@ -7,6 +7,7 @@
 #include <thread>
 
 #include "changes/sources/sentinel_check.h"
+#include "client/url.h"
 #include "curl/client.h"
 #include "net/kernel_env.h"
 #include "options/options_file.h"
@@ -50,10 +51,15 @@ void stop_on_signals(Env& env, Console& console) {
     });
 }
 
-int run(const std::string& program, const CommandLine& told) {
+int run(const std::string& program, CommandLine told) {
   net::KernelEnv env;
   Console console(program);
   env.set_http_client_factory(curl::make_client);
+  if (told.servers)
+    if (const Result<> read = client::read_password_files(env.files(), *told.servers); !read) {
+      console.say(read.error().describe());
+      return 2;
+    }
   if (told.servers && told.servers->login.is_encrypted)
     if (const Result<> set = env.set_client_tls(told.tls, {.is_checked = told.checks_tls_names});
         !set) {

@@ -19,6 +19,8 @@ struct Known {
 constexpr Known kKnown[] = {
     {"server", "run a server: banyan server /etc/banyan/banyan.conf"},
     {"sentinel", "run a Sentinel, which replaces a primary that fails"},
+    {"deploy", "set up and change a group or a cluster from one file"},
+    {"operator", "do the same on Kubernetes"},
     {"check", "verify and repair data files"},
     {"proxy", "run a proxy in front of many servers"},
     {"dashboard", "run a web page about servers"},

@@ -6,8 +6,8 @@
 
 #include "base/number.h"
 #include "client/url.h"
+#include "operations/answers.h"
 #include "options/parse.h"
-#include "programs/dashboard/core/answers.h"
 #include "programs/dashboard/store/store_place.h"
 
 namespace banyan::dashboard {

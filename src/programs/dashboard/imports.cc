@@ -6,7 +6,7 @@
 #include <map>
 
 #include "json/reader.h"
-#include "programs/dashboard/core/answers.h"
+#include "operations/answers.h"
 #include "proxy_settings/nutcracker_file.h"
 #include "topology/placement.h"
 

@@ -5,6 +5,7 @@
 #include <cstdio>
 
 #include "base/text_file.h"
+#include "client/url.h"
 #include "curl/client.h"
 #include "net/kernel_env.h"
 #include "options/options_file.h"
@@ -53,6 +54,7 @@ void log_line(const std::string& line) {
 Result<int> serve(CommandLine told) {
   net::KernelEnv env;
   env.set_http_client_factory(curl::make_client);
+  TRY_DO(client::read_password_files(env.files(), told.servers));
   TRY(std::vector<std::uint32_t> owners, import_servers(env.files(), told));
   TRY(std::vector<User> users, find_users(env.files(), told));
   TRY(Audit audit, Audit::open(env, told.audit_file));

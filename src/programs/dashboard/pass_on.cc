@@ -1,8 +1,8 @@
 #include <fmt/format.h>
 
 #include "http/json_post.h"
+#include "operations/answers.h"
 #include "programs/dashboard/api.h"
-#include "programs/dashboard/core/answers.h"
 
 namespace banyan::dashboard {
 namespace {

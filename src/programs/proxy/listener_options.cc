@@ -90,6 +90,11 @@ Result<> set_password(Pool& pool, const Given& given) {
   return {};
 }
 
+Result<> set_password_file(Pool& pool, const Given& given) {
+  pool.password_file = given.value();
+  return {};
+}
+
 Result<> set_hash_tag(Pool& pool, const Given& given) {
   const std::string& marks = given.value();
   if (marks.size() != 2) return given.refuse("expected two characters, such as {}");
@@ -249,7 +254,10 @@ Result<> complete_listener(Pool& pool) {
   client::Deployment& servers = pool.servers;
   TRY_DO(check_sites(pool));
   servers.login.asks_for_zone = !servers.zone.empty();
-  if (!servers.sentinel_login.user.empty() && servers.sentinel_login.password.empty())
+  if (!pool.password.empty() && !pool.password_file.empty())
+    return fail("--password and --password-file exclude each other");
+  if (!servers.sentinel_login.user.empty() && servers.sentinel_login.password.empty() &&
+      servers.sentinel_password_file.empty())
     return fail("--sentinel-user needs --sentinel-password");
   if (pool.tag) {
     if (servers.placement == nullptr)
@@ -308,6 +316,10 @@ options::Section basic_options(Listeners& listeners) {
            .help = "The password that clients of the preceding --listen must send with AUTH.",
            .set = for_last_pool(pools, set_password),
            .is_secret = true},
+          {.name = "--password-file",
+           .value = "FILE",
+           .help = "A file whose first line is that password.",
+           .set = for_last_pool(pools, set_password_file)},
           {.name = "--workers",
            .value = "N",
            .help = "The number of threads that serve clients. The default is 1.",

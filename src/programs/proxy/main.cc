@@ -3,6 +3,8 @@
 
 #include <cstdio>
 
+#include "base/password_file.h"
+#include "client/url.h"
 #include "net/kernel_env.h"
 #include "options/options_file.h"
 #include "options/passwords.h"
@@ -16,6 +18,16 @@
 #include "programs/proxy/operation_options.h"
 #include "programs/proxy/succession.h"
 #include "programs/proxy/tls.h"
+
+static banyan::Result<> read_pool_passwords(banyan::Files& files,
+                                            banyan::proxy::Settings& settings) {
+  for (banyan::proxy::Pool& pool : settings.pools) {
+    TRY_DO(banyan::client::read_password_files(files, pool.servers));
+    if (pool.password_file.empty()) continue;
+    TRY(pool.password, banyan::read_password(files, pool.password_file));
+  }
+  return {};
+}
 
 int main(int argc, char** argv) {
   using namespace banyan;
@@ -41,6 +53,10 @@ int main(int argc, char** argv) {
     fmt::print("{}", options::answer(proxy::describe_program(), told->request));
     return 0;
   }
+  if (const Result<> read = read_pool_passwords(files, told->settings); !read) {
+    fmt::print(stderr, "banyan-proxy: {}\n", read.error().describe());
+    return 2;
+  }
   told->settings.operation = *operation;
   proxy::Succession::Link predecessor = proxy::Succession::find_predecessor();
   net::KernelEnv env;
@@ -51,7 +67,7 @@ int main(int argc, char** argv) {
       [](const std::string& text) { fmt::print(stderr, "banyan-proxy: {}\n", text); });
   succession.inherit();
   for (const Signal signal : {Signal::terminate, Signal::interrupt})
-    env.on_signal(signal, [&env] { env.stop(0); });
+    env.on_signal(signal, [&] { succession.end(operation->drain); });
   env.on_signal(Signal::hang_up, [&env, &settings = told->settings] {
     if (const Result<> read = proxy::configure_tls(env, settings); !read)
       fmt::print(stderr, "banyan-proxy: the certificates stay: {}\n", read.error().describe());

@@ -67,7 +67,7 @@ class Service {
   Result<> start() {
     os::let_signals_change_log_level(options_.log_level, kLogLevelMax);
     if (!options_.log_file.empty()) TRY_DO(env_.set_log_file(options_.log_file));
-    env_.on_signal(Signal::terminate, [this] { env_.stop(0); });
+    env_.on_signal(Signal::terminate, [this] { succession_.end(operation_.drain); });
     env_.on_signal(Signal::interrupt, [this] { env_.stop(1); });
     env_.on_signal(Signal::hang_up, [this] { reload(); });
     seen_ = read_ = last_written();

@@ -39,6 +39,14 @@ options::Setter store_threshold(std::optional<Duration>& threshold) {
   };
 }
 
+options::Setter store_drain(Duration& drain) {
+  return [&drain](const Given& given) -> Result<> {
+    TRY(const std::int64_t ms, given.number(0, 3'600'000));
+    drain = ms * 1ms;
+    return {};
+  };
+}
+
 options::Setter store_peer_certificate(PeerCertificate& demand) {
   return [&demand](const Given& given) -> Result<> {
     constexpr std::array<Bytes, 3> kWays = {"no", "optional", "yes"};  // in the order of the enum
@@ -88,6 +96,11 @@ options::Section operation_options(Operation& operation) {
                .help = "Record requests that take longer than this many microseconds, for SLOWLOG "
                        "to show. The slow log is off without this option.",
                .set = store_threshold(operation.slower_than)},
+              {.name = "--drain",
+               .value = "MS",
+               .help = "On SIGTERM, close each client's connection only when it has no request in "
+                       "progress, and exit after this many milliseconds at the latest.",
+               .set = store_drain(operation.drain)},
               {.name = "--no-coalescing",
                .help = "Never delay a request. By default, a worker with many busy clients sleeps "
                        "for about 0.1 ms between its turns, which saves processor time.",

@@ -156,6 +156,15 @@ void Succession::hand_over() {
       });
 }
 
+// The clients leave as they would for a successor, but their connections are closed.
+void Succession::end(Duration drain) {
+  if (drain == 0us || has_successor_) return env_.stop(0);
+  has_successor_ = true;  // no other one may be started, and a second signal ends the wait
+  end_link();
+  env_.main_loop().call_after(drain, [this] { env_.stop(0); });
+  proxy_.hand_over([](const std::string&, std::unique_ptr<Stream>) {}, [this] { env_.stop(0); });
+}
+
 void Succession::stay_with_encrypted() {
   end_link();  // the successor may be replaced in its turn
   leaving_.clear();

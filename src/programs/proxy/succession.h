@@ -42,6 +42,9 @@ class Succession final : private net::Source {
   void inherit();
   // This process serves: a predecessor's clients may come.
   void begin();
+  // Ends the process. Until `drain` has passed, clients may finish the requests that they have
+  // sent.
+  void end(Duration drain);
   bool has_successor() const { return has_successor_; }
 
  private:

@@ -6,6 +6,7 @@
 #include "changes/json_output.h"
 #include "changes/redis_output.h"
 #include "changes/sources/sentinel_check.h"
+#include "client/url.h"
 #include "net/kernel_env.h"
 #include "options/options_file.h"
 #include "options/passwords.h"
@@ -84,7 +85,7 @@ int main(int argc, char** argv) {
   os::KernelFiles files;
   const std::vector<std::string> arguments(argv + 1, argv + argc);
   const auto words = options::with_options_file(files, arguments);
-  const Result<CommandLine> told =
+  Result<CommandLine> told =
       words ? relay::parse_command_line(*words) : std::unexpected(words.error());
   if (!told) {
     fmt::print(stderr, "{}",
@@ -94,6 +95,12 @@ int main(int argc, char** argv) {
   if (told->request != options::Request::run) {
     fmt::print("{}", options::answer(relay::describe_program(), told->request));
     return 0;
+  }
+  Result<> read = client::read_password_files(files, told->source);
+  if (read && told->target) read = client::read_password_files(files, *told->target);
+  if (!read) {
+    say(read.error().describe());
+    return 2;
   }
   net::KernelEnv env;
   if (told->source.login.is_encrypted || (told->target && told->target->login.is_encrypted)) {

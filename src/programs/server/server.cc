@@ -354,7 +354,10 @@ void Server::handle_signals() {
     if (!shutdown_.insist()) end("SIGINT", settings().process.shutdown_on_sigint);
   });
   // A terminal that closes ends no server.
-  env_.on_signal(Signal::hang_up, [this] { reload_certificates(); });
+  env_.on_signal(Signal::hang_up, [this] {
+    reload_certificates();
+    reload_passwords();
+  });
 }
 
 // The main loop's share of background work; true when there is more at once.

@@ -98,6 +98,7 @@ class Server final : public Node {
   void add_tls_hooks();
   Result<> load_certificates(const config::Settings& settings);
   void reload_certificates();
+  void reload_passwords();
   void watch_certificates();
   void add_file_hooks();
   void add_process_hooks();

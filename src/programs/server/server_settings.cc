@@ -1,5 +1,6 @@
 // What makes a changed setting take effect: the hooks of config::Config. They run alone on the
 // node, on the main loop's thread (config_commands.cc sees to it).
+#include "config/password_files.h"
 #include "node/admin/user_changes.h"
 #include "node/cluster/cluster_driver.h"
 #include "node/replication/quorum_group.h"
@@ -88,6 +89,21 @@ void Server::reload_certificates() {
   if (const Result<> configured = load_certificates(settings()); !configured)
     return logger_.warning("The TLS certificates were not reloaded: {}", configured.error().text());
   logger_.notice("TLS certificates reloaded");
+}
+
+// A Sentinel reads its files only at the start, since it has no CONFIG SET.
+void Server::reload_passwords() {
+  const auto changes = config::changed_passwords(env_.files(), settings());
+  if (config_.is_sentinel() || (changes && changes->empty())) return;
+  if (!changes)
+    return logger_.warning("The passwords were not reloaded: {}", changes.error().text());
+  const node::Worker::Inside inside(main_worker());
+  main_worker().dispatcher().change_alone([&] {
+    if (const auto set = config_.set(*changes); !set)
+      return logger_.warning("The passwords were not reloaded: {}", set.error().text());
+    (void)config_.take_warnings();  // they say that the files count, which they just did
+    logger_.notice("Passwords reloaded");
+  });
 }
 
 void Server::add_network_hooks() {

@@ -221,9 +221,13 @@ std::optional<Result<>> set_general(Configuration& into, Bytes any_case, const s
   if (name == "announce-hostnames") return read(into.announces_hostnames, parse_yes_no(value));
   if (name == "deny-scripts-reconfig")
     return read(into.denies_scripts_reconfig, parse_yes_no(value));
+  if (name == "sentinel-pass" || name == "sentinel-pass-file") {  // each replaces the other
+    into.password = name == "sentinel-pass" ? value : "";
+    into.password_file = name == "sentinel-pass" ? "" : value;
+    return Result<>{};
+  }
   std::string* text = name == "announce-ip"     ? &into.announced.host
                       : name == "sentinel-user" ? &into.user
-                      : name == "sentinel-pass" ? &into.password
                                                 : nullptr;
   if (!text) return std::nullopt;
   *text = value;
@@ -260,7 +264,10 @@ std::vector<RawLine> write_lines(const Configuration& configuration) {
   if (configuration.announces_hostnames) add("announce-hostnames", "yes");
   add("deny-scripts-reconfig", configuration.denies_scripts_reconfig ? "yes" : "no");
   if (!configuration.user.empty()) add("sentinel-user", configuration.user);
-  if (!configuration.password.empty()) add("sentinel-pass", configuration.password);
+  if (!configuration.password_file.empty())
+    add("sentinel-pass-file", configuration.password_file);
+  else if (!configuration.password.empty())
+    add("sentinel-pass", configuration.password);
   for (const GroupConfiguration& group : configuration.groups) write_group(group, lines);
   return lines;
 }

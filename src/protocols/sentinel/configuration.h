@@ -57,6 +57,7 @@ struct Configuration {
   bool resolves_hostnames = false, announces_hostnames = false;
   bool denies_scripts_reconfig = true;
   std::string user{}, password{};  // for other Sentinels
+  std::string password_file{};     // if it is set, the driver reads `password` from it
   std::vector<GroupConfiguration> groups{};
   bool operator==(const Configuration&) const = default;
 };

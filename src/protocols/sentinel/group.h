@@ -226,8 +226,9 @@ struct Self {
   Address announced{};
   int listening_port = 26379;
   bool resolves_hostnames = false, announces_hostnames = false;
-  std::string user{}, password{};  // for other Sentinels
-  std::string own_password{};      // that our clients need
+  std::string user{}, password{};                // for other Sentinels
+  std::string own_password{};                    // that our clients need
+  std::string server_user{}, server_password{};  // for the groups that have no login of their own
   Periods periods{};
   // A vote is sent only when a restart cannot make us contradict it. With leases it must not be
   // forgotten either: there only a disk that takes nothing is an excuse, since we could not start.

@@ -149,6 +149,8 @@ struct Login {
 };
 
 Login login_at(const Group& group, const Peer& peer, const Self& self) {
+  if (peer.is_data() && group.settings.auth_pass.empty())
+    return {self.server_user, self.server_password};
   if (peer.is_data()) return {group.settings.auth_user, group.settings.auth_pass};
   if (self.password.empty()) return {{}, self.own_password};
   return {self.user, self.password};

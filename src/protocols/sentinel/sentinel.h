@@ -62,6 +62,11 @@ class Sentinel {
     self_.listening_port = port;
     self_.own_password = std::move(password);
   }
+  // The login for the servers of all groups that have no `auth-pass`.
+  void log_in_with(std::string user, std::string password) {
+    self_.server_user = std::move(user);
+    self_.server_password = std::move(password);
+  }
   // The clock that the times of groups and peers use.
   AwakeInstant awake_now() const { return clock_.now(); }
   std::optional<AwakeInstant> tilted_at() const { return tilted_at_; }

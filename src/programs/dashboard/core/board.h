@@ -11,9 +11,9 @@
 #include <string>
 
 #include "json/writer.h"
+#include "operations/survey.h"
 #include "programs/dashboard/core/activity.h"
 #include "programs/dashboard/core/history.h"
-#include "programs/dashboard/core/survey.h"
 #include "programs/dashboard/core/verdict.h"
 
 namespace banyan::dashboard {

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "programs/dashboard/core/slot_ranges.h"
+#include "operations/slot_ranges.h"
 
 namespace banyan::dashboard {
 namespace {

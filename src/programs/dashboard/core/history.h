@@ -10,7 +10,7 @@
 #include <map>
 #include <string>
 
-#include "programs/dashboard/core/survey.h"
+#include "operations/survey.h"
 
 namespace banyan::dashboard {
 

@@ -4,7 +4,7 @@
 // Threads   None; pure functions.
 #pragma once
 
-#include "programs/dashboard/core/plan.h"
+#include "operations/plan.h"
 
 namespace banyan::dashboard {
 

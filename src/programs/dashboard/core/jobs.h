@@ -13,7 +13,7 @@
 #include <deque>
 #include <string>
 
-#include "programs/dashboard/core/plan.h"
+#include "operations/plan.h"
 
 namespace banyan::dashboard {
 

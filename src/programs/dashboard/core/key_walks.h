@@ -11,8 +11,8 @@
 #include <functional>
 #include <memory>
 
-#include "programs/dashboard/core/caller.h"
-#include "programs/dashboard/core/survey.h"
+#include "operations/caller.h"
+#include "operations/survey.h"
 
 namespace banyan::dashboard {
 

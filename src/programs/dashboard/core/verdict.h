@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "programs/dashboard/core/survey.h"
+#include "operations/survey.h"
 
 namespace banyan::dashboard {
 

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "programs/dashboard/core/slot_ranges.h"
+#include "operations/slot_ranges.h"
 
 namespace banyan::dashboard::slots {
 namespace {

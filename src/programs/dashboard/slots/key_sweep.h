@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "programs/dashboard/core/caller.h"
+#include "operations/caller.h"
 
 namespace banyan::dashboard::slots {
 

@@ -18,8 +18,8 @@
 #include <string>
 #include <vector>
 
-#include "programs/dashboard/core/caller.h"
-#include "programs/dashboard/core/survey.h"
+#include "operations/caller.h"
+#include "operations/survey.h"
 #include "programs/dashboard/store/store.h"
 #include "topology/slot_map.h"
 

@@ -5,7 +5,7 @@
 
 #include "base/take_until.h"
 #include "changes/redis_output.h"
-#include "programs/dashboard/core/slot_ranges.h"
+#include "operations/slot_ranges.h"
 #include "topology/slot_map.h"
 
 namespace banyan::dashboard::slots {

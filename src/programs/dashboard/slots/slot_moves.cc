@@ -7,7 +7,7 @@
 #include "base/check.h"
 #include "base/number.h"
 #include "base/overloaded.h"
-#include "programs/dashboard/core/answers.h"
+#include "operations/answers.h"
 #include "programs/dashboard/slots/key_sweep.h"
 
 namespace banyan::dashboard::slots {

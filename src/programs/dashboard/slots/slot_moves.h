@@ -12,7 +12,7 @@
 #include <string>
 
 #include "base/env.h"
-#include "programs/dashboard/core/slot_ranges.h"
+#include "operations/slot_ranges.h"
 #include "programs/dashboard/slots/map_keeper.h"
 #include "programs/dashboard/slots/slot_copy.h"
 #include "programs/dashboard/slots/slot_transfer.h"

@@ -9,7 +9,7 @@
 
 #include <map>
 
-#include "programs/dashboard/core/caller.h"
+#include "operations/caller.h"
 #include "programs/dashboard/store/store.h"
 
 namespace banyan::dashboard {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
-#include "programs/dashboard/core/answers.h"
+#include "operations/answers.h"
 
 namespace banyan::dashboard {
 namespace {

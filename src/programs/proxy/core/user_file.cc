@@ -6,21 +6,13 @@
 #include <array>
 
 #include "base/text_file.h"
-#include "commands/option_keys.h"
+#include "users/catalog/catalog.h"
 #include "users/user_lines.h"
-
-namespace banyan::commands::for_rights {
-
-#include "programs/proxy/core/command_table.inc"
-
-}  // namespace banyan::commands::for_rights
 
 namespace banyan::proxy {
 namespace {
 
 using commands::Registry;
-
-constexpr std::array<commands::Family, 1> kFamilies = {commands::for_rights::kCommands};
 
 bool runs_script(const commands::CommandSpec& spec) {
   constexpr std::array<Bytes, 6> kNames = {"eval",       "eval_ro", "evalsha",
@@ -31,7 +23,7 @@ bool runs_script(const commands::CommandSpec& spec) {
 }  // namespace
 
 UserFile::UserFile(Files& files, std::string path)
-    : files_(files), path_(std::move(path)), registry_(kFamilies) {}
+    : files_(files), path_(std::move(path)), registry_(users::catalog()) {}
 
 Result<SharedUsers> UserFile::read() const {
   TRY_IN(const std::string text, read_text_file(files_, path_), "ACL file");

@@ -1,0 +1,166 @@
+// The steps for a cluster whose members are settled. The dashboard's plans say which slots move,
+// and how a replica is promoted.
+#include "deploy/cluster_view.h"
+#include "operations/plan.h"
+
+namespace banyan::deploy {
+namespace {
+
+// The survey knows a server by the address that the teller has for it.
+std::string surveyed_address(const View& view, const Seen& member) {
+  const dashboard::ClusterNode* const node = node_at(*teller_of(view), member.self.id);
+  return node == nullptr || node->address.empty() ? member.reach : node->address;
+}
+
+const Seen* surveyed_member(const View& view, const std::string& address) {
+  return first_where(
+      view, [&](const Seen& its) { return its.is_up() && surveyed_address(view, its) == address; });
+}
+
+dashboard::Survey survey_of(const View& view) {
+  dashboard::Survey survey({.origins = {}, .is_cluster = true});
+  const Seen& teller = *teller_of(view);
+  // Ghosts are left out, since one of them may have the address of a member.
+  std::string lines;
+  for (Bytes rest = teller.cluster_nodes; !rest.empty();)
+    if (const Bytes line = take_until(rest, '\n');
+        member_by_id(view, std::string(line.substr(0, line.find(' ')))) != nullptr)
+      lines.append(line).append("\n");
+  survey.on_cluster_nodes(surveyed_address(view, teller), lines, 1);
+  for (const Seen* member : members_where(view, &Seen::is_up))
+    survey.on_info(surveyed_address(view, *member), member->info, 1);
+  survey.conclude(1);
+  return survey;
+}
+
+NextStep wait_for_exports(const View& view) {
+  constexpr std::int64_t kPauseAfterFailureS = 5;
+  for (const Seen& source : view.members)
+    for (const Export& each : source.exports) {
+      if (each.state == "failed" && each.age_s < kPauseAfterFailureS)
+        return make_step(Step::Kind::wait,
+                         "Moving slots from {} has failed, and will be repeated: {}", source.name,
+                         each.message);
+      if (each.state != "success" && each.state != "failed" && each.state != "cancelled")
+        return make_step(Step::Kind::wait, "Waiting for {} to send its slots ({} %).", source.name,
+                         each.keys > 0 ? each.keys_sent * 10 / each.keys * 10 : 0);
+    }
+  return std::nullopt;
+}
+
+// A migration does not stop at the limit of its target, which would then evict keys or refuse
+// writes. The estimate assumes that the data are spread evenly over the slots of the source.
+NextStep check_room(const Seen& source, const Seen& target, int slots) {
+  const std::int64_t arriving =
+      source.facts.keys == 0
+          ? 0
+          : source.facts.memory / dashboard::count_slots(source.self.slots) * slots;
+  if (target.facts.memory_max == 0 || target.facts.keys == 0 ||
+      target.facts.memory + arriving <= target.facts.memory_max)
+    return std::nullopt;
+  return make_step(Step::Kind::blocked,
+                   "{} has no room for the slots of {}. Raise 'memory', or keep more shards.",
+                   target.name, source.name);
+}
+
+NextStep move_slots(const View& view) {
+  if (has_even_slots(view)) return std::nullopt;
+  std::set<std::string> leaving;
+  for (const Seen& member : view.members)
+    if (member.leads() &&
+        (!is_in_wanted_shard(view, member) || (!member.is_wanted && !owns_slots(member))))
+      leaving.insert(surveyed_address(view, member));
+  const Result<dashboard::Plan> plan = dashboard::plan_balance(survey_of(view), leaving, true);
+  if (!plan)
+    return make_step(Step::Kind::wait, "Waiting to move slots: {}.", plan.error().describe());
+  const dashboard::SlotMove& move = plan->steps[0].moves[0];
+  const Seen &source = *surveyed_member(view, move.from), &target = *surveyed_member(view, move.to);
+  const int count = dashboard::count_slots(move.slots);
+  if (NextStep step = check_room(source, target, count)) return step;
+  return sending(fmt::format("Moving {} slots from {} to {}.", count, source.name, target.name),
+                 {{source.reach, {plan->steps[0].orders[0].words}}});
+}
+
+// All members are up here, so a node with another id is a ghost as soon as its link is down.
+NextStep forget_cluster_ghosts(const View& view) {
+  for (const Seen* member : members_where(view, &Seen::is_wanted))
+    for (const dashboard::ClusterNode& node : member->known) {
+      if (node.is_joining || member_by_id(view, node.id) != nullptr) continue;
+      if (node.is_connected && !node.has_failed)
+        return make_step(Step::Kind::wait,
+                         "Waiting for the node at {} to end. It is in the cluster, but not in the "
+                         "description, and it does not answer as a member.",
+                         node.address);
+      std::vector<Wire::Call> calls;
+      for (const Seen* each : members_where(view, &Seen::is_up))
+        if (node_at(*each, node.id) != nullptr && each->self.primary_id != node.id)
+          calls.push_back({each->reach, {{"CLUSTER", "FORGET", node.id}}});
+      return sending(fmt::format("Forgetting the node {}.", node.id), std::move(calls));
+    }
+  return std::nullopt;
+}
+
+std::ptrdiff_t count_primaries_on(const View& view, const std::string& machine) {
+  return std::ssize(members_where(
+      view, [&](const Seen& member) { return owns_slots(member) && member.machine == machine; }));
+}
+
+// Returns the wanted replica on the machine with the fewest primaries, or null.
+const Seen* successor_of(const View& view, const Seen& primary) {
+  std::vector<const Seen*> replicas = replicas_of(view, primary);
+  std::erase_if(replicas, [](const Seen* replica) { return !replica->is_wanted; });
+  if (replicas.empty()) return nullptr;
+  return std::ranges::min(replicas, {}, [&](const Seen* replica) {
+    return count_primaries_on(view, replica->machine);
+  });
+}
+
+NextStep hand_over_shard(const View& view, const Seen& primary) {
+  const Seen* const successor = successor_of(view, primary);
+  if (successor == nullptr) return std::nullopt;
+  const Result<dashboard::Plan> plan =
+      dashboard::plan_promotion(survey_of(view), surveyed_address(view, *successor));
+  if (!plan)
+    return make_step(Step::Kind::wait, "Waiting to hand over: {}.", plan.error().describe());
+  return sending(fmt::format("Handing the role of {} over to {}.", primary.name, successor->name),
+                 {{successor->reach, {plan->steps[0].orders[0].words}}});
+}
+
+// The last leaver goes first, because a StatefulSet can only shrink from its end. A shard that
+// stays must forget each voter before it loses the next one.
+NextStep reshape_cluster(const View& view) {
+  if (NextStep step = wait_for_exports(view)) return step;
+  if (NextStep step = move_slots(view)) return step;
+  const auto leavers = members_where(view, [](const Seen& member) { return !member.is_wanted; });
+  for (auto leaver = leavers.rbegin(); leaver != leavers.rend(); ++leaver)
+    if (!is_in_wanted_shard(view, **leaver)) return removal_of(**leaver);
+  // A leaver that does not answer is not known by its id, and would be taken for a ghost.
+  if (!leavers.empty() && !leavers.back()->is_up()) return removal_of(*leavers.back());
+  if (std::ranges::all_of(leavers, &Seen::is_up))
+    if (NextStep step = forget_cluster_ghosts(view)) return step;
+  if (leavers.empty()) return std::nullopt;
+  if (owns_slots(*leavers.back())) return hand_over_shard(view, *leavers.back());
+  return removal_of(*leavers.back());
+}
+
+// The primaries hold the elections, so a machine that has most of them must not fail.
+NextStep spread_primaries(const View& view) {
+  for (const Seen* primary : members_where(view, owns_slots))
+    if (const Seen* const successor = successor_of(view, *primary);
+        successor != nullptr && count_primaries_on(view, primary->machine) >
+                                    count_primaries_on(view, successor->machine) + 1)
+      return hand_over_shard(view, *primary);
+  return std::nullopt;
+}
+
+bool has_joined_cluster(const View&, const Seen& member) {
+  return member.known.size() > 1 || !member.self.slots.empty();
+}
+
+}  // namespace
+
+Mode cluster_mode() {
+  return {join_cluster, reshape_cluster, hand_over_shard, spread_primaries, has_joined_cluster};
+}
+
+}  // namespace banyan::deploy

@@ -1,0 +1,62 @@
+// Questions about the view of a cluster that its steps and its health share.
+//
+// Vocabulary   The *teller* is the member whose CLUSTER NODES stands for the cluster.
+// Threads      None; pure functions. The pointers lead into the view.
+#pragma once
+
+#include <algorithm>
+
+#include "deploy/shape.h"
+#include "operations/slot_ranges.h"
+
+namespace banyan::deploy {
+
+inline constexpr int kClusterSlots = 16384;
+
+inline bool owns_slots(const Seen& member) { return member.leads() && !member.self.slots.empty(); }
+
+// Returns null if no member is up.
+inline const Seen* teller_of(const View& view) {
+  const Seen* const owner = first_where(view, owns_slots);
+  if (owner != nullptr) return owner;
+  const std::vector<const Seen*> up = members_where(view, &Seen::is_up);
+  if (up.empty()) return nullptr;
+  return std::ranges::max(up, {}, [](const Seen* member) { return member->known.size(); });
+}
+
+// Returns what `member` knows of the node with this id, or null.
+inline const dashboard::ClusterNode* node_at(const Seen& member, const std::string& id) {
+  const auto found = std::ranges::find(member.known, id, &dashboard::ClusterNode::id);
+  return found == member.known.end() || found->is_joining ? nullptr : &*found;
+}
+
+inline const Seen* member_by_id(const View& view, const std::string& id) {
+  return first_where(view,
+                     [&](const Seen& member) { return member.is_up() && member.self.id == id; });
+}
+
+inline std::vector<const Seen*> replicas_of(const View& view, const Seen& primary) {
+  return members_where(view, [&](const Seen& member) {
+    return member.is_up() && member.self.primary_id == primary.self.id;
+  });
+}
+
+inline bool is_in_wanted_shard(const View& view, const Seen& member) {
+  return member.shard >= 0 && member.shard < view.description.shards;
+}
+
+// Whether the wanted shards have all slots, and each has its share.
+inline bool has_even_slots(const View& view) {
+  const int share = kClusterSlots / view.description.shards;
+  const std::vector<const Seen*> owners = members_where(view, owns_slots);
+  return std::ssize(owners) == view.description.shards &&
+         std::ranges::all_of(owners, [&](const Seen* owner) {
+           const int count = dashboard::count_slots(owner->self.slots);
+           return is_in_wanted_shard(view, *owner) && count >= share && count <= share + 1;
+         });
+}
+
+// Gives the servers of a cluster their roles and slots. Returns nothing if they are settled.
+NextStep join_cluster(const View& view);
+
+}  // namespace banyan::deploy

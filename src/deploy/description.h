@@ -1,0 +1,86 @@
+// Description: what a user wants of a deployment. docs/deployment.md lists the keys.
+//
+// Vocabulary   A *platform* runs the processes: plain machines, or Kubernetes. Most keys are the
+//              same on both. A group counts as one shard.
+// Threads      None; values.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/time.h"
+
+namespace banyan::deploy {
+
+enum class Platform : std::uint8_t { machines, kubernetes };
+
+// The user with which the programs of a deployment log in to each other.
+inline constexpr Bytes kInternalUser = "banyan";
+inline constexpr int kSentinels = 3;
+
+struct Machine {
+  std::string host, zone = {};
+};
+
+struct User {
+  std::string name;
+  std::vector<std::string> rules;
+};
+
+struct Setting {
+  std::string name, value;     // as CONFIG GET gives them
+  bool is_start_only = false;  // CONFIG SET cannot change it
+};
+
+struct Tls {
+  std::string certificate_file = {}, key_file = {}, ca_file = {};
+  std::string secret = {};
+};
+
+// Where backups are kept.
+struct Store {
+  std::string place = {};  // a folder, or s3://bucket/prefix
+  std::string endpoint = {}, region = {};
+  std::string credentials_file = {}, key_file = {};
+  std::string secret = {}, key_secret = {}, claim = {};
+};
+
+struct Backup {
+  Store store = {};
+  std::string schedule = "0 3 * * *", keep = "14d";
+};
+
+struct Restore {
+  Store store = {};
+  std::string until = {};
+};
+
+struct Follow {
+  std::string url = {}, secret = {};
+};
+
+struct Description {
+  std::string name = {}, group_name = {};
+  bool is_cluster = false, has_quorum = false;
+  int shards = 1, copies = 3, proxies = 0;
+  std::int64_t memory = 0;             // bytes of data in each server; 0: derived from its machine
+  std::vector<Setting> settings = {};  // with our defaults, sorted by name
+  std::vector<User> users = {};        // the first is `default`
+  std::optional<Tls> tls = {};
+  std::optional<Backup> backup = {};
+  int port = 7000, sentinel_port = 26379, proxy_port = 6390, metrics_port = 0;
+
+  // On plain machines.
+  std::vector<Machine> machines = {};
+
+  // On Kubernetes.
+  std::string image = {}, storage_size = "1Gi", storage_class = {}, password_secret = {};
+  Duration password_grace = 3600s;
+  std::optional<Restore> restore = {};
+  std::optional<Follow> follow = {};
+  bool is_paused = false;
+};
+
+}  // namespace banyan::deploy

@@ -1,0 +1,68 @@
+#include "deploy/members.h"
+
+#include <algorithm>
+#include <map>
+
+#include "base/check.h"
+#include "operations/answers.h"
+
+namespace banyan::deploy {
+namespace {
+
+// `loads` counts the servers of each machine. A machine without a zone is a zone of its own.
+std::vector<Machine> choose_machines(std::vector<Machine> free, int count,
+                                     std::map<std::string, int>& loads) {
+  CHECK(count <= std::ssize(free));
+  std::vector<Machine> chosen;
+  const auto cost = [&](const Machine& machine) {
+    return std::pair(
+        machine.zone.empty() ? 0 : std::ranges::count(chosen, machine.zone, &Machine::zone),
+        loads[machine.host]);
+  };
+  while (std::ssize(chosen) < count) {
+    const auto best = std::ranges::min_element(free, {}, cost);
+    ++loads[best->host];
+    chosen.push_back(*best);
+    free.erase(best);
+  }
+  return chosen;
+}
+
+}  // namespace
+
+std::string Member::address() const { return dashboard::address_text(host, std::to_string(port)); }
+
+bool is_ip_address(Bytes host) {
+  return host.contains(':') || host.find_first_not_of("0123456789.") == Bytes::npos;
+}
+
+Member member_at(const Description& description, const std::string& host, int port,
+                 bool is_sentinel) {
+  Member member{.host = host, .port = port, .is_sentinel = is_sentinel, .machine = host};
+  if (description.is_cluster) member.shard = port - description.port;
+  member.name = member.reach = member.address();
+  return member;
+}
+
+std::vector<Machine> spread_over(const std::vector<Machine>& machines, int count) {
+  std::map<std::string, int> loads;
+  return choose_machines(machines, count, loads);
+}
+
+std::vector<Member> place_members(const Description& description) {
+  std::vector<Member> members;
+  const auto add = [&](const std::vector<Machine>& machines, int port, bool is_sentinel) {
+    for (const Machine& machine : machines)
+      members.emplace_back(member_at(description, machine.host, port, is_sentinel)).zone =
+          machine.zone;
+  };
+  std::map<std::string, int> loads;
+  for (int shard = 0; shard < description.shards; ++shard)
+    add(choose_machines(description.machines, description.copies, loads), description.port + shard,
+        false);
+  if (!description.is_cluster)
+    add(spread_over(description.machines, kSentinels), description.sentinel_port, true);
+  return members;
+}
+
+}  // namespace banyan::deploy

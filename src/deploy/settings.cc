@@ -1,0 +1,146 @@
+#include "deploy/settings.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+
+#include "base/glob.h"
+#include "config/setting.h"
+#include "config/words.h"
+
+namespace banyan::deploy {
+namespace {
+
+// Returns why a description may not have this setting, or an empty text.
+Bytes objection_to(const config::Setting& setting, const Description& description) {
+  constexpr Bytes kOwned = "the deployment determines this setting.";
+  constexpr std::pair<Bytes, Bytes> kPatterns[] = {
+      {"maxmemory", "use the key 'memory'."},
+      {"repl-ack-mode", "use the key 'durability'."},
+      {"requirepass*", "passwords are not part of a description."},
+      {"availability-zone", "use the key 'zone' of a machine."},
+      {"tls-*-file", "use the key 'tls'."},
+      {"tls-port", "use the key 'tls'."},
+      {"tls-replication", "use the key 'tls'."},
+      {"tls-cluster", "use the key 'tls'."},
+      {"tls-auth-clients", kOwned},
+      {"port", kOwned},
+      {"metrics-port", kOwned},
+      {"bind*", kOwned},
+      {"dir", kOwned},
+      {"logfile", kOwned},
+      {"pidfile", kOwned},
+      {"unixsocket", kOwned},
+      {"daemonize", kOwned},
+      {"supervised", kOwned},
+      {"aclfile", kOwned},
+      {"master[au]*", kOwned},
+      {"replicaof", kOwned},
+      {"repl-voters", kOwned},
+      {"replica-announce*", kOwned},
+      {"replica-priority", "it would be the same on all servers, and 0 would prevent failovers."},
+      {"cluster-enabled", kOwned},
+      {"cluster-port", kOwned},
+      {"cluster-announce-*", kOwned},
+      {"cluster-allow-replica-migration", kOwned},
+      {"described-settings", kOwned},
+      {"active-[^e]*", "a description cannot have active sites."}};
+  for (const auto& [pattern, why] : kPatterns)
+    if (glob_match(pattern, setting.name) && !setting.name.starts_with("active-defrag")) return why;
+  if (description.has_quorum && (setting.name == "appendonly" || setting.name == "appendfsync"))
+    return "'durability: quorum' determines this setting.";
+  if (setting.name == "primary-lease" && description.is_cluster) return "a cluster has no leases.";
+  if (setting.name == "databases" && description.is_cluster) return "use cluster-databases.";
+  if (setting.has(config::Flag::sensitive)) return "passwords are not part of a description.";
+  return setting.effect == config::Effect::refused ? "Banyan does not support this setting." : "";
+}
+
+Setting setting_in(const config::Setting& setting, const config::Settings& values) {
+  return {std::string(setting.name), config::to_text(setting, values),
+          setting.has(config::Flag::immutable) || setting.has(config::Flag::guarded)};
+}
+
+Result<Setting> make_setting(const config::Setting& setting, std::string value) {
+  if (std::holds_alternative<config::Boolean>(setting.kind) &&
+      (value == "true" || value == "false"))
+    value = value == "true" ? "yes" : "no";
+  std::vector<std::string> words = {value};
+  if (setting.has(config::Flag::several_words) && !value.empty())
+    words = config::split_words(value).value_or(words);
+  config::Settings values;
+  TRY_DO(config::assign(setting, values, words, nullptr));
+  values.process.hz = std::clamp(values.process.hz, config::kHzMin, config::kHzMax);
+  return setting_in(setting, values);
+}
+
+std::map<Bytes, std::string> defaults_for(const Description& description, Platform platform) {
+  constexpr std::int64_t kBacklogMin = 1 << 20, kBacklogMax = 64 << 20;
+  // The backlog lets a restarted replica continue without a full synchronisation.
+  const std::int64_t backlog = description.memory == 0
+                                   ? kBacklogMax
+                                   : std::clamp(description.memory / 16, kBacklogMin, kBacklogMax);
+  std::map<Bytes, std::string> defaults = {{"appendonly", "yes"},
+                                           {"repl-backlog-size", std::to_string(backlog)}};
+  if (description.memory != 0) defaults["maxmemory"] = std::to_string(description.memory);
+  if (description.memory == 0 || platform == Platform::kubernetes)
+    defaults["maxmemory-auto"] = "yes";
+  if (description.has_quorum) defaults["appendfsync"] = "always";
+  if (!description.has_quorum && !description.is_cluster) defaults["primary-lease"] = "1000";
+  if (description.tls) defaults["tls-auto-reload-interval"] = "60";
+  // The servers of several shards share each machine.
+  if (description.is_cluster && platform == Platform::machines) defaults["threads"] = "1";
+  return defaults;
+}
+
+Keys::Names all_setting_names() {
+  Keys::Names names;
+  for (const auto& group : config::all_settings())
+    for (const config::Setting& setting : group) names.push_back(setting.name);
+  return names;
+}
+
+}  // namespace
+
+std::vector<Setting> read_settings(const Keys& keys, const Description& description,
+                                   Platform platform) {
+  std::map<std::string, Setting> chosen;
+  for (const Tree* entry : keys.entries("settings")) {
+    const std::string path = "settings." + entry->key;
+    const config::Setting* const setting = config::find_setting(entry->key);
+    if (setting == nullptr) {
+      keys.refuse(*entry, path,
+                  "there is no such setting." + suggestion(entry->key, all_setting_names()));
+    } else if (const Bytes why = objection_to(*setting, description); !why.empty()) {
+      keys.refuse(*entry, path, why);
+    } else if (const Result<Setting> made = make_setting(*setting, entry->text); !made) {
+      keys.refuse(*entry, path, made.error().text());
+    } else if (!chosen.emplace(made->name, *made).second) {
+      keys.refuse(*entry, path, "this setting is given twice, under two of its names.");
+    }
+  }
+  for (const auto& [name, value] : defaults_for(description, platform))
+    if (const Result<Setting> made = make_setting(*config::find_setting(name), value))
+      chosen.emplace(made->name, *made);
+  std::vector<Setting> settings;
+  for (auto& [name, setting] : chosen) settings.push_back(std::move(setting));
+  return settings;
+}
+
+std::optional<Setting> default_of(Bytes name) {
+  const config::Setting* const setting = config::find_setting(name);
+  if (setting == nullptr) return std::nullopt;
+  return setting_in(*setting, config::Settings());
+}
+
+std::string line_of(const Setting& setting) {
+  return fmt::format("{} {}\n", setting.name, config::quote_if_needed(setting.value));
+}
+
+std::string names_of(const std::vector<Setting>& settings) {
+  std::string names;
+  for (const Setting& setting : settings) names += (names.empty() ? "" : ",") + setting.name;
+  return names;
+}
+
+}  // namespace banyan::deploy

@@ -1,0 +1,22 @@
+// The settings of the servers that a description determines: our defaults and the user's own.
+//
+// Threads   None; pure functions.
+#pragma once
+
+#include "deploy/description.h"
+#include "deploy/tree.h"
+
+namespace banyan::deploy {
+
+// Reads the key `settings`. The rest of `description` must have been read.
+std::vector<Setting> read_settings(const Keys& keys, const Description& description,
+                                   Platform platform);
+
+// The server's default for the setting, or nothing if there is no such setting.
+std::optional<Setting> default_of(Bytes name);
+// The line of a configuration file, with its line end.
+std::string line_of(const Setting& setting);
+// The value of described-settings for these settings.
+std::string names_of(const std::vector<Setting>& settings);
+
+}  // namespace banyan::deploy

@@ -1,0 +1,27 @@
+// The core of `banyan deploy` and of the operator: it compares a description with what the members
+// report, and returns the next step. docs/protocols/deployment.md explains the order of the steps.
+//
+// Invariants   A step depends on the view alone, so the caller may be killed at any time, and its
+//              successor continues. Every step may be repeated. No member that runs is stopped or
+//              restarted while a wanted one is out of step. The core names only the first primary
+//              of a group or shard, and otherwise asks the Sentinels or the cluster for a handover.
+// Threads      None; pure functions.
+// Failure      A step of the kind `blocked` says what a person has to do.
+#pragma once
+
+#include "deploy/step.h"
+
+namespace banyan::deploy {
+
+Step next_step(const View& view);
+
+// What the steps will change, as far as the view shows it, in sentences.
+struct Outlook {
+  std::vector<std::string> changes;
+  std::vector<std::string> at_restart;  // settings that only a restart changes
+  bool removes = false;
+  bool creates = false;  // no member has data, or knows of another
+};
+Outlook outlook_of(const View& view);
+
+}  // namespace banyan::deploy

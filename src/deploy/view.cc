@@ -1,0 +1,171 @@
+#include "deploy/view.h"
+
+#include <algorithm>
+
+#include "base/number.h"
+
+namespace banyan::deploy {
+namespace {
+
+using resp::Value;
+
+std::vector<client::Words> questions_for(const Description& description, const Member& member) {
+  std::vector<client::Words> questions = {{"INFO"}, {"ACL", "LIST"}};
+  if (member.is_sentinel) {
+    for (const char* view : {"MASTER", "REPLICAS", "SENTINELS"})
+      questions.push_back({"SENTINEL", view, description.group_name});
+    return questions;
+  }
+  questions.push_back({"CONFIG", "GET", "described-settings", "repl-ack-mode"});
+  for (const Setting& setting : description.settings) questions.back().push_back(setting.name);
+  if (description.is_cluster)
+    questions.insert(questions.end(),
+                     {{"CLUSTER", "NODES"}, {"CLUSTER", "GETSLOTMIGRATIONS"}, {"CLIENT", "INFO"}});
+  return questions;
+}
+
+// Returns the rest of the word that begins with `start`.
+Bytes word_after(Bytes text, Bytes start) {
+  const std::size_t at = text.find(start);
+  if (at == Bytes::npos) return {};
+  text.remove_prefix(at + start.size());
+  return text.substr(0, text.find_first_of(" \r\n"));
+}
+
+std::vector<Export> read_exports(const Value& reply, Bytes info) {
+  const std::int64_t now_s =
+      parse_int(word_after(info, "server_time_usec:")).value_or(0) / 1'000'000;
+  std::vector<Export> exports;
+  for (const Value& entry : reply.items) {
+    Export its;
+    bool is_export = false;
+    for (std::size_t i = 0; i + 1 < entry.items.size(); i += 2) {
+      const auto& [name, value] = std::tie(entry.items[i].text, entry.items[i + 1]);
+      if (name == "operation") is_export = value.text == "EXPORT";
+      if (name == "state") its.state = value.text;
+      if (name == "message") its.message = value.text;
+      if (name == "keys") its.keys = value.integer;
+      if (name == "keys_sent") its.keys_sent = value.integer;
+      if (name == "last_update_time") its.age_s = now_s - value.integer;
+    }
+    if (is_export) exports.push_back(std::move(its));
+  }
+  std::ranges::stable_sort(exports, {}, &Export::age_s);
+  return exports;
+}
+
+void read_cluster(Seen& seen, const std::vector<Value>& replies) {
+  seen.cluster_nodes = replies[3].text;
+  seen.known = dashboard::read_cluster_nodes(seen.cluster_nodes);
+  for (const dashboard::ClusterNode& node : seen.known)
+    if (node.is_self) seen.self = node;
+  seen.exports = read_exports(replies[4], seen.info);
+  if (const auto local = dashboard::parse_address(word_after(replies[5].text, " laddr=")))
+    seen.ip = local->host;
+}
+
+Result<> read_replies(Seen& seen, const Description& description, Wire::Replies got) {
+  TRY(std::vector<Value> replies, std::move(got));
+  if (replies[0].is_error()) return fail(replies[0].text);
+  seen.info = replies[0].text;
+  seen.facts = dashboard::read_info(seen.info);
+  const Bytes mode = seen.is_sentinel         ? "sentinel"
+                     : description.is_cluster ? "cluster"
+                                              : "standalone";
+  if (seen.facts.mode != mode)
+    return fail("it runs in the mode " + seen.facts.mode + ", which cannot be changed");
+  const bool is_watching = !seen.is_sentinel || !replies[2].text.starts_with("ERR No such master");
+  if (!is_watching) replies.resize(2);
+  if (const auto wrong = std::ranges::find_if(replies, &Value::is_error); wrong != replies.end())
+    return fail(wrong->text);
+  std::string users;
+  for (const Value& line : replies[1].items) users += line.text + "\n";
+  seen.hashes = read_hashes(users);
+  if (seen.is_sentinel) {
+    seen.watching.assign(replies.begin() + 2, replies.end());
+    return {};
+  }
+  const std::vector<Value>& pairs = replies[2].items;
+  for (std::size_t i = 0; i + 1 < pairs.size(); i += 2)
+    seen.settings[pairs[i].text] = pairs[i + 1].text;
+  if (description.is_cluster) read_cluster(seen, replies);
+  return {};
+}
+
+std::vector<Seen> ask_members(Wire& wire, const Description& description,
+                              const std::vector<Member>& members) {
+  std::vector<Wire::Call> calls;
+  for (const Member& member : members)
+    if (!member.reach.empty()) calls.push_back({member.reach, questions_for(description, member)});
+  std::vector<Wire::Replies> replies = wire.call(calls);
+  std::vector<Seen> all;
+  auto next = replies.begin();
+  for (const Member& member : members) {
+    Seen& seen = all.emplace_back(Seen{member});
+    const Result<> read = member.reach.empty()
+                              ? fail("it does not run")
+                              : read_replies(seen, description, std::move(*next++));
+    if (read) continue;
+    Bytes why = read.error().text();
+    if (why.starts_with(member.reach + ": ")) why.remove_prefix(member.reach.size() + 2);
+    seen = Seen{member, member.trouble.empty() ? std::string(why) : member.trouble};
+  }
+  return all;
+}
+
+// The addresses that this member names, and for each whether it is that of a Sentinel.
+void add_named(const View& view, const Seen& seen, std::map<std::string, bool>& named) {
+  for (const dashboard::ClusterNode& node : seen.known)
+    if (std::ranges::none_of(view.members, [&](const Seen& its) { return its.self.id == node.id; }))
+      named[node.address] = false;
+  if (view.description.is_cluster) return;
+  named[seen.facts.primary] = false;
+  for (const auto& replica : seen.facts.replicas) named[replica.address] = false;
+  for (const std::string& voter : words_in(seen.facts.voters)) named[voter] = false;
+  for (std::size_t reply = 0; reply < seen.watching.size(); ++reply)
+    for (const dashboard::Watched& each : seen.watched(reply)) named[each.address] = reply == 2;
+}
+
+}  // namespace
+
+std::vector<std::string> words_in(Bytes text) {
+  std::vector<std::string> words;
+  while (!text.empty()) {
+    const std::size_t end = std::min(text.find_first_of(" ,"), text.size());
+    if (end > 0) words.emplace_back(text.substr(0, end));
+    text.remove_prefix(std::min(end + 1, text.size()));
+  }
+  return words;
+}
+
+std::vector<dashboard::Watched> Seen::watched(std::size_t reply) const {
+  if (reply >= watching.size()) return {};
+  return dashboard::read_watched(watching[reply]);
+}
+
+View observe(Wire& wire, const Description& description, const HashesByUser& hashes,
+             const std::vector<Member>& members) {
+  return {description, hashes, ask_members(wire, description, members)};
+}
+
+void find_leavers(Wire& wire, View& view) {
+  std::set<std::string> asked;
+  for (const Seen& seen : view.members) asked.insert(seen.address());
+  // A leaver may name further ones, as a primary names its replicas.
+  for (std::size_t read = 0; read < view.members.size();) {
+    std::map<std::string, bool> named;
+    for (; read < view.members.size(); ++read) add_named(view, view.members[read], named);
+    std::vector<Member> candidates;
+    for (const auto& [address, is_sentinel] : named)
+      if (const auto at = dashboard::parse_address(address); at && asked.insert(address).second)
+        candidates.emplace_back(member_at(view.description, at->host, at->port, is_sentinel))
+            .is_wanted = false;
+    for (Seen& seen : ask_members(wire, view.description, candidates)) {
+      const auto is_same = [&](const Seen& its) { return its.facts.run_id == seen.facts.run_id; };
+      if (seen.is_up() && std::ranges::none_of(view.members, is_same))
+        view.members.push_back(std::move(seen));
+    }
+  }
+}
+
+}  // namespace banyan::deploy

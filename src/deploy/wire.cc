@@ -1,0 +1,57 @@
+#include "deploy/wire.h"
+
+#include <fmt/format.h>
+
+#include "deploy/description.h"
+#include "operations/plan.h"
+
+namespace banyan::deploy {
+
+void Wire::log_in(std::string password, bool is_encrypted) {
+  access_.login = {.user = std::string(kInternalUser),
+                   .password = std::move(password),
+                   .client_name = "banyan-deploy",
+                   .is_encrypted = is_encrypted};
+}
+
+std::vector<Wire::Replies> Wire::call(const std::vector<Call>& calls) {
+  std::vector<Replies> replies(calls.size(), fail(Errc::closed, "it was not asked"));
+  if (calls.empty()) return replies;
+  std::unique_ptr<dashboard::Caller> caller;
+  std::size_t left = calls.size();
+  Task end;
+  await_([&](Task done) {
+    end = [&caller, done = std::move(done)]() mutable {
+      caller.reset();
+      done();
+    };
+    caller = std::make_unique<dashboard::Caller>(loop_, access_, [](const auto&) { return false; });
+    for (std::size_t i = 0; i < calls.size(); ++i)
+      caller->call(calls[i].address, calls[i].commands, [&, i](Replies got) {
+        replies[i] = std::move(got);
+        if (--left == 0) loop_.call_after(0us, std::move(end));
+      });
+  });
+  return replies;
+}
+
+Result<> Wire::order(const std::vector<Call>& calls) {
+  for (const Call& each : calls) {
+    Replies replies = std::move(call({each}).front());
+    if (!replies && each.commands.back()[0] == "SHUTDOWN") continue;  // it ends without a reply
+    if (!replies) return std::unexpected(std::move(replies).error());
+    for (std::size_t i = 0; i < replies->size(); ++i) {
+      const client::Words& words = each.commands[i];
+      if (dashboard::is_refusal({each.address, words}, (*replies)[i]))
+        return fail(fmt::format("{} refuses {} {}: {}", each.address, words[0],
+                                words.size() > 1 ? words[1] : "", (*replies)[i].text));
+    }
+  }
+  return {};
+}
+
+void Wire::pause(Duration length) {
+  await_([&](Task done) { loop_.call_after(length, std::move(done)); });
+}
+
+}  // namespace banyan::deploy

@@ -1,0 +1,40 @@
+// Wire: sends commands to members and waits for the replies, so that a caller can be written in
+// straight lines. The programs wait on a thread beside the loop, and the simulator on a fiber.
+//
+// Threads   The caller's, which is not the loop's.
+// Failure   A call that gets no replies has an error. Its commands may have run.
+#pragma once
+
+#include "operations/caller.h"
+
+namespace banyan::deploy {
+
+// Runs a piece of work on the loop, and returns when that has called its argument.
+using Await = std::function<void(std::move_only_function<void(Task done)> work)>;
+
+class Wire {
+ public:
+  // Its commands are sent in one piece, so a member runs all of them even if the caller is killed.
+  struct Call {
+    std::string address;
+    std::vector<client::Words> commands;
+  };
+  using Replies = Result<std::vector<resp::Value>>;
+
+  Wire(Loop& loop, Await await) : loop_(loop), await_(std::move(await)) {}
+
+  // As the internal user.
+  void log_in(std::string password, bool is_encrypted);
+  // Makes all calls at the same time, each on a new connection.
+  std::vector<Replies> call(const std::vector<Call>& calls);
+  // Makes the calls one after the other, and stops at the first error.
+  Result<> order(const std::vector<Call>& calls);
+  void pause(Duration length);
+
+ private:
+  Loop& loop_;
+  const Await await_;
+  client::Deployment access_;
+};
+
+}  // namespace banyan::deploy

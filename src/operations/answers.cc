@@ -1,0 +1,198 @@
+#include "operations/answers.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "base/number.h"
+
+namespace banyan::dashboard {
+namespace {
+
+// Of "ip=10.0.0.1,port=6379,state=online".
+Bytes field_of(Bytes list, Bytes name) {
+  while (!list.empty()) {
+    Bytes value = take_until(list, ',');
+    if (take_until(value, '=') == name) return value;
+  }
+  return {};
+}
+
+std::int64_t number_of(Bytes text) { return parse_int(text).value_or(0); }
+
+bool is_numbered(Bytes name, Bytes prefix) {
+  return name.starts_with(prefix) && parse_unsigned(name.substr(prefix.size()));
+}
+
+struct Primary {
+  Bytes host, port;
+};
+
+void take_field(Facts& facts, Primary& primary, Bytes name, Bytes value) {
+  const struct {
+    Bytes name;
+    std::int64_t& field;
+  } numbers[] = {{"used_memory", facts.memory},
+                 {"maxmemory", facts.memory_max},
+                 {"instantaneous_ops_per_sec", facts.requests},
+                 {"connected_clients", facts.clients},
+                 {"pubsub_channels", facts.channels},
+                 {"uptime_in_seconds", facts.uptime_s},
+                 {"total_commands_processed", facts.commands},
+                 {facts.is_replica ? "slave_repl_offset" : "master_repl_offset", facts.offset}};
+  for (const auto& each : numbers)
+    if (each.name == name) each.field = number_of(value);
+  if (name == "used_cpu_sys" || name == "used_cpu_user")
+    facts.cpu_ms += static_cast<std::int64_t>(parse_double(value).value_or(0) * 1000);
+  if (name == "run_id") facts.run_id = value;
+  if (name == "redis_version" && facts.version.empty()) facts.version = fmt::format("{}", value);
+  if (name == "valkey_version") facts.version = fmt::format("Valkey {}", value);
+  if (name == "banyan_version") facts.version = fmt::format("Banyan {}", value);
+  if (name == "availability_zone") facts.zone = value;
+  if (name == "redis_mode" || name == "server_mode") facts.mode = value;
+  if (is_numbered(name, "master")) facts.watched.emplace_back(field_of(value, "name"));
+  if (name == "role") facts.is_replica = value == "slave";
+  if (name == "loading") facts.is_loading = value == "1";
+  if (name == "reads_refusal") facts.reads_refusal = value;
+  if (name == "writes_refusal") facts.writes_refusal = value;
+  // Other products and earlier versions do not say that they refuse writes.
+  if (name == "aof_last_write_status" && value == "err" && facts.writes_refusal.empty())
+    facts.writes_refusal = "MISCONF Errors writing to the AOF file";
+  if (name == "quorum_self") facts.voter = value;
+  if (name == "quorum_members") facts.voters = value;
+  if (name == "quorum_complete") facts.is_complete = value == "1";
+  if (name == "master_host") primary.host = value;
+  if (name == "master_port") primary.port = value;
+  if (name == "master_link_status") facts.is_linked = value == "up";
+  if (name == "replica_failed_write") facts.copy_error = fmt::format("cannot apply {}", value);
+  if (name == "master_copy_refused") facts.copy_error = "keeps writes that the primary lacks";
+  facts.backup.take_info_field(name, value);
+  if (name == "dropped_writes_file") facts.dropped_file = value;
+  if (name == "master_sync_error")
+    facts.copy_error = fmt::format("cannot load the snapshot: {}", value);
+  if (is_numbered(name, "db")) facts.keys += number_of(field_of(value, "keys"));
+  if (is_numbered(name, "slave") && field_of(value, "port") != "0")  // else a relay
+    facts.replicas.push_back(
+        {.address = address_text(field_of(value, "ip"), field_of(value, "port")),
+         .offset = number_of(field_of(value, "offset"))});
+}
+
+ClusterNode read_node(Bytes line) {
+  ClusterNode node;
+  node.id = take_until(line, ' ');
+  Bytes address = take_until(line, ' ');  // 10.0.0.1:6379@16379,name
+  Bytes bus = take_until(address, ',');
+  address = take_until(bus, '@');
+  node.bus_port = bus;
+  const std::size_t colon = address.rfind(':');
+  if (colon != Bytes::npos && colon > 0)
+    node.address = address_text(address.substr(0, colon), address.substr(colon + 1));
+  Bytes flags = take_until(line, ' ');
+  while (!flags.empty()) {
+    const Bytes flag = take_until(flags, ',');
+    node.has_failed |= flag == "fail";
+    node.is_self |= flag == "myself";
+    node.is_joining |= flag == "handshake";
+  }
+  if (const Bytes primary = take_until(line, ' '); primary != "-") node.primary_id = primary;
+  for (int skipped = 0; skipped < 2; ++skipped) take_until(line, ' ');
+  node.epoch = number_of(take_until(line, ' '));
+  node.is_connected = take_until(line, ' ') == "connected";
+  while (!line.empty()) {
+    Bytes range = take_until(line, ' ');
+    if (range.starts_with('[')) continue;  // on its way to another node
+    const auto from = parse_unsigned(take_until(range, '-'));
+    const auto to = range.empty() ? from : parse_unsigned(range);
+    if (from && to && *from <= *to && *to < 16384)
+      node.slots.emplace_back(static_cast<int>(*from), static_cast<int>(*to));
+  }
+  return node;
+}
+
+Watched read_one(const resp::Value& entry) {
+  Bytes host, port;
+  Watched watched;
+  for (std::size_t i = 0; i + 1 < entry.items.size(); i += 2) {
+    const std::string &name = entry.items[i].text, &value = entry.items[i + 1].text;
+    if (name == "ip") host = value;
+    if (name == "port") port = value;
+    if (name == "quorum") watched.quorum = number_of(value);
+    if (name == "flags") watched.flags = value;
+    if (name == "runid") watched.run_id = value;
+    if (name == "master-link-status") watched.is_linked = value == "ok";
+  }
+  watched.is_down = watched.flags.contains("_down");
+  watched.address = address_text(host, port);
+  return watched;
+}
+
+}  // namespace
+
+std::vector<CommandStats> read_command_stats(Bytes text) {
+  constexpr Bytes kStats = "cmdstat_", kTimes = "latency_percentiles_usec_";
+  std::vector<CommandStats> all;
+  while (!text.empty()) {
+    Bytes fields = trim(take_until(text, '\n'));
+    Bytes name = take_until(fields, ':');
+    if (name.starts_with(kStats)) {
+      name.remove_prefix(kStats.size());
+      all.push_back({.name = std::string(name),
+                     .calls = number_of(field_of(fields, "calls")),
+                     .us = number_of(field_of(fields, "usec"))});
+    } else if (name.starts_with(kTimes)) {
+      name.remove_prefix(kTimes.size());
+      const auto its = std::ranges::find(all, name, &CommandStats::name);
+      const double p99 = parse_double(field_of(fields, "p99")).value_or(0);
+      if (its != all.end()) its->p99_us = static_cast<std::int64_t>(p99);
+    }
+  }
+  return all;
+}
+
+std::string address_text(Bytes host, Bytes port) {
+  const bool is_ipv6 = host.find(':') != Bytes::npos && !host.starts_with('[');
+  return fmt::format("{}{}{}:{}", is_ipv6 ? "[" : "", host, is_ipv6 ? "]" : "", port);
+}
+
+std::optional<Address> parse_address(Bytes text) {
+  const std::size_t colon = text.rfind(':');
+  if (colon == Bytes::npos || colon == 0) return std::nullopt;
+  const auto port = parse_unsigned(text.substr(colon + 1));
+  if (!port || *port > UINT16_MAX) return std::nullopt;
+  Bytes host = text.substr(0, colon);
+  if (host.size() > 2 && host.front() == '[' && host.back() == ']')
+    host = host.substr(1, host.size() - 2);
+  return Address{.host = std::string(host), .port = static_cast<std::uint16_t>(*port), .path = {}};
+}
+
+Facts read_info(Bytes text) {
+  Facts facts;
+  Primary primary;
+  while (!text.empty()) {
+    Bytes value = trim(take_until(text, '\n'));
+    const Bytes name = take_until(value, ':');
+    take_field(facts, primary, name, value);
+  }
+  if (facts.is_replica) facts.primary = address_text(primary.host, primary.port);
+  return facts;
+}
+
+std::vector<ClusterNode> read_cluster_nodes(Bytes text) {
+  std::vector<ClusterNode> nodes;
+  while (!text.empty())
+    if (const Bytes line = trim(take_until(text, '\n')); !line.empty())
+      nodes.push_back(read_node(line));
+  return nodes;
+}
+
+std::vector<Watched> read_watched(const resp::Value& reply) {
+  std::vector<Watched> all;
+  if (!reply.items.empty() && !reply.items[0].is_aggregate()) {
+    all.push_back(read_one(reply));
+  } else {
+    for (const resp::Value& entry : reply.items) all.push_back(read_one(entry));
+  }
+  return all;
+}
+
+}  // namespace banyan::dashboard

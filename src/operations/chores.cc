@@ -1,0 +1,266 @@
+// Servers that join or leave, and backups. The first order of a step says how its end is seen.
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+#include "operations/plan.h"
+
+namespace banyan::dashboard {
+namespace {
+
+using resp::Value;
+
+constexpr Duration kChoreTime = 30s;
+constexpr UnixMs kUnnamedTime = 2'000;  // the polls that were under way are over
+
+// "BGSAVE", "CLUSTER MEET".
+std::string verb_of(const Order& order) {
+  const client::Words& words = order.words;
+  const bool has_two = words.size() > 1 && (words[0] == "CLUSTER" || words[0] == "SENTINEL");
+  return has_two ? words[0] + " " + words[1] : words[0];
+}
+
+std::string as_pattern(Bytes name) {
+  std::string pattern;
+  for (const char each : name) {
+    if (Bytes("*?[]\\").contains(each)) pattern += '\\';
+    pattern += each;
+  }
+  return pattern;
+}
+
+Result<const Group*> group_led_by(const Survey& survey, const std::string& primary) {
+  const Group* const group = survey.find_group(primary);
+  if (group == nullptr || group->primary != primary) return fail(primary + " is no primary here");
+  return group;
+}
+
+Result<> check_empty(const Survey& survey, const std::string& address, const Facts& facts) {
+  for (const auto& [known, node] : survey.nodes())
+    if (known == address || node.facts.run_id == facts.run_id)
+      return fail(known + " is a part of this deployment already");
+  if (facts.is_replica) return fail(address + " is a replica of " + facts.primary);
+  if (facts.is_loading) return fail(address + " loads its data");
+  if (facts.keys > 0) return fail(fmt::format("{} is not empty: keys: {}", address, facts.keys));
+  return {};
+}
+
+std::string copy_effect(const Survey& survey, const std::string& primary) {
+  return fmt::format("It gets the {} keys of {}, which makes a snapshot for it.",
+                     survey.nodes().at(primary).facts.keys, primary);
+}
+
+Result<> check_leaver(const Survey& survey, const std::string& address, const Group& group) {
+  const Node& node = survey.nodes().at(address);
+  const bool is_cluster = survey.kind() == Survey::Kind::cluster;
+  if (is_cluster && group.slots.empty() && group.nodes.size() == 1) return {};
+  if (address == group.primary || (node.is_up() && !node.facts.is_replica))
+    return fail(address + " is a primary");
+  if (!node.is_up() && node.state != Node::State::down)
+    return fail(address + " cannot be reached from here, and may still run");
+  if (node.is_up() && !node.facts.replicas.empty()) return fail(address + " has replicas");
+  if (group.primary.empty() || !survey.nodes().at(group.primary).is_up())
+    return fail(group.name + " has no primary that answers: this may be its last copy");
+  if (node.is_given && !is_cluster && survey.slots() != 0)
+    return fail("proxies find " + group.name + " by " + address);
+  return {};
+}
+
+// A Sentinel that was reset knows no others, and could decide alone: so one after the other.
+Result<> add_forgetting(const Survey& survey, const Group& group, Plan& plan) {
+  Step forgetting;
+  for (const auto& [address, node] : survey.nodes()) {
+    const bool is_member = survey.kind() == Survey::Kind::cluster && address != plan.leaver;
+    if (!is_member && !node.watches.contains(group.watched_as)) continue;
+    if (!node.is_up() && is_member) {
+      plan.effects.push_back(address + " is not told, and may bring its name back.");
+    } else if (!node.is_up()) {
+      return fail("Sentinel " + address + " cannot be reached: the others would forget it");
+    } else if (is_member) {
+      const std::string& id = survey.nodes().at(plan.leaver).id;
+      forgetting.orders.push_back({address, {"CLUSTER", "FORGET", id}});
+    } else {
+      plan.steps.push_back(
+          {.orders = {{address, {"SENTINEL", "RESET", as_pattern(group.watched_as)}}}});
+      plan.patience += kChoreTime;
+    }
+  }
+  if (!forgetting.orders.empty()) plan.steps.push_back(std::move(forgetting));
+  return {};
+}
+
+Progress done_with(std::string text) {
+  return {.state = Progress::State::done, .text = std::move(text)};
+}
+
+Progress look_at_backup(const Plan& plan, std::size_t step, const Value& info) {
+  const std::string& address = plan.steps[step].orders[0].address;
+  const auto failed = [&](Bytes why) {
+    return Progress{.state = Progress::State::failed, .text = fmt::format("{}: {}", address, why)};
+  };
+  const int percent = static_cast<int>(step * 100 / plan.steps.size());
+  if (info.is_error()) return failed(info.text);
+  if (info.text.contains("rdb_bgsave_in_progress:1"))
+    return {.text = address + " writes its snapshot.", .percent = percent};
+  if (!info.text.contains("rdb_last_bgsave_status:ok")) return failed("it failed; see its log.");
+  if (info.text.contains("rdb_saves:0\r")) return failed("it has restarted.");
+  std::vector<Bytes> saved;
+  for (std::size_t i = 0; i <= step; ++i) saved.emplace_back(plan.steps[i].orders[0].address);
+  Progress progress = done_with(fmt::format("Saved by {}.", fmt::join(saved, ", ")));
+  progress.percent = percent;
+  return progress;
+}
+
+Progress look_at_removal(const Plan& plan, std::size_t step, const Survey& survey,
+                         const std::vector<Value>& replies) {
+  const Order& order = plan.steps[step].orders[0];
+  if (verb_of(order) == "SENTINEL RESET" && replies.at(0).items.size() + 2 < plan.steps.size())
+    return {.text = order.address + " looks for the other Sentinels."};
+  if (const auto leaver = survey.nodes().find(plan.leaver); leaver != survey.nodes().end()) {
+    if (leaver->second.is_up()) return {.text = "Waiting for it to end."};
+    const bool is_forgotten = std::ranges::any_of(survey.nodes(), [&](const auto& other) {
+      return other.second.heard > leaver->second.named + kUnnamedTime;
+    });
+    if (step + 1 == plan.steps.size() && !is_forgotten)
+      return {.text = "Waiting for the others to forget it."};
+  }
+  return done_with(plan.leaver + " has ended.");
+}
+
+}  // namespace
+
+Result<> check_unused(const Survey& survey, const std::string& address, const Facts& facts) {
+  TRY_DO(check_empty(survey, address, facts));
+  if (facts.mode != "standalone") return fail(address + " is a Sentinel or a node of a cluster");
+  return {};
+}
+
+Result<Plan> plan_replica(const Survey& survey, const std::string& address, const Facts& facts,
+                          const std::string& primary) {
+  TRY(const Group* group, group_led_by(survey, primary));
+  TRY_DO(check_unused(survey, address, facts));
+  if (!facts.replicas.empty()) return fail(address + " has replicas");
+  const Address to = *parse_address(primary);
+  return Plan{
+      .title = fmt::format("Add {} to {}", address, group->name),
+      .effects = {copy_effect(survey, primary),
+                  "Its configuration file is not changed: it needs the line `replicaof`, too."},
+      .steps = {{.orders = {{address, {"REPLICAOF", to.host, std::to_string(to.port)}}}}},
+      .newcomer = address,
+      .patience = kChoreTime};
+}
+
+Result<Plan> plan_member(const Survey& survey, const Applicant& applicant,
+                         const std::string& primary) {
+  const std::string& address = applicant.address;
+  TRY_DO(check_empty(survey, address, applicant.facts));
+  if (applicant.known.size() != 1 || !applicant.known[0].slots.empty())
+    return fail(address + " knows other nodes, or has slots");
+  const auto host = std::ranges::find_if(survey.nodes(), [&](const auto& entry) {
+    return entry.second.is_up() && (primary.empty() || entry.first == primary);
+  });
+  if (host == survey.nodes().end())
+    return fail(primary.empty() ? "no node can be reached" : primary + " cannot be reached");
+  const Address to = *parse_address(address);
+  Plan plan{.title = fmt::format("Add {} to the cluster", address),
+            .effects = {"It becomes a primary without slots: move some there, or balance."},
+            .steps = {{.orders = {{host->first,
+                                   {"CLUSTER", "MEET", to.host, std::to_string(to.port),
+                                    applicant.known[0].bus_port}}}}},
+            .newcomer = address,
+            .patience = kChoreTime};
+  if (primary.empty()) return plan;
+  TRY(const Group* group, group_led_by(survey, primary));
+  plan.title = fmt::format("Add {} to {}", address, group->name);
+  plan.effects = {copy_effect(survey, primary)};
+  plan.steps.push_back({.orders = {{address, {"CLUSTER", "REPLICATE", host->second.id}}}});
+  return plan;
+}
+
+// It is not made a primary of its own: clients that still read from it would get old data for ever.
+Result<Plan> plan_removal(const Survey& survey, const std::string& address) {
+  const Group* const group = survey.find_group(address);
+  if (group == nullptr) return fail(address + " is in no group here");
+  TRY_DO(check_leaver(survey, address, *group));
+  Plan plan{.title = fmt::format("Remove {} from {}", address, group->name),
+            .effects = {"It is shut down; its files stay. Turn off what would start it again."},
+            .steps = {{.orders = {{address, {"SHUTDOWN"}}}}},
+            .leaver = address,
+            .patience = 2 * kChoreTime};
+  const auto others = std::ranges::count_if(group->nodes, [&](const std::string& each) {
+    const Node& node = survey.nodes().at(each);
+    return each != address && node.is_up() && node.facts.is_replica && node.facts.is_linked;
+  });
+  if (address != group->primary)
+    plan.effects.push_back(fmt::format(
+        "Replicas in step that are left to {}: {}. If it needs more (min-replicas-to-write, quorum "
+        "mode), it refuses writes.",
+        group->primary, others));
+  if (survey.nodes().at(address).is_given)
+    plan.effects.emplace_back("Take it out of the URLs of this dashboard before its next start.");
+  TRY_DO(add_forgetting(survey, *group, plan));
+  return plan;
+}
+
+Result<Plan> plan_backup(const Survey& survey) {
+  Plan plan{.title = "Back up",
+            .effects = {"One server of each group, a replica in step if there is one, writes a "
+                        "snapshot; one after the other, so they are of different moments.",
+                        "Each replaces the file `dbfilename` in the `dir` of its server. Copy them "
+                        "to another machine before the next save."},
+            .is_backup = true};
+  for (const auto& [number, group] : survey.groups()) {
+    const std::string address = survey.reader_of(group);
+    if (address.empty() || !survey.nodes().at(address).is_up())
+      return fail("no server of " + group.name + " with all its data can be reached");
+    plan.steps.push_back({.orders = {{address, {"BGSAVE"}}}});
+  }
+  if (plan.steps.empty()) return fail("no group is known yet");
+  return plan;
+}
+
+bool is_refusal(const Order& order, const Value& reply) {
+  if (!reply.is_error()) return false;
+  // A server that obeys does not answer.
+  if (verb_of(order) == "SHUTDOWN")
+    return reply.text.starts_with("ERR ") || reply.text.starts_with("NOPERM ");
+  if (order.words == client::Words{"CONFIG", "REWRITE"})
+    return !reply.text.contains("without a config file");
+  return verb_of(order) != "CLUSTER FORGET" || !reply.text.starts_with("ERR Unknown node");
+}
+
+std::vector<Order> chore_questions(const Plan& plan, std::size_t step) {
+  const Order& order = plan.steps[step].orders[0];
+  const std::string verb = verb_of(order);
+  if (plan.is_backup) return {{order.address, {"INFO", "persistence"}}};
+  if (verb == "CLUSTER MEET") return {{plan.newcomer, {"CLUSTER", "NODES"}}};
+  if (verb != "SENTINEL RESET") return {};
+  std::string group;
+  for (Bytes rest = order.words.back(); !rest.empty(); rest.remove_prefix(1)) {
+    if (rest.size() > 1 && rest[0] == '\\') rest.remove_prefix(1);
+    group += rest[0];
+  }
+  return {{order.address, {"SENTINEL", "SENTINELS", group}}};
+}
+
+Progress look_at_chore(const Plan& plan, std::size_t step, const Survey& survey,
+                       const std::vector<Value>& replies) {
+  if (plan.is_backup) return look_at_backup(plan, step, replies.at(0));
+  if (!plan.leaver.empty()) return look_at_removal(plan, step, survey, replies);
+  const Group* const group = survey.find_group(plan.newcomer);
+  if (group == nullptr) return {.text = "Waiting for it to connect."};
+  if (verb_of(plan.steps[step].orders[0]) != "CLUSTER MEET") {
+    if (group->primary == plan.newcomer) return {.text = "Waiting for it to follow."};
+    return done_with(plan.newcomer + " follows the primary.");
+  }
+  const std::vector<ClusterNode> known = read_cluster_nodes(replies.at(0).text);
+  const bool knows_all = std::ranges::all_of(survey.nodes(), [&](const auto& entry) {
+    return !entry.second.is_up() || entry.second.id.empty() ||
+           std::ranges::find(known, entry.second.id, &ClusterNode::id) != known.end();
+  });
+  if (!knows_all) return {.text = "Waiting for it to meet the others."};
+  return done_with(plan.newcomer + " is a node of the cluster.");
+}
+
+}  // namespace banyan::dashboard

@@ -1,0 +1,165 @@
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+#include "operations/plan.h"
+
+namespace banyan::dashboard {
+namespace {
+
+// Of one move. More of them would let it pause sooner, and take longer: each has its own handover,
+// and without cluster mode a snapshot of its own.
+constexpr int kStepsMax = 10, kStepsMaxWithMap = 4;
+
+// CLUSTER: the servers move slots themselves. MAP: this process does, in their place.
+std::string mover(const Survey& survey) {
+  return survey.kind() == Survey::Kind::cluster ? "CLUSTER" : "MAP";
+}
+
+struct Wish {
+  SlotRanges slots;
+  std::string to;
+};
+
+Result<> check_version(const Survey& survey, const std::string& address) {
+  const auto found = survey.nodes().find(address);
+  if (found == survey.nodes().end()) return fail("a group has no known primary");
+  const Node& node = found->second;
+  if (!node.is_up()) return fail(address + " cannot be reached");
+  if (survey.kind() != Survey::Kind::cluster) return {};
+  if (node.facts.version.starts_with("Banyan")) return {};
+  return fail(fmt::format(
+      "{} is a server of Redis {}, which moves slots key by key: redis-cli --cluster reshard {}",
+      address, node.facts.version, address));
+}
+
+Result<std::vector<SlotMove>> find_moves(const Survey& survey, const Wish& wish) {
+  const auto target = std::ranges::find_if(
+      survey.groups(), [&](const auto& entry) { return entry.second.primary == wish.to; });
+  if (survey.slots() == 0) return fail("these servers have no slots");
+  if (target == survey.groups().end()) return fail(wish.to + " is no primary here");
+  if (!common_slots(wish.slots, survey.slots_without_owner()).empty())
+    return fail("some of these slots have no owner");
+  TRY_DO(check_version(survey, wish.to));
+  std::vector<SlotMove> moves;
+  for (const auto& [number, group] : survey.groups()) {
+    SlotRanges leaving = common_slots(wish.slots, group.slots);
+    if (number == target->first || leaving.empty()) continue;
+    TRY_DO(check_version(survey, group.primary));
+    moves.push_back({.from = group.primary, .to = wish.to, .slots = std::move(leaving)});
+  }
+  return moves;
+}
+
+void add_steps(const Survey& survey, SlotMove move, int steps, Plan& plan) {
+  const int size = (count_slots(move.slots) + steps - 1) / steps;
+  for (std::size_t i = 0; !move.slots.empty(); ++i) {
+    if (plan.steps.size() == i) plan.steps.emplace_back();
+    const SlotRanges slots = take_slots(move.slots, size);
+    client::Words words = {mover(survey), "MIGRATESLOTS", "SLOTSRANGE"};
+    for (const auto& [first, last] : slots)
+      words.insert(words.end(), {std::to_string(first), std::to_string(last)});
+    words.insert(words.end(), {"NODE", survey.nodes().at(move.to).id});
+    plan.steps[i].orders.push_back({move.from, std::move(words)});
+    plan.steps[i].moves.push_back({.from = move.from, .to = move.to, .slots = slots});
+  }
+}
+
+Result<Plan> plan_moves(const Survey& survey, const std::vector<Wish>& wishes,
+                        bool is_one_step = false) {
+  const int most = survey.kind() == Survey::Kind::cluster ? kStepsMax : kStepsMaxWithMap;
+  Plan plan;
+  int moved = 0;
+  std::vector<std::string> targets;
+  for (const Wish& wish : wishes) {
+    TRY(const std::vector<SlotMove> moves, find_moves(survey, wish));
+    if (moves.empty()) return fail(wish.to + " has these slots already");
+    targets.push_back(wish.to);
+    for (const SlotMove& move : moves) {
+      const Group& source = *survey.find_group(move.from);
+      const int leaving = count_slots(move.slots);
+      moved += leaving;
+      plan.effects.push_back(fmt::format(
+          "{} of them leave {}, with about {} keys.", leaving, move.from,
+          survey.nodes().at(move.from).facts.keys * leaving / count_slots(source.slots)));
+      if (std::ranges::find(plan.questions, move.from, &Order::address) == plan.questions.end()) {
+        plan.questions.push_back({move.from, {mover(survey), "GETSLOTMIGRATIONS"}});
+        plan.withdrawal.push_back({move.from, {mover(survey), "CANCELSLOTMIGRATIONS"}});
+      }
+      add_steps(survey, move, is_one_step ? 1 : most, plan);
+    }
+  }
+  plan.title = fmt::format("Move {} slot{} to {}", moved, moved == 1 ? "" : "s",
+                           fmt::join(targets, " and "));
+  plan.effects.emplace_back(
+      survey.kind() == Survey::Kind::cluster
+          ? "Clients are redirected. Writes to these slots wait for a moment when their owner "
+            "changes."
+          : "Requests for these slots wait for a moment when their owner changes.");
+  plan.effects.push_back(fmt::format(
+      "It takes {} steps and can pause between them. If it is cancelled, the slots of the steps "
+      "that have ended stay there, and all others where they are.",
+      plan.steps.size()));
+  return plan;
+}
+
+}  // namespace
+
+Result<Plan> plan_slot_move(const Survey& survey, const SlotRanges& slots, const std::string& to) {
+  return plan_moves(survey, {{.slots = slots, .to = to}});
+}
+
+Result<Plan> plan_balance(const Survey& survey, const std::set<std::string>& leaving,
+                          bool is_one_step) {
+  if (survey.slots() == 0) return fail("these servers have no slots");
+  std::vector<const Group*> groups;
+  SlotRanges spare;
+  int all = 0;
+  for (const auto& [number, group] : survey.groups()) {
+    if (leaving.contains(group.primary))
+      spare.insert(spare.end(), group.slots.begin(), group.slots.end());
+    else
+      groups.push_back(&group);
+    all += count_slots(group.slots);
+  }
+  // Those with the most keep what does not come out even. Each dashboard has this order.
+  std::ranges::sort(groups, std::ranges::greater(), [](const Group* group) {
+    return std::pair(count_slots(group->slots), group->primary);
+  });
+  std::vector<Wish> wishes;
+  const int count = static_cast<int>(groups.size());
+  for (int i = 0; i < count; ++i) {
+    const Group& group = *groups[static_cast<std::size_t>(i)];
+    const int share = all / count + (i < all % count ? 1 : 0), has = count_slots(group.slots);
+    if (has > share) {
+      SlotRanges rest = group.slots;
+      take_slots(rest, share);
+      spare.insert(spare.end(), rest.begin(), rest.end());
+    } else if (has < share) {
+      wishes.push_back({.slots = join_slots(take_slots(spare, share - has)), .to = group.primary});
+    }
+  }
+  if (wishes.empty()) return fail("all groups have their share of the slots");
+  return plan_moves(survey, wishes, is_one_step);
+}
+
+Result<Plan> plan_undo(const Survey& survey, const Plan& ended) {
+  if (ended.promotion) return plan_promotion(survey, ended.promotion->from);
+  std::vector<Wish> wishes;
+  for (const Step& step : ended.steps)
+    for (const SlotMove& move : step.moves) {
+      const Group *home = survey.find_group(move.from), *now = survey.find_group(move.to);
+      if (home == nullptr || now == nullptr) return fail("its servers are not known any more");
+      const SlotRanges there = common_slots(move.slots, now->slots);
+      if (there.empty()) continue;
+      auto wish = std::ranges::find(wishes, home->primary, &Wish::to);
+      if (wish == wishes.end()) wish = wishes.insert(wish, Wish{.slots = {}, .to = home->primary});
+      wish->slots.insert(wish->slots.end(), there.begin(), there.end());
+    }
+  if (wishes.empty()) return fail("none of its slots are where it has moved them");
+  for (Wish& wish : wishes) wish.slots = join_slots(std::move(wish.slots));
+  return plan_moves(survey, wishes);
+}
+
+}  // namespace banyan::dashboard

@@ -1,0 +1,496 @@
+#include "operations/survey.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <tuple>
+
+#include "client/url.h"
+
+namespace banyan::dashboard {
+namespace {
+
+constexpr int kSlots = 16384;
+constexpr UnixMs kForgetUnnamed = 60'000, kForgetSilent = 86'400'000, kMapStale = 5'000;
+constexpr UnixMs kForgetDeparted = 4'000;
+constexpr int kChainMax = 8;  // replicas of replicas
+
+// For the middle of a sentence.
+Bytes without_stop(Bytes error) {
+  if (error.ends_with('.')) error.remove_suffix(1);
+  return error;
+}
+
+std::vector<std::pair<int, int>> gaps_between(std::vector<std::pair<int, int>> owned) {
+  std::ranges::sort(owned);
+  std::vector<std::pair<int, int>> gaps;
+  int next = 0;
+  for (const auto& [from, to] : owned) {
+    if (from > next) gaps.emplace_back(next, from - 1);
+    next = std::max(next, to + 1);
+  }
+  if (next < kSlots) gaps.emplace_back(next, kSlots - 1);
+  return gaps;
+}
+
+}  // namespace
+
+std::string machine_of(const std::string& address) { return address.substr(0, address.rfind(':')); }
+
+std::string name_of(const client::Origin& group) {
+  return group.sentinel_group.empty() ? group.servers[0].to_string() : group.sentinel_group;
+}
+
+Survey::Survey(const client::Deployment& deployment)
+    : slot_count_(deployment.is_cluster ? kSlots : deployment.slots) {
+  if (deployment.is_cluster) kind_ = Kind::cluster;
+  for (const client::Origin& origin : deployment.origins) add_given(origin);
+}
+
+void Survey::add_given(const client::Origin& origin) {
+  if (!origin.sentinel_group.empty()) kind_ = Kind::sentinels;
+  given_.insert(dashboard::name_of(origin));
+  for (const Address& server : origin.servers) {
+    Node& node = nodes_[address_text(server.host, std::to_string(server.port))];
+    node.is_given = true;
+    node.is_sentinel = !origin.sentinel_group.empty();
+    if (node.is_sentinel)
+      node.watches.insert(origin.sentinel_group);
+    else if (kind_ != Kind::cluster && slot_count_ != 0)
+      node.label = dashboard::name_of(origin);
+  }
+}
+
+void Survey::list_servers(const std::string& group, const std::vector<Address>& servers) {
+  std::vector<std::string> addresses;
+  for (const Address& each : servers)
+    addresses.push_back(address_text(each.host, std::to_string(each.port)));
+  const std::vector<std::string> before = std::exchange(listed_[group], addresses);
+  if (before == addresses) return;
+  for (auto& [address, node] : nodes_)
+    if (node.label == group && !node.facts.is_replica) node.is_member = false;
+  for (const std::string& address : addresses) {
+    const bool is_new = std::ranges::count(before, address) == 0;
+    if (!is_new && !nodes_.contains(known_as(address))) continue;  // it has been removed
+    Node& node = nodes_[known_as(address)];
+    node.is_member = true;
+    node.is_given = node.is_given || address == group;
+    if (is_new) node.label = group;
+  }
+}
+
+bool Survey::is_in_listed_group(const Node& node) const { return listed_.contains(node.label); }
+
+const std::string& Survey::known_as(const std::string& address) const {
+  const auto alias = aliases_.find(address);
+  return alias == aliases_.end() || nodes_.contains(address) ? address : alias->second;
+}
+
+void Survey::forget_group(const std::string& name) {
+  given_.erase(name);
+  listed_.erase(name);
+  named_primaries_.erase(name);
+  std::erase_if(given_names_, [&](const auto& entry) {
+    return entry.second.label == name || entry.second.watches.contains(name);
+  });
+  for (const auto& [number, group] : groups_) {
+    if (group.name != name) continue;
+    for (const std::string& address : group.nodes) nodes_.erase(address);
+    for (auto& [address, node] : nodes_) node.watches.erase(group.watched_as);
+  }
+  for (auto& [address, node] : nodes_) node.watches.erase(name);
+  std::erase_if(nodes_, [&](const auto& entry) {
+    return entry.second.is_sentinel ? entry.second.watches.empty() : entry.second.label == name;
+  });
+}
+
+// What was given as a server may turn out to be a Sentinel, or a node of a cluster.
+void Survey::learn_kind(Node& node) {
+  if (slot_count_ != 0) return;
+  if (node.facts.mode == "cluster" && kind_ == Kind::servers) {
+    kind_ = Kind::cluster;
+    slot_count_ = kSlots;
+  }
+  if (node.facts.mode != "sentinel") return;
+  kind_ = Kind::sentinels;
+  node.shows_all = node.shows_all || !std::exchange(node.is_sentinel, true);
+  if (node.shows_all) node.watches = {node.facts.watched.begin(), node.facts.watched.end()};
+}
+
+std::string Survey::primary_of(const std::string& group) const {
+  for (const auto& [number, each] : groups_)
+    if (const auto named = named_primaries_.find(each.watched_as);
+        each.name == group && !each.primary.empty() && nodes_.at(each.primary).is_up() &&
+        (named == named_primaries_.end() || named->second == each.primary))
+      return each.primary;
+  return "";
+}
+
+bool Survey::has_replica_in_step(const std::string& primary) const {
+  const Group* const group = find_group(primary);
+  return group != nullptr && std::ranges::any_of(group->nodes, [this](const std::string& address) {
+           const Node& node = nodes_.at(address);
+           return node.is_up() && node.facts.is_replica && node.facts.is_linked;
+         });
+}
+
+std::string Survey::reader_of(const Group& group) const {
+  const auto replica = std::ranges::find_if(group.nodes, [&](const std::string& address) {
+    const Node& node = nodes_.at(address);
+    return node.is_up() && node.facts.is_replica && node.facts.is_linked && !node.facts.is_loading;
+  });
+  return replica == group.nodes.end() ? group.primary : *replica;
+}
+
+const Group* Survey::find_group(const std::string& address) const {
+  const auto node = nodes_.find(address);
+  const auto group = node == nodes_.end() ? groups_.end() : groups_.find(node->second.group);
+  return group == groups_.end() ? nullptr : &group->second;
+}
+
+Node& Survey::name(const std::string& address, UnixMs now) {
+  Node& node = nodes_[address];
+  node.named = now;
+  return node;
+}
+
+void Survey::set_state(Node& node, Node::State state, UnixMs now) {
+  if (node.state != state) node.since = now;
+  node.state = state;
+}
+
+void Survey::on_info(const std::string& address, Bytes info, UnixMs now) {
+  const auto found = nodes_.find(address);
+  if (found == nodes_.end()) return;
+  Node& node = found->second;
+  node.facts = read_info(info);
+  node.heard = now;
+  node.error.clear();
+  node.refusal.clear();
+  if (node.is_member && !node.is_up()) node.primary_since = 0;  // it may have been replaced
+  set_state(node, Node::State::up, now);
+  learn_kind(node);
+  if (node.is_sentinel) return merge_twins(address, now);
+  if (node.facts.is_replica) {
+    node.primary_since = 0;
+    node.is_member = slot_count_ != 0 && kind_ != Kind::cluster;
+  } else if (node.primary_since == 0) {
+    node.primary_since = now;
+  }
+  // A node of a cluster may know others by addresses that they do not announce.
+  const bool has_map = kind_ == Kind::cluster;
+  if (has_map) node.facts.primary = node.mapped_primary;
+  if (!has_map && node.facts.is_replica) name(node.facts.primary, now);
+  for (const Facts::Replica& each : node.facts.replicas) {
+    const auto known = nodes_.find(each.address);
+    if (has_map && known == nodes_.end()) continue;
+    Node& replica = has_map ? known->second : name(each.address, now);
+    replica.behind = std::max<std::int64_t>(node.facts.offset - each.offset, 0);
+    if (has_map || replica.heard != 0) continue;
+    replica.facts.is_replica = true;
+    replica.facts.primary = address;
+  }
+  merge_twins(address, now);
+}
+
+// A server with two addresses keeps the one by which others name it: the user may have given
+// another one, and the address of a node may change.
+void Survey::merge_twins(const std::string& address, UnixMs now) {
+  const Node& node = nodes_.at(address);
+  const auto twin = std::ranges::find_if(nodes_, [&](const auto& entry) {
+    return entry.first != address && entry.second.facts.run_id == node.facts.run_id &&
+           entry.second.is_up() && entry.second.heard + kMapStale > now;
+  });
+  if (node.facts.run_id.empty() || twin == nodes_.end()) return;
+  constexpr UnixMs kUnnamed = 2'500;
+  const auto drop = [this](auto dropped, const std::string& kept_address) {
+    const Node& was = dropped->second;
+    Node& kept = nodes_.at(kept_address);
+    if (slot_count_ != 0 && kind_ != Kind::cluster) {
+      aliases_[dropped->first] = kept_address;
+      kept.is_member = kept.is_member || was.is_member;
+      if (kept.label.empty() || is_in_listed_group(was)) kept.label = was.label;
+    }
+    if (was.is_given)
+      given_names_[dropped->first] = {.state = Node::State::unreachable,
+                                      .is_sentinel = was.is_sentinel,
+                                      .is_given = true,
+                                      .shows_all = was.shows_all,
+                                      .id = kept.id,
+                                      .watches = was.watches,
+                                      .label = was.label};
+    nodes_.erase(dropped);
+  };
+  if (twin->second.named + kUnnamed < node.named) {
+    drop(twin, address);
+  } else if (node.named + kUnnamed < twin->second.named) {
+    drop(nodes_.find(address), twin->first);
+  }
+  build_groups();  // they name only nodes that are known
+}
+
+void Survey::on_cluster_nodes(const std::string& from, Bytes text, UnixMs now) {
+  const std::vector<ClusterNode> all = read_cluster_nodes(text);
+  std::int64_t epoch = 0;
+  for (const ClusterNode& each : all) epoch = std::max(epoch, each.epoch);
+  if (epoch < map_epoch_ && now < map_time_ + kMapStale) return;  // of a node that lags behind
+  map_epoch_ = epoch;
+  map_time_ = now;
+  slots_.clear();
+  std::vector<std::pair<int, int>> owned;
+  const auto address_of = [&](const ClusterNode& node) -> const std::string& {
+    return node.address.empty() && node.is_self ? from : node.address;
+  };
+  for (const ClusterNode& each : all) {
+    const std::string& address = address_of(each);
+    if (address.empty()) continue;
+    Node& node = name(address, now);
+    node.id = each.id;
+    node.is_called_down = each.has_failed;
+    if (!each.slots.empty()) slots_[address] = each.slots;
+    owned.insert(owned.end(), each.slots.begin(), each.slots.end());
+    const auto primary = std::ranges::find(all, each.primary_id, &ClusterNode::id);
+    node.mapped_primary = primary == all.end() ? "" : address_of(*primary);
+    node.facts.primary = node.mapped_primary;
+    if (node.heard == 0) node.facts.is_replica = !each.primary_id.empty();
+  }
+  unowned_ = gaps_between(std::move(owned));
+}
+
+void Survey::on_watched(const std::string& group, const resp::Value& reply, bool are_sentinels,
+                        UnixMs now) {
+  const auto watches = [&](const auto& entry) { return entry.second.watches.contains(group); };
+  if (std::ranges::none_of(nodes_, watches)) return;  // it was forgotten meanwhile
+  map_time_ = now;
+  for (const Watched& each : read_watched(reply)) {
+    if (!parse_address(each.address)) continue;
+    Node& node = name(each.address, now);
+    node.is_called_down = each.is_down;
+    node.is_sentinel = are_sentinels;
+    if (are_sentinels) {
+      node.watches.insert(group);
+    } else {
+      node.watched_as = group;
+      // A group keeps the name that it has in a SlotMap.
+      if (slot_count_ == 0 || (given_.contains(group) && !is_in_listed_group(node)))
+        node.label = group;
+    }
+    if (each.quorum == 0) continue;
+    quorum_ = each.quorum;
+    named_primaries_[group] = each.address;
+  }
+}
+
+// "10.0.0.1,26379,id,epoch,group,..."
+void Survey::on_hello(Bytes message, UnixMs now) {
+  const Bytes host = take_until(message, ','), port = take_until(message, ',');
+  for (int skipped = 0; skipped < 2; ++skipped) take_until(message, ',');
+  const std::string address = address_text(host, port), group(take_until(message, ','));
+  if (group.empty() || !parse_address(address)) return;
+  if (nodes_.contains(address) && (listed_.empty() || !nodes_.at(address).is_sentinel)) return;
+  if (!listed_.empty()) kind_ = Kind::sentinels;
+  Node& node = name(address, now);
+  node.is_sentinel = true;
+  node.watches.insert(group);
+}
+
+// The map knows all groups, also those that another dashboard was told.
+void Survey::on_slot_map(const topology::SlotMap& map) {
+  const auto before = std::exchange(mapped_slots_, {});
+  for (std::uint32_t i = 0; i < map.groups.size(); ++i) {
+    const topology::SlotMap::Group& group = map.groups[i];
+    const auto servers = client::parse_url(group.url);
+    if (servers && servers->origins[0].sentinel_group.empty())
+      list_servers(group.name, servers->origins[0].servers);
+    else if (servers && !given_.contains(group.name))
+      add_given(servers->origins[0]);
+    auto& slots = mapped_slots_[group.name];
+    for (const auto& [first, last] : map.slots_of(i)) slots.emplace_back(first, last);
+  }
+  for (const auto& [group, slots] : before)
+    if (!mapped_slots_.contains(group)) forget_group(group);
+  unowned_ = gaps_between({{0, static_cast<int>(map.slots()) - 1}});
+  build_groups();
+}
+
+void Survey::on_refusal(const std::string& address, const std::string& error) {
+  if (const auto found = nodes_.find(address); found != nodes_.end())
+    found->second.refusal = without_stop(error);
+}
+
+void Survey::on_failure(const std::string& address, const std::string& why, UnixMs now) {
+  const auto found = nodes_.find(address);
+  if (found == nodes_.end()) return;
+  found->second.error = without_stop(why);
+  if (found->second.state != Node::State::down)
+    set_state(found->second, Node::State::unreachable, now);
+}
+
+void Survey::on_removed(const std::string& address, UnixMs when) {
+  const auto found = nodes_.find(address);
+  if (found == nodes_.end()) return;
+  const Node& node = found->second;
+  if (node.is_up() || node.state == Node::State::waiting || node.since > when) return;
+  nodes_.erase(found);
+  build_groups();
+}
+
+void Survey::conclude(UnixMs now) {
+  forget(now);
+  recall_given_names(now);
+  judge_silent();
+  for (auto& [address, node] : nodes_) {
+    if (kind_ == Kind::cluster && node.named == 0) continue;  // it has another name, too
+    const bool has_role = node.heard != 0 || node.facts.is_replica || slots_.contains(address) ||
+                          is_named_primary(address);
+    if (has_role && !node.is_sentinel) (void)group_of(node, 0);
+  }
+  build_groups();
+}
+
+void Survey::forget(UnixMs now) {
+  // Any server of a listed group that has no primary may become the next one.
+  for (auto& [address, node] : nodes_)
+    if (is_in_listed_group(node) && !node.is_given && !node.is_up() &&
+        (node.named == 0 || primary_of(node.label).empty()))
+      node.named = now;
+  std::erase_if(nodes_, [&](const auto& entry) {
+    const Node& node = entry.second;
+    if (kind_ == Kind::servers || node.is_sentinel || is_in_listed_group(node))
+      return !node.is_given && std::max(node.heard, node.named) + kForgetSilent < now;
+    // A cluster that has all its slots without naming a silent node has removed it, or knows it by
+    // a new address. Sentinels stop naming a silent replica when the operator has reset them.
+    const bool has_departed =
+        !node.is_up() &&
+        (kind_ == Kind::cluster ? unowned_.empty() : !is_named_primary(entry.first));
+    return node.named != 0 &&
+           node.named + (has_departed ? kForgetDeparted : kForgetUnnamed) < map_time_;
+  });
+}
+
+// The given names are tried for as long as no node answers.
+void Survey::recall_given_names(UnixMs now) {
+  std::erase_if(given_names_, [&](const auto& entry) {  // of nodes that have left
+    const std::string& id = entry.second.id;
+    return !id.empty() &&
+           std::ranges::none_of(nodes_, [&](const auto& each) { return each.second.id == id; });
+  });
+  const bool is_lost =
+      std::ranges::none_of(nodes_, [](const auto& each) { return each.second.is_up(); });
+  for (const auto& [address, given] : given_names_) {
+    const auto found = nodes_.find(address);
+    if (found == nodes_.end()) {
+      if (!is_lost) continue;
+      Node& node = nodes_[address] = given;
+      node.id.clear();
+      node.since = now;
+    } else if (!is_lost && !found->second.is_up() && found->second.named == 0) {
+      nodes_.erase(found);
+    }
+  }
+}
+
+// A silent node is down if its partners miss it, too.
+void Survey::judge_silent() {
+  for (auto& [address, node] : nodes_) {
+    if (node.is_up() || node.state == Node::State::waiting) continue;
+    bool is_missed = node.is_called_down;
+    for (const auto& [other_address, other] : nodes_) {
+      if ((kind_ != Kind::servers && !is_in_listed_group(node)) || !other.is_up()) continue;
+      const auto& replicas = other.facts.replicas;
+      is_missed |= other.facts.primary == address && !other.facts.is_linked;
+      is_missed |= node.facts.primary == other_address &&
+                   std::ranges::find(replicas, address, &Facts::Replica::address) == replicas.end();
+    }
+    node.state = is_missed ? Node::State::down : Node::State::unreachable;
+  }
+}
+
+std::size_t Survey::group_of(Node& node, int depth) {
+  if (node.facts.is_replica && depth < kChainMax) {
+    const auto primary = nodes_.find(node.facts.primary);
+    if (primary != nodes_.end() && !primary->second.is_sentinel) {
+      node.group = group_of(primary->second, depth + 1);
+      const std::string& label = primary->second.label;
+      if (listed_.contains(label) || (is_in_listed_group(node) && mapped_slots_.contains(label)))
+        node.label = label;
+    }
+  }
+  if (node.group == 0 && is_in_listed_group(node))
+    for (const auto& [address, other] : nodes_)
+      if (other.label == node.label) node.group = std::max(node.group, other.group);
+  if (node.group == 0) node.group = ++last_group_;
+  return node.group;
+}
+
+void Survey::build_groups() {
+  groups_.clear();
+  for (const auto& [address, node] : nodes_)
+    if (node.group != 0 && !node.is_sentinel) groups_[node.group].nodes.push_back(address);
+  for (auto& [number, group] : groups_) {
+    group.name = name_of(number, group);
+    group.watched_as = watched_name_of(group);
+    choose_primary(group);
+    if (const auto mapped = mapped_slots_.find(group.name); mapped != mapped_slots_.end()) {
+      group.slots = mapped->second;
+      for (const std::string& address : group.nodes) {
+        Node& node = nodes_.at(address);
+        node.id = group.name;
+        if (listed_.contains(group.name)) node.label = group.name;
+      }
+    }
+    for (const std::string& address : group.nodes)
+      if (const auto owned = slots_.find(address); owned != slots_.end())
+        group.slots.insert(group.slots.end(), owned->second.begin(), owned->second.end());
+    std::ranges::sort(group.slots);
+  }
+}
+
+bool Survey::is_named_primary(const std::string& address) const {
+  return std::ranges::any_of(named_primaries_,
+                             [&](const auto& named) { return named.second == address; });
+}
+
+std::string Survey::name_of(std::size_t number, const Group& group) const {
+  for (const std::string& address : group.nodes)
+    if (mapped_slots_.contains(nodes_.at(address).label)) return nodes_.at(address).label;
+  for (const std::string& address : group.nodes)
+    if (const std::string& label = nodes_.at(address).label; !label.empty()) return label;
+  return fmt::format("Group {}", number);
+}
+
+// A listed group does not depend on the Sentinels that were found for it, which may be shut down.
+std::string Survey::watched_name_of(const Group& group) const {
+  if (!listed_.contains(group.name)) return group.name;
+  for (const std::string& address : group.nodes) {
+    const std::string& name = nodes_.at(address).watched_as;
+    for (const auto& [other, node] : nodes_)
+      if (node.is_up() && node.watches.contains(name)) return name;
+  }
+  return "";
+}
+
+// Of several that say they are: one that answers, that the Sentinels name, or that came last. In
+// a listed group it is the member that came first, because proxies go on using that one.
+void Survey::choose_primary(Group& group) const {
+  std::tuple<bool, bool, bool, UnixMs> best{};
+  const bool is_listed = listed_.contains(group.name);
+  const auto has_slots = [&](const std::string& address) { return slots_.contains(address); };
+  const bool has_owner = std::ranges::any_of(group.nodes, has_slots);
+  for (const std::string& address : group.nodes) {
+    const Node& node = nodes_.at(address);
+    if (node.facts.is_replica) continue;
+    // What answers where the cluster misses a member, or no longer has one, may be any server.
+    const bool is_disowned = node.is_up() && (node.is_called_down || node.named < map_time_);
+    if (is_disowned && has_owner && !has_slots(address)) continue;
+    const bool is_named =
+        (is_named_primary(address) && !group.watched_as.empty()) || has_slots(address);
+    const std::tuple rank(is_listed && node.is_member, node.is_up(), is_named,
+                          is_listed ? -node.primary_since : node.primary_since);
+    if (!group.primary.empty() && rank <= best) continue;
+    best = rank;
+    group.primary = address;
+  }
+}
+
+}  // namespace banyan::dashboard

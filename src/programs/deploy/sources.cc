@@ -1,0 +1,104 @@
+#include "programs/deploy/sources.h"
+
+#include <fmt/format.h>
+
+#include "base/password_file.h"
+#include "base/text_file.h"
+#include "deploy/reading.h"
+#include "deploy/yaml/yaml.h"
+
+namespace banyan::deploy {
+namespace {
+
+Result<Description> read_description_file(Files& files, const std::string& path) {
+  TRY(const std::string bytes, read_whole_file(files, path));
+  TRY_IN(const Tree tree, read_yaml(bytes), path);
+  TRY_IN(Description description, read_description(tree, Platform::machines), path);
+  return description;
+}
+
+std::vector<std::string> fixed_keys_of(const Description& description) {
+  return {fmt::format("mode: {}\n", description.is_cluster ? "cluster" : "group"),
+          fmt::format("durability: {}\n", description.has_quorum ? "quorum" : "async"),
+          fmt::format("tls: {}\n", description.tls ? "on" : "off"),
+          fmt::format("groupName: {}\n", description.group_name)};
+}
+
+// A server whose files had another value would fail at its next start, so none may be rendered.
+Result<> check_fixed_keys(const Sources& sources) {
+  for (const std::string& line : fixed_keys_of(sources.description))
+    if (!sources.record.empty() && !sources.record.contains(line))
+      return fail(fmt::format(
+          "'{}' cannot be changed; {} has the value that the deployment was set up with",
+          line.substr(0, line.find(':')), sources.record_path()));
+  return {};
+}
+
+// A dry run generates a missing file only in memory.
+Result<std::vector<std::string>> read_or_generate(Files& files, const CommandLine& told,
+                                                  const std::string& path, std::string generated) {
+  if (files.exists(path)) return read_passwords(files, path);
+  if (!told.is_dry) TRY_DO(write_whole_file(files, path, generated + "\n"));
+  fmt::print("{} {}.\n", told.is_dry ? "Would generate" : "Generated", path);
+  return std::vector{std::move(generated)};
+}
+
+Result<> read_users(Env& env, const CommandLine& told, Sources& sources) {
+  constexpr std::size_t kPasswordDigits = 48;
+  std::vector<std::string> users = {std::string(kInternalUser)};
+  for (const User& user : sources.description.users) users.push_back(user.name);
+  for (const std::string& user : users) {
+    const std::string path = sources.folder + "/" + user;
+    const bool is_in_use = user == kInternalUser
+                               ? !sources.record.empty()
+                               : sources.record.contains(fmt::format("user: {}\n", user));
+    if (is_in_use && !env.files().exists(path))
+      return fail(path + " is missing, and its password is in use. Write it or a new one there");
+    TRY(const std::vector<std::string> passwords,
+        read_or_generate(env.files(), told, path, random_hex(env, kPasswordDigits)));
+    sources.hashes[user] = hashes_of(passwords);
+    if (user == kInternalUser) sources.internal_password = passwords.front();
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<Sources> read_sources(Env& env, const CommandLine& told) {
+  constexpr std::size_t kNameDigits = 6;
+  Files& files = env.files();
+  TRY(Description read, read_description_file(files, told.files[0]));
+  Sources sources{.description = std::move(read), .folder = told.passwords};
+  Description& description = sources.description;
+  for (int number = 0; Machine & machine : description.machines)
+    if (++number; told.is_local && !machine.host.starts_with("127."))
+      machine.host = fmt::format("127.0.1.{}", number);
+  if (sources.folder.empty())
+    sources.folder = fmt::format("{}/{}.passwords", directory_of(told.files[0]), description.name);
+  if (told.action != CommandLine::Action::render && !files.exists(sources.folder))
+    return fail(fmt::format("there is no {}. Run render first, or name the folder with --passwords",
+                            sources.folder));
+  TRY_DO(files.make_directories(sources.folder));
+  if (files.exists(sources.record_path())) {
+    TRY(sources.record, read_text_file(files, sources.record_path()));
+  }
+  if (!description.is_cluster && description.group_name.empty()) {
+    TRY(const std::vector<std::string> names,
+        read_or_generate(files, told, sources.folder + "/_group-name",
+                         description.name + "-" + random_hex(env, kNameDigits)));
+    description.group_name = names.front();
+  }
+  TRY_DO(check_fixed_keys(sources));
+  TRY_DO(read_users(env, told, sources));
+  return sources;
+}
+
+Result<> write_record(Files& files, const Sources& sources) {
+  std::string record;
+  for (const std::string& line : fixed_keys_of(sources.description)) record += line;
+  for (const User& user : sources.description.users) record += fmt::format("user: {}\n", user.name);
+  if (record == sources.record) return {};
+  return write_whole_file(files, sources.record_path(), record);
+}
+
+}  // namespace banyan::deploy

@@ -1,0 +1,32 @@
+// What banyan-deploy reads before it does anything: the description, and the folder of passwords.
+//
+// Vocabulary   The folder has a file for each user. Its first line is the password that programs
+//              use, and all its lines are accepted. The folder also keeps the generated name of a
+//              group. Its *record* lists the users and the unchangeable keys of the last `apply`.
+// Invariants   A password file is never changed, and none is generated for a user of the record.
+//              Only `render` creates the folder. So neither a lost file nor a mistyped path
+//              replaces the passwords of a running deployment.
+// Threads      None.
+// Failure      The error names the file.
+#pragma once
+
+#include "base/env.h"
+#include "deploy/accounts.h"
+#include "programs/deploy/command_line.h"
+
+namespace banyan::deploy {
+
+struct Sources {
+  Description description;
+  std::string folder = {};
+  std::string internal_password = {};
+  HashesByUser hashes = {};
+  std::string record = {};  // empty if the deployment has not been set up
+
+  std::string record_path() const { return folder + "/_applied"; }
+};
+
+Result<Sources> read_sources(Env& env, const CommandLine& told);
+Result<> write_record(Files& files, const Sources& sources);
+
+}  // namespace banyan::deploy

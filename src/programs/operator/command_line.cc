@@ -1,0 +1,73 @@
+#include "programs/operator/command_line.h"
+
+#include "options/parse.h"
+
+namespace banyan::kubernetes {
+namespace {
+
+options::Section resource_options(CommandLine& told) {
+  return {.title = "The resources",
+          .options = {
+              {.name = "--image",
+               .value = "NAME",
+               .help = "The image for the resources that name none.",
+               .set = options::store(told.image)},
+              {.name = "--cluster-domain",
+               .value = "NAME",
+               .help = "The domain of the Kubernetes cluster. The default is cluster.local.",
+               .set = options::store(told.cluster_domain)},
+              {.name = "--namespace",
+               .value = "NAME",
+               .help = "Manage only the resources of this namespace.",
+               .set = options::store(told.space)},
+              {.name = "--resource",
+               .value = "NAME",
+               .help = "Manage only this resource of that namespace, and exit when it is gone. "
+                       "Without this option, the operator starts such a process for each resource.",
+               .set = options::store(told.resource)},
+          }};
+}
+
+options::Section api_options(CommandLine& told) {
+  return {.title = "The API server (the defaults are those of a pod)",
+          .options = {
+              {.name = "--server",
+               .value = "URL",
+               .help = "Its address.",
+               .set = options::store(told.server)},
+              {.name = "--token-file",
+               .value = "FILE",
+               .help = "The token of the service account. It is read for each request.",
+               .set = options::store(told.token_file)},
+              {.name = "--ca-cert-file",
+               .value = "FILE",
+               .help = "The authority that has signed its certificate.",
+               .set = options::store(told.ca_file)},
+          }};
+}
+
+options::Program declare_operator(CommandLine& told) {
+  return {
+      .name = "banyan-operator",
+      .summary = "run groups and clusters on Kubernetes",
+      .version = options::version_of("operator"),
+      .forms = {"banyan-operator [OPTION...]"},
+      .description =
+          "The operator creates and changes the servers that the resources of the "
+          "kind Banyan describe. /usr/share/doc/banyan/kubernetes.md explains how to "
+          "install and use it.",
+      .table = {resource_options(told), api_options(told), options::general_options(told.request)}};
+}
+
+}  // namespace
+
+options::Program describe_program() { return options::describe(declare_operator); }
+
+Result<CommandLine> parse_command_line(options::Words words) {
+  CommandLine told;
+  TRY_DO(options::parse(declare_operator(told).table, words));
+  if (!told.resource.empty() && told.space.empty()) return fail("--resource needs --namespace");
+  return told;
+}
+
+}  // namespace banyan::kubernetes

@@ -1,0 +1,278 @@
+#include "programs/operator/pods.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "deploy/settings.h"
+#include "users/secrets.h"
+
+namespace banyan::kubernetes {
+namespace {
+
+using json::array;
+using json::Fragment;
+using json::object;
+
+constexpr int kUser = 999;  // as in the image
+
+struct Mount {
+  std::string name, path;
+  Fragment source = {};  // the whole volume; null: the claim of the set
+};
+
+// What differs between our pods.
+struct Pod {
+  Texts labels = {};
+  std::vector<std::string> command = {};
+  std::vector<Mount> mounts = {};
+  std::vector<Fragment> variables = {};
+  std::string variables_secret = {};  // all its keys become variables
+  Fragment resources{object({})};
+  Bytes readiness_page = {};
+  bool has_pages = true;
+  bool is_job = false;
+  int linger_s = 0;  // it goes on serving for so long, while the Services stop sending it clients
+  std::string start_only = {};  // what it reads at its start, beside the template
+};
+
+Mount secret_mount(const std::string& name, Bytes path, const std::string& secret) {
+  return {name, std::string(path),
+          Fragment(object({{"name", name}, {"secret", object({{"secretName", secret}})}}))};
+}
+
+Pod pod_of(const Resource& resource, Texts labels, Bytes password) {
+  Pod pod{.labels = std::move(labels), .start_only = std::string(password)};
+  pod.mounts.push_back(secret_mount("internal", kInternalFolder, resource.name_for("internal")));
+  if (const auto& tls = resource.description.tls)
+    pod.mounts.push_back(secret_mount("tls", kTlsFolder, tls->secret));
+  return pod;
+}
+
+void add_arguments(Pod& pod, const deploy::Options& options) {
+  for (const std::vector<std::string>& words : options) {
+    pod.command.push_back("--" + words[0]);
+    pod.command.insert(pod.command.end(), words.begin() + 1, words.end());
+  }
+}
+
+void add_metrics(Pod& pod, const Resource& resource) {
+  add_arguments(pod, {{"metrics", fmt::format("0.0.0.0:{}", resource.description.metrics_port)}});
+}
+
+// Returns the store with the paths at which the pod finds it.
+deploy::Store mount_store(Pod& pod, deploy::Store store) {
+  pod.variables_secret = store.secret;
+  pod.mounts.push_back(
+      {"scratch", "/var/tmp", Fragment(object({{"name", "scratch"}, {"emptyDir", object({})}}))});
+  if (!store.key_secret.empty()) {
+    pod.mounts.push_back(secret_mount("key", "/etc/banyan/backup", store.key_secret));
+    store.key_file = "/etc/banyan/backup/key";
+  }
+  if (store.claim.empty()) return store;
+  pod.mounts.push_back(
+      {"backups", "/backups",
+       Fragment(object({{"name", "backups"},
+                        {"persistentVolumeClaim", object({{"claimName", store.claim}})}}))});
+  store.place = "/backups/" + store.place;
+  return store;
+}
+
+Fragment probe_of(const Resource& resource, Bytes page, int period_s, int failures) {
+  return Fragment(
+      object({{"httpGet", object({{"path", page}, {"port", resource.description.metrics_port}})},
+              {"periodSeconds", period_s},
+              {"timeoutSeconds", period_s},
+              {"failureThreshold", failures}}));
+}
+
+void write_container(json::Writer& out, const Resource& resource, const Pod& pod) {
+  out.begin_object();
+  out.members(
+      {{"name", "banyan"},
+       {"image", resource.description.image},
+       {"command", pod.command},
+       {"env", pod.variables},
+       {"resources", pod.resources},
+       {"terminationMessagePolicy", "FallbackToLogsOnError"},
+       {"volumeMounts", json::list(pod.mounts,
+                                   [](json::Writer& list, const Mount& mount) {
+                                     list.object({{"name", mount.name}, {"mountPath", mount.path}});
+                                   })},
+       {"securityContext", object({{"allowPrivilegeEscalation", false},
+                                   {"readOnlyRootFilesystem", true},
+                                   {"capabilities", object({{"drop", array({"ALL"})}})}})}});
+  if (!pod.variables_secret.empty())
+    out.member("envFrom",
+               array({object({{"secretRef", object({{"name", pod.variables_secret}})}})}));
+  if (!pod.is_job)
+    out.member("ports", array({object({{"name", "metrics"},
+                                       {"containerPort", resource.description.metrics_port}})}));
+  // A long command keeps the main thread busy, and is no reason for a restart.
+  if (pod.has_pages) out.member("livenessProbe", probe_of(resource, "/alive", 10, 12));
+  if (!pod.readiness_page.empty())
+    out.member("readinessProbe", probe_of(resource, pod.readiness_page, 1, 3));
+  if (pod.linger_s != 0)
+    out.member("lifecycle",
+               object({{"preStop", object({{"sleep", object({{"seconds", pod.linger_s}})}})}}));
+  out.end_object();
+}
+
+// The copies of a shard prefer different machines, and then different zones.
+Fragment spreading_of(const Pod& pod) {
+  const auto term = [&](int weight, Bytes key) {
+    return Fragment(object(
+        {{"weight", weight},
+         {"podAffinityTerm",
+          object({{"topologyKey", key},
+                  {"labelSelector", object({{"matchLabels", fragment_of(pod.labels)}})}})}}));
+  };
+  return Fragment(
+      object({{"podAntiAffinity", object({{"preferredDuringSchedulingIgnoredDuringExecution",
+                                           array({term(100, "kubernetes.io/hostname"),
+                                                  term(50, "topology.kubernetes.io/zone")})}})}}));
+}
+
+// The keys of `pods` in the resource take the place of ours.
+Fragment spec_of(const Resource& resource, const Pod& pod) {
+  std::vector<Fragment> volumes;
+  for (const Mount& mount : pod.mounts)
+    if (mount.source != Fragment()) volumes.push_back(mount.source);
+  std::map<std::string, Fragment> fields = {
+      {"automountServiceAccountToken", Fragment(false)},
+      {"enableServiceLinks", Fragment(false)},
+      {"terminationGracePeriodSeconds", Fragment(300)},
+      {"affinity", spreading_of(pod)},
+      {"securityContext",
+       Fragment(object({{"runAsNonRoot", true},
+                        {"runAsUser", kUser},
+                        {"runAsGroup", kUser},
+                        {"fsGroup", kUser},
+                        {"fsGroupChangePolicy", "OnRootMismatch"},
+                        {"seccompProfile", object({{"type", "RuntimeDefault"}})}}))}};
+  const std::vector<Object>& given = at(resource.object, "spec.pods").items;
+  for (std::size_t i = 0; i + 1 < given.size(); i += 2)
+    if (given[i].text != "labels" && given[i].text != "annotations")
+      fields[given[i].text] = fragment_of(given[i + 1]);
+  fields["restartPolicy"] = Fragment(pod.is_job ? "Never" : "Always");
+  fields["volumes"] = Fragment(volumes);
+  fields["containers"] =
+      Fragment(array({[&](json::Writer& out) { write_container(out, resource, pod); }}));
+  return Fragment([&](json::Writer& out) {
+    out.begin_object();
+    for (const auto& [name, value] : fields) out.member(name, value);
+    out.end_object();
+  });
+}
+
+Texts with_given(const Resource& resource, Bytes key, Texts texts) {
+  const std::vector<Object>& given = at(resource.object, "spec.pods", key).items;
+  for (std::size_t i = 0; i + 1 < given.size(); i += 2)
+    texts.emplace(given[i].text, given[i + 1].text);
+  return texts;
+}
+
+PodTemplate template_of(const Resource& resource, const Pod& pod) {
+  const Fragment spec = spec_of(resource, pod);
+  Texts labels = with_given(resource, "labels", pod.labels);
+  labels.emplace("app.kubernetes.io/name", "banyan");
+  Texts annotations = with_given(resource, "annotations", {});
+  const std::string digest =
+      users::sha256_hex(json::write(array({spec, fragment_of(labels), fragment_of(annotations),
+                                           json::bytes(pod.start_only)})))
+          .substr(0, 16);
+  annotations[std::string(kDigestAnnotation)] = digest;
+  return {Fragment(object({{"metadata", object({{"labels", fragment_of(labels)},
+                                                {"annotations", fragment_of(annotations)}})},
+                           {"spec", spec}})),
+          digest};
+}
+
+// The limit is the one from which maxmemory-auto derives at least `memory`; see docs/memory.md.
+Fragment resources_of_server(const Resource& resource) {
+  if (const Object& given = at(resource.object, "spec.resources"); !given.is_null())
+    return fragment_of(given);
+  const std::int64_t megabytes = resource.description.memory >> 20;
+  if (megabytes == 0) return Fragment(object({}));
+  const Fragment amount(object({{"memory", fmt::format("{}Mi", megabytes * 27 / 10 + 64)}}));
+  return Fragment(object({{"requests", amount}, {"limits", amount}}));
+}
+
+}  // namespace
+
+PodTemplate member_pod(const Resource& resource, const Set& set, Bytes password) {
+  Pod pod = pod_of(resource, resource.selector(set), password);
+  pod.command = {"banyan-deploy",
+                 "prepare",
+                 fmt::format("{}/$(POD_NAME)", kConfigFolder),
+                 fmt::format("{}/banyan.conf", kDataFolder),
+                 "--run",
+                 set.is_of_sentinels ? "banyan-sentinel" : "banyan-server"};
+  pod.variables.emplace_back(
+      object({{"name", "POD_NAME"},
+              {"valueFrom", object({{"fieldRef", object({{"fieldPath", "metadata.name"}})}})}}));
+  pod.mounts.push_back({"data", std::string(kDataFolder)});
+  pod.mounts.push_back(
+      {"described", std::string(kConfigFolder),
+       Fragment(object({{"name", "described"},
+                        {"configMap", object({{"name", resource.name_for("described")}})}}))});
+  pod.readiness_page = "/health";
+  if (set.is_of_sentinels) return template_of(resource, pod);
+  pod.resources = resources_of_server(resource);
+  for (const deploy::Setting& setting : resource.description.settings)
+    if (setting.is_start_only) pod.start_only += deploy::line_of(setting);
+  return template_of(resource, pod);
+}
+
+PodTemplate proxy_pod(const Resource& resource, Bytes password) {
+  Pod pod = pod_of(resource, resource.selector("proxy"), password);
+  pod.command = {"banyan-proxy"};
+  add_arguments(pod, deploy::proxy_options(resource.description, "0.0.0.0", resource.url(true)));
+  add_metrics(pod, resource);
+  // Another proxy could not reach the servers either, so their state does not count.
+  pod.readiness_page = "/alive";
+  pod.linger_s = 3;
+  return template_of(resource, pod);
+}
+
+PodTemplate backup_pod(const Resource& resource, Bytes password) {
+  Pod pod = pod_of(resource, resource.selector("backup"), password);
+  deploy::Description description = resource.description;
+  description.backup->store = mount_store(pod, description.backup->store);
+  pod.command = {"banyan-backup", "run"};
+  add_arguments(pod, deploy::backup_options(description, resource.url(false)));
+  add_metrics(pod, resource);
+  pod.has_pages = false;  // it serves them only when it has reached the servers
+  return template_of(resource, pod);
+}
+
+PodTemplate relay_pod(const Resource& resource, Bytes password) {
+  const deploy::Follow& follow = *resource.description.follow;
+  Pod pod = pod_of(resource, resource.selector("follow"), password);
+  std::string source = follow.url;
+  if (!follow.secret.empty()) {
+    pod.mounts.push_back(secret_mount("source", "/etc/banyan/source", follow.secret));
+    source += fmt::format("?password-file=/etc/banyan/source/{}", kPasswordKey);
+  }
+  pod.command = {"banyan-relay", source, resource.url(false)};
+  add_arguments(pod, deploy::client_tls_options(resource.description));
+  add_metrics(pod, resource);
+  pod.readiness_page = "/health";
+  return template_of(resource, pod);
+}
+
+// A second attempt finds the keys of the first, and replaces them.
+PodTemplate restore_pod(const Resource& resource) {
+  const deploy::Restore& restore = *resource.description.restore;
+  Pod pod = pod_of(resource, resource.selector("restore"), "");
+  const deploy::Store store = mount_store(pod, restore.store);
+  pod.command = {"banyan-restore", store.place, "--into", resource.url(false), "--replace"};
+  if (!restore.until.empty()) add_arguments(pod, {{"until", restore.until}});
+  add_arguments(pod, deploy::store_options(store));
+  add_arguments(pod, deploy::client_tls_options(resource.description));
+  pod.has_pages = false;
+  pod.is_job = true;
+  return template_of(resource, pod);
+}
+
+}  // namespace banyan::kubernetes

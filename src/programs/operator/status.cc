@@ -1,0 +1,113 @@
+#include "programs/operator/status.h"
+
+#include <fmt/chrono.h>
+#include <fmt/format.h>
+
+namespace banyan::kubernetes {
+namespace {
+
+using StepKind = deploy::Step::Kind;
+
+struct Condition {
+  Bytes type, status, reason;
+  std::string message;
+};
+
+std::string timestamp_of(UnixMs time) {
+  return fmt::format("{:%Y-%m-%dT%H:%M:%SZ}", fmt::gmtime(static_cast<std::time_t>(time / 1000)));
+}
+
+Bytes reason_of(StepKind kind) {
+  return kind == StepKind::done ? "AsDescribed" : kind == StepKind::blocked ? "Blocked" : "Working";
+}
+
+std::vector<Condition> conditions_of(const Report& report) {
+  std::vector<Condition> all = {{"Ready", report.kind == StepKind::done ? "True" : "False",
+                                 reason_of(report.kind), report.text}};
+  const auto add = [&](Bytes type, std::string deploy::Health::*fault) {
+    if (!report.health) return all.push_back({type, "Unknown", "NotObserved", ""});
+    const std::string& text = *report.health.*fault;
+    all.push_back({type, text.empty() ? "True" : "False", "Observed", text});
+  };
+  add("Available", &deploy::Health::not_serving);
+  add("Redundant", &deploy::Health::not_redundant);
+  if (report.has_backups) add("BackedUp", &deploy::Health::not_backed_up);
+  return all;
+}
+
+const Object& condition_in(const Object& resource, Bytes type) {
+  for (const Object& condition : at(resource, "status.conditions").items)
+    if (at(condition, "type").text == type) return condition;
+  return at(resource, "status.none");
+}
+
+Result<> add_event(const Api& api, const Object& resource, bool is_warning, Bytes reason,
+                   Bytes message, UnixMs now) {
+  const std::string time = timestamp_of(now);
+  return api.create(
+      kEvent,
+      json::write_object(
+          {{"metadata", json::object({{"generateName", name_of(resource) + "."}})},
+           {"involvedObject", json::object({{"apiVersion", kBanyan.version},
+                                            {"kind", kBanyan.name},
+                                            {"name", name_of(resource)},
+                                            {"namespace", at(resource, "metadata.namespace").text},
+                                            {"uid", at(resource, "metadata.uid").text}})},
+           {"type", is_warning ? "Warning" : "Normal"},
+           {"reason", reason},
+           {"message", message},
+           {"firstTimestamp", time},
+           {"lastTimestamp", time},
+           {"count", 1},
+           {"source", json::object({{"component", "banyan-operator"}})}}));
+}
+
+// Waiting is only in the status. A condition gets an event when it is lost.
+Result<> add_events(const Api& api, const Object& resource, const Report& report,
+                    const std::vector<Condition>& conditions, UnixMs now) {
+  if (report.kind != StepKind::wait && report.text != at(resource, "status.message").text)
+    TRY_DO(add_event(api, resource, report.kind == StepKind::blocked, reason_of(report.kind),
+                     report.text, now));
+  for (const Condition& condition : std::span(conditions).subspan(1))
+    if (condition.status == "False" &&
+        at(condition_in(resource, condition.type), "status").text == "True")
+      TRY_DO(add_event(api, resource, true, fmt::format("Not{}", condition.type), condition.message,
+                       now));
+  return {};
+}
+
+}  // namespace
+
+Result<bool> publish(const Api& api, const Object& resource, const Report& report, UnixMs now) {
+  const std::int64_t generation = at(resource, "metadata.generation").integer;
+  const std::vector<Condition> conditions = conditions_of(report);
+  const bool had_started = at(resource, "status.started").integer != 0;
+  bool differs = at(resource, "status.observedGeneration").integer != generation ||
+                 at(resource, "status.conditions").items.size() != conditions.size() ||
+                 (report.has_started && !had_started);
+  std::vector<json::Fragment> written;
+  for (const Condition& condition : conditions) {
+    const Object& before = condition_in(resource, condition.type);
+    const bool has_turned = at(before, "status").text != condition.status;
+    differs = differs || has_turned || at(before, "message").text != condition.message;
+    written.emplace_back(
+        json::object({{"type", condition.type},
+                      {"status", condition.status},
+                      {"reason", condition.reason},
+                      {"message", condition.message},
+                      {"observedGeneration", generation},
+                      {"lastTransitionTime",
+                       has_turned ? timestamp_of(now) : at(before, "lastTransitionTime").text}}));
+  }
+  if (!differs) return false;
+  TRY_DO(api.patch(
+      kBanyan, name_of(resource) + "/status",
+      json::write_object({{"status", json::object({{"observedGeneration", generation},
+                                                   {"message", report.text},
+                                                   {"started", had_started || report.has_started},
+                                                   {"conditions", written}})}})));
+  TRY_DO(add_events(api, resource, report, conditions, now));
+  return report.text != at(resource, "status.message").text;
+}
+
+}  // namespace banyan::kubernetes

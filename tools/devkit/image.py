@@ -1,0 +1,158 @@
+"""The container image as an OCI archive, and what installs the operator. No engine is needed."""
+import gzip
+import hashlib
+import io
+import json
+import re
+import shutil
+import subprocess
+import tarfile
+import tempfile
+from pathlib import Path
+
+from .common import ROOT
+
+PROGRAMS = ["banyan", "banyan-server", "banyan-proxy", "banyan-deploy", "banyan-operator",
+            "banyan-backup", "banyan-relay", "banyan-check", "banyan-dashboard"]
+SECOND_NAMES = {"banyan-sentinel": "banyan-server", "banyan-restore": "banyan-backup"}
+USER = 999
+SOURCES = ROOT / "packaging/kubernetes"
+OCI = "application/vnd.oci.image"
+
+
+def version() -> str:
+    text = (ROOT / "src/base/version.h").read_text()
+    return str(re.findall(r'kBanyanVersion = "([^"]+)"', text)[0])
+
+
+def default_name() -> str:
+    return f"localhost/banyan:{version()}"
+
+
+def output_of(*words: str | Path) -> str:
+    return subprocess.run(words, capture_output=True, text=True).stdout
+
+
+def add_file(root: Path, source: Path) -> None:
+    """Puts a file of this system at the same path."""
+    target = root / source.relative_to("/")
+    target.parent.mkdir(parents=True, exist_ok=True)
+    shutil.copy(source, target)
+
+
+def add_programs(root: Path, programs: list[Path]) -> None:
+    """With the libraries that they need, and the licences of the packages that these come from."""
+    (root / "usr/bin").mkdir(parents=True, exist_ok=True)
+    taken = {path for path in programs if path.is_relative_to("/usr")}
+    for program in programs:
+        subprocess.run(["strip", "-o", root / "usr/bin" / program.name, program], check=True)
+        taken |= set(map(Path, re.findall(r"\s(/\S+) \(0x", output_of("ldd", program))))
+    for library in taken - set(programs):
+        add_file(root, library)
+    owners = output_of("dpkg-query", "--search", *(f"*/{path.name}" for path in taken))
+    for package in {line.partition(":")[0] for line in owners.splitlines()}:
+        if (licence := Path("/usr/share/doc", package, "copyright")).exists():
+            add_file(root, licence)
+
+
+def fill_root(root: Path, programs: Path) -> None:
+    tools = [Path(path) for path in [shutil.which("redis-cli")] if path]
+    add_programs(root, [programs / name for name in PROGRAMS] + tools)
+    for name, program in SECOND_NAMES.items():
+        (root / "usr/bin" / name).symlink_to(program)
+    if (authorities := Path("/etc/ssl/certs/ca-certificates.crt")).exists():
+        add_file(root, authorities)
+        (root / "usr/lib/ssl").mkdir(parents=True)
+        (root / "usr/lib/ssl/cert.pem").symlink_to(authorities)
+    for folder in ("etc", "var/lib/banyan", "usr/share/doc/banyan"):
+        (root / folder).mkdir(parents=True, exist_ok=True)
+    shutil.copy(ROOT / "packaging/debian/copyright", root / "usr/share/doc/banyan")
+    (root / "etc/passwd").write_text(f"banyan:x:{USER}:{USER}::/var/lib/banyan:/nonexistent\n")
+    (root / "etc/group").write_text(f"banyan:x:{USER}:\n")
+
+
+def tar_of(files: dict[str, bytes]) -> bytes:
+    with io.BytesIO() as buffer:
+        with tarfile.open(fileobj=buffer, mode="w") as archive:
+            for name, data in files.items():
+                entry = tarfile.TarInfo(name)
+                entry.size = len(data)
+                archive.addfile(entry, io.BytesIO(data))
+        return buffer.getvalue()
+
+
+def layer_of(root: Path) -> bytes:
+    def as_installed(entry: tarfile.TarInfo) -> tarfile.TarInfo:
+        entry.uid = entry.gid = USER if entry.name == "var/lib/banyan" else 0
+        entry.uname = entry.gname = ""
+        entry.mode = 0o755 if entry.mode & 0o100 else 0o644
+        entry.mtime = 0
+        return entry
+
+    with io.BytesIO() as buffer:
+        with tarfile.open(fileobj=buffer, mode="w") as archive:
+            for path in sorted(root.iterdir()):
+                archive.add(path, path.name, filter=as_installed)
+        return buffer.getvalue()
+
+
+def write_archive(root: Path, name: str, command: list[str], path: Path) -> None:
+    """It also has the manifest.json that older versions of `docker load` look for."""
+    files: dict[str, bytes] = {}
+
+    def blob(kind: str, data: bytes) -> dict[str, object]:
+        digest = hashlib.sha256(data).hexdigest()
+        files[f"blobs/sha256/{digest}"] = data
+        return {"mediaType": f"{OCI}.{kind}", "digest": f"sha256:{digest}", "size": len(data)}
+
+    layer = layer_of(root)
+    packed = blob("layer.v1.tar+gzip", gzip.compress(layer, compresslevel=1, mtime=0))
+    configuration = blob("config.v1+json", json.dumps({
+        "architecture": output_of("dpkg", "--print-architecture").strip(), "os": "linux",
+        "config": {"User": f"{USER}:{USER}", "Env": ["PATH=/usr/bin"], "Cmd": command,
+                   "WorkingDir": "/var/lib/banyan"},
+        "rootfs": {"type": "layers", "diff_ids": [f"sha256:{hashlib.sha256(layer).hexdigest()}"]},
+    }).encode())
+    layer_path, configuration_path = files
+    manifest = blob("manifest.v1+json", json.dumps({
+        "schemaVersion": 2, "mediaType": f"{OCI}.manifest.v1+json", "config": configuration,
+        "layers": [packed]}).encode())
+    manifest["annotations"] = {"io.containerd.image.name": name,
+                               "org.opencontainers.image.ref.name": name.rpartition(":")[2]}
+    files["oci-layout"] = json.dumps({"imageLayoutVersion": "1.0.0"}).encode()
+    files["index.json"] = json.dumps({"schemaVersion": 2, "manifests": [manifest]}).encode()
+    files["manifest.json"] = json.dumps([{"Config": configuration_path, "RepoTags": [name],
+                                          "Layers": [layer_path]}]).encode()
+    path.write_bytes(tar_of(files))
+
+
+def operator_text(namespace: str, image: str, domain: str) -> str:
+    text = (SOURCES / "operator.yaml").read_text().partition("\n")[2]
+    return text.replace("@NAMESPACE@", namespace).replace("@IMAGE@", image) \
+        .replace("@DOMAIN@", domain)
+
+
+def make(programs: Path, folder: Path, name: str) -> list[Path]:
+    """Returns the image, the file for kubectl, and the Helm chart."""
+    paths = [folder / f"banyan-{end}" for end in ("image.tar", "operator.yaml", "operator.tgz")]
+    archive, manifest, chart = paths
+    folder.mkdir(parents=True, exist_ok=True)
+    with tempfile.TemporaryDirectory() as root:
+        fill_root(Path(root), programs)
+        write_archive(Path(root), name, ["banyan-server"], archive)
+    resource = (SOURCES / "resource.yaml").read_text()
+    namespace = {"apiVersion": "v1", "kind": "Namespace",
+                 "metadata": {"name": "banyan-system",
+                              "labels": {"pod-security.kubernetes.io/enforce": "restricted"}}}
+    manifest.write_text("---\n".join([resource, json.dumps(namespace) + "\n",
+                                      operator_text("banyan-system", name, "cluster.local")]))
+    texts = {"Chart.yaml": f"apiVersion: v2\nname: banyan-operator\nversion: {version()}\n"
+                           "description: The operator of the Banyan data store\n",
+             "values.yaml": f"image: {name}\nclusterDomain: cluster.local\n",
+             "crds/resource.yaml": resource,
+             "templates/operator.yaml": operator_text("{{ .Release.Namespace }}",
+                                                      "{{ .Values.image }}",
+                                                      "{{ .Values.clusterDomain }}")}
+    chart.write_bytes(gzip.compress(tar_of({f"banyan-operator/{file}": text.encode()
+                                            for file, text in texts.items()}), mtime=0))
+    return paths
