@@ -101,7 +101,8 @@ class Shop(Described):
 
 
 def check_writes(writer: CountingWriter):
-    assert writer.errors == [] and writer.acknowledged and writer.lost() == []
+    assert writer.errors == [], writer.errors
+    assert writer.acknowledged and writer.lost() == []
 
 
 def check_login_is_needed(shop: Shop):

@@ -38,6 +38,8 @@ class CountingWriter:
         with self.connect() as client:
             values = [value for first in range(0, len(numbers), 1000) for value in
                       client.pipeline([("GET", f"w{n}") for n in numbers[first:first + 1000]])]
+        refused = [value for value in values if isinstance(value, ReplyError)]
+        assert not refused, f"{len(refused)} keys could not be read: {refused[0]}"
         return [number for number, value in zip(numbers, values) if value != str(number).encode()]
 
     def take_report(self) -> tuple[list[str], int, float]:

@@ -20,6 +20,9 @@ namespace {
 constexpr Duration kPass = 100ms;
 // Views are not atomic, so a refusal or an obstacle may be gone a moment later.
 constexpr Duration kObstacleTime = 10s;
+// Clients refresh their map of slots once a second. Until then they still send requests to a member
+// that has given its slots away.
+constexpr Duration kRedirectionTime = 1500ms;
 
 void say(const std::string& line) {
   fmt::print("{}\n", line);
@@ -142,8 +145,9 @@ class Rollout {
 
   Result<> take(const Step& step) {
     if (step.kind == Step::Kind::blocked) return fail(step.text);
-    if (step.kind == Step::Kind::remove) return wire_.order({{step.member->reach, {{"SHUTDOWN"}}}});
-    return wire_.order(step.calls);
+    const bool removes = step.kind == Step::Kind::remove;
+    if (!std::exchange(has_just_removed_, removes) && removes) wire_.pause(kRedirectionTime);
+    return removes ? wire_.order({{step.member->reach, {{"SHUTDOWN"}}}}) : wire_.order(step.calls);
   }
 
   Result<> restart(const Service& service) {
@@ -187,6 +191,7 @@ class Rollout {
   const Sources& sources_;
   const CommandLine& told_;
   Wire wire_;
+  bool has_just_removed_ = false;
   std::set<std::string> outdated_;  // the run ids of the processes that are to be restarted
 };
 

@@ -219,6 +219,8 @@ PodTemplate member_pod(const Resource& resource, const Set& set, Bytes password)
   pod.readiness_page = "/health";
   if (set.is_of_sentinels) return template_of(resource, pod);
   pod.resources = resources_of_server(resource);
+  // Clients refresh their map of slots once a second, and need a removed shard's redirections.
+  if (resource.description.is_cluster) pod.linger_s = 2;
   for (const deploy::Setting& setting : resource.description.settings)
     if (setting.is_start_only) pod.start_only += deploy::line_of(setting);
   return template_of(resource, pod);
