@@ -14,7 +14,7 @@ namespace banyan::node {
 void Shutdown::begin(const ShutdownRequest& request, std::move_only_function<void()> failed) {
   // After a handover, clients go on sending writes here until one is redirected. If the connection
   // ended instead, they could not know whether that write has run.
-  constexpr Duration kRedirectionTime = 300ms;
+  static constexpr Duration kRedirectionTime = 300ms;
   Task over = [this, request, failed = std::move(failed),
                was_primary = !node_.replication().is_replica()]() mutable {
     Task ending = [this, request, failed = std::move(failed)]() mutable {
