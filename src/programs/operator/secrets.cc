@@ -28,8 +28,9 @@ std::string from_base64(Bytes text) {
 
 // The resource version makes the write fail if another one has come between.
 Result<> write_secret(const Api& api, const Object& present, const json::Fragment& metadata,
-                      Texts texts) {
-  for (auto& [key, text] : texts) text = to_base64(text);
+                      const Texts& plain) {
+  Texts texts;
+  for (const auto& [key, text] : plain) texts[key] = to_base64(text);
   if (present.is_null())
     return api.create(kSecret, json::write_object({{"apiVersion", kSecret.version},
                                                    {"kind", kSecret.name},
