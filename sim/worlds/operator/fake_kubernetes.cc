@@ -158,7 +158,7 @@ void FakeKubernetes::create_pod(const Object& set, const std::string& name) {
 std::unique_ptr<Node> FakeKubernetes::start_process(Env& env, const std::string& pod) {
   Files& files = env.files();
   const auto put = [&](Bytes folder, Bytes name, Bytes text) {
-    const std::string path = fmt::format("{}/{}", folder, name);
+    std::string path = fmt::format("{}/{}", folder, name);
     CHECK(files.make_directories(std::string(folder)) && write_whole_file(files, path, text));
     return path;
   };
