@@ -8,11 +8,26 @@ using namespace commands;
 
 namespace {
 
+// Unlike Database::erase(), this also frees a huge string in the background.
+bool unlink_key(Call& call, const store::Key& key) {
+  constexpr std::size_t kEffortMax = 64;  // about 8 MB
+  const Database::Place place = call.db.place(key);
+  if (!place) return false;
+  store::Entry* const entry = call.db.take(place);
+  Reclaimer* const reclaimer = call.db.context().reclaimer;
+  if (reclaimer != nullptr && entry->is_string() && entry->free_effort() > kEffortMax)
+    reclaimer->free_later(entry);
+  else
+    call.db.dispose(entry);
+  return true;
+}
+
 // DEL, UNLINK.
+template <bool is_unlink>
 Result<> del(Call& call) {
   std::int64_t deleted = 0;
   for (const store::Key& key : call.keys) {
-    if (!call.db.erase(key)) continue;
+    if (!(is_unlink ? unlink_key(call, key) : call.db.erase(key))) continue;
     call.db.changed(key, EventKind::generic, "del");
     ++deleted;
   }
@@ -56,7 +71,7 @@ constexpr CommandSpec kTable[] = {
      .keys = {keys_from(1, KeyFlag::rm | KeyFlag::erase)},
      .syntax = "key [key ...]",
      .tips = kSharded,
-     .run = del},
+     .run = del<false>},
     {.name = "exists",
      .summary = "Counts how many of the given keys exist; a key given twice counts twice.",
      .complexity = "O(N) in the keys given.",
@@ -103,7 +118,7 @@ constexpr CommandSpec kTable[] = {
      .keys = {keys_from(1, KeyFlag::rm | KeyFlag::erase)},
      .syntax = "key [key ...]",
      .tips = kSharded,
-     .run = del},
+     .run = del<true>},
 };
 static_assert(valid(kTable));
 

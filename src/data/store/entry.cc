@@ -306,7 +306,12 @@ std::size_t Entry::memory_bytes(std::size_t samples) const {
 }
 
 std::size_t Entry::free_effort() const {
-  return is_string() ? 1 : values::free_effort(type(), body());
+  // Returning so many bytes to the kernel counts as much as freeing one part.
+  constexpr std::size_t kPartBytes = std::size_t{128} << 10U;
+  if (!is_string()) return values::free_effort(type(), body());
+  if (encoding() != Encoding::raw) return 1;
+  const Blob* const blob = load<Blob*>(payload());
+  return blob->readers != nullptr ? 1 : 1 + blob->capacity / kPartBytes;
 }
 
 std::uint64_t Entry::defragment(BlockMover& mover, std::uint64_t cursor) {

@@ -113,7 +113,13 @@ std::size_t memory_bytes(Type type, Body body, std::size_t samples) {
   return operations(type).memory_bytes(body, samples);
 }
 std::size_t free_effort(Type type, Body body) {
-  return loan_of(type, body) != nullptr ? 1 : operations(type).free_effort(body);
+  // A few huge elements take as long to free as many small ones.
+  constexpr std::size_t kPartBytes = std::size_t{128} << 10U, kSamples = 64;
+  if (loan_of(type, body) != nullptr) return 1;
+  const std::size_t parts = operations(type).free_effort(body);
+  const bool is_compact = body.encoding() == Encoding::listpack && type != Type::list;
+  if (parts > kSamples || is_compact) return parts;
+  return std::max(parts, memory_bytes(type, body, kSamples) / kPartBytes);
 }
 
 std::shared_ptr<Loan> share_body(Type type, Body from, Body& to) {

@@ -58,6 +58,7 @@ std::string link_lines(Node& node, Instant now) {
                        refusal->is_of_other_group ? "other_group" : "lacks_writes");
   if (!link.fault().empty()) out += fmt::format("replica_failed_write:{}\r\n", link.fault());
   if (!link.load_error().empty()) out += fmt::format("master_sync_error:{}\r\n", link.load_error());
+  if (!link.link_error().empty()) out += fmt::format("master_link_error:{}\r\n", link.link_error());
   if (link.safekeeping().has_only_loaded()) out += "replica_only_loaded:1\r\n";
   if (!up)
     out += fmt::format("master_link_down_since_seconds:{}\r\n",
@@ -77,10 +78,15 @@ std::string feed_lines(Node& node, Instant now) {
     const ReplicaFeed& core = feed->core();
     const std::string_view state = replication::info_name(core.state());
     if (state.empty()) continue;
-    out += fmt::format("slave{}:ip={},port={},state={},offset={},lag={},type=replica,lag_ms={}\r\n",
-                       number++, core.ip(), core.profile().listening_port, state, core.acked(),
-                       core.state() == ReplicaFeed::State::online ? seconds(core.lag(now)) : 0,
-                       node.replication().replicas().lag_ms(core));
+    const std::int64_t lag_ms = node.replication().replicas().lag_ms(core);
+    // A replica acknowledges once a second, so that much of the lag says nothing about its delay.
+    const Duration awaited = std::min<Duration>(core.lag(now), 1s);
+    out += fmt::format(
+        "slave{}:ip={},port={},state={},offset={},lag={},type=replica,lag_ms={},"
+        "delay_ms={}\r\n",
+        number++, core.ip(), core.profile().listening_port, state, core.acked(),
+        core.state() == ReplicaFeed::State::online ? seconds(core.lag(now)) : 0, lag_ms,
+        std::max<std::int64_t>(lag_ms - awaited / 1ms, 0));
   }
   number = 0;
   for (const auto& [name, replica] : node.replication().replicas().refused())

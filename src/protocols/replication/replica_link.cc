@@ -172,6 +172,7 @@ void ReplicaLink::handle(const TopologyChanged& event, Instant now, Actions& out
     leave(now, out);
   }
   primary_ = event.primary;
+  link_error_.clear();
   hand_over_ = event.hands_over ? HandOver::wanted : HandOver::no;
   start_attempt(now, "Connecting to MASTER {}:{}", out);
 }
@@ -223,6 +224,9 @@ void ReplicaLink::leave(Instant now, Actions& out) {
 // meanwhile; otherwise tick() does it later.
 void ReplicaLink::retry(Instant now, Actions& out) {
   const bool was_streaming = state_ == State::streaming;
+  // The callers log the cause last.
+  if (const auto* const cause = out.empty() ? nullptr : std::get_if<LogLine>(&out.back()))
+    link_error_ = cause->text;
   leave(now, out);
   if (now < next_attempt_) return;
   start_attempt(
@@ -373,6 +377,7 @@ void ReplicaLink::begin_streaming(Instant now, Actions& out) {
   last_io_ = now;
   down_since_.reset();
   safekeeping_.on_in_step();
+  link_error_.clear();
   load_error_.clear();
   out.emplace_back(ResumeStream{position_});
   send_ack(now, out);  // after a diskless transfer, the primary waits for it

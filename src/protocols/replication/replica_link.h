@@ -210,6 +210,8 @@ class ReplicaLink {
   const std::string& fault() const { return fault_; }            // empty: none
   bool is_torn() const { return is_torn_; }                      // the data are of no position
   const std::string& load_error() const { return load_error_; }  // of the last snapshot
+  // Why the last attempt to reach this primary failed, as the log says it. Empty: none has.
+  const std::string& link_error() const { return link_error_; }
   bool has_unsynced() const;  // the disk has not reported all that took effect
   Instant last_io() const { return last_io_; }
   std::optional<Instant> down_since() const { return down_since_; }
@@ -266,7 +268,7 @@ class ReplicaLink {
   std::optional<Address> primary_;
   std::optional<Position> position_, incoming_;  // of our data; of the snapshot under way
   std::optional<std::int64_t> fsynced_;
-  std::string fault_, load_error_;
+  std::string fault_, load_error_, link_error_;
   bool is_torn_ = false;
   Duration useless_pause_{};
   Instant last_useless_{};
