@@ -108,7 +108,7 @@ def test_commands_about_other_clients_take_the_rights_at_the_servers(nodes: Node
     assert low.call("AUTH", "low", "x") == admin.call("AUTH", "secret") == "OK"
     commands = [("CLIENT", "LIST"), ("CLIENT", "UNBLOCK", 1), ("PROXY", "HOTKEYS"),
                 ("SLOWLOG", "GET"), ("SLOWLOG", "LEN"), ("SLOWLOG", "RESET"),
-                ("CLIENT", "KILL", "USER", "low")]
+                ("PROXY", "DRAIN"), ("PROXY", "RESUME"), ("CLIENT", "KILL", "USER", "low")]
     for client, code in ((stranger, "NOAUTH"), (low, "NOPERM")):
         *replies, last = client.pipeline([*commands, ("ECHO", "last")])
         assert [str(reply).split()[0] for reply in replies] == [code] * 7 and last == b"last"

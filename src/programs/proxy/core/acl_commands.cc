@@ -18,7 +18,8 @@ std::vector<Bytes> harmless_form(Bytes name, Bytes verb) {
     return equals_ignoring_case(name, a) && equals_ignoring_case(verb, b);
   };
   if (is("client", "list")) return {"CLIENT", "LIST", "TYPE", "master"};
-  if (is("client", "kill")) return {"CLIENT", "KILL", "ID", kNoClient};
+  if (is("client", "kill") || is("proxy", "drain") || is("proxy", "resume"))
+    return {"CLIENT", "KILL", "ID", kNoClient};
   if (is("client", "unblock")) return {"CLIENT", "UNBLOCK", kNoClient};
   if (is("slowlog", "len")) return {"SLOWLOG", "LEN"};
   if (is("slowlog", "get") || is("slowlog", "reset") || is("proxy", "hotkeys"))

@@ -68,6 +68,10 @@ class Examination {
     const std::unique_ptr<Examination> self(this);
     Health health{.is_well = do_workers_answer_};
     if (!do_workers_answer_) health.report = "a worker does not answer\n";
+    if (main_.is_draining()) {
+      health.is_well = false;
+      health.report += "the proxy is draining; PROXY RESUME ends that\n";
+    }
     for (const Pool& pool : pools_) {
       health.is_well = health.is_well && pool.answered > 0;
       health.report += fmt::format("{}: {} of {} servers answer{}{}\n", pool.name, pool.answered,

@@ -35,10 +35,12 @@ void run_info(const Call& call) {
               "replication", "cluster", "servers",     "latency"};
   const std::string server = fmt::format(
       "redis_version:{}\r\nredis_mode:standalone\r\nbanyan_version:{}\r\nprocess_id:{}\r\n"
-      "run_id:{}\r\nuptime_in_seconds:{}\r\nproxy_pool:{}\r\nproxy_workers:{}\r\n",
+      "run_id:{}\r\nuptime_in_seconds:{}\r\nproxy_pool:{}\r\nproxy_workers:{}\r\n"
+      "proxy_draining:{:d}\r\n",
       kRedisVersion, kBanyanVersion, common.env.process_id(), common.run_id,
       (call.client.worker().loop().now() - common.started) / 1s,
-      call.client.login().pool().pool().name, common.workers.size());
+      call.client.login().pool().pool().name, common.workers.size(),
+      call.client.worker().is_draining());
   PendingReply& pending = call.client.replies().begin();
   struct Part {
     std::size_t clients = 0;

@@ -16,6 +16,10 @@ constexpr const char* kProxyHelp[] = {
     "HOTKEYS [<count>]",
     "    Show the <count> keys (default 10) that clients use most now, each with its",
     "    requests per second, estimated from a sample of the last 10 seconds.",
+    "DRAIN",
+    "    Report this proxy as unhealthy, so that new clients go elsewhere. It still serves.",
+    "RESUME",
+    "    Undo DRAIN.",
     "HELP",
     "    Print this help.",
 };
@@ -34,6 +38,16 @@ std::string hottest(std::span<const HotKeys::Rates> workers, std::size_t count) 
   return out;
 }
 
+void set_draining(const Call& call, bool is_draining) {
+  PendingReply& pending = call.client.replies().begin();
+  call.client.worker().ask_all(
+      [is_draining](WorkerContext& worker) {
+        worker.set_draining(is_draining);
+        return std::string();
+      },
+      [&pending](std::span<const std::string>) { pending.on_reply("+OK\r\n"); });
+}
+
 }  // namespace
 
 void run_proxy(const Call& call) {
@@ -41,6 +55,9 @@ void run_proxy(const Call& call) {
   if (words.size() == 2 && equals_ignoring_case(words[1], "help")) {
     return call.reply_help(kProxyHelp);
   }
+  if (const std::string verb = lower(words[1]);
+      words.size() == 2 && (verb == "drain" || verb == "resume"))
+    return set_draining(call, verb == "drain");
   if (!equals_ignoring_case(words[1], "hotkeys") || words.size() > 3)
     return call.reply_error(fmt::format(
         "ERR unknown subcommand or wrong number of arguments for '{}'. Try PROXY HELP.", words[1]));

@@ -109,6 +109,10 @@ class WorkerContext final : public ScriptStore {
   using OnAnswers = std::function<void(std::span<const std::string>)>;
   void ask_all(const Ask& ask, OnAnswers on_answers);
 
+  // After PROXY DRAIN, which reaches all workers.
+  bool is_draining() const { return is_draining_; }
+  void set_draining(bool is_draining) { is_draining_ = is_draining; }
+
  private:
   const Common& common_;
   Loop& loop_;
@@ -125,6 +129,7 @@ class WorkerContext final : public ScriptStore {
   std::vector<std::string> buffers_;
   std::vector<Bytes> words_;
   std::array<char, 64 * 1024> read_buffer_;
+  bool is_draining_ = false;
 };
 
 }  // namespace banyan::proxy
