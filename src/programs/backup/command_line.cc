@@ -150,6 +150,14 @@ options::Section restoring_options(Variables& into) {
            .help = "Leave out the keys and commands that Banyan cannot restore, such as those of "
                    "modules, instead of stopping at the first one.",
            .set = options::assign(told.extraction.is_best_effort, true)},
+          {.name = "--dry-run",
+           .help = "With --into, change nothing, but report how many keys would be restored, and "
+                   "how many of them exist. This takes about as long as the restore.",
+           .set = options::assign(told.is_dry, true)},
+          {.name = "--json",
+           .help =
+               "With --into, print the result as one JSON object, and the progress each second.",
+           .set = options::assign(told.prints_json, true)},
       }};
 }
 
@@ -363,6 +371,8 @@ Result<CommandLine> parse_command_line(Action action, options::Words words, Unix
     return fail("expected either --dir or --into");
   if (told.keeps_existing && (told.replaces || given.url.empty()))
     return fail("--keep-existing needs --into, and excludes --replace");
+  if (action == Action::restore && (told.is_dry || told.prints_json) && given.url.empty())
+    return fail("--dry-run and --json need --into");
   if (action == Action::run && !told.schedule) told.schedule = *Schedule::parse("0 3 * * *");
   if (!given.url.empty()) TRY_DO(take_servers(given));
   return told;

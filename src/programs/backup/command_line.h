@@ -38,7 +38,7 @@ struct CommandLine {
   std::string directory{};
   std::optional<UnixMs> until{};
   ExtractionOptions extraction{};
-  bool replaces = false, keeps_existing = false;
+  bool replaces = false, keeps_existing = false, is_dry = false;
 };
 
 // These return the declarations from which the help texts and the man pages are made.

@@ -1,6 +1,7 @@
 // The command restore.
 #include <fmt/core.h>
 
+#include "json/writer.h"
 #include "programs/backup/actions.h"
 #include "programs/backup/restoring/directory_target.h"
 #include "programs/backup/restoring/live_target.h"
@@ -20,10 +21,10 @@ void warn_of_stale_shards(Console& console, const Plan& plan) {
   }
 }
 
-Result<> report(const CommandLine& told, const Plan& plan, const Extracted& totals,
-                std::uint64_t keys, Bytes place) {
+std::string result_as_text(const CommandLine& told, const Plan& plan, const Extracted& totals,
+                           std::uint64_t keys, Bytes place) {
   std::string text = fmt::format(
-      "Restored {} keys{} as of {} into {}.\n", keys,
+      "{} {} keys{} as of {} into {}.\n", told.is_dry ? "Would restore" : "Restored", keys,
       totals.functions == 0 ? "" : fmt::format(" and {} libraries of functions", totals.functions),
       time_text(plan.point.latest), place);
   if (totals.expired > 0)
@@ -33,7 +34,25 @@ Result<> report(const CommandLine& told, const Plan& plan, const Extracted& tota
     text += fmt::format(
         "{} keys were left out, because they were in a shard that did not own their slot.\n",
         totals.strays);
-  TRY_DO(print_result(text));
+  return text;
+}
+
+std::string result_as_json(const Plan& plan, const Extracted& totals, const LiveTarget& target) {
+  return json::write_object({{"time", time_text(plan.point.latest)},
+                             {"time_ms", plan.point.latest},
+                             {"exact", plan.point.is_exact()},
+                             {"keys", totals.keys},
+                             {"functions", totals.functions},
+                             {"expired", totals.expired},
+                             {"strays", totals.strays},
+                             {"left_out", totals.left_out},
+                             {"existing", target.existing().count},
+                             {"existing_examples", target.existing().examples}}) +
+         "\n";
+}
+
+Result<> report(const CommandLine& told, const Extracted& totals, Bytes result) {
+  TRY_DO(print_result(result));
   if (totals.keys == 0 && !told.extraction.filter.checksum().empty())
     return fail("no key matches --key and --database");
   if (totals.left_out == 0) return {};
@@ -47,13 +66,16 @@ Result<> restore_to_directory(const Repository& repository, const CommandLine& t
   ExtractionOptions options = told.extraction;
   options.temporary_directory = told.directory;
   TRY(const Extracted totals, extract(repository, plan, options, target));
-  return report(told, plan, totals, totals.keys, told.directory + "/dump.rdb");
+  return report(told, totals,
+                result_as_text(told, plan, totals, totals.keys, told.directory + "/dump.rdb"));
 }
 
 Result<> restore_to_servers(const Repository& repository, const CommandLine& told,
                             const Plan& plan) {
   TRY_IN(client::Deployment servers, find_shape(repository.env, *told.servers), told.servers_name);
-  LiveTarget target(repository.env, std::move(servers), told.replaces);
+  using Mode = LiveTarget::Mode;
+  const Mode mode = told.is_dry ? Mode::dry_run : told.replaces ? Mode::replace : Mode::keep;
+  LiveTarget target(repository.env, std::move(servers), mode);
   ExtractionOptions options = told.extraction;
   options.temporary_directory = temporary_directory();
   const Result<Extracted> totals = extract(repository, plan, options, target);
@@ -63,9 +85,16 @@ Result<> restore_to_servers(const Repository& repository, const CommandLine& tol
         "command with {}--keep-existing or --replace",
         plan.point.is_exact() ? "--until " + time_text(plan.point.latest) + " and " : ""));
   TRY_DO(totals);
-  TRY_DO(report(told, plan, *totals, target.keys_written(), told.servers_name));
+  const std::uint64_t keys = told.is_dry && told.replaces ? totals->keys : target.keys_written();
+  TRY_DO(report(told, *totals,
+                told.prints_json ? result_as_json(plan, *totals, target)
+                                 : result_as_text(told, plan, *totals, keys, told.servers_name)));
   const LiveTarget::Existing& existing = target.existing();
-  if (existing.count == 0) return {};
+  if (existing.count == 0 || (told.prints_json && (told.is_dry || told.keeps_existing))) return {};
+  if (told.is_dry)
+    return print_result(
+        fmt::format("{} keys or libraries exist and would be {} ({}).\n", existing.count,
+                    told.replaces ? "overwritten" : "left as they are", existing.examples));
   const std::string text = fmt::format("{} keys or libraries exist and were left as they are ({})",
                                        existing.count, existing.examples);
   if (told.keeps_existing) return print_result(text + ".\n");

@@ -52,7 +52,7 @@ void Progress::set(std::uint64_t done, std::uint64_t total) {
   total_ = total;
   const Clock::time_point now = Clock::now();
   if (now < next_line_) return;
-  next_line_ = now + (console_.is_terminal() ? 500ms : 10'000ms);
+  next_line_ = now + (console_.is_terminal() ? 500ms : console_.progress_interval);
   if (done == 0 || total == 0) return console_.show_progress(step_);
   const double share = std::min(static_cast<double>(done) / static_cast<double>(total), 0.99);
   const double left_ms = static_cast<double>((now - began_) / 1ms) * (1 - share) / share;

@@ -24,6 +24,8 @@ class Console {
   void end_progress();
   bool is_terminal() const { return is_terminal_; }
 
+  // Between two lines of progress, unless they go to a terminal. It is set before threads start.
+  std::chrono::milliseconds progress_interval{10'000};
   // Long steps end when this is set. What has begun is still stored or cleaned up.
   std::atomic<bool> is_stopping = false;
   // The time for that is over, so requests to a destination fail at once.
