@@ -1,8 +1,10 @@
 #include "node/admin/metrics_page.h"
 #include "node/active/active_site.h"
 
+#include <algorithm>
 #include <cmath>
 #include <map>
+#include <set>
 
 #include "base/version.h"
 #include "node/admin/info_sections.h"
@@ -96,6 +98,21 @@ void add_readiness(Exposition& page, const InfoLines& info) {
   for (const Bytes requests : {"reads", "writes"})
     if (const Bytes why = info[fmt::format("{}_refusal", requests)]; !why.empty())
       page.add({{"requests", requests}, {"err", why.substr(0, why.find(' '))}}, 1);
+}
+
+void add_quorum(Exposition& page, const InfoLines& info) {
+  if (info["quorum_self"].empty()) return;  // not a voter
+  const auto add = [&](std::string_view name, std::string_view help, double value) {
+    page.begin(name, Type::gauge, help);
+    page.add({{"quorum_group", info["quorum_group"]}}, value);
+  };
+  const Bytes voters = info["quorum_members"];
+  add("banyan_quorum_majority", "1: this node leads, and a majority is confirming its writes.",
+      info["quorum_majority"] == "1" ? 1 : 0);
+  add("banyan_quorum_voters", "The voters that the group has, whether or not they are running.",
+      voters.empty() ? 0 : static_cast<double>(std::ranges::count(voters, ' ') + 1));
+  add("banyan_quorum_complete", "0: this voter may have lost confirmed writes in a restart.",
+      info["quorum_complete"] == "1" ? 1 : 0);
 }
 
 void add_upstream(Exposition& page, const InfoLines& info) {
@@ -225,13 +242,15 @@ void add_replicas(Exposition& page, Node& node) {
   const Instant now = node.main_worker().loop().now();
   const auto add = [&](std::string_view name, std::string_view help, const auto& figure) {
     page.begin(name, Type::gauge, help);
+    // Relays and backups announce no port, so two on one machine would have the same labels.
+    std::set<std::string> seen;
     for (const auto& [id, feed] : node.replication().replicas().all()) {
       const replication::ReplicaFeed& replica = feed->core();
       const Bytes state = replication::info_name(replica.state());
-      if (state.empty()) continue;
-      page.add({{"slave_ip", replica.ip()},
-                {"slave_port", std::to_string(replica.profile().listening_port)},
-                {"slave_state", state}},
+      const std::string port = std::to_string(replica.profile().listening_port);
+      if (state.empty() || !seen.insert(fmt::format("{} {} {}", replica.ip(), port, state)).second)
+        continue;
+      page.add({{"slave_ip", replica.ip()}, {"slave_port", port}, {"slave_state", state}},
                figure(replica));
     }
   };
@@ -354,6 +373,7 @@ std::string metrics_page(Node& node) {
   add_identity(page, node, info);
   add_fields(page, info);
   add_readiness(page, info);
+  add_quorum(page, info);
   add_upstream(page, info);
   add_config(page, node.settings());
   add_commands(page, node, commands);
