@@ -4,7 +4,9 @@
 leader   the leading one of two is killed, and frozen, five times each, with etcd and ZooKeeper
 page     50 primaries with a replica each: how soon they are drawn
 nodes    a cluster of 100 nodes: the CPU that the polls cost them; it needs an idle machine
-keys     ten million keys are counted while a client asks the same server"""
+keys     ten million keys are counted while a client asks the same server
+holds    the longest command of each action of the data browser, by the slow logs of Banyan and
+         Redis, with values of 100 MB and ten million keys; it needs 3 GB and an idle machine"""
 import argparse
 import gc
 import random
@@ -23,6 +25,8 @@ from lib.nodes import Node, Nodes
 from lib.proxy import url_of
 from lib.wait import wait_until
 from lib.zookeeper import start_zookeeper
+
+from dashboard_holds import measure_holds
 
 
 def leader(nodes: Nodes) -> None:
@@ -120,11 +124,15 @@ def many_keys(nodes: Nodes) -> None:
 
 
 def main() -> None:
-    parts = {"leader": leader, "page": drawing, "nodes": many_nodes, "keys": many_keys}
+    parts = {"leader": leader, "page": drawing, "nodes": many_nodes, "keys": many_keys,
+             "holds": lambda nodes: measure_holds(nodes, given.megabytes, given.keys)}
     arguments = argparse.ArgumentParser(description=__doc__,
                                         formatter_class=argparse.RawDescriptionHelpFormatter)
     arguments.add_argument("part", choices=parts)
-    part = parts[arguments.parse_args().part]
+    arguments.add_argument("--megabytes", type=int, default=100, help="of each value, for holds")
+    arguments.add_argument("--keys", type=int, default=10_000_000, help="for holds")
+    given = arguments.parse_args()
+    part = parts[given.part]
     nodes = Nodes()
     try:
         part(nodes)

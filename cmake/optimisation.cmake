@@ -7,7 +7,7 @@ set(cold_folders config options http curl protocols/sentinel protocols/cluster p
   node/admin  # with the folders that share its unit: Sentinel, Cluster, MIGRATE and the server program
   proxy_settings programs/proxy programs/dashboard programs/dashboard/core
   operations deploy deploy/yaml programs/deploy programs/operator
-  programs/dashboard/store programs/banyan programs/banyan/doctor programs/banyan/takeover)
+  programs/dashboard/store programs/dashboard/alerts programs/banyan programs/banyan/doctor programs/banyan/takeover)
 
 # The build with ASan and UBSan is not optimised, except for these folders: their inner loops are where random tests spend
 # their time.

@@ -43,6 +43,9 @@ set(proxy "
 # Another process takes its place, with its clients.
 ExecReload=/bin/sh -c 'kill -USR1 $MAINPID'
 NotifyAccess=all")
+set(dashboard "
+# It reads its certificates again.
+ExecReload=/bin/sh -c 'kill -HUP $MAINPID'")
 set(backup "
 # It tries again for as long as the destination is out of reach.
 RestartSec=5")

@@ -1,10 +1,14 @@
 // Properties of what the dashboard reads about its stores. An answer that is not a reply of etcd
 // yields a cause of one line. A reply of ZooKeeper holds no more than its frame, and bytes after it
 // do not change it. A URL that is accepted has a server, and a password exactly if it has a user.
+// A row of the history that is accepted can be added and shown, and is accepted again once it has
+// been written. The name of a receiver of alerts has no part of its path or its login.
 #include <cstdint>
 
 #include "base/check.h"
+#include "programs/dashboard/alerts/message.h"
 #include "programs/dashboard/store/etcd_reply.h"
+#include "programs/dashboard/store/history_file.h"
 #include "programs/dashboard/store/store_place.h"
 #include "programs/dashboard/store/zookeeper_wire.h"
 
@@ -28,5 +32,15 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
 
   if (const auto place = parse_store_url(input, {}))
     CHECK(!place->servers.empty() && place->user.empty() == place->password.empty());
+
+  if (const auto row = read_history_row(input)) {
+    History history;
+    history.add(*row);
+    CHECK(!history.write("", History::kRangeMax).empty());
+    const auto again = read_history_row(write_history_rows({std::make_shared<History::Row>(*row)}));
+    CHECK(again && again->time == row->time && *again->names == *row->names);
+  }
+  if (const auto receiver = alerts::parse_receiver(alerts::Receiver::Kind::webhook, input))
+    CHECK(receiver->name.find_first_of("/?@") == std::string::npos);
   return 0;
 }

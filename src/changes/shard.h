@@ -49,6 +49,7 @@ class Shard final : private ChangeSink {
   };
   struct Counters {
     std::uint64_t changes = 0, snapshots = 0, snapshot_keys = 0, values = 0, histories = 0;
+    std::uint64_t snapshot_bytes = 0;  // of the names and values of `snapshot_keys`
   };
 
   Shard(const Context& context, Counters& counters, ShardProgress from, bool may_be_ahead);

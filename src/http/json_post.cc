@@ -22,13 +22,15 @@ std::string authority_of(const Address& address) {
 
 }  // namespace
 
-HttpRequest json_post(const Address& to, Bytes target, std::string body, Duration timeout) {
+HttpRequest json_post(const Address& to, Bytes target, std::string body, Duration timeout,
+                      const std::optional<HttpTls>& tls) {
   return {.method = "POST",
-          .url = fmt::format("http://{}{}", authority_of(to), target),
+          .url = fmt::format("{}://{}{}", tls ? "https" : "http", authority_of(to), target),
           .unix_socket = to.path,
           .headers = {{"Content-Type", "application/json"}},
           .body = std::move(body),
-          .timeout = timeout};
+          .timeout = timeout,
+          .tls = tls.value_or(HttpTls())};
 }
 
 }  // namespace banyan::http

@@ -4,6 +4,7 @@
 // Failure   None here. HttpClient refuses the request if the address has no valid host.
 #pragma once
 
+#include <optional>
 #include <string>
 
 #include "base/env.h"
@@ -11,7 +12,8 @@
 
 namespace banyan::http {
 
-// `target` is "/path?query". The request uses plain HTTP.
-HttpRequest json_post(const Address& to, Bytes target, std::string body, Duration timeout);
+// `target` is "/path?query". The request uses HTTPS if `tls` is set, and plain HTTP otherwise.
+HttpRequest json_post(const Address& to, Bytes target, std::string body, Duration timeout,
+                      const std::optional<HttpTls>& tls = {});
 
 }  // namespace banyan::http

@@ -16,6 +16,8 @@ Parsed refuse(Status why) { return {.outcome = Parsed::Outcome::error, .error = 
 struct Facts {
   unsigned hosts = 0;
   bool closes = false, keeps_alive = false;
+  bool has_length = false, has_unknown_coding = false;
+  std::optional<bool> accepts_gzip = {}, accepts_any = {};
 };
 
 // The characters of method and header names (RFC 9110, "token").
@@ -36,13 +38,43 @@ Bytes trim(Bytes text) {
   return text.substr(begin, text.find_last_not_of(kBlanks) + 1 - begin);
 }
 
+// Removes the first item from `list`, and returns it.
+Bytes take_item(Bytes& list, char separator) {
+  const std::size_t end = std::min(list.find(separator), list.size());
+  const Bytes item = trim(list.substr(0, end));
+  list.remove_prefix(std::min(end + 1, list.size()));
+  return item;
+}
+
 bool names_option(Bytes list, Bytes option) {
-  while (!list.empty()) {
-    const std::size_t comma = std::min(list.find(','), list.size());
-    if (equals_ignoring_case(trim(list.substr(0, comma)), option)) return true;
-    list.remove_prefix(std::min(comma + 1, list.size()));
-  }
+  while (!list.empty())
+    if (equals_ignoring_case(take_item(list, ','), option)) return true;
   return false;
+}
+
+// Reads a list such as "br, gzip;q=0.5, *;q=0". A weight of 0 refuses the coding.
+void read_accepted_codings(Bytes list, Facts& facts) {
+  while (!list.empty()) {
+    Bytes item = take_item(list, ',');
+    const Bytes coding = take_item(item, ';'), weight = trim(item);
+    const bool is_accepted = weight.empty() || weight.find_first_of("123456789") != Bytes::npos;
+    if (equals_ignoring_case(coding, "gzip")) facts.accepts_gzip = is_accepted;
+    if (coding == "*") facts.accepts_any = is_accepted;
+  }
+}
+
+// Returns false if the header makes the end of the body ambiguous.
+bool read_framing(Bytes name, Bytes value, Facts& facts, Request& request) {
+  if (equals_ignoring_case(name, "transfer-encoding")) {
+    facts.has_unknown_coding |= request.is_chunked || !equals_ignoring_case(value, "chunked");
+    request.is_chunked = true;
+  } else if (equals_ignoring_case(name, "content-length")) {
+    const std::optional<std::uint64_t> size = parse_unsigned(value);
+    if (!size || (facts.has_length && *size != request.body_size)) return false;
+    facts.has_length = true;
+    request.body_size = *size;
+  }
+  return !(facts.has_length && request.is_chunked);
 }
 
 // "/path?query", or the same behind "http://host", as a proxy may send it.
@@ -83,10 +115,9 @@ bool read_header(Bytes line, Facts& facts, Request& request) {
   }
   if (equals_ignoring_case(name, "authorization")) request.authorization = value;
   if (equals_ignoring_case(name, "content-type")) request.content_type = value;
-  if (equals_ignoring_case(name, "transfer-encoding")) request.body_size = SIZE_MAX;
-  if (equals_ignoring_case(name, "content-length"))
-    request.body_size = std::max(request.body_size, parse_unsigned(value).value_or(SIZE_MAX));
-  if (!equals_ignoring_case(name, "connection")) return true;
+  if (equals_ignoring_case(name, "if-none-match")) request.if_none_match = value;
+  if (equals_ignoring_case(name, "accept-encoding")) read_accepted_codings(value, facts);
+  if (!equals_ignoring_case(name, "connection")) return read_framing(name, value, facts, request);
   facts.closes |= names_option(value, "close");
   facts.keeps_alive |= names_option(value, "keep-alive");
   return true;
@@ -118,13 +149,31 @@ Parsed parse_request(Bytes input) {
     } else {
       const bool is_old = !parsed.request.keeps_alive;
       if (facts.hosts > 1 || (facts.hosts == 0 && !is_old)) return refuse(Status::bad_request);
-      parsed.request.keeps_alive =
-          !facts.closes && parsed.request.body_size == 0 && (!is_old || facts.keeps_alive);
+      if (facts.has_unknown_coding) return refuse(Status::not_implemented);
+      const bool has_body = parsed.request.body_size > 0 || parsed.request.is_chunked;
+      parsed.request.accepts_gzip = facts.accepts_gzip.value_or(facts.accepts_any.value_or(false));
+      parsed.request.keeps_alive = !facts.closes && !has_body && (!is_old || facts.keeps_alive);
       parsed.outcome = Parsed::Outcome::request;
       parsed.consumed = at;
       return parsed;
     }
   }
+}
+
+KeptRequest::KeptRequest(const Request& request) : request_(request) {
+  for (Bytes* view :
+       {&request_.method, &request_.path, &request_.query, &request_.host, &request_.authorization,
+        &request_.content_type, &request_.if_none_match, &request_.body})
+    *view = texts_.emplace_front(*view);
+}
+
+bool has_cached(const Request& request, Bytes tag) {
+  for (Bytes list = request.if_none_match; !list.empty();) {
+    Bytes item = take_item(list, ',');
+    if (item.starts_with("W/")) item.remove_prefix(2);
+    if (item == tag || item == "*") return true;
+  }
+  return false;
 }
 
 }  // namespace banyan::http

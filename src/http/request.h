@@ -9,6 +9,8 @@
 #pragma once
 
 #include <cstddef>
+#include <forward_list>
+#include <string>
 
 #include "base/bytes.h"
 #include "http/response.h"
@@ -17,16 +19,32 @@ namespace banyan::http {
 
 inline constexpr std::size_t kHeadBytesMax = 8 * 1024;
 
-// Views of the input.
+// Views of the input. KeptRequest must copy each of them.
 struct Request {
   Bytes method = {};
   Bytes path = {};   // "/metrics", as it was sent; "*" for OPTIONS
   Bytes query = {};  // what stands behind the first '?'
   // These headers; empty: not sent.
-  Bytes host = {}, authorization = {}, content_type = {};
-  std::size_t body_size = 0;  // as announced; SIZE_MAX: no length is
+  Bytes host = {}, authorization = {}, content_type = {}, if_none_match = {};
+  std::size_t body_size = 0;  // as Content-Length announces it
+  bool is_chunked = false;    // a body of unknown size follows; see chunked.h
   Bytes body = {};            // of a POST; the Server puts it here
   bool keeps_alive = true;
+  bool accepts_gzip = false;
+};
+
+// A copy of a Request that owns its bytes, for a handler that needs them after it has returned.
+class KeptRequest {
+ public:
+  explicit KeptRequest(const Request& request);
+  KeptRequest(const KeptRequest&) = delete;
+  KeptRequest& operator=(const KeptRequest&) = delete;
+
+  const Request& request() const { return request_; }
+
+ private:
+  std::forward_list<std::string> texts_;
+  Request request_;
 };
 
 struct Parsed {
@@ -38,5 +56,8 @@ struct Parsed {
 };
 
 Parsed parse_request(Bytes input);
+
+// Returns whether If-None-Match names `tag`, which includes its quotes. Weak tags match too.
+bool has_cached(const Request& request, Bytes tag);
 
 }  // namespace banyan::http

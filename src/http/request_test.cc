@@ -71,6 +71,45 @@ TEST(HttpRequest, that_is_wrong_gets_the_status_that_says_so) {
   EXPECT_EQ(error_of("GET / HTTP/1.1\r\nHost: a\r\n folded\r\n"), Status::bad_request);
 }
 
+TEST(HttpRequest, must_say_clearly_where_its_body_ends) {
+  const std::string post = "POST / HTTP/1.1\r\nHost: h\r\n";
+  const std::string chunked = "Transfer-Encoding: Chunked\r\n", five = "Content-Length: 5\r\n";
+  EXPECT_TRUE(parse_request(post + chunked + "\r\n").request.is_chunked);
+  EXPECT_EQ(parse_request(post + five + five + "\r\n").request.body_size, 5U);
+  EXPECT_EQ(error_of(post + five + chunked), Status::bad_request);
+  EXPECT_EQ(error_of(post + chunked + five), Status::bad_request);
+  EXPECT_EQ(error_of(post + five + "Content-Length: 6\r\n"), Status::bad_request);
+  EXPECT_EQ(error_of(post + "Content-Length: five\r\n"), Status::bad_request);
+  EXPECT_EQ(error_of(post + "Transfer-Encoding: gzip, chunked\r\n\r\n"), Status::not_implemented);
+}
+
+TEST(HttpRequest, says_whether_gzip_is_accepted) {
+  const auto accepts = [](const std::string& list) {
+    const std::string text = "GET / HTTP/1.0\r\nAccept-Encoding: " + list + "\r\n\r\n";
+    return parse_request(text).request.accepts_gzip;
+  };
+  for (const char* list : {"gzip", "br, GZIP ; q=0.001", "*", "*;q=0, gzip"})
+    EXPECT_TRUE(accepts(list)) << list;
+  for (const char* list : {"", "identity", "gzip;q=0", "gzip; q=0.000, *", "*;q=0", "gzipped"})
+    EXPECT_FALSE(accepts(list)) << list;
+  EXPECT_FALSE(parse_request(kScrape).request.accepts_gzip);
+}
+
+TEST(HttpRequest, names_the_versions_that_the_client_has_cached) {
+  EXPECT_TRUE(has_cached({.if_none_match = R"("a", W/"b")"}, R"("b")"));
+  EXPECT_TRUE(has_cached({.if_none_match = "*"}, R"("b")"));
+  EXPECT_FALSE(has_cached({.if_none_match = R"("ab")"}, R"("b")"));
+  EXPECT_FALSE(has_cached({}, R"("b")"));
+}
+
+TEST(HttpRequest, can_be_kept_after_its_input_has_gone) {
+  std::string input(kScrape);
+  const KeptRequest kept(parse_request(input).request);
+  input.assign(input.size(), '-');
+  EXPECT_EQ(kept.request().path, "/metrics");
+  EXPECT_EQ(kept.request().host, "db1:9121");
+}
+
 TEST(HttpRequest, has_an_end_within_eight_kilobytes) {
   const std::string path(kHeadBytesMax, 'a');
   EXPECT_EQ(error_of("GET /" + path), Status::uri_too_long);

@@ -29,6 +29,8 @@ const char* reason_of(Status status) {
   switch (status) {
     case Status::ok:
       return "OK";
+    case Status::not_modified:
+      return "Not Modified";
     case Status::bad_request:
       return "Bad Request";
     case Status::unauthorized:
@@ -49,6 +51,8 @@ const char* reason_of(Status status) {
       return "Too Many Requests";
     case Status::headers_too_large:
       return "Request Header Fields Too Large";
+    case Status::not_implemented:
+      return "Not Implemented";
     case Status::bad_gateway:
       return "Bad Gateway";
     case Status::unavailable:
@@ -60,12 +64,14 @@ const char* reason_of(Status status) {
 }
 
 std::string head_of(const Response& response, bool keeps_alive, UnixMs now) {
+  const bool has_length = !response.is_stream && response.status != Status::not_modified;
   return fmt::format(
       "HTTP/1.1 {} {}\r\nDate: {}\r\nContent-Type: {}\r\n{}"
-      "Cache-Control: no-store\r\n{}{}{}\r\n",
+      "Cache-Control: {}\r\n{}{}{}\r\n",
       static_cast<int>(response.status), reason_of(response.status), date_text(now), response.type,
-      response.is_stream ? "" : fmt::format("Content-Length: {}\r\n", response.body.size()),
-      response.headers, response.status == Status::method_not_allowed ? "Allow: GET, HEAD\r\n" : "",
+      has_length ? fmt::format("Content-Length: {}\r\n", response.body.size()) : "",
+      response.may_be_kept ? "private, no-cache" : "no-store", response.headers,
+      response.status == Status::method_not_allowed ? "Allow: GET, HEAD\r\n" : "",
       keeps_alive ? "" : "Connection: close\r\n");
 }
 

@@ -12,6 +12,7 @@ namespace banyan::http {
 
 enum class Status : std::uint16_t {
   ok = 200,
+  not_modified = 304,
   bad_request = 400,
   unauthorized = 401,
   forbidden = 403,
@@ -22,6 +23,7 @@ enum class Status : std::uint16_t {
   uri_too_long = 414,
   too_many_requests = 429,
   headers_too_large = 431,
+  not_implemented = 501,
   bad_gateway = 502,
   unavailable = 503,
   version_not_supported = 505,
@@ -33,6 +35,8 @@ struct Response {
   std::string type = "text/plain; charset=utf-8";
   std::string headers = {};  // more of them, each with its CR LF
   bool is_stream = false;    // the body goes on with what Server::stream() sends
+  // Whether a browser may keep the body. It must still ask before each use, with the ETag.
+  bool may_be_kept = false;
 };
 
 // The status line and the headers, with the blank line. `now` is for the header Date.

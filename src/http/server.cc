@@ -5,6 +5,8 @@
 #include <optional>
 #include <utility>
 
+#include "http/chunked.h"
+
 namespace banyan::http {
 
 class Server::Connection final : private StreamHandler {
@@ -45,6 +47,7 @@ class Server::Connection final : private StreamHandler {
     if (send()) (void)serve();
   }
   void take_body(Parsed& parsed);
+  void take_chunks(Parsed& parsed);
   void ask(const Request& request);
   void write(const Response& response, bool is_head, bool keeps_alive);
   void listen(bool on) {
@@ -62,7 +65,8 @@ class Server::Connection final : private StreamHandler {
   Connections::iterator place_;
   TimerId timer_ = TimerId::none;
   std::string input_, output_;
-  std::size_t sent_ = 0;  // of output_
+  std::optional<ChunkedBody> chunks_;  // their bytes are removed from input_ as they arrive
+  std::size_t sent_ = 0;               // of output_
   // Of a request that the handler has, and has not answered.
   struct Question {
     bool is_head, keeps_alive;
@@ -111,6 +115,7 @@ bool Server::Connection::serve() {
 void Server::Connection::take_body(Parsed& parsed) {
   const std::size_t size = parsed.request.body_size;
   if (parsed.request.method != "POST" || server_.body_bytes_max_ == 0) return;
+  if (parsed.request.is_chunked) return take_chunks(parsed);
   if (size > server_.body_bytes_max_) {
     parsed = {.outcome = Parsed::Outcome::error, .error = Status::content_too_large};
   } else if (input_.size() - parsed.consumed < size) {
@@ -118,6 +123,20 @@ void Server::Connection::take_body(Parsed& parsed) {
   } else {
     parsed.request.body = Bytes(input_).substr(parsed.consumed, size);
     parsed.consumed += size;
+  }
+}
+
+// A request with a body is the last of its connection, so chunks_ is never used twice.
+void Server::Connection::take_chunks(Parsed& parsed) {
+  ChunkedBody& chunks = chunks_ ? *chunks_ : chunks_.emplace(server_.body_bytes_max_);
+  input_.erase(parsed.consumed, chunks.feed(Bytes(input_).substr(parsed.consumed)));
+  if (const std::optional<Status> error = chunks.error()) {
+    parsed = {.outcome = Parsed::Outcome::error, .error = *error};
+  } else if (chunks.is_complete()) {
+    parsed = parse_request(input_);  // erase() may have invalidated the views
+    parsed.request.body = chunks.body();
+  } else {
+    parsed = {};
   }
 }
 

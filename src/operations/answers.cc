@@ -28,6 +28,64 @@ struct Primary {
   Bytes host, port;
 };
 
+// Redis, Valkey and earlier versions of Banyan do not report that they refuse writes. This class
+// concludes it from their other fields.
+class RefusalSigns {
+ public:
+  void take(Bytes name, Bytes value) {
+    is_reported_ |= name == "serves_writes";
+    has_aof_failed_ |= name == "aof_last_write_status" && value == "err";
+    has_save_failed_ |= name == "rdb_last_bgsave_status" && value == "err";
+    has_sent_misconf_ |= name == "errorstat_MISCONF";
+    lacks_replicas_ |= name == "min_slaves_good_slaves" && value == "0";
+    never_evicts_ |= name == "maxmemory_policy" && value == "noeviction";
+    if (name == "mem_not_counted_for_evict") uncounted_memory_ = number_of(value);
+  }
+
+  // Returns an empty text if nothing shows that writes are refused.
+  Bytes refusal(const Facts& facts) const {
+    if (is_reported_) return {};
+    if (has_aof_failed_) return "MISCONF Errors writing to the AOF file";
+    // INFO does not show stop-writes-on-bgsave-error, but a refused write shows that it is on.
+    if (has_save_failed_ && has_sent_misconf_) return "MISCONF The last snapshot was not saved";
+    if (facts.is_replica) return {};
+    if (lacks_replicas_) return "NOREPLICAS No replica is in step";
+    if (never_evicts_ && facts.memory_max > 0 &&
+        facts.memory - uncounted_memory_ > facts.memory_max)
+      return "OOM The memory is full, and no key may be evicted";
+    return {};
+  }
+
+ private:
+  bool is_reported_ = false, has_aof_failed_ = false, has_save_failed_ = false;
+  bool has_sent_misconf_ = false, lacks_replicas_ = false, never_evicts_ = false;
+  std::int64_t uncounted_memory_ = 0;
+};
+
+// Takes the fields that describe its replicas, its voters and its sites.
+void take_partner_field(Facts& facts, Bytes name, Bytes value) {
+  facts.needs_replica |= name == "min_slaves_good_slaves";
+  facts.needs_lease |= name == "primary_lease_state";
+  facts.is_in_quorum_mode |= name == "quorum_state";
+  if (name == "quorum_self") facts.voter = value;
+  if (name == "quorum_members") facts.voters = value;
+  if (name == "quorum_complete") facts.is_complete = value == "1";
+  if (name == "active_site") facts.site = value;
+  if (is_numbered(name, "active_peer"))
+    facts.sites.push_back({.name = std::string(field_of(value, "name")),
+                           .state = std::string(field_of(value, "state")),
+                           .lag_ms = number_of(field_of(value, "lag_ms"))});
+  if (!is_numbered(name, "slave")) return;
+  const Bytes port = field_of(value, "port");
+  const std::int64_t lag_s =
+      std::clamp<std::int64_t>(number_of(field_of(value, "lag")), 0, 1 << 30);
+  (port == "0" ? facts.relays : facts.replicas)
+      .push_back({.address = address_text(field_of(value, "ip"), port),
+                  .offset = number_of(field_of(value, "offset")),
+                  .lag_ms = parse_int(field_of(value, "delay_ms"))
+                                .value_or(std::max<std::int64_t>(lag_s - 1, 0) * 1000)});
+}
+
 void take_field(Facts& facts, Primary& primary, Bytes name, Bytes value) {
   const struct {
     Bytes name;
@@ -39,6 +97,10 @@ void take_field(Facts& facts, Primary& primary, Bytes name, Bytes value) {
                  {"pubsub_channels", facts.channels},
                  {"uptime_in_seconds", facts.uptime_s},
                  {"total_commands_processed", facts.commands},
+                 {"keyspace_hits", facts.hits},
+                 {"keyspace_misses", facts.misses},
+                 {"evicted_keys", facts.evictions},
+                 {"slave_priority", facts.priority},
                  {facts.is_replica ? "slave_repl_offset" : "master_repl_offset", facts.offset}};
   for (const auto& each : numbers)
     if (each.name == name) each.field = number_of(value);
@@ -55,12 +117,6 @@ void take_field(Facts& facts, Primary& primary, Bytes name, Bytes value) {
   if (name == "loading") facts.is_loading = value == "1";
   if (name == "reads_refusal") facts.reads_refusal = value;
   if (name == "writes_refusal") facts.writes_refusal = value;
-  // Other products and earlier versions do not say that they refuse writes.
-  if (name == "aof_last_write_status" && value == "err" && facts.writes_refusal.empty())
-    facts.writes_refusal = "MISCONF Errors writing to the AOF file";
-  if (name == "quorum_self") facts.voter = value;
-  if (name == "quorum_members") facts.voters = value;
-  if (name == "quorum_complete") facts.is_complete = value == "1";
   if (name == "master_host") primary.host = value;
   if (name == "master_port") primary.port = value;
   if (name == "master_link_status") facts.is_linked = value == "up";
@@ -70,11 +126,11 @@ void take_field(Facts& facts, Primary& primary, Bytes name, Bytes value) {
   if (name == "dropped_writes_file") facts.dropped_file = value;
   if (name == "master_sync_error")
     facts.copy_error = fmt::format("cannot load the snapshot: {}", value);
-  if (is_numbered(name, "db")) facts.keys += number_of(field_of(value, "keys"));
-  if (is_numbered(name, "slave") && field_of(value, "port") != "0")  // else a relay
-    facts.replicas.push_back(
-        {.address = address_text(field_of(value, "ip"), field_of(value, "port")),
-         .offset = number_of(field_of(value, "offset"))});
+  if (is_numbered(name, "db")) {
+    const std::int64_t keys = number_of(field_of(value, "keys"));
+    facts.keys += keys;
+    facts.keys_by_database[number_of(name.substr(2))] = keys;
+  }
 }
 
 ClusterNode read_node(Bytes line) {
@@ -93,6 +149,7 @@ ClusterNode read_node(Bytes line) {
     node.has_failed |= flag == "fail";
     node.is_self |= flag == "myself";
     node.is_joining |= flag == "handshake";
+    node.never_stands |= flag == "nofailover";
   }
   if (const Bytes primary = take_until(line, ' '); primary != "-") node.primary_id = primary;
   for (int skipped = 0; skipped < 2; ++skipped) take_until(line, ' ');
@@ -168,11 +225,15 @@ std::optional<Address> parse_address(Bytes text) {
 Facts read_info(Bytes text) {
   Facts facts;
   Primary primary;
+  RefusalSigns signs;
   while (!text.empty()) {
     Bytes value = trim(take_until(text, '\n'));
     const Bytes name = take_until(value, ':');
     take_field(facts, primary, name, value);
+    take_partner_field(facts, name, value);
+    signs.take(name, value);
   }
+  if (facts.writes_refusal.empty()) facts.writes_refusal = signs.refusal(facts);
   if (facts.is_replica) facts.primary = address_text(primary.host, primary.port);
   return facts;
 }

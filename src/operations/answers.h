@@ -5,6 +5,7 @@
 // Threads      None; pure functions.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -21,6 +22,13 @@ struct Facts {
   struct Replica {  // as its primary sees it
     std::string address;
     std::int64_t offset = 0;
+    // How old the oldest missing write was at its last acknowledgement, and any delay of the next
+    // one. Redis reports only that delay, in whole seconds.
+    std::int64_t lag_ms = 0;
+  };
+  struct Site {  // another active site
+    std::string name, state;
+    std::int64_t lag_ms = 0;
   };
   std::string run_id = {}, version = {}, zone = {};
   std::string mode = {};                  // "standalone", "sentinel", "cluster"
@@ -31,16 +39,24 @@ struct Facts {
   std::string primary = {};       // address, of a replica
   BackupAges backup = {};
   std::vector<Replica> replicas = {};
+  std::vector<Replica> relays = {};  // programs that follow it without keeping a copy
+  std::string site = {};             // its name as an active site
+  std::vector<Site> sites = {};
+  std::int64_t priority = 100;  // 0: as a replica, it is never promoted automatically
+  bool needs_replica = false;   // min-replicas-to-write is set
+  bool needs_lease = false;     // it accepts writes only while most of its Sentinels answer
   std::int64_t offset = 0;
   std::int64_t memory = 0, memory_max = 0;  // bytes; 0: no limit
   std::int64_t requests = 0;                // per second
   std::int64_t clients = 0, keys = 0, uptime_s = 0, channels = 0;
-  std::int64_t commands = 0, cpu_ms = 0;  // since its start
+  std::map<std::int64_t, std::int64_t> keys_by_database = {};
+  std::int64_t commands = 0, cpu_ms = 0, hits = 0, misses = 0, evictions = 0;  // since its start
   // Why it does not serve them. Empty: it does, or it is a server that does not say.
   std::string reads_refusal = {}, writes_refusal = {};
   // In quorum mode: its name as a voter, all voters, and whether it has all that it confirmed.
   std::string voter = {}, voters = {};
   bool is_complete = false;
+  bool is_in_quorum_mode = false;
 };
 Facts read_info(Bytes text);
 
@@ -57,6 +73,7 @@ struct ClusterNode {
   std::string bus_port = {};
   bool has_failed = false, is_self = false;
   bool is_connected = false, is_joining = false;
+  bool never_stands = false;  // cluster-replica-no-failover is set
   std::int64_t epoch = 0;
   std::vector<std::pair<int, int>> slots = {};  // from, to
 };

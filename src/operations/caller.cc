@@ -13,10 +13,15 @@ using resp::Value;
 
 class Caller::Line final : private client::Link::Owner, private client::RawRequest {
  public:
-  Line(Caller& caller, std::string to, const Address& at, const client::Login& login)
+  Line(Caller& caller, std::string to, const Address& at, const client::Login& login,
+       std::uint64_t of_session = 0)
       : address(std::move(to)),
+        database(login.database),
+        session(of_session),
         caller_(caller),
-        link_(caller.loop_, at, login, static_cast<client::Link::Owner&>(*this)) {}
+        link_(caller.loop_, at, login, static_cast<client::Link::Owner&>(*this)) {
+    limit(kIdleTime);
+  }
   ~Line() { caller_.loop_.cancel(timer_); }
   Line(const Line&) = delete;
   Line& operator=(const Line&) = delete;
@@ -33,6 +38,8 @@ class Caller::Line final : private client::Link::Owner, private client::RawReque
   }
 
   const std::string address;
+  const std::int64_t database;
+  const std::uint64_t session;
 
  private:
   void send() {
@@ -45,7 +52,9 @@ class Caller::Line final : private client::Link::Owner, private client::RawReque
         time, [this] { end(Error(Errc::timed_out, address + " has not answered in time")); });
   }
 
-  void on_open(client::Link&) override { send(); }
+  void on_open(client::Link&) override {
+    if (!is_idle()) send();
+  }
   void on_ended(client::Link&, const Error& cause) override { end(Error(cause).in(address)); }
   void on_replies(Bytes bytes) override {
     std::vector<Value> replies;
@@ -77,6 +86,7 @@ Caller::Caller(Loop& loop, const client::Deployment& deployment, IsSentinel is_s
   for (client::Login* login : {&login_, &sentinel_login_})
     login->reply_bound = {.bytes = reply_bytes_max,
                           .error = "-ERR the reply is too long to be shown\r\n"};
+  login_.protocol = 2;  // RESP3 nests some replies differently
   if (login_.client_name.empty()) login_.client_name = "banyan-dashboard";
 }
 
@@ -91,10 +101,38 @@ void Caller::call(const std::string& address, const std::vector<client::Words>& 
         });
     return;
   }
-  const auto idle = std::ranges::find_if(
-      lines_, [&](const auto& each) { return each->is_idle() && each->address == address; });
+  const client::Login& login = is_sentinel_(address) ? sentinel_login_ : login_;
+  call_at({.address = address, .database = login.database}, commands, std::move(on_replies));
+}
+
+void Caller::call_at(const Destination& to, const std::vector<client::Words>& commands,
+                     OnReplies on_replies) {
+  const auto idle = std::ranges::find_if(lines_, [&](const auto& each) {
+    return each->is_idle() && each->address == to.address && each->database == to.database &&
+           each->session == to.session;
+  });
   if (idle != lines_.end()) return (*idle)->ask(commands, std::move(on_replies));
-  open(address, is_sentinel_(address) ? sentinel_login_ : login_, commands, std::move(on_replies));
+  if (to.session != 0)
+    return fail_soon("the connection to " + to.address + " is closed", std::move(on_replies));
+  client::Login login = is_sentinel_(to.address) ? sentinel_login_ : login_;
+  login.database = to.database;
+  open(to.address, login, commands, std::move(on_replies));
+}
+
+Destination Caller::open_session(Destination to, std::size_t reply_bytes_max) {
+  to.session = ++last_session_;
+  client::Login login = login_;
+  login.database = to.database;
+  login.reply_bound.bytes = reply_bytes_max;
+  if (const std::optional<Address> at = parse_address(to.address))
+    lines_.push_back(std::make_unique<Line>(*this, to.address, *at, login, to.session));
+  return to;
+}
+
+void Caller::fail_soon(std::string why, OnReplies on_replies) {
+  loop_.call_after(0us, [why = std::move(why), on_replies = std::move(on_replies)]() mutable {
+    on_replies(fail(why));
+  });
 }
 
 void Caller::call_sentinel(const std::string& address, const std::vector<client::Words>& commands,
@@ -105,12 +143,7 @@ void Caller::call_sentinel(const std::string& address, const std::vector<client:
 void Caller::open(const std::string& address, const client::Login& login,
                   const std::vector<client::Words>& commands, OnReplies on_replies) {
   const std::optional<Address> to = parse_address(address);
-  if (!to) {
-    loop_.call_after(0us, [address, on_replies = std::move(on_replies)]() mutable {
-      on_replies(fail(address + " is no address"));
-    });
-    return;
-  }
+  if (!to) return fail_soon(address + " is no address", std::move(on_replies));
   lines_.push_back(std::make_unique<Line>(*this, address, *to, login));
   lines_.back()->ask(commands, std::move(on_replies));
 }

@@ -128,6 +128,45 @@ Progress look_at_removal(const Plan& plan, std::size_t step, const Survey& surve
   return done_with(plan.leaver + " has ended.");
 }
 
+bool starts_replication(const Order& order) {
+  return verb_of(order) == "REPLICAOF" || verb_of(order) == "CLUSTER REPLICATE";
+}
+
+// Only Banyan reports it.
+Bytes link_error_in(Bytes info) {
+  constexpr Bytes kField = "\nmaster_link_error:";
+  const std::size_t start = info.find(kField);
+  if (start == Bytes::npos) return {};
+  info.remove_prefix(start + kField.size());
+  Bytes error = take_until(info, '\r');
+  while (error.ends_with('.') || error.ends_with('?')) error.remove_suffix(1);
+  return error;
+}
+
+Progress look_at_replica(const Plan& plan, const Survey& survey, const Value& info) {
+  const std::string& address = plan.newcomer;
+  if (info.is_error()) return {.text = fmt::format("{} does not answer: {}", address, info.text)};
+  const Facts facts = read_info(info.text);
+  if (!facts.is_replica) return {.text = "Waiting for it to follow."};
+  if (facts.is_linked) {
+    const Group* const group = survey.find_group(address);
+    if (group == nullptr || group->primary == address)
+      return {.text = "It has the data, but the primary does not list it by this address yet."};
+    return done_with(address + " follows the primary.");
+  }
+  if (!facts.copy_error.empty())
+    return {.state = Progress::State::failed,
+            .text = fmt::format("{} {}.", address, facts.copy_error)};
+  const Bytes error = link_error_in(info.text);
+  const std::string why = fmt::format("{} cannot synchronise: {}.", address, error);
+  if (error.contains("AUTH") || error.contains("NOPERM"))  // another attempt would not help
+    return {.state = Progress::State::failed,
+            .text = why + " Check its masteruser and masterauth, and the rights of that user."};
+  if (facts.is_loading || info.text.contains("master_sync_in_progress:1"))
+    return {.text = address + " is copying the data of the primary.", .is_advancing = true};
+  return {.text = error.empty() ? address + " has no link to the primary yet; see its log." : why};
+}
+
 }  // namespace
 
 Result<> check_unused(const Survey& survey, const std::string& address, const Facts& facts) {
@@ -234,6 +273,7 @@ std::vector<Order> chore_questions(const Plan& plan, std::size_t step) {
   const Order& order = plan.steps[step].orders[0];
   const std::string verb = verb_of(order);
   if (plan.is_backup) return {{order.address, {"INFO", "persistence"}}};
+  if (starts_replication(order)) return {{plan.newcomer, {"INFO"}}};
   if (verb == "CLUSTER MEET") return {{plan.newcomer, {"CLUSTER", "NODES"}}};
   if (verb != "SENTINEL RESET") return {};
   std::string group;
@@ -244,16 +284,29 @@ std::vector<Order> chore_questions(const Plan& plan, std::size_t step) {
   return {{order.address, {"SENTINEL", "SENTINELS", group}}};
 }
 
+// A replica with data must not become a primary: clients that find it would get old values.
+std::vector<Order> rollback_of(const Plan& plan, std::size_t step, const Survey& survey,
+                               const std::vector<Value>& replies) {
+  if (plan.newcomer.empty() || !starts_replication(plan.steps[step].orders[0])) return {};
+  const Facts facts = read_info(replies.at(0).text);
+  if (!facts.is_replica || facts.is_linked || facts.is_loading || facts.keys > 0) return {};
+  if (facts.mode != "cluster") return {{plan.newcomer, {"REPLICAOF", "NO", "ONE"}}};
+  // The others would refuse its old id for a minute, and only HARD gives it a new one.
+  std::vector<Order> orders = {{plan.newcomer, {"CLUSTER", "RESET", "HARD"}}};
+  const auto newcomer = survey.nodes().find(plan.newcomer);
+  for (const auto& [address, node] : survey.nodes())
+    if (newcomer != survey.nodes().end() && address != plan.newcomer && node.is_up())
+      orders.push_back({address, {"CLUSTER", "FORGET", newcomer->second.id}});
+  return orders;
+}
+
 Progress look_at_chore(const Plan& plan, std::size_t step, const Survey& survey,
                        const std::vector<Value>& replies) {
   if (plan.is_backup) return look_at_backup(plan, step, replies.at(0));
   if (!plan.leaver.empty()) return look_at_removal(plan, step, survey, replies);
-  const Group* const group = survey.find_group(plan.newcomer);
-  if (group == nullptr) return {.text = "Waiting for it to connect."};
-  if (verb_of(plan.steps[step].orders[0]) != "CLUSTER MEET") {
-    if (group->primary == plan.newcomer) return {.text = "Waiting for it to follow."};
-    return done_with(plan.newcomer + " follows the primary.");
-  }
+  if (starts_replication(plan.steps[step].orders[0]))
+    return look_at_replica(plan, survey, replies.at(0));
+  if (survey.find_group(plan.newcomer) == nullptr) return {.text = "Waiting for it to connect."};
   const std::vector<ClusterNode> known = read_cluster_nodes(replies.at(0).text);
   const bool knows_all = std::ranges::all_of(survey.nodes(), [&](const auto& entry) {
     return !entry.second.is_up() || entry.second.id.empty() ||

@@ -3,17 +3,41 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
+
 namespace banyan::dashboard {
 
 std::vector<std::string> Plan::commands() const {
   std::vector<std::string> lines;
+  if (!arguments.empty()) lines.push_back(fmt::format("{}", fmt::join(arguments, " ")));
   for (const Step& step : steps)
     for (const Order& order : step.orders)
       lines.push_back(fmt::format("{}> {}", order.address, fmt::join(order.words, " ")));
   return lines;
 }
 
-std::string Plan::id() const { return fmt::format("{}\n{}", title, fmt::join(commands(), "\n")); }
+// The command line of a program does not tell what the program will find to do.
+std::string Plan::id() const {
+  std::vector<std::string> lines = commands();
+  if (!program.empty()) lines.insert(lines.end(), effects.begin(), effects.end());
+  return fmt::format("{}\n{}", title, fmt::join(lines, "\n"));
+}
+
+std::vector<SlotMove> Plan::routes() const {
+  std::vector<SlotMove> all;
+  for (const Step& step : steps)
+    for (const SlotMove& move : step.moves) {
+      const auto route = std::ranges::find_if(
+          all, [&](const SlotMove& each) { return each.from == move.from && each.to == move.to; });
+      if (route == all.end()) {
+        all.push_back(move);
+      } else {
+        route->slots.insert(route->slots.end(), move.slots.begin(), move.slots.end());
+      }
+    }
+  for (SlotMove& route : all) route.slots = join_slots(std::move(route.slots));
+  return all;
+}
 
 std::vector<Order> Plan::questions_at(std::size_t step) const {
   return is_chore() ? chore_questions(*this, step) : questions;

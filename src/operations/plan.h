@@ -3,6 +3,7 @@
 //
 // Vocabulary   A plan has *steps*, one after the other; it can pause between them.
 //              A *chore* adds a server, removes one, or backs up.
+//              A plan with a *program* has no steps: banyan-restore or banyan-deploy does the work.
 // Invariants   A plan is plain data. id() is the same as long as the plan is. A plan that a user
 //              has seen is carried out only while it is still what would be planned.
 // Threads      None; values.
@@ -18,11 +19,24 @@
 
 namespace banyan::dashboard {
 
+// How far the slots of a plan are on their way from one primary to another.
+struct RouteProgress {
+  std::string phase = {};  // as GETSLOTMIGRATIONS names the state of its latest migration
+  int percent = 0;
+  std::int64_t bytes_sent = 0;
+
+  bool operator==(const RouteProgress&) const = default;
+};
+
 struct Progress {
   enum class State : std::uint8_t { running, paused, done, failed, cancelled };
   State state = State::running;
   std::string text = {};
-  int percent = -1;  // unknown
+  int percent = -1;                        // unknown
+  std::int64_t seconds_left = -1;          // unknown
+  bool is_advancing = false;               // so the time limit of the plan does not apply
+  std::vector<RouteProgress> routes = {};  // in the order of Plan::routes()
+  std::vector<std::string> output = {};    // the last lines that a program has printed
 
   bool operator==(const Progress&) const = default;
 };
@@ -41,6 +55,18 @@ struct Step {
   std::vector<SlotMove> moves = {};  // of a plan that moves slots: what each order is to reach
 };
 
+// What a balance does to the load of one group.
+struct LoadChange {
+  std::string group;
+  std::int64_t before, after;
+};
+
+// What a plan destroys. The user confirms it by typing the count.
+struct Destruction {
+  std::int64_t count;
+  std::string what;  // "keys that are overwritten"
+};
+
 struct Plan {
   std::string title = {};
   std::vector<std::string> effects = {};  // sentences
@@ -52,9 +78,17 @@ struct Plan {
   std::vector<Order> questions = {};   // asked again and again, for look()
   std::vector<Order> withdrawal = {};  // what cancels a step; empty: nothing does
   Duration patience = 0s;              // for a plan that is to be done by then; 0: without end
+  std::string program = {};            // "restore", "apply" or "restart"
+  // These, like the effects, are not stored, so no record in a store can make a program run.
+  std::vector<std::string> arguments = {};  // of the program, beginning with its path
+  std::optional<Destruction> loss = {};
+  std::string measure = {};  // of `loads`
+  std::vector<LoadChange> loads = {};
 
   bool is_chore() const { return is_backup || !newcomer.empty() || !leaver.empty(); }
-  bool moves_slots() const { return !promotion && !is_chore(); }
+  bool moves_slots() const { return !promotion && !is_chore() && program.empty(); }
+  // The moves of all steps, joined into one for each pair of a source and a target.
+  std::vector<SlotMove> routes() const;
   std::vector<Order> questions_at(std::size_t step) const;
   std::vector<std::string> commands() const;  // "10.0.0.1:6379> FAILOVER"
   std::string id() const;
@@ -85,6 +119,10 @@ Result<Plan> plan_backup(const Survey& survey);
 std::vector<Order> chore_questions(const Plan& plan, std::size_t step);
 Progress look_at_chore(const Plan& plan, std::size_t step, const Survey& survey,
                        const std::vector<resp::Value>& replies);
+// The orders that return a replica to its former state after it has failed to synchronise. There
+// are none for other plans, or if the server has received data.
+std::vector<Order> rollback_of(const Plan& plan, std::size_t step, const Survey& survey,
+                               const std::vector<resp::Value>& replies);
 // False also for an error that says that the order has what it wanted.
 bool is_refusal(const Order& order, const resp::Value& reply);
 
@@ -95,6 +133,15 @@ Result<Plan> plan_slot_move(const Survey& survey, const SlotRanges& slots, const
 // sends all that it has for a target in one migration.
 Result<Plan> plan_balance(const Survey& survey, const std::set<std::string>& leaving = {},
                           bool is_one_step = false);
+// The figures are indexed by slot.
+struct SlotCosts {
+  std::string measure;  // "keys", "memory", "cpu" or "network"
+  std::vector<std::int64_t> costs, keys;
+};
+// Moves as little as it takes for all groups to carry about the same load (slot_balance.h).
+Result<Plan> plan_balance_by(const Survey& survey, const SlotCosts& costs);
+// Whether the primaries of a plan that moves slots still lead, and the slots are at their sources.
+bool can_still_move(const Survey& survey, const Plan& plan);
 Progress look_at_slots(const Plan& plan, std::size_t step, const Survey& survey,
                        const std::vector<resp::Value>& replies);
 

@@ -38,8 +38,10 @@ struct DashboardPlan : testing::Test {
     text("slot_ranges", slots);
     text("target_node", "B");
     text("state", state);
-    for (const auto& [name, value] :
-         {std::pair("create_time", std::int64_t{5}), {"keys", 200}, {"keys_sent", sent}}) {
+    for (const auto& [name, value] : {std::pair("create_time", std::int64_t{5}),
+                                      {"keys", 200},
+                                      {"keys_sent", sent},
+                                      {"bytes_sent", 10 * sent}}) {
       fields.push_back(Value::of_text(Value::Kind::bulk, name));
       fields.push_back(Value::of_integer(value));
     }
@@ -67,7 +69,9 @@ TEST_F(DashboardPlan, moves_slots_and_tells_how_far_that_is) {
   const auto look_at = [&](const std::string& state, std::int64_t sent) {
     return plan.look(0, survey, {migration("0-2", state, sent)});
   };
-  EXPECT_EQ(look_at("snapshotting", 100).percent, 4);
+  EXPECT_EQ(look_at("snapshotting", 100).percent, 6);
+  EXPECT_EQ(look_at("snapshotting", 900).routes,
+            (std::vector<RouteProgress>{{"snapshotting", 12, 9000}}));
   EXPECT_EQ(look_at("snapshotting", 50).state, State::running);
   EXPECT_EQ(look_at("success", 200).state, State::done);
   EXPECT_EQ(look_at("cancelled", 50).state, State::cancelled);
@@ -112,6 +116,42 @@ TEST_F(DashboardPlan, moves_no_slots_while_a_group_has_no_known_primary) {
   for (const Result<Plan>& refused :
        {plan_slot_move(survey, {{100, 199}}, "b:1"), plan_undo(survey, plan)})
     EXPECT_EQ(refused.error().describe(), "a group has no known primary");
+}
+
+TEST_F(DashboardPlan, a_balance_by_load_is_valid_until_its_slots_change_their_owner) {
+  look();
+  SlotCosts costs{"cpu", std::vector<std::int64_t>(16384), std::vector<std::int64_t>(16384, 3)};
+  EXPECT_EQ(plan_balance_by(survey, costs).error().describe(), "no slot has any load by cpu");
+  costs.costs[1] = 90;
+  EXPECT_TRUE(plan_balance_by(survey, costs).error().describe().contains("Slot 1 alone has 100 %"));
+  costs.costs[2] = 10;
+  const Plan plan = *plan_balance_by(survey, costs);
+  EXPECT_EQ(plan.commands(),
+            std::vector<std::string>{"a:1> CLUSTER MIGRATESLOTS SLOTSRANGE 2 2 NODE B"});
+  EXPECT_TRUE(plan.effects.at(0).starts_with("Slot 1 alone has 90 %"));
+  EXPECT_EQ(plan.effects.at(1), "1 of them leave a:1 for b:1, with about 3 keys.");
+  EXPECT_TRUE(can_still_move(survey, plan));
+  slots_of_a = "3-9999";
+  slots_of_b = "0-2 10000-16383";
+  look();
+  EXPECT_FALSE(can_still_move(survey, plan));
+}
+
+TEST_F(DashboardPlan, a_replica_is_reset_only_while_it_has_no_data) {
+  look();
+  const Plan plan = *plan_replica(survey, "d:1", {.run_id = "d", .mode = "standalone"}, "a:1");
+  const auto info = [](const std::string& more) {
+    return std::vector{Value::of_text(Value::Kind::bulk, "role:slave\r\n" + more)};
+  };
+  const auto unreachable = info("master_link_error:Connection refused\r\n");
+  EXPECT_EQ(plan.look(0, survey, unreachable),
+            Progress{.text = "d:1 cannot synchronise: Connection refused."});
+  EXPECT_TRUE(plan.look(0, survey, info("master_sync_in_progress:1\r\n")).is_advancing);
+  EXPECT_EQ(plan.look(0, survey, info("master_sync_error:no memory\r\n")).state,
+            Progress::State::failed);
+  EXPECT_EQ(rollback_of(plan, 0, survey, unreachable).size(), 1);
+  EXPECT_TRUE(rollback_of(plan, 0, survey, info("db0:keys=1\r\n")).empty());
+  EXPECT_TRUE(rollback_of(plan, 0, survey, info("master_link_status:up\r\n")).empty());
 }
 
 TEST_F(DashboardPlan, leaves_slots_of_redis_to_its_tool) {

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "operations/plan.h"
+#include "operations/slot_balance.h"
 
 namespace banyan::dashboard {
 namespace {
@@ -66,8 +67,22 @@ void add_steps(const Survey& survey, SlotMove move, int steps, Plan& plan) {
   }
 }
 
+// Without figures for each slot, the keys are assumed to be spread evenly.
+std::int64_t keys_of(const Survey& survey, const SlotMove& move,
+                     const std::vector<std::int64_t>& keys_by_slot) {
+  if (keys_by_slot.empty())
+    return survey.nodes().at(move.from).facts.keys * count_slots(move.slots) /
+           count_slots(survey.find_group(move.from)->slots);
+  std::int64_t sum = 0;
+  for (const auto& [first, last] : move.slots)
+    for (int slot = first; slot <= last; ++slot)
+      sum += keys_by_slot.at(static_cast<std::size_t>(slot));
+  return sum;
+}
+
 Result<Plan> plan_moves(const Survey& survey, const std::vector<Wish>& wishes,
-                        bool is_one_step = false) {
+                        bool is_one_step = false,
+                        const std::vector<std::int64_t>& keys_by_slot = {}) {
   const int most = survey.kind() == Survey::Kind::cluster ? kStepsMax : kStepsMaxWithMap;
   Plan plan;
   int moved = 0;
@@ -77,12 +92,10 @@ Result<Plan> plan_moves(const Survey& survey, const std::vector<Wish>& wishes,
     if (moves.empty()) return fail(wish.to + " has these slots already");
     targets.push_back(wish.to);
     for (const SlotMove& move : moves) {
-      const Group& source = *survey.find_group(move.from);
       const int leaving = count_slots(move.slots);
       moved += leaving;
-      plan.effects.push_back(fmt::format(
-          "{} of them leave {}, with about {} keys.", leaving, move.from,
-          survey.nodes().at(move.from).facts.keys * leaving / count_slots(source.slots)));
+      plan.effects.push_back(fmt::format("{} of them leave {} for {}, with about {} keys.", leaving,
+                                         move.from, move.to, keys_of(survey, move, keys_by_slot)));
       if (std::ranges::find(plan.questions, move.from, &Order::address) == plan.questions.end()) {
         plan.questions.push_back({move.from, {mover(survey), "GETSLOTMIGRATIONS"}});
         plan.withdrawal.push_back({move.from, {mover(survey), "CANCELSLOTMIGRATIONS"}});
@@ -141,7 +154,63 @@ Result<Plan> plan_balance(const Survey& survey, const std::set<std::string>& lea
     }
   }
   if (wishes.empty()) return fail("all groups have their share of the slots");
-  return plan_moves(survey, wishes, is_one_step);
+  TRY(Plan plan, plan_moves(survey, wishes, is_one_step));
+  plan.measure = "slots";
+  const std::vector<SlotMove> routes = plan.routes();
+  for (const auto& [number, group] : survey.groups()) {
+    const int before = count_slots(group.slots);
+    int after = before;
+    for (const SlotMove& route : routes) {
+      if (route.to == group.primary) after += count_slots(route.slots);
+      if (route.from == group.primary) after -= count_slots(route.slots);
+    }
+    plan.loads.push_back({.group = group.name, .before = before, .after = after});
+  }
+  return plan;
+}
+
+Result<Plan> plan_balance_by(const Survey& survey, const SlotCosts& costs) {
+  if (survey.slots() == 0) return fail("these servers have no slots");
+  std::vector<const Group*> groups;
+  std::vector<SlotRanges> owned;
+  for (const auto& [number, group] : survey.groups()) {
+    TRY_DO(check_version(survey, group.primary));  // else its load would count as zero
+    groups.push_back(&group);
+    owned.push_back(group.slots);
+  }
+  const Balance balance = balance_costs(owned, costs.costs);
+  std::int64_t total = 0;
+  std::vector<Wish> wishes;
+  std::vector<LoadChange> loads;
+  for (std::size_t i = 0; i < groups.size(); ++i) {
+    total += balance.before[i];
+    loads.push_back({groups[i]->name, balance.before[i], balance.after[i]});
+    if (!balance.arrivals[i].empty()) wishes.push_back({balance.arrivals[i], groups[i]->primary});
+  }
+  if (total == 0) return fail(fmt::format("no slot has any load by {}", costs.measure));
+  std::string obstacle;
+  if (balance.too_heavy)
+    obstacle = fmt::format(
+        "Slot {} alone has {} % of the load by {}, which is more than the share of a group. A slot "
+        "cannot be divided, so the groups stay uneven.",
+        *balance.too_heavy, costs.costs[static_cast<std::size_t>(*balance.too_heavy)] * 100 / total,
+        costs.measure);
+  if (wishes.empty())
+    return fail(fmt::format("No move would improve the balance by {} noticeably.{}{}",
+                            costs.measure, obstacle.empty() ? "" : " ", obstacle));
+  TRY(Plan plan, plan_moves(survey, wishes, false, costs.keys));
+  if (!obstacle.empty()) plan.effects.insert(plan.effects.begin(), std::move(obstacle));
+  plan.measure = costs.measure;
+  plan.loads = std::move(loads);
+  return plan;
+}
+
+bool can_still_move(const Survey& survey, const Plan& plan) {
+  return std::ranges::all_of(plan.routes(), [&](const SlotMove& route) {
+    const auto moves = find_moves(survey, {.slots = route.slots, .to = route.to});
+    return moves && moves->size() == 1 && moves->front().from == route.from &&
+           moves->front().slots == route.slots;
+  });
 }
 
 Result<Plan> plan_undo(const Survey& survey, const Plan& ended) {

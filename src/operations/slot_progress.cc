@@ -15,6 +15,7 @@ using resp::Value;
 struct Migration {
   std::string state = {}, message = {};  // without a state: it knows of none
   std::int64_t created = -1, keys = 0, keys_sent = 0, seconds_left = -1, pause_us = 0;
+  std::int64_t bytes_sent = 0;
 };
 
 Migration find_migration(const Value& all, const std::string& slots, const std::string& to) {
@@ -27,11 +28,10 @@ Migration find_migration(const Value& all, const std::string& slots, const std::
                                                     {"slot_ranges", &ranges},
                                                     {"target_node", &target},
                                                     {"operation", &operation}};
-    const std::pair<Bytes, std::int64_t*> numbers[] = {{"create_time", &its.created},
-                                                       {"keys", &its.keys},
-                                                       {"keys_sent", &its.keys_sent},
-                                                       {"seconds_left", &its.seconds_left},
-                                                       {"pause_us", &its.pause_us}};
+    const std::pair<Bytes, std::int64_t*> numbers[] = {
+        {"create_time", &its.created},       {"keys", &its.keys},
+        {"keys_sent", &its.keys_sent},       {"bytes_sent", &its.bytes_sent},
+        {"seconds_left", &its.seconds_left}, {"pause_us", &its.pause_us}};
     for (std::size_t i = 0; i + 1 < entry.items.size(); i += 2) {
       for (const auto& [name, field] : texts)
         if (entry.items[i].text == name) *field = entry.items[i + 1].text;
@@ -76,10 +76,42 @@ Migration look_at_move(const Survey& survey, const SlotMove& move, const Value& 
   return its;
 }
 
+// As if the keys were spread evenly. The number of keys is an estimate that can be exceeded.
+double slots_sent(const SlotMove& move, const Migration& its) {
+  if (its.state == "success") return count_slots(move.slots);
+  if (its.keys <= 0) return 0;
+  return count_slots(move.slots) * static_cast<double>(std::min(its.keys_sent, its.keys)) /
+         static_cast<double>(its.keys);
+}
+
+// The same moves, for each route of the plan.
+class RouteSums {
+ public:
+  explicit RouteSums(const Plan& plan)
+      : routes_(plan.routes()), sent_(routes_.size()), progress_(routes_.size()) {}
+
+  void add(const SlotMove& move, const Migration& its) {
+    for (std::size_t i = 0; i < routes_.size(); ++i) {
+      if (routes_[i].from != move.from || routes_[i].to != move.to) continue;
+      sent_[i] += slots_sent(move, its);
+      progress_[i].phase = its.state;
+      progress_[i].percent = static_cast<int>(sent_[i] * 100 / count_slots(routes_[i].slots));
+      progress_[i].bytes_sent += its.bytes_sent;
+    }
+  }
+  const std::vector<RouteProgress>& progress() const { return progress_; }
+
+ private:
+  const std::vector<SlotMove> routes_;
+  std::vector<double> sent_;
+  std::vector<RouteProgress> progress_;
+};
+
 // All moves up to a step.
 struct Sum {
   std::size_t running = 0, failed = 0, cancelled = 0;
-  int slots = 0, sent_slots = 0;  // the second as if keys were spread evenly
+  int slots = 0;
+  double sent_slots = 0;  // of moves that have not succeeded
   std::int64_t keys = 0, seconds = 0, pause_us = 0;
   std::vector<std::string> texts = {};  // of moves that have not succeeded
 
@@ -90,8 +122,7 @@ struct Sum {
       keys += its.keys;
       return;
     }
-    if (its.keys > 0)
-      sent_slots += static_cast<int>(count_slots(move.slots) * its.keys_sent / its.keys);
+    sent_slots += slots_sent(move, its);
     seconds = std::max(seconds, its.seconds_left);
     failed += its.state == "failed" ? 1 : 0;
     cancelled += its.state == "cancelled" ? 1 : 0;
@@ -113,6 +144,7 @@ bool has_begun(const Survey& survey, const SlotMove& move, const Value& migratio
 Progress look_at_slots(const Plan& plan, std::size_t step, const Survey& survey,
                        const std::vector<Value>& replies) {
   Sum sum;
+  RouteSums routes(plan);
   int all_slots = 0;
   for (std::size_t i = 0; i < plan.steps.size(); ++i)
     for (const SlotMove& move : plan.steps[i].moves) {
@@ -120,13 +152,17 @@ Progress look_at_slots(const Plan& plan, std::size_t step, const Survey& survey,
       if (i > step) continue;
       const auto asked = std::ranges::find(plan.questions, move.from, &Order::address);
       const auto reply = static_cast<std::size_t>(asked - plan.questions.begin());
-      sum.add(move, look_at_move(survey, move, replies[reply]));
+      const Migration its = look_at_move(survey, move, replies[reply]);
+      sum.add(move, its);
+      routes.add(move, its);
     }
   Progress progress{
       .text = fmt::format("{} of {} slots have moved, with {} keys; writes waited at most "
                           "{:.1f} ms.",
                           sum.slots, all_slots, sum.keys, static_cast<double>(sum.pause_us) / 1000),
-      .percent = (sum.slots + sum.sent_slots) * 100 / all_slots};
+      .percent = static_cast<int>((sum.slots + sum.sent_slots) * 100 / all_slots),
+      .seconds_left = sum.seconds > 0 ? sum.seconds : -1,
+      .routes = routes.progress()};
   if (sum.texts.empty()) {
     progress.state = Progress::State::done;
     return progress;

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <tuple>
 
 #include "client/url.h"
 
@@ -13,7 +12,6 @@ namespace {
 constexpr int kSlots = 16384;
 constexpr UnixMs kForgetUnnamed = 60'000, kForgetSilent = 86'400'000, kMapStale = 5'000;
 constexpr UnixMs kForgetDeparted = 4'000;
-constexpr int kChainMax = 8;  // replicas of replicas
 
 // For the middle of a sentence.
 Bytes without_stop(Bytes error) {
@@ -90,6 +88,7 @@ void Survey::forget_group(const std::string& name) {
   given_.erase(name);
   listed_.erase(name);
   named_primaries_.erase(name);
+  quorums_.erase(name);
   std::erase_if(given_names_, [&](const auto& entry) {
     return entry.second.label == name || entry.second.watches.contains(name);
   });
@@ -124,6 +123,11 @@ std::string Survey::primary_of(const std::string& group) const {
         (named == named_primaries_.end() || named->second == each.primary))
       return each.primary;
   return "";
+}
+
+std::int64_t Survey::quorum_of(const std::string& watched_as) const {
+  const auto found = quorums_.find(watched_as);
+  return found == quorums_.end() ? 0 : found->second;
 }
 
 bool Survey::has_replica_in_step(const std::string& primary) const {
@@ -182,15 +186,30 @@ void Survey::on_info(const std::string& address, Bytes info, UnixMs now) {
   if (has_map) node.facts.primary = node.mapped_primary;
   if (!has_map && node.facts.is_replica) name(node.facts.primary, now);
   for (const Facts::Replica& each : node.facts.replicas) {
-    const auto known = nodes_.find(each.address);
+    const auto known = nodes_.find(has_map ? mapped_replica(address, each.address) : each.address);
     if (has_map && known == nodes_.end()) continue;
     Node& replica = has_map ? known->second : name(each.address, now);
     replica.behind = std::max<std::int64_t>(node.facts.offset - each.offset, 0);
+    replica.lag_ms = replica.behind == 0 ? 0 : each.lag_ms;
     if (has_map || replica.heard != 0) continue;
     replica.facts.is_replica = true;
     replica.facts.primary = address;
   }
   merge_twins(address, now);
+}
+
+// A primary lists a replica by the address from which it connects, which in a cluster need not be
+// the one that it announces. The port then identifies it, unless several replicas have that port.
+const std::string& Survey::mapped_replica(const std::string& primary,
+                                          const std::string& listed) const {
+  if (nodes_.contains(listed)) return listed;
+  const std::string port = listed.substr(machine_of(listed).size());
+  const std::string* found = nullptr;
+  for (const auto& [address, node] : nodes_)
+    if (node.mapped_primary == primary && address.ends_with(port) &&
+        std::exchange(found, &address) != nullptr)
+      return listed;
+  return found == nullptr ? listed : *found;
 }
 
 // A server with two addresses keeps the one by which others name it: the user may have given
@@ -247,6 +266,7 @@ void Survey::on_cluster_nodes(const std::string& from, Bytes text, UnixMs now) {
     Node& node = name(address, now);
     node.id = each.id;
     node.is_called_down = each.has_failed;
+    node.never_stands = each.never_stands;
     if (!each.slots.empty()) slots_[address] = each.slots;
     owned.insert(owned.end(), each.slots.begin(), each.slots.end());
     const auto primary = std::ranges::find(all, each.primary_id, &ClusterNode::id);
@@ -276,7 +296,7 @@ void Survey::on_watched(const std::string& group, const resp::Value& reply, bool
         node.label = group;
     }
     if (each.quorum == 0) continue;
-    quorum_ = each.quorum;
+    quorums_[group] = each.quorum;
     named_primaries_[group] = each.address;
   }
 }
@@ -360,8 +380,10 @@ void Survey::forget(UnixMs now) {
       return !node.is_given && std::max(node.heard, node.named) + kForgetSilent < now;
     // A cluster that has all its slots without naming a silent node has removed it, or knows it by
     // a new address. Sentinels stop naming a silent replica when the operator has reset them.
+    // A node that was reset still answers, as an empty primary.
+    const bool is_reset = kind_ == Kind::cluster && !node.facts.is_replica && node.facts.keys == 0;
     const bool has_departed =
-        !node.is_up() &&
+        (!node.is_up() || is_reset) &&
         (kind_ == Kind::cluster ? unowned_.empty() : !is_named_primary(entry.first));
     return node.named != 0 &&
            node.named + (has_departed ? kForgetDeparted : kForgetUnnamed) < map_time_;
@@ -403,93 +425,6 @@ void Survey::judge_silent() {
                    std::ranges::find(replicas, address, &Facts::Replica::address) == replicas.end();
     }
     node.state = is_missed ? Node::State::down : Node::State::unreachable;
-  }
-}
-
-std::size_t Survey::group_of(Node& node, int depth) {
-  if (node.facts.is_replica && depth < kChainMax) {
-    const auto primary = nodes_.find(node.facts.primary);
-    if (primary != nodes_.end() && !primary->second.is_sentinel) {
-      node.group = group_of(primary->second, depth + 1);
-      const std::string& label = primary->second.label;
-      if (listed_.contains(label) || (is_in_listed_group(node) && mapped_slots_.contains(label)))
-        node.label = label;
-    }
-  }
-  if (node.group == 0 && is_in_listed_group(node))
-    for (const auto& [address, other] : nodes_)
-      if (other.label == node.label) node.group = std::max(node.group, other.group);
-  if (node.group == 0) node.group = ++last_group_;
-  return node.group;
-}
-
-void Survey::build_groups() {
-  groups_.clear();
-  for (const auto& [address, node] : nodes_)
-    if (node.group != 0 && !node.is_sentinel) groups_[node.group].nodes.push_back(address);
-  for (auto& [number, group] : groups_) {
-    group.name = name_of(number, group);
-    group.watched_as = watched_name_of(group);
-    choose_primary(group);
-    if (const auto mapped = mapped_slots_.find(group.name); mapped != mapped_slots_.end()) {
-      group.slots = mapped->second;
-      for (const std::string& address : group.nodes) {
-        Node& node = nodes_.at(address);
-        node.id = group.name;
-        if (listed_.contains(group.name)) node.label = group.name;
-      }
-    }
-    for (const std::string& address : group.nodes)
-      if (const auto owned = slots_.find(address); owned != slots_.end())
-        group.slots.insert(group.slots.end(), owned->second.begin(), owned->second.end());
-    std::ranges::sort(group.slots);
-  }
-}
-
-bool Survey::is_named_primary(const std::string& address) const {
-  return std::ranges::any_of(named_primaries_,
-                             [&](const auto& named) { return named.second == address; });
-}
-
-std::string Survey::name_of(std::size_t number, const Group& group) const {
-  for (const std::string& address : group.nodes)
-    if (mapped_slots_.contains(nodes_.at(address).label)) return nodes_.at(address).label;
-  for (const std::string& address : group.nodes)
-    if (const std::string& label = nodes_.at(address).label; !label.empty()) return label;
-  return fmt::format("Group {}", number);
-}
-
-// A listed group does not depend on the Sentinels that were found for it, which may be shut down.
-std::string Survey::watched_name_of(const Group& group) const {
-  if (!listed_.contains(group.name)) return group.name;
-  for (const std::string& address : group.nodes) {
-    const std::string& name = nodes_.at(address).watched_as;
-    for (const auto& [other, node] : nodes_)
-      if (node.is_up() && node.watches.contains(name)) return name;
-  }
-  return "";
-}
-
-// Of several that say they are: one that answers, that the Sentinels name, or that came last. In
-// a listed group it is the member that came first, because proxies go on using that one.
-void Survey::choose_primary(Group& group) const {
-  std::tuple<bool, bool, bool, UnixMs> best{};
-  const bool is_listed = listed_.contains(group.name);
-  const auto has_slots = [&](const std::string& address) { return slots_.contains(address); };
-  const bool has_owner = std::ranges::any_of(group.nodes, has_slots);
-  for (const std::string& address : group.nodes) {
-    const Node& node = nodes_.at(address);
-    if (node.facts.is_replica) continue;
-    // What answers where the cluster misses a member, or no longer has one, may be any server.
-    const bool is_disowned = node.is_up() && (node.is_called_down || node.named < map_time_);
-    if (is_disowned && has_owner && !has_slots(address)) continue;
-    const bool is_named =
-        (is_named_primary(address) && !group.watched_as.empty()) || has_slots(address);
-    const std::tuple rank(is_listed && node.is_member, node.is_up(), is_named,
-                          is_listed ? -node.primary_since : node.primary_since);
-    if (!group.primary.empty() && rank <= best) continue;
-    best = rank;
-    group.primary = address;
   }
 }
 

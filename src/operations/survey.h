@@ -37,13 +37,15 @@ struct Node {
   bool is_member = false;
   Facts facts = {};
   std::string id = {};  // in a cluster; where a SlotMap gives slots to groups, the group's name
-  std::set<std::string> watches = {};       // of a Sentinel: names of groups
-  std::string label = {};                   // of a server: the name of its group, for others
-  std::string watched_as = {};              // of a server: the name that Sentinels give its group
-  std::string mapped_primary = {};          // of a replica in a cluster, as the map names it
-  UnixMs primary_since = 0;                 // 0: it is none
-  std::size_t group = 0;                    // 0: not known yet
-  std::optional<std::int64_t> behind = {};  // bytes, as its primary last said
+  std::set<std::string> watches = {};  // of a Sentinel: names of groups
+  std::string label = {};              // of a server: the name of its group, for others
+  std::string watched_as = {};         // of a server: the name that Sentinels give its group
+  std::string mapped_primary = {};     // of a replica in a cluster, as the map names it
+  UnixMs primary_since = 0;            // 0: it is none
+  std::size_t group = 0;               // 0: not known yet
+  // How far a replica is behind, in bytes and in time, as its primary last said.
+  std::optional<std::int64_t> behind = {}, lag_ms = {};
+  bool never_stands = false;  // for election in its cluster
 
   bool is_up() const { return state == State::up; }
 };
@@ -77,7 +79,8 @@ class Survey {
   // Of a cluster, or of a SlotMap; 0: keys are not spread by slots.
   std::uint32_t slots() const { return slot_count_; }
   bool has_map() const { return map_time_ != 0; }
-  std::int64_t quorum() const { return quorum_; }
+  // Returns how many Sentinels must agree that the primary of this group is down; 0: not known.
+  std::int64_t quorum_of(const std::string& watched_as) const;
 
   // Events: a node has answered, or has not.
   void on_info(const std::string& address, Bytes info, UnixMs now);
@@ -102,6 +105,7 @@ class Survey {
   void learn_kind(Node& node);
   Node& name(const std::string& address, UnixMs now);
   void set_state(Node& node, Node::State state, UnixMs now);
+  const std::string& mapped_replica(const std::string& primary, const std::string& listed) const;
   void merge_twins(const std::string& address, UnixMs now);
   std::size_t group_of(Node& node, int depth);
   void forget(UnixMs now);
@@ -126,10 +130,11 @@ class Survey {
   std::size_t last_group_ = 0;
   std::map<std::string, std::vector<std::pair<int, int>>> slots_;  // by the owner's address
   std::vector<std::pair<int, int>> unowned_;
-  std::int64_t map_epoch_ = 0, quorum_ = 0;
+  std::int64_t map_epoch_ = 0;
   UnixMs map_time_ = 0;          // when nodes were last named by those that know all
   std::set<std::string> given_;  // names of groups
   std::map<std::string, std::string> named_primaries_;  // by Sentinels, of their groups
+  std::map<std::string, std::int64_t> quorums_;         // likewise
   std::map<std::string, std::vector<std::pair<int, int>>> mapped_slots_;  // by a group's name
 };
 

@@ -10,7 +10,8 @@
 
 namespace banyan::os {
 
-LogWriter::LogWriter() : log_(::fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 3)) {
+LogWriter::LogWriter(mode_t permissions)
+    : permissions_(permissions), log_(::fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 3)) {
   // A daemon may have been started with its standard output closed.
   if (!log_.is_open()) log_ = Descriptor(::open("/dev/null", O_WRONLY | O_CLOEXEC));
   CHECK(log_.is_open());
@@ -19,6 +20,16 @@ LogWriter::LogWriter() : log_(::fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 3)) {
 void LogWriter::write(Bytes line) {
   const std::lock_guard lock(mutex_);
   if (!path_.empty() && !is_current()) (void)open();
+  (void)append(line);
+}
+
+Result<> LogWriter::write_or_fail(Bytes line) {
+  const std::lock_guard lock(mutex_);
+  if (!path_.empty() && !is_current()) TRY_DO(open());
+  return append(line);
+}
+
+Result<> LogWriter::append(Bytes line) {
   const std::string after_part = ends_in_part_ ? '\n' + std::string(line) : std::string();
   if (ends_in_part_) line = after_part;
   const std::size_t size = line.size();
@@ -29,6 +40,8 @@ void LogWriter::write(Bytes line) {
     line.remove_prefix(static_cast<std::size_t>(count));
   }
   if (line.size() != size) ends_in_part_ = !line.empty();
+  if (!line.empty()) return io_error("write", path_, errno);
+  return {};
 }
 
 bool LogWriter::is_current() const {

@@ -20,9 +20,12 @@ namespace banyan::os {
 
 class LogWriter {
  public:
-  LogWriter();
+  // `permissions` are those of the first file that it creates; later ones copy their predecessor.
+  explicit LogWriter(mode_t permissions = 0644);
 
   void write(Bytes line);
+  // For a log that must be complete. Fails unless the line is in the file that has the log's name.
+  Result<> write_or_fail(Bytes line);
   int descriptor() const { return log_.get(); }  // stays the same, whatever the file
   // Empty = standard output. After an error the log goes where it went before.
   Result<> set_file(const std::string& path);
@@ -30,12 +33,13 @@ class LogWriter {
  private:
   bool is_current() const;
   Result<> open();
+  Result<> append(Bytes line);
 
   std::mutex mutex_;
   std::string path_;  // as given: relative to the node's present directory, as with Redis
   dev_t device_ = 0;  // of the file that is open
   ino_t inode_ = 0;
-  mode_t permissions_ = 0644;  // for the next file
+  mode_t permissions_;         // for the next file
   bool ends_in_part_ = false;  // the last line was cut off: the disk was full
   Descriptor log_;
 };

@@ -81,6 +81,24 @@ def test_sentinels_forget_a_replica_that_is_removed(nodes: Nodes):
         assert (each[b"num-slaves"], each[b"num-other-sentinels"]) == (b"1", b"1")
 
 
+def test_a_replica_that_may_not_synchronise_is_left_as_it_was(nodes: Nodes):
+    primary, new = nodes.banyan(repl_diskless_sync_delay=0), nodes.banyan(masterauth="wrong",
+                                                                          masteruser="copy")
+    primary.call("ACL", "SETUSER", "copy", "on", ">right", "+ping")
+    page = start_dashboard(nodes, url_of(primary))
+    wait_roles(page, primary)
+    fields = {"node": new.address, "primary": primary.address}
+    for reason in ("WRONGPASS", "NOPERM"):
+        job = wait_job(page, carry_out(page, "/api/replicas/add", **fields), "failed")
+        assert reason in job["text"] and job["text"].endswith("as it was before."), job
+        assert new.call("ROLE")[0] == b"master"
+        new.call("CONFIG", "SET", "masterauth", "right")
+    primary.call("ACL", "SETUSER", "copy", "+psync", "+replconf")
+    wait_job(page, carry_out(page, "/api/replicas/add", **fields))
+    assert new.info("replication")["master_link_status"] == "up"
+    assert "master_link_error" not in new.info("replication")
+
+
 def empty_node(nodes: Nodes) -> Node:
     return nodes.banyan(cluster_enabled="yes", cluster_node_timeout=1000)
 
@@ -93,8 +111,15 @@ def test_a_replica_joins_a_cluster_and_leaves(nodes: Nodes):
     new.call("CLUSTER", "ADDSLOTS", 1)
     assert "has slots" in refusal(page, "/api/nodes/add", node=new.address)
     new.call("CLUSTER", "DELSLOTS", 1)
-    wait_job(page, carry_out(page, "/api/replicas/add", node=new.address,
-                             primary=primaries[1].address))
+    new.call("CONFIG", "SET", "masterauth", "wrong")
+    fields = {"node": new.address, "primary": primaries[1].address}
+    job = wait_job(page, carry_out(page, "/api/replicas/add", **fields), "failed")
+    assert "AUTH" in job["text"]
+    assert [len(table(node)) for node in (new, *primaries)] == [1, 3, 3, 3]
+    new.call("CONFIG", "SET", "masterauth", "")
+    wait_until(lambda: page.fetch("/api/replicas/add", body=fields)[0] == 200,
+               "the dashboard has forgotten it", 30)
+    wait_job(page, carry_out(page, "/api/replicas/add", **fields))
     assert new.call("ROLE")[2] == primaries[1].port
     assert "is a primary" in refusal(page, "/api/nodes/remove", node=primaries[2].address)
     remove(page, new)

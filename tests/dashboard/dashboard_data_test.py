@@ -23,7 +23,7 @@ def elements(page: Dashboard, key) -> dict:
 
 def change(page: Dashboard, key, kind: str, name: str, version: str, value=None) -> dict | None:
     """None: done. Else what the element is instead."""
-    fields = {"key": key, "type": kind, "name": name, "version": version}
+    fields = {"key": key, "type": kind, "name": name, "version": version, "careful": 1}
     if value is not None:
         fields["value"] = value
     status, told = page.fetch("/api/data/edit", body=fields)
@@ -149,6 +149,52 @@ def test_keys_are_deleted_and_expire_only_as_they_were_seen(nodes: Nodes):
     assert server.call("EXISTS", "l") == 0
 
 
+def test_a_growing_key_can_expire_and_be_deleted(nodes: Nodes):
+    server = nodes.banyan()
+    page = start(nodes, server)
+    server.call("RPUSH", "l", "a", "b")
+    assert page.fetch("/api/data/expire", body={"key": "l", "type": "set", "ttl_ms": 9})[0] == 409
+    page.post("/api/data/expire", key="l", type="list", ttl_ms=60_000)
+    assert server.call("PTTL", "l") > 0
+    page.post("/api/data/delete", key="l", type="list")
+    assert server.call("EXISTS", "l") == 0
+
+
+def test_a_key_can_be_deleted_on_a_full_server(nodes: Nodes):
+    for server in (nodes.banyan(), nodes.redis()):
+        page = start(nodes, server)
+        server.call("SET", "k", "v")
+        server.call("CONFIG", "SET", "maxmemory", 1)
+        version = page.post("/api/data/read", key="k")["version"]
+        page.post("/api/data/delete", key="k", type="string", size=1, version=version)
+        assert server.call("EXISTS", "k") == 0
+
+
+def test_other_databases_are_listed_and_can_be_used(nodes: Nodes):
+    server = nodes.banyan()
+    server.call("SET", "k", "zero")
+    page = start(nodes, server)
+    page.post("/api/data/edit", db=3, key="k", type="hash", name="f", value="three")
+    page.post("/api/data/edit", db=3, key="other", type="string", value="v")
+    wait_until(lambda: page.post("/api/data/tree")["databases"] == [
+        {"db": 0, "keys": 1}, {"db": 3, "keys": 2}], "both databases are listed")
+    for db in (0, 3):
+        page.post("/api/data/count", db=db)
+        wait_until(lambda: not page.post("/api/data/tree", db=db)["is_running"], "it has counted")
+    assert [page.post("/api/data/tree", db=db)["names"] for db in (0, 3)] == [["k"], ["k", "other"]]
+    search = page.post("/api/data/search", db=3, pattern="o*")["search"]
+    wait_until(lambda: found(page, search)["names"] == ["other"], "the key is found")
+    described = page.post("/api/data/describe", db=3, keys=["k", "none"])["keys"]
+    assert [key["type"] for key in described] == ["hash", "none"] and described[0]["bytes"] > 0
+    assert b"three" in page.fetch("/api/export/key", body={"db": 3, "key": "k"})[1]
+    version = page.post("/api/data/read", db=3, key="k")["version"]
+    page.post("/api/data/delete", db=3, key="k", type="hash", version=version)
+    assert page.post("/api/data/read", db=3, key="k")["type"] == "none"
+    assert elements(page, "k")[""]["value"] == "zero"
+    assert page.fetch("/api/data/read", body={"db": -1, "key": "k"})[0] == 400
+    assert b"out of range" in page.fetch("/api/data/read", body={"db": 99, "key": "k"})[1]
+
+
 def counted(page: Dashboard, prefix: str = "") -> dict:
     wait_until(lambda: not page.post("/api/data/tree")["is_running"], "all keys are counted", 40)
     return page.post("/api/data/tree", prefix=prefix)
@@ -247,11 +293,17 @@ def test_keys_and_values_in_a_browser(nodes: Nodes):
     server.call("HSET", "user:1:profile", "name", "Ann", "avatar", b"\xff\xd8")
     server.call("SET", "<img src=x onerror=alert(1)>", "<b>text</b>")
     server.call("MSET", "100%", "a\r\nb\r\n", "mixed", "a\rb\n")
-    server.call("XADD", "events", "1-1", "colour", "blue")
+    server.call("XADD", "events", "1-1", "colour", "blue", "size", "XL")
     server.call("XGROUP", "CREATE", "events", "painters", 0)
     server.call("XREADGROUP", "GROUP", "painters", "ann", "STREAMS", "events", ">")
     for number in range(20):
         server.call("SET", f"session:{number}", number)
+    server.call("SET", "order:17", r'{"id":248480010225057793,"zip":00014,"note":"a, \"b\": [c]",'
+                                   r'"tags":[ ],"lines":[{"price":1.50},null]}')
+    server.call("RPUSH", "uploads", "v" * (3 << 20))
+    with server.client() as client:
+        client.call("SELECT", 3)
+        client.call("MSET", *(word for number in range(30) for word in (f"cache:{number}", "v")))
     use_browser(start(nodes, server), "data")
 
 

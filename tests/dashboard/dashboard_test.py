@@ -1,5 +1,4 @@
 """banyan-dashboard watches a server, a Sentinel group and a cluster that lose their primaries."""
-import gzip
 import json
 import socket
 import subprocess
@@ -125,7 +124,7 @@ def events(page: Dashboard, count: int) -> list[tuple[str, dict]]:
         while text.count(b"\n\n") < count:
             got = stream.recv(65536)
             assert got, "the stream has ended"
-            text += got
+            text = (text + got).replace(b"\n\n:\n\n", b"\n\n")  # without heartbeats
     body = text.partition(b"\r\n\r\n")[2].decode()
     lines = [each.partition("\n") for each in body.split("\n\n")[:count]]
     return [(name.removeprefix("event: "), json.loads(data.removeprefix("data: ")))
@@ -200,7 +199,7 @@ def test_the_program_has_the_page(nodes: Nodes):
     for path, name in (("nodes", "index.html"), ("page.js", "page.js"), ("page.css", "page.css")):
         status, body = page.fetch(f"/{path}")
         assert status == 200
-        assert gzip.decompress(body) == (ROOT / "web/dist" / name).read_bytes(), name
+        assert body == (ROOT / "web/dist" / name).read_bytes(), name
 
 
 def test_the_page_is_what_its_source_makes(nodes: Nodes):

@@ -11,6 +11,7 @@ from pathlib import Path
 
 from .nodes import ROOT, Node, Nodes, Skip, server_path
 from .own_network import on_the_machines_network
+from .tls import Certificates
 from .wait import wait_until
 
 BROWSER_LIMIT_S = 300  # of a test: some seconds, but many times that on a busy machine
@@ -22,10 +23,11 @@ def dashboard_path() -> Path:
 
 
 class Dashboard(Node):
-    """A Node for its life: it starts, stops and is killed."""
+    """A Node for its life: it starts, stops and is killed. With `tls`, it serves only HTTPS, and
+    `words` must name its certificate."""
 
-    def __init__(self, folder: Path, words: list[str]):
-        super().__init__(dashboard_path(), folder, {})
+    def __init__(self, folder: Path, words: list[str], tls: Certificates | None = None):
+        super().__init__(dashboard_path(), folder, {}, tls=tls)
         self.words = words
 
     @property
@@ -34,9 +36,10 @@ class Dashboard(Node):
         return self.folder / f"dashboard-{self.port}.state"
 
     def launch(self, *more: str) -> None:
+        listen = "--tls-listen" if self.tls else "--listen"
         with open(self.log_path, "a") as log:
             self.process = subprocess.Popen(
-                [self.program, "--listen", self.address, *self.words, *more], cwd=self.folder,
+                [self.program, listen, self.address, *self.words, *more], cwd=self.folder,
                 stdout=log, stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL)
 
     def _answers(self) -> bool:
@@ -46,13 +49,19 @@ class Dashboard(Node):
         except ConnectionError:
             return False
 
+    def open_http(self) -> http.client.HTTPConnection:
+        if self.tls:
+            return http.client.HTTPSConnection(self.host, self.port, timeout=10,
+                                               context=self.tls.context(None))
+        return http.client.HTTPConnection(self.host, self.port, timeout=10)
+
     def fetch(self, path: str, password: str = "", user: str = "admin", body: dict | None = None,
               **headers: str) -> tuple[int, bytes]:
         """The status and the body of the answer. With a body, a POST."""
         if password:
             login = base64.b64encode(f"{user}:{password}".encode()).decode()
             headers["Authorization"] = f"Basic {login}"
-        connection = http.client.HTTPConnection(self.host, self.port, timeout=10)
+        connection = self.open_http()
         try:
             if body is None:
                 connection.request("GET", path, headers=headers)
@@ -75,6 +84,10 @@ class Dashboard(Node):
     def activity(self) -> str:
         return "\n".join(entry["text"] for entry in json.loads(self.fetch("/api/activity")[1]))
 
+    def wait_for_primary(self) -> None:
+        wait_until(lambda: any(group["primary"] for group in self.deployment()["groups"]),
+                   "the dashboard to find a primary", 30)
+
     def wait_headline(self, text: str, within_s: float = 30) -> None:
         seen: list[dict] = [{}]
 
@@ -87,11 +100,11 @@ class Dashboard(Node):
             raise AssertionError(f"{error}\n{json.dumps(seen[0], indent=1)[:6000]}") from error
 
 
-def start_dashboard(nodes: Nodes, *words: str) -> Dashboard:
+def start_dashboard(nodes: Nodes, *words: str, tls: Certificates | None = None) -> Dashboard:
     """`words`: the URLs of the servers, and options."""
     if not dashboard_path().exists():
         raise Skip("banyan-dashboard is not built")
-    made = Dashboard(nodes.folder / f"dashboard{len(nodes.nodes) + 1}", list(words))
+    made = Dashboard(nodes.folder / f"dashboard{len(nodes.nodes) + 1}", list(words), tls)
     nodes.nodes.append(made)
     made.start()
     return made

@@ -1,10 +1,42 @@
 // Opens each part of a node's panel, and uses the console.
+import assert from "node:assert/strict";
 import { browse, checkSmall } from "./open.mjs";
+
+// What the server has stored is read back in hexadecimal.
+async function checkQuoting(page, panel) {
+  const command = panel.getByRole("combobox", { name: "Command" });
+  const run = async (line) => {
+    await command.fill(line);
+    await command.press("Enter");
+  };
+  const lines = [
+    [String.raw`"a\xff\nb\t\\\"\q\xf"`, "61ff0a62095c22717866"],
+    [String.raw`'\xff\'"'`, "5c7866662722"],
+    [String.raw`é\n"\x00 à"`, "c3a95c6e0020c3a0"],
+    ['""', ""],
+  ];
+  for (const [number, [typed, hex]] of lines.entries()) {
+    const sent = page.waitForResponse("**/api/command");
+    await run(` RPUSH  quoted ${typed} `);
+    const response = await sent;
+    const { node, words } = response.request().postDataJSON();
+    assert.equal(words.length, 3, typed);
+    const script = `return (redis.call("LINDEX", KEYS[1], ${number}):gsub(".", function(c)
+      return string.format("%02x", c:byte()) end))`;
+    const data = { node, words: ["EVAL", script, "1", "quoted"] };
+    const { reply } = await (await page.request.post("/api/command", { data })).json();
+    assert.equal(reply.trim(), `"${hex}"`, typed);
+  }
+  for (const line of ['GET "open', "GET 'a'b", String.raw`GET 'a\'`]) {
+    await run(line);
+    await panel.getByText(`> ${line} The command was not sent`).waitFor();
+  }
+}
 
 await browse(async (open, shot) => {
   const page = await open("light", 1280, 720);
   await page.getByRole("img", { name: "primary, up" }).first().click();
-  const panel = page.getByRole("region");
+  const panel = page.getByRole("region", { name: /^127\.0\.0\.1:/ });
   const show = (name) => panel.getByRole("button", { name, exact: true }).click();
   await show("Latency");
   await panel.getByRole("cell", { name: "info", exact: true }).waitFor();
@@ -30,6 +62,7 @@ await browse(async (open, shot) => {
   await show("Leave it");
   await page.keyboard.type("GET greeting\n");
   await panel.getByText(/> GET greeting\s+"two words"/).waitFor();
+  await checkQuoting(page, panel);
   const path = new URL(page.url()).pathname;
   await shot(await open("dark", 1280, 720, path), "node-dark");
   await checkSmall(open, shot, path, "node-small");

@@ -26,8 +26,11 @@ await browse(async (open, shot) => {
   await panel.getByText("no permissions to run the 'set' command").waitFor();
   await shot(page, "limited-node");
   await page.getByRole("link", { name: "Data" }).click();
-  await page.getByRole("button", { name: "Count the keys" }).click();
-  await page.getByRole("button", { name: "greeting" }).click();
+  await page.getByRole("region", { name: "Prefixes" }).getByText("greeting").click();
+  const value = page.getByRole("region", { name: "Value" });
+  await value.getByText("hello").waitFor();
+  await value.getByRole("button", { name: "Edit" }).click();
+  await value.getByRole("button", { name: "Save" }).click();
   await page.getByRole("alert").filter({ hasText: "'eval'" }).waitFor();
   await shot(page, "limited-data");
   await page.getByRole("link", { name: "Activity" }).click();

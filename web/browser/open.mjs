@@ -8,14 +8,27 @@ import { chromium } from "playwright-core";
 const [address, folder] = process.argv.slice(2);
 const { origin: url, username, password } = new URL(address);
 
-// Runs in the page.
+// Runs in the page. A script can later call sendChange() or source.onerror() there.
 function replaceEvents(told) {
   globalThis.EventSource = class {
+    constructor() {
+      globalThis.source = this;
+    }
     addEventListener(name, listener) {
-      if (told[name]) setTimeout(() => listener({ data: JSON.stringify(told[name]) }));
+      const send = (data) => listener({ data: JSON.stringify(data) });
+      if (told[name]) setTimeout(() => send(told[name]));
+      if (name === "change") globalThis.sendChange = send;
     }
     close() {}
   };
+}
+
+// `reply` receives the fields of the request. If it returns an Error, the request is refused.
+async function answer(call, reply) {
+  const result = await reply(call.request().postDataJSON());
+  const isRefused = result instanceof Error;
+  const json = isRefused ? { error: result.message } : result;
+  await call.fulfill({ status: isRefused ? 502 : 200, json });
 }
 
 export async function browse(use) {
@@ -24,7 +37,7 @@ export async function browse(use) {
     // It speaks to the dashboard alone.
     args: ["--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1", "--disable-gpu"],
   });
-  // `told`: in the place of what the dashboard tells of its servers.
+  // `told` replaces the events of the dashboard, and `told.replies` its replies to some paths.
   const open = async (colorScheme, width, height, path = "/", told = null) => {
     const context = await browser.newContext({
       baseURL: url,
@@ -32,7 +45,10 @@ export async function browse(use) {
       colorScheme,
       viewport: { width, height },
     });
-    if (told) await context.addInitScript(replaceEvents, told);
+    const { replies = {}, ...events } = told ?? {};
+    if (told) await context.addInitScript(replaceEvents, events);
+    for (const [route, reply] of Object.entries(replies))
+      await context.route(`**${route}`, (call) => answer(call, reply));
     const page = await context.newPage();
     page.setDefaultTimeout(60_000);
     page.on("pageerror", (error) => assert.fail(`${error}`));
@@ -59,8 +75,8 @@ export async function browse(use) {
 }
 
 // The page on a small screen: nothing may stand beside it.
-export async function checkSmall(open, shot, path, name) {
-  const small = await open("light", 360, 740, path);
+export async function checkSmall(open, shot, path, name, told = null) {
+  const small = await open("light", 360, 740, path, told);
   await shot(small, name);
   const isWide = await small.evaluate(() => document.documentElement.scrollWidth > innerWidth);
   assert.ok(!isWide, `${path} is wider than a small screen`);

@@ -4,7 +4,7 @@ import { browse, checkSmall } from "./open.mjs";
 await browse(async (open, shot) => {
   const page = await open("light", 1280, 720);
   await page.keyboard.type("gs");
-  await page.getByRole("button", { name: /^\d+: / }).first().waitFor();
+  await page.getByRole("button", { name: /^Choose slot/ }).first().waitFor();
   await shot(page, "slots");
   await page.getByRole("textbox", { name: "Slots" }).fill("0-4999");
   const { groups } = await (await page.request.get("/api/deployment")).json();
@@ -29,6 +29,16 @@ await browse(async (open, shot) => {
   await job.getByText("Nothing is lost").waitFor();
   await shot(page, "slots-paused");
   await job.getByRole("button", { name: "Keep it" }).click();
+  for (const scheme of ["light", "dark"]) {
+    const map = await open(scheme, 1280, 720, "/slots");
+    await map.getByRole("cell", { name: /: paused, \d+ %, [1-9][\d.]* K?B sent/ }).waitFor();
+    await map.getByRole("cell", { name: /^\d+ slots are leaving/ }).waitFor();
+    for (const part of ["leaving", "frame", "arrived"])
+      await map.locator(`.${part} rect`).waitFor();
+    await map.getByRole("region", { name: "Largest slots" }).waitFor();
+    await shot(map, `slots-moving-${scheme}`);
+    await map.close();
+  }
   await job.getByRole("button", { name: "Continue" }).click();
   await job.getByText(/: done\. 5000 of 5000 slots/).waitFor();
   await page.keyboard.type("gs");
@@ -39,6 +49,5 @@ await browse(async (open, shot) => {
   await dialog.getByText("Move 5000 slots to").waitFor();
   await dialog.getByRole("button", { name: "Start" }).click();
   await page.getByText(/: done\. 5000 of 5000 slots/).nth(1).waitFor();
-  await shot(await open("dark", 1280, 720, "/slots"), "slots-dark");
   await checkSmall(open, shot, "/slots", "slots-small");
 });

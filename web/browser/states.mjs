@@ -2,41 +2,7 @@
 // cut off from half of them.
 import assert from "node:assert/strict";
 import { browse } from "./open.mjs";
-
-const now = Date.now();
-
-function makeNode(address, role, more = {}) {
-  return {
-    address, role, state: "up", since: now, error: "", primary: "", linked: true, loading: false,
-    behind_bytes: role === "replica" ? 0 : null, memory_bytes: 5e8, memory_max_bytes: 1e9,
-    requests_per_s: 1000, clients: 9, keys: 1e6, version: "Banyan 1", started: now - 1e7,
-    zone: "", ...more,
-  };
-}
-
-// Groups of three nodes; `change` makes some of them different.
-function makeDeployment(groups, headline, change) {
-  const nodes = [];
-  const all = Array.from({ length: groups }, (_, i) => {
-    const own = [1, 2, 3].map((zone) => `10.0.${zone}.${i}:6379`);
-    own.forEach((address, place) =>
-      nodes.push(makeNode(address, place === i % 3 ? "primary" : "replica", change(i, place))),
-    );
-    const silent = i === 4 ? { changed: now - 300_000, former: own[0], silent_ms: 2100 } : {};
-    return { name: `Group ${i + 1}`, primary: own[i % 3], changed: 0, former: "", silent_ms: 0,
-             nodes: own, slots: [], ...silent };
-  });
-  const problems = nodes
-    .filter((node) => node.state === "down" || node.state === "unreachable")
-    .map(({ address, state }) => `${address} is ${state}: refused.`)
-    .map((text) => ({ level: "warn", text, since: now }));
-  const totals = { requests_per_s: 3e5, clients: 900, memory_bytes: 5e10, memory_max_bytes: 1e11,
-                   keys: 1e8 };
-  const whole = {
-    kind: "cluster", slots: 16384, level: "warn", headline, problems, totals, groups: all, nodes,
-  };
-  return { whole, history: [], jobs: [] };
-}
+import { makeDeployment } from "./recorded.mjs";
 
 await browse(async (open, shot) => {
   const one = (i, place) => (i === 57 && place === 1 ? { state: "down", error: "refused" } : {});
@@ -46,12 +12,35 @@ await browse(async (open, shot) => {
   assert.ok((await broken.boundingBox()).y < 300, "the broken node is named at the top");
   await page.getByRole("img", { name: /, down/ }).waitFor();
   await shot(page, "many");
+  const picture = await page.getByRole("list", { name: "Groups" }).boundingBox();
+  assert.ok(picture.y + picture.height <= 620, "all 300 nodes are on the first screen");
   const drawn = await page.evaluate(
     () => performance.getEntriesByName("first-contentful-paint")[0],
   );
   console.log(`300 nodes: first paint after ${Math.round(drawn.startTime)} ms`);
   await broken.click();
   await page.getByRole("region", { name: "10.0.2.57:6379" }).waitFor();
+  await page.close();
+
+  for (const group of many.whole.groups) group.name = group.nodes[0];
+  const named = await open("light", 1280, 720, "/", many);
+  const cramped = await named.locator(".marks li > span").evaluateAll((names) =>
+    names.map((name) => name.scrollWidth > name.clientWidth),
+  );
+  assert.deepEqual(cramped, Array(100).fill(false), "long names have room beside the marks");
+  await named.close();
+
+  const hundred = makeDeployment(34, "Serving, but 10.0.3.7 must not fail.", (i, place) => ({
+    zone: "abc"[place],
+    ...(i === 7 && place === 0 && { state: "down", error: "refused" }),
+    ...(i === 9 && place === 2 && { primary: "10.0.2.9:6379" }),
+  }));
+  const rows = await open("light", 1280, 720, "/", hundred);
+  await rows.getByRole("columnheader", { name: "zone c" }).nth(1).waitFor();
+  await rows.getByText("10.0.3.9 via 10.0.2.9").waitFor();
+  await rows.getByText(/Group 5: 10.0.2.4:6379 took over from 10.0.1.4:6379.* 2.1 s/).waitFor();
+  await shot(rows, "hundred-rows");
+  await rows.close();
 
   const states = [
     {}, { state: "down" }, { state: "unreachable" }, { state: "waiting" }, { loading: true },
@@ -69,6 +58,7 @@ await browse(async (open, shot) => {
   const byName = new Map(drawings);
   assert.equal(new Set(byName.values()).size, byName.size, "each state has its own shape");
   assert.equal(byName.size, 8, [...byName.keys()].join("; "));
+  await shapes.close();
 
   const half = makeDeployment(6, "This dashboard reaches 9 of 18 nodes.", (i) =>
     i % 2 ? { state: "unreachable", error: "timed out" } : {},
@@ -79,4 +69,9 @@ await browse(async (open, shot) => {
   await cut.keyboard.type("go");
   await cut.getByText("4 more problems").click();
   await shot(cut, "half-overview");
+
+  await cut.evaluate(() => globalThis.source.onerror());
+  await cut.getByRole("alert").getByText("These are its last values").waitFor();
+  assert.equal(await cut.locator("h1 svg").count(), 0, "an old headline has no sign");
+  await shot(cut, "lost");
 });

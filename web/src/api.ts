@@ -1,4 +1,5 @@
 // Requests to the dashboard, and what its user may do.
+import { href } from "./route";
 
 const ROLES = ["look", "read", "edit", "operate"] as const;
 export type Role = (typeof ROLES)[number];
@@ -35,13 +36,13 @@ const posted = (fields: object): RequestInit => ({
   body: JSON.stringify(fields),
 });
 
-export const get = async <T>(path: string) => read<T>(await fetch(path));
+export const get = async <T>(path: string) => read<T>(await fetch(href(path)));
 export const post = async <T>(path: string, fields: object) =>
-  read<T>(await fetch(path, posted(fields)));
+  read<T>(await fetch(href(path), posted(fields)));
 
 // The name of the file is never one that users have stored.
 export async function download(path: string, fields: object, name: string): Promise<void> {
-  const response = await fetch(path, posted(fields));
+  const response = await fetch(href(path), posted(fields));
   if (!response.ok) return read(response);
   const link = document.createElement("a");
   link.href = URL.createObjectURL(await response.blob());

@@ -1,126 +1,128 @@
-// Charts of the last hour: one measure each, from 0. What was not known stays a gap; vertical lines
-// are events.
-import { useEffect, useState } from "preact/hooks";
-import { get, post } from "./api";
-import type { Entry } from "./store";
+// Tiles: the present figure of a measure above the chart of its history.
+import { useEffect, useRef } from "preact/hooks";
+import { post } from "./api";
+import { Failure, mentions } from "./parts";
+import { Plot } from "./plot";
+import type { Curve, Scale } from "./plot";
+import { usePoll } from "./poll";
+import type { Polled } from "./poll";
+import { currentRange } from "./range";
+import type { Figures, Store } from "./store";
 import * as text from "./text";
 
-type Series = (number | null)[];
-interface Load {
-  end: number;
-  interval_ms: number;
-  requests_per_s: Series;
-  memory_bytes: Series;
-  cpu_percent: Series;
-  behind_bytes: Series;
+export type Measure = keyof Figures;
+type Samples = Record<Measure, (number | null)[]> & { end: number; step_ms: number };
+
+// `ofAll` explains a figure that stands for several nodes.
+const MEASURES: Record<Measure, Scale & { name: string; ofAll?: string }> = {
+  requests_per_s: { name: "Requests", show: text.rate, least: 10 },
+  p99_us: { name: "Latency, p99", show: text.micros, least: 10 },
+  memory_bytes: { name: "Memory", show: text.bytes, least: 1024, isBinary: true },
+  keys: { name: "Keys", show: text.count, least: 4 },
+  hit_percent: { name: "Hit rate", show: text.percent, least: 100, most: 100 },
+  evictions_per_s: { name: "Evictions", show: text.rate, least: 4 },
+  lag_ms: { name: "Replication lag", show: text.millis, least: 10, ofAll: "worst replica" },
+  cpu_percent: { name: "CPU", show: text.percent, least: 10, ofAll: "busiest node" },
+  clients: { name: "Clients", show: text.count, least: 4 },
+};
+export const ALL_MEASURES = Object.keys(MEASURES) as Measure[];
+
+const REFRESH_MS_MIN = 2000;
+const NEARLY_FULL = 0.9;
+
+export const fullness = (used: number | null, limit: number | null) =>
+  limit && used !== null && used >= limit * NEARLY_FULL ? "warn" : "";
+
+export interface History {
+  polled: Polled<Samples>;
+  store: Store;
+  node: string; // empty for the whole deployment
 }
 
-const HOUR_MS = 3_600_000;
-const WIDTH = 360; // a unit for each sample
-const HEIGHT = 60;
-
-const perSecond = (value: number | null) => `${text.count(value)}/s`;
-const MEASURES = [
-  { name: "Requests", of: "requests_per_s", show: perSecond },
-  { name: "Memory", of: "memory_bytes", show: text.bytes },
-  { name: "CPU", of: "cpu_percent", show: (value: number | null) => `${text.count(value)} %` },
-  { name: "Behind", of: "behind_bytes", show: text.bytes },
-] as const;
-
-// A line for each run of known values.
-function lineOf(series: Series, most: number): string {
-  const first = WIDTH - series.length;
-  return series
-    .map((value, i) => {
-      if (value === null) return "";
-      const y = HEIGHT - 1 - (value / most) * (HEIGHT - 2);
-      return `${i > 0 && series[i - 1] !== null ? "L" : "M"}${first + i + 0.5} ${y.toFixed(1)}h.01`;
-    })
-    .join("");
+export function useHistory(store: Store, node = ""): History {
+  const range_s = currentRange().seconds;
+  const polled = usePoll(
+    `${range_s} ${node}`,
+    () => post<Samples>("/api/history", node ? { range_s, node } : { range_s }),
+    (reply) => Math.max(REFRESH_MS_MIN, reply?.step_ms ?? 0),
+  );
+  return { polled, store, node };
 }
 
-interface ChartProps {
-  name: string;
-  series: Series;
-  load: Load;
-  events: Entry[];
-  show: (value: number | null) => string;
+// While the present figure is current, it is the last point, so that a tile and its chart agree.
+function curveOf(history: History, measure: Measure, present: number | null, limit: number): Curve {
+  const { polled, store, node } = history;
+  const { end, step_ms } = polled.reply ?? { end: Date.now(), step_ms: 0 };
+  const values = [...(polled.reply?.[measure] ?? [])];
+  const times = values.map((_, at) => end - (values.length - 1 - at) * step_ms);
+  const to = end + Math.min(step_ms, 1000);
+  const isUp = !node || store.nodes.get(node)?.state === "up";
+  if (polled.reply && isUp && !polled.error && !store.lostSince) {
+    times.push(to);
+    values.push(present);
+  }
+  const from = to - currentRange().seconds * 1000;
+  // A long range ends with its last complete step, and newer events are drawn at that end.
+  const events = store.activity
+    .filter((event) => event.time >= from && (!node || mentions(event.text, node)))
+    .map((event) => ({ ...event, at: Math.min(event.time, to) }));
+  return { from, to, times, values, limit, events };
 }
 
-function Chart({ name, series, load, events, show }: ChartProps) {
-  const [pointed, point] = useState<number | null>(null);
-  const known = series.filter((value) => value !== null);
-  const most = Math.max(1, ...known);
-  const limit = `at most ${show(known.length ? most : null)}`;
-  const at = pointed ?? series.length - 1;
-  const time = load.end - (series.length - 1 - at) * load.interval_ms;
-  const onMove = (event: PointerEvent) => {
-    const box = (event.currentTarget as Element).getBoundingClientRect();
-    const x = Math.floor(((event.clientX - box.left) / box.width) * WIDTH);
-    const sample = x - (WIDTH - series.length);
-    point(sample >= 0 && sample < series.length ? sample : null);
-  };
+function describe(measure: Measure, curve: Curve): string {
+  const { name, show } = MEASURES[measure];
+  const known = curve.values.filter((value) => value !== null);
+  const start = `${name} in the last ${currentRange().words}`;
+  if (known.length === 0) return `${start}: no samples`;
+  const span = `between ${show(Math.min(...known))} and ${show(Math.max(...known))}`;
+  return `${start}: ${span}, with ${text.plural(curve.events.length, "event")}`;
+}
+
+function Chart({ measure, curve }: { measure: Measure; curve: Curve }) {
+  const box = useRef<HTMLDivElement>(null);
+  const plot = useRef<Plot | null>(null);
+  useEffect(() => {
+    if (plot.current) plot.current.update(curve);
+    else plot.current = new Plot(box.current!, MEASURES[measure], curve);
+  }, [curve]);
+  useEffect(() => () => plot.current?.destroy(), []);
+  return <div ref={box} class="chart" role="img" aria-label={describe(measure, curve)} />;
+}
+
+function Tile({ history, measure }: { history: History; measure: Measure }) {
+  const { name, show, ofAll } = MEASURES[measure];
+  const node = history.store.nodes.get(history.node);
+  const figures = node ?? history.store.summary!.totals;
+  const present = figures[measure];
+  const limit = measure === "memory_bytes" ? (figures.memory_max_bytes ?? 0) : 0;
+  const curve = curveOf(history, measure, present, limit);
+  const isBlank = history.polled.reply && curve.values.every((value) => value === null);
   return (
-    <figure>
+    <figure class="tile">
       <figcaption>
-        {name} <strong>{show(series[at] ?? null)}</strong>{" "}
-        <small>{pointed === null ? limit : text.clock(time)}</small>
+        <span>{name}</span>
+        {!node && ofAll && <small>{ofAll}</small>}
+        {limit > 0 && (
+          <meter class={fullness(present, limit)} value={present ?? 0} max={limit} aria-hidden />
+        )}
+        <div class={node && node.state !== "up" ? "stale" : ""}>
+          <strong>{show(present)}</strong> {limit > 0 && <small>of {text.bytes(limit)}</small>}
+        </div>
       </figcaption>
-      <svg
-        viewBox={`0 0 ${WIDTH} ${HEIGHT}`}
-        preserveAspectRatio="none"
-        role="img"
-        aria-label={`${name} in the last hour: ${limit}, ${show(series.at(-1) ?? null)} at its end`}
-        onPointerMove={onMove}
-        onPointerLeave={() => point(null)}
-      >
-        {events.map((event) => {
-          const x = WIDTH - (load.end - event.time) / load.interval_ms;
-          return (
-            <path key={event.number} class="event" d={`M${x} 0V${HEIGHT}`}>
-              <title>{`${text.clock(event.time)} ${event.text}`}</title>
-            </path>
-          );
-        })}
-        <path class="base" d={`M0 ${HEIGHT - 0.5}H${WIDTH}`} />
-        <path d={lineOf(series, most)} />
-      </svg>
+      <Chart measure={measure} curve={curve} />
+      {isBlank && <small class="blank">No samples in this range</small>}
     </figure>
   );
 }
 
-// Of a node, or of all.
-export function Charts({ node, activity }: { node?: string; activity: Entry[] }) {
-  const [load, setLoad] = useState<Load | null>(null);
-  const [error, setError] = useState("");
-  useEffect(() => {
-    const ask = () => {
-      if (document.hidden) return;
-      const asked = node ? post<Load>("/api/node/load", { node }) : get<Load>("/api/load");
-      asked.then(
-        (reply) => {
-          setLoad(reply);
-          setError("");
-        },
-        (why: Error) => setError(why.message),
-      );
-    };
-    ask();
-    const timer = setInterval(ask, 10_000);
-    return () => clearInterval(timer);
-  }, [node]);
-  if (error) return <p role="alert">{error}</p>;
-  if (!load) return <div class="charts" />;
-  const events = activity.filter(
-    (event) => event.time > load.end - HOUR_MS && (!node || event.text.includes(node)),
-  );
+export function Tiles({ history, measures }: { history: History; measures: Measure[] }) {
   return (
-    <section class="charts" aria-label="The last hour">
-      {MEASURES.filter(({ of }) => of !== "behind_bytes" || load[of].some((v) => v !== null)).map(
-        ({ name, of, show }) => (
-          <Chart key={of} name={name} series={load[of]} load={load} events={events} show={show} />
-        ),
-      )}
-    </section>
+    <div class={`tiles of-${measures.length}`}>
+      {measures.map((measure) => <Tile key={measure} history={history} measure={measure} />)}
+    </div>
   );
 }
+
+export const HistoryFailure = ({ history }: { history: History }) => (
+  <Failure what="The history of the charts" polled={history.polled} />
+);

@@ -2,6 +2,7 @@
 import { useEffect, useState } from "preact/hooks";
 import { post } from "./api";
 import { Action } from "./operation";
+import { Empty } from "./parts";
 import * as text from "./text";
 import { shownBytes } from "./text";
 import type { Bytes } from "./text";
@@ -23,7 +24,7 @@ interface Group {
 
 type Settle = (verb: string, more: object) => void;
 
-// As with "Remove": where the button was stands "Keep" then.
+// "Keep" takes the place of "Settle", so a second click or Enter changes nothing.
 function Entry({ entry, settle }: { entry: Pending; settle: Settle }) {
   const [isAsking, setAsking] = useState(false);
   const [to, setTo] = useState("");
@@ -32,26 +33,62 @@ function Entry({ entry, settle }: { entry: Pending; settle: Settle }) {
     settle(verb, { id: entry.id, consumer: entry.consumer, ...more });
   };
   return (
-    <li>
-      {`${entry.id} with ${shownBytes(entry.consumer)} for ${text.span(entry.idle_ms)}, ` +
-        `deliveries: ${entry.deliveries} `}
-      <Action role="edit" label={isAsking ? "Keep" : "Settle"} run={() => setAsking(!isAsking)} />
-      {isAsking && (
-        <div class="line">
-          <button type="button" onClick={() => act("acknowledge", {})}>Acknowledge</button>
-          <label>
-            or give it to <input value={to} onInput={(event) => setTo(event.currentTarget.value)} />
-          </label>
-          <button type="button" disabled={!to} onClick={() => act("claim", { to })}>Claim</button>
-        </div>
-      )}
-    </li>
+    <tr>
+      <th scope="row" class="mono">{entry.id}</th>
+      <td class="mono">{shownBytes(entry.consumer)}</td>
+      <td class="number">{text.span(entry.idle_ms)}</td>
+      <td class="number">{entry.deliveries}</td>
+      <td class="actions fill">
+        {isAsking && (
+          <>
+            <button type="button" onClick={() => act("acknowledge", {})}>Acknowledge</button>
+            <input
+              aria-label="Give it to"
+              placeholder="Another consumer"
+              value={to}
+              onInput={(event) => setTo(event.currentTarget.value)}
+            />
+            <button type="button" disabled={!to} onClick={() => act("claim", { to })}>Claim</button>
+          </>
+        )}
+        <Action role="edit" label={isAsking ? "Keep" : "Settle"} run={() => setAsking(!isAsking)} />
+      </td>
+    </tr>
   );
 }
 
-// `page`: they are read anew with each.
+function ConsumerGroup({ group, settle }: { group: Group; settle: Settle }) {
+  return (
+    <section class="consumers" aria-label={`Consumer group ${shownBytes(group.name)}`}>
+      <dl class="facts">
+        <div><dt>Consumer group</dt><dd class="mono">{shownBytes(group.name)}</dd></div>
+        <div><dt>Consumers</dt><dd>{group.consumers}</dd></div>
+        <div><dt>Pending</dt><dd>{text.count(group.pending)}</dd></div>
+        <div><dt>Not yet delivered</dt><dd>{text.count(group.lag)}</dd></div>
+      </dl>
+      {group.oldest.length > 0 && (
+        <table>
+          <thead>
+            <tr>
+              <th>Pending entry</th>
+              <th>Consumer</th>
+              <th class="number">Idle</th>
+              <th class="number">Deliveries</th>
+              <td />
+            </tr>
+          </thead>
+          <tbody>
+            {group.oldest.map((entry) => <Entry key={entry.id} entry={entry} settle={settle} />)}
+          </tbody>
+        </table>
+      )}
+    </section>
+  );
+}
+
+// The groups are read again whenever `page` changes.
 export function Consumers({ home, page }: { home: object; page: object }) {
-  const [groups, setGroups] = useState<Group[]>([]);
+  const [groups, setGroups] = useState<Group[] | null>(null);
   const [error, setError] = useState("");
   const fail = (why: Error) => setError(why.message);
   const read = () => void post<Group[]>("/api/stream/groups", home).then(setGroups, fail);
@@ -63,22 +100,16 @@ export function Consumers({ home, page }: { home: object; page: object }) {
       .then(read);
   };
   return (
-    <div>
+    <>
       {error && <p role="alert">{error}</p>}
-      {groups.map((group) => (
-        <div key={shownBytes(group.name)}>
-          <h3>{shownBytes(group.name)}</h3>
-          <p>
-            {`Consumers: ${group.consumers}, pending: ${text.count(group.pending)}, ` +
-              `not yet delivered: ${text.count(group.lag)}`}
-          </p>
-          <ul>
-            {group.oldest.map((entry) => (
-              <Entry key={entry.id} entry={entry} settle={settlerOf(group)} />
-            ))}
-          </ul>
-        </div>
+      {groups?.length === 0 && (
+        <Empty title="This stream has no consumer groups">
+          A client creates one with XGROUP CREATE.
+        </Empty>
+      )}
+      {groups?.map((group) => (
+        <ConsumerGroup key={shownBytes(group.name)} group={group} settle={settlerOf(group)} />
       ))}
-    </div>
+    </>
   );
 }

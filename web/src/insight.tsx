@@ -1,243 +1,179 @@
-// What one node tells of itself, when it is asked: slow commands, latency, clients, settings that
-// differ in its group; and a console.
-import { useContext, useEffect, useRef, useState } from "preact/hooks";
-import type { ComponentChildren } from "preact";
-import { Refusal, may, post } from "./api";
+// The tabs of a node: its charts, and what it reports on request.
+import type { ComponentChildren, JSX } from "preact";
+import { useContext, useEffect, useState } from "preact/hooks";
+import { may, post } from "./api";
+import type { Role } from "./api";
+import { ALL_MEASURES, HistoryFailure, Tiles, useHistory } from "./charts";
+import { Console } from "./console";
+import { SLOW_COLUMNS } from "./latency";
+import type { SlowEntry } from "./latency";
 import { Session } from "./operation";
-import type { Node } from "./store";
+import { Empty, Loading, Share, Table, figure } from "./parts";
+import type { Column } from "./parts";
+import { RangePicker } from "./range";
+import { href } from "./route";
+import type { Node, Store } from "./store";
 import * as text from "./text";
-import { shownBytes } from "./text";
-import type { Bytes } from "./text";
 
-function useReply<T>(path: string, node: string): [T | null, string] {
+function useReply<T>(path: string, node: Node): [T | null, string] {
   const [reply, setReply] = useState<T | null>(null);
   const [error, setError] = useState("");
   useEffect(() => {
-    post<T>(path, { node }).then(setReply, (why: Error) => setError(why.message));
+    post<T>(path, { node: node.address }).then(setReply, (why: Error) => setError(why.message));
   }, []);
   return [reply, error];
 }
 
-interface ListProps {
+interface ListProps<Row> {
   error: string;
-  names: string[];
-  rows: ComponentChildren[][] | undefined;
+  columns: Column<Row>[];
+  rows: Row[] | null | undefined;
   empty: string;
+  note?: ComponentChildren;
 }
 
-function List({ error, names, rows, empty }: ListProps) {
+function List<Row>({ error, columns, rows, empty, note }: ListProps<Row>) {
   if (error) return <p role="alert">{error}</p>;
-  if (!rows) return <p class="stale">…</p>;
-  if (rows.length === 0) return <p>{empty}</p>;
+  if (!rows) return <Loading />;
   return (
-    <div class="scroll" tabIndex={0}>
-      <table>
-        <thead>
-          <tr>{names.map((name) => <th scope="col" key={name}>{name}</th>)}</tr>
-        </thead>
-        <tbody>
-          {rows.map((row, number) => (
-            <tr key={number}>{row.map((cell, column) => <td key={names[column]}>{cell}</td>)}</tr>
-          ))}
-        </tbody>
-      </table>
+    <div class="panel">
+      {rows.length > 0 ? <Table columns={columns} rows={rows} tall /> : <Empty title={empty} />}
+      {note && <footer><p class="hint">{note}</p></footer>}
     </div>
   );
 }
 
-const inMs = (us: number) => `${(us / 1000).toFixed(us < 10_000 ? 2 : 0)} ms`;
-
-function Slow({ node }: { node: string }) {
-  type Entry = { time: number; us: number; words: Bytes[]; client: string };
-  const [entries, error] = useReply<Entry[]>("/api/node/slow", node);
-  return (
-    <List
-      error={error}
-      names={["Time", "Took", "Client", "Command"]}
-      rows={entries?.map((entry) => [
-        text.clock(entry.time),
-        inMs(entry.us),
-        entry.client,
-        <code>{entry.words.map(shownBytes).join(" ")}</code>,
-      ])}
-      empty="No command was slow."
-    />
-  );
+interface TabProps {
+  node: Node;
+  store: Store;
 }
 
-function Latency({ node }: { node: string }) {
-  type Command = { name: string; calls: number; us: number; p99_us: number };
-  const [commands, error] = useReply<Command[]>("/api/node/latency", node);
-  const total = commands?.reduce((sum, command) => sum + command.us, 0) ?? 0;
-  return (
-    <List
-      error={error}
-      names={["Since its start", "Calls", "Share of time", "Mean", "99 % under"]}
-      rows={commands
-        ?.sort((a, b) => b.us - a.us)
-        .map((command) => [
-          command.name,
-          text.count(command.calls),
-          `${Math.round((command.us * 100) / (total || 1))} %`,
-          inMs(command.us / (command.calls || 1)),
-          command.p99_us ? inMs(command.p99_us) : "–",
-        ])}
-      empty="No command has run."
-    />
-  );
-}
-
-function Clients({ node }: { node: string }) {
-  const [clients, error] = useReply<Record<string, string>[]>("/api/node/clients", node);
-  const columns = ["addr", "name", "user", "age", "idle", "cmd", "tot-mem"];
-  return (
-    <List
-      error={error}
-      names={["Address", "Name", "User", "Age, s", "Idle, s", "Last command", "Memory"]}
-      rows={clients?.map((client) =>
-        columns.map((column) =>
-          column === "tot-mem" ? text.bytes(Number(client[column] ?? 0)) : client[column],
-        ),
-      )}
-      empty="No client is connected."
-    />
-  );
-}
-
-function Settings({ node }: { node: string }) {
-  type Setting = { name: string; values: string[] };
-  type Reply = { nodes: string[]; settings: Setting[]; errors: string[] };
-  const [reply, error] = useReply<Reply>("/api/node/settings", node);
-  return (
-    <List
-      error={error || (reply?.errors.join("; ") ?? "")}
-      names={["Setting", ...(reply?.nodes ?? [])]}
-      rows={reply?.settings.map((setting) => [setting.name, ...setting.values])}
-      empty="All nodes of this group have the same settings."
-    />
-  );
-}
-
-// Words as a shell has them: "two words", 'one'.
-const wordsOf = (line: string) =>
-  [...line.matchAll(/"((?:[^"\\]|\\.)*)"|'([^']*)'|(\S+)/g)].map(
-    (found) => found[1]?.replace(/\\(.)/g, "$1") ?? found[2] ?? found[3]!,
-  );
-
-interface Doubt {
-  line: string;
-  why: string;
-}
-
-// To lose all keys, one types their number: a fixed word would become a reflex.
-function Confirm(props: { doubt: Doubt; keys: number | null; answer: (is: boolean) => void }) {
-  const [keys] = useState(props.keys ?? 0);
-  const [typed, setTyped] = useState("");
-  const isFlush = /^flush(all|db)$/i.test(wordsOf(props.doubt.line)[0] ?? "");
-  return (
-    <div class="theirs line" role="alert">
-      <span><code>{props.doubt.line}</code>: {props.doubt.why}</span>
-      {isFlush && (
-        <label>
-          {`Type ${keys}, the number of its keys `}
-          <input value={typed} onInput={(event) => setTyped(event.currentTarget.value)} />
-        </label>
-      )}
-      <button type="button" onClick={() => props.answer(false)}>Leave it</button>
-      <button
-        type="button"
-        disabled={isFlush && typed !== `${keys}`}
-        onClick={() => props.answer(true)}
-      >
-        Run it
-      </button>
-    </div>
-  );
-}
-
-function Console({ node, keys }: { node: string; keys: number | null }) {
-  const [writes, setWrites] = useState(false);
-  const [doubt, setDoubt] = useState<Doubt | null>(null);
-  const [lines, setLines] = useState<string[]>([]);
-  const [names, setNames] = useState<string[]>([]);
-  const input = useRef<HTMLInputElement>(null);
-  useEffect(() => {
-    post<string[]>("/api/node/commands", { node }).then(
-      (all) => setNames(all.map((name) => name.replace("|", " ").toUpperCase()).sort()),
-      (why: Error) => setLines([`No commands are proposed: ${why.message}`]),
-    );
-    input.current?.focus();
-  }, []);
-  const send = (line: string, allow: string) => {
-    const show = (reply: string) => setLines((last) => [...last.slice(-200), `> ${line}`, reply]);
-    setDoubt(null);
-    post<{ reply: string }>("/api/command", { node, words: wordsOf(line), allow }).then(
-      (told) => show(told.reply),
-      (why: Refusal) => {
-        const needs = (why.reply as { needs?: string } | null)?.needs;
-        if (needs === "all") return setDoubt({ line, why: why.message });
-        show(why.message + (needs ? " Allow changes first." : ""));
-      },
-    );
-  };
-  const run = (event: Event) => {
-    event.preventDefault();
-    if (input.current!.value.trim()) send(input.current!.value, writes ? "write" : "read");
-    input.current!.value = "";
-  };
-  const answer = (isWanted: boolean) => {
-    if (isWanted) send(doubt!.line, "all");
-    setDoubt(null);
-    input.current!.focus();
-  };
+function Charts({ node, store }: TabProps) {
+  const history = useHistory(store, node.address);
   return (
     <>
-      <pre class="console" tabIndex={0} aria-live="polite">{lines.join("\n")}</pre>
-      <form onSubmit={run}>
-        <input ref={input} class="command" aria-label="Command" list="commands" />
-        <datalist id="commands">{names.map((name) => <option key={name} value={name} />)}</datalist>
-      </form>
-      {doubt && <Confirm key={doubt.line} doubt={doubt} keys={keys} answer={answer} />}
-      <label class="line">
-        <input type="checkbox" checked={writes} onChange={() => setWrites(!writes)} /> Allow changes
-      </label>
+      <HistoryFailure history={history} />
+      <Tiles history={history} measures={ALL_MEASURES} />
     </>
   );
 }
 
-const PARTS = {
-  "Slow log": Slow,
-  Latency,
-  Clients,
-  Settings,
-  Console,
-};
+function Slow({ node }: TabProps) {
+  const [entries, error] = useReply<SlowEntry[]>("/api/node/slow", node);
+  const columns = [...SLOW_COLUMNS, { name: "Client", cell: (entry: SlowEntry) => entry.client }];
+  return <List error={error} columns={columns} rows={entries} empty="No command was slow" />;
+}
 
-export function Insight({ node }: { node: Node }) {
+function Latency({ node }: TabProps) {
+  type Command = { name: string; calls: number; us: number; p99_us: number };
+  const [commands, error] = useReply<Command[]>("/api/node/latency", node);
+  const total = commands?.reduce((sum, command) => sum + command.us, 0) || 1;
+  const share = ({ us }: Command) => (
+    <Share part={us} whole={total}>{text.percent((us * 100) / total)}</Share>
+  );
+  const columns: Column<Command>[] = [
+    { name: "Command", class: "mono", cell: (each) => each.name, order: (each) => each.name },
+    { name: "Share of time", class: "number", cell: share, order: (each) => each.us },
+    figure("Calls", (each) => each.calls, text.count),
+    figure("Mean", (each) => each.us / (each.calls || 1), text.micros),
+    figure("p99", (each) => each.p99_us || null, text.micros),
+  ];
+  const present = href(`/latency?node=${encodeURIComponent(node.address)}`);
+  return (
+    <List
+      error={error}
+      columns={columns}
+      rows={commands?.toSorted((a, b) => b.us - a.us)}
+      empty="No command has run"
+      note={<>These are totals since the node started. <a href={present}>See what runs now.</a></>}
+    />
+  );
+}
+
+function Clients({ node }: TabProps) {
+  type Client = Record<string, string>;
+  const [clients, error] = useReply<Client[]>("/api/node/clients", node);
+  const words = (name: string, field: string) => {
+    const of = (client: Client) => client[field] ?? "";
+    return { name, cell: of, order: of };
+  };
+  const number = (field: string) => (client: Client) => (client[field] ? +client[field] : null);
+  const seconds = (value: number | null) => (value === null ? "–" : text.span(value * 1000));
+  const columns: Column<Client>[] = [
+    words("Address", "addr"),
+    words("Name", "name"),
+    words("User", "user"),
+    words("Last command", "cmd"),
+    figure("Age", number("age"), seconds),
+    figure("Idle", number("idle"), seconds),
+    figure("Memory", number("tot-mem"), text.bytes),
+  ];
+  return <List error={error} columns={columns} rows={clients} empty="No client is connected" />;
+}
+
+function Settings({ node }: TabProps) {
+  type Setting = { name: string; values: string[] };
+  type Reply = { nodes: string[]; settings: Setting[]; errors: string[] };
+  const [reply, error] = useReply<Reply>("/api/node/settings", node);
+  const columns: Column<Setting>[] = [
+    { name: "Setting", class: "mono", cell: (setting) => setting.name },
+    ...(reply?.nodes ?? []).map((name, at) => ({
+      name,
+      class: "wrap",
+      cell: (setting: Setting) => setting.values[at],
+    })),
+  ];
+  return (
+    <List
+      error={error || (reply?.errors.join("; ") ?? "")}
+      columns={columns}
+      rows={reply?.settings}
+      empty="All nodes of this group have the same settings"
+    />
+  );
+}
+
+const TABS: { name: string; role: Role; Part: (props: TabProps) => JSX.Element }[] = [
+  { name: "Charts", role: "look", Part: Charts },
+  { name: "Slow log", role: "read", Part: Slow },
+  { name: "Latency", role: "look", Part: Latency },
+  { name: "Clients", role: "look", Part: Clients },
+  { name: "Settings", role: "look", Part: Settings },
+  {
+    name: "Console",
+    role: "edit",
+    Part: ({ node }) => <Console node={node.address} keys={node.keys} />,
+  },
+];
+
+export function Insight({ node, store }: TabProps) {
   const { user } = useContext(Session);
-  const [chosen, choose] = useState<keyof typeof PARTS | null>(null);
-  const needs = { "Slow log": "read", Console: "edit" } as const;
-  const Part = chosen && PARTS[chosen];
+  const [wanted, choose] = useState(TABS[0]);
+  // The history of a silent node is still known, but the node cannot be asked for anything else.
+  const chosen = node.state === "up" ? wanted : TABS[0];
+  const obstacleOf = (tab: (typeof TABS)[number]) => {
+    if (tab === TABS[0]) return undefined;
+    if (node.state !== "up") return "the node does not answer";
+    return may(user, tab.role) ? undefined : `needs the role ${tab.role}`;
+  };
   return (
     <>
       <div class="tabs">
-        {(Object.keys(PARTS) as (keyof typeof PARTS)[]).map((name) => {
-          const role = name in needs ? needs[name as keyof typeof needs] : "look";
-          return (
-            <button
-              key={name}
-              type="button"
-              aria-pressed={name === chosen}
-              disabled={!may(user, role)}
-              title={may(user, role) ? undefined : `needs the role ${role}`}
-              onClick={() => choose(name === chosen ? null : name)}
-            >
-              {name}
-            </button>
-          );
-        })}
+        {TABS.map((tab) => (
+          <button
+            key={tab.name}
+            type="button"
+            aria-pressed={tab === chosen}
+            disabled={obstacleOf(tab) !== undefined}
+            title={obstacleOf(tab)}
+            onClick={() => choose(tab)}
+          >
+            {tab.name}
+          </button>
+        ))}
+        {chosen === TABS[0] && <RangePicker />}
       </div>
-      {Part && <Part key={`${node.address} ${chosen}`} node={node.address} keys={node.keys} />}
+      <chosen.Part key={`${node.address} ${chosen.name}`} node={node} store={store} />
     </>
   );
 }

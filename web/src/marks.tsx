@@ -1,7 +1,9 @@
 // The shapes of nodes: each state has its own, so that it is told without colours.
 import type { Node } from "./store";
 
-export function stateOf(node: Node): string {
+type Look = Pick<Node, "role" | "state" | "loading" | "linked">;
+
+export function stateOf(node: Look): string {
   if (node.state === "down") return "down";
   if (node.state === "unreachable") return "unreachable from here";
   if (node.state === "waiting") return "not asked yet";
@@ -10,10 +12,17 @@ export function stateOf(node: Node): string {
   return "up";
 }
 
-function shapeOf(node: Node) {
+// The class that colours what belongs to a node.
+export function levelOf(node: Look): string {
+  if (node.state === "down") return "bad";
+  return node.state === "waiting" || stateOf(node) === "up" ? "" : "warn";
+}
+
+function shapeOf(node: Look) {
   if (node.state === "down") return <path class="bad" d="M3 3 13 13M13 3 3 13" />;
   if (node.state === "waiting") return <circle cx="8" cy="8" r="1" />;
   if (node.state === "unreachable") return <circle class="dashed" cx="8" cy="8" r="5.5" />;
+  if (node.role === "sentinel") return <path d="M8 2 14 8 8 14 2 8z" />;
   if (node.role === "primary")
     return node.loading ? (
       <>
@@ -21,7 +30,7 @@ function shapeOf(node: Node) {
         <path class="warn full" d="M8 3h5v10H8z" />
       </>
     ) : (
-      <rect class="full" x="2" y="2" width="12" height="12" />
+      <rect class="full" x="2.5" y="2.5" width="11" height="11" rx="1" />
     );
   const isCutOff = node.role === "replica" && !node.linked;
   return (
@@ -33,10 +42,26 @@ function shapeOf(node: Node) {
   );
 }
 
-export function Mark({ node }: { node: Node }) {
+export function Mark({ node }: { node: Look }) {
   return (
     <svg class="mark" viewBox="0 0 16 16" role="img" aria-label={`${node.role}, ${stateOf(node)}`}>
       {shapeOf(node)}
     </svg>
+  );
+}
+
+// Explains the shapes that these nodes have.
+export function Legend({ nodes }: { nodes: Node[] }) {
+  const nameOf = (node: Node) => (stateOf(node) === "up" ? node.role : stateOf(node));
+  const examples = new Map(nodes.map((node) => [nameOf(node), node]));
+  return (
+    <ul class="legend" aria-hidden="true">
+      {[...examples.keys()].sort().map((name) => (
+        <li key={name}>
+          <svg class="mark" viewBox="0 0 16 16">{shapeOf(examples.get(name)!)}</svg>
+          {name}
+        </li>
+      ))}
+    </ul>
   );
 }

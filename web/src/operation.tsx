@@ -3,6 +3,7 @@ import { createContext } from "preact";
 import { useContext, useEffect, useRef, useState } from "preact/hooks";
 import { Refusal, may, post } from "./api";
 import type { Role, User } from "./api";
+import { Loading, Share } from "./parts";
 import type { Job } from "./store";
 import * as text from "./text";
 
@@ -11,11 +12,20 @@ export interface Request {
   fields: object;
 }
 
-interface Plan {
+interface Load {
+  group: string;
+  before: number;
+  after: number;
+}
+
+export interface Plan {
   title: string;
   effects: string[];
   commands: string[];
   plan: string;
+  confirm?: { count: number; what: string };
+  measure?: string;
+  loads?: Load[];
 }
 
 // The user, and what opens the dialog.
@@ -25,12 +35,19 @@ export const Session = createContext<{ user: User | null; plan: (request: Reques
 });
 
 // A button that stays, locked, for users without the role.
-export function Action(props: { role: Role; label: string; run: () => void; disabled?: boolean }) {
+export function Action(props: {
+  role: Role;
+  label: string;
+  run: () => void;
+  disabled?: boolean;
+  class?: string;
+}) {
   const { user } = useContext(Session);
   const isAllowed = may(user, props.role);
   return (
     <button
       type="button"
+      class={props.class}
       disabled={!isAllowed || props.disabled}
       title={isAllowed ? undefined : `needs the role ${props.role}`}
       onClick={props.run}
@@ -40,42 +57,175 @@ export function Action(props: { role: Role; label: string; run: () => void; disa
   );
 }
 
+// What is shown in the place of a view, with the option or command that would fill it.
+export function Missing(props: { title: string; why: string; line: string }) {
+  return (
+    <section class="panel">
+      <div class="empty missing">
+        <strong>{props.title}</strong>
+        <p>{props.why}</p>
+        <code>{props.line}</code>
+      </div>
+    </section>
+  );
+}
+
+export interface Pending {
+  pending?: boolean;
+  percent?: number | null;
+}
+
+// The dashboard answers `pending` while a program is still at work, and the request is then
+// repeated. Resolves to null if `goOn` declines to wait any longer.
+export async function untilReady<T>(
+  ask: () => Promise<T & Pending>,
+  goOn: (pending: Pending) => boolean,
+): Promise<T | null> {
+  for (;;) {
+    const reply = await ask();
+    if (!reply.pending) return reply;
+    if (!goOn(reply)) return null;
+  }
+}
+
+// The load of a slot or a group. CPU time comes in microseconds per second.
+export function amount(measure: string, value: number): string {
+  if (measure === "memory") return text.bytes(value);
+  if (measure === "network") return `${text.bytes(Math.round(value))}/s`;
+  if (measure === "cpu" && value > 0 && value < 50) return "< 0.01 %";
+  if (measure === "cpu") return `${(value / 10_000).toFixed(value < 100_000 ? 2 : 1)} %`;
+  return measure === "slots" ? `${value}` : text.count(value);
+}
+
+// An estimate is shown as a range, so that nobody takes it for a promise.
+export function timeLeft(seconds: number | null): string {
+  if (seconds === null) return "";
+  if (seconds < 5) return "a few seconds left";
+  const [unit, name] = seconds < 90 ? [1, "s"] : seconds < 5400 ? [60, "min"] : [3600, "h"];
+  const [least, most] = [Math.floor((seconds * 0.8) / unit), Math.ceil((seconds * 1.25) / unit)];
+  return `${least}–${most} ${name} left`;
+}
+
+function Loads({ measure, loads }: { measure: string; loads: Load[] }) {
+  const most = Math.max(1, ...loads.flatMap((load) => [load.before, load.after]));
+  const cell = (value: number, style: string) => (
+    <td>
+      <Share part={value} whole={most} level={style}>{amount(measure, value)}</Share>
+    </td>
+  );
+  return (
+    <div class="scroll loads" tabIndex={0}>
+      <table aria-label={`Load by ${measure}`}>
+        <thead>
+          <tr>
+            <th scope="col">Group</th>
+            <th scope="col">Before</th>
+            <th scope="col">After</th>
+          </tr>
+        </thead>
+        <tbody>
+          {loads.map((load) => (
+            <tr key={load.group}>
+              <th scope="row">{load.group}</th>
+              {cell(load.before, "")}
+              {cell(load.after, load.after === load.before ? "" : "active")}
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </div>
+  );
+}
+
 export function PlanDialog({ request, close }: { request: Request; close: () => void }) {
   const dialog = useRef<HTMLDialogElement>(null);
   const [plan, setPlan] = useState<Plan | null>(null);
   const [error, setError] = useState("");
   const [isBusy, setBusy] = useState(false);
+  const [percent, setPercent] = useState<number | null>(null);
+  const [typed, setTyped] = useState("");
   // Enter must not begin a plan that has just come in the place of another.
   const refuse = (refusal: unknown) => {
     setBusy(false);
+    setTyped("");
     dialog.current?.querySelector("button")?.focus();
     setError(`${(refusal as Error).message}`);
     const reply = refusal instanceof Refusal ? (refusal.reply as Partial<Plan> | null) : null;
     if (reply?.plan) setPlan(reply as Plan);
   };
+  const send = (fields: object) =>
+    untilReady<Plan>(
+      () => post(request.path, { ...request.fields, ...fields }),
+      (pending) => {
+        setPercent(pending.percent ?? null);
+        return dialog.current?.open ?? false;
+      },
+    );
   useEffect(() => {
     dialog.current!.showModal();
-    post<Plan>(request.path, request.fields).then(setPlan, refuse);
+    send({}).then(setPlan, refuse);
   }, []);
+  const loss = plan?.confirm;
+  const confirm = /\d/.test(typed) ? Number(typed.replace(/[\s,]/g, "")) : NaN;
   const start = () => {
     setBusy(true);
     const done = () => dialog.current?.close(); // gives the focus back
-    void post(request.path, { ...request.fields, plan: plan!.plan }).then(done, refuse);
+    void send({ plan: plan!.plan, ...(loss && { confirm }) }).then(done, refuse);
   };
   return (
     <dialog ref={dialog} class="plan" aria-label="Operation" onClose={close}>
-      <h2>{plan?.title ?? "Looking at the servers."}</h2>
+      <h2>{plan?.title ?? (error ? "There is no plan" : "Looking at the servers.")}</h2>
       {error && <p role="alert">{error}</p>}
-      <ul>{plan?.effects.map((effect) => <li key={effect}>{effect}</li>)}</ul>
+      {!plan && !error && percent === null && <Loading />}
+      {!plan && !error && percent !== null && (
+        <progress max={100} value={percent} aria-label="Reading the backup" />
+      )}
+      {plan?.loads && <Loads measure={plan.measure!} loads={plan.loads} />}
+      {plan && <ul>{plan.effects.map((effect, i) => <li key={i}>{effect}</li>)}</ul>}
       {plan && <pre tabIndex={0}>{plan.commands.join("\n")}</pre>}
+      {loss && (
+        <label class="notice bad loss">
+          <span>
+            To confirm, type the number of {loss.what}: <strong>{loss.count}</strong>
+          </span>
+          <input
+            inputMode="numeric"
+            autocomplete="off"
+            value={typed}
+            onInput={(event) => setTyped(event.currentTarget.value)}
+          />
+        </label>
+      )}
       <form method="dialog">
         <button autofocus>Close</button>
         {plan && (
-          <button type="button" class="start" disabled={isBusy} onClick={start}>Start</button>
+          <button
+            type="button"
+            class={loss ? "start danger" : "start"}
+            disabled={isBusy || (loss && confirm !== loss.count)}
+            onClick={start}
+          >
+            Start
+          </button>
         )}
       </form>
     </dialog>
   );
+}
+
+// What a job leaves behind if it is cancelled, and the button that does so.
+function cancellation(job: Job): [string, string] {
+  if (job.kind === "restore")
+    return ["The keys that have been written stay in the target.", "Cancel the restore"];
+  if (job.kind === "apply" || job.kind === "restart")
+    return [
+      "The steps that were taken stay in effect, and the servers finish the present one.",
+      "Cancel the rollout",
+    ];
+  return [
+    "Slots that have moved stay there, all others where they are. Nothing is lost.",
+    "Cancel the move",
+  ];
 }
 
 const LABELS = { pause: "Pause", continue: "Continue", cancel: "Cancel", undo: "Undo" };
@@ -103,6 +253,7 @@ export function Jobs({ jobs }: { jobs: Job[] }) {
           <span>
             {job.title}: {job.state}. {job.text} <small>by {job.user}</small>
           </span>
+          {job.seconds_left !== null && <small aria-live="off">{timeLeft(job.seconds_left)}</small>}
           {job.percent !== null && job.ended === 0 && (
             <progress max={100} value={job.percent} aria-label={`${job.percent} %`} />
           )}
@@ -116,8 +267,8 @@ export function Jobs({ jobs }: { jobs: Job[] }) {
           ))}
           {asked === job.number && job.actions.includes("cancel") && (
             <p role="alert">
-              Slots that have moved stay there, all others where they are. Nothing is lost.{" "}
-              <Action role="operate" label="Cancel the move" run={() => act(job, "cancel")} />
+              {cancellation(job)[0]}{" "}
+              <Action role="operate" label={cancellation(job)[1]} run={() => act(job, "cancel")} />
             </p>
           )}
         </li>

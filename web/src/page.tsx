@@ -1,215 +1,175 @@
-// The page: the headline and the latest event above one of three views, and the keyboard.
+// The frame of the page: the bar at the top, and the headline above the current view.
 import { render } from "preact";
+import type { RefObject } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { get } from "./api";
 import type { User } from "./api";
-import { Data } from "./data";
+import { KeysDialog, useKeys } from "./keyboard";
 import { Jobs, PlanDialog, Session } from "./operation";
 import type { Request } from "./operation";
+import { Empty, Loading, byName } from "./parts";
+import { usePoll } from "./poll";
+import { currentPath, go, href, nodeLink, useRoute } from "./route";
 import { Troubles } from "./servers";
-import { Slots } from "./slots";
 import { empty, listen } from "./store";
 import type { Store } from "./store";
 import * as text from "./text";
-import { nodeLink } from "./topology";
-import { Activity, Nodes, Overview } from "./views";
+import { findView, offeredViews } from "./views";
 
-const VIEWS = [
-  { name: "Overview", path: "/", key: "o" },
-  { name: "Nodes", path: "/nodes", key: "n" },
-  { name: "Slots", path: "/slots", key: "s" }, // of a cluster
-  { name: "Data", path: "/data", key: "d" },
-  { name: "Activity", path: "/activity", key: "a" },
-];
 const AGE_MS = 5000; // so often the ages on the page advance, even if nothing else changes
-const KEYS = [
-  ["/", "search a node"],
-  ...VIEWS.map((view) => [`g ${view.key}`, view.name]),
-  ["?", "these keys"],
-  ["Esc", "leave the search, or these keys"],
-];
+const USER_MS = 600_000; // so often the role of the user is read again
 
-function pathOf(): string {
-  return location.pathname;
+// A banyan tree: a crown, a trunk and two aerial roots.
+const LOGO =
+  "M5 12a3.5 3.5 0 0 1 1-7 7.5 7.5 0 0 1 12 0 3.5 3.5 0 0 1 1 7z" +
+  "M11 12v6l-2 4h6l-2-4v-6zM5.5 12v10M18.5 12v10M2 22h20";
+const TAB_COLOURS: Record<string, string> = { warn: "#d98e00", bad: "#d8232f" };
+const SIGNS: Record<string, string> = {
+  fine: "M12 2a10 10 0 1 0 0 20 10 10 0 0 0 0-20zM7.5 12.5l3 3 6-7",
+  warn: "M12 3 22.5 21h-21zM12 10v5M12 18v.01",
+  bad: "M8 2h8l6 6v8l-6 6H8l-6-6V8zM8.5 8.5l7 7M15.5 8.5l-7 7",
+};
+
+// The title and the icon of the browser's tab show the state while the operator works elsewhere.
+// A hidden page receives no events, so it shows none rather than one that may be outdated.
+function useTab({ summary, lostSince }: Store): void {
+  useEffect(() => {
+    const show = () => {
+      const known = document.hidden || lostSince ? null : summary;
+      const colour = TAB_COLOURS[known?.level ?? ""] ?? "#7a8699";
+      const icon =
+        `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 24 24" fill="${colour}" ` +
+        `stroke="${colour}" stroke-width="1.5"><path d="${LOGO}"/></svg>`;
+      document.title = known ? `${known.headline} – Banyan` : "Banyan";
+      const link = document.querySelector("link[rel=icon]");
+      link?.setAttribute("href", `data:image/svg+xml,${encodeURIComponent(icon)}`);
+    };
+    show();
+    document.addEventListener("visibilitychange", show);
+    return () => document.removeEventListener("visibilitychange", show);
+  }, [summary?.headline, summary?.level, lostSince]);
 }
 
-// Links of this page change the view without a request.
-function useRoute(): [string, (path: string) => void] {
-  const [path, setPath] = useState(pathOf());
-  const go = (to: string) => {
-    if (to !== pathOf()) history.pushState(null, "", to);
-    setPath(to);
+interface SearchProps {
+  store: Store;
+  input: RefObject<HTMLInputElement>;
+  filter: string;
+  setFilter: (filter: string) => void;
+}
+
+function Search({ store, input, filter, setFilter }: SearchProps) {
+  const jump = (event: Event) => {
+    event.preventDefault();
+    const wanted = input.current!.value;
+    const found = [...store.nodes.keys()].sort(byName).find((each) => each.includes(wanted));
+    if (!found) return;
+    go(nodeLink(found));
+    setFilter("");
+    input.current!.blur();
   };
-  useEffect(() => {
-    const onClick = (event: MouseEvent) => {
-      const link = (event.target as Element).closest("a");
-      if (!link || event.button !== 0 || event.ctrlKey || event.metaKey || event.shiftKey) return;
-      event.preventDefault();
-      go(link.pathname);
-    };
-    const onBack = () => setPath(pathOf());
-    addEventListener("click", onClick);
-    addEventListener("popstate", onBack);
-    return () => {
-      removeEventListener("click", onClick);
-      removeEventListener("popstate", onBack);
-    };
-  }, []);
-  return [path, go];
+  return (
+    <form role="search" onSubmit={jump}>
+      <input
+        ref={input}
+        type="search"
+        aria-label="Search a node"
+        placeholder="Search nodes"
+        value={filter}
+        onInput={(event) => {
+          setFilter(event.currentTarget.value);
+          if (currentPath() !== "/nodes") go(href("/nodes"));
+        }}
+        onKeyDown={(event) => event.key === "Escape" && event.currentTarget.blur()}
+      />
+      {!filter && <kbd aria-hidden="true">/</kbd>}
+    </form>
+  );
 }
 
-const KEYS_OFF = "keys-off"; // in the browser's storage: speech and other tools send single keys
-
-function useKeys(go: (path: string) => void, search: () => void, help: () => void): void {
-  useEffect(() => {
-    let isAfterG = false;
-    const onKey = (event: KeyboardEvent) => {
-      if (event.ctrlKey || event.metaKey || event.altKey || localStorage[KEYS_OFF]) return;
-      // A dialog that has just closed keeps the focus until the next frame.
-      const target = event.target as Element;
-      const isField = target.matches("input, textarea, select");
-      if (isField && !target.closest("dialog:not([open])")) return;
-      const view = VIEWS.find((each) => isAfterG && each.key === event.key);
-      isAfterG = event.key === "g";
-      if (view) return go(view.path);
-      if (event.key !== "/" && event.key !== "?") return;
-      event.preventDefault();
-      if (event.key === "/") search();
-      else help();
-    };
-    addEventListener("keydown", onKey);
-    return () => removeEventListener("keydown", onKey);
-  }, []);
+function Headline({ store: { summary, activity, lostSince } }: { store: Store }) {
+  const latest = activity.at(-1);
+  const level = lostSince ? "" : (summary?.level ?? "");
+  return (
+    <>
+      <div class="headline">
+        <h1 class={level}>
+          {level && <svg viewBox="0 0 24 24" aria-hidden="true"><path d={SIGNS[level]} /></svg>}
+          {summary?.headline ?? "…"}
+        </h1>
+        {latest && (
+          <a href={href("/activity")} title={latest.text}>
+            {`${text.clock(latest.time)} ${latest.text}`}
+          </a>
+        )}
+      </div>
+      {lostSince > 0 && (
+        <p role="alert">
+          The dashboard has not answered since {text.clock(lostSince)}.{" "}
+          {summary && "These are its last values. "}The page keeps trying to reconnect.
+        </p>
+      )}
+    </>
+  );
 }
 
-// The address in "/nodes/ADDRESS"; a person may have typed it.
-function chosenNode(path: string): string {
-  const text = path.slice("/nodes/".length);
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return text;
-  }
-}
-
-// Those that a key must name: with slots, it needs none.
-const groupsOf = (store: Store) =>
-  store.summary!.slots > 0 || store.summary!.groups.length < 2
-    ? []
-    : store.summary!.groups.map((group) => group.name);
-
-function View({ store, path, filter }: { store: Store; path: string; filter: string }) {
-  if (!store.summary) return <p class="stale">Waiting for the dashboard.</p>;
-  if (path === "/activity")
-    return (
-      <>
-        <Jobs jobs={store.jobs} />
-        <Activity entries={store.activity} />
-      </>
-    );
-  if (path === "/data") return <Data groups={groupsOf(store)} />;
-  if (path === "/slots") return <Slots store={store} />;
-  if (!path.startsWith("/nodes")) return <Overview store={store} />;
-  return <Nodes store={store} filter={filter} chosen={chosenNode(path)} />;
+function Content({ store, path, filter }: { store: Store; path: string; filter: string }) {
+  const { view, rest } = findView(path);
+  if (!store.summary) return <Loading />;
+  return (
+    <>
+      <Troubles store={store} />
+      {path !== "/activity" && <Jobs jobs={store.jobs.filter((job) => job.ended === 0)} />}
+      {view && <view.Show store={store} rest={rest} filter={path === "/nodes" ? filter : ""} />}
+      {!view && <Empty title="There is no such view" />}
+    </>
+  );
 }
 
 function Page() {
   const [store, setStore] = useState(empty);
   const [filter, setFilter] = useState("");
-  const [path, go] = useRoute();
-  const [user, setUser] = useState<User | null>(null);
   const [request, setRequest] = useState<Request | null>(null);
+  const path = useRoute();
+  const askUser = () => get<User>("/api/user");
+  const user = usePoll("user", askUser, (reply) => (reply ? USER_MS : AGE_MS)).reply;
   const input = useRef<HTMLInputElement>(null);
   const help = useRef<HTMLDialogElement>(null);
+  const views = offeredViews(store);
   useEffect(() => {
     listen(setStore);
-    void get<User>("/api/user").then(setUser);
     setInterval(() => setStore((last) => ({ ...last })), AGE_MS);
   }, []);
-  useKeys(go, () => input.current?.focus(), () => help.current?.showModal());
-
-  const jump = (event: Event) => {
-    event.preventDefault();
-    const wanted = input.current!.value;
-    const found = [...store.nodes.keys()].sort().find((address) => address.includes(wanted));
-    if (found) go(nodeLink(found));
-    setFilter("");
-    input.current?.blur();
-  };
-  const latest = store.activity.at(-1);
-  const hasSlots = (store.summary?.slots ?? 0) > 0;
-  const isCurrent = (to: string) => (to === "/" ? path === "/" : path.startsWith(to));
+  useKeys(views, () => input.current?.focus(), () => help.current?.showModal());
+  useTab(store);
   return (
     <Session.Provider value={{ user, plan: setRequest }}>
       <header>
-        <strong>Banyan</strong>
+        <strong class="brand">
+          <svg viewBox="0 0 24 24" aria-hidden="true"><path d={LOGO} /></svg>
+          Banyan
+        </strong>
         <nav>
-          {VIEWS.filter((view) => view.path !== "/slots" || hasSlots).map((view) => (
+          {views.map((view) => (
             <a
               key={view.path}
-              href={view.path}
-              aria-current={isCurrent(view.path) ? "page" : undefined}
+              href={href(view.path)}
+              aria-current={view === findView(path).view ? "page" : undefined}
             >
               {view.name}
             </a>
           ))}
         </nav>
-        <form role="search" onSubmit={jump}>
-          <input
-            ref={input}
-            type="search"
-            aria-label="Search a node"
-            placeholder="Search: /"
-            value={filter}
-            onInput={(event) => {
-              setFilter(event.currentTarget.value);
-              if (!path.startsWith("/nodes")) go("/nodes");
-            }}
-            onKeyDown={(event) => event.key === "Escape" && event.currentTarget.blur()}
-          />
-        </form>
+        <Search store={store} input={input} filter={filter} setFilter={setFilter} />
         <button type="button" class="link" onClick={() => help.current?.showModal()}>
           Keyboard
         </button>
-        {user && <span class="user" title={`role: ${user.role}`}>{user.name}</span>}
+        {user && <span class="user">{user.name} <span class="tag">{user.role}</span></span>}
       </header>
       <main class={store.lostSince ? "stale" : ""}>
-        <div class="headline">
-          <h1 class={store.summary?.level}>{store.summary?.headline ?? "…"}</h1>
-          {latest && <a href="/activity">{`${text.clock(latest.time)} ${latest.text}`}</a>}
-        </div>
-        {store.lostSince > 0 && (
-          <p role="alert">
-            The dashboard has not answered since {text.clock(store.lostSince)}; these are its last
-            values.
-          </p>
-        )}
-        {store.summary && <Troubles store={store} />}
-        {path !== "/activity" && <Jobs jobs={store.jobs.filter((job) => job.ended === 0)} />}
-        <View store={store} path={path} filter={filter} />
+        <Headline store={store} />
+        <Content store={store} path={path} filter={filter} />
       </main>
-      <dialog ref={help} aria-label="Keys">
-        <dl>
-          {KEYS.map(([key, meaning]) => (
-            <div key={key}>
-              <dt><kbd>{key}</kbd></dt>
-              <dd>{meaning}</dd>
-            </div>
-          ))}
-        </dl>
-        <label>
-          <input
-            type="checkbox"
-            defaultChecked={!localStorage[KEYS_OFF]}
-            onChange={(event) => {
-              if (event.currentTarget.checked) localStorage.removeItem(KEYS_OFF);
-              else localStorage[KEYS_OFF] = "1";
-            }}
-          />{" "}
-          These keys work
-        </label>
-        <form method="dialog"><button>Close</button></form>
-      </dialog>
+      <KeysDialog views={views} dialog={help} />
       {request && <PlanDialog request={request} close={() => setRequest(null)} />}
     </Session.Provider>
   );

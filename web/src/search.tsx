@@ -1,8 +1,8 @@
 // Keys whose names match a pattern, as they are found.
-import { useEffect, useState } from "preact/hooks";
+import { useContext, useEffect, useState } from "preact/hooks";
 import { download, post, Refusal } from "./api";
-import * as text from "./text";
-import { shownBytes } from "./text";
+import { Browser, KeyRows, KeyTable, keysText } from "./key_list";
+import { Empty } from "./parts";
 import type { Bytes } from "./text";
 
 interface Found {
@@ -14,10 +14,11 @@ interface Found {
 
 const INTERVAL_MS = 500;
 
-// Without a sign of a pattern, a part of the name will do.
+// Words without a wildcard are searched as a part of the name.
 const patternOf = (words: string) => (/[*?[\\]/.test(words) ? words : `*${words}*`);
 
-export function Search({ words, open }: { words: string; open: (key: Bytes) => void }) {
+export function Search({ words, close }: { words: string; close: () => void }) {
+  const { db } = useContext(Browser);
   const pattern = patternOf(words);
   const [search, setSearch] = useState(0);
   const [found, setFound] = useState<Found | null>(null);
@@ -29,7 +30,7 @@ export function Search({ words, open }: { words: string; open: (key: Bytes) => v
     }, fail);
   const stop = () => void post("/api/data/stop", { search }).then(look, fail);
   useEffect(() => {
-    post<{ search: number }>("/api/data/search", { pattern }).then(
+    post<{ search: number }>("/api/data/search", { db, pattern }).then(
       (begun) => setSearch(begun.search),
       fail,
     );
@@ -44,24 +45,27 @@ export function Search({ words, open }: { words: string; open: (key: Bytes) => v
   const save = () => void download("/api/export/found", { search }, "keys.csv").catch(fail);
   const names = found?.names ?? [];
   const share = found && found.percent < 100 ? `, ${found.percent} % searched` : "";
-  const keys = names.length === 1 ? "key" : "keys";
+  const isOver = found?.is_running === false;
   return (
-    <section aria-label="Found">
-      <p role="status">
-        {`${text.count(names.length)} ${keys} like ${pattern}${share}`}{" "}
-        {found?.is_running && <button type="button" onClick={stop}>Stop</button>}
-        {found?.is_running === false && <button type="button" onClick={save}>Export</button>}
-      </p>
+    <section class="panel" aria-label="Found">
+      <header>
+        <h2>Search</h2>
+        <span class="hint" role="status">
+          {`${keysText(names.length)} like ${pattern}${share}`}
+        </span>
+        <div class="toolbar push">
+          {found?.is_running && <button type="button" onClick={stop}>Stop</button>}
+          {isOver && names.length > 0 && <button type="button" onClick={save}>Export</button>}
+          <button type="button" onClick={close}>Show all keys</button>
+        </div>
+      </header>
       {(error || found?.error) && <p role="alert">{error?.message || found?.error}</p>}
-      <ul>
-        {names.map((name) => (
-          <li key={shownBytes(name)}>
-            <button type="button" class="link" onClick={() => open(name)}>
-              {shownBytes(name) || "(empty name)"}
-            </button>
-          </li>
-        ))}
-      </ul>
+      {names.length > 0 && <KeyTable kind="Type"><KeyRows names={names} /></KeyTable>}
+      {names.length === 0 && !error && (
+        <Empty title={isOver ? "No key was found" : "Searching"}>
+          Enter a part of a name, or a pattern such as <code>session:*</code>.
+        </Empty>
+      )}
     </section>
   );
 }

@@ -1,23 +1,15 @@
-// Proxies, the store, and servers that join: what the dashboard tells on request only.
-import { useContext, useEffect, useState } from "preact/hooks";
-import { get, post } from "./api";
+// Problems of the dashboard's own store, and the controls that add servers.
+import { useContext, useState } from "preact/hooks";
+import { get } from "./api";
 import type { Role } from "./api";
 import { Action, Session } from "./operation";
+import { usePoll } from "./poll";
 import type { Store } from "./store";
 
 const INTERVAL_MS = 2000;
 
-// The last answer; the page as a whole says when the dashboard is silent.
-function usePoll<T>(path: string): T | null {
-  const [reply, setReply] = useState<T | null>(null);
-  useEffect(() => {
-    const ask = () => void (path && !document.hidden && get<T>(path).then(setReply, () => {}));
-    ask();
-    const timer = setInterval(ask, INTERVAL_MS);
-    return () => clearInterval(timer);
-  }, [path]);
-  return reply;
-}
+// Failures are not shown, because the page as a whole says when the dashboard is silent.
+const useReply = <T,>(path: string) => usePoll(path, () => get<T>(path), () => INTERVAL_MS).reply;
 
 export const hasMap = (store: Store) =>
   store.summary!.kind !== "cluster" && store.summary!.slots > 0;
@@ -39,20 +31,20 @@ export function Field({ role, name, example, label, run }: FieldProps) {
     run(text.trim())?.then(() => setText(""), (why: Error) => setError(why.message));
   };
   return (
-    <div class="line">
+    <div class="toolbar">
       <label>
         {name}{" "}
         <input value={text} placeholder={example} onInput={(e) => setText(e.currentTarget.value)} />
       </label>
       <Action role={role} label={label} run={act} disabled={text.trim() === ""} />
-      {error && <span role="alert">{error}</span>}
+      {error && <span class="notice bad" role="alert">{error}</span>}
     </div>
   );
 }
 
 export function Troubles({ store }: { store: Store }) {
-  const kept = usePoll<{ leads: boolean; trouble: string }>("/api/store");
-  const map = usePoll<{ trouble: string }>(hasMap(store) ? "/api/slots/map" : "");
+  const kept = useReply<{ leads: boolean; trouble: string }>("/api/store");
+  const map = useReply<{ trouble: string }>(hasMap(store) ? "/api/slots/map" : "");
   const effect = kept?.leads
     ? "The store has a problem:"
     : "Operations are refused; clients notice nothing.";
@@ -65,39 +57,6 @@ export function Troubles({ store }: { store: Store }) {
     <ul class="problems" aria-live="polite" aria-label="Problems of the dashboard">
       {texts.map((text) => <li key={text} class="warn">{text}</li>)}
     </ul>
-  );
-}
-
-export function Proxies() {
-  const proxies = usePoll<{ running: string[]; silent: string[] }>("/api/proxies");
-  if (!proxies) return null;
-  const all = [...proxies.running, ...proxies.silent].sort();
-  return (
-    <section aria-label="Proxies">
-      {all.length > 0 && (
-        <p>
-          Proxies:{" "}
-          {all.map((address) => (
-            <span key={address} class="place">
-              {proxies.silent.includes(address) ? <strong>{address} is silent</strong> : address}
-            </span>
-          ))}
-        </p>
-      )}
-      <details>
-        <summary>Proxies that clients may look for</summary>
-        {(["add", "remove"] as const).map((verb) => (
-          <Field
-            key={verb}
-            role="operate"
-            name={`Proxy to ${verb}`}
-            example="10.0.0.5:6380"
-            label={verb === "add" ? "Add the proxy" : "Remove the proxy"}
-            run={(proxy) => post(`/api/proxies/${verb}`, { proxy })}
-          />
-        ))}
-      </details>
-    </section>
   );
 }
 
@@ -115,7 +74,7 @@ export function Servers({ store }: { store: Store }) {
           run={(node) => plan({ path: "/api/nodes/add", fields: { node } })}
         />
       )}
-      <p><Action role="operate" label="Back up" run={backUp} /></p>
+      <Action role="operate" label="Back up" run={backUp} />
     </>
   );
 }

@@ -1,6 +1,20 @@
 // What the server has told: the whole once, then its changes.
+import { href } from "./route";
 
-export interface Node {
+// What is measured for each node and for all of them together. An unknown figure is null.
+export interface Figures {
+  requests_per_s: number | null;
+  p99_us: number | null;
+  hit_percent: number | null;
+  evictions_per_s: number | null;
+  memory_bytes: number | null;
+  keys: number | null;
+  clients: number | null;
+  cpu_percent: number | null;
+  lag_ms: number | null;
+}
+
+export interface Node extends Figures {
   address: string;
   role: "primary" | "replica" | "sentinel" | "unknown";
   state: "waiting" | "up" | "unreachable" | "down";
@@ -10,14 +24,22 @@ export interface Node {
   linked: boolean;
   loading: boolean;
   behind_bytes: number | null;
-  memory_bytes: number | null;
   memory_max_bytes: number | null;
-  requests_per_s: number | null;
-  clients: number | null;
-  keys: number | null;
   version: string;
   zone: string;
   started: number | null;
+  voter: boolean;
+  promotable: boolean;
+  site: string;
+  sites: { name: string; state: string; lag_ms: number | null }[];
+  relays: { address: string; lag_ms: number | null }[];
+}
+
+export interface Proxy {
+  address: string;
+  state: "waiting" | "up" | "draining" | "down";
+  clients: number | null;
+  requests_per_s: number | null;
 }
 
 export interface Group {
@@ -36,26 +58,32 @@ export interface Problem {
   since: number;
 }
 
-interface Summary {
+export interface Summary {
   kind: string;
   slots: number; // by which keys are spread; 0: they are not
   level: string;
   headline: string;
   problems: Problem[];
-  totals: {
-    requests_per_s: number | null;
-    clients: number | null;
-    memory_bytes: number | null;
-    memory_max_bytes: number;
-    keys: number | null;
-  };
+  totals: Figures & { memory_max_bytes: number };
   groups: Group[];
+  proxies: Proxy[];
+  alerts: { receiver: string; error: string }[];
 }
 
 export interface Entry {
   number: number;
   time: number;
   text: string;
+}
+
+// The slots that a job moves from one primary to another.
+export interface Route {
+  from: string;
+  to: string;
+  slots: [number, number][];
+  phase: string;
+  percent: number;
+  bytes_sent: number;
 }
 
 export interface Job {
@@ -68,6 +96,9 @@ export interface Job {
   text: string;
   percent: number | null;
   actions: ("pause" | "continue" | "cancel" | "undo")[];
+  kind: "slots" | "promotion" | "chore" | "restore" | "apply" | "restart";
+  seconds_left: number | null;
+  routes: Route[];
 }
 
 export interface Store {
@@ -109,7 +140,7 @@ export function listen(update: (change: (store: Store) => Store) => void): void 
     source?.close();
     source = null;
     if (document.hidden) return;
-    source = new EventSource("/api/events");
+    source = new EventSource(href("/api/events"));
     on<Told>("whole", (store, told) => merge(store, told, true));
     on<Told>("change", (store, told) => merge(store, told, false));
     on<Entry[]>("history", (store, activity) => ({ ...store, activity }));

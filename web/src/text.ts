@@ -25,6 +25,32 @@ export function count(value: number | null): string {
   return value === null ? UNKNOWN : scaled(value, 1000, ["", "k", "M", "G"]);
 }
 
+// Three digits at most, without zeros at the end.
+const rounded = (value: number) => `${value >= 100 ? Math.round(value) : +value.toPrecision(3)}`;
+
+export function rate(value: number | null): string {
+  if (value === null) return UNKNOWN;
+  return `${value < 10 ? +value.toFixed(1) : count(value)}/s`;
+}
+
+export function percent(value: number | null): string {
+  return value === null ? UNKNOWN : `${+value.toFixed(1)} %`;
+}
+
+export function millis(ms: number | null): string {
+  if (ms === null) return UNKNOWN;
+  if (ms >= 1_000_000) return span(ms);
+  return ms < 1000 ? `${rounded(ms)} ms` : `${rounded(ms / 1000)} s`;
+}
+
+export function micros(us: number | null): string {
+  if (us === null) return UNKNOWN;
+  return us < 1000 ? `${rounded(us)} µs` : millis(us / 1000);
+}
+
+export const plural = (amount: number, one: string, many = `${one}s`) =>
+  `${amount} ${amount === 1 ? one : many}`;
+
 export function memory(used: number | null, limit: number | null): string {
   return limit ? `${bytes(used)} of ${bytes(limit)}` : bytes(used);
 }

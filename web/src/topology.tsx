@@ -1,116 +1,122 @@
-// The nodes by group. Places never move: a node keeps its own when its role changes.
-import { Mark, stateOf } from "./marks";
+// The picture of a deployment, from the top: clients, proxies, groups, and what watches or follows
+// the groups. The number of nodes decides how much is shown of each.
+import type { ComponentChildren } from "preact";
+import { useEffect, useState } from "preact/hooks";
+import { Cards } from "./cards";
+import { Marks, Rows } from "./dense";
+import { Legend, Mark, levelOf, stateOf } from "./marks";
+import { Empty, Panel, byName } from "./parts";
+import { followersOf, isFresh } from "./places";
+import type { Follower, Grid } from "./places";
+import { Proxies, ProxyList } from "./proxies";
+import { nodeLink } from "./route";
 import type { Group, Node, Store } from "./store";
 import * as text from "./text";
 
-const MACHINES_MAX = 8; // with a column each
-const GROUPS_MAX = 40; // with a row each; more of them are marks alone
-const TRACE_MS = 600_000; // for so long a change stays marked
+const CARDS_MAX = 12; // nodes
+const ROWS_MAX = { nodes: 120, groups: 40 };
+const TRACES_MAX = 3;
+const NARROW = matchMedia("(max-width: 700px)");
 
-export const nodeLink = (address: string) => `/nodes/${encodeURIComponent(address)}`;
-const machineOf = (address: string) => address.slice(0, address.lastIndexOf(":"));
-const isFresh = (group: Group) => Date.now() - group.changed < TRACE_MS;
+const PICTURES = { cards: Cards, rows: Rows, marks: Marks };
+export type Density = keyof typeof PICTURES;
 
-function traceOf(group: Group): string {
-  if (!isFresh(group)) return "";
-  const silent = group.silent_ms ? `, silent for ${(group.silent_ms / 1000).toFixed(1)} s` : "";
-  return `${text.clock(group.changed)} in the place of ${group.former}${silent}`;
+export function useDensity({ rows }: Grid): Density {
+  const [isNarrow, setNarrow] = useState(NARROW.matches);
+  useEffect(() => {
+    const onChange = () => setNarrow(NARROW.matches);
+    NARROW.addEventListener("change", onChange);
+    return () => NARROW.removeEventListener("change", onChange);
+  }, []);
+  const nodes = rows.flatMap((row) => row.nodes).length;
+  if (nodes > ROWS_MAX.nodes || rows.length > ROWS_MAX.groups) return "marks";
+  return nodes > CARDS_MAX || isNarrow ? "rows" : "cards";
 }
 
-function Place({ node, label }: { node: Node; label: string }) {
+// A failover is over before anybody sees it, so it is described for some minutes afterwards.
+function Traces({ groups }: { groups: Group[] }) {
+  const all = groups.filter(isFresh).sort((a, b) => b.changed - a.changed);
+  if (all.length === 0) return null;
+  const silence = (ms: number) => (ms ? `, which was silent for ${(ms / 1000).toFixed(1)} s` : "");
   return (
-    <a class="place" href={nodeLink(node.address)} title={node.address}>
-      <Mark node={node} /> {label}
-    </a>
-  );
-}
-
-// So many groups that only their marks have a place: what is wrong stands out.
-function Marks({ store }: { store: Store }) {
-  return (
-    <ul class="marks" aria-label="Groups">
-      {store.summary!.groups.map((group) => (
-        <li key={group.name} class={isFresh(group) ? "trace" : ""} title={traceOf(group)}>
-          <span>{group.name.replace("Group ", "")}</span>
-          {group.nodes.map((address) => {
-            const node = store.nodes.get(address);
-            const label = node && `${address}, ${node.role}, ${stateOf(node)}`;
-            return (
-              node && (
-                <a key={address} href={nodeLink(address)} title={label} aria-label={label}>
-                  <Mark node={node} />
-                </a>
-              )
-            );
-          })}
+    <ul class="traces" aria-label="New primaries">
+      {all.slice(0, TRACES_MAX).map(({ name, changed, primary, former, silent_ms }) => (
+        <li key={name}>
+          <time>{text.clock(changed)}</time>
+          {`${name}: ${primary} took over from ${former}${silence(silent_ms)}.`}
         </li>
       ))}
+      {all.length > TRACES_MAX && (
+        <li>The primary also changed in {text.plural(all.length - TRACES_MAX, "other group")}.</li>
+      )}
     </ul>
   );
 }
 
-// A row for each group, a column for each zone or machine: one sees what its loss would take.
-export function Topology({ store }: { store: Store }) {
-  const groups = store.summary!.groups;
-  if (groups.length > GROUPS_MAX) return <Marks store={store} />;
-  const all = groups.flatMap((group) => group.nodes);
-  const zoneOf = (address: string) => store.nodes.get(address)?.zone ?? "";
-  const hasZones = new Set(all.map(zoneOf).filter(Boolean)).size > 1;
-  const columnOf = (address: string) =>
-    hasZones ? `zone ${zoneOf(address) || "unknown"}` : machineOf(address);
-  const machines = [...new Set(all.map(columnOf))].sort();
-  const isByMachine = machines.length > 1 && machines.length <= MACHINES_MAX;
-  const width = Math.max(1, ...groups.map((group) => group.nodes.length));
-  const columns = isByMachine ? machines : Array.from({ length: width }, (_, i) => `${i + 1}`);
-  const placesOf = (group: Group, column: number) =>
-    isByMachine
-      ? group.nodes.filter((address) => columnOf(address) === columns[column])
-      : group.nodes.slice(column, column + 1);
-  const hasSlots = groups.some((group) => group.slots.length > 0);
-  const hasTrace = groups.some(isFresh);
+function Tier({ name, children }: { name: string; children: ComponentChildren[] }) {
+  if (children.length === 0) return null;
   return (
-    <div class="scroll">
-      <table class="topology">
-        <thead>
-          <tr>
-            <th scope="col">Group</th>
-            {columns.map((name) => (
-              <th scope="col" key={name}>{isByMachine ? name : `Node ${name}`}</th>
-            ))}
-            {hasSlots && <th scope="col">Slots</th>}
-            {hasTrace && <th scope="col">New primary</th>}
-          </tr>
-        </thead>
-        <tbody>
-          {groups.map((group) => (
-            <tr key={group.name}>
-              <th scope="row">{group.name}</th>
-              {columns.map((name, column) => (
-                <td key={name}>
-                  {placesOf(group, column).map((address) => {
-                    const node = store.nodes.get(address);
-                    const port = address.slice(address.lastIndexOf(":"));
-                    const label = isByMachine && !hasZones ? port : address;
-                    return node && <Place key={address} node={node} label={label} />;
-                  })}
-                </td>
-              ))}
-              {hasSlots && <td>{text.slots(group.slots)}</td>}
-              {hasTrace && <td class="trace">{traceOf(group)}</td>}
-            </tr>
-          ))}
-        </tbody>
-      </table>
+    <div class="tier aside">
+      <h3>{name}</h3>
+      <ul aria-label={name}>{children}</ul>
     </div>
   );
 }
 
-export function Sentinels({ store }: { store: Store }) {
-  const all = [...store.nodes.values()].filter((node) => node.role === "sentinel");
-  if (all.length === 0) return null;
+const sentinelChip = (node: Node) => (
+  <li key={node.address}>
+    <a class={`chip ${levelOf(node)}`} href={nodeLink(node.address)}>
+      <Mark node={node} /> {node.address}
+      {stateOf(node) !== "up" && <small>{stateOf(node)}</small>}
+    </a>
+  </li>
+);
+
+const followerChip = ({ name, level, state, lag_ms }: Follower) => (
+  <li key={name} class={`chip ${level}`}>
+    {name} <small>{level ? state.replace("_", " ") : `${text.millis(lag_ms)} behind`}</small>
+  </li>
+);
+
+export function Topology(props: { store: Store; grid: Grid; density: Density }) {
+  const { store, grid, density } = props;
+  const { groups, proxies, totals } = store.summary!;
+  const nodes = [...store.nodes.values()].sort((a, b) => byName(a.address, b.address));
+  const Picture = PICTURES[density];
+  // The connections of the servers are not those of the clients if proxies stand between them.
+  const running = proxies.filter((proxy) => proxy.state !== "down" && proxy.clients !== null);
+  const viaProxies = running.length ? running.reduce((sum, each) => sum + each.clients!, 0) : null;
   return (
-    <p class="sentinels">
-      Sentinels: {all.map((node) => <Place key={node.address} node={node} label={node.address} />)}
-    </p>
+    <Panel title="Topology" tools={<Legend nodes={nodes} />}>
+      {groups.length === 0 ? (
+        <Empty title="No group is known yet">
+          The groups appear here as soon as one of the servers in the dashboard's URLs answers.
+        </Empty>
+      ) : (
+        <div class="topology">
+          <Traces groups={groups} />
+          <div class="clients">
+            <strong>Clients</strong>
+            <small>
+              {proxies.length > 0
+                ? `Connections to the proxies: ${text.count(viaProxies)}`
+                : `Connections: ${text.count(totals.clients)}`}
+            </small>
+          </div>
+          {proxies.length > 0 && <Proxies proxies={proxies} />}
+          <div class="groups"><Picture grid={grid} /></div>
+          <Tier name="Sentinels">
+            {nodes.filter((node) => node.role === "sentinel").map(sentinelChip)}
+          </Tier>
+          {density !== "cards" && (
+            <>
+              <Tier name="Other sites">{followersOf(nodes, "site").map(followerChip)}</Tier>
+              <Tier name="Relays">{followersOf(nodes, "relay").map(followerChip)}</Tier>
+            </>
+          )}
+        </div>
+      )}
+      <footer><ProxyList /></footer>
+    </Panel>
   );
 }

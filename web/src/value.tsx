@@ -1,313 +1,337 @@
-// The value of one key: a page of its elements, and their changes. A change names the version that
-// was read; if the element has another one meanwhile, both are shown.
-import { useEffect, useState } from "preact/hooks";
-import { Refusal, download, post } from "./api";
+// One key: its type, size and expiry, the pages of its elements, and the actions on the whole key.
+import { useEffect, useMemo, useRef, useState } from "preact/hooks";
+import { download, post, Refusal } from "./api";
 import { Consumers } from "./consumers";
+import { Editor } from "./editor";
+import { Elements, hasJson } from "./elements";
+import type { Element } from "./elements";
+import { exactly, idOf } from "./key_list";
 import { Action } from "./operation";
+import { Empty, Facts, Loading } from "./parts";
 import * as text from "./text";
 import { shownBytes } from "./text";
 import type { Bytes } from "./text";
 
-interface Element {
-  name: Bytes;
-  value: Bytes | Bytes[] | null; // an entry of a stream has a list
-  length: number;
-  is_cut: boolean;
-  version: string;
+const careful = 1; // the dashboard then refuses what could delay a server, or asks first
+
+interface Home {
+  key: Bytes;
+  db: number;
+  group?: string;
 }
 
 interface Page {
   type: string;
   ttl_ms: number;
   size: number;
+  bytes: number | null;
   next: string;
   elements: Element[];
-  version: string; // empty: its elements are more than a page
+  version: string; // empty: the key has more than this page
+  needs_confirmation: boolean;
 }
 
-type Theirs = Partial<Element> & { error: string; type?: string };
+type Change = (verb: "expire" | "delete", fields: object) => Promise<unknown>;
 
 const TYPES = ["string", "hash", "list", "set", "zset", "stream"];
-const VALUE_OF: Record<string, string> = {
-  zset: "Score",
-  stream: "Fields and their values, a line for each",
-};
-const hasNames = (type: string) => type === "hash" || type === "zset" || type === "set";
-const isHex = (value: unknown) => typeof value === "object" && value !== null && "hex" in value;
+const PARTS = ["Entries", "Consumer groups"];
+const FRESH: Element = { name: "", value: "", length: 0, is_cut: false, version: "" };
 
-// What a text in an editor stands for: the bytes of a value that was shown as hex stay hex.
-const written = (content: string, like: unknown): Bytes =>
-  isHex(like) ? { hex: content.replace(/\s/g, "") }
-  : hasCrLf(like) ? content.replace(/\r?\n/g, "\r\n")
-  : content;
-
-// Editors of browsers know one end of a line. A text whose lines all end in CR LF gets that back;
-// any other with a CR is edited in hex.
-const hasCrLf = (value: unknown) =>
-  typeof value === "string" && value.includes("\r") && !/\r(?!\n)|(?<!\r)\n/.test(value);
-function editable(value: Bytes): Bytes {
-  if (typeof value !== "string" || !value.includes("\r") || hasCrLf(value)) return value;
-  const bytes = [...new TextEncoder().encode(value)];
-  return { hex: bytes.map((byte) => byte.toString(16).padStart(2, "0")).join("") };
-}
-
-interface EditorProps {
-  type: string;
-  element: Element;
-  save: (name: Bytes, value: Bytes, version: string) => Promise<unknown>;
-  close: () => void;
-}
-
-function Editor({ type, element, save, close }: EditorProps) {
-  const isNew = element.version === "";
-  const [name, setName] = useState(shownBytes(element.name));
-  const before = editable((element.value ?? "") as Bytes);
-  const [value, setValue] = useState(shownBytes(before));
-  const [theirs, setTheirs] = useState<Theirs | null>(null);
+function usePages(home: Home, reads: number) {
+  const [page, setPage] = useState<Page | null>(null);
+  const [readAt, setReadAt] = useState(0);
   const [error, setError] = useState("");
-  const store = (version: string) =>
-    void save(isNew ? name : element.name, written(value, before), version).then(
-      close,
-      (refusal: Refusal) => {
-        setError(refusal.message);
-        const reply = refusal.reply as Theirs | null;
-        setTheirs(reply?.version === undefined ? null : reply);
-      },
-    );
+  const [hugeField, setHugeField] = useState<Element | null>(null);
+  const latest = useRef(0); // replies to earlier requests are outdated
+  const fail = (why: Error) => setError(why.message);
+  const readPage = (part: object) => post<Page>("/api/data/read", { ...home, careful, ...part });
+  const read = (from = "", confirmed = 0) => {
+    const request = ++latest.current;
+    return readPage({ from, confirmed }).then((more) => {
+      if (request !== latest.current) return;
+      const all = [...(from && page ? page.elements : []), ...more.elements];
+      // A SCAN command can return an element twice.
+      const elements = [...new Map(all.map((each) => [idOf(each.name), each])).values()];
+      setPage({ ...more, elements });
+      setReadAt(Date.now());
+      setHugeField(null);
+      setError("");
+    }, fail);
+  };
+  const loadField = (field: Element, confirmed = 0) =>
+    void readPage({ field: field.name, confirmed }).then((one) => {
+      setHugeField(one.needs_confirmation ? field : null);
+      const replace = (each: Element) => (each === field ? one.elements : [each]);
+      if (one.type !== "hash") return void read();
+      if (!one.needs_confirmation)
+        setPage((last) => last && { ...last, elements: last.elements.flatMap(replace) });
+    }, fail);
+  useEffect(() => void read(), [reads]);
+  return { page, readAt, error, fail, read, loadField, hugeField };
+}
+
+// The size is not part of the request, so clients may go on writing to the key.
+// Reads "90", "90 s", "5 min", "1.5h" or "2d" as milliseconds. Anything else is null.
+function readLifetime(typed: string): number | null {
+  const unitSeconds: Record<string, number> = { "": 1, s: 1, min: 60, h: 3600, d: 86_400 };
+  const [, amount, unit] = /^(\d+(?:\.\d+)?) *(|s|min|h|d)$/.exec(typed) ?? [];
+  const ms = amount === undefined ? 0 : Math.round(Number(amount) * unitSeconds[unit!]! * 1000);
+  return ms >= 1000 && Number.isSafeInteger(ms) ? ms : null;
+}
+
+// The field is not of the type "number", because a browser drops the letters of "2d" from that.
+function ExpiryForm({ change, close }: { change: Change; close: () => void }) {
+  const [typed, setTyped] = useState("");
+  const [error, setError] = useState("");
+  const submit = (event: Event) => {
+    event.preventDefault();
+    const ttl_ms = typed.trim() === "" ? -1 : readLifetime(typed.trim());
+    if (ttl_ms === null)
+      return setError("Write at least one second, as in 90, 5 min, 1.5 h or 2 d.");
+    change("expire", { ttl_ms }).then(close, (why: Error) => setError(why.message));
+  };
   return (
-    <form
-      class="editor"
-      aria-label="Edit"
-      onSubmit={(event) => {
-        event.preventDefault();
-        store(element.version);
-      }}
-    >
-      {isNew && hasNames(type) && (
-        <label>
-          {type === "hash" ? "Field" : "Member"}{" "}
-          <input value={name} onInput={(event) => setName(event.currentTarget.value)} />
+    <form class="editor" aria-label="Expiry" onSubmit={submit}>
+      <div class="toolbar">
+        <label class="field">
+          Seconds, a time such as 2 d, or empty for no expiry
+          <input value={typed} onInput={(event) => setTyped(event.currentTarget.value)} />
         </label>
-      )}
-      {type !== "set" && (
-        <label>
-          {`${VALUE_OF[type] ?? "Value"}${isHex(before) ? ", in hex" : ""} `}
-          <textarea
-            rows={Math.min(12, value.split("\n").length + 1)}
-            value={value}
-            onInput={(event) => setValue(event.currentTarget.value)}
-          />
-        </label>
-      )}
+        <button>Set</button>
+        <button type="button" onClick={close}>Cancel</button>
+      </div>
       {error && <p role="alert">{error}</p>}
-      {theirs && (
-        <div class="theirs">
-          <p>
-            {theirs.is_cut ? `It has ${text.bytes(theirs.length!)} now: too long to be edited here.`
-            : theirs.version ? "It is now:"
-            : "It is gone."}
-          </p>
-          {theirs.version && <pre>{shownBytes(theirs.value as Bytes)}</pre>}
-          {!theirs.is_cut && (
-            <button type="button" onClick={() => store(theirs.version!)}>
-              Save mine all the same
-            </button>
-          )}
-        </div>
-      )}
-      <p>
-        <button>Save</button> <button type="button" onClick={close}>Close</button>
-      </p>
     </form>
   );
 }
 
-interface RowProps {
-  page: Page;
-  element: Element;
-  edit: () => void;
-  remove: () => void;
-}
-
-// Where "Remove" was stands "Keep" then: a second click, or Enter, removes nothing.
-function Row({ page, element, edit, remove }: RowProps) {
-  const [isAsking, setAsking] = useState(false);
-  const removeNow = () => {
-    setAsking(false);
-    remove();
-  };
-  const value = element.value;
-  const isStream = Array.isArray(value);
-  const shown = isStream ? value.map(shownBytes).join(" ") : shownBytes(value ?? "");
-  const isWhole = !element.is_cut;
-  return (
-    <tr>
-      {page.type !== "string" && <th scope="row">{shownBytes(element.name)}</th>}
-      {page.type !== "set" && (
-        <td>
-          <pre>{shown}</pre>
-          {element.is_cut && <small>{text.bytes(element.length)}, cut</small>}
-        </td>
-      )}
-      <td>
-        {isAsking && <button type="button" onClick={removeNow}>Remove it</button>}
-        {isWhole && !isAsking && !isStream && page.type !== "set" && (
-          <Action role="edit" label="Edit" run={edit} />
-        )}{" "}
-        {isWhole && page.type !== "string" && (
-          <Action
-            role="edit"
-            label={isAsking ? "Keep" : "Remove"}
-            run={() => setAsking(!isAsking)}
-          />
-        )}
-      </td>
-    </tr>
-  );
-}
-
-// A key that is not seen as a whole is deleted only after its size was typed.
-function Whole({ page, change }: { page: Page; change: (path: string, more: object) => void }) {
-  const [asked, ask] = useState<"" | "expire" | "delete">("");
-  const [seconds, setSeconds] = useState("");
+// A key that the user has not seen in full is deleted only after its size has been typed.
+function DeleteForm({ page, change, close }: { page: Page; change: Change; close: () => void }) {
   const [typed, setTyped] = useState("");
+  const [error, setError] = useState<Error | null>(null);
   const isLarge = page.version === "" || page.elements.some((element) => element.version === "");
-  const expire = (event: Event) => {
-    event.preventDefault();
-    change("expire", { ttl_ms: seconds === "" ? -1 : Math.round(Number(seconds) * 1000) });
-    ask("");
-  };
+  const remove = (seen: object) =>
+    void change("delete", { careful, ...seen }).then(close, setError);
+  const hasChanged = error instanceof Refusal && error.message.includes("has changed");
   return (
-    <div>
-      {page.ttl_ms < 0 ? "does not expire" : `expires in ${text.span(page.ttl_ms)}`}{" "}
-      <Action role="edit" label="Expiry" run={() => ask("expire")} />{" "}
-      <Action role="edit" label="Delete" run={() => ask("delete")} />
-      {asked === "expire" && (
-        <form class="line" onSubmit={expire}>
-          <label>
-            Seconds; empty: never{" "}
-            <input
-              type="number"
-              min="1"
-              value={seconds}
-              onInput={(event) => setSeconds(event.currentTarget.value)}
-            />
+    <div class="editor" role="group" aria-label="Delete">
+      <p>{`The key has ${text.sizeOf(page.type, page.size)}. Deleting it cannot be undone.`}</p>
+      {error && <p role="alert">{error.message}</p>}
+      <div class="toolbar">
+        {isLarge && (
+          <label class="field">
+            {`Type ${page.size} to confirm`}
+            <input value={typed} onInput={(event) => setTyped(event.currentTarget.value)} />
           </label>
-          <button>Set</button>
-        </form>
-      )}
-      {asked === "delete" && (
-        <p role="alert">
-          {`It has ${text.sizeOf(page.type, page.size)}. `}
-          <button type="button" onClick={() => ask("")}>Keep it</button>{" "}
-          {isLarge && (
-            <label>
-              {`Type ${page.size} `}
-              <input value={typed} onInput={(event) => setTyped(event.currentTarget.value)} />{" "}
-            </label>
-          )}
-          <button
-            type="button"
-            disabled={isLarge && typed !== `${page.size}`}
-            onClick={() => change("delete", { version: page.version })}
-          >
-            Delete the key
+        )}
+        <button type="button" onClick={close}>Keep it</button>
+        <button
+          type="button"
+          class="danger"
+          disabled={hasChanged || (isLarge && typed !== `${page.size}`)}
+          onClick={() => remove({ size: page.size, version: page.version })}
+        >
+          Delete the key
+        </button>
+        {hasChanged && (
+          <button type="button" class="danger" onClick={() => remove({})}>
+            Delete it all the same
           </button>
-        </p>
-      )}
+        )}
+      </div>
     </div>
   );
 }
 
-export function Value({ name, group }: { name: Bytes; group: string }) {
-  const [page, setPage] = useState<Page | null>(null);
-  const [error, setError] = useState("");
-  const [edited, setEdited] = useState<Element | null>(null);
-  const [type, setType] = useState("string");
-  const home = group ? { key: name, group } : { key: name };
-  const fail = (why: Error) => setError(why.message);
-  const read = (from = "") =>
-    post<Page>("/api/data/read", { ...home, from }).then((more) => {
-      setError("");
-      setPage((last) =>
-        from && last ? { ...more, elements: [...last.elements, ...more.elements] } : more,
-      );
-    }, fail);
-  useEffect(() => void read(), []);
-  if (!page)
-    return (
-      <section class="value" aria-label="Value">
-        <h2>{shownBytes(name)}</h2>
-        {error && <p role="alert">{error}</p>}
-      </section>
-    );
+function KeyFacts({ page, readAt }: { page: Page; readAt: number }) {
+  const facts: [string, string][] = [
+    page.type === "string" ? ["Length", text.bytes(page.size)] : ["Elements", exactly(page.size)],
+    ["Memory", text.bytes(page.bytes)],
+    ["Expires", page.ttl_ms < 0 ? "never" : `in ${text.span(page.ttl_ms)}`],
+    ["Read at", text.clock(readAt)],
+  ];
+  return <Facts facts={facts} />;
+}
 
-  const isMissing = page.type === "none";
-  const kind = isMissing ? type : page.type;
-  const edit = (element: Element, value?: Bytes) =>
-    post("/api/data/edit", {
-      ...home,
-      type: kind,
-      name: element.name,
-      version: element.version,
-      ...(value === undefined ? {}
-        : kind === "stream" ? { fields: shownBytes(value).replace(/\n$/, "").split("\n") }
-        : { value }),
-    }).then(() => read());
-  const change = (path: string, more: object) =>
-    void post(`/api/data/${path}`, { ...home, type: page.type, size: page.size, ...more }).then(
-      () => read(),
-      fail,
-    );
-  const save = () => void download("/api/export/key", home, "value.csv").catch(fail);
-  const fresh: Element = { name: "", value: "", length: 0, is_cut: false, version: "" };
-  const canGrow = TYPES.includes(kind) && (isMissing || kind !== "string");
+function Warning({ children, read }: { children: string; read: () => void }) {
   return (
-    <section class="value" aria-label="Value">
-      <h2>{shownBytes(name)}</h2>
-      {isMissing && <p>There is no such key.</p>}
-      {!isMissing && <p>{`${page.type}, ${text.sizeOf(page.type, page.size)}`}</p>}
-      {!isMissing && <Whole page={page} change={change} />}
-      {error && <p role="alert">{error}</p>}
-      {isMissing && (
-        <label>
-          Type{" "}
-          <select value={type} onChange={(event) => setType(event.currentTarget.value)}>
-            {TYPES.map((each) => <option key={each}>{each}</option>)}
-          </select>{" "}
-        </label>
-      )}
-      {canGrow && (
-        <Action role="edit" label={isMissing ? "Create" : "Add"} run={() => setEdited(fresh)} />
-      )}
-      {" "}
-      {!isMissing && <Action role="read" label="Export" run={save} />}
-      {edited && (
-        <Editor
-          key={`${edited.version}${shownBytes(edited.name)}`}
-          type={kind}
-          element={edited}
-          close={() => setEdited(null)}
-          save={(field, value, version) => edit({ ...edited, name: field, version }, value)}
-        />
-      )}
-      <div class="scroll">
-        <table>
-          <tbody>
-            {page.elements.map((element) => (
-              <Row
-                key={shownBytes(element.name)}
-                page={page}
-                element={element}
-                edit={() => setEdited(element)}
-                remove={() => void edit(element).catch(fail)}
-              />
-            ))}
-          </tbody>
-        </table>
+    <div class="notice warn">
+      <p>
+        {children} The server can send an element only as a whole, and other clients wait while it
+        does, about a millisecond for each megabyte.
+      </p>
+      <button type="button" onClick={read}>Read it anyway</button>
+    </div>
+  );
+}
+
+function Switch(props: { names: string[]; isFirst: boolean; set: (first: boolean) => void }) {
+  return (
+    <div class="segments">
+      {props.names.map((name, i) => (
+        <button type="button" aria-pressed={props.isFirst === !i} onClick={() => props.set(!i)}>
+          {name}
+        </button>
+      ))}
+    </div>
+  );
+}
+
+function Missing(props: { type: string; setType: (type: string) => void; create: () => void }) {
+  return (
+    <div class="empty">
+      <strong>There is no such key.</strong>
+      <p>Search finds keys by a part of their name. You can also create this key.</p>
+      <div class="toolbar">
+        <select
+          aria-label="Type"
+          value={props.type}
+          onChange={(event) => props.setType(event.currentTarget.value)}
+        >
+          {TYPES.map((each) => <option key={each}>{each}</option>)}
+        </select>
+        <Action role="edit" label="Create" run={props.create} />
       </div>
-      {page.next && <button type="button" onClick={() => void read(page.next)}>More</button>}
-      {page.type === "stream" && <Consumers home={home} page={page} />}
+    </div>
+  );
+}
+
+interface BodyProps {
+  home: Home;
+  page: Page;
+  pages: ReturnType<typeof usePages>;
+  onChange: (areNamesChanged: boolean) => void;
+}
+
+// Returns the functions that change the key and then read it again.
+function changesOf({ home, page, pages, onChange }: BodyProps, type: string) {
+  const after = (areNamesChanged: boolean) => () => {
+    onChange(areNamesChanged);
+    return pages.read();
+  };
+  const change: Change = (verb, fields) =>
+    post(`/api/data/${verb}`, { ...home, type, ...fields }).then(after(verb === "delete"));
+  const edit = ({ name, version }: Element, value?: Bytes) => {
+    const content =
+      value === undefined ? {}
+      : type === "stream" ? { fields: shownBytes(value).replace(/\n$/, "").split("\n") }
+      : { value };
+    const confirmed = 1; // only elements that were short when they were read can be changed
+    const edit = { ...home, careful, type, name, version, confirmed, ...content };
+    return post("/api/data/edit", edit).then(after(page.type === "none"));
+  };
+  return { change, edit };
+}
+
+function Content(props: BodyProps & { indents: boolean; edit: (element: Element) => void }) {
+  const { page, pages } = props;
+  const { edit } = changesOf(props, page.type);
+  const remove = (element: Element) => void edit(element).catch(pages.fail);
+  const on = { edit: props.edit, remove, load: pages.loadField };
+  if (page.elements.length > 0)
+    return <Elements type={page.type} elements={page.elements} indents={props.indents} on={on} />;
+  if (page.needs_confirmation) return null;
+  if (TYPES.includes(page.type)) return <Empty title="There are no elements to show" />;
+  return <Empty title="This type cannot be shown">You can set its expiry, or delete it.</Empty>;
+}
+
+function Warnings({ page, pages }: BodyProps) {
+  const { hugeField } = pages;
+  if (hugeField)
+    return (
+      <Warning read={() => pages.loadField(hugeField, 1)}>
+        {`The field ${shownBytes(hugeField.name)} has ${text.bytes(hugeField.length)}.`}
+      </Warning>
+    );
+  if (!page.needs_confirmation) return null;
+  return (
+    <Warning read={() => void pages.read(page.next, 1)}>
+      {`This key takes ${text.bytes(page.bytes)}, and may have very large elements.`}
+    </Warning>
+  );
+}
+
+function More({ page, pages }: BodyProps) {
+  return (
+    <footer>
+      <span class="hint">{`${exactly(page.elements.length)} of ${exactly(page.size)} shown`}</span>
+      <button type="button" class="push" onClick={() => void pages.read(page.next)}>More</button>
+    </footer>
+  );
+}
+
+function Body(props: BodyProps) {
+  const { home, page, pages } = props;
+  const [form, setForm] = useState<Element | "expiry" | "delete" | null>(null);
+  const [newType, setNewType] = useState("string");
+  const [indents, setIndents] = useState(true);
+  const [showsEntries, setShowsEntries] = useState(true);
+  const isJson = useMemo(() => hasJson(page.elements), [page]);
+  const type = page.type === "none" ? newType : page.type;
+  const { change, edit } = changesOf(props, type);
+  const close = () => setForm(null);
+  const editor = form !== null && typeof form === "object" && (
+    <Editor
+      key={`${form.version}${idOf(form.name)}`}
+      {...{ type, close, element: form }}
+      save={(name, value, version) => edit({ ...form, name, version }, value)}
+    />
+  );
+  if (page.type === "none")
+    return editor || <Missing type={type} setType={setNewType} create={() => setForm(FRESH)} />;
+  const save = () =>
+    void download("/api/export/key", { ...home, careful }, "value.csv").catch(pages.fail);
+  const [first] = page.elements;
+  return (
+    <>
+      <KeyFacts page={page} readAt={pages.readAt} />
+      <div class="toolbar">
+        {type === "stream" && <Switch names={PARTS} isFirst={showsEntries} set={setShowsEntries} />}
+        {isJson && <Switch names={["Formatted", "Raw"]} isFirst={indents} set={setIndents} />}
+        {type === "string" ?
+          !first.is_cut && <Action role="edit" label="Edit" run={() => setForm(first)} />
+        : TYPES.includes(type) && <Action role="edit" label="Add" run={() => setForm(FRESH)} />}
+        <span class="push" />
+        <Action role="edit" label="Expiry" run={() => setForm("expiry")} />
+        {TYPES.includes(type) && <Action role="read" label="Export" run={save} />}
+        <Action role="edit" label="Delete" run={() => setForm("delete")} />
+      </div>
+      {editor}
+      {form === "expiry" && <ExpiryForm change={change} close={close} />}
+      {form === "delete" && <DeleteForm page={page} change={change} close={close} />}
+      <Warnings {...props} />
+      <div class="scroll flush elements" tabIndex={0} role="group" aria-label="Elements">
+        {type === "stream" && !showsEntries ?
+          <Consumers home={home} page={page} />
+        : <Content {...props} indents={indents} edit={setForm} />}
+      </div>
+      {page.next && !page.needs_confirmation && showsEntries && <More {...props} />}
+    </>
+  );
+}
+
+interface ValueProps {
+  home: Home;
+  reads: number; // the key is read again when this changes
+  onChange: BodyProps["onChange"];
+  close: () => void;
+}
+
+export function Value({ home, reads, onChange, close }: ValueProps) {
+  const pages = usePages(home, reads);
+  const { page, error } = pages;
+  return (
+    <section class="panel value" aria-label="Value">
+      <header>
+        <h2 class="mono">{shownBytes(home.key) || "(empty name)"}</h2>
+        {page && page.type !== "none" && <span class="tag">{page.type}</span>}
+        <div class="toolbar push">
+          <button type="button" onClick={() => void pages.read()}>Refresh</button>
+          <button type="button" onClick={close}>Close</button>
+        </div>
+      </header>
+      {error && <p role="alert">{error}</p>}
+      {page ? <Body {...{ home, page, pages, onChange }} /> : !error && <Loading />}
     </section>
   );
 }

@@ -1,9 +1,6 @@
 #include "programs/dashboard/access.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
-#include <array>
 
 #include "programs/dashboard/store/etcd.h"
 #include "users/secrets.h"
@@ -12,21 +9,6 @@ namespace banyan::dashboard {
 namespace {
 
 using http::Status;
-
-constexpr std::array kRoles = {"look", "read", "edit", "operate"};
-
-Bytes take_word(Bytes& line) {
-  line = trim(line);
-  const std::size_t end = std::min(line.find_first_of(" \t"), line.size());
-  const Bytes word = line.substr(0, end);
-  line = trim(line.substr(end));
-  return word;
-}
-
-bool is_digest(Bytes text) {
-  return text.size() == 65 && text[0] == '#' &&
-         text.find_first_not_of("0123456789abcdef", 1) == Bytes::npos;
-}
 
 // "localhost:8080", "127.0.0.1", "[::1]:8080"
 bool names_this_machine(Bytes host) {
@@ -45,87 +27,124 @@ std::string login_of(Bytes authorization) {
   return from_base64(trim(authorization.substr(kScheme.size())));
 }
 
+Access::Admission deny(Status status, std::string why, std::string headers = {}) {
+  return std::unexpected(
+      http::Response{.status = status, .body = std::move(why), .headers = std::move(headers)});
+}
+
+Access::Admission ask_for_login() {
+  return deny(Status::unauthorized, "A user and a password are needed.\n",
+              "WWW-Authenticate: Basic realm=\"Banyan\", charset=\"UTF-8\"\r\n");
+}
+
+Access::Admission ask_to_wait(Status status) {
+  return deny(status, "Too many passwords are waiting to be verified. Try again.\n",
+              "Retry-After: 3\r\n");
+}
+
 }  // namespace
 
-const char* name_of(Role role) { return kRoles.at(static_cast<std::size_t>(role)); }
-
-User make_user(std::string name, Role role, Bytes password) {
-  return {.name = std::move(name),
-          .role = role,
-          .digest =
-              is_digest(password) ? std::string(password.substr(1)) : users::sha256_hex(password)};
-}
-
-Result<std::vector<User>> read_users(Bytes text) {
-  std::vector<User> users;
-  for (int number = 1; !text.empty(); ++number) {
-    const std::size_t end = std::min(text.find('\n'), text.size());
-    Bytes line = trim(text.substr(0, end));
-    text.remove_prefix(std::min(end + 1, text.size()));
-    if (line.empty() || line.starts_with('#')) continue;
-    const std::string name(take_word(line));
-    const auto role = std::ranges::find(kRoles, take_word(line));
-    if (role == kRoles.end() || line.empty() || name.find(':') != std::string::npos)
-      return fail(fmt::format(
-          "line {}: expected a name, one of look, read, edit and operate, and a password", number));
-    if (std::ranges::find(users, name, &User::name) != users.end())
-      return fail(fmt::format("line {}: {} stands there twice", number, name));
-    users.push_back(make_user(name, static_cast<Role>(role - kRoles.begin()), line));
-  }
-  if (users.empty()) return fail("it names no user");
-  return users;
-}
-
-std::expected<const User*, http::Response> Access::admit(const http::Request& request,
-                                                         const Address& from, Instant now) {
+std::optional<Access::Admission> Access::admit(const http::Request& request, const Address& from,
+                                               Instant now) {
   if (request.method == "POST" && !request.content_type.starts_with("application/json"))
-    return std::unexpected(http::Response{.status = Status::bad_request,
-                                          .body = "Content-Type must be application/json.\n"});
-  if (users_.empty()) {
+    return deny(Status::bad_request, "Content-Type must be application/json.\n");
+  if (settings_.accounts.empty()) {
     if (names_this_machine(request.host)) return &local_;
-    return std::unexpected(http::Response{
-        .status = Status::forbidden,
-        .body = "Without a password, the page is served only as localhost or 127.0.0.1.\n"});
+    return deny(Status::forbidden,
+                "Without a password, the page is served only as localhost or 127.0.0.1.\n");
   }
   const auto wrong = wrong_.find(from.host);
   if (wrong != wrong_.end() && wrong->second.until <= now) {
     wrong_.erase(wrong);
   } else if (wrong != wrong_.end() && wrong->second.count >= kWrongMax) {
-    return std::unexpected(
-        http::Response{.status = Status::too_many_requests,
-                       .body = "Too many wrong passwords came from this address.\n",
-                       .headers = "Retry-After: 60\r\n"});
+    return deny(Status::too_many_requests, "Too many wrong passwords came from this address.\n",
+                "Retry-After: 60\r\n");
   }
-  const std::string login = login_of(request.authorization);
-  const std::size_t colon = std::min(login.find(':'), login.size());
-  const Bytes name = Bytes(login).substr(0, colon);
-  if (colon < login.size())
-    if (const User* user = find_user(name, Bytes(login).substr(colon + 1))) return user;
-  return std::unexpected(refuse(request, name, from.host, now));
+  if (request.authorization.empty()) return ask_for_login();
+  return admit_login(read_attempt(request, from, now));
 }
 
-const User* Access::find_user(Bytes name, Bytes password) const {
-  const std::string digest = users::sha256_hex(password);
-  for (const User& each : users_)
-    if (each.name == name && users::is_same_secret(digest, each.digest)) return &each;
+Access::Attempt Access::read_attempt(const http::Request& request, const Address& from,
+                                     Instant now) const {
+  const std::string login = login_of(request.authorization);
+  const std::size_t colon = std::min(login.find(':'), login.size());
+  return {.from = from.host,
+          .name = login.substr(0, colon),
+          .password = login.substr(std::min(colon + 1, login.size())),
+          .digest = users::keyed_digest(settings_.secret, login),
+          .time = now};
+}
+
+std::optional<Access::Admission> Access::admit_login(const Attempt& attempt) {
+  const auto wrong = wrong_.find(attempt.from);
+  const auto unverified = std::ranges::count_if(
+      verifications_, [&](const Verification& each) { return each.attempt.from == attempt.from; });
+  if (find_verification(attempt) == nullptr &&
+      unverified + (wrong == wrong_.end() ? 0 : wrong->second.count) >= kWrongMax)
+    return ask_to_wait(Status::too_many_requests);
+  if (const auto known = remembered_.find(attempt.digest); known != remembered_.end())
+    return known->second;
+  if (wrong != wrong_.end() && wrong->second.last == attempt.digest) {
+    wrong->second.until = attempt.time + kLockTime;
+    return ask_for_login();
+  }
+  if (waiting_ < kWaitingMax) return std::nullopt;
+  if (find_verification(attempt) == nullptr) count_wrong(attempt);
+  return ask_to_wait(Status::unavailable);
+}
+
+Access::Verification* Access::find_verification(const Attempt& attempt) {
+  for (Verification& each : verifications_)
+    if (each.attempt.from == attempt.from && each.attempt.digest == attempt.digest) return &each;
   return nullptr;
 }
 
-http::Response Access::refuse(const http::Request& request, Bytes user, const std::string& from,
-                              Instant now) {
-  if (!request.authorization.empty()) {
-    if (wrong_.size() >= kAddressesMax && !wrong_.contains(from))
-      wrong_.erase(std::ranges::min_element(wrong_, {},
-                                            [](const auto& entry) { return entry.second.until; }));
-    Wrong& its = wrong_[from];
-    if (its.last != request.authorization) ++its.count;
-    its.last = request.authorization;
-    its.until = now + kLockTime;
-    if (its.count == kWrongMax) on_locked_(std::string(user), from);
+void Access::verify(const http::Request& request, const Address& from, Instant now,
+                    OnAdmission on_known) {
+  Attempt attempt = read_attempt(request, from, now);
+  ++waiting_;
+  if (Verification* same = find_verification(attempt))
+    return same->waiters.push_back(std::move(on_known));
+  verifications_.push_back({.attempt = std::move(attempt)});
+  verifications_.back().waiters.push_back(std::move(on_known));
+  if (verifications_.size() == 1) verify_next();
+}
+
+void Access::verify_next() {
+  Verification* const next = &verifications_.front();  // a deque does not move its elements
+  settings_.offload(
+      [next, &accounts = settings_.accounts] {
+        next->user = accounts.verify(next->attempt.name, next->attempt.password);
+      },
+      [this] { on_verified(); });
+}
+
+void Access::on_verified() {
+  Verification done = std::move(verifications_.front());
+  verifications_.pop_front();
+  waiting_ -= done.waiters.size();
+  if (!verifications_.empty()) verify_next();
+  Admission admission = ask_for_login();
+  if (!done.user) {
+    count_wrong(done.attempt);
+    admission = deny(Status::unavailable, done.user.error().describe() + ".\n");
+  } else if (*done.user == nullptr) {
+    count_wrong(done.attempt).last = done.attempt.digest;
+  } else {
+    remembered_[done.attempt.digest] = *done.user;
+    admission = *done.user;
   }
-  return {.status = Status::unauthorized,
-          .body = "A user and a password are needed.\n",
-          .headers = "WWW-Authenticate: Basic realm=\"Banyan\", charset=\"UTF-8\"\r\n"};
+  for (OnAdmission& waiter : done.waiters) waiter(admission);
+}
+
+Access::Wrong& Access::count_wrong(const Attempt& attempt) {
+  if (wrong_.size() >= kAddressesMax && !wrong_.contains(attempt.from))
+    wrong_.erase(
+        std::ranges::min_element(wrong_, {}, [](const auto& entry) { return entry.second.until; }));
+  Wrong& wrong = wrong_[attempt.from];
+  wrong.until = std::max(wrong.until, attempt.time + kLockTime);
+  if (++wrong.count == kWrongMax) settings_.on_locked(attempt.name, attempt.from);
+  return wrong;
 }
 
 }  // namespace banyan::dashboard

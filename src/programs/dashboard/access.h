@@ -1,74 +1,91 @@
-// Access: users, their passwords, and what each of them may do.
+// Access: decides which user, if any, a request comes from.
 //
-// Vocabulary   A *role* includes those before it. Users are lines of a file:
-//                  ann look secret
-//                  bob operate #<SHA-256 of the password, in hex>
-// Invariants   Without users, only requests that name this machine as their host are answered: a
+// Vocabulary   A *login* is the name and the password that a browser sends with each request. To
+//              *verify* a login is slow, so it is done in the background, one login at a time, and
+//              a right one is remembered.
+// Invariants   Without accounts, only requests that name this machine as their host are answered: a
 //              page of another site, whose name was made to lead here, reads nothing. A request
 //              that may change something has a body that is declared as JSON, which a page of
 //              another site cannot send.
 //              After kWrongMax wrong logins, an address gets no answer for kLockTime, not even for
-//              a right one.
+//              a right one. A login counts as wrong while it waits to be verified, and when it is
+//              turned away because too many wait. Otherwise the quick answer to a remembered login
+//              would let an address test any number of passwords.
+//              No password is kept after it has been verified.
 // Threads      The loop's.
 // Failure      The response says what is wrong.
 #pragma once
 
+#include <deque>
 #include <expected>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "base/env.h"
 #include "http/request.h"
+#include "programs/dashboard/accounts.h"
 
 namespace banyan::dashboard {
-
-enum class Role : std::uint8_t {
-  look,     // how the servers are
-  read,     // also keys and values
-  edit,     // also change them
-  operate,  // also change the servers
-};
-const char* name_of(Role role);
-
-struct User {
-  std::string name;
-  Role role;
-  std::string digest = {};  // SHA-256 of the password, in hex
-};
-User make_user(std::string name, Role role, Bytes password);
-Result<std::vector<User>> read_users(Bytes text);
 
 class Access {
  public:
   static constexpr int kWrongMax = 10;
   static constexpr Duration kLockTime = 1min;
   static constexpr std::size_t kAddressesMax = 1000;
+  static constexpr std::size_t kWaitingMax = 32;  // requests whose logins are not verified yet
 
-  using OnLocked = std::function<void(const std::string& user, const std::string& from)>;
-  // `local`: what everybody on this machine may do while there are no `users`.
-  Access(std::vector<User> users, Role local, OnLocked on_locked)
-      : users_(std::move(users)), local_{"local", local}, on_locked_(std::move(on_locked)) {}
+  struct Settings {
+    Accounts accounts;
+    Role local = Role::look;  // of everybody on this machine, if there are no accounts
+    std::string secret;       // random; logins are remembered as digests with this key
+    // Runs `work` on another thread, and then `done` on the loop.
+    std::function<void(Task work, Task done)> offload;
+    std::function<void(const std::string& user, const std::string& from)> on_locked;
+  };
+  using Admission = std::expected<const User*, http::Response>;
+  using OnAdmission = std::move_only_function<void(const Admission& admission)>;
 
-  std::expected<const User*, http::Response> admit(const http::Request& request,
-                                                   const Address& from, Instant now);
+  explicit Access(Settings settings)
+      : settings_(std::move(settings)), local_{"local", settings_.local} {}
+
+  // Returns nothing if the login must be verified first. The caller then calls verify() at once.
+  std::optional<Admission> admit(const http::Request& request, const Address& from, Instant now);
+  void verify(const http::Request& request, const Address& from, Instant now, OnAdmission on_known);
 
  private:
+  struct Attempt {
+    std::string from;  // an address without its port
+    std::string name, password;
+    std::string digest;  // of both
+    Instant time;
+  };
+  struct Verification {
+    Attempt attempt;
+    std::vector<OnAdmission> waiters = {};
+    Result<const User*> user = nullptr;  // written in the background
+  };
   struct Wrong {
-    int count = 0;  // of different logins: browsers repeat theirs
-    std::string last = {};
-    Instant until{};  // it is locked, or these are forgotten
+    int count = 0;          // of different logins, because browsers repeat theirs
+    std::string last = {};  // the digest of the last login that was found wrong
+    Instant until{};        // it is locked, or these are forgotten
   };
 
-  const User* find_user(Bytes name, Bytes password) const;
-  http::Response refuse(const http::Request& request, Bytes user, const std::string& from,
-                        Instant now);
+  Attempt read_attempt(const http::Request& request, const Address& from, Instant now) const;
+  std::optional<Admission> admit_login(const Attempt& attempt);
+  Verification* find_verification(const Attempt& attempt);
+  void verify_next();
+  void on_verified();
+  Wrong& count_wrong(const Attempt& attempt);
 
-  const std::vector<User> users_;
+  const Settings settings_;
   const User local_;
-  const OnLocked on_locked_;
-  std::map<std::string, Wrong> wrong_;  // by address, without its port
+  std::map<std::string, const User*> remembered_;  // by the digest of the login
+  std::map<std::string, Wrong> wrong_;             // by address
+  std::deque<Verification> verifications_;         // the first one is running
+  std::size_t waiting_ = 0;
 };
 
 }  // namespace banyan::dashboard

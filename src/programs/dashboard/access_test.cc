@@ -19,19 +19,45 @@ std::string basic(const std::string& login) {
 }
 
 struct DashboardAccess : testing::Test {
-  std::vector<std::string> locked;
-  Access access{*read_users("# all\nann look a b:c\n\nbob\toperate #" + std::string(kDigest)),
-                Role::operate, [this](const std::string& user, const std::string& from) {
-                  locked.push_back(user + " " + from);
-                }};
+  std::vector<std::string> locked, answers;
+  std::deque<std::pair<Task, Task>> offloaded;
+  int verified = 0;
+  Access access{
+      {.accounts =
+           *Accounts::read("# all\nann look a b:c\n\nbob\toperate #" + std::string(kDigest)),
+       .secret = "random",
+       .offload = [this](Task work,
+                         Task done) { offloaded.emplace_back(std::move(work), std::move(done)); },
+       .on_locked = [this](const std::string& user,
+                           const std::string& from) { locked.push_back(user + " " + from); }}};
   Instant now{};
 
-  std::string admit(const std::string& login, const std::string& from = "10.0.0.9") {
-    const std::string authorization = login.empty() ? "" : basic(login);
-    const auto user = access.admit(
-        {.method = "GET", .host = "board", .authorization = authorization}, {from, 5, ""}, now);
+  static std::string describe(const Access::Admission& user) {
     return user ? fmt::format("{} {}", (*user)->name, name_of((*user)->role))
                 : std::to_string(static_cast<int>(user.error().status));
+  }
+  // Returns "waits" if the answer will be added to `answers`.
+  std::string ask(const std::string& login, const std::string& from = "10.0.0.9") {
+    const std::string authorization = login.empty() ? "" : basic(login);
+    const http::Request request{.method = "GET", .host = "board", .authorization = authorization};
+    if (const auto user = access.admit(request, {from, 5, ""}, now)) return describe(*user);
+    access.verify(request, {from, 5, ""}, now,
+                  [this](const Access::Admission& user) { answers.push_back(describe(user)); });
+    return "waits";
+  }
+  void finish_work() {
+    for (; !offloaded.empty(); ++verified) {
+      ASSERT_EQ(offloaded.size(), 1U) << "logins are verified one at a time";
+      std::pair<Task, Task> tasks = std::move(offloaded.front());
+      offloaded.pop_front();
+      tasks.first();
+      tasks.second();
+    }
+  }
+  std::string admit(const std::string& login, const std::string& from = "10.0.0.9") {
+    const std::string answer = ask(login, from);
+    finish_work();
+    return answer == "waits" ? answers.back() : answer;
   }
   // Of "secret".
   static constexpr Bytes kDigest =
@@ -57,11 +83,45 @@ TEST_F(DashboardAccess, is_locked_after_ten_wrong_passwords) {
   EXPECT_EQ(admit("ann:a b:c"), "ann look");
 }
 
+TEST_F(DashboardAccess, verifies_a_repeated_login_once) {
+  for (int i = 0; i < 20; ++i) EXPECT_EQ(ask("bob:secret"), "waits");
+  finish_work();
+  EXPECT_EQ(answers, std::vector<std::string>(20, "bob operate"));
+  EXPECT_EQ(ask("bob:secret", "10.0.0.8"), "bob operate");
+  EXPECT_EQ(admit("bob:old"), "401");
+  EXPECT_EQ(ask("bob:old"), "401");
+  EXPECT_EQ(verified, 2);
+}
+
+TEST_F(DashboardAccess, allows_no_more_guesses_if_they_come_together) {
+  EXPECT_EQ(admit("bob:secret"), "bob operate");
+  for (int i = 0; i < Access::kWrongMax; ++i) EXPECT_EQ(ask(fmt::format("bob:{}", i)), "waits");
+  EXPECT_EQ(ask("bob:another"), "429");
+  EXPECT_EQ(ask("bob:secret"), "429") << "a right one must not be told from others";
+  EXPECT_EQ(ask("bob:secret", "10.0.0.8"), "bob operate");
+  finish_work();
+  EXPECT_EQ(locked, std::vector<std::string>{"bob 10.0.0.9"});
+}
+
+TEST_F(DashboardAccess, serves_known_users_while_too_many_logins_wait) {
+  EXPECT_EQ(admit("bob:secret"), "bob operate");
+  for (std::size_t i = 0; i < Access::kWaitingMax; ++i)
+    EXPECT_EQ(ask("bob:wrong", fmt::format("10.1.0.{}", i)), "waits");
+  EXPECT_EQ(ask("bob:secret"), "bob operate");
+  EXPECT_EQ(ask("ann:a b:c"), "503");
+  for (int i = 0; i < Access::kWrongMax; ++i)
+    EXPECT_EQ(ask(fmt::format("bob:{}", i), "10.0.0.8"), "503");
+  EXPECT_EQ(ask("bob:secret", "10.0.0.8"), "429") << "those were guesses too";
+  finish_work();
+  EXPECT_EQ(admit("ann:a b:c"), "ann look");
+}
+
 TEST_F(DashboardAccess, refuses_what_pages_of_other_sites_can_send) {
-  Access local({}, Role::operate, {});
+  Access local({.accounts = {}, .secret = {}, .offload = {}, .on_locked = {}});
   const auto status = [&](const http::Request& request) {
     const auto user = local.admit(request, {"127.0.0.1", 5, ""}, now);
-    return user ? Status::ok : user.error().status;
+    if (!user) return Status::unavailable;
+    return *user ? Status::ok : user->error().status;
   };
   EXPECT_EQ(status({.method = "GET", .host = "localhost:80"}), Status::ok);
   EXPECT_EQ(status({.method = "GET", .host = "127.0.0.1.example"}), Status::forbidden);
@@ -69,13 +129,6 @@ TEST_F(DashboardAccess, refuses_what_pages_of_other_sites_can_send) {
             Status::bad_request);
   EXPECT_EQ(status({.method = "POST", .host = "localhost", .content_type = "application/json"}),
             Status::ok);
-}
-
-TEST(DashboardUsers, that_are_wrong_are_named) {
-  for (const Bytes text :
-       {"", "# none", "ann look", "ann admin x", "a:b look x", "a look x\na look y"})
-    EXPECT_FALSE(read_users(text).has_value()) << text;
-  EXPECT_EQ(read_users("a look x\nb").error().describe().substr(0, 7), "line 2:");
 }
 
 }  // namespace

@@ -60,7 +60,7 @@ Result<Value> read_body(Bytes text, std::span<const Field> fields) {
 std::span<const std::span<const Route>> route_tables() {
   static const std::array tables = {state_routes(), operation_routes(), slot_routes(),
                                     data_routes(),  node_routes(),      proxy_routes(),
-                                    group_routes()};
+                                    group_routes(), load_routes(),      program_routes()};
   return tables;
 }
 

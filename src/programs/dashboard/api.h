@@ -66,8 +66,10 @@ std::span<const Route> operation_routes();
 std::span<const Route> slot_routes();
 std::span<const Route> data_routes();
 std::span<const Route> node_routes();
+std::span<const Route> load_routes();
 std::span<const Route> proxy_routes();
 std::span<const Route> group_routes();
+std::span<const Route> program_routes();
 
 std::span<const std::span<const Route>> route_tables();
 std::string describe_api();  // in OpenAPI 3

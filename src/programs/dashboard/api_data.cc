@@ -1,17 +1,15 @@
-// Keys and values: the tree of prefixes, one key's elements, their changes, and exports.
+// The routes that read and change one key.
+#include "programs/dashboard/api_data.h"
+
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
 #include <functional>
-#include <memory>
-#include <optional>
-#include <span>
+#include <limits>
 
 #include "json/reply.h"
-#include "programs/dashboard/api.h"
-#include "programs/dashboard/core/csv.h"
-#include "programs/dashboard/core/element.h"
+#include "json/utf8.h"
+#include "programs/dashboard/core/watched_change.h"
 
 namespace banyan::dashboard {
 namespace {
@@ -20,128 +18,288 @@ using Type = Field::Type;
 using http::Status;
 using resp::Value;
 
-constexpr std::size_t kChildrenShown = 200;
-constexpr std::size_t kEntryWordsMax = 2000, kExportBytesMax = std::size_t{16} << 20U;
-constexpr Bytes kTooMuch = "an export has at most 16 MB";
-constexpr Bytes kMoves = "The slot of this key moves. Try again.";
-constexpr Bytes kChanged = "It has changed meanwhile.";
+constexpr std::size_t kEntryWordsMax = 2000, kConsumerGroupsShown = 50;
 
-// Sends the command to the home of the key in the call's body; `show` makes the answer.
-void ask_home(const Call& call, client::Words words,
-              std::function<void(const Call& call, const Value& reply)> show) {
-  const Result<std::string> home =
-      find_home(call.desk.board.survey(), call.text("key"), call.text("group"));
-  if (!home) return call.refuse(Status::conflict, home.error().describe());
-  if (call.desk.maps != nullptr) {
-    const topology::SlotMap& map = call.desk.maps->map();
-    if (is_own_key(call.text("key")))
-      return call.refuse(Status::conflict, "This key belongs to the dashboard.");
-    if (map.closed[topology::slot_of(call.text("key"), map.slots())])
-      return call.refuse(Status::conflict, kMoves);
-    words = guard_by_map(std::move(words), map.version);
-  }
-  call.desk.caller.call(*home, {words},
-                        [call, show = std::move(show)](const Result<std::vector<Value>>& replies) {
-                          if (!replies)
-                            return call.refuse(Status::bad_gateway, replies.error().describe());
-                          const Value& reply = (*replies)[0];
-                          if (reply.text.starts_with("MOVED ") || reply.text.starts_with("ASK "))
-                            return call.refuse(Status::conflict, kMoves);
-                          if (reply.is_error()) return call.refuse(Status::bad_gateway, reply.text);
-                          show(call, reply);
-                        });
+// Sends one command, and passes its reply to `next` unless it is an error.
+void ask_home(const Call& call, const Home& home, client::Words words,
+              std::function<void(const Call& call, const Value& reply)> next) {
+  call.desk.caller.call_at(
+      home.server, {std::move(words)},
+      [call, next = std::move(next)](const Result<std::vector<Value>>& replies) {
+        if (!replies) return refuse_for_server(call, replies.error());
+        if (const Result<> checked = check_reply((*replies)[0]); !checked)
+          return refuse_for_server(call, checked.error());
+        next(call, (*replies)[0]);
+      });
 }
 
-// Writes an object that has `first`, followed by the three `parts` of an element: its value, length
-// and version. Where a value is cut, the end of a character may be missing.
-void write_element(json::Writer& out, json::Members first, std::span<const Value> parts) {
-  const bool is_cut = parts[0].text.size() < static_cast<std::size_t>(parts[1].integer);
-  const auto value = [&](json::Writer& to) {
-    is_cut ? to.value(parts[0].text) : json::write_reply(to, parts[0]);
-  };
+// ---- Reading.
+
+// Returns at most `bytes` of the data. If the data are text, no character is cut in two.
+Bytes beginning_of(Bytes data, std::int64_t bytes) {
+  const Bytes cut = data.substr(0, static_cast<std::size_t>(bytes));
+  for (std::size_t less = 0; less < 4 && less < cut.size(); ++less)
+    if (json::is_utf8(cut.substr(0, cut.size() - less))) return cut.substr(0, cut.size() - less);
+  return cut;
+}
+
+// The fields of a stream entry share `shown_max`, so that a long one does not hide the others.
+std::vector<Bytes> shown_fields(const Element& entry, std::int64_t shown_max) {
+  std::vector<Bytes> words(entry.fields.begin(), entry.fields.end());
+  words.resize(std::min(words.size(), kEntryWordsMax));
+  if (entry.length <= shown_max) return words;
+  const std::int64_t share = 2 * shown_max / std::ssize(words);
+  for (Bytes& word : words)
+    if (std::ssize(word) > share) word = beginning_of(word, share);
+  return words;
+}
+
+// Writes an object with the members `first`, followed by those of the element.
+void write_element(json::Writer& out, json::Members first, const Element& element,
+                   std::int64_t shown_max) {
+  const bool is_name_cut = std::ssize(element.name) > kComparedBytesMax;
+  bool is_cut = element.length > std::min(shown_max, std::ssize(element.value));
   out.begin_object();
   out.members(first);
-  out.members({{"value", value},
-               {"length", parts[1].integer},
-               {"is_cut", is_cut},
-               {"version", parts[2].text}});
+  out.member("name",
+             json::bytes(is_name_cut ? beginning_of(element.name, shown_max) : element.name));
+  if (element.fields.empty()) {
+    out.member("value",
+               json::bytes(is_cut ? beginning_of(element.value, shown_max) : element.value));
+  } else {
+    const std::vector<Bytes> words = shown_fields(element, shown_max);
+    is_cut = !std::ranges::equal(words, element.fields);
+    out.member("value", json::list_of_bytes(words));
+  }
+  out.members({{"length", is_name_cut ? std::ssize(element.name) : element.length},
+               {"is_cut", is_cut || is_name_cut},
+               {"version", element.version}});
   out.end_object();
 }
 
-void write_row(json::Writer& out, const Value& row) {
-  write_element(out, {{"name", json::reply(row.items[0])}}, std::span(row.items).subspan(1));
-}
-
 void read_key(const Call& call) {
-  ask_home(call, read_elements(call.text("key"), call.text("from")),
-           [](const Call& asked, const Value& reply) {
-             const std::vector<Value>& parts = reply.items;
-             asked.reply({{"type", parts[0].text},
-                          {"ttl_ms", parts[1].integer},
-                          {"size", parts[2].integer},
-                          {"next", parts[3].text},
-                          {"elements", json::list(parts[4].items, write_row)},
-                          {"version", parts[5].text}});
-           });
+  const std::optional<Home> home = home_for(call);
+  if (!home) return;
+  PageRequest request{.home = *home,
+                      .key = call.text("key"),
+                      .from = call.text("from"),
+                      .is_careful = is_careful(call),
+                      .is_confirmed = call.number("confirmed", 0) != 0};
+  if (call.find("field") != nullptr) request.field = call.text("field");
+  read_page(call.desk.caller, std::move(request), [call](const Result<Page>& page) {
+    if (!page) return refuse_for_server(call, page.error());
+    const bool is_single = page->type == "string" || call.find("field") != nullptr;
+    const std::int64_t shown_max =
+        is_single && page->elements.size() == 1 ? kStringBytesMax : kShownBytesMax;
+    const auto write_row = [shown_max](json::Writer& out, const Element& element) {
+      write_element(out, {}, element, shown_max);
+    };
+    call.reply({{"type", page->type},
+                {"ttl_ms", page->ttl_ms},
+                {"size", page->size},
+                {"bytes", page->memory},
+                {"next", page->next},
+                {"elements", json::list(page->elements, write_row)},
+                {"version", page->version},
+                {"needs_confirmation", page->needs_confirmation}});
+  });
 }
 
-void edit(const Call& call) {
-  constexpr std::array kTypes = {"string", "hash", "set", "zset", "list", "stream"};
+// ---- Changes.
+
+void refuse_with_element(const Call& call, const Element& theirs) {
+  const auto refusal = [&](json::Writer& out) {
+    write_element(out, {{"error", kKeyChanged}}, theirs, kStringBytesMax);
+  };
+  call.reply_document(json::write(refusal), Status::conflict);
+}
+
+void refuse_as_missing(const Call& call) {
+  call.refuse(Status::conflict, kKeyChanged,
+              {{"value", nullptr}, {"length", 0}, {"is_cut", false}, {"version", ""}});
+}
+
+// A script would need about 5 ms for each megabyte that it receives or reads.
+void edit_long_string(const Call& call, const Home& home, const Edit& change) {
+  const auto is_as_seen = [version = change.version](const Page& page) {
+    if (page.type == "none") return version.empty();
+    return page.type == "string" && !version.empty() && page.elements[0].version == version;
+  };
+  const auto on_end = [call](const Result<std::optional<Page>>& outcome) {
+    if (!outcome) return refuse_for_server(call, outcome.error());
+    const std::optional<Page>& theirs = *outcome;
+    if (!theirs) return call.reply({});
+    if (theirs->type == "string") return refuse_with_element(call, theirs->elements[0]);
+    if (theirs->type == "none") return refuse_as_missing(call);
+    call.refuse(Status::conflict, kKeyChanged, {{"type", theirs->type}});
+  };
+  const client::Words words = change.removes
+                                  ? delete_key(home, {.key = change.key, .type = "string"})
+                                  : client::Words{"SET", change.key, change.value, "KEEPTTL"};
+  run_watched(call.desk.caller, {.home = home,
+                                 .key = change.key,
+                                 .is_as_seen = is_as_seen,
+                                 .change = words,
+                                 .needs_guard = !change.removes,
+                                 .frees_memory = change.removes,
+                                 .on_end = on_end});
+}
+
+void on_edited(const Call& call, const Home& home, const Edit& change, const Value& reply) {
+  if (reply.kind == Value::Kind::integer) return call.reply({});
+  if (reply.kind == Value::Kind::simple) return call.refuse(Status::conflict, reply.text);
+  if (reply.items.size() != 3)
+    return call.refuse(Status::conflict, kKeyChanged, {{"type", reply.text}});
+  if (reply.items[0].is_null()) return refuse_as_missing(call);
+  const Element theirs{.name = change.name,
+                       .value = reply.items[0].text,
+                       .length = reply.items[1].integer,
+                       .version = reply.items[2].text};
+  if (change.type == "string" && theirs.length > kComparedBytesMax)
+    return edit_long_string(call, home, change);
+  refuse_with_element(call, theirs);
+}
+
+Result<Edit> edit_in(const Call& call) {
   const Value* const fields = call.find("fields");
   Edit change{.key = call.text("key"),
               .type = call.text("type"),
               .name = call.text("name"),
               .version = call.text("version"),
               .value = call.text("value"),
-              .removes = call.find("value") == nullptr && fields == nullptr};
+              .removes = call.find("value") == nullptr && fields == nullptr,
+              .is_careful = is_careful(call),
+              .is_confirmed = call.number("confirmed", 0) != 0};
   if (fields != nullptr)
     for (const Value& each : fields->items) change.fields.push_back(each.text);
   const std::size_t words = change.fields.size();
   if (change.type == "stream"
           ? !change.removes && (words == 0 || words % 2 != 0 || words > kEntryWordsMax)
           : fields != nullptr)
-    return call.refuse(
-        Status::bad_request,
-        "'fields' has up to 1000 fields and their values, for a new entry of a stream");
-  if (std::ranges::find(kTypes, change.type) == kTypes.end())
-    return call.refuse(Status::bad_request, "values of this type cannot be edited here");
-  if (!call.record("edit", {{"key", json::bytes(change.key)}, {"type", change.type}})) return;
-  ask_home(call, change_element(change), [](const Call& asked, const Value& reply) {
-    if (reply.kind == Value::Kind::integer) return asked.reply({});
-    if (reply.items.empty())
-      return asked.refuse(Status::conflict, kChanged, {{"type", reply.text}});
-    const auto refusal = [&](json::Writer& out) {
-      write_element(out, {{"error", kChanged}}, reply.items);
-    };
-    asked.reply_document(json::write(refusal), Status::conflict);
-  });
+    return fail("'fields' has up to 1000 fields and their values, for a new entry of a stream");
+  if (size_command_of(change.type).empty())
+    return fail("values of this type cannot be edited here");
+  std::int64_t bytes = std::ssize(change.name) + std::ssize(change.value);
+  for (const std::string& word : change.fields) bytes += std::ssize(word);
+  if (change.is_careful &&
+      bytes > (change.type == "string" ? kStringBytesMax : 2 * kComparedBytesMax))
+    return fail("a string can have at most 1 MB here, and another element 256 KB");
+  return change;
+}
+
+void edit(const Call& call) {
+  const Result<Edit> change = edit_in(call);
+  if (!change) return call.refuse(Status::bad_request, change.error().describe());
+  const std::optional<Home> home = home_for(call);
+  if (!home || !call.record("edit", {{"key", json::bytes(change->key)},
+                                     {"type", change->type},
+                                     {"db", home->server.database}}))
+    return;
+  if (change->type == "string" && std::ssize(change->value) > kComparedBytesMax)
+    return edit_long_string(call, *home, *change);
+  ask_home(call, *home, change_element(*home, *change),
+           [home = *home, change = *change](const Call& asked, const Value& reply) {
+             on_edited(asked, home, change, reply);
+           });
 }
 
 void refuse_unless_done(const Call& call, const Value& reply) {
-  if (reply.integer == 0) return call.refuse(Status::conflict, kChanged);
+  if (reply.integer == 0) return call.refuse(Status::conflict, kKeyChanged);
   call.reply({});
 }
 
+// Returns the home of the key once the change is in the audit log.
+std::optional<Home> record_change(const Call& call, Bytes action) {
+  std::optional<Home> home = home_for(call);
+  if (!home ||
+      !call.record(action, {{"key", json::bytes(call.text("key"))}, {"db", home->server.database}}))
+    return std::nullopt;
+  return home;
+}
+
+SeenKey seen_key_in(const Call& call) {
+  SeenKey seen{.key = call.text("key"), .type = call.text("type")};
+  if (call.find("size") != nullptr) seen.size = call.number("size", 0);
+  return seen;
+}
+
+void delete_one_key(const Call& call) {
+  const std::optional<Home> home = record_change(call, "delete");
+  if (!home) return;
+  client::Words change = delete_key(*home, seen_key_in(call));
+  const std::string version = call.text("version");
+  if (version.empty()) return ask_home(call, *home, std::move(change), refuse_unless_done);
+  const auto on_end = [call](const Result<std::optional<Page>>& different) {
+    if (!different) return refuse_for_server(call, different.error());
+    different->has_value() ? call.refuse(Status::conflict, kKeyChanged) : call.reply({});
+  };
+  run_watched(call.desk.caller,
+              {.home = *home,
+               .key = call.text("key"),
+               .is_as_seen = [version](const Page& page) { return page.version == version; },
+               .change = std::move(change),
+               .frees_memory = true,
+               .is_careful = is_careful(call),
+               .on_end = on_end});
+}
+
+void set_expiry(const Call& call) {
+  const std::int64_t ttl_ms = call.number("ttl_ms", -1);
+  if (ttl_ms < -1 || ttl_ms == 0)
+    return call.refuse(Status::bad_request, "'ttl_ms' must be positive, or -1 for none");
+  if (const std::optional<Home> home = record_change(call, "expire"))
+    ask_home(call, *home, expire_key(*home, seen_key_in(call), ttl_ms), refuse_unless_done);
+}
+
+// ---- Consumer groups.
+
+// Returns a field of a flat list of names and values, or a null.
+Value group_field(const Value& pairs, Bytes name) {
+  for (std::size_t i = 0; i + 1 < pairs.items.size(); i += 2)
+    if (pairs.items[i].text == name) return pairs.items[i + 1];
+  return {};
+}
+
 void write_pending_entry(json::Writer& out, const Value& entry) {
+  if (entry.items.size() < 4) return;
   out.object({{"id", json::reply(entry.items[0])},
               {"consumer", json::reply(entry.items[1])},
               {"idle_ms", entry.items[2].integer},
               {"deliveries", entry.items[3].integer}});
 }
 
-void write_consumer_group(json::Writer& out, const Value& group) {
-  const std::vector<Value>& parts = group.items;
-  out.object({{"name", json::reply(parts[0])},
-              {"consumers", parts[1].integer},
-              {"pending", parts[2].integer},
-              {"lag", json::reply(parts[3])},
-              {"oldest", json::list(parts[4].items, write_pending_entry)}});
+// Asks for the pending entries of one group at a time. `shown` has the groups before the next one.
+void add_consumer_groups(const Call& call, const Home& home, const std::vector<Value>& groups,
+                         const std::vector<json::Fragment>& shown) {
+  if (shown.size() == groups.size()) return call.reply_document(json::write(shown));
+  const std::string name = group_field(groups[shown.size()], "name").text;
+  ask_home(call, home, {"XPENDING", call.text("key"), name, "-", "+", "50"},
+           [home, groups, shown, name](const Call& asked, const Value& pending) {
+             const Value& group = groups[shown.size()];
+             std::vector<json::Fragment> more = shown;
+             more.emplace_back(
+                 json::object({{"name", json::bytes(name)},
+                               {"consumers", group_field(group, "consumers").integer},
+                               {"pending", group_field(group, "pending").integer},
+                               {"lag", json::reply(group_field(group, "lag"))},
+                               {"oldest", json::list(pending.items, write_pending_entry)}}));
+             add_consumer_groups(asked, home, groups, more);
+           });
 }
 
 void show_consumers(const Call& call) {
-  ask_home(call, read_consumer_groups(call.text("key")), [](const Call& asked, const Value& reply) {
-    asked.reply_document(json::write(json::list(reply.items, write_consumer_group)));
-  });
+  const std::optional<Home> home = home_for(call);
+  if (!home) return;
+  const auto on_groups = [home = *home](const Call& asked, const Value& reply) {
+    std::vector<Value> groups = reply.items;
+    groups.resize(std::min(groups.size(), kConsumerGroupsShown));
+    add_consumer_groups(asked, home, groups, {});
+  };
+  ask_home(call, *home, {"TYPE", call.text("key")},
+           [home = *home, on_groups](const Call& asked, const Value& type) {
+             if (type.text != "stream") return asked.reply_document("[]");
+             ask_home(asked, home, {"XINFO", "GROUPS", asked.text("key")}, on_groups);
+           });
 }
 
 void settle_entry(const Call& call, Bytes action) {
@@ -150,226 +308,117 @@ void settle_entry(const Call& call, Bytes action) {
                       .consumer = call.text("consumer")};
   if (call.find("to") != nullptr && call.text("to").empty())
     return call.refuse(Status::bad_request, "'to' must name a consumer");
-  if (call.record(action, {{"key", json::bytes(call.text("key"))},
-                           {"consumer_group", json::bytes(entry.group)},
-                           {"id", entry.id}}))
-    ask_home(call, settle_pending(call.text("key"), entry, call.text("to")), refuse_unless_done);
+  const std::optional<Home> home = home_for(call);
+  if (home && call.record(action, {{"key", json::bytes(call.text("key"))},
+                                   {"consumer_group", json::bytes(entry.group)},
+                                   {"id", entry.id},
+                                   {"db", home->server.database}}))
+    ask_home(call, *home, settle_pending(*home, call.text("key"), entry, call.text("to")),
+             refuse_unless_done);
 }
 
-void change_whole(const Call& call, const std::string& order) {
-  const std::int64_t ttl_ms = call.number("ttl_ms", -1);
-  if (ttl_ms < -1 || ttl_ms == 0)
-    return call.refuse(Status::bad_request, "'ttl_ms' must be positive, or -1 for none");
-  if (!call.record(order, {{"key", json::bytes(call.text("key"))}})) return;
-  const SeenKey seen{.key = call.text("key"),
-                     .type = call.text("type"),
-                     .size = call.number("size", 0),
-                     .version = call.text("version")};
-  ask_home(call, change_key(seen, order, ttl_ms), refuse_unless_done);
-}
-
-void show_tree(const Call& call) {
-  const Census& census = call.desk.census;
-  const KeyWalks::Walk* walk = census.walk();
-  const std::string prefix = call.text("prefix");
-  const KeyTree::Branch none, *found = census.tree().find(prefix);
-  const KeyTree::Branch& branch = found == nullptr ? none : *found;
-  std::vector<std::tuple<std::int64_t, std::int64_t, Bytes>> children;
-  children.reserve(branch.children.size());
-  for (const auto& [name, child] : branch.children)
-    children.emplace_back(child.bytes, child.keys, name);
-  std::ranges::sort(children, std::greater());
-  children.resize(std::min(children.size(), kChildrenShown));
-  const auto if_measured = [](std::int64_t bytes) {
-    return bytes == 0 ? std::nullopt : std::optional(bytes);
-  };
-  const auto write_child = [&](json::Writer& out, const auto& child) {
-    const auto& [bytes, keys, name] = child;
-    out.object({{"prefix", json::bytes(prefix + std::string(name))},
-                {"keys", keys},
-                {"bytes", if_measured(bytes)}});
-  };
-  const auto write_big = [](json::Writer& out, const auto& key) {
-    out.object({{"name", json::bytes(key.second)}, {"bytes", key.first}});
-  };
-  std::vector biggest(census.tree().biggest().rbegin(), census.tree().biggest().rend());
-  if (!prefix.empty()) biggest.clear();
-  call.reply({{"started", walk == nullptr ? 0 : walk->started},
-              {"is_running", walk != nullptr && walk->is_running()},
-              {"percent", walk == nullptr ? 0 : walk->percent()},
-              {"error", walk == nullptr ? "" : walk->error},
-              {"keys", branch.keys},
-              {"bytes", if_measured(branch.bytes)},
-              {"prefixes", json::list(children, write_child)},
-              {"names", json::list_of_bytes(branch.names)},
-              {"biggest", json::list(biggest, write_big)}});
-}
-
-void start_count(const Call& call) {
-  call.desk.census.start(call.number("memory", 0) != 0);
-  call.reply({});
-}
-
-void search_keys(const Call& call) {
-  call.reply({{"search", call.desk.searches.start(call.text("pattern"))}});
-}
-
-void show_found(const Call& call) {
-  const Search* search =
-      call.desk.searches.find(static_cast<std::uint64_t>(call.number("search", 0)));
-  if (search == nullptr) return call.refuse(Status::conflict, "this search is forgotten");
-  call.reply({{"is_running", search->walk->is_running()},
-              {"percent", search->walk->percent()},
-              {"error", search->walk->error},
-              {"names", json::list_of_bytes(search->names)}});
-}
-
-void stop_search(const Call& call) {
-  call.desk.searches.stop(static_cast<std::uint64_t>(call.number("search", 0)));
-  call.reply({});
-}
-
-// ---- Exports.
-
-void send_table(const Call& call, std::string table) {
-  call.answer({.body = std::move(table),
-               .type = "text/csv; charset=utf-8",
-               .headers = "Content-Disposition: attachment\r\n"});
-}
-
-void export_tree(const Call& call) {
-  const KeyWalks::Walk* walk = call.desk.census.walk();
-  if (walk == nullptr || walk->is_running() || !walk->error.empty())
-    return call.refuse(Status::conflict, "there is no complete count of the keys");
-  if (!call.record("export", {{"of", "prefixes"}})) return;
-  std::string table = "prefix,keys,bytes\r\n";
-  std::vector<std::pair<std::string, const KeyTree::Branch*>> left = {
-      {"", call.desk.census.tree().find("")}};
-  while (!left.empty()) {
-    const auto [prefix, branch] = std::move(left.back());
-    left.pop_back();
-    table += fmt::format("{},{},{}\r\n", csv_cell(prefix), branch->keys,
-                         walk->weighs ? std::to_string(branch->bytes) : "");
-    if (table.size() > kExportBytesMax) return call.refuse(Status::conflict, kTooMuch);
-    for (auto child = branch->children.rbegin(); child != branch->children.rend(); ++child)
-      left.emplace_back(prefix + child->first, &child->second);
-  }
-  send_table(call, std::move(table));
-}
-
-void export_found(const Call& call) {
-  const Search* search =
-      call.desk.searches.find(static_cast<std::uint64_t>(call.number("search", 0)));
-  if (search == nullptr) return call.refuse(Status::conflict, "this search is forgotten");
-  if (!call.record("export", {{"of", "search"}, {"pattern", json::bytes(search->walk->pattern)}}))
-    return;
-  std::string table = "key\r\n";
-  for (const std::string& name : search->names) table += csv_cell(name) + "\r\n";
-  send_table(call, std::move(table));
-}
-
-// An entry of a stream has a line for each field.
-void export_pages(const Call& call, const std::string& from,
-                  const std::shared_ptr<std::string>& table) {
-  ask_home(call, read_elements(call.text("key"), from),
-           [table](const Call& asked, const Value& reply) {
-             if (reply.items[0].text == "none")
-               return asked.refuse(Status::conflict, "there is no such key");
-             if (table->empty())
-               *table = reply.items[0].text == "stream" ? "id,field,value\r\n" : "name,value\r\n";
-             for (const Value& row : reply.items[4].items) {
-               const std::string name = csv_cell(row.items[0].text);
-               const Value& value = row.items[1];
-               if (std::ssize(value.text) < row.items[2].integer)
-                 return asked.refuse(Status::conflict, "a value is too long to be exported here");
-               if (value.items.empty())
-                 *table += fmt::format("{},{}\r\n", name, csv_cell(value.text));
-               for (std::size_t i = 0; i + 1 < value.items.size(); i += 2)
-                 *table += fmt::format("{},{},{}\r\n", name, csv_cell(value.items[i].text),
-                                       csv_cell(value.items[i + 1].text));
-             }
-             if (table->size() > kExportBytesMax) return asked.refuse(Status::conflict, kTooMuch);
-             if (reply.items[3].text.empty()) return send_table(asked, std::move(*table));
-             export_pages(asked, reply.items[3].text, table);
-           });
-}
-
-void export_key(const Call& call) {
-  if (call.record("export", {{"key", json::bytes(call.text("key"))}}))
-    export_pages(call, "", std::make_shared<std::string>());
-}
-
-constexpr Field kCount[] = {{"memory", Type::number, false, "1: also their MEMORY USAGE."}};
-constexpr Field kPattern[] = {{"pattern", Type::text, true, "As of SCAN: 'user:*'."}};
-constexpr Field kSearch[] = {{"search", Type::number, true, "Its number."}};
-constexpr Field kGroup = {"group", Type::text, false,
-                          "Its group; needed if there are several without slots."};
-constexpr Field kKey = {"key", Type::text, true, "The name of the key."};
 constexpr Field kType = {"type", Type::text, true, "string, hash, set, zset, list or stream."};
-constexpr Field kSize = {"size", Type::number, true, "As it was read: the key must still have it."};
-constexpr Field kTree[] = {{"prefix", Type::text, false, "As in 'user:'; without it, the whole."}};
-constexpr Field kRead[] = {
-    kKey, kGroup, {"from", Type::text, false, "The `next` of the page before."}};
+constexpr Field kSize = {"size", Type::number, false, "If given, the key must have this size."};
+constexpr Field kConfirmed = {"confirmed", Type::number, false,
+                              "With `careful`, 1 reads elements even if they may be huge."};
+constexpr Field kRead[] = {kKeyField,
+                           kKeyGroupField,
+                           kDatabaseField,
+                           kCarefulField,
+                           kConfirmed,
+                           {"from", Type::text, false, "The `next` of the previous page."},
+                           {"field", Type::text, false, "Reads only this field of a hash."}};
 constexpr Field kEdit[] = {
-    kKey,
-    kGroup,
+    kKeyField,
+    kKeyGroupField,
+    kDatabaseField,
     kType,
+    kCarefulField,
+    kConfirmed,
     {"name", Type::text, false, "A field, a member, an index, an id; none for the end."},
     {"version", Type::text, false, "As it was read; none: there must be no such element."},
     {"value", Type::text, false, "Without it, the element is removed. Empty for a set."},
     {"fields", Type::texts, false, "In its place, for a new entry of a stream: field, value, ..."}};
-constexpr Field kDelete[] = {
-    kKey,
-    kGroup,
-    kType,
-    kSize,
-    {"version", Type::text, false, "Of the key, as it was read: it must still have it."}};
-constexpr Field kWhole[] = {kKey, kGroup};
+constexpr Field kDelete[] = {kKeyField,
+                             kKeyGroupField,
+                             kDatabaseField,
+                             kCarefulField,
+                             kType,
+                             kSize,
+                             {"version", Type::text, false, "If given, the key must have it."}};
+constexpr Field kWhole[] = {kKeyField, kKeyGroupField, kDatabaseField};
 constexpr Field kConsumers = {"consumer_group", Type::text, true, "Its name."};
 constexpr Field kEntry = {"id", Type::text, true, "Of a pending entry."};
 constexpr Field kConsumer = {"consumer", Type::text, true,
                              "As it was read: it must still have it."};
-constexpr Field kAcknowledge[] = {kKey, kGroup, kConsumers, kEntry, kConsumer};
-constexpr Field kClaim[] = {kKey,       kGroup,
-                            kConsumers, kEntry,
-                            kConsumer,  {"to", Type::text, true, "The consumer that gets it."}};
+constexpr Field kAcknowledge[] = {kKeyField,  kKeyGroupField, kDatabaseField,
+                                  kConsumers, kEntry,         kConsumer};
+constexpr Field kClaim[] = {kKeyField,
+                            kKeyGroupField,
+                            kDatabaseField,
+                            kConsumers,
+                            kEntry,
+                            kConsumer,
+                            {"to", Type::text, true, "The consumer that gets it."}};
 constexpr Field kExpire[] = {
-    kKey, kGroup, kType, kSize, {"ttl_ms", Type::number, true, "-1: it does not expire."}};
+    kKeyField, kKeyGroupField, kDatabaseField,
+    kType,     kSize,          {"ttl_ms", Type::number, true, "-1: it does not expire."}};
 
-constexpr Route kDataRoutes[] = {
-    {"POST", "/api/data/count", Role::read, "Counts all keys by prefix, with SCAN.", kCount,
-     start_count},
-    {"POST", "/api/data/tree", Role::read, "What was counted below a prefix.", kTree, show_tree},
-    {"POST", "/api/data/search", Role::read, "Looks for keys by a pattern.", kPattern, search_keys},
-    {"POST", "/api/data/found", Role::read, "What a search has found so far.", kSearch, show_found},
-    {"POST", "/api/data/stop", Role::read, "Ends a search; what it has found stays.", kSearch,
-     stop_search},
+constexpr Route kValueRoutes[] = {
     {"POST", "/api/data/read", Role::read, "A key with a page of its elements.", kRead, read_key},
     {"POST", "/api/data/edit", Role::edit, "Changes an element if it is as it was read.", kEdit,
      edit},
-    {"POST", "/api/data/delete", Role::edit, "Deletes a key.", kDelete,
-     [](const Call& call) { change_whole(call, "delete"); }},
-    {"POST", "/api/data/expire", Role::edit, "Sets when a key expires.", kExpire,
-     [](const Call& call) { change_whole(call, "expire"); }},
+    {"POST", "/api/data/delete", Role::edit, "Deletes a key.", kDelete, delete_one_key},
+    {"POST", "/api/data/expire", Role::edit, "Sets when a key expires.", kExpire, set_expiry},
     {"POST", "/api/stream/groups", Role::read, "The consumer groups of a stream.", kWhole,
      show_consumers},
     {"POST", "/api/stream/acknowledge", Role::edit, "Acknowledges a pending entry.", kAcknowledge,
      [](const Call& call) { settle_entry(call, "acknowledge"); }},
     {"POST", "/api/stream/claim", Role::edit, "Gives a pending entry to another consumer.", kClaim,
      [](const Call& call) { settle_entry(call, "claim"); }},
-    {"POST",
-     "/api/export/tree",
-     Role::read,
-     "All prefixes of the last count, as CSV.",
-     {},
-     export_tree},
-    {"POST", "/api/export/found", Role::read, "What a search has found, as CSV.", kSearch,
-     export_found},
-    {"POST", "/api/export/key", Role::read, "All elements of a key, as CSV.", kWhole, export_key},
 };
 
 }  // namespace
 
-std::span<const Route> data_routes() { return kDataRoutes; }
+std::optional<Homes> homes_for(const Call& call) {
+  const Desk& desk = call.desk;
+  const std::int64_t database = call.number("db", desk.caller.database());
+  if (database < 0 || database > std::numeric_limits<std::int32_t>::max()) {
+    call.refuse(Status::bad_request, "'db' must be the number of a database");
+    return std::nullopt;
+  }
+  if (desk.maps != nullptr && database != 0) {
+    call.refuse(Status::bad_request, "sharded groups have only database 0");
+    return std::nullopt;
+  }
+  return Homes{.survey = desk.board.survey(),
+               .map = desk.maps == nullptr ? nullptr : &desk.maps->map(),
+               .database = database};
+}
+
+std::optional<Home> home_for(const Call& call) {
+  const std::optional<Homes> homes = homes_for(call);
+  if (!homes) return std::nullopt;
+  Result<Home> home = homes->of_key(call.text("key"), call.text("group"));
+  if (home) return *std::move(home);
+  call.refuse(Status::conflict, home.error().describe());
+  return std::nullopt;
+}
+
+void refuse_for_server(const Call& call, const Error& error) {
+  const bool is_conflict = error.text() == kSlotMoves || error.text() == kKeyChanged;
+  call.refuse(is_conflict ? Status::conflict : Status::bad_gateway, error.describe());
+}
+
+std::span<const Route> data_routes() {
+  static const std::vector<Route> routes = [] {
+    std::vector<Route> all;
+    for (const auto table :
+         {key_list_routes(), std::span<const Route>(kValueRoutes), export_routes()})
+      all.insert(all.end(), table.begin(), table.end());
+    return all;
+  }();
+  return routes;
+}
 
 }  // namespace banyan::dashboard

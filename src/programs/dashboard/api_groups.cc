@@ -51,9 +51,9 @@ void add_server(const Call& call) {
 }
 
 void remove_server(const Call& call) {
-  for (const Jobs::Job& job : call.desk.jobs.all())  // it may be about to get slots, or the role
-    if (job.ended == 0)
-      return call.refuse(http::Status::conflict, "first this must end: " + job.plan.title);
+  // It may be about to get slots, or the role of a primary.
+  if (const Result<> idle = call.desk.jobs.check_idle(); !idle)
+    return call.refuse(http::Status::conflict, idle.error().describe());
   show_or_start(call, "remove node", plan_removal(call.desk.board.survey(), call.text("node")));
 }
 

@@ -247,7 +247,7 @@ constexpr Field kCommand[] = {
 constexpr Route kNodeRoutes[] = {
     {"POST", "/api/node/load", Role::look, "Its load of the last hour.", kNode,
      [](const Call& call) {
-       call.reply_document(call.desk.board.history().write(call.text("node")));
+       call.reply_document(call.desk.board.history().write_last_hour(call.text("node")));
      }},
     {"POST", "/api/node/slow", Role::read, "SLOWLOG GET.", kNode, show_slow},
     {"POST", "/api/node/latency", Role::look, "What each command took since the start.", kNode,

@@ -1,5 +1,7 @@
 // Operations on servers, and the jobs that they become.
 
+#include <fmt/format.h>
+
 #include "programs/dashboard/api.h"
 
 namespace banyan::dashboard {
@@ -16,6 +18,13 @@ std::string write_preview(json::Members first, const Plan& plan) {
                  {"effects", plan.effects},
                  {"commands", plan.commands()},
                  {"plan", plan.id()}});
+    if (plan.loss)
+      out.member("confirm", json::object({{"count", plan.loss->count}, {"what", plan.loss->what}}));
+    const auto write_load = [](json::Writer& to, const LoadChange& load) {
+      to.object({{"group", load.group}, {"before", load.before}, {"after", load.after}});
+    };
+    if (!plan.loads.empty())
+      out.members({{"measure", plan.measure}, {"loads", json::list(plan.loads, write_load)}});
     out.end_object();
   });
 }
@@ -52,6 +61,14 @@ void undo(const Call& call) {
   });
 }
 
+// It needs more than the role `look`, because a deployment's plan shows the values of settings.
+void show_output(const Call& call) {
+  const auto number = static_cast<std::uint64_t>(call.number("job", 0));
+  for (const Jobs::Job& job : call.desk.jobs.all())
+    if (job.number == number) return call.reply({{"lines", job.progress.output}});
+  call.refuse(http::Status::not_found, fmt::format("there is no job {}", number));
+}
+
 constexpr Route kOperationRoutes[] = {
     {"GET",
      "/api/jobs",
@@ -59,6 +76,8 @@ constexpr Route kOperationRoutes[] = {
      "The operations that run or have ended.",
      {},
      [](const Call& call) { call.reply_document(call.desk.jobs.list()); }},
+    {"POST", "/api/jobs/output", Role::operate,
+     "The last lines that banyan-deploy has printed for an operation.", kJob, show_output},
     {"POST", "/api/jobs/pause", Role::operate, "Pauses an operation after its step.", kJob,
      [](const Call& call) { steer(call, "pause", &Jobs::pause); }, Answerer::leader},
     {"POST", "/api/jobs/continue", Role::operate, "Continues an operation that pauses.", kJob,
@@ -83,7 +102,17 @@ void show_or_start(const Call& call, Bytes action, Result<Plan> plan) {
     return call.reply_document(
         write_preview({{"error", "The servers have changed: this is the new plan."}}, *plan),
         http::Status::conflict);
-  if (!call.record(action, {{"commands", plan->commands()}})) return;
+  if (plan->loss && call.number("confirm", -1) != plan->loss->count)
+    return call.refuse(http::Status::bad_request,
+                       fmt::format("'confirm' must be the number of {}", plan->loss->what));
+  if (const Result<> idle = call.desk.jobs.check_idle(); !idle && !plan->program.empty())
+    return call.refuse(http::Status::conflict, idle.error().describe());
+  const bool is_recorded =
+      plan->loss
+          ? call.record(action, {{"commands", plan->commands()}, {"confirmed", plan->loss->count}})
+          : call.record(action, {{"commands", plan->commands()}});
+  if (!is_recorded) return;
+  call.desk.offers.forget(call.text("plan"));
   call.desk.jobs.start(*std::move(plan), call.user.name,
                        [call](const Result<std::uint64_t>& number) {
                          if (!number) return call.finish(std::unexpected(number.error()));

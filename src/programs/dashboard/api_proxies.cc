@@ -16,6 +16,17 @@ void change(const Call& call, Bytes action, std::optional<std::string> record) {
                         [call](const Result<>& done) { call.finish(done); });
 }
 
+void set_draining(const Call& call, bool is_draining) {
+  const std::string proxy = call.text("proxy");
+  if (!call.desk.proxies.knows(proxy))
+    return call.refuse(http::Status::conflict, "there is no proxy " + proxy);
+  if (!call.record(is_draining ? "drain proxy" : "resume proxy", {{"proxy", proxy}})) return;
+  call.desk.proxies.set_draining(proxy, is_draining, [call](const Result<>& done) {
+    if (done) return call.reply({});
+    call.refuse(http::Status::bad_gateway, done.error().describe());
+  });
+}
+
 constexpr Route kProxyRoutes[] = {
     {"GET",
      "/api/proxies",
@@ -27,6 +38,10 @@ constexpr Route kProxyRoutes[] = {
      [](const Call& call) { change(call, "add proxy", json::write_object({})); }, Answerer::leader},
     {"POST", "/api/proxies/remove", Role::operate, "Forgets a proxy that was added.", kProxy,
      [](const Call& call) { change(call, "remove proxy", std::nullopt); }, Answerer::leader},
+    {"POST", "/api/proxies/drain", Role::operate, "Stops offering a proxy to new clients.", kProxy,
+     [](const Call& call) { set_draining(call, true); }},
+    {"POST", "/api/proxies/resume", Role::operate, "Offers a draining proxy again.", kProxy,
+     [](const Call& call) { set_draining(call, false); }},
 };
 
 }  // namespace

@@ -1,5 +1,7 @@
 // Slots of a cluster: what each costs, and moves.
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <optional>
 
@@ -44,7 +46,7 @@ void write_counted(const Call& call, const std::string& why) {
   call.reply({{"metrics", metrics}, {"slots", slots}, {"errors", errors}});
 }
 
-// Each server tells the slots that it owns; those without keys are left out.
+// Each server tells the slots that it owns; those that cost nothing are left out.
 void write_load(const std::vector<Value>& replies, const Call& call) {
   std::vector<std::string> metrics, errors;
   std::vector<std::vector<std::int64_t>> slots;
@@ -59,7 +61,8 @@ void write_load(const std::vector<Value>& replies, const Call& call) {
         if (metrics.size() == i / 2) metrics.push_back(figures[i].text);
         row.push_back(figures[i + 1].integer);
       }
-      if (figures.size() > 1 && figures[1].integer != 0) slots.push_back(std::move(row));
+      if (std::any_of(row.begin() + 1, row.end(), [](std::int64_t each) { return each != 0; }))
+        slots.push_back(std::move(row));
     }
   }
   if (metrics.empty() && !errors.empty()) return write_counted(call, errors[0]);
@@ -95,10 +98,121 @@ void move_slots(const Call& call) {
   });
 }
 
-constexpr Field kBalance[] = {kPlanField};
+// What a balance can even out, and the metrics of CLUSTER SLOT-STATS whose sum that is.
+struct SlotMeasure {
+  Bytes name, metric, second_metric;
+  bool is_counter;  // it grows since the server's start, so only a difference shows the present
+};
+constexpr SlotMeasure kSlotMeasures[] = {
+    {"keys", "key-count", "", false},
+    {"memory", "memory-bytes", "", false},
+    {"cpu", "cpu-usec", "", true},
+    {"network", "network-bytes-in", "network-bytes-out", true}};
+constexpr Duration kSampleTime = 2s;
+
+Result<SlotCosts> read_costs(const std::vector<Value>& replies, const SlotMeasure& measure) {
+  constexpr std::size_t kSlots = 16384;
+  SlotCosts read{std::string(measure.name), std::vector<std::int64_t>(kSlots),
+                 std::vector<std::int64_t>(kSlots)};
+  for (const Value& reply : replies) {
+    if (reply.is_error()) return fail("CLUSTER SLOT-STATS has failed: " + reply.text);
+    for (const Value& entry : reply.items) {
+      if (entry.items.size() < 2) continue;
+      const auto slot = static_cast<std::size_t>(entry.items[0].integer);
+      if (slot >= kSlots) continue;
+      const Value& figures = entry.items[1];
+      bool is_reported = false;
+      for (std::size_t i = 0; i + 1 < figures.items.size(); i += 2) {
+        const std::string& name = figures.items[i].text;
+        if (name == "key-count") read.keys[slot] = figures.items[i + 1].integer;
+        if (name != measure.metric && name != measure.second_metric) continue;
+        read.costs[slot] += figures.items[i + 1].integer;
+        is_reported = true;
+      }
+      if (!is_reported)
+        return fail(
+            fmt::format("balancing by {} needs `cluster-slot-stats-enabled yes` on every primary",
+                        measure.name));
+    }
+  }
+  return read;
+}
+
+// For servers that report nothing about their slots.
+Result<SlotCosts> counted_costs(const Desk& desk, const SlotMeasure& measure) {
+  if (measure.name != "keys")
+    return fail(
+        fmt::format("only the nodes of a cluster report the {} of slots; balance by keys instead",
+                    measure.name));
+  const auto* const walk = desk.census.walk();
+  const std::vector<std::int64_t>& keys = desk.census.keys_by_slot();
+  if (walk == nullptr || walk->is_running() || !walk->error.empty() ||
+      keys.size() != desk.board.survey().slots())
+    return fail(
+        "these servers do not report the keys of slots; first let a count under Data finish on the "
+        "leading dashboard");
+  return SlotCosts{.measure = "keys", .costs = keys, .keys = keys};
+}
+
+void offer_balance(const Call& call, const Result<SlotCosts>& costs) {
+  if (!costs) return call.refuse(http::Status::conflict, costs.error().describe());
+  Result<Plan> plan = plan_balance_by(call.desk.board.survey(), *costs);
+  if (plan) call.desk.offers.add(*plan, call.desk.env.main_loop().now());
+  show_or_start(call, "balance slots", std::move(plan));
+}
+
+void ask_costs(const Call& call, const SlotMeasure& measure,
+               std::function<void(Result<SlotCosts>)> next) {
+  call.desk.caller.call_each(questions_for(call.desk.board.survey()), true,
+                             [&measure, next = std::move(next)](const std::vector<Value>& replies) {
+                               next(read_costs(replies, measure));
+                             });
+}
+
+// Turns two samples of counters into amounts per second.
+void offer_balance_of_rates(const Call& call, const SlotMeasure& measure,
+                            const SlotCosts& earlier) {
+  call.desk.env.main_loop().call_after(kSampleTime, [call, &measure, earlier] {
+    ask_costs(call, measure, [call, earlier](Result<SlotCosts> later) {
+      for (std::size_t slot = 0; later && slot < later->costs.size(); ++slot) {
+        const std::int64_t growth =
+            std::max<std::int64_t>(later->costs[slot] - earlier.costs[slot], 0);
+        later->costs[slot] = growth / (kSampleTime / 1s);
+      }
+      offer_balance(call, later);
+    });
+  });
+}
+
+// The load is never the same twice, so a confirmation takes the plan that its preview has shown.
+void balance_load(const Call& call, const SlotMeasure& measure) {
+  const Survey& survey = call.desk.board.survey();
+  const Plan* const shown =
+      call.desk.offers.find(call.text("plan"), call.desk.env.main_loop().now());
+  if (shown != nullptr && shown->measure == measure.name && can_still_move(survey, *shown))
+    return show_or_start(call, "balance slots", *shown);
+  if (survey.slots() == 0)
+    return call.refuse(http::Status::conflict, "these servers have no slots");
+  if (survey.kind() != Survey::Kind::cluster)
+    return offer_balance(call, counted_costs(call.desk, measure));
+  ask_costs(call, measure, [call, &measure](const Result<SlotCosts>& costs) {
+    if (costs && measure.is_counter) return offer_balance_of_rates(call, measure, *costs);
+    const Result<SlotCosts> counted = costs ? costs : counted_costs(call.desk, measure);
+    offer_balance(call, counted ? counted : costs);
+  });
+}
+
+constexpr Field kBalance[] = {
+    {"by", Type::text, false, "slots (the default), keys, memory, cpu or network."}, kPlanField};
 
 void balance_slots(const Call& call) {
-  after_asking_for_slots(call, [call] {
+  const std::string by = call.find("by") == nullptr ? "slots" : call.text("by");
+  const SlotMeasure* const measure = std::ranges::find(kSlotMeasures, by, &SlotMeasure::name);
+  if (by != "slots" && measure == std::end(kSlotMeasures))
+    return call.refuse(http::Status::bad_request,
+                       "'by' must be slots, keys, memory, cpu or network");
+  after_asking_for_slots(call, [call, measure] {
+    if (measure != std::end(kSlotMeasures)) return balance_load(call, *measure);
     show_or_start(call, "balance slots", plan_balance(call.desk.board.survey()));
   });
 }
@@ -118,8 +232,9 @@ constexpr Route kSlotRoutes[] = {
      show_map},
     {"POST", "/api/slots/move", Role::operate, "Moves slots with their keys to another group.",
      kMove, move_slots, Answerer::leader},
-    {"POST", "/api/slots/balance", Role::operate, "Gives all groups the same number of slots.",
-     kBalance, balance_slots, Answerer::leader},
+    {"POST", "/api/slots/balance", Role::operate,
+     "Gives all groups the same number of slots, or the same load.", kBalance, balance_slots,
+     Answerer::leader},
 };
 
 }  // namespace

@@ -30,6 +30,15 @@ void show_store(const Call& call) {
               {"last_trouble", write_last}});
 }
 
+void test_alerts(const Call& call) {
+  if (!call.record("test alerts", {})) return;
+  call.desk.notifier.send_test(
+      call.desk.env.unix_ms(), [call](const std::vector<std::string>& errors) {
+        if (errors.empty()) return call.reply({});
+        call.refuse(http::Status::bad_gateway, fmt::format("{}", fmt::join(errors, "; ")));
+      });
+}
+
 constexpr Route kStateRoutes[] = {
     {"GET",
      "/api/openapi.json",
@@ -66,8 +75,14 @@ constexpr Route kStateRoutes[] = {
      Role::look,
      "The load of the last hour, of all nodes together.",
      {},
-     [](const Call& call) { call.reply_document(call.desk.board.history().write("")); }},
+     [](const Call& call) { call.reply_document(call.desk.board.history().write_last_hour("")); }},
     {"GET", "/api/user", Role::look, "The user of this request, and its role.", {}, show_user},
+    {"POST",
+     "/api/alerts/test",
+     Role::operate,
+     "Sends a test to each receiver of alerts.",
+     {},
+     test_alerts},
 };
 
 }  // namespace

@@ -7,7 +7,8 @@ namespace banyan::dashboard {
 Result<Audit> Audit::open(Env& env, const std::string& path) {
   Audit audit(env);
   if (!path.empty()) {
-    TRY_IN(audit.file_, env.files().open_append(path), "open " + path);
+    audit.file_ = std::make_unique<os::LogWriter>(0640);
+    TRY_DO(audit.file_->set_file(path));
   }
   return audit;
 }
@@ -22,7 +23,7 @@ Result<> Audit::write(Bytes user, Bytes from, Bytes action, json::Members more) 
     out.end_object();
   });
   line += '\n';
-  if (file_ != nullptr) return file_->write_all(line);
+  if (file_ != nullptr) return file_->write_or_fail(line);
   env_->write_log_line(line);
   return {};
 }

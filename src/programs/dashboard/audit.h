@@ -3,6 +3,7 @@
 //   {"time":"2026-01-31T12:00:00Z","user":"ann","from":"10.0.0.9","action":"promote",...}
 //
 // Invariants   No line has a password or a value. A change whose line cannot be written is refused.
+//              After the file has been renamed or removed, the log continues in a new one.
 // Threads      The main loop's.
 // Failure      An error of the disk.
 #pragma once
@@ -11,6 +12,7 @@
 
 #include "base/env.h"
 #include "json/writer.h"
+#include "os/log_writer.h"
 
 namespace banyan::dashboard {
 
@@ -26,7 +28,7 @@ class Audit {
   explicit Audit(Env& env) : env_(&env) {}
 
   Env* env_;
-  std::unique_ptr<File> file_;
+  std::unique_ptr<os::LogWriter> file_;
 };
 
 }  // namespace banyan::dashboard

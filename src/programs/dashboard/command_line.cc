@@ -20,11 +20,16 @@ Result<> add_url(client::Deployment& servers, const std::string& url, std::uint3
   client::Origin& origin = more.origins[0];
   for (const Address& server : origin.servers)
     if (!server.path.empty()) return fail("the dashboard needs a host and a port, not a socket");
-  if (more.login.is_encrypted) return fail("the dashboard does not speak TLS to servers");
   if (servers.origins.empty()) {
     servers = std::move(more);
     servers.slots = slots;
     return {};
+  }
+  if (more.login.is_encrypted != servers.login.is_encrypted)
+    return fail("either all URLs or none must begin with rediss");
+  if (servers.sentinel_password_file.empty()) {
+    servers.sentinel_login = more.sentinel_login;
+    servers.sentinel_password_file = more.sentinel_password_file;
   }
   if (slots != 0) {
     servers.origins.push_back(std::move(origin));
@@ -37,12 +42,18 @@ Result<> add_url(client::Deployment& servers, const std::string& url, std::uint3
   return {};
 }
 
-Result<> read_addresses(CommandLine& told, const std::string& listen, Bytes proxies) {
-  if (!listen.empty()) {
-    const std::optional<Address> address = parse_address(listen);
-    if (!address) return fail(fmt::format("--listen {}: expected HOST:PORT", listen));
-    told.listen = *address;
-  }
+Result<std::optional<Address>> read_listen_address(Bytes option, const std::string& text) {
+  if (text.empty()) return std::optional<Address>();
+  std::optional<Address> address = parse_address(text);
+  if (!address) return fail(fmt::format("{} {}: expected HOST:PORT", option, text));
+  return address;
+}
+
+Result<> read_addresses(CommandLine& told, const std::string& listen, const std::string& tls_listen,
+                        Bytes proxies) {
+  const bool has_none = listen.empty() && tls_listen.empty();
+  TRY(told.listen, read_listen_address("--listen", has_none ? "127.0.0.1:8080" : listen));
+  TRY(told.tls_listen, read_listen_address("--tls-listen", tls_listen));
   while (!proxies.empty()) {
     const Bytes proxy = proxies.substr(0, proxies.find(','));
     if (!parse_address(proxy)) return fail("--proxies: expected HOST:PORT,HOST:PORT");
@@ -52,9 +63,16 @@ Result<> read_addresses(CommandLine& told, const std::string& listen, Bytes prox
   return {};
 }
 
+// The port after which the default files are named. Adding --tls-listen to --listen keeps them.
+std::uint16_t naming_port(const CommandLine& told) {
+  return told.listen.value_or(told.tls_listen.value_or(Address())).port;
+}
+
 Result<> choose_store(CommandLine& told) {
-  const std::string& host = told.listen.host;
-  if (told.store.empty()) told.store = fmt::format("dashboard-{}.state", told.listen.port);
+  // With --tls-listen, other dashboards use HTTPS.
+  const Address for_peers = told.tls_listen.value_or(told.listen.value_or(Address()));
+  const std::string& host = for_peers.host;
+  if (told.store.empty()) told.store = fmt::format("dashboard-{}.state", naming_port(told));
   TRY_DO(check_store(told.store, told.store_access));
   if (!told.announce.empty() && !parse_address(told.announce))
     return fail(fmt::format("--announce {}: expected HOST:PORT", told.announce));
@@ -62,7 +80,7 @@ Result<> choose_store(CommandLine& told) {
       host.empty() || host == "*" || host == "0.0.0.0" || host.ends_with("::*") || host == "::";
   if (told.announce.empty() && is_anywhere && is_shared(told.store))
     return fail("--announce is needed: the address at which other dashboards reach this one");
-  if (told.announce.empty()) told.announce = told.listen.to_string();
+  if (told.announce.empty()) told.announce = for_peers.to_string();
   return {};
 }
 
@@ -71,11 +89,35 @@ Result<> check_access(const CommandLine& told) {
     return fail("the URL of a server is needed");
   if (!told.password_file.empty() && !told.users_file.empty())
     return fail("--password-file and --users-file exclude each other");
-  if (!told.listen.is_loopback() && told.password_file.empty() && told.users_file.empty())
-    return fail(
-        fmt::format("other machines may reach {}: --password-file is needed, or an address "
-                    "of 127.0.0.0/8",
-                    told.listen.to_string()));
+  if (!told.password_file.empty() || !told.users_file.empty()) return {};
+  for (const std::optional<Address>& address : {told.listen, told.tls_listen})
+    if (address && !address->is_loopback())
+      return fail(
+          fmt::format("other machines may reach {}: --password-file is needed, or an address "
+                      "of 127.0.0.0/8",
+                      address->to_string()));
+  return {};
+}
+
+Result<> complete_tls(CommandLine& told) {
+  TlsOptions& tls = told.tls;
+  if (tls.certificate_file.empty() != tls.key_file.empty())
+    return fail("--tls-cert-file and --tls-key-file need each other");
+  if (tls.client_certificate_file.empty() != tls.client_key_file.empty())
+    return fail("--tls-client-cert-file and --tls-client-key-file need each other");
+  if (told.tls_listen && tls.certificate_file.empty())
+    return fail("--tls-listen needs --tls-cert-file and --tls-key-file");
+  // Anybody can get a certificate for some name from the authorities of the system.
+  if (!told.checks_tls_names && tls.ca_certificate_file.empty())
+    return fail("--tls-skip-name-check needs --tls-ca-cert-file");
+  // The user would believe that something is encrypted.
+  if (tls != TlsOptions() && !told.tls_listen && !told.connects_with_tls())
+    return fail("the certificates would not be used: add --tls-listen, or use rediss:// URLs");
+  tls.clients = PeerCertificate::ignored;  // browsers log in with passwords
+  if (tls.client_certificate_file.empty()) {
+    tls.client_certificate_file = tls.certificate_file;
+    tls.client_key_file = tls.key_file;
+  }
   return {};
 }
 
@@ -83,7 +125,7 @@ Result<> check_access(const CommandLine& told) {
 // occurrence of an option counts.
 struct Variables {
   CommandLine told;
-  std::string listen, proxies, slots;
+  std::string listen, tls_listen, proxies, slots;
   std::vector<std::string> urls;
 };
 
@@ -126,19 +168,73 @@ options::Section page_options(Variables& into) {
                .set = options::store(into.listen)},
               {.name = "--password-file",
                .value = "FILE",
-               .help = "A file whose first line is the password of the user admin.",
+               .help = "A file whose first line is the password of the user admin, or its hash.",
                .set = options::store(told.password_file)},
               {.name = "--users-file",
                .value = "FILE",
                .help = "Instead of --password-file, a file with a line NAME ROLE PASSWORD for each "
-                       "user. The roles are look, read, edit and operate.",
+                       "user. The roles are look, read, edit and operate. Make the lines with "
+                       "--hash-password.",
                .set = options::store(told.users_file)},
+              {.name = "--hash-password",
+               .value = "NAME ROLE",
+               .help = "Read a password from standard input, print a line for the users file with "
+                       "a salted scrypt hash of that password, and exit.",
+               .set = [&told](const options::Given& given) -> Result<> {
+                 TRY_IN(told.hashed_user, parse_user(given.values[0], given.values[1]),
+                        "--hash-password");
+                 return {};
+               },
+               .needs = "a name and a role"},
               {.name = "--audit-file",
                .value = "FILE",
                .help = "The file that records who changed what, as lines of JSON. The default is "
                        "standard output.",
                .set = options::store(told.audit_file)},
           }};
+}
+
+options::Section tls_options(Variables& into) {
+  TlsOptions& tls = into.told.tls;
+  return {
+      .title = "TLS",
+      .options = {
+          {.name = "--tls-listen",
+           .value = "HOST:PORT",
+           .help = "Serve the page with HTTPS at this address. Plain HTTP is then served only if "
+                   "--listen is given too.",
+           .set = options::store(into.tls_listen)},
+          {.name = "--tls-cert-file",
+           .value = "FILE",
+           .help = "The certificate of the dashboard. It is presented to browsers, and to servers "
+                   "that ask for one. On SIGHUP, all certificates are read again.",
+           .set = options::store(tls.certificate_file)},
+          {.name = "--tls-key-file",
+           .value = "FILE",
+           .help = "The private key of that certificate.",
+           .set = options::store(tls.key_file)},
+          {.name = "--tls-client-cert-file",
+           .value = "FILE",
+           .help = "Another certificate to present to servers, Sentinels and proxies.",
+           .set = options::store(tls.client_certificate_file)},
+          {.name = "--tls-client-key-file",
+           .value = "FILE",
+           .help = "The private key of that certificate.",
+           .set = options::store(tls.client_key_file)},
+          {.name = "--tls-ca-cert-file",
+           .value = "FILE",
+           .help = "The authorities that may have signed the certificates of servers, Sentinels, "
+                   "proxies and other dashboards. The default is those of the system.",
+           .set = options::store(tls.ca_certificate_file)},
+          {.name = "--tls-skip-name-check",
+           .help = "Accept the certificate of a server, Sentinel or proxy even if it was not "
+                   "issued for its host name or IP address. This requires --tls-ca-cert-file.",
+           .set = options::assign(into.told.checks_tls_names, false)},
+          {.name = "--tls-proxies",
+           .help = "Connect to the proxies with TLS. Their addresses must be those of their "
+                   "--tls-listen.",
+           .set = options::assign(into.told.proxies_use_tls, true)},
+      }};
 }
 
 options::Section store_options(CommandLine& told) {
@@ -179,7 +275,7 @@ options::Section store_options(CommandLine& told) {
               {.name = "--announce",
                .value = "HOST:PORT",
                .help = "The address at which the other dashboards reach this one. The default is "
-                       "the address of --listen.",
+                       "the address of --tls-listen, or else of --listen.",
                .set = options::store(told.announce)},
           }};
 }
@@ -189,7 +285,8 @@ options::Program declare_dashboard(Variables& into) {
       .name = "banyan-dashboard",
       .summary = "a web page about running servers",
       .version = options::version_of("dashboard"),
-      .forms = {"banyan-dashboard [OPTION...] URL...", "banyan-dashboard FILE [OPTION...]"},
+      .forms = {"banyan-dashboard [OPTION...] URL...", "banyan-dashboard FILE [OPTION...]",
+                "banyan-dashboard --hash-password NAME ROLE"},
       .description =
           "The dashboard serves a web page about running servers. The page shows whether clients "
           "are served, which machine must not fail, what is wrong, and what has happened.\n"
@@ -198,9 +295,14 @@ options::Program declare_dashboard(Variables& into) {
           "  redis://host[:port]                   a server, a Sentinel or a cluster node\n"
           "  redis+sentinel://s1[:port],s2/group   the group that these Sentinels watch\n"
           "  redis+cluster://node1[:port],node2    a cluster\n"
+          "With rediss in the place of redis, all connections use TLS. For Sentinels that require "
+          "a password, end the URL with ?sentinel-password-file=FILE, and add &sentinel-user=NAME "
+          "if they have users.\n"
           "FILE is a settings file such as /etc/banyan/dashboard.conf. Each of its lines is an "
           "option without the leading dashes.",
-      .table = {server_options(into), page_options(into), store_options(into.told),
+      .table = {server_options(into), page_options(into), tls_options(into),
+                store_options(into.told), backup_options(into.told.programs),
+                deploy_options(into.told.programs), monitoring_options(into.told.monitoring),
                 options::general_options(into.told.request)},
       .examples = {"banyan-dashboard redis+cluster://10.0.0.1,10.0.0.2",
                    "banyan-dashboard redis+sentinel://10.0.0.1,10.0.0.2/mymaster"}};
@@ -214,14 +316,19 @@ Result<CommandLine> parse_command_line(const std::vector<std::string>& arguments
   Variables given;
   TRY_DO(options::parse(declare_dashboard(given).table, arguments));
   CommandLine& told = given.told;
-  if (told.request != options::Request::run) return told;
+  if (told.request != options::Request::run || told.hashed_user) return told;
   if (!given.slots.empty() && given.slots != "1024" && given.slots != "16384")
     return fail("--slots: expected 1024, as Codis has them, or 16384");
   const auto slots = static_cast<std::uint32_t>(parse_int(given.slots).value_or(0));
   for (const std::string& url : given.urls) TRY_DO(add_url(told.servers, url, slots));
-  TRY_DO(read_addresses(told, given.listen, given.proxies));
+  TRY_DO(read_addresses(told, given.listen, given.tls_listen, given.proxies));
+  TRY_DO(complete_tls(told));
   TRY_DO(check_access(told));
   TRY_DO(choose_store(told));
+  TRY_DO(check_program_options(told.programs));
+  if (told.servers.login.is_encrypted)
+    hand_over_tls(told.programs, told.tls, told.checks_tls_names);
+  TRY_DO(complete(told.monitoring, told.store, naming_port(told)));
   return told;
 }
 

@@ -5,7 +5,7 @@
 namespace banyan::dashboard {
 
 Desk::Desk(Env& of, const client::Deployment& servers, Audit& log, Store& kept_in, std::string at,
-           std::vector<std::string> given_proxies, std::unique_ptr<HttpClient> http_client)
+           const Monitoring& monitoring, std::unique_ptr<HttpClient> http_client)
     : env(of),
       audit(log),
       store(kept_in),
@@ -36,7 +36,20 @@ Desk::Desk(Env& of, const client::Deployment& servers, Audit& log, Store& kept_i
             .keep = [this](const Jobs::Job& job,
                            Store::OnDone on_kept) { keeper.keep_job(job, std::move(on_kept)); }}),
       keeper(store, jobs, board.activity_log(), [this] { send(board.whole()); }),
-      proxies(env.main_loop(), store, std::move(given_proxies)),
+      proxies(env.main_loop(), store, monitoring.proxies, monitoring.proxy_login),
+      history_file(env, monitoring.history_file, board.history(),
+                   [this, report = monitoring.log](const std::string& trouble) {
+                     report(trouble.empty() ? "The history is stored again." : trouble);
+                     board.set_own_problem("history", trouble);
+                   }),
+      notifier(
+          monitoring.alerts, store, *http,
+          [this, report = monitoring.log](const alerts::Receiver& to, const std::string& error) {
+            const std::string trouble =
+                error.empty() ? "" : fmt::format("Alerts do not reach the {}: {}.", to.name, error);
+            report(error.empty() ? fmt::format("Alerts reach the {} again.", to.name) : trouble);
+            board.set_own_problem(to.url, trouble);
+          }),
       walks(env.main_loop(), board.survey(), caller),
       census(walks, board.survey()),
       searches(env.main_loop(), walks) {
@@ -47,6 +60,16 @@ Desk::Desk(Env& of, const client::Deployment& servers, Audit& log, Store& kept_i
   caller.map_answerer = [this](const std::string& address, const client::Words& words) {
     return moves->run(address, words);
   };
+}
+
+void Desk::on_refresh(const std::string& events) {
+  if (!events.empty()) send(events);
+  keeper.keep_activity();
+  history_file.keep();
+  notifier.look(board.survey(), board.verdict(), env.main_loop().now(), env.unix_ms());
+  board.set_proxies(proxies.views());
+  board.set_alert_receivers(
+      json::Fragment([this](json::Writer& out) { notifier.write_receivers(out); }));
 }
 
 }  // namespace banyan::dashboard

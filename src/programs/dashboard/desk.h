@@ -7,35 +7,59 @@
 #include <string>
 
 #include "base/http_client.h"
+#include "programs/dashboard/alerts/notifier.h"
 #include "programs/dashboard/audit.h"
 #include "programs/dashboard/core/board.h"
 #include "programs/dashboard/core/census.h"
 #include "programs/dashboard/core/jobs.h"
+#include "programs/dashboard/core/offers.h"
+#include "programs/dashboard/core/prefix_deletion.h"
 #include "programs/dashboard/core/searches.h"
+#include "programs/dashboard/programs.h"
 #include "programs/dashboard/slots/slot_moves.h"
+#include "programs/dashboard/store/history_file.h"
 #include "programs/dashboard/store/keeper.h"
 #include "programs/dashboard/store/proxies.h"
+#include "programs/dashboard/store/troubles.h"
 
 namespace banyan::dashboard {
+
+// What the dashboard watches besides the servers, and where it reports.
+struct Monitoring {
+  std::vector<std::string> proxies = {};
+  client::Login proxy_login = {};
+  std::string history_file = {};
+  alerts::Settings alerts = {};
+  StoreLog log = {};
+};
 
 struct Desk {
   // `page`: where other dashboards reach this one.
   Desk(Env& env, const client::Deployment& servers, Audit& audit, Store& store, std::string page,
-       std::vector<std::string> proxies, std::unique_ptr<HttpClient> http);
+       const Monitoring& monitoring, std::unique_ptr<HttpClient> http);
+
+  // Passes on what the last refresh of the board has found. `events` are for the browsers.
+  void on_refresh(const std::string& events);
 
   Env& env;
   Audit& audit;
   Store& store;
   const std::string page;
   const std::unique_ptr<HttpClient> http;
+  std::optional<HttpTls> peer_tls = {};  // set if the dashboards reach each other with HTTPS
   Board board;
   Caller caller;
   Jobs jobs;
   Keeper keeper;
   Proxies proxies;
+  HistoryFile history_file;
+  alerts::Notifier notifier;
   KeyWalks walks;
   Census census;
   Searches searches;
+  std::shared_ptr<PrefixDeletion> deletion = {};  // the latest one; null: there has been none
+  Offers offers = {};
+  std::unique_ptr<Programs> programs = {};
   // Null: no SlotMap gives slots to groups.
   std::unique_ptr<slots::MapKeeper> maps = {};
   std::unique_ptr<slots::SlotMoves> moves = {};

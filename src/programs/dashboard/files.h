@@ -1,5 +1,5 @@
-// The files of the page, compressed with gzip, as they are in the program. They come from
-// web/dist; web/embedded.cc puts them here.
+// The files of the page, as they are in the program. They come from web/dist; web/embedded.cc puts
+// them here.
 //
 // Threads   Constants.
 #pragma once
@@ -8,8 +8,13 @@
 
 namespace banyan::dashboard {
 
+struct PageFile {
+  Bytes plain, gzipped;
+  Bytes digest;  // changes whenever the contents do
+};
+
 Bytes page_document();
-Bytes page_script();
-Bytes page_style();
+PageFile page_script();
+PageFile page_style();
 
 }  // namespace banyan::dashboard

@@ -13,34 +13,26 @@
 #include "options/render.h"
 #include "os/daemon.h"
 #include "os/kernel_files.h"
+#include "programs/dashboard/certificates.h"
 #include "programs/dashboard/command_line.h"
 #include "programs/dashboard/core/poller.h"
 #include "programs/dashboard/imports.h"
+#include "programs/dashboard/logins.h"
 #include "programs/dashboard/pages.h"
 #include "programs/dashboard/store/open_store.h"
 
 namespace banyan::dashboard {
 namespace {
 
-Result<std::vector<User>> find_users(Files& files, const CommandLine& told) {
-  if (!told.users_file.empty()) {
-    TRY(const std::string text, read_text_file(files, told.users_file));
-    TRY_IN(std::vector<User> users, read_users(text), told.users_file);
-    return users;
-  }
-  if (told.password_file.empty()) return std::vector<User>();
-  TRY(const std::string text, read_text_file(files, told.password_file));
-  const Bytes password = trim(Bytes(text).substr(0, text.find('\n')));
-  if (password.empty()) return fail(told.password_file + ": its first line must be the password");
-  return std::vector{make_user("admin", Role::operate, password)};
-}
-
 // In the place of URLs. Returns the owner of each slot, if the file says so.
 Result<std::vector<std::uint32_t>> import_servers(Files& files, CommandLine& told) {
   if (told.import_file.empty()) return std::vector<std::uint32_t>();
   TRY(const std::string text, read_text_file(files, told.import_file));
   TRY_IN(Import import, read_import(told.import_file, text), told.import_file);
-  if (!told.servers.origins.empty()) import.servers.login = told.servers.login;
+  if (!told.servers.origins.empty()) {
+    import.servers.login = told.servers.login;
+    import.servers.sentinel_login = told.servers.sentinel_login;
+  }
   told.servers = std::move(import.servers);
   return std::move(import.owners);
 }
@@ -51,41 +43,88 @@ void log_line(const std::string& line) {
   (void)std::fputs(fmt::format("banyan-dashboard: {}\n", line).c_str(), stderr);
 }
 
+Result<Monitoring> read_monitoring(Files& files, const CommandLine& told) {
+  const MonitoringOptions& given = told.monitoring;
+  Monitoring monitoring = {.proxies = told.proxies,
+                           .history_file = given.history_file,
+                           .alerts = given.alerts,
+                           .log = log_line};
+  monitoring.proxy_login.user = given.proxy_user;
+  monitoring.proxy_login.is_encrypted = told.proxies_use_tls;
+  if (!given.proxy_password_file.empty()) {
+    TRY_IN(const std::string text, read_text_file(files, given.proxy_password_file),
+           "--proxy-password-file");
+    monitoring.proxy_login.password = trim(Bytes(text).substr(0, text.find('\n')));
+    if (monitoring.proxy_login.password.empty())
+      return fail(given.proxy_password_file + ": its first line must be the password");
+  }
+  if (monitoring.alerts.deployment.empty())
+    monitoring.alerts.deployment = name_of(told.servers.origins.at(0));
+  return monitoring;
+}
+
+struct PageListeners {
+  std::unique_ptr<Listener> plain, encrypted;  // one may be null
+};
+
+Result<PageListeners> listen_for_browsers(Loop& loop, const CommandLine& told, Pages& pages) {
+  const auto accept = [&pages](std::unique_ptr<Stream> stream) { pages.accept(std::move(stream)); };
+  PageListeners listeners;
+  if (const std::optional<Address>& at = told.listen) {
+    TRY_IN(listeners.plain, loop.listen(*at, {}, accept), "listen on " + at->to_string());
+  }
+  if (const std::optional<Address>& at = told.tls_listen) {
+    TRY_IN(listeners.encrypted, loop.listen(*at, https_listen_options(log_line), accept),
+           "listen on " + at->to_string());
+  }
+  return listeners;
+}
+
+void handle_signals(net::KernelEnv& env, const CommandLine& told) {
+  for (const Signal signal : {Signal::terminate, Signal::interrupt})
+    env.on_signal(signal, [&env] { env.stop(0); });
+  env.on_signal(Signal::hang_up, [&env, &told] {
+    const Result<> read = read_certificates(env, told);
+    if (!read) log_line("The old certificates stay in use: " + read.error().describe());
+  });
+}
+
+void report_readiness(const PageListeners& listeners) {
+  if (listeners.plain)
+    fmt::print("The page is on http://{}/\n", listeners.plain->local().to_string());
+  if (listeners.encrypted)
+    fmt::print("The page is on https://{}/\n", listeners.encrypted->local().to_string());
+  std::fflush(stdout);
+  if (os::has_notify_socket()) (void)os::notify_supervisor("READY=1");
+}
+
 Result<int> serve(CommandLine told) {
   net::KernelEnv env;
   env.set_http_client_factory(curl::make_client);
   TRY_DO(client::read_password_files(env.files(), told.servers));
   TRY(std::vector<std::uint32_t> owners, import_servers(env.files(), told));
-  TRY(std::vector<User> users, find_users(env.files(), told));
+  TRY_DO(read_certificates(env, told));
   TRY(Audit audit, Audit::open(env, told.audit_file));
-  // What the servers protect by a password is not given away to all users of this machine.
-  Access access(std::move(users), told.servers.login.password.empty() ? Role::operate : Role::look,
-                [&audit](const std::string& user, const std::string& from) {
-                  (void)audit.write(user, from, "locked out", {});
-                });
+  TRY(Access::Settings logins, set_up_logins(env, told, audit, log_line));
+  Access access(std::move(logins));
   Loop& loop = env.main_loop();
   TRY(const std::unique_ptr<Store> store,
       open_store(env, told.store, told.store_access, told.announce, log_line));
   TRY(std::unique_ptr<HttpClient> http, env.make_http_client(loop));
-  Desk desk(env, told.servers, audit, *store, told.announce, told.proxies, std::move(http));
+  TRY(const Monitoring monitoring, read_monitoring(env.files(), told));
+  Desk desk(env, told.servers, audit, *store, told.announce, monitoring, std::move(http));
+  desk.peer_tls = tls_between_dashboards(told);
   if (desk.maps != nullptr) desk.maps->first_owners = std::move(owners);
+  desk.programs = std::make_unique<Programs>(env, told.programs, told.servers.login, desk.jobs);
   Pages pages(desk, access);
   desk.send = [&](const std::string& events) { pages.send_events(events); };
   store->on_change = [&] { desk.keeper.refresh(); };
-  TRY_IN(const std::unique_ptr<Listener> listener,
-         loop.listen(told.listen, {},
-                     [&](std::unique_ptr<Stream> stream) { pages.accept(std::move(stream)); }),
-         "listen on " + told.listen.to_string());
+  TRY(const PageListeners listeners, listen_for_browsers(loop, told, pages));
   if (store->leads()) desk.keeper.refresh();  // a file has its records at once
-  const Poller poller(loop, told.servers, desk.board, [&](const std::string& events) {
-    desk.send(events);
-    desk.keeper.keep_activity();
-  });
-  for (const Signal signal : {Signal::terminate, Signal::interrupt})
-    env.on_signal(signal, [&env] { env.stop(0); });
-  fmt::print("The page is on http://{}/\n", listener->local().to_string());
-  std::fflush(stdout);
-  if (os::has_notify_socket()) (void)os::notify_supervisor("READY=1");
+  const Poller poller(loop, told.servers, desk.board,
+                      [&](const std::string& events) { desk.on_refresh(events); });
+  handle_signals(env, told);
+  report_readiness(listeners);
   return env.run();
 }
 
@@ -108,7 +147,8 @@ int main(int argc, char** argv) {
     fmt::print("{}", options::answer(dashboard::describe_program(), told->request));
     return 0;
   }
-  const Result<int> code = dashboard::serve(*told);
+  const Result<int> code = told->hashed_user ? dashboard::print_account_line(*told->hashed_user)
+                                             : dashboard::serve(*told);
   if (code) return *code;
   fmt::print(stderr, "banyan-dashboard: {}\n",
              options::without_passwords(code.error().describe(), *words));

@@ -15,6 +15,9 @@ class Pages {
   static constexpr std::size_t kBrowsersMax = 64, kBodyBytesMax = std::size_t{4} << 20U;
 
   Pages(Desk& desk, Access& access);
+  ~Pages();
+  Pages(const Pages&) = delete;
+  Pages& operator=(const Pages&) = delete;
 
   void accept(std::unique_ptr<Stream> stream) { server_.accept(std::move(stream)); }
   void send_events(Bytes events) { server_.stream(events); }
@@ -22,10 +25,14 @@ class Pages {
  private:
   void answer(const http::Request& request, const Address& from,
               const http::Server::Answer& answer);
+  void serve(const Access::Admission& user, const http::Request& request, const Address& from,
+             const http::Server::Answer& answer);
+  void send_heartbeat();
 
   Desk& desk_;
   Access& access_;
   http::Server server_;
+  TimerId heartbeat_ = TimerId::none;
 };
 
 }  // namespace banyan::dashboard

@@ -8,7 +8,7 @@ namespace banyan::dashboard {
 namespace {
 
 constexpr Bytes kPassed = "passed-on";
-constexpr Duration kPatience = 8s, kVacancyMax = 5s, kRetry = 100ms;
+constexpr Duration kForwardingTimeout = 8s, kVacancyMax = 5s, kRetry = 100ms;
 
 std::string describe_vacancy(const Desk& desk) {
   if (const std::string trouble = desk.store.trouble(); !trouble.empty())
@@ -57,8 +57,8 @@ void try_to_pass(Passing passing) {
   if (std::exchange(passing.recorded, leader) != leader &&
       !call.record("pass on", {{"path", path}, {"to", leader}}))
     return;
-  HttpRequest request =
-      http::json_post(*to, fmt::format("{}?{}", path, kPassed), passing.body, kPatience);
+  HttpRequest request = http::json_post(*to, fmt::format("{}?{}", path, kPassed), passing.body,
+                                        kForwardingTimeout, call.desk.peer_tls);
   if (!passing.login.empty()) request.headers.push_back({"Authorization", passing.login});
   call.desk.http->send(std::move(request), [passing = std::move(passing), leader,
                                             trouble](Result<HttpResponse> answer) mutable {

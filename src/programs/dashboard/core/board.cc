@@ -4,6 +4,8 @@
 
 #include <optional>
 
+#include "programs/dashboard/core/resilience.h"
+
 namespace banyan::dashboard {
 namespace {
 
@@ -31,30 +33,58 @@ const char* role_of(const Node& node) {
   return node.heard == 0 ? "unknown" : "primary";
 }
 
+void write_proxy(json::Writer& out, const ProxyView& proxy) {
+  constexpr std::array kStates = {"waiting", "up", "draining", "down"};
+  out.object({{"address", proxy.address},
+              {"state", kStates.at(static_cast<std::size_t>(proxy.state))},
+              {"clients", proxy.clients},
+              {"requests_per_s", proxy.requests_per_s},
+              {"error", proxy.error}});
+}
+
+void write_site(json::Writer& out, const Facts::Site& site) {
+  out.object({{"name", site.name}, {"state", site.state}, {"lag_ms", site.lag_ms}});
+}
+
+// A relay listens on no port, so its address is that of its machine. One that acknowledges the
+// offset 0, so as not to count as a copy, does not reveal its lag.
+void write_relay(json::Writer& out, const Facts::Replica& relay) {
+  out.object({{"address", machine_of(relay.address)},
+              {"lag_ms", relay.offset == 0 ? std::nullopt : std::optional(relay.lag_ms)}});
+}
+
+void write_load(json::Writer& out, const Load& load) {
+  for (std::size_t i = 0; i < kMeasureNames.size(); ++i)
+    out.member(kMeasureNames.at(i), rounded(load.values.at(i)));
+}
+
 // What was never heard is null, never 0.
-void write_node(json::Writer& out, const std::string& address, const Node& node) {
+void write_node(json::Writer& out, const std::string& address, const Node& node, const Load& load) {
   const Facts& facts = node.facts;
   const auto figure = [&](std::int64_t value) {
     return node.heard == 0 ? std::nullopt : std::optional(value);
   };
-  out.object({{"address", address},
-              {"role", role_of(node)},
-              {"state", name_of(node.state)},
-              {"since", node.since},
-              {"error", node.error},
-              {"primary", facts.primary},
-              {"linked", facts.is_linked},
-              {"loading", facts.is_loading},
-              {"behind_bytes", facts.is_replica ? node.behind : std::nullopt},
-              {"memory_bytes", figure(facts.memory)},
-              {"memory_max_bytes", figure(facts.memory_max)},
-              {"requests_per_s", figure(facts.requests)},
-              {"clients", figure(facts.clients)},
-              {"keys", figure(facts.keys)},
-              {"version", facts.version},
-              {"zone", facts.zone},
-              // To the minute, since two clocks never agree on the second.
-              {"started", figure((node.heard / 1000 - facts.uptime_s) / 60 * 60'000)}});
+  out.begin_object();
+  out.members({{"address", address},
+               {"role", role_of(node)},
+               {"state", name_of(node.state)},
+               {"since", node.since},
+               {"error", node.error},
+               {"primary", facts.primary},
+               {"linked", facts.is_linked},
+               {"loading", facts.is_loading},
+               {"memory_max_bytes", figure(facts.memory_max)},
+               {"voter", !facts.voter.empty()},
+               {"promotable", why_never_promoted(node).empty()},
+               {"site", facts.site},
+               {"sites", json::list(facts.sites, write_site)},
+               {"relays", json::list(facts.relays, write_relay)},
+               {"version", facts.version},
+               {"zone", facts.zone},
+               // To the minute, since two clocks never agree on the second.
+               {"started", figure((node.heard / 1000 - facts.uptime_s) / 60 * 60'000)}});
+  write_load(out, load);
+  out.end_object();
 }
 
 void write_group(json::Writer& out, const Group& group, const Activity::Lead& lead) {
@@ -74,30 +104,20 @@ void write_entry(json::Writer& out, const Activity::Entry& entry) {
   out.object({{"number", entry.number}, {"time", entry.time}, {"text", entry.text}});
 }
 
-// Memory and keys are those of the primaries, which have each key once. Of a node that cannot be
-// reached, its last values count, unless others miss it, too.
-void write_totals(json::Writer& out, const Survey& survey) {
-  std::int64_t requests = 0, clients = 0, memory = 0, memory_max = 0, keys = 0;
-  bool has_limit = true, is_known = false;
+// The limit of the memory is 0 unless all primaries have one.
+void write_totals(json::Writer& out, const Survey& survey, const Load& total) {
+  std::int64_t memory_max = 0;
+  bool has_limit = true;
   for (const auto& [address, node] : survey.nodes()) {
     if (node.is_sentinel || node.heard == 0 || node.state == Node::State::down) continue;
-    is_known = true;
-    requests += node.facts.requests;
-    clients += node.facts.clients;
     if (node.facts.is_replica) continue;
-    memory += node.facts.memory;
     memory_max += node.facts.memory_max;
     has_limit &= node.facts.memory_max > 0;
-    keys += node.facts.keys;
   }
-  const auto figure = [&](std::int64_t value) {
-    return is_known ? std::optional(value) : std::nullopt;
-  };
-  out.object({{"requests_per_s", figure(requests)},
-              {"clients", figure(clients)},
-              {"memory_bytes", figure(memory)},
-              {"memory_max_bytes", has_limit ? memory_max : 0},
-              {"keys", figure(keys)}});
+  out.begin_object();
+  out.member("memory_max_bytes", has_limit ? memory_max : 0);
+  write_load(out, total);
+  out.end_object();
 }
 
 std::string event(const char* name, const std::string& data) {
@@ -115,13 +135,23 @@ std::string Board::Summary::write(json::Members more) const {
                  {"headline", headline},
                  {"problems", problems},
                  {"totals", totals},
-                 {"groups", groups}});
+                 {"groups", groups},
+                 {"proxies", proxies},
+                 {"alerts", alerts}});
     out.members(more);
     out.end_object();
   });
 }
 
-Board::Summary Board::summarize(const Verdict& verdict, UnixMs now) {
+void Board::set_own_problem(const std::string& topic, std::string text) {
+  own_problems_.erase(topic);
+  if (!text.empty()) own_problems_[topic] = std::move(text);
+}
+
+Board::Summary Board::summarize(UnixMs now) {
+  Verdict verdict = verdict_;
+  for (const auto& [topic, text] : own_problems_) verdict.problems.push_back({Level::warn, text});
+  std::ranges::stable_sort(verdict.problems, std::ranges::greater(), &Problem::level);
   std::map<std::string, UnixMs> problems;
   for (const Problem& each : verdict.problems) {
     const auto before = problems_.find(each.text);
@@ -141,13 +171,18 @@ Board::Summary Board::summarize(const Verdict& verdict, UnixMs now) {
           .level = name_of(verdict.level),
           .headline = verdict.headline,
           .problems = json::Fragment(json::list(verdict.problems, write_problem)),
-          .totals = json::Fragment([this](json::Writer& out) { write_totals(out, survey_); }),
-          .groups = json::Fragment(json::list(survey_.groups(), write_numbered_group))};
+          .totals = json::Fragment(
+              [this](json::Writer& out) { write_totals(out, survey_, figures_.total()); }),
+          .groups = json::Fragment(json::list(survey_.groups(), write_numbered_group)),
+          .proxies = json::Fragment(json::list(proxies_, write_proxy)),
+          .alerts = alert_receivers_};
 }
 
 std::string Board::refresh(UnixMs now) {
   survey_.conclude(now);
-  history_.look(survey_, now);
+  latencies_.forget_silent(survey_);
+  figures_.look(survey_, latencies_);
+  history_.look(survey_, figures_, now);
   std::string events;
   const std::size_t news = activity_.look(survey_, now);
   const auto& entries = activity_.entries();
@@ -158,7 +193,9 @@ std::string Board::refresh(UnixMs now) {
   std::vector<json::Fragment> changed;
   std::vector<std::string> gone;
   for (const auto& entry : survey_.nodes()) {
-    json::Fragment node([&](json::Writer& out) { write_node(out, entry.first, entry.second); });
+    json::Fragment node([&](json::Writer& out) {
+      write_node(out, entry.first, entry.second, figures_.nodes().at(entry.first));
+    });
     json::Fragment& before = nodes_[entry.first];
     if (node == before) continue;
     before = std::move(node);
@@ -169,7 +206,8 @@ std::string Board::refresh(UnixMs now) {
     gone.push_back(entry.first);
     return true;
   });
-  Summary summary = summarize(judge(survey_), now);
+  verdict_ = judge(survey_, proxies_);
+  Summary summary = summarize(now);
   if (summary == summary_ && changed.empty() && gone.empty()) return events;
   summary_ = std::move(summary);
   return events + event("change", summary_.write({{"nodes", changed}, {"gone", gone}}));

@@ -14,6 +14,7 @@
 #include "operations/survey.h"
 #include "programs/dashboard/core/activity.h"
 #include "programs/dashboard/core/history.h"
+#include "programs/dashboard/core/latencies.h"
 #include "programs/dashboard/core/verdict.h"
 
 namespace banyan::dashboard {
@@ -25,7 +26,15 @@ class Board {
   Survey& survey() { return survey_; }
   const Survey& survey() const { return survey_; }
   Activity& activity_log() { return activity_; }
-  const History& history() const { return history_; }
+  History& history() { return history_; }
+  Latencies& latencies() { return latencies_; }
+  const Verdict& verdict() const { return verdict_; }  // of the last refresh()
+
+  // What the other parts of the dashboard report. The next refresh() shows it.
+  void set_proxies(std::vector<ProxyView> proxies) { proxies_ = std::move(proxies); }
+  void set_alert_receivers(json::Fragment receivers) { alert_receivers_ = std::move(receivers); }
+  // A problem of the dashboard itself, which leaves the headline as it is. An empty text ends it.
+  void set_own_problem(const std::string& topic, std::string text);
 
   // Once a second. Returns the events for browsers that have the board as it was before.
   std::string refresh(UnixMs now);
@@ -41,18 +50,24 @@ class Board {
     std::string kind;
     std::int64_t slots = 0;
     std::string level, headline;
-    json::Fragment problems, totals, groups;
+    json::Fragment problems, totals, groups, proxies, alerts;
 
     // Writes an object that has the members of the summary, followed by `more`.
     std::string write(json::Members more) const;
     bool operator==(const Summary&) const = default;
   };
 
-  Summary summarize(const Verdict& verdict, UnixMs now);
+  Summary summarize(UnixMs now);
 
   Survey survey_;
   Activity activity_;
+  Latencies latencies_;
+  Figures figures_;
   History history_;
+  std::vector<ProxyView> proxies_;
+  json::Fragment alert_receivers_{[](json::Writer& out) { out.array({}); }};
+  std::map<std::string, std::string> own_problems_;  // by topic
+  Verdict verdict_ = {.is_searching = true};
   std::map<std::string, UnixMs> problems_;  // since when
   Summary summary_;
   std::map<std::string, json::Fragment> nodes_;

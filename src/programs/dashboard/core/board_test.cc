@@ -5,69 +5,10 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
-#include "client/url.h"
+#include "programs/dashboard/core/watching_for_test.h"
 
 namespace banyan::dashboard {
 namespace {
-
-class Watching {
- public:
-  explicit Watching(const char* url) : board_(*client::parse_url(url)) {}
-
-  Survey& survey() { return board_.survey(); }
-  void primary(const std::string& address, const std::vector<std::string>& replicas = {}) {
-    std::string info = fmt::format("role:master\nrun_id:{}\nmaster_repl_offset:100\n", address);
-    for (std::size_t i = 0; i < replicas.size(); ++i) {
-      const Address to = *parse_address(replicas[i]);
-      info += fmt::format("slave{}:ip={},port={},state=online,offset=60\n", i, to.host, to.port);
-    }
-    survey().on_info(address, info, now_);
-  }
-  void replica(const std::string& address, const std::string& of, bool is_linked = true) {
-    const Address to = *parse_address(of);
-    survey().on_info(address,
-                     fmt::format("role:slave\nrun_id:{}\nmaster_host:{}\nmaster_port:{}\n"
-                                 "master_link_status:{}\n",
-                                 address, to.host, to.port, is_linked ? "up" : "down"),
-                     now_);
-  }
-  void silent(const std::string& address) { survey().on_failure(address, "refused", now_); }
-  void map(const std::string& from, const std::string& text) {
-    survey().on_cluster_nodes(from, text, now_);
-  }
-  void sentinel(const std::string& address) {
-    survey().on_info(address, "run_id:" + address, now_);
-  }
-  void watched(const std::vector<std::vector<std::string>>& entries, bool are_sentinels) {
-    std::vector<resp::Value> items;
-    for (const auto& words : entries) {
-      std::vector<resp::Value> fields;
-      for (const std::string& word : words)
-        fields.push_back(resp::Value::of_text(resp::Value::Kind::bulk, word));
-      items.push_back(resp::Value::of_items(resp::Value::Kind::array, std::move(fields)));
-    }
-    survey().on_watched("g", resp::Value::of_items(resp::Value::Kind::array, std::move(items)),
-                        are_sentinels, now_);
-  }
-  std::string later(UnixMs by = 1000) {
-    now_ += by;
-    return board_.refresh(now_);
-  }
-  std::string headline() {
-    later();
-    return judge(survey()).headline;
-  }
-  bool has_problem(Bytes text) {
-    for (const Problem& each : judge(survey()).problems)
-      if (each.text.find(text) != std::string::npos) return true;
-    return false;
-  }
-  const Board& board() const { return board_; }
-
- private:
-  Board board_;
-  UnixMs now_ = 1'000'000;
-};
 
 TEST(DashboardBoard, a_server_alone) {
   Watching all("redis://10.0.0.1");
@@ -241,6 +182,14 @@ TEST(DashboardBoard, cut_off_from_half_of_a_cluster_it_calls_none_down) {
   EXPECT_EQ(all.headline(), "This dashboard reaches 3 of 6 nodes, and these reach the others.");
   EXPECT_EQ(judge(all.survey()).level, Level::warn);
   EXPECT_EQ(all.board().deployment().find(R"("state":"down")"), std::string::npos);
+}
+
+TEST(DashboardBoard, a_replica_that_announces_another_address_has_a_lag) {
+  Watching all("redis+cluster://10.0.0.1:1");
+  all.map("10.0.0.1:1", kCluster);
+  all.set_fields("10.0.0.1:1", "slave0:ip=172.17.0.5,port=2,offset=60,lag_ms=700,delay_ms=3\n");
+  all.primary("10.0.0.1:1");
+  EXPECT_EQ(all.survey().nodes().at("10.0.0.2:2").lag_ms, 3);
 }
 
 TEST(DashboardBoard, a_cluster_that_lacks_slots) {

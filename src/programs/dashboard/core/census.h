@@ -1,8 +1,12 @@
-// Census: looks at all keys once, if wanted with their memory, for all users of the dashboard.
+// Census: counts all keys of a database by prefix, and optionally measures their memory. All users
+// of the dashboard share the result.
 //
-// Threads   The loop's.
-// Failure   walk()->error: what it could not look at.
+// Invariants   It keeps the counts of at most kCountsMax databases, and drops the oldest one first.
+// Threads      The loop's.
+// Failure      The walk of a count says what it could not examine.
 #pragma once
+
+#include <map>
 
 #include "programs/dashboard/core/key_tree.h"
 #include "programs/dashboard/core/key_walks.h"
@@ -11,35 +15,32 @@ namespace banyan::dashboard {
 
 class Census {
  public:
+  static constexpr std::size_t kCountsMax = 4;
+
+  struct Count {
+    KeyTree tree;
+    std::vector<std::int64_t> keys_by_slot;
+    std::shared_ptr<KeyWalks::Walk> walk;  // null: the database has not been counted
+  };
+
   Census(KeyWalks& walks, const Survey& survey) : walks_(walks), survey_(survey) {}
 
-  // Begins anew, unless one is under way.
-  void start(bool weighs) {
-    if (walk_ != nullptr && walk_->is_running()) return;
-    tree_ = std::make_unique<KeyTree>();
-    keys_by_slot_.assign(survey_.slots(), 0);
-    walk_ = walks_.start(
-        "",
-        [this, weighs](const std::vector<resp::Value>& names) {
-          for (const resp::Value& name : names) {
-            tree_->add(name.text, weighs ? name.integer : 0);
-            if (!keys_by_slot_.empty())
-              ++keys_by_slot_[topology::slot_of(name.text, survey_.slots())];
-          }
-        },
-        weighs);
-  }
+  // Starts a new count, unless one of this database is running.
+  void start(std::int64_t database, bool weighs);
+  const Count& count_of(std::int64_t database) const;
 
-  const KeyTree& tree() const { return *tree_; }
-  const std::vector<std::int64_t>& keys_by_slot() const { return keys_by_slot_; }
-  const KeyWalks::Walk* walk() const { return walk_.get(); }  // null: never
+  // These return the parts of the count of the database that the deployment's URL names.
+  const KeyTree& tree() const { return usual().tree; }
+  const std::vector<std::int64_t>& keys_by_slot() const { return usual().keys_by_slot; }
+  const KeyWalks::Walk* walk() const { return usual().walk.get(); }
 
  private:
+  const Count& usual() const { return count_of(walks_.default_database()); }
+
   KeyWalks& walks_;
   const Survey& survey_;
-  std::vector<std::int64_t> keys_by_slot_;
-  std::unique_ptr<KeyTree> tree_ = std::make_unique<KeyTree>();
-  std::shared_ptr<KeyWalks::Walk> walk_;
+  std::map<std::int64_t, Count> counts_;  // by database
+  const Count none_ = {};
 };
 
 }  // namespace banyan::dashboard

@@ -1,59 +1,72 @@
-// Elements: what values of all types are made of, as users read and change them: a field of a hash,
-// a member of a set, the whole of a string.
+// Elements: the parts of a value that users read and change, such as a field of a hash, a member of
+// a set, or the whole of a string. This file also has the scripts that change them.
 //
-// Vocabulary   The *version* of an element is the SHA-1 of its value; empty: there is no such
-//              element. It has a *name* where its type has one: a field, a member, an index, an id.
+// Vocabulary   The *version* of an element is the SHA-1 of its value. It is empty if the element
+//              does not exist, or is too long to be compared. An element has a *name* if its type
+//              provides one: a field, a member, an index or an entry ID.
 // Invariants   An element is changed only if it still has the version that the user has seen. Keys
-//              and fields keep their expiry. No call costs a server more than a page of elements.
+//              and fields keep their expiry times. A script checks the length of a value before it
+//              reads it, wherever a command for that exists.
 // Threads      None; pure functions.
 #pragma once
 
+#include <optional>
 #include <string>
+#include <vector>
 
-#include "client/link.h"
-#include "operations/survey.h"
+#include "programs/dashboard/core/key_home.h"
 
 namespace banyan::dashboard {
 
-// The primary that has the key. `group`: its name, needed if there are several without slots.
-Result<std::string> find_home(const Survey& survey, Bytes key, Bytes group);
+// Strings up to kStringBytesMax are shown in full, and other elements up to kShownBytesMax.
+inline constexpr std::int64_t kStringBytesMax = 1 << 20, kShownBytesMax = 32 << 10;
+// A script needs about a millisecond to read and compare a value of this length.
+inline constexpr std::int64_t kComparedBytesMax = 128 << 10;
 
-// Reply: type, time to live in ms, number of elements (bytes of a string), what `from` has to be
-// for the next page ("": there is none), and for each element its name, value, length and version;
-// then the version of the key, if these are all. Long values are cut.
-client::Words read_elements(const std::string& key, const std::string& from);
+struct Element {
+  std::string name = {};
+  std::string value = {};                // shorter than `length` if it was not read in full
+  std::vector<std::string> fields = {};  // of a stream entry, each followed by its value
+  std::int64_t length = 0;               // of the value, or of all fields
+  std::string version = {};
+};
 
-// Makes one of these scripts fail with MOVED unless its server has this version of the SlotMap: a
-// change must not come behind the last one that a move takes along.
-client::Words guard_by_map(client::Words script, std::uint64_t version);
+Element make_element(std::string name, std::string value);
+std::string version_of(Bytes value);
+// Returns the version of a key that consists of these elements, in any order.
+std::string version_of_all(const std::vector<Element>& elements);
+// Returns STRLEN, HLEN and so on, or an empty text for a type that cannot be shown.
+Bytes size_command_of(Bytes type);
 
 struct Edit {
   std::string key, type, name, version;
   std::string value = {};
   std::vector<std::string> fields = {};  // of a new entry of a stream, each with its value
   bool removes = false;
+  bool is_careful = false;    // a change that could delay the server is refused
+  bool is_confirmed = false;  // a list element is compared even if it may be huge
 };
-// Reply: 1; or what the element is instead: value, length and version; or the other type of the
-// key.
-client::Words change_element(const Edit& edit);
+// The reply is one of these:
+//   1                           The element has been changed.
+//   [value, length, version]    The element is different. The version of a long value is empty.
+//   a bulk string               The key has this other type.
+//   a simple string             The change would delay the server, for this reason.
+client::Words change_element(const Home& home, const Edit& edit);
 
 struct SeenKey {
   std::string key, type;
-  std::int64_t size = 0;
-  std::string version = {};  // empty: any
+  std::optional<std::int64_t> size = {};  // none: any
 };
-// Removes the key, or sets its time to live (-1: none), if it is still as it was seen.
-// Reply: 1 or 0.
-client::Words change_key(const SeenKey& seen, const std::string& order, std::int64_t ttl_ms);
+// These change the key if it still has the type and the size. The reply is 1 if it does, or else 0.
+client::Words delete_key(const Home& home, const SeenKey& seen);
+client::Words expire_key(const Home& home, const SeenKey& seen, std::int64_t ttl_ms);  // -1: never
 
-// Reply, for the first groups of a stream: name, consumers, pending, lag or null, and the oldest
-// pending entries as XPENDING has them.
-client::Words read_consumer_groups(const std::string& key);
 struct Pending {
   std::string group, id, consumer;
 };
 // Gives the entry to `heir`, or without one acknowledges it, if that consumer still has it.
-// Reply: 1 or 0.
-client::Words settle_pending(const std::string& key, const Pending& entry, const std::string& heir);
+// The reply is 1 or 0.
+client::Words settle_pending(const Home& home, const std::string& key, const Pending& entry,
+                             const std::string& heir);
 
 }  // namespace banyan::dashboard

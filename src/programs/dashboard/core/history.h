@@ -1,47 +1,69 @@
-// History: the load of the last hour, of each node and of all together.
+// History: the load of each node, and of all together, over the last seven days.
 //
-// Invariants   All have a sample at the same times, at most kSamplesMax of them: 12 KB a node. What
-//              was not known then is kUnknown, never 0.
+// Vocabulary   A *row* has the load of all nodes during one step of time. A *tier* is a series of
+//              rows with one length of step. Each tier is made from the next finer one, and reaches
+//              further back. A row has the mean of the finer rows, but their maximum for latency
+//              and lag, so that a short peak stays visible.
+// Invariants   The times of a tier's rows increase. What was not known stays unknown, never 0. A
+//              row never changes, so another thread may read it. A node takes at most 80 KB.
 // Threads      None. The time comes with look().
 #pragma once
 
 #include <array>
 #include <deque>
-#include <map>
+#include <memory>
 #include <string>
+#include <vector>
 
-#include "operations/survey.h"
+#include "programs/dashboard/core/figures.h"
 
 namespace banyan::dashboard {
 
 class History {
  public:
-  static constexpr UnixMs kInterval = 10'000;
-  static constexpr std::size_t kSamplesMax = 360;
-  static constexpr std::int64_t kUnknown = -1;
+  struct Tier {
+    UnixMs step;
+    std::size_t rows_max;
+  };
+  static constexpr std::array<Tier, 4> kTiers = {
+      {{1'000, 300}, {10'000, 360}, {120'000, 720}, {1'200'000, 504}}};
+  static constexpr UnixMs kRangeMax = 7 * 86'400'000;
 
-  // Of all nodes: the sum of requests, the memory of the primaries, and the highest of the others.
-  static constexpr std::size_t kRequests = 0, kMemory = 1, kBehind = 2;
-  static constexpr std::size_t kCpu = 3;  // in percent of a core
-  static constexpr std::size_t kMeasures = 4;
-  using Sample = std::array<std::int64_t, kMeasures>;
+  using Sample = std::array<float, kMeasureNames.size()>;  // NaN: not known
+  using Names = std::vector<std::string>;  // sorted addresses; "" stands for all nodes together
+  struct Row {
+    std::size_t tier = 0;
+    UnixMs time = 0;  // at which its step begins
+    std::shared_ptr<const Names> names = {};
+    std::vector<Sample> samples = {};  // one for each name
+  };
+  using Rows = std::vector<std::shared_ptr<const Row>>;
 
-  void look(const Survey& survey, UnixMs now);  // once a second
-  // {"end":TIME,"interval_ms":10000,"requests_per_s":[null,12],...}; "" for all nodes together.
-  std::string write(const std::string& address) const;
+  void look(const Survey& survey, const Figures& figures, UnixMs now);  // once a second
+
+  // The document of /api/history. An empty address stands for all nodes together.
+  std::string write(const std::string& address, UnixMs range) const;
+  // The document of /api/load: the completed steps of ten seconds in the last hour.
+  std::string write_last_hour(const std::string& address) const;
+
+  // The rows of all tiers but the finest are worth storing. The first function returns those that
+  // were completed since its last call.
+  Rows take_new_rows() { return std::exchange(new_rows_, {}); }
+  Rows stored_rows() const;
+  // Adds a row to the end of its tier. Requires: its tier exists, its time is a multiple of the
+  // step, its names are sorted, and it has a sample for each.
+  void add(Row row);
 
  private:
-  struct Counters {  // of a node, when it was last looked at
-    std::string run_id;
-    UnixMs time;
-    std::int64_t commands, cpu_ms;
-  };
+  using Series = std::deque<std::shared_ptr<const Row>>;
 
-  Sample measure(const std::string& address, const Node& node);
+  void complete_steps(std::size_t tier, UnixMs now);
+  Row combine(std::size_t tier, UnixMs time) const;
+  Sample sample_at(std::size_t tier, UnixMs time, const std::string& address) const;
 
-  UnixMs last_ = 0;
-  std::map<std::string, Counters> counters_;
-  std::map<std::string, std::deque<Sample>> samples_;
+  std::array<Series, kTiers.size()> tiers_;
+  Rows new_rows_;
+  UnixMs last_look_ = 0;
 };
 
 }  // namespace banyan::dashboard

@@ -1,56 +1,109 @@
-// What is kept of the load of two nodes, one of which falls silent and restarts.
+// The present figures of a node, and what is kept of them over seconds, hours and days.
 #include "programs/dashboard/core/history.h"
 
-#include <fmt/format.h>
 #include <gtest/gtest.h>
 
-#include <algorithm>
-
-#include "client/url.h"
+#include "json/reader.h"
+#include "programs/dashboard/core/watching_for_test.h"
 
 namespace banyan::dashboard {
 namespace {
 
 struct DashboardHistory : testing::Test {
-  Survey survey{*client::parse_url("redis://a:1")};
-  History history;
-  UnixMs now = 1'000'000;
-  int commands = 0;
-
-  void pass(const std::string& run_id) {
-    now += History::kInterval;
-    commands += 50;
-    survey.on_info("a:1",
-                   fmt::format("role:master\nrun_id:{}\nused_memory:100\n"
-                               "total_commands_processed:{}\nused_cpu_sys:{}.5\nused_cpu_user:0\n",
-                               run_id, commands, commands / 10),
-                   now);
-    survey.conclude(now);
-    history.look(survey, now);
+  // Lets seconds pass, in each of which the server runs `rate` commands and uses half a core.
+  void pass(int seconds, int rate = 50) {
+    for (int i = 0; i < seconds; ++i) {
+      commands += rate;
+      ++busy;
+      all.set_fields("a:1", fmt::format("used_memory:100\ntotal_commands_processed:{}\n"
+                                        "keyspace_hits:{}\nkeyspace_misses:{}\nused_cpu_sys:{}\n",
+                                        commands, 3 * busy, busy, busy / 2.0));
+      all.primary("a:1");
+      all.later();
+    }
   }
+  // Returns the values of a measure, with -1 for null.
+  static std::vector<std::int64_t> series(const std::string& document, Bytes measure) {
+    const resp::Value read = *json::read(document);
+    std::vector<std::int64_t> values;
+    for (const resp::Value& each : json::member(read, measure).items)
+      values.push_back(
+          each.is_null() ? -1 : std::max(each.integer, static_cast<std::int64_t>(each.real)));
+    return values;
+  }
+  std::vector<std::int64_t> requests(UnixMs range) {
+    return series(all.board().history().write("a:1", range), "requests_per_s");
+  }
+
+  Watching all{"redis://a:1"};
+  int commands = 0, busy = 0;
 };
 
-TEST_F(DashboardHistory, counts_between_two_samples_and_leaves_gaps) {
-  pass("1");
-  pass("1");
-  survey.on_failure("a:1", "silent", now + 1);
-  now += History::kInterval;
-  history.look(survey, now);
-  commands = 0;
-  pass("2");
-  const std::string expected =
-      fmt::format(R"({{"end":{},"interval_ms":10000,"requests_per_s":[null,5,null,null],)"
-                  R"("memory_bytes":[100,100,null,100],"behind_bytes":[null,null,null,null],)"
-                  R"("cpu_percent":[null,50,null,null]}})",
-                  now);
-  EXPECT_EQ(history.write("a:1"), expected);
-  EXPECT_EQ(history.write(""), expected);
+TEST_F(DashboardHistory, the_present_figure_is_the_end_of_the_chart) {
+  pass(3);
+  pass(1, 70);
+  const resp::Value totals = json::member(*json::read(all.board().deployment()), "totals");
+  const std::string chart = all.board().history().write("", 300'000);
+  for (const auto& [measure, value] :
+       {std::pair("requests_per_s", 70), {"cpu_percent", 50}, {"hit_percent", 75}}) {
+    EXPECT_EQ(json::member(totals, measure).integer, value) << measure;
+    EXPECT_EQ(series(chart, measure).back(), value) << measure;
+  }
+  EXPECT_TRUE(json::member(totals, "lag_ms").is_null());
 }
 
-TEST_F(DashboardHistory, keeps_an_hour) {
-  for (int i = 0; i < 400; ++i) pass("1");
-  const std::string all = history.write("a:1");
-  EXPECT_EQ(static_cast<std::size_t>(std::ranges::count(all, ',')), 1 + 4 * History::kSamplesMax);
+TEST_F(DashboardHistory, a_silent_node_leaves_a_gap_and_a_restart_no_negative_rate) {
+  pass(3);
+  all.silent("a:1");
+  all.later();
+  all.later();
+  commands = 0;
+  pass(2, 5);
+  EXPECT_EQ(requests(6'000), (std::vector<std::int64_t>{50, 50, -1, -1, 0, 5}));
+  EXPECT_EQ(series(all.board().history().write("", 4'000), "memory_bytes"),
+            (std::vector<std::int64_t>{-1, -1, 100, 100}));
+}
+
+TEST_F(DashboardHistory, a_second_without_a_look_is_no_gap) {
+  pass(3);
+  all.later(2'000);
+  EXPECT_EQ(requests(3'000), (std::vector<std::int64_t>{50, 50, 50}));
+}
+
+TEST_F(DashboardHistory, longer_ranges_have_the_means_of_longer_steps) {
+  pass(2'599, 10);  // until a multiple of all steps
+  pass(600, 100);
+  pass(600, 300);
+  pass(30, 8);
+  const auto last = [this](UnixMs range, std::size_t size) {
+    const std::vector<std::int64_t> values = requests(range);
+    EXPECT_EQ(values.size(), size);
+    return std::vector(values.end() - 2, values.end());
+  };
+  EXPECT_EQ(last(3'600'000, 360), (std::vector<std::int64_t>{8, 8}));
+  EXPECT_EQ(last(86'400'000, 720), (std::vector<std::int64_t>{300, 8}));
+  EXPECT_EQ(last(History::kRangeMax, 504), (std::vector<std::int64_t>{200, 8}));
+  EXPECT_EQ(requests(History::kRangeMax).front(), -1);
+  EXPECT_EQ(series(all.board().history().write_last_hour(""), "requests_per_s").size(), 360);
+}
+
+TEST_F(DashboardHistory, stored_rows_give_the_same_charts_after_a_restart) {
+  pass(400);
+  Watching next("redis://a:1");
+  for (const auto& row : all.board().history().stored_rows()) next.board().history().add(*row);
+  next.later(all.now() + 1'000 - next.now());
+  for (const UnixMs range : {300'000, 3'600'000}) {
+    const auto values = series(next.board().history().write("a:1", range), "requests_per_s");
+    EXPECT_EQ(values[values.size() - 20], 50) << range;
+    EXPECT_EQ(values.back(), -1) << range;
+  }
+}
+
+TEST_F(DashboardHistory, it_goes_on_after_the_clock_was_set_back) {
+  pass(100);
+  all.later(-60'000);
+  pass(25, 7);
+  EXPECT_EQ(requests(3'600'000).back(), 7);
 }
 
 }  // namespace

@@ -16,6 +16,31 @@ namespace {
 
 constexpr auto kIgnored = [](const Result<>&) {};
 
+std::string kind_of(const Plan& plan) {
+  if (!plan.program.empty()) return plan.program;
+  return plan.promotion ? "promotion" : plan.is_chore() ? "chore" : "slots";
+}
+
+// Those of a job that has ended are left out, since they can be long and nobody draws them.
+void write_routes(json::Writer& out, const Jobs::Job& job) {
+  const std::vector<SlotMove> routes = job.ended == 0 ? job.plan.routes() : std::vector<SlotMove>();
+  const auto write_range = [](json::Writer& to, const std::pair<int, int>& range) {
+    to.array({range.first, range.second});
+  };
+  out.begin_array();
+  for (std::size_t i = 0; i < routes.size(); ++i) {
+    const RouteProgress its =
+        i < job.progress.routes.size() ? job.progress.routes[i] : RouteProgress();
+    out.object({{"from", routes[i].from},
+                {"to", routes[i].to},
+                {"slots", json::list(routes[i].slots, write_range)},
+                {"phase", its.phase},
+                {"percent", its.percent},
+                {"bytes_sent", its.bytes_sent}});
+  }
+  out.end_array();
+}
+
 }  // namespace
 
 const char* name_of(State state) {
@@ -30,7 +55,7 @@ std::vector<const char*> Jobs::Job::actions() const {
   if (is_withdrawn) return all;
   if (is_paused) all.push_back("continue");
   if (!is_paused && plan.patience == 0s && step + 1 < plan.steps.size()) all.push_back("pause");
-  if (!plan.withdrawal.empty()) all.push_back("cancel");
+  if (!plan.withdrawal.empty() || !plan.program.empty()) all.push_back("cancel");
   return all;
 }
 
@@ -64,6 +89,7 @@ void Jobs::begin_step(Job& job, OnKept on_kept) {
     on_kept(std::move(kept));
     Job* begun = find_running(run);
     if (begun == nullptr) return;
+    if (is_kept && !begun->plan.program.empty()) return run_program(*begun);
     if (is_kept) {
       give_orders(*begun);
     } else {
@@ -130,9 +156,37 @@ bool Jobs::is_unanswered(Job& job, const std::vector<resp::Value>& replies) cons
   return loop_.now() - *job.unanswered_since >= kUnansweredMax;
 }
 
+// The servers estimate only the present step, so the pace so far is applied to the rest.
+void Jobs::estimate_time_left(Job& job, Progress& progress) const {
+  if (!job.paced_from) job.paced_from = {loop_.now(), progress.percent};
+  const auto [since, percent] = *job.paced_from;
+  if (progress.percent <= percent) return;
+  const Duration left =
+      (loop_.now() - since) * (100 - progress.percent) / (progress.percent - percent);
+  progress.seconds_left = std::max<std::int64_t>(progress.seconds_left, left / 1s);
+}
+
+void Jobs::roll_back(const Job& job, const std::vector<Order>& orders, Progress failure) {
+  caller_.call_each(orders, false,
+                    [this, run = job.run, orders, failure = std::move(failure)](
+                        const std::vector<resp::Value>& replies) mutable {
+                      Job* const failed = find_running(run);
+                      if (failed == nullptr) return;
+                      std::size_t i = 0;
+                      while (i < replies.size() && !is_refusal(orders[i], replies[i])) ++i;
+                      failure.text +=
+                          i == replies.size()
+                              ? " It is an empty primary again, as it was before."
+                              : fmt::format(" The change could not be taken back on {}: {}",
+                                            orders[i].address, replies[i].text);
+                      update(*failed, std::move(failure), kIgnored);
+                    });
+}
+
 void Jobs::judge(Job& job, const std::vector<resp::Value>& replies, Duration interval) {
   Progress progress = job.plan.look(job.step, survey_, replies);
-  if (progress.state == State::running && is_late(job)) {
+  if (job.plan.moves_slots()) estimate_time_left(job, progress);
+  if (progress.state == State::running && !progress.is_advancing && is_late(job)) {
     progress = {.state = State::failed, .text = "It has not happened in time. " + progress.text};
   } else if (is_unanswered(job, replies) && progress.state == State::running) {
     progress.state = State::failed;
@@ -140,6 +194,9 @@ void Jobs::judge(Job& job, const std::vector<resp::Value>& replies, Duration int
         " A server has not reported its progress for {} seconds. It may still finish this step.",
         kUnansweredMax / 1s);
   }
+  if (progress.state == State::failed)
+    if (const auto orders = rollback_of(job.plan, job.step, survey_, replies); !orders.empty())
+      return roll_back(job, orders, std::move(progress));
   const bool has_next = progress.state == State::done && job.step + 1 < job.plan.steps.size();
   if (has_next) {
     ++job.step;
@@ -191,6 +248,7 @@ Result<> Jobs::go_on(std::uint64_t number, OnKept on_kept) {
   job->is_paused = false;
   if (job->progress.state == State::paused) {
     job->progress.state = State::running;
+    job->paced_from.reset();
     begin_step(*job, std::move(on_kept));
   } else {
     update(*job, job->progress, std::move(on_kept));
@@ -201,6 +259,7 @@ Result<> Jobs::go_on(std::uint64_t number, OnKept on_kept) {
 Result<> Jobs::cancel(std::uint64_t number, OnKept on_kept) {
   TRY(Job * job, find(number, "cancel"));
   job->is_withdrawn = true;
+  if (job->program != nullptr) job->program->stop();
   Progress progress = job->progress;
   if (progress.state == State::paused) progress.state = State::cancelled;
   update(*job, std::move(progress), std::move(on_kept));
@@ -212,19 +271,30 @@ Result<Plan> Jobs::plan_undo(std::uint64_t number) {
   return dashboard::plan_undo(survey_, job->plan);
 }
 
+Result<> Jobs::check_idle() const {
+  const auto job = std::ranges::find(jobs_, UnixMs{0}, &Job::ended);
+  if (job != jobs_.end()) return fail("first this must end: " + job->plan.title);
+  return {};
+}
+
 std::string Jobs::list() const {
   return json::write(json::list(jobs_, [](json::Writer& out, const Job& job) {
     const Progress& progress = job.progress;
     const bool will_pause = job.is_paused && progress.state == State::running;
-    out.object({{"number", job.number},
-                {"title", job.plan.title},
-                {"user", job.user},
-                {"started", job.started},
-                {"ended", job.ended},
-                {"state", name_of(progress.state)},
-                {"text", progress.text + (will_pause ? " It pauses after this step." : "")},
-                {"percent", progress.percent < 0 ? std::nullopt : std::optional(progress.percent)},
-                {"actions", job.actions()}});
+    const bool has_estimate = progress.state == State::running && progress.seconds_left >= 0;
+    out.object(
+        {{"number", job.number},
+         {"title", job.plan.title},
+         {"user", job.user},
+         {"started", job.started},
+         {"ended", job.ended},
+         {"state", name_of(progress.state)},
+         {"text", progress.text + (will_pause ? " It pauses after this step." : "")},
+         {"percent", progress.percent < 0 ? std::nullopt : std::optional(progress.percent)},
+         {"actions", job.actions()},
+         {"kind", kind_of(job.plan)},
+         {"seconds_left", has_estimate ? std::optional(progress.seconds_left) : std::nullopt},
+         {"routes", [&job](json::Writer& to) { write_routes(to, job); }}});
   }));
 }
 

@@ -3,6 +3,8 @@
 // How it works  A job gives the orders of one step, looks until that has reached its end, and goes
 //               on with the next one, unless it is paused or cancelled. Before each step the job is
 //               kept, so that another start, or another dashboard, takes it up from there.
+//               A job that runs a program is not taken up: the program has ended with its
+//               dashboard, and the job is marked as failed.
 // Invariants    At most kJobsMax jobs are kept; those that run are never forgotten. Their numbers
 //               grow. The servers finish the step that they have begun also without this process.
 //               No order is given for a job that could not be kept.
@@ -14,6 +16,7 @@
 #include <string>
 
 #include "operations/plan.h"
+#include "programs/dashboard/core/program_output.h"
 
 namespace banyan::dashboard {
 
@@ -32,6 +35,9 @@ class Jobs {
     bool is_paused = false, is_withdrawn = false;  // as users wish; true of a job a bit later
     std::uint64_t run = 0;  // differs each time it is taken up; 0: it is not carried out here
     std::optional<Instant> unanswered_since = {};  // a server has not reported the progress since
+    // When it was begun or continued, and its percentage at that time. Used for the time left.
+    std::optional<std::pair<Instant, int>> paced_from = {};
+    std::shared_ptr<ProgramRun> program = {};  // null unless its program runs here
 
     std::vector<const char*> actions() const;  // what may be done with it
   };
@@ -47,6 +53,10 @@ class Jobs {
   Jobs(Loop& loop, const Survey& survey, Caller& caller, Listener listener)
       : loop_(loop), survey_(survey), caller_(caller), listener_(std::move(listener)) {}
 
+  // Must be set before a plan with a program is started.
+  std::function<Result<std::shared_ptr<ProgramRun>>(const std::vector<std::string>& arguments)>
+      launch;
+
   void start(Plan plan, std::string user, OnStarted on_started);
   // An error at once: it is not possible.
   Result<> pause(std::uint64_t number, OnKept on_kept);  // after the step that runs
@@ -55,6 +65,7 @@ class Jobs {
   Result<Plan> plan_undo(std::uint64_t number);
   std::string list() const;  // JSON, the newest last
   bool has(std::uint64_t number) const;
+  Result<> check_idle() const;  // fails, and names the job, if one has not ended
   const std::deque<Job>& all() const { return jobs_; }
 
   // In place of all that are here: the jobs of another dashboard, which carries them out.
@@ -74,6 +85,10 @@ class Jobs {
   void go_on_after(const std::vector<resp::Value>& given, std::uint64_t run, Instant deadline);
   void look(std::uint64_t run, Duration interval);
   void judge(Job& job, const std::vector<resp::Value>& replies, Duration interval);
+  void estimate_time_left(Job& job, Progress& progress) const;
+  void roll_back(const Job& job, const std::vector<Order>& orders, Progress failure);
+  void run_program(Job& job);
+  void watch_program(std::uint64_t run, Duration interval);
   bool is_unanswered(Job& job, const std::vector<resp::Value>& replies) const;
   bool is_late(const Job& job) const;
   void update(Job& job, Progress progress, OnKept on_kept);

@@ -24,7 +24,11 @@ void Jobs::take_up(std::deque<Job> jobs) {
   for (Job& job : jobs_) {
     if (job.ended != 0) continue;
     job.run = ++last_run_;
-    if (job.progress.state == Progress::State::running) resume(job.run, loop_.now() + kPatience);
+    if (!job.plan.program.empty()) {
+      update(job, interrupted_program(job.plan, job.progress), [](const Result<>&) {});
+    } else if (job.progress.state == Progress::State::running) {
+      resume(job.run, loop_.now() + kPatience);
+    }
   }
 }
 

@@ -1,5 +1,7 @@
 #include "programs/dashboard/core/key_tree.h"
 
+#include <algorithm>
+
 namespace banyan::dashboard {
 
 void KeyTree::add(Bytes key, std::int64_t bytes) {
@@ -27,10 +29,17 @@ void KeyTree::add(Bytes key, std::int64_t bytes) {
     branch->bytes += bytes;
     rest.remove_prefix(part.size());
   }
-  if (names_ == kNamesMax || branch->names.size() == kNamesPerPrefix || key.size() > kNameBytesMax)
-    return;
+  if (key.size() <= kNameBytesMax) add_name(branch->names, key);
+}
+
+void KeyTree::add_name(std::vector<std::string>& names, Bytes key) {
+  const auto place = std::lower_bound(names.begin(), names.end(), key);
+  if (place != names.end() && *place == key) return;  // SCAN has returned it twice
+  const bool is_full = names_ == kNamesMax || names.size() == kNamesPerPrefix;
+  if (is_full && place == names.end()) return;
+  names.emplace(place, key);
+  if (is_full) return names.pop_back();
   ++names_;
-  branch->names.emplace_back(key);
 }
 
 const KeyTree::Branch* KeyTree::find(Bytes prefix) const {

@@ -25,7 +25,8 @@ class KeyTree {
   struct Branch {
     std::int64_t keys = 0, bytes = 0;                          // in it, and in its children
     std::map<std::string, Branch, std::less<>> children = {};  // by what they add to the prefix
-    std::vector<std::string> names = {};                       // of some keys that are in no child
+    // The keys that are in no child, sorted. If there are too many, these are the first ones.
+    std::vector<std::string> names = {};
   };
 
   void add(Bytes key, std::int64_t bytes = 0);
@@ -35,6 +36,8 @@ class KeyTree {
   const Branch* find(Bytes prefix) const;
 
  private:
+  void add_name(std::vector<std::string>& names, Bytes key);
+
   Branch root_;
   std::set<std::pair<std::int64_t, std::string>> biggest_;
   std::size_t prefixes_ = 0, names_ = 0;

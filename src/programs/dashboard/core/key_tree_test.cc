@@ -31,5 +31,14 @@ TEST(DashboardKeyTree, counts_keys_without_a_place_in_the_prefix_before) {
   EXPECT_EQ(tree.find("session:")->keys, 1);
 }
 
+TEST(DashboardKeyTree, keeps_the_first_names_in_sorted_order) {
+  KeyTree tree;
+  for (int i = 299; i >= 0; --i) tree.add(fmt::format("{:03}", i * 7 % 300));
+  tree.add("000");
+  const std::vector<std::string>& names = tree.find("")->names;
+  ASSERT_EQ(names.size(), KeyTree::kNamesPerPrefix);
+  for (std::size_t i = 0; i < names.size(); ++i) EXPECT_EQ(names[i], fmt::format("{:03}", i));
+}
+
 }  // namespace
 }  // namespace banyan::dashboard

@@ -27,59 +27,70 @@ int KeyWalks::Walk::percent() const {
   return keys == 0 ? 0 : static_cast<int>(std::min(seen * 100 / keys, std::int64_t{99}));
 }
 
-std::shared_ptr<KeyWalks::Walk> KeyWalks::start(std::string pattern, Walk::OnKeys on_keys,
-                                                bool weighs) {
-  auto walk = std::make_shared<Walk>(Walk{.pattern = std::move(pattern),
-                                          .on_keys = std::move(on_keys),
-                                          .started = loop_.unix_ms(),
-                                          .weighs = weighs});
+std::shared_ptr<KeyWalks::Walk> KeyWalks::start(Scope scope, Walk::OnKeys on_keys) {
+  auto walk = std::make_shared<Walk>(
+      Walk{.scope = std::move(scope), .on_keys = std::move(on_keys), .started = loop_.unix_ms()});
+  const std::int64_t database = walk->scope.database;
   for (const auto& [number, group] : survey_.groups()) {
-    const std::string address = survey_.reader_of(group);
-    if (const auto node = survey_.nodes().find(address); node != survey_.nodes().end())
-      walk->keys += node->second.facts.keys;
+    const std::string address =
+        walk->scope.needs_primaries ? group.primary : survey_.reader_of(group);
+    const auto node = survey_.nodes().find(address);
+    if (node == survey_.nodes().end()) {
+      walk->error = group.name + " has no primary";
+      continue;
+    }
+    const auto& keys = node->second.facts.keys_by_database;
+    if (keys.contains(database)) walk->keys += keys.at(database);
     ++walk->running;
-    scan(walk, address, "0");
+    scan({.walk = walk, .group = number, .server = {address, database}}, "0");
   }
-  if (walk->running > 0) ++running_;
+  if (survey_.groups().empty()) walk->error = "no server has answered yet";
+  if (walk->running > 0) join();
   return walk;
+}
+
+int KeyWalks::keys_per_call(const std::string& address) const {
+  const auto node = survey_.nodes().find(address);
+  const bool is_busy = node != survey_.nodes().end() && node->second.facts.requests > kBusyRequests;
+  return is_busy ? kKeysPerCallIfBusy : kKeysPerCall;
+}
+
+Duration KeyWalks::rest_after(Instant begun) const {
+  return (loop_.precise_now() - begun) * kRest * running_;
 }
 
 void KeyWalks::end(Walk& walk, const std::string& error) {
   if (!error.empty()) walk.error = error;
-  if (--walk.running == 0) --running_;
+  if (--walk.running == 0) leave();
 }
 
-void KeyWalks::scan(const std::shared_ptr<Walk>& walk, const std::string& address,
-                    const std::string& cursor) {
-  if (walk->is_stopped) return end(*walk, "");
+void KeyWalks::scan(const Part& part, const std::string& cursor) {
+  if (part.walk->is_stopped) return end(*part.walk, "");
   const Instant begun = loop_.precise_now();
-  const auto node = survey_.nodes().find(address);
-  const bool is_busy = node != survey_.nodes().end() && node->second.facts.requests > kBusyRequests;
-  const int count = is_busy ? kKeysPerCallIfBusy : kKeysPerCall;
+  const int count = keys_per_call(part.server.address);
+  const std::string& pattern = part.walk->scope.pattern;
   client::Words words = {"SCAN", cursor, "COUNT", std::to_string(count)};
-  if (!walk->pattern.empty()) words.insert(words.end(), {"MATCH", walk->pattern});
-  caller_.call(
-      address, {words},
-      [this, walk, address, begun, count](Result<std::vector<resp::Value>> replies) {
+  if (!pattern.empty()) words.insert(words.end(), {"MATCH", pattern});
+  caller_.call_at(
+      part.server, {words}, [this, part, begun, count](Result<std::vector<resp::Value>> replies) {
+        const std::string& address = part.server.address;
         const bool is_whole = replies && (*replies)[0].items.size() == 2;
         if (!is_whole)
-          return end(*walk,
+          return end(*part.walk,
                      replies ? address + ": " + (*replies)[0].text : replies.error().describe());
-        std::vector<resp::Value>& parts = (*replies)[0].items;
-        walk->seen += count;
-        weigh(walk, address, owned_of(survey_, address, std::move(parts[1].items)),
-              [this, walk, address, begun, next = parts[0].text] {
-                if (next == "0") return end(*walk, "");
-                loop_.call_after((loop_.precise_now() - begun) * kRest * running_,
-                                 [this, walk, address, next] { scan(walk, address, next); });
+        std::vector<resp::Value>& reply = (*replies)[0].items;
+        part.walk->seen += count;
+        weigh(part, owned_of(survey_, address, std::move(reply[1].items)),
+              [this, part, begun, next = reply[0].text] {
+                if (next == "0") return end(*part.walk, "");
+                loop_.call_after(rest_after(begun), [this, part, next] { scan(part, next); });
               });
       });
 }
 
-void KeyWalks::weigh(const std::shared_ptr<Walk>& walk, const std::string& address,
-                     std::vector<resp::Value> names, std::function<void()> next) {
-  if (!walk->weighs || names.empty()) {
-    if (!walk->is_stopped) walk->on_keys(names);
+void KeyWalks::weigh(const Part& part, std::vector<resp::Value> names, std::function<void()> next) {
+  if (!part.walk->scope.weighs || names.empty()) {
+    if (!part.walk->is_stopped) part.walk->on_keys(names, part.group);
     return next();
   }
   // Without READONLY, a replica of a cluster sends us to its primary.
@@ -88,19 +99,20 @@ void KeyWalks::weigh(const std::shared_ptr<Walk>& walk, const std::string& addre
   if (is_cluster) questions.push_back({"READONLY"});
   for (const resp::Value& name : names) questions.push_back({"MEMORY", "USAGE", name.text});
   if (is_cluster) questions.push_back({"READWRITE"});
-  caller_.call(address, questions,
-               [walk, address, is_cluster, names = std::move(names),
-                next = std::move(next)](const Result<std::vector<resp::Value>>& replies) mutable {
-                 if (!replies) walk->error = "memory is missing: " + replies.error().describe();
-                 for (std::size_t i = 0; replies && i < names.size(); ++i) {
-                   const resp::Value& size = (*replies)[is_cluster ? i + 1 : i];
-                   names[i].integer = size.integer;
-                   if (size.is_error())
-                     walk->error = "memory is missing: " + address + ": " + size.text;
-                 }
-                 if (!walk->is_stopped) walk->on_keys(names);
-                 next();
-               });
+  caller_.call_at(part.server, questions,
+                  [part, is_cluster, names = std::move(names), next = std::move(next)](
+                      const Result<std::vector<resp::Value>>& replies) mutable {
+                    Walk& walk = *part.walk;
+                    if (!replies) walk.memory_error = replies.error().describe();
+                    for (std::size_t i = 0; replies && i < names.size(); ++i) {
+                      const resp::Value& size = (*replies)[is_cluster ? i + 1 : i];
+                      names[i].integer = size.integer;
+                      if (size.is_error())
+                        walk.memory_error = part.server.address + ": " + size.text;
+                    }
+                    if (!walk.is_stopped) walk.on_keys(names, part.group);
+                    next();
+                  });
 }
 
 }  // namespace banyan::dashboard

@@ -1,12 +1,26 @@
 #include "programs/dashboard/core/poller.h"
 
 #include <algorithm>
+#include <cerrno>
+#include <system_error>
 #include <utility>
 
 #include "client/link.h"
 #include "resp/request_writer.h"
 
 namespace banyan::dashboard {
+namespace {
+
+// With TLS 1.3, a server rejects a client's certificate only after the client has finished its
+// handshake. The client then sees nothing but a broken connection.
+std::string describe_lost_link(const Error& cause, const client::Login& login) {
+  for (const int error : {EPROTO, ECONNRESET, EPIPE})
+    if (login.is_encrypted && cause.text() == std::system_category().message(error))
+      return cause.describe() + "; the server may require a client certificate that it trusts";
+  return cause.describe();
+}
+
+}  // namespace
 
 class Poller::Probe final : private client::Link::Owner, private client::RawRequest {
  public:
@@ -33,9 +47,13 @@ class Poller::Probe final : private client::Link::Owner, private client::RawRequ
     asked_ = 0;
     begun_ = loop().precise_now();
     if (begun_ < views_due_) questions_.resize(1);
-    if (link_ != nullptr) return ask();
     const auto node = survey().nodes().find(address_);
-    const bool is_sentinel = node != survey().nodes().end() && node->second.is_sentinel;
+    const bool is_known = node != survey().nodes().end();
+    const bool is_sentinel = is_known && node->second.is_sentinel;
+    if (is_known && node->second.is_up() && !is_sentinel &&
+        begun_ >= std::max(views_due_, latency_due_))
+      questions_.insert(questions_.end(), {{"INFO", "commandstats"}, {"LATENCY", "HISTOGRAM"}});
+    if (link_ != nullptr) return ask();
     const client::Deployment& deployment = poller_.deployment_;
     link_ = std::make_unique<client::Link>(
         loop(), to_, is_sentinel ? deployment.sentinel_login : deployment.login,
@@ -53,7 +71,8 @@ class Poller::Probe final : private client::Link::Owner, private client::RawRequ
 
   void on_open(client::Link&) override { ask(); }
   void on_ended(client::Link& link, const Error& cause) override {
-    if (!link.was_open() || failures_ > 0) return fail(cause.describe());
+    if (!link.was_open() || failures_ > 0)
+      return fail(describe_lost_link(cause, poller_.deployment_.login));
     // A server may close connections and live on, as a replica does that is promoted.
     ++failures_;
     link_.reset();
@@ -67,7 +86,13 @@ class Poller::Probe final : private client::Link::Owner, private client::RawRequ
     const resp::Value& reply = replies[0];
     const client::Words& question = questions_[asked_];
     if (reply.is_error() && asked_ == 0) return fail(reply.text);
-    if (reply.is_error()) {
+    if (question[0] == "LATENCY") {
+      poller_.board_.latencies().on_report(address_, std::exchange(stats_, {}), reply, now());
+      latency_due_ =
+          begun_ + (reply.is_error() ? kRefusalPause : Latencies::kInterval - kInterval / 2);
+    } else if (asked_ > 0 && question[0] == "INFO") {
+      stats_ = reply;
+    } else if (reply.is_error()) {
       survey().on_refusal(address_, reply.text);
     } else if (asked_ == 0) {
       survey().on_info(address_, reply.text, now());
@@ -85,6 +110,7 @@ class Poller::Probe final : private client::Link::Owner, private client::RawRequ
 
   void fail(const std::string& why) {
     link_.reset();
+    latency_due_ = {};
     survey().on_failure(address_, why, now());
     after(std::min(kInterval * (1 << std::min(failures_++, 4U)), kPauseMax / 2),
           [this] { begin(); });
@@ -97,7 +123,9 @@ class Poller::Probe final : private client::Link::Owner, private client::RawRequ
   std::vector<client::Words> questions_;
   std::size_t asked_ = 0;
   Instant begun_{};
-  Instant views_due_{};    // the questions that follow INFO
+  Instant views_due_{};  // the questions that follow INFO
+  Instant latency_due_{};
+  resp::Value stats_;      // the reply to INFO commandstats, until the histograms have come
   unsigned failures_ = 0;  // one after the other
   TimerId timer_ = TimerId::none;
 };
@@ -171,7 +199,7 @@ void Poller::tick() {
   }
   look_for_sentinels();
   timer_ = loop_.call_after(kInterval, [this] { tick(); });
-  if (!events.empty()) on_events_(events);
+  on_events_(events);
 }
 
 std::vector<client::Words> Poller::questions_for(const std::string& address) const {

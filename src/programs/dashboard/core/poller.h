@@ -1,8 +1,9 @@
 // Poller: asks all nodes of a deployment how they are, and tells the Board.
 //
 // How it works  Each node has one connection and at most one request under way: INFO each second,
-//               then CLUSTER NODES (of three nodes) or the views of a Sentinel. A node that takes
-//               long gets only INFO for ten times as long.
+//               then CLUSTER NODES (of three nodes) or the views of a Sentinel, and every five
+//               seconds the latency of its commands. A node that takes long gets only INFO for ten
+//               times as long.
 // Threads       The loop's.
 // Failure       A node that fails, or is silent for kPatience, is tried again after a pause.
 #pragma once
@@ -18,6 +19,8 @@ namespace banyan::dashboard {
 class Poller {
  public:
   static constexpr Duration kInterval = 1s, kPatience = 2s, kPauseMax = 10s;
+  // A refused command is counted as an error on the server, so it is seldom repeated.
+  static constexpr Duration kRefusalPause = 60s;
 
   // `on_events`: once a second, with what Board::refresh() returns.
   using OnEvents = std::move_only_function<void(const std::string& events)>;

@@ -4,15 +4,16 @@
 
 namespace banyan::dashboard {
 
-std::uint64_t Searches::start(std::string pattern) {
+std::uint64_t Searches::start(std::string pattern, std::int64_t database) {
   if (searches_.size() == kSearchesMax) {
     searches_.front().walk->stop();
     searches_.pop_front();
   }
   Search& search = searches_.emplace_back(Search{.number = ++last_number_, .asked = loop_.now()});
-  search.walk = walks_.start(
-      std::move(pattern),
-      [this, &search](const std::vector<resp::Value>& names) { on_names(search, names); });
+  search.walk = walks_.start({.pattern = std::move(pattern), .database = database},
+                             [this, &search](const std::vector<resp::Value>& names, std::size_t) {
+                               on_names(search, names);
+                             });
   return search.number;
 }
 

@@ -29,7 +29,7 @@ class Searches {
   Searches(Loop& loop, KeyWalks& walks) : loop_(loop), walks_(walks) {}
 
   // Returns its number.
-  std::uint64_t start(std::string pattern);
+  std::uint64_t start(std::string pattern, std::int64_t database);
   const Search* find(std::uint64_t number);  // null: it is forgotten
   void stop(std::uint64_t number);
 

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <set>
 
+#include "programs/dashboard/core/resilience.h"
+
 namespace banyan::dashboard {
 namespace {
 
@@ -32,12 +34,15 @@ std::string refusal_text(Bytes refusal) {
 
 class Judge {
  public:
-  explicit Judge(const Survey& survey) : survey_(survey) {}
+  Judge(const Survey& survey, std::span<const ProxyView> proxies)
+      : survey_(survey), proxies_(proxies) {}
 
   Verdict run() {
     find_outages();
     find_refusals();
+    find_silent_proxies();
     find_silent_nodes();
+    find_lost_sites();
     find_weak_groups();
     find_weak_sentinels();
     write_headline();
@@ -51,9 +56,14 @@ class Judge {
   bool leads(const Group& group) const {
     return !group.primary.empty() && node(group.primary).is_up();
   }
-  // In a cluster, a primary without slots serves no keys.
-  bool serves_keys(const Group& group) const {
-    return survey_.kind() != Kind::cluster || !group.slots.empty();
+  bool serves_keys(const Group& group) const { return dashboard::serves_keys(survey_, group); }
+  // The primary of a group may be among the nodes that have not been asked yet.
+  bool may_have_unasked_primary(const Group& group) const {
+    if (!group.primary.empty()) return node(group.primary).state == State::waiting;
+    return std::ranges::any_of(group.nodes, [this](const std::string& address) {
+      const auto followed = survey_.nodes().find(node(address).facts.primary);
+      return followed != survey_.nodes().end() && followed->second.state == State::waiting;
+    });
   }
 
   void find_outages() {
@@ -68,7 +78,9 @@ class Judge {
       if (!serves_keys(group) || leads(group)) continue;
       const std::string what = group.slots.empty() ? group.name : slots_text(group.slots);
       const bool is_down = group.primary.empty() || node(group.primary).state == State::down;
-      if (is_down) {
+      if (may_have_unasked_primary(group)) {
+        lacks_answers_ = true;
+      } else if (is_down) {
         outages_.push_back(fmt::format("{}: no primary serves.", what));
         add(Level::bad, outages_.back());
       } else if (hidden_.empty()) {
@@ -92,6 +104,35 @@ class Judge {
           !each.facts.reads_refusal.empty())
         add(Level::warn, fmt::format("{} serves no reads. It says: {}", address,
                                      refusal_text(each.facts.reads_refusal)));
+  }
+
+  void find_silent_proxies() {
+    std::size_t down = 0;
+    for (const ProxyView& proxy : proxies_) {
+      if (proxy.state != ProxyView::State::down) continue;
+      ++down;
+      add(Level::warn,
+          fmt::format("The proxy {} does not answer: {}.", proxy.address, proxy.error));
+    }
+    const auto is_gone = [](const ProxyView& proxy) {
+      return proxy.state == ProxyView::State::down || proxy.state == ProxyView::State::draining;
+    };
+    if (proxies_.empty() || !std::ranges::all_of(proxies_, is_gone)) return;
+    outages_.emplace_back(down == proxies_.size() ? "No proxy answers."
+                                                  : "No proxy is offered to new clients.");
+    add(Level::bad, outages_.back() + " Start a proxy, or resume one that is draining.");
+  }
+
+  void find_lost_sites() {
+    for (const auto& [number, group] : survey_.groups()) {
+      if (!leads(group)) continue;
+      for (const Facts::Site& site : node(group.primary).facts.sites) {
+        if (site.state != "down" && site.state != "refused") continue;
+        lost_sites_.insert(site.name);
+        add(Level::warn, fmt::format("{} has no link to the site {}, so their data drift apart.",
+                                     group.primary, site.name));
+      }
+    }
   }
 
   void find_silent_nodes() {
@@ -122,76 +163,64 @@ class Judge {
     }
   }
 
-  // A replica that could take over if `lost` fails.
-  bool has_successor(const Group& group, const std::string& lost) const {
-    return std::ranges::any_of(group.nodes, [&](const std::string& address) {
-      const Node& each = node(address);
-      return address != group.primary && each.is_up() && each.facts.is_replica &&
-             each.facts.is_linked && machine_of(address) != lost;
-    });
-  }
-
   void find_weak_groups() {
+    bool has_voters = false;
     for (const auto& [number, group] : survey_.groups()) {
       if (!serves_keys(group) || !leads(group)) continue;
-      if (!has_successor(group, ""))
-        add(Level::warn, fmt::format("{} has no replica that could take over from {}.", group.name,
-                                     group.primary));
-      for (const std::string& address : group.nodes)
-        if (address != group.primary && node(address).is_up() && !node(address).facts.is_replica)
+      has_voters |= node(group.primary).facts.is_in_quorum_mode;
+      std::string reason;
+      bool has_successor = false;
+      for (const std::string& address : group.nodes) {
+        const Node& each = node(address);
+        if (address == group.primary || !each.is_up()) continue;
+        has_successor |= is_successor(each, group);
+        if (!each.facts.is_replica) {
+          // Another server than the owner of the slots, or than the voters' leader, refuses writes.
+          if (each.facts.writes_refusal.empty() && survey_.kind() != Kind::cluster)
+            split_group_ = group.name;
           add(Level::warn,
               fmt::format("{} says that it is a primary, too, beside {}.", address, group.primary));
+        } else if (const Bytes why = why_never_promoted(each); !why.empty()) {
+          reason = fmt::format(" {} {}.", address, why);
+        }
+      }
+      if (!has_successor)
+        add(Level::warn, fmt::format("{} has no replica that could take over from {}.{}",
+                                     group.name, group.primary, reason));
     }
-    if (survey_.kind() == Kind::servers && survey_.nodes().size() > 1)
-      add(Level::fine, "No Sentinels are known here, so a failed primary is not replaced.");
+    if (survey_.kind() != Kind::servers || survey_.nodes().size() < 2) return;
+    add(Level::fine, has_voters
+                         ? "No Sentinels are known here, so the voters need about a minute "
+                           "to replace a failed primary."
+                         : "No Sentinels are known here, so a failed primary is not replaced.");
   }
 
+  // Each group may have Sentinels of its own.
   void find_weak_sentinels() {
     if (survey_.kind() != Kind::sentinels) return;
-    const auto [all, up] = sentinels_without("");
-    if (all < 3)
+    struct Count {
+      std::int64_t all = 0, up = 0;
+    };
+    std::map<std::string, Count> sentinels;
+    for (const auto& [address, each] : survey_.nodes())
+      for (const std::string& group : each.watches) {
+        ++sentinels[group].all;
+        sentinels[group].up += each.is_up();
+      }
+    bool are_few = false, are_silent = false;
+    for (const auto& [number, group] : survey_.groups()) {
+      const Count its = sentinels[group.watched_as];
+      if (its.all == 0) {
+        add(Level::warn, fmt::format("No Sentinel watches {}.", group.name));
+        continue;
+      }
+      are_few |= its.all < 3;
+      are_silent |= its.up * 2 <= its.all || its.up < survey_.quorum_of(group.watched_as);
+    }
+    if (are_few)
       add(Level::warn,
           "There are fewer than three Sentinels: if one fails, a failed primary is not replaced.");
-    if (!is_majority(up, all))
-      add(Level::warn, "Too few Sentinels answer: a failed primary is not replaced.");
-  }
-
-  std::pair<std::size_t, std::size_t> sentinels_without(const std::string& lost) const {
-    std::size_t all = 0, up = 0;
-    for (const auto& [address, each] : survey_.nodes()) {
-      if (!each.is_sentinel) continue;
-      ++all;
-      up += each.is_up() && machine_of(address) != lost;
-    }
-    return {all, up};
-  }
-
-  static bool is_majority(std::size_t part, std::size_t all) { return part * 2 > all; }
-
-  // Whether those that decide on a new primary would still be enough.
-  bool can_replace_without(const std::string& lost) const {
-    if (survey_.kind() == Kind::servers) return false;
-    if (survey_.kind() == Kind::sentinels) {
-      const auto [all, up] = sentinels_without(lost);
-      return is_majority(up, all) && up >= static_cast<std::size_t>(survey_.quorum());
-    }
-    std::size_t voters = 0, left = 0;
-    for (const auto& [number, group] : survey_.groups()) {
-      if (group.slots.empty()) continue;
-      ++voters;
-      left += leads(group) && machine_of(group.primary) != lost;
-    }
-    return is_majority(left, voters);
-  }
-
-  bool would_serve_without(const std::string& lost) const {
-    const bool can_replace = can_replace_without(lost);
-    if (survey_.kind() == Kind::cluster && !can_replace) return false;
-    return std::ranges::all_of(survey_.groups(), [&](const auto& entry) {
-      const Group& group = entry.second;
-      return !serves_keys(group) || machine_of(group.primary) != lost ||
-             (can_replace && has_successor(group, lost));
-    });
+    if (are_silent) add(Level::warn, "Too few Sentinels answer: a failed primary is not replaced.");
   }
 
   std::size_t count(State state) const {
@@ -204,9 +233,8 @@ class Judge {
     out_.level = Level::bad;
     const std::size_t up = count(State::up), all = survey_.nodes().size();
     if (up == 0) {
-      const bool is_waiting = count(State::waiting) > 0;
-      out_.headline = is_waiting ? "Looking for the servers." : "No server can be reached.";
-      if (is_waiting) out_.level = Level::fine;
+      lacks_answers_ = count(State::waiting) > 0;
+      if (!lacks_answers_) out_.headline = "No server can be reached.";
     } else if (!outages_.empty()) {
       out_.headline = outages_[0];
     } else if (count(State::unreachable) > 1) {
@@ -223,39 +251,59 @@ class Judge {
   void write_headline() {
     if (write_outage()) return;
     out_.level = Level::fine;
-    if (survey_.groups().empty() || (survey_.kind() == Kind::cluster && !survey_.has_map())) {
+    out_.is_searching = lacks_answers_ || survey_.groups().empty() ||
+                        (survey_.kind() == Kind::cluster && !survey_.has_map());
+    // With a wrong name of a group, the search would look harmless for ever.
+    const auto refuses = [](const auto& entry) { return !entry.second.refusal.empty(); };
+    if (out_.is_searching && count(State::waiting) == 0 &&
+        std::ranges::any_of(survey_.nodes(), refuses)) {
+      out_ = {.level = Level::bad,
+              .headline = "The servers cannot be found.",
+              .problems = out_.problems};
+      return;
+    }
+    if (out_.is_searching) {
       out_.headline = "Looking for the servers.";
       return;
     }
-    std::set<std::string> critical;
-    for (const auto& [address, each] : survey_.nodes())
-      if (each.is_up() && !would_serve_without(machine_of(address)))
-        critical.insert(machine_of(address));
-    for (const std::string& machine : critical)
-      if (survey_.kind() == Kind::cluster && !can_replace_without(machine))
-        add(Level::warn,
-            fmt::format("Without {}, the cluster has no majority of its primaries: let "
-                        "replicas elsewhere take over.",
-                        machine));
-    if (critical.empty()) {
-      out_.headline = "Serving; any one machine may fail.";
-      return;
-    }
-    out_.level = Level::warn;
-    out_.headline =
-        critical.size() > 2
-            ? fmt::format("Serving, but {} machines must not fail.", critical.size())
-            : fmt::format("Serving, but {} must not fail.", fmt::join(critical, " and "));
+    const Resilience resilience = assess_resilience(survey_, proxies_);
+    for (const std::string& machine : resilience.majority_machines)
+      add(Level::warn, fmt::format("Without {}, the cluster has no majority of its primaries: let "
+                                   "replicas elsewhere take over.",
+                                   machine));
+    const std::string risk = risk_of(resilience);
+    if (!risk.empty()) out_.level = Level::warn;
+    out_.headline = risk.empty() ? fmt::format("Serving; any one machine{} may fail.",
+                                               resilience.knows_zones ? " or zone" : "")
+                                 : fmt::format("Serving, but {}.", risk);
+  }
+
+  std::string risk_of(const Resilience& resilience) const {
+    const auto &machines = resilience.critical_machines, &zones = resilience.critical_zones;
+    if (!split_group_.empty()) return fmt::format("{} has two primaries", split_group_);
+    if (!lost_sites_.empty())
+      return fmt::format("there is no link to site {}", fmt::join(lost_sites_, " and site "));
+    if (machines.size() > 2) return fmt::format("{} machines must not fail", machines.size());
+    if (!machines.empty()) return fmt::format("{} must not fail", fmt::join(machines, " and "));
+    if (zones.size() > 2) return fmt::format("{} zones must not fail", zones.size());
+    if (!zones.empty()) return fmt::format("zone {} must not fail", fmt::join(zones, " and zone "));
+    return "";
   }
 
   const Survey& survey_;
+  const std::span<const ProxyView> proxies_;
   Verdict out_;
   std::vector<std::string> outages_;
   std::string hidden_;  // what may be an outage, or only seen from here
+  std::string split_group_;
+  std::set<std::string> lost_sites_;
+  bool lacks_answers_ = false;
 };
 
 }  // namespace
 
-Verdict judge(const Survey& survey) { return Judge(survey).run(); }
+Verdict judge(const Survey& survey, std::span<const ProxyView> proxies) {
+  return Judge(survey, proxies).run();
+}
 
 }  // namespace banyan::dashboard

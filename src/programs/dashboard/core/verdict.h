@@ -6,10 +6,12 @@
 // Threads      None; a pure function.
 #pragma once
 
+#include <span>
 #include <string>
 #include <vector>
 
 #include "operations/survey.h"
+#include "programs/dashboard/core/proxy_view.h"
 
 namespace banyan::dashboard {
 
@@ -24,8 +26,9 @@ struct Verdict {
   Level level = Level::fine;
   std::string headline = {};
   std::vector<Problem> problems = {};  // the worst first
+  bool is_searching = false;           // the dashboard does not know enough for a verdict yet
 };
 
-Verdict judge(const Survey& survey);
+Verdict judge(const Survey& survey, std::span<const ProxyView> proxies = {});
 
 }  // namespace banyan::dashboard

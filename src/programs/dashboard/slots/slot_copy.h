@@ -44,6 +44,9 @@ class SlotCopy {
   // All keys are there and were compared, and little is on its way.
   bool is_near() const;
   std::int64_t keys() const { return static_cast<std::int64_t>(copier_.counters().snapshot_keys); }
+  std::int64_t bytes() const {
+    return static_cast<std::int64_t>(copier_.counters().snapshot_bytes);
+  }
   // on_drained() comes when all that was written to the source until now has arrived, and is equal.
   void drain();
 

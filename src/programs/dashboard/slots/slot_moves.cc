@@ -137,6 +137,7 @@ Value SlotMoves::list(const std::string& source) const {
       for (const auto& [name, number] : {std::pair("create_time", move.created),
                                          {"keys", move.keys},
                                          {"keys_sent", move.keys_sent},
+                                         {"bytes_sent", move.bytes_sent},
                                          {"pause_us", move.transfer.pause() / 1us}}) {
         fields.push_back(Value::of_text(Value::Kind::bulk, name));
         fields.push_back(Value::of_integer(number));
@@ -163,6 +164,7 @@ void SlotMoves::tick() {
     carry_out(actions);
     if (copy_ != nullptr) {
       moves_.front().keys_sent = copy_->keys();
+      moves_.front().bytes_sent = copy_->bytes();
       const Move& move = moves_.front();
       if (survey_.primary_of(move.from) != source_ || survey_.primary_of(move.to) != target_)
         tell(Failed{.why = "a primary has failed", .is_waiting = true});
@@ -379,7 +381,10 @@ void SlotMoves::wait_for_replica(const std::string& server, const std::function<
 
 void SlotMoves::stop() {
   *ended_attempt_ = true;
-  if (copy_ != nullptr) moves_.front().keys_sent = copy_->keys();
+  if (copy_ != nullptr) {
+    moves_.front().keys_sent = copy_->keys();
+    moves_.front().bytes_sent = copy_->bytes();
+  }
   copy_.reset();
   maps_.is_moving = false;
   maps_.open_all();

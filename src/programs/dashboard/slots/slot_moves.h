@@ -38,7 +38,7 @@ class SlotMoves {
     std::string from, to;  // names of groups
     SlotRanges slots = {};
     UnixMs created = 0;
-    std::int64_t keys = 0, keys_sent = 0;
+    std::int64_t keys = 0, keys_sent = 0, bytes_sent = 0;
     SlotTransfer transfer = {};
   };
 

@@ -66,12 +66,9 @@ void Etcd::end_login(const Result<Value>& reply) {
 // ---- Requests.
 
 void Etcd::send(Call call, std::size_t server) {
-  HttpRequest request = http::json_post(place_.servers[server], fmt::format("/v3/{}", call.method),
-                                        call.body, call.patience);
-  if (place_.is_encrypted) {
-    request.url.replace(0, request.url.find(':'), "https");
-    request.tls = place_.tls;
-  }
+  HttpRequest request = http::json_post(
+      place_.servers[server], fmt::format("/v3/{}", call.method), call.body, call.patience,
+      place_.is_encrypted ? std::optional(place_.tls) : std::nullopt);
   if (!call.token.empty()) request.headers.push_back({"Authorization", call.token});
   client_->send(std::move(request), [this, server, call = std::move(call)](
                                         const Result<HttpResponse>& response) mutable {

@@ -73,7 +73,8 @@ Plan read_plan(const Value& record) {
             .is_backup = member(record, "backup").integer != 0,
             .questions = read_orders(member(record, "questions")),
             .withdrawal = read_orders(member(record, "withdrawal")),
-            .patience = std::chrono::milliseconds(member(record, "patience_ms").integer)};
+            .patience = std::chrono::milliseconds(member(record, "patience_ms").integer),
+            .program = member(record, "program").text};
   for (const Value& step : member(record, "steps").items)
     plan.steps.push_back({.orders = read_orders(member(step, "orders")),
                           .moves = read_moves(member(step, "moves"))});
@@ -102,6 +103,25 @@ Progress::State read_state(Bytes name) {
   return State::failed;
 }
 
+void write_route(json::Writer& out, const RouteProgress& route) {
+  out.array({route.phase, route.percent, route.bytes_sent});
+}
+
+Progress read_progress(const Value& record) {
+  const Value& left = member(record, "seconds_left");
+  Progress progress{.state = read_state(member(record, "state").text),
+                    .text = member(record, "text").text,
+                    .percent = static_cast<int>(member(record, "percent").integer),
+                    .seconds_left = left.kind == Value::Kind::integer ? left.integer : -1,
+                    .output = read_words(member(record, "output"))};
+  for (const Value& route : member(record, "routes").items)
+    if (route.items.size() == 3)
+      progress.routes.push_back({.phase = route.items[0].text,
+                                 .percent = static_cast<int>(route.items[1].integer),
+                                 .bytes_sent = route.items[2].integer});
+  return progress;
+}
+
 }  // namespace
 
 std::string job_name(std::uint64_t number) { return fmt::format("{}{}", kJobs, number); }
@@ -119,7 +139,8 @@ std::string write_plan(const Plan& plan) {
                              {"withdrawal", json::list(plan.withdrawal, write_order)},
                              {"patience_ms", plan.patience / 1ms},
                              {"leaver", plan.leaver},
-                             {"backup", plan.is_backup}});
+                             {"backup", plan.is_backup},
+                             {"program", plan.program}});
 }
 
 std::string write_job(const Jobs::Job& job) {
@@ -131,7 +152,10 @@ std::string write_job(const Jobs::Job& job) {
                              {"text", job.progress.text},
                              {"percent", job.progress.percent},
                              {"paused", job.is_paused},
-                             {"withdrawn", job.is_withdrawn}});
+                             {"withdrawn", job.is_withdrawn},
+                             {"seconds_left", job.progress.seconds_left},
+                             {"routes", json::list(job.progress.routes, write_route)},
+                             {"output", job.progress.output}});
 }
 
 std::deque<Jobs::Job> read_jobs(const Records& records) {
@@ -149,12 +173,11 @@ std::deque<Jobs::Job> read_jobs(const Records& records) {
                   .started = member(*its, "started").integer,
                   .ended = member(*its, "ended").integer,
                   .step = static_cast<std::size_t>(member(*its, "step").integer),
-                  .progress = {.state = read_state(member(*its, "state").text),
-                               .text = member(*its, "text").text,
-                               .percent = static_cast<int>(member(*its, "percent").integer)},
+                  .progress = read_progress(*its),
                   .is_paused = member(*its, "paused").integer != 0,
                   .is_withdrawn = member(*its, "withdrawn").integer != 0};
-    if (job.step < job.plan.steps.size() && is_whole(job.plan)) jobs.push_back(std::move(job));
+    const bool has_work = job.step < job.plan.steps.size() || !job.plan.program.empty();
+    if (has_work && is_whole(job.plan)) jobs.push_back(std::move(job));
   }
   std::ranges::sort(jobs, {}, &Jobs::Job::number);
   return jobs;

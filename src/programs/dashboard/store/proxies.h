@@ -1,8 +1,11 @@
-// Proxies: which of the proxies that are known run, for clients that look for one.
+// Proxies: which of the known proxies run, for clients that look for one, and their figures.
 //
 // How it works  Some are given with the settings; further ones have a record, "proxies/HOST:PORT",
-//               whatever it says. Each is asked for a PING every kInterval.
-// Invariants    A proxy runs if it has answered the last PING, be it with an error.
+//               whatever it says. Each is sent PING every kInterval, and then INFO. Twemproxy
+//               closes the connection at INFO, so a proxy that fails it is asked again only after
+//               kInfoPause.
+// Invariants    A proxy runs if it has answered the last PING, be it with an error. The proxy
+//               itself knows whether it is draining, so that ends when it is restarted.
 // Threads       The loop's.
 // Failure       One that does not answer is silent.
 #pragma once
@@ -10,36 +13,49 @@
 #include <map>
 
 #include "operations/caller.h"
+#include "programs/dashboard/core/proxy_view.h"
 #include "programs/dashboard/store/store.h"
 
 namespace banyan::dashboard {
 
 class Proxies {
  public:
-  static constexpr Duration kInterval = 1s;
+  static constexpr Duration kInterval = 1s, kInfoPause = 60s;
 
-  Proxies(Loop& loop, Store& store, std::vector<std::string> given);
+  Proxies(Loop& loop, Store& store, std::vector<std::string> given, const client::Login& login);
   ~Proxies();
   Proxies(const Proxies&) = delete;
   Proxies& operator=(const Proxies&) = delete;
 
-  std::vector<std::string> running() const;
-  std::string list() const;  // JSON: {"running":["10.0.0.5:6390"],"silent":[]}
+  bool knows(const std::string& address) const { return proxies_.contains(address); }
+  std::vector<ProxyView> views() const;
+  // Returns {"running":["10.0.0.5:6390"],"silent":[]}. A draining proxy is in neither list.
+  std::string list() const;
+
+  void set_draining(const std::string& address, bool is_draining, Store::OnDone on_done);
+  Caller& caller() { return caller_; }  // it has the login for proxies
 
   static std::string record_of(const std::string& address) { return "proxies/" + address; }
 
  private:
-  struct State {
-    bool is_asked = false, runs = false;
+  struct Proxy {
+    ProxyView view;
+    bool is_asked = false;
+    Instant info_due = {}, counted = {};
+    std::optional<std::int64_t> requests = {};  // since its start, at the time `counted`
   };
 
   void look();
+  void on_ping(Proxy& proxy, const Result<std::vector<resp::Value>>& replies);
+  void on_info(Proxy& proxy, const Result<std::vector<resp::Value>>& replies);
+  void ask(const std::string& address, const char* command, decltype(&Proxies::on_ping) handler);
+  std::vector<std::string> in_state(ProxyView::State state) const;
 
   Loop& loop_;
   Store& store_;
   const std::vector<std::string> given_;
   Caller caller_;
-  std::map<std::string, State> proxies_;  // by address
+  std::map<std::string, Proxy> proxies_;  // by address
   TimerId timer_ = TimerId::none;
 };
 

@@ -12,20 +12,6 @@ bool has_files(const HttpTls& tls) {
   return !tls.ca_file.empty() || !tls.certificate_file.empty() || !tls.key_file.empty();
 }
 
-Result<std::string> decode_percents(Bytes text) {
-  std::string bytes;
-  while (!text.empty()) {
-    const bool is_encoded = text.front() == '%';
-    auto byte = static_cast<unsigned char>(text.front());
-    if (is_encoded && (text.size() < 3 ||
-                       std::from_chars(&text[1], text.data() + 3, byte, 16).ptr != text.data() + 3))
-      return fail("--store: write a percent sign in the user or the password as %25");
-    bytes += static_cast<char>(byte);
-    text.remove_prefix(is_encoded ? 3 : 1);
-  }
-  return bytes;
-}
-
 Result<std::vector<Address>> parse_servers(Bytes hosts, Bytes port) {
   std::vector<Address> servers;
   while (true) {
@@ -75,6 +61,20 @@ Result<> add_access(StorePlace& place, const StoreAccess& access) {
 
 }  // namespace
 
+Result<std::string> decode_percents(Bytes text) {
+  std::string bytes;
+  while (!text.empty()) {
+    const bool is_encoded = text.front() == '%';
+    auto byte = static_cast<unsigned char>(text.front());
+    if (is_encoded && (text.size() < 3 ||
+                       std::from_chars(&text[1], text.data() + 3, byte, 16).ptr != text.data() + 3))
+      return fail("write a percent sign in the user or the password as %25");
+    bytes += static_cast<char>(byte);
+    text.remove_prefix(is_encoded ? 3 : 1);
+  }
+  return bytes;
+}
+
 bool is_shared(Bytes place) { return place.contains("://"); }
 
 Result<StorePlace> parse_store_url(Bytes url, const StoreAccess& access) {
@@ -91,8 +91,9 @@ Result<StorePlace> parse_store_url(Bytes url, const StoreAccess& access) {
   }
   if (const std::size_t at = hosts.rfind('@'); at != Bytes::npos) {
     const Bytes login = hosts.substr(0, at), user = login.substr(0, login.find(':'));
-    TRY(place.user, decode_percents(user));
-    TRY(place.password, decode_percents(login.substr(std::min(user.size() + 1, login.size()))));
+    TRY_IN(place.user, decode_percents(user), "--store");
+    TRY_IN(place.password, decode_percents(login.substr(std::min(user.size() + 1, login.size()))),
+           "--store");
     hosts.remove_prefix(at + 1);
   }
   TRY(place.servers, parse_servers(hosts, is_zookeeper ? ":2181" : ":2379"));

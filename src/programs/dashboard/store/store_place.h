@@ -37,6 +37,9 @@ struct StorePlace {
   HttpTls tls = {};
 };
 
+// Decodes the user or the password of a URL.
+Result<std::string> decode_percents(Bytes text);
+
 // Whether `place` is a URL, so that several dashboards may use it. Otherwise it names a file.
 bool is_shared(Bytes place);
 

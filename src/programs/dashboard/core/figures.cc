@@ -1,0 +1,91 @@
+#include "programs/dashboard/core/figures.h"
+
+#include <algorithm>
+#include <cmath>
+
+namespace banyan::dashboard {
+namespace {
+
+std::optional<double> as_figure(std::optional<std::int64_t> value) {
+  return value.transform([](std::int64_t known) { return static_cast<double>(known); });
+}
+
+std::optional<double> percent_of(double part, double whole) {
+  return whole > 0 ? std::optional(100 * part / whole) : std::nullopt;
+}
+
+}  // namespace
+
+void Figures::take_rates(const Node& node, Counters& counters, Load& load) {
+  if (node.heard == counters.time) return;
+  const Facts& facts = node.facts;
+  const Counters before = std::exchange(counters, {.run_id = facts.run_id,
+                                                   .time = node.heard,
+                                                   .commands = facts.commands,
+                                                   .cpu_ms = facts.cpu_ms,
+                                                   .hits = facts.hits,
+                                                   .misses = facts.misses,
+                                                   .evictions = facts.evictions});
+  // A restart and CONFIG RESETSTAT reset the counters. The server's own estimate must do then.
+  if (before.time == 0 || before.time > node.heard || before.run_id != facts.run_id ||
+      before.commands > facts.commands) {
+    load = {};
+    load[Measure::requests] = as_figure(facts.requests);
+    return;
+  }
+  const auto rate = [&](std::int64_t Counters::*counter) {
+    const double growth =
+        static_cast<double>(counters.*counter) - static_cast<double>(before.*counter);
+    return std::max(growth, 0.0) * 1000 / static_cast<double>(node.heard - before.time);
+  };
+  counters.hits_per_s = rate(&Counters::hits);
+  counters.lookups_per_s = counters.hits_per_s + rate(&Counters::misses);
+  load[Measure::requests] = std::round(rate(&Counters::commands));
+  load[Measure::cpu] = rate(&Counters::cpu_ms) / 10;
+  load[Measure::evictions] = rate(&Counters::evictions);
+  load[Measure::hits] = percent_of(counters.hits_per_s, counters.lookups_per_s);
+}
+
+void Figures::look(const Survey& survey, const Latencies& latencies) {
+  const auto is_gone = [&](const auto& entry) { return !survey.nodes().contains(entry.first); };
+  std::erase_if(counters_, is_gone);
+  std::erase_if(loads_, is_gone);
+  for (const auto& [address, node] : survey.nodes()) {
+    Load& load = loads_[address];
+    if (node.heard == 0) continue;
+    take_rates(node, counters_[address], load);
+    load[Measure::memory] = as_figure(node.facts.memory);
+    load[Measure::keys] = as_figure(node.facts.keys);
+    load[Measure::clients] = as_figure(node.facts.clients);
+    load[Measure::p99] = latencies.p99_us(address);
+    // Without a link, what the primary said last is no longer the lag.
+    const bool follows = node.is_up() && node.facts.is_replica && node.facts.is_linked;
+    load[Measure::behind] = node.facts.is_replica ? as_figure(node.behind) : std::nullopt;
+    load[Measure::lag] = follows ? as_figure(node.lag_ms) : std::nullopt;
+  }
+  add_up(survey);
+  total_[Measure::p99] = latencies.p99_us("");
+}
+
+void Figures::add_up(const Survey& survey) {
+  total_ = {};
+  double hits = 0, lookups = 0;
+  for (const auto& [address, node] : survey.nodes()) {
+    if (node.is_sentinel || node.heard == 0 || node.state == Node::State::down) continue;
+    const Load& load = loads_.at(address);
+    for (const Measure measure : {Measure::requests, Measure::clients, Measure::evictions,
+                                  Measure::memory, Measure::keys}) {
+      const std::optional<double> value = load[measure];
+      const bool is_copy =
+          node.facts.is_replica && (measure == Measure::memory || measure == Measure::keys);
+      if (value) total_[measure] = total_[measure].value_or(0) + (is_copy ? 0 : *value);
+    }
+    for (const Measure measure : {Measure::cpu, Measure::behind, Measure::lag})
+      total_[measure] = std::max(total_[measure], load[measure]);
+    hits += counters_.at(address).hits_per_s;
+    lookups += counters_.at(address).lookups_per_s;
+  }
+  total_[Measure::hits] = percent_of(hits, lookups);
+}
+
+}  // namespace banyan::dashboard

@@ -1,0 +1,59 @@
+// Latencies: how long commands have taken in the last few seconds, by command and by node.
+//
+// Servers report totals since their start, which hide the present. This class therefore keeps the
+// difference between the last two reports of each node.
+//
+// Invariants   The percentile of a node, or of all nodes, leaves out the commands with which
+//              servers are monitored and replicated. A percentile is interpolated within a bucket
+//              of the server's histogram, and each bucket is twice as wide as the one before it.
+// Threads      None. The time comes with each call.
+// Failure      A node that refuses the commands has no figures, and write() lists its error.
+#pragma once
+
+#include <array>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "operations/survey.h"
+
+namespace banyan::dashboard {
+
+class Latencies {
+ public:
+  static constexpr Duration kInterval = 5s;  // between two reports of a node
+
+  // Takes the replies to INFO commandstats and to LATENCY HISTOGRAM.
+  void on_report(const std::string& address, const resp::Value& stats,
+                 const resp::Value& histograms, UnixMs now);
+  // Forgets the nodes that do not answer, or that are gone.
+  void forget_silent(const Survey& survey);
+
+  // In these two, an empty address stands for all nodes together.
+  std::optional<double> p99_us(const std::string& address) const;
+  std::string write(const std::string& address) const;  // the document of /api/latency
+
+ private:
+  struct Usage {
+    static constexpr std::size_t kBuckets = 32;  // bucket i ends at 1.024 * 2^i microseconds
+
+    std::int64_t calls = 0, us = 0;
+    std::array<std::int64_t, kBuckets> buckets = {};
+
+    void add(const Usage& other, int sign = 1);
+    std::optional<double> p99_us() const;
+  };
+  using ByCommand = std::map<std::string, Usage>;
+  struct Reports {
+    UnixMs time = 0, window_ms = 0;
+    ByCommand totals = {}, recent = {};
+    Usage of_clients = {};  // the sum of `recent`, without monitoring and replication
+    std::string error = {};
+  };
+
+  static ByCommand read(const resp::Value& stats, const resp::Value& histograms);
+
+  std::map<std::string, Reports> nodes_;  // by address
+};
+
+}  // namespace banyan::dashboard

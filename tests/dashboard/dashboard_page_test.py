@@ -1,0 +1,47 @@
+"""The charts, the topology and the view Latency of the dashboard's page, in a browser."""
+import threading
+from concurrent.futures import ThreadPoolExecutor
+
+from lib.dashboard import BROWSER_LIMIT_S, start_dashboard, use_browser
+from lib.nodes import Node, Nodes
+from lib.proxy import url_of
+
+
+def test_charts_and_the_topology_in_a_browser(nodes: Nodes):
+    use_browser(start_dashboard(nodes, url_of(nodes.banyan())), "overview")
+
+
+test_charts_and_the_topology_in_a_browser.limit_s = BROWSER_LIMIT_S
+
+
+def test_latency_and_sorted_nodes_in_a_browser(nodes: Nodes):
+    use_browser(start_dashboard(nodes, url_of(nodes.banyan())), "latency")
+
+
+test_latency_and_sorted_nodes_in_a_browser.limit_s = BROWSER_LIMIT_S
+
+
+def read_greeting(server: Node, is_over: threading.Event) -> None:
+    with server.client() as client:
+        while not is_over.wait(0.01):
+            client.pipeline([("GET", "greeting")] * 100)
+
+
+def test_real_figures_below_a_path_prefix_in_a_browser(nodes: Nodes):
+    primary, replica = nodes.banyan(), nodes.banyan()
+    replica.follow(primary)
+    primary.call("CONFIG", "SET", "slowlog-log-slower-than", 0)
+    primary.call("SET", "greeting", "hello")
+    primary.call("CONFIG", "SET", "slowlog-log-slower-than", -1)
+    page = start_dashboard(nodes, url_of(primary))
+    is_over = threading.Event()
+    with ThreadPoolExecutor() as pool:
+        reading = pool.submit(read_greeting, primary, is_over)
+        try:
+            use_browser(page, "live")
+        finally:
+            is_over.set()
+        reading.result()
+
+
+test_real_figures_below_a_path_prefix_in_a_browser.limit_s = BROWSER_LIMIT_S

@@ -1,0 +1,74 @@
+// The view Activity: operations, and what has happened to the nodes.
+import { useState } from "preact/hooks";
+import { HistoryFailure, Tiles, useHistory } from "./charts";
+import { Jobs } from "./operation";
+import { Empty, Linked, Panel, Table } from "./parts";
+import type { Column } from "./parts";
+import { RangePicker } from "./range";
+import type { Entry, Store } from "./store";
+import * as text from "./text";
+
+function Events({ store }: { store: Store }) {
+  const [filter, setFilter] = useState("");
+  const columns: Column<Entry>[] = [
+    { name: "Time", cell: (entry) => <time>{text.clock(entry.time)}</time> },
+    { name: "Event", class: "wrap fill", cell: (e) => <Linked words={e.text} store={store} /> },
+    { name: "Age", class: "number stale", cell: (entry) => text.length(entry.time) },
+  ];
+  const entries = store.activity
+    .filter((entry) => entry.text.toLowerCase().includes(filter.toLowerCase()))
+    .reverse();
+  if (store.activity.length === 0)
+    return (
+      <Panel title="Events">
+        <Empty title="Nothing has happened to the nodes">
+          When a primary is replaced, or a node falls silent or returns, it is listed here and
+          marked in the charts.
+        </Empty>
+      </Panel>
+    );
+  const field = (
+    <input
+      type="search"
+      aria-label="Filter the events"
+      placeholder="Filter by address or text"
+      value={filter}
+      onInput={(event) => setFilter(event.currentTarget.value)}
+    />
+  );
+  return (
+    <Panel title="Events" hint="newest first" tools={field}>
+      {entries.length > 0 ? (
+        <Table columns={columns} rows={entries} keyOf={(entry) => entry.number} />
+      ) : (
+        <Empty title="No event matches the filter" />
+      )}
+    </Panel>
+  );
+}
+
+export function Activity({ store }: { store: Store }) {
+  const history = useHistory(store);
+  return (
+    <>
+      <div class="toolbar">
+        <span class="hint">Dashed lines mark the events. Point at one to read it.</span>
+        <RangePicker />
+      </div>
+      <HistoryFailure history={history} />
+      <Tiles history={history} measures={["requests_per_s", "p99_us", "lag_ms"]} />
+      <div class="pairs activity">
+        <Events store={store} />
+        <Panel title="Operations">
+          <Jobs jobs={store.jobs} />
+          {store.jobs.length === 0 && (
+            <Empty title="No operation has been started">
+              Promotions, slot moves and other changes that you start from this page are listed
+              here with their progress.
+            </Empty>
+          )}
+        </Panel>
+      </div>
+    </>
+  );
+}

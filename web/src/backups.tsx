@@ -1,0 +1,335 @@
+// The backups of banyan-backup, the times that can be restored, and the form for a restore.
+import { useContext, useState } from "preact/hooks";
+import { get } from "./api";
+import { Action, Jobs, Missing, Session, untilReady } from "./operation";
+import { Facts, Failure, Loading, Panel } from "./parts";
+import { usePoll } from "./poll";
+import type { Store } from "./store";
+import * as text from "./text";
+
+const INTERVAL_MS = 15_000;
+
+interface Backup {
+  time: number;
+  state: "complete" | "verified" | "damaged";
+  source: string;
+  keys: number;
+  bytes: number;
+  shards: number;
+}
+
+interface Range {
+  from: number;
+  to: number;
+}
+
+interface Listing {
+  destination: string | null; // null: the dashboard has no --backups, and the rest is absent
+  backups: Backup[];
+  ranges: Range[];
+  problems: string[];
+}
+
+// A time is in milliseconds. Null stands for the latest one.
+interface Chosen {
+  listing: Listing;
+  time: number | null;
+  choose: (time: number | null) => void;
+}
+
+const list = () => untilReady<Listing>(() => get("/api/backups"), () => true);
+
+function nearestRestorable(ranges: Range[], time: number): number {
+  const candidates = ranges.map((range) => Math.min(Math.max(time, range.from), range.to));
+  return candidates.sort((a, b) => Math.abs(a - time) - Math.abs(b - time))[0] ?? time;
+}
+
+// As an input of the type datetime-local has it.
+function localText(time: number): string {
+  return new Date(time - new Date(time).getTimezoneOffset() * 60_000).toISOString().slice(0, 19);
+}
+
+// The axis ends at the present, so a log that has stopped shows as a gap at the right.
+function TimeLine({ listing: { backups, ranges }, time, choose }: Chosen) {
+  const latest = ranges.at(-1)?.to ?? 0;
+  const end = Math.max(Date.now(), latest);
+  const first = Math.min(...backups.map((each) => each.time), ranges[0]?.from ?? end);
+  const start = first - Math.max((end - first) * 0.02, 1000);
+  const share = (at: number) => Math.min(Math.max((at - start) / (end - start), 0), 1) * 100;
+  const x = (at: number) => `${share(at)}%`;
+  const pick = (event: MouseEvent) => {
+    const box = (event.currentTarget as Element).getBoundingClientRect();
+    const at = start + ((event.clientX - box.left) / box.width) * (end - start);
+    choose(nearestRestorable(ranges, Math.round(at / 1000) * 1000));
+  };
+  return (
+    <figure class="timeline">
+      <svg role="img" aria-label="Time line; the tables below have its figures" onClick={pick}>
+        <rect class="track" width="100%" y="22" height="20" />
+        {ranges.map(({ from, to }) => (
+          <g key={from} class="range">
+            <title>{`${text.clock(from)} to ${text.clock(to)}`}</title>
+            <rect x={x(from)} width={`${share(to) - share(from)}%`} y="22" height="20" />
+            <line x1={x(from)} x2={x(from)} y1="22" y2="42" />
+          </g>
+        ))}
+        {backups.map((backup) => (
+          <svg key={backup.time} x={x(backup.time)} class={`backup ${backup.state}`}>
+            <title>{`Full backup of ${text.clock(backup.time)}, ${backup.state}`}</title>
+            <path d={backup.state === "damaged" ? "M-5 7l10 10m0-10l-10 10" : "M-6 8h12l-6 10z"} />
+          </svg>
+        ))}
+        {latest > 0 && (
+          <svg x={x(time ?? latest)} class="chosen">
+            <path d="M0 20v28" />
+            <circle cy="50" r="4" />
+          </svg>
+        )}
+      </svg>
+      <div class="ruler hint">
+        {[0, 0.25, 0.5, 0.75].map((part) => (
+          <span key={part}>{text.clock(start + (end - start) * part)}</span>
+        ))}
+        <span>now</span>
+      </div>
+    </figure>
+  );
+}
+
+function Summary({ listing: { backups, ranges } }: { listing: Listing }) {
+  const [first, last] = [ranges[0], ranges.at(-1)];
+  const verified = backups.findLast((backup) => backup.state === "verified");
+  const size = backups.reduce((sum, backup) => sum + backup.bytes, 0);
+  const facts: [string, string | number][] = [
+    ["Earliest time", first ? text.clock(first.from) : "–"],
+    ["Latest time", last ? text.clock(last.to) : "–"],
+    ["Gaps between them", Math.max(ranges.length - 1, 0)],
+    ["Last verified backup", verified ? `${text.length(verified.time)} ago` : "None"],
+    ["Size of the snapshots", text.bytes(size)],
+  ];
+  return <div class="backup-facts"><Facts large facts={facts} /></div>;
+}
+
+function Radio(props: { name: string; label: string; on: boolean; set: () => void }) {
+  return (
+    <label>
+      <input type="radio" name={props.name} checked={props.on} onChange={props.set} />
+      {props.label}
+    </label>
+  );
+}
+
+function TimeStep({ listing: { ranges }, time, choose }: Chosen) {
+  const latest = ranges.at(-1)!.to;
+  const nearest = time === null ? null : nearestRestorable(ranges, time);
+  return (
+    <fieldset>
+      <legend>1. Time</legend>
+      <Radio name="time" label="The latest" on={time === null} set={() => choose(null)} />
+      <Radio name="time" label="An earlier one" on={time !== null} set={() => choose(latest)} />
+      <input
+        type="datetime-local"
+        step={1}
+        aria-label="Local time to restore"
+        disabled={time === null}
+        value={time === null ? "" : localText(time)}
+        onChange={(event) => {
+          const typed = new Date(event.currentTarget.value).getTime();
+          if (!Number.isNaN(typed)) choose(typed);
+        }}
+      />
+      {nearest !== null && nearest !== time && (
+        <p role="alert">
+          This time cannot be restored.{" "}
+          <button type="button" class="link" onClick={() => choose(nearest)}>
+            Take {text.clock(nearest)}
+          </button>
+        </p>
+      )}
+    </fieldset>
+  );
+}
+
+function Restore({ store, ...chosen }: Chosen & { store: Store }) {
+  const { plan } = useContext(Session);
+  const { slots, groups } = store.summary!;
+  const isOneTarget = slots > 0 || groups.length === 1;
+  const [into, setInto] = useState<string | null>(isOneTarget ? null : ""); // null: this deployment
+  const [pattern, setPattern] = useState("");
+  const [replaces, setReplaces] = useState(false);
+  const [shifts, setShifts] = useState(false);
+  const { time, listing } = chosen;
+  const isOwn = into === null;
+  const isReady =
+    into?.trim() !== "" && (time === null || nearestRestorable(listing.ranges, time) === time);
+  const fields = {
+    time: time ?? undefined,
+    into: into?.trim(),
+    pattern,
+    replace: Number(replaces),
+    shift_expiry: Number(shifts),
+  };
+  return (
+    <Panel title="Restore">
+      <div class="restore-steps">
+        <TimeStep {...chosen} />
+        <fieldset>
+          <legend>2. Target</legend>
+          {isOneTarget && (
+            <Radio name="into" label="This deployment" on={isOwn} set={() => setInto(null)} />
+          )}
+          <Radio name="into" label="Another server" on={!isOwn} set={() => setInto("")} />
+          <input
+            aria-label="Address of the target"
+            placeholder="10.0.0.9:6379"
+            disabled={isOwn}
+            value={into ?? ""}
+            onInput={(event) => setInto(event.currentTarget.value)}
+          />
+        </fieldset>
+        <fieldset>
+          <legend>3. Keys</legend>
+          <label>
+            <input type="checkbox" checked={replaces} onChange={() => setReplaces(!replaces)} />
+            Overwrite the keys that exist
+          </label>
+          <label>
+            <input type="checkbox" checked={shifts} onChange={() => setShifts(!shifts)} />
+            Give keys the lifetime that they had left
+          </label>
+          <input
+            aria-label="Only keys that match"
+            placeholder="All keys, or a pattern such as cart:*"
+            value={pattern}
+            onInput={(event) => setPattern(event.currentTarget.value)}
+          />
+        </fieldset>
+      </div>
+      <footer>
+        <span class="hint">The preview reads the backup, and counts the keys that exist.</span>
+        <Action
+          role="operate"
+          class="start push"
+          label="Preview the restore"
+          disabled={!isReady}
+          run={() => plan({ path: "/api/backups/restore", fields })}
+        />
+      </footer>
+    </Panel>
+  );
+}
+
+function Tables({ listing: { backups, ranges }, choose }: Chosen) {
+  const link = (time: number) => (
+    <button type="button" class="link" onClick={() => choose(nearestRestorable(ranges, time))}>
+      {text.clock(time)}
+    </button>
+  );
+  return (
+    <div class="columns">
+      <Panel title="Full backups">
+        <div class="scroll tall flush" tabIndex={0}>
+          <table>
+            <thead>
+              <tr>
+                <th scope="col">Time</th>
+                <th scope="col">State</th>
+                <th scope="col" class="number">Keys</th>
+                <th scope="col" class="number">Size</th>
+                <th scope="col">Source</th>
+              </tr>
+            </thead>
+            <tbody>
+              {backups.toReversed().map(({ time, state, keys, bytes, source, shards }) => (
+                <tr key={time}>
+                  <th scope="row">{state === "damaged" ? text.clock(time) : link(time)}</th>
+                  <td><span class={state === "damaged" ? "tag bad" : "tag"}>{state}</span></td>
+                  <td class="number" title={`${keys}`}>{text.count(keys)}</td>
+                  <td class="number">{text.bytes(bytes)}</td>
+                  <td>{shards > 1 ? `${source}, ${shards} shards` : source}</td>
+                </tr>
+              ))}
+            </tbody>
+          </table>
+        </div>
+      </Panel>
+      <Panel title="Restorable ranges">
+        <div class="scroll tall flush" tabIndex={0}>
+          <table>
+            <thead>
+              <tr>
+                <th scope="col">From</th>
+                <th scope="col">To</th>
+                <th scope="col" class="number">Length</th>
+                <th scope="col" class="number">Gap before it</th>
+              </tr>
+            </thead>
+            <tbody>
+              {ranges
+                .map(({ from, to }, i) => (
+                  <tr key={from}>
+                    <td>{link(from)}</td>
+                    <td>{link(to)}</td>
+                    <td class="number">{text.span(to - from)}</td>
+                    <td class="number">
+                      {i > 0 ? text.span(Math.max(from - ranges[i - 1]!.to, 1000)) : "–"}
+                    </td>
+                  </tr>
+                ))
+                .reverse()}
+            </tbody>
+          </table>
+        </div>
+      </Panel>
+    </div>
+  );
+}
+
+export function Backups({ store }: { store: Store }) {
+  const polled = usePoll("backups", list, () => INTERVAL_MS);
+  const listing = polled.reply;
+  const [time, choose] = useState<number | null>(null);
+  const failure = <Failure what="The list of backups" polled={polled} />;
+  if (!listing) return polled.error ? failure : <Loading />;
+  if (listing.destination === null)
+    return (
+      <Missing
+        title="The dashboard does not know where the backups are"
+        why="Start it with the destination of banyan backup, to list and restore them here."
+        line="--backups /mnt/backups/shop"
+      />
+    );
+  const chosen = { listing, time, choose };
+  const restores = store.jobs.filter((job) => job.kind === "restore" && job.ended !== 0);
+  return (
+    <>
+      {failure}
+      {listing.problems.map((problem) => <p key={problem} class="notice bad">{problem}</p>)}
+      <Jobs jobs={restores.slice(-1)} />
+      {listing.backups.length === 0 ? (
+        <Missing
+          title="There are no backups yet"
+          why="This command takes a full backup, and then records every write."
+          line={`banyan backup run URL --to ${listing.destination}`}
+        />
+      ) : (
+        <>
+          <section class="panel" aria-label="Times that can be restored">
+            <header>
+              <h2>Times that can be restored</h2>
+              <span class="hint mono">{listing.destination}</span>
+            </header>
+            <Summary listing={listing} />
+            <TimeLine {...chosen} />
+            <footer class="hint">
+              A bar is a range that can be restored to any second, and a triangle is a full backup.
+              Click the line to choose a time.
+            </footer>
+          </section>
+          {listing.ranges.length > 0 && <Restore store={store} {...chosen} />}
+          <Tables {...chosen} />
+        </>
+      )}
+    </>
+  );
+}
