@@ -168,7 +168,12 @@ def dashboard(deployment: Deployment, site: Site, member: Member) -> list[str]:
     password_file = member.folder / "password"
     password_file.touch(0o600)
     password_file.write_text(ADMIN_PASSWORD + "\n")
-    words = ["--listen", f"0.0.0.0:{member.port}", "--password-file", str(password_file)]
+    words = ["--listen", f"0.0.0.0:{member.port}", "--password-file", str(password_file),
+             *tls_options(deployment)]
+    if deployment.webhook:
+        words += ["--alert-webhook", deployment.webhook.url]
+    if deployment.webhook and site.proxy:
+        words += ["--proxies", f"{site.proxy.host.name}:{site.proxy.port}"]
     if not deployment.is_sharded:
         return [*words, site_url(deployment, site)]
     return [*words, "--slots", str(deployment.slots.count),

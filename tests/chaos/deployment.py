@@ -7,6 +7,7 @@ from pathlib import Path
 
 from lib.clocks import WrongClock, compile_clock
 from lib.tls import Certificates
+from lib.webhook import Webhook
 
 from . import configuration, setups
 from .disk import Disk, compile_library
@@ -86,6 +87,8 @@ class Deployment:
         self.network = Network(folder)
         self.certificates = self.make_certificates() if plan.has("tls") else None
         self.tls = self.certificates.context(None) if self.certificates else None
+        # The dashboard of the previous version sends no alerts.
+        self.webhook = None if plan.has("from-previous-banyan") else Webhook(address_of(1)).start()
         self.node_password = "node-secret"
         self.maxmemory = 0  # it is chosen once the data are there
         faults = {row for events in plan.rounds for event in events for row in event.rows}
@@ -220,7 +223,8 @@ class Deployment:
         if self.plan.has(*setups.PROXIES.split()):
             site.proxy = self.new_member(f"{site.name}-proxy", Kind.proxy,
                                          self.first_program("banyan-proxy"))
-        if is_first and not self.certificates:
+        # The dashboard of the previous version cannot use TLS.
+        if is_first and not (self.certificates and self.plan.has("from-previous-banyan")):
             site.dashboard = self.new_member("dashboard", Kind.dashboard,
                                              self.first_program("banyan-dashboard"))
         if is_first and self.plan.has("backups"):

@@ -11,6 +11,7 @@ from collections import Counter
 from lib.resp import ReplyError
 
 from . import web
+from .alerts import Alerts
 from .configuration import ADMIN_PASSWORD
 from .deployment import Deployment, Group
 from .member import TROUBLE, Member
@@ -23,6 +24,7 @@ UNHEALTHY = ("LOADING", "MASTERDOWN", "CLUSTERDOWN", "NOREPLICAS", "MISCONF")
 OUTAGE = re.compile(r"are refused|does not serve|has no connection|No answer")
 LOOKS = 3  # in a row
 DASHBOARD_DELAY_S = 3  # beyond the failure timeout
+PROXY_DELAY_S = 10  # until the dashboard misses a proxy
 
 
 def has_unfinished_copy(member: Member, replication: dict[str, str]) -> bool:
@@ -74,6 +76,9 @@ class Honesty:
         self.usual_advice: set[str] = set()  # what the doctor says of this machine on any day
         self.streaks = Counter[tuple[Member, str]]()
         self.unserved_since: dict[Group, float] = {}
+        self.proxy_seen = time.monotonic()
+        self.alerts = deployment.webhook and self.site.dashboard and \
+            Alerts(deployment.webhook, self.site.dashboard, self.journal)
 
     def advice(self, member: Member) -> set[str]:
         """The doctor's sentences, without their numbers. It cannot ask servers that use TLS by
@@ -125,7 +130,23 @@ class Honesty:
         assert self.site.dashboard
         return web.api(self.site.dashboard, "deployment")["headline"]
 
+    def look_at_alerts_and_proxy(self) -> None:
+        dashboard, proxy, began = self.site.dashboard, self.site.proxy, time.monotonic()
+        if not self.alerts or not dashboard:
+            return
+        try:
+            shown = web.api(dashboard, "deployment") if dashboard.is_up else {}
+        except (NotYet, OSError):
+            shown = {}
+        self.alerts.look(shown.get("level"))
+        if not proxy or proxy.is_up or not shown:
+            self.proxy_seen = time.monotonic()
+        elif began > self.proxy_seen + PROXY_DELAY_S and shown["headline"].startswith("Serving"):
+            self.journal.find("honesty/dashboard", f"the headline is \"{shown['headline']}\" "
+                                                   "although the only proxy does not run")
+
     def look(self) -> None:
+        self.look_at_alerts_and_proxy()
         for group in [each for each in self.site.groups if each.resident_tag]:
             began = time.monotonic()
             if any([self.look_at(each, group) for each in list(group.servers) if each.is_up]):
@@ -151,6 +172,9 @@ class Honesty:
         """Once the deployment is whole, nobody reports an outage."""
         self.streaks.clear()
         self.unserved_since.clear()
+        self.proxy_seen = time.monotonic()
+        if self.alerts:
+            self.alerts.look(None)
         if self.site.dashboard:
             headline = self.headline()
             require(headline.startswith("Serving"), f"the dashboard's headline is \"{headline}\"")

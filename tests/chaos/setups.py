@@ -106,7 +106,7 @@ OPTIONS = [
     ]),
     Table("transport", [
         Option("plain-text", weight=5),
-        Option("tls", excludes=SHARDED),  # the dashboard does not speak it
+        Option("tls", excludes=SHARDED),  # the previous dashboard cannot use it
     ]),
     Table("users", [Option("no-passwords", weight=3), Option("acl-users")]),
     Table("addressing", [Option("addresses"), Option("host-names")]),
