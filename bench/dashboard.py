@@ -2,7 +2,7 @@
 """What the dashboard costs, and how soon another one leads.
 
 leader   the leading one of two is killed, and frozen, five times each, with etcd and ZooKeeper
-page     50 primaries with a replica each: how soon they are drawn
+page     100 primaries with two replicas each: how soon they are drawn
 nodes    a cluster of 100 nodes: the CPU that the polls cost them; it needs an idle machine
 keys     ten million keys are counted while a client asks the same server
 holds    the longest command of each action of the data browser, by the slow logs of Banyan and
@@ -57,12 +57,12 @@ def cpu_percent(servers: list[Node], seconds: float) -> list[float]:
 
 
 def drawing(nodes: Nodes) -> None:
-    servers = [nodes.banyan(threads=1, repl_diskless_sync_delay=0) for _ in range(100)]
-    for primary, replica in zip(servers[:50], servers[50:]):
-        replica.follow(primary)
-    page = start_dashboard(nodes, *map(url_of, servers[:50]))
-    wait_until(lambda: [node["state"] for node in page.deployment()["nodes"]] == ["up"] * 100,
-               "all are found", 60, 0.2)
+    servers = [nodes.banyan(threads=1, repl_diskless_sync_delay=0) for _ in range(300)]
+    for number, replica in enumerate(servers[100:]):
+        replica.call("REPLICAOF", "127.0.0.1", servers[number // 2].port)
+    page = start_dashboard(nodes, *map(url_of, servers[:100]))
+    wait_until(lambda: [node["state"] for node in page.deployment()["nodes"]] == ["up"] * 300,
+               "all are found", 120, 0.5)
     print(start_browser(page, "timing").communicate(timeout=120)[0], end="")
 
 

@@ -73,6 +73,7 @@ def value_actions(page: Dashboard, kind: str) -> Iterator[Action]:
 
 
 def keyspace_actions(page: Dashboard) -> Iterator[Action]:
+    """All requests of a walk are alike, so each action is followed for a part of the keys."""
     def wait_for(path: str, is_over: Callable[[dict], bool], **fields) -> dict:
         wait_until(lambda: is_over(page.post(path, **fields)), path, 7200, 0.5)
         reply = page.post(path, **fields)
@@ -81,20 +82,23 @@ def keyspace_actions(page: Dashboard) -> Iterator[Action]:
 
     def count() -> None:
         page.post("/api/data/count", memory=1)
-        wait_for("/api/data/tree", lambda tree: not tree["is_running"])
+        wait_for("/api/data/tree", lambda tree: not tree["is_running"] or tree["percent"] >= 5)
 
     def search() -> None:
-        wait_for("/api/data/found", lambda found: not found["is_running"],
-                 **page.post("/api/data/search", pattern="*nowhere*"))
+        number = page.post("/api/data/search", pattern="*nowhere*")
+        wait_for("/api/data/found", lambda found: not found["is_running"] or found["percent"] >= 5,
+                 **number)
+        page.post("/api/data/stop", **number)
 
     def delete() -> None:
-        number = page.post("/api/data/deletion/preview", prefix="shop:7:")["deletion"]
+        number = page.post("/api/data/deletion/preview", prefix="shop:7:",
+                           keys_max=50_000)["deletion"]
         status = "/api/data/deletion/status"
         keys = wait_for(status, lambda each: each["state"] != "counting")["keys"]
         page.post("/api/data/deletion/start", deletion=number, keys=keys)
         assert wait_for(status, lambda each: each["state"] != "deleting")["deleted"] == keys > 0
 
-    yield from (("count", count), ("search", search), ("delete by prefix", delete))
+    yield from (("search", search), ("delete by prefix", delete), ("count", count))
 
 
 def longest_command(client: Client, action: Callable[[], object]) -> tuple[int, str]:

@@ -111,9 +111,9 @@ def test_commands_about_other_clients_take_the_rights_at_the_servers(nodes: Node
                 ("PROXY", "DRAIN"), ("PROXY", "RESUME"), ("CLIENT", "KILL", "USER", "low")]
     for client, code in ((stranger, "NOAUTH"), (low, "NOPERM")):
         *replies, last = client.pipeline([*commands, ("ECHO", "last")])
-        assert [str(reply).split()[0] for reply in replies] == [code] * 7 and last == b"last"
+        assert [str(reply).split()[0] for reply in replies] == [code] * 9 and last == b"last"
     replies = admin.pipeline([*commands, ("ECHO", "last")])
-    assert b"user=low" in replies[0] and replies[5:] == ["OK", 1, b"last"], replies
+    assert b"user=low" in replies[0] and replies[5:] == ["OK", "OK", "OK", 1, b"last"], replies
     assert not any(isinstance(reply, ReplyError) for reply in replies), replies
 
 

@@ -6,7 +6,7 @@ import { browse } from "./open.mjs";
 function note() {
   globalThis.drawn = new Promise((resolve) =>
     new MutationObserver((_, observer) => {
-      if (document.querySelectorAll(".mark").length < 100) return;
+      if (document.querySelectorAll(".mark").length < 300) return;
       observer.disconnect();
       requestAnimationFrame(() => setTimeout(() => resolve(performance.now())));
     }).observe(document, { childList: true, subtree: true }),
@@ -15,7 +15,7 @@ function note() {
 
 await browse(async (open, shot) => {
   const first = await open("light", 1280, 720);
-  await shot(first, "hundred");
+  await shot(first, "three-hundred");
   const times = [];
   for (let i = 0; i < 5; ++i) {
     const page = await first.context().browser().newPage();
@@ -24,5 +24,5 @@ await browse(async (open, shot) => {
     times.push(Math.round(await page.evaluate(() => globalThis.drawn)));
     await page.close();
   }
-  console.log(`100 nodes are drawn after ${times.join(", ")} ms`);
+  console.log(`300 nodes are drawn after ${times.join(", ")} ms`);
 });
