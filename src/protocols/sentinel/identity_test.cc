@@ -224,6 +224,13 @@ TEST_F(HistoriesTest, a_replica_whose_last_writes_have_deleted_all_keys_is_a_suc
   EXPECT_NE(group().current_primary().host, "p");
 }
 
+TEST_F(HistoriesTest, a_failover_can_be_ordered_while_the_replicas_lag_by_a_few_writes) {
+  begin_with_histories();
+  for (const char* host : {"r1", "r2"}) servers[host].more = told(400, first, 0, "settled");
+  speak_for(11s);
+  tell([&](Actions& out) { EXPECT_TRUE(core.fail_over("g", true, now, out)); });
+}
+
 TEST_F(HistoriesTest, a_new_replica_with_other_data_does_not_replace_an_empty_primary) {
   servers["p"].replid = history('c', '2');
   servers["r1"].replid = first;

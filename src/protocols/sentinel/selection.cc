@@ -104,9 +104,12 @@ bool may_succeed(const Group& group, const Peer& replica) {
   const quorum::History& served = served_history(primary);
   if (served.is_guess || info.history.is_guess) return true;
   const Relation relation = quorum::compare(info.history, served);
-  // With leases, a failover goes on although the primary is back.
-  if (relation == Relation::contained && !primary.is_down() && !group.failover.order.is_coordinated)
-    return false;
+  // With leases, a failover goes on although the primary is back, and must not prefer a replica
+  // that lacks its writes. At other times, such a replica has only answered INFO before the
+  // primary.
+  const bool is_unordered =
+      group.failover.state != Failover::State::none && !group.failover.order.is_coordinated;
+  if (relation == Relation::contained && !primary.is_down() && is_unordered) return false;
   return info.history.has_followed(served.id()) || quorum::has_all_of(info.history, served) ||
          (relation == Relation::contained && !has_restarted(info));
 }
