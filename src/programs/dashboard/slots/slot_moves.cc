@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 
 #include "base/check.h"
 #include "base/number.h"
@@ -288,7 +289,6 @@ void SlotMoves::publish(MapChange change) {
 void SlotMoves::copy() {
   CHECK(copy_ == nullptr && maps_.is_moving);
   CHECK(*ended_sweep_);  // A sweep would delete the keys that arrive.
-  kill_pause_ = {};
   const auto tell = teller();
   copy_ = std::make_unique<SlotCopy>(
       env_,
@@ -324,8 +324,8 @@ void SlotMoves::ask_clients(bool unblocks) {
 }
 
 // Those that wait for an element are told to ask again, and proxies do so at the new owner. Redis
-// before 5 can only end their connections. That is repeated with growing pauses, because a proxy
-// that has not yet heard of the move sends the command again, but gives up after four connections.
+// before 5 can only end their connections. That is repeated, because a proxy that has not yet heard
+// of the move sends the command again.
 void SlotMoves::unblock(const Value& clients) {
   std::vector<client::Words> orders, kills;
   Bytes lines = clients.text;
@@ -343,12 +343,20 @@ void SlotMoves::unblock(const Value& clients) {
   caller_.call(source_, orders,
                [this, kills, ended = ended_attempt_](const Result<std::vector<Value>>& replies) {
                  if (*ended || !replies || !replies->front().is_error()) return;
-                 const Instant now = env_.main_loop().now();
-                 if (now < killed_at_ + kill_pause_) return;
-                 killed_at_ = now;
-                 kill_pause_ = std::max(SlotTransfer::kUnblockPause, 5 * kill_pause_);
-                 caller_.call(source_, kills, [](const auto&) {});
+                 if (take_kill()) caller_.call(source_, kills, [](const auto&) {});
                });
+}
+
+// A proxy gives a command up when four connections were lost under it, each within two seconds of
+// the one before. So a long pause follows every third kill, also across the steps of a move.
+bool SlotMoves::take_kill() {
+  constexpr std::array<Duration, 3> kPauses = {SlotTransfer::kUnblockPause, 250ms, 3s};
+  const Instant now = env_.main_loop().now();
+  if (now >= killed_at_ + kPauses.back()) kills_ = 0;
+  if (kills_ > 0 && now < killed_at_ + kPauses.at(kills_ - 1)) return false;
+  killed_at_ = now;
+  ++kills_;
+  return true;
 }
 
 // First a replica must know that the slots are closed: it may be the next primary.

@@ -54,6 +54,7 @@ class SlotMoves {
   void publish(MapChange change);
   void copy();
   void ask_clients(bool unblocks);
+  bool take_kill();
   void unblock(const resp::Value& clients);
   void mark();
   void confirm();
@@ -79,8 +80,8 @@ class SlotMoves {
   std::shared_ptr<bool> ended_attempt_ = std::make_shared<bool>(false);
   std::shared_ptr<bool> ended_sweep_ = std::make_shared<bool>(true);
   Instant next_sweep_{};
-  Instant killed_at_{};  // see unblock()
-  Duration kill_pause_{};
+  Instant killed_at_{};  // see take_kill()
+  std::size_t kills_ = 0;
   std::uint64_t last_mark_ = 0, published_ = 0;  // the second: a version of the map
   TimerId timer_ = TimerId::none;
 };
