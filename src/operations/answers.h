@@ -34,7 +34,7 @@ struct Facts {
   std::string mode = {};                  // "standalone", "sentinel", "cluster"
   std::vector<std::string> watched = {};  // of a Sentinel: names of groups
   bool is_replica = false, is_linked = false, is_loading = false;
-  std::string copy_error;         // why a replica is no copy, as in "cannot apply ..."
+  std::string copy_error{};       // why a replica is no copy, as in "cannot apply ..."
   std::string dropped_file = {};  // with writes that a new primary did not have
   std::string primary = {};       // address, of a replica
   BackupAges backup = {};
