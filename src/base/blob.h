@@ -1,11 +1,16 @@
 // Blob: a long text in an allocation of its own, with room to grow.
 //
 // Vocabulary   A *reader* goes on reading the text while its owner changes or frees it: then the
-//              owner leaves the blob to the readers, and makes another one.
-// Threads   None.
-// Failure   Allocation failure terminates.
+//              owner leaves the blob to the readers, and makes another one. Readers belong to a
+//              snapshot, which accounts for their memory.
+//              A *holder* keeps the blob allocated. The owner is one, and so is each reply that is
+//              sent from the blob instead of a copy. The last holder frees the blob.
+// Invariants   The text of a blob that is_shared() does not change.
+// Threads      hold(): a thread that may read the blob. drop(): any thread. All else: the owner's.
+// Failure      Allocation failure terminates.
 #pragma once
 
+#include <atomic>
 #include <cstdlib>
 #include <memory>
 #include <new>
@@ -15,11 +20,13 @@
 
 namespace banyan {
 
+struct Blob;
+
 // The readers of a blob, together.
 class BlobReaders {
  public:
-  // The owner gives up a block of malloc()'s, which the readers free when they have ended.
-  virtual void keep(void* block, std::size_t bytes) = 0;
+  // The owner gives up the blob, which the readers drop when they have ended.
+  virtual void keep_blob(Blob* blob) = 0;
 
  protected:
   ~BlobReaders() = default;
@@ -28,19 +35,27 @@ class BlobReaders {
 struct Blob {
   std::size_t size;
   std::size_t capacity;
-  BlobReaders* readers;  // null: there are none
+  BlobReaders* readers = nullptr;  // null: there are none
+  std::size_t holders = 1;
 
   char* data() { return reinterpret_cast<char*>(this + 1); }
   const char* data() const { return reinterpret_cast<const char*>(this + 1); }
   Bytes text() const { return {data(), size}; }
 
+  void hold() { std::atomic_ref(holders).fetch_add(1, std::memory_order_relaxed); }
+  void drop() {
+    if (std::atomic_ref(holders).fetch_sub(1, std::memory_order_acq_rel) == 1) std::free(this);
+  }
+  bool is_shared() {
+    return readers != nullptr || std::atomic_ref(holders).load(std::memory_order_acquire) > 1;
+  }
+
   // The owner's last act.
   struct Free {
     void operator()(Blob* blob) const {
-      blob->readers == nullptr ? std::free(blob) : blob->leave();
+      blob->readers == nullptr ? blob->drop() : blob->readers->keep_blob(blob);
     }
   };
-  void leave() { readers->keep(this, sizeof(Blob) + capacity); }
 };
 using BlobPtr = std::unique_ptr<Blob, Blob::Free>;
 
@@ -48,14 +63,14 @@ using BlobPtr = std::unique_ptr<Blob, Blob::Free>;
 inline BlobPtr make_blob(Bytes text, std::size_t capacity) {
   void* memory = std::malloc(sizeof(Blob) + capacity);
   require_memory(memory, sizeof(Blob) + capacity);
-  BlobPtr blob(new (memory) Blob{text.size(), capacity, nullptr});
+  BlobPtr blob(new (memory) Blob{text.size(), capacity});
   if (!text.empty()) std::memcpy(blob->data(), text.data(), text.size());
   return blob;
 }
 
 // Makes room for so many bytes in all.
 inline void set_capacity(BlobPtr& blob, std::size_t capacity) {
-  if (blob->readers != nullptr) {
+  if (blob->is_shared()) {
     blob = make_blob(blob->text().substr(0, capacity), capacity);
     return;
   }

@@ -49,7 +49,10 @@ inline bool same_bytes(Bytes a, Bytes b) {
 
 // ASCII only, as commands and directives are.
 constexpr char to_lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; }
-bool equals_ignoring_case(Bytes a, Bytes b);
+bool same_letters(const char* a, const char* b, std::size_t size);  // whatever their case
+inline bool equals_ignoring_case(Bytes a, Bytes b) {
+  return a.size() == b.size() && same_letters(a.data(), b.data(), a.size());
+}
 std::string lower(Bytes text);
 std::string upper(Bytes text);
 Bytes trim(Bytes text);  // spaces, tabs, CR, LF at both ends

@@ -162,9 +162,9 @@ void Database::set_string(const Key& key, const StringValue& value, UnixMs expir
   note_own_expiry(key.text, expiry);
   notify_overwritten(key, slot.entry()->type(), values::Type::string);
   Entry* entry = table.begin_write(slot);
-  if (entry->type() == values::Type::string) {
+  if (entry->is_string() && entry->has_expiry() == (expiry != kNoExpiry)) {
     entry = Entry::with_value(entry, value);
-    if (entry->has_expiry() || expiry != kNoExpiry) entry = Entry::with_expiry(entry, expiry);
+    if (expiry != kNoExpiry) entry = Entry::with_expiry(entry, expiry);
   } else {
     const std::uint32_t access = entry->access();
     table.forget_value(*entry);

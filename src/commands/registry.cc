@@ -35,13 +35,13 @@ Registry::Registry(std::span<const Family> families) {
   content.reserve(commands_.size());
   for (const CommandSpec* spec : commands_) {
     CHECK(spec->name.size() <= kNameMax);
-    content.push_back(
-        {Packed(spec->name),
-         {.spec = spec,
-          .id = id_count_,
-          .only_key = only_key_of(*spec),
-          .names_members = spec->members.first != 0 ? std::uint8_t{1} : std::uint8_t{0},
-          .key_use = use_of_only_key(*spec)}});
+    const bool reads_members = spec->members.first != 0 || spec->group == Group::hash;
+    content.push_back({Packed(spec->name),
+                       {.spec = spec,
+                        .id = id_count_,
+                        .only_key = only_key_of(*spec),
+                        .names_members = reads_members ? std::uint8_t{1} : std::uint8_t{0},
+                        .key_use = use_of_only_key(*spec)}});
     by_id_.push_back(spec);
     for (const CommandSpec& sub : spec->subcommands) by_id_.push_back(&sub);
     id_count_ = static_cast<std::uint32_t>(by_id_.size());

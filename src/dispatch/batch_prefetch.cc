@@ -32,13 +32,19 @@ void in_pieces(store::Keyspace& keyspace, unsigned worker, std::span<const store
 }  // namespace
 
 void Batch::prefetch_entries(unsigned database) {
+  // Pipelines are mostly of one kind, and a wrong guess costs little.
+  const commands::CommandSpec* const first = requests_.front().found.spec;
+  const bool writes = first != nullptr && has(first->flags, commands::Flag::write);
   if (keyspace_.is_by_slot())  // too many tables for the cache
     for (const store::Key& key : keys_) {
       const store::Table* const table = &keyspace_.table(database, key);
       keyspace_.is_threaded() ? prefetch_line(table) : touch(table);  // others may write to it
     }
   in_pieces(keyspace_, worker_, keys_, [&](std::size_t k, std::size_t last, bool announced) {
-    for (; k < last; ++k) keyspace_.prefetch_bucket(database, keys_[k], announced);
+    for (; k < last; ++k) {
+      keyspace_.prefetch_bucket(database, keys_[k], announced);
+      if (writes) keyspace_.prefetch_expiry(database, keys_[k], announced);
+    }
   });
   candidates_.resize(keys_.size());
   in_pieces(keyspace_, worker_, keys_, [&](std::size_t k, std::size_t last, bool announced) {
@@ -53,8 +59,8 @@ void Batch::prefetch_entries(unsigned database) {
       if (candidates_[k].is_chained)
         candidates_[k] = keyspace_.prefetch_chained_entry(database, keys_[k], announced);
   });
-  // A small entry's value is in the next cache line as often as not.
-  for (const store::Table::Candidate& candidate : candidates_) prefetch_line(candidate.entry, 47);
+  // Most entries reach into the next cache line.
+  for (const store::Table::Candidate& candidate : candidates_) prefetch_line(candidate.entry, 64);
 }
 
 void Batch::prefetch_members(unsigned database) {
@@ -62,12 +68,14 @@ void Batch::prefetch_members(unsigned database) {
   const bool keeps_probes = !keyspace_.is_threaded();  // else another worker may free the tables
   probes_.clear();
   for (const Request& request : requests_) {
-    if (request.key_count == 0 || request.found.spec->members.first == 0) continue;
+    if (request.key_count == 0 || request.found.names_members == 0) continue;
     const auto [first, step] = request.found.spec->members;
     const auto count = static_cast<std::ptrdiff_t>(request.word_count);
     std::ptrdiff_t at = first > 0 ? first : count + first;
     keyspace_.with_candidate(database, keys_[request.key], [&](const store::Entry& entry) {
       if (entry.is_string()) return;
+      values::prefetch_contents(entry.body());
+      if (first == 0) return;
       for (std::ptrdiff_t n = 0; n < kMembersMax && at > 1 && at < count; ++n, at += step) {
         const Bytes member = words_[request.word + static_cast<std::size_t>(at)];
         const auto probe = values::prefetch_member(entry.type(), entry.body(), member);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/blob.h"
 #include "base/check.h"
 #include "base/spare_room.h"
 
@@ -30,6 +31,18 @@ void Output::append_split(Bytes bytes) {
   add_chunk(bytes.size());
   std::memcpy(write_, bytes.data(), bytes.size());
   write_ += bytes.size();
+}
+
+void Output::append_shared(Bytes bytes, Blob& blob) {
+  if (is_cut_before(bytes.size())) return;
+  if (chunk_ == nullptr) begin_chunk(kChunkMin);
+  seal(nullptr);
+  begin_ = write_;
+  blob.hold();
+  char* const begin = blob.data() + (bytes.data() - blob.data());
+  sealed_.push_back({begin, begin + bytes.size(), nullptr, nullptr, &blob});
+  sealed_bytes_ += bytes.size();
+  chunk_bytes_ += blob.capacity;
 }
 
 void Output::add_chunk(std::size_t size_min) {
@@ -76,6 +89,12 @@ void Output::free_chunk(char* chunk, const char* limit) {
   delete[] chunk;
 }
 
+void Output::free_segment(const Segment& segment) {
+  if (segment.blob == nullptr) return free_chunk(segment.chunk, segment.limit);
+  chunk_bytes_ -= segment.blob->capacity;
+  segment.blob->drop();
+}
+
 std::size_t Output::pieces(std::span<Bytes> pieces) const {
   std::size_t count = 0;
   for (std::size_t i = sealed_first_; i < sealed_.size() && count < pieces.size(); ++i) {
@@ -114,7 +133,7 @@ void Output::drop_sealed(std::size_t& size) {
     size -= taken;
     sealed_bytes_ -= taken;
     if (taken < here) return forget_sent_segments();
-    free_chunk(segment.chunk, segment.limit);
+    free_segment(segment);
   }
   sealed_.clear();
   if (sealed_.capacity() > kSealedKept) free_spare_room(sealed_);
@@ -129,8 +148,7 @@ void Output::forget_sent_segments() {
 }
 
 void Output::release() {
-  for (; sealed_first_ < sealed_.size(); ++sealed_first_)
-    free_chunk(sealed_[sealed_first_].chunk, sealed_[sealed_first_].limit);
+  for (; sealed_first_ < sealed_.size(); ++sealed_first_) free_segment(sealed_[sealed_first_]);
   free_chunk(chunk_, limit_);
   begin_ = write_ = limit_ = chunk_ = nullptr;
   std::vector<Segment>().swap(sealed_);  // an assignment would keep the capacity
@@ -144,6 +162,12 @@ void Output::rollback(Mark mark) {
   cut_at_ = kNotCut;
   while (sealed_.size() > mark.sealed) {
     const Segment& segment = sealed_.back();
+    if (segment.blob != nullptr) {  // the segment in front of it is taken back next
+      sealed_bytes_ -= static_cast<std::size_t>(segment.end - segment.begin);
+      free_segment(segment);
+      sealed_.pop_back();
+      continue;
+    }
     if (segment.chunk != nullptr) {
       free_chunk(chunk_, limit_);
       chunk_ = segment.chunk;

@@ -3,6 +3,7 @@
 // Vocabulary   A chunk is one allocation. A segment is a run of bytes inside a chunk; the last
 //              segment is the one being written, those before it are sealed. A chunk usually holds
 //              one segment; a gap (see begin_gap) splits it. A chunk belongs to its last segment.
+//              A *shared* segment lies in a blob (base/blob.h), which it holds until it is sent.
 //              An output is *cut* when its owner allows it no more memory: what is appended from
 //              then on is dropped, until rollback() to before that. A cut output is not to be sent.
 // Invariants   What was appended is never copied again, but for small bodies behind a gap.
@@ -19,6 +20,10 @@
 #include <vector>
 
 #include "base/bytes.h"
+
+namespace banyan {
+struct Blob;
+}
 
 namespace banyan::resp {
 
@@ -45,7 +50,8 @@ class Output {
   bool empty() const { return size() == 0; }
   std::size_t size() const { return sealed_bytes_ + last_size(); }
   bool is_cut() const { return cut_at_ != kNotCut; }
-  // What it holds of the allocator's memory, for output buffer limits and INFO.
+  // What it holds of the allocator's memory, for output buffer limits and INFO. A shared blob
+  // counts in full, because this output may become its only holder.
   std::size_t memory_bytes() const { return chunk_bytes_ + sealed_.capacity() * sizeof(Segment); }
 
   void append(Bytes bytes) {
@@ -56,6 +62,8 @@ class Output {
       append_split(bytes);
     }
   }
+  // Appends `bytes`, which lie in `blob`, without copying them.
+  void append_shared(Bytes bytes, Blob& blob);
   // Room for `size` bytes in one piece, to be written directly; then commit(end of what was
   // written). Wastes the rest of a chunk, so it is meant for short things.
   char* reserve(std::size_t size) {
@@ -108,6 +116,7 @@ class Output {
     char* end;
     char* limit;  // end of the chunk
     char* chunk;  // to be freed after this segment; null: the next segment is in the same chunk
+    Blob* blob = nullptr;  // of a shared segment, which has no chunk
   };
 
   std::size_t room() const { return static_cast<std::size_t>(limit_ - write_); }
@@ -119,6 +128,7 @@ class Output {
   bool is_cut_before(std::size_t more);
   void seal(char* chunk);
   void free_chunk(char* chunk, const char* limit);
+  void free_segment(const Segment& segment);
   void drop_sealed(std::size_t& size);
   void forget_sent_segments();
 

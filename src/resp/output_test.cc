@@ -5,6 +5,8 @@
 #include <array>
 #include <random>
 
+#include "base/blob.h"
+
 namespace banyan::resp {
 namespace {
 
@@ -52,6 +54,47 @@ TEST(OutputTest, gives_back_what_was_appended_however_it_is_sent) {
     EXPECT_EQ(sent_in_pieces_of(step, output), expected);
     EXPECT_TRUE(output.empty());
   }
+}
+
+TEST(OutputTest, sends_a_shared_text_from_its_blob_which_it_holds_until_then) {
+  const std::string text = numbers(2000);
+  for (const std::size_t step : {7UL, 1UL << 20}) {
+    BlobPtr blob = make_blob(text, text.size());
+    Output output;
+    output.append_shared(blob->text(), *blob);
+    output.append("|");
+    output.append_shared(blob->text().substr(5), *blob);
+    std::array<Bytes, 1> first;
+    ASSERT_EQ(output.pieces(first), 1U);
+    EXPECT_EQ(first[0].data(), blob->data());
+    EXPECT_GT(output.memory_bytes(), 2 * text.size());
+    EXPECT_TRUE(blob->is_shared());
+    if (step == 7) blob.reset();
+    EXPECT_EQ(sent_in_pieces_of(step, output), text + "|" + text.substr(5));
+    EXPECT_TRUE(blob == nullptr || !blob->is_shared());
+    EXPECT_LT(output.memory_bytes(), text.size());
+  }
+}
+
+TEST(OutputTest, lets_a_blob_go_when_its_text_is_taken_back_or_released) {
+  const BlobPtr blob = make_blob("shared", 6);
+  Output output;
+  output.append("kept");
+  const Output::Mark mark = output.mark();
+  const Output::Gap gap = output.begin_gap();
+  output.append_shared(blob->text(), *blob);
+  output.append(numbers(1000));
+  output.fill_gap(gap, "head");
+  EXPECT_EQ(output.text(), "keptheadshared" + numbers(1000));
+  EXPECT_EQ(output.size_since(mark), output.size() - 4);
+  output.rollback(mark);
+  EXPECT_FALSE(blob->is_shared());
+  output.append("!");
+  output.append_shared(blob->text(), *blob);
+  EXPECT_EQ(output.text(), "kept!shared");
+  output.release();
+  EXPECT_FALSE(blob->is_shared());
+  EXPECT_EQ(output.memory_bytes(), 0U);
 }
 
 TEST(OutputTest, keeps_a_small_chunk_and_gives_a_large_reply_back) {

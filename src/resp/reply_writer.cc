@@ -1,5 +1,6 @@
 #include "resp/reply_writer.h"
 
+#include "base/blob.h"
 #include "base/check.h"
 
 namespace banyan::resp {
@@ -20,6 +21,15 @@ void ReplyWriter::line(char type, Bytes text) {
 void ReplyWriter::long_bulk(Bytes text) {
   header('$', text.size());
   output_.append(text);
+  literal("\r\n");
+}
+
+// A small part of a blob is copied: the next write to a shared blob would copy all of it.
+void ReplyWriter::shared_bulk(Bytes text, Blob& blob) {
+  constexpr std::size_t kSharedMin = 4096;
+  if (text.size() < kSharedMin || text.size() < blob.size / 2) return bulk(text);
+  header('$', text.size());
+  output_.append_shared(text, blob);
   literal("\r\n");
 }
 

@@ -49,6 +49,8 @@ class ReplyWriter {
     to = write_bulk_header(to, text.size());
     output_.commit(write_crlf(write_text(to, text)));
   }
+  // The same for a text that lies in `blob`, unless that is null. A long one is not copied.
+  void bulk(Bytes text, Blob* blob) { blob == nullptr ? bulk(text) : shared_bulk(text, *blob); }
   void bulk_int(std::int64_t value);  // the bulk of its decimal text
   void null() { literal(is_resp3() ? Bytes("_\r\n") : Bytes("$-1\r\n")); }
   void null_array() { literal(is_resp3() ? Bytes("_\r\n") : Bytes("*-1\r\n")); }
@@ -96,6 +98,7 @@ class ReplyWriter {
   }
   void line(char type, Bytes text);
   void long_bulk(Bytes text);
+  void shared_bulk(Bytes text, Blob& blob);
   void end(Deferred aggregate, std::size_t count);
 
   Output& output_;

@@ -32,7 +32,7 @@ Result<> get(Call& call) {
     call.reply.null();
   } else {
     IntegerText room;
-    call.reply.bulk(entry->text(room));
+    call.reply.bulk(entry->text(room), entry->blob());
   }
   return {};
 }
@@ -45,7 +45,7 @@ Result<> mget(Call& call) {
       call.reply.null();
     } else {
       IntegerText room;
-      call.reply.bulk(entry->text(room));
+      call.reply.bulk(entry->text(room), entry->blob());
     }
   }
   return {};
@@ -62,7 +62,11 @@ Result<> getrange(Call& call) {
   TRY(const std::int64_t end, call.int_arg(3));
   TRY(const Entry* entry, call.db.find_string(call.key()));
   IntegerText room;
-  call.reply.bulk(entry == nullptr ? Bytes() : slice(entry->text(room), start, end));
+  if (entry == nullptr) {
+    call.reply.bulk({});
+  } else {
+    call.reply.bulk(slice(entry->text(room), start, end), entry->blob());
+  }
   return {};
 }
 

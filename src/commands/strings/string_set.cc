@@ -28,7 +28,7 @@ class TimeText {
 void reply_value(Call& call, const Entry* entry) {
   IntegerText room;
   if (entry == nullptr) return call.reply.null();
-  call.reply.bulk(entry->text(room));
+  call.reply.bulk(entry->text(room), entry->blob());
 }
 
 void put(Call& call, const Key& key, Bytes value, UnixMs expiry = kNoExpiry) {
@@ -41,6 +41,7 @@ void put(Call& call, const Key& key, Bytes value, UnixMs expiry = kNoExpiry) {
 void log_set(Call& call, const SetOptions& options, Bytes value, UnixMs expiry) {
   const Bytes key = call.key().text;
   if (options.lifetime == Lifetime::pxat && !options.comparison) return;
+  if (options.has_time() && !call.effects().wanted()) return call.effects().nothing();
   if (options.has_time())
     return call.effects().instead({"SET", key, value, "PXAT", TimeText(expiry).text()});
   if (!options.get && !options.comparison) return;

@@ -39,7 +39,7 @@ class Loan final : public BlobReaders, public std::enable_shared_from_this<Loan>
   }
 
   // The value gives up a block of malloc()'s.
-  void keep(void* block, std::size_t bytes) override {
+  void keep(void* block, std::size_t bytes) {
     blocks_.push_back(block);
     if (count_) count_(allocation_class(bytes) + sizeof block);
   }
@@ -47,6 +47,9 @@ class Loan final : public BlobReaders, public std::enable_shared_from_this<Loan>
   void keep_value(std::move_only_function<void()> free, std::size_t bytes) {
     values_.push_back(std::move(free));
     if (count_) count_(bytes);
+  }
+  void keep_blob(Blob* blob) override {
+    keep_value([blob] { blob->drop(); }, allocation_class(sizeof(Blob) + blob->capacity));
   }
   void free_kept() {
     for (void* block : blocks_) std::free(block);

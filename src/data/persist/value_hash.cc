@@ -55,7 +55,7 @@ class Loading {
   }
   // Instead of adding fields: `bytes` are a valid listpack that needs no change.
   Entry* adopt(Bytes bytes, Encoding encoding) {
-    Hash::adopt(entry_->body(), Listpack::copy_of(bytes), encoding);
+    Hash::adopt(entry_->body(), bytes, encoding);
     return entry_.release();
   }
 
@@ -245,7 +245,7 @@ Result<Entry*> load_converted(RdbReader& reader, Bytes key, const LoadOptions& o
 }
 
 bool is_packed(const Entry& entry) {
-  return entry.encoding() == Encoding::listpack ||
+  return entry.encoding() == Encoding::small_hash || entry.encoding() == Encoding::listpack ||
          (entry.encoding() == Encoding::listpack_ex &&
           HashView(entry.body()).soonest_expiry() != kNoExpiry);
 }
@@ -273,8 +273,10 @@ bool append_hash(std::string& out, const Entry& entry, ValueForm form, ValueProg
   const bool expires_as_in_redis = soonest != kNoExpiry && !expires_as_in_valkey;
   if (progress.next == 0 && expires_as_in_redis) append_expiry(out, soonest);
   if (is_packed(entry) && !expires_as_in_valkey) {
-    append_string(out, hash.listpack().bytes(), form.compression);
-    progress.spend(hash.listpack().bytes().size());
+    std::string room;
+    const Bytes pack = hash.as_listpack(room);
+    append_string(out, pack, form.compression);
+    progress.spend(pack.size());
     return true;
   }
   if (progress.next == 0) append_length(out, hash.size());

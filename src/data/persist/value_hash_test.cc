@@ -98,7 +98,7 @@ TEST_F(ValueHashTest, reads_pairs_of_strings) {
                                                    "v\x01"
                                                    "n\xc0\x07"));
   EXPECT_EQ(content(*entry), (Content{{"f", {"v", -1}}, {"n", {"7", -1}}}));
-  EXPECT_EQ(entry->encoding(), Encoding::listpack);
+  EXPECT_EQ(entry->encoding(), Encoding::small_hash);
 }
 
 TEST_F(ValueHashTest, reads_the_zipmaps_of_old) {

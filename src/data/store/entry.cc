@@ -271,7 +271,7 @@ Entry* Entry::resized(Entry* entry, std::size_t size) {
   const std::size_t capacity = blob_capacity(size);
   if (entry->encoding() == Encoding::raw) {
     Blob* blob = load<Blob*>(entry->payload());
-    if (size > blob->capacity || blob->readers != nullptr) {
+    if (size > blob->capacity || blob->is_shared()) {
       BlobPtr owned(blob);
       set_capacity(owned, capacity);
       blob = owned.release();
@@ -319,7 +319,7 @@ std::uint64_t Entry::defragment(BlockMover& mover, std::uint64_t cursor) {
   if (encoding() != Encoding::raw) return 0;
   Blob* blob = load<Blob*>(payload());
   CHECK(blob->readers == nullptr);
-  if (mover.offer(blob)) store_to(payload(), blob);
+  if (!blob->is_shared() && mover.offer(blob)) store_to(payload(), blob);
   return 0;
 }
 

@@ -102,6 +102,10 @@ class Entry {
   // Strings. The view is valid until the entry changes; an integer is written into `room`.
   Bytes text(IntegerText& room) const;
   std::size_t text_size() const;
+  // The blob in which text() lies; null if the string is stored in the entry itself.
+  Blob* blob() const {
+    return text_encoding() == values::Encoding::raw ? load<Blob*>(payload()) : nullptr;
+  }
   bool is_string() const { return kind_ < 16; }
   bool is_integer() const { return kind_ == static_cast<std::uint8_t>(values::Encoding::integer); }
   std::int64_t integer() const {

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "base/time.h"
+#include "base/touch.h"
 
 namespace banyan::store {
 
@@ -25,6 +26,7 @@ class KeyExpiries {
   KeyExpiries(std::uint32_t buckets, UnixMs soonest)
       : buckets_(buckets, soonest), blocks_((buckets + kBlock - 1) / kBlock, soonest) {}
 
+  void prefetch(std::uint32_t bucket) const { prefetch_line(buckets_.data() + bucket); }
   void lower(std::uint32_t bucket, UnixMs at) {
     if (at < buckets_[bucket]) set(bucket, at);
   }

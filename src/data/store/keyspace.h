@@ -105,6 +105,9 @@ class Keyspace {
   void prefetch_bucket(unsigned database, const Key& key, bool announced = false) {
     glance(key, announced, [&] { table(database, key).prefetch_bucket(key.hash); });
   }
+  void prefetch_expiry(unsigned database, const Key& key, bool announced) {
+    glance(key, announced, [&] { table(database, key).prefetch_expiry(key.hash); });
+  }
   Table::Candidate prefetch_entry(unsigned database, const Key& key, bool announced = false) {
     Table::Candidate candidate;
     glance(key, announced, [&] { candidate = table(database, key).prefetch_entry(key.hash); });
@@ -122,7 +125,8 @@ class Keyspace {
   template <class Fn>
   void with_candidate(unsigned database, const Key& key, const Fn& fn) {
     glance(key, false, [&] {
-      const Table::Candidate candidate = table(database, key).prefetch_entry(key.hash);
+      Table::Candidate candidate = table(database, key).prefetch_entry(key.hash);
+      if (candidate.is_chained) candidate = table(database, key).prefetch_chained_entry(key.hash);
       if (candidate.entry != nullptr) fn(*candidate.entry);
     });
   }

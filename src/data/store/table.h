@@ -109,6 +109,10 @@ class alignas(64) Table {
   void prefetch_bucket(std::uint64_t hash) const {
     if (bucket_count_ != 0) prefetch_line(head(number_of(hash)));
   }
+  // For a write, which may also have to record when the key expires.
+  void prefetch_expiry(std::uint64_t hash) const {
+    if (expiring_count() != 0 && key_expiries_ != nullptr) key_expiries_->prefetch(number_of(hash));
+  }
   struct Candidate {
     const Entry* entry = nullptr;  // probably the key's
     bool is_chained = false;       // it may be down the chain: prefetch_chained_entry() gets it

@@ -6,6 +6,7 @@
 // Threads      The thread that holds the lock of the entry's partition.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 
 #include "base/bytes.h"
@@ -30,7 +31,8 @@ enum class Encoding : std::uint8_t {
   quicklist,
   skiplist,
   stream,
-  filter
+  filter,
+  small_hash  // reported as a listpack, which is what Redis would use
 };
 const char* name_of(Encoding encoding);  // as OBJECT ENCODING answers
 
@@ -45,14 +47,20 @@ class Body {
   T* as() const {
     return static_cast<T*>(pointer());
   }
-  void set(Encoding encoding, const void* pointer) {
+  // How many bytes at the pointer are worth prefetching, or 0. The body has this number so that
+  // they can all be requested at once, before any of them has been read.
+  std::size_t prefetch_bytes() const { return bytes_[6] * kPrefetchUnit; }
+  void set(Encoding encoding, const void* pointer, std::size_t prefetch_bytes = 0) {
     const auto address = reinterpret_cast<std::uint64_t>(pointer);
     DCHECK((address & ~kPointerMask) == 0);
-    store_to(bytes_, address | static_cast<std::uint64_t>(encoding) << 56);
+    const std::uint64_t units =
+        (std::min(prefetch_bytes, kPrefetchBytesMax) + kPrefetchUnit - 1) / kPrefetchUnit;
+    store_to(bytes_, address | units << 48 | static_cast<std::uint64_t>(encoding) << 56);
   }
 
  private:
   static constexpr std::uint64_t kPointerMask = 0xffffffffffff;
+  static constexpr std::size_t kPrefetchUnit = 16, kPrefetchBytesMax = 1024;
   std::uint64_t word() const { return load<std::uint64_t>(bytes_); }
 
   unsigned char bytes_[8] = {};  // not a uint64_t: inside an entry it is not aligned

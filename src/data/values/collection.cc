@@ -1,5 +1,6 @@
 #include "data/values/collection.h"
 
+#include "base/touch.h"
 #include "data/encodings/big_hash.h"
 #include "data/encodings/member_tree.h"
 #include "data/values/filter_body.h"
@@ -117,7 +118,8 @@ std::size_t free_effort(Type type, Body body) {
   constexpr std::size_t kPartBytes = std::size_t{128} << 10U, kSamples = 64;
   if (loan_of(type, body) != nullptr) return 1;
   const std::size_t parts = operations(type).free_effort(body);
-  const bool is_compact = body.encoding() == Encoding::listpack && type != Type::list;
+  const bool is_compact = body.encoding() == Encoding::small_hash ||
+                          (body.encoding() == Encoding::listpack && type != Type::list);
   if (parts > kSamples || is_compact) return parts;
   return std::max(parts, memory_bytes(type, body, kSamples) / kPartBytes);
 }
@@ -140,12 +142,20 @@ std::uint64_t defragment(Type type, Body& body, BlockMover& mover, std::uint64_t
   // The other bodies are plain blocks, or Movable.
   const bool is_fixed = body.encoding() == Encoding::stream || body.encoding() == Encoding::filter;
   if (void* block = body.pointer(); cursor == 0 && !is_fixed && mover.offer(block))
-    body.set(body.encoding(), block);
+    body.set(body.encoding(), block, body.prefetch_bytes());
   return with_big(type, body, [&](auto& value) -> std::uint64_t {
     if constexpr (requires { value.defragment(mover, cursor); })
       return value.defragment(mover, cursor);
     return 0;
   });
+}
+
+void prefetch_contents(Body body) {
+  constexpr std::size_t kLineBytes = 64;
+  const std::size_t bytes = body.prefetch_bytes();
+  if (bytes == 0) return;
+  for (std::size_t at = 0; at < bytes; at += kLineBytes) prefetch_line(body.pointer(), at);
+  prefetch_line(body.pointer(), bytes - 1);
 }
 
 MemberProbe prefetch_member(Type type, Body body, Bytes member) {

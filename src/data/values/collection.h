@@ -31,6 +31,8 @@ std::size_t free_effort(Type type, Body body);
 // See base/block_mover.h. No reader may share the value.
 std::uint64_t defragment(Type type, Body& body, BlockMover& mover, std::uint64_t cursor);
 
+// For pipelines: brings a small hash into the cache. Does nothing for other values.
+void prefetch_contents(Body body);
 // For pipelines: bring what a search for `member` reads into the cache, in three steps, each for
 // all members of a batch before the next. Nothing to do for small collections.
 struct MemberProbe {

@@ -10,12 +10,15 @@ namespace banyan::values {
 using encodings::BigHash;
 using encodings::Listpack;
 using encodings::ListpackValue;
+using encodings::ListpackView;
+using encodings::SmallHash;
 
 std::uint64_t HashView::size() const {
+  if (encoding() == Encoding::small_hash) return small().size();
   return encoding() == Encoding::hashtable ? big().size() : listpack().size() / width();
 }
 
-UnixMs HashView::soonest_expiry() const {
+UnixMs HashView::find_soonest_expiry() const {
   if (encoding() == Encoding::hashtable) return big().soonest_expiry();
   if (encoding() != Encoding::listpack_ex || listpack().empty()) return kNoExpiry;
   const std::int64_t expiry = listpack().get(listpack().skip(listpack().begin(), 2)).integer;
@@ -28,12 +31,21 @@ std::optional<HashField> HashView::find(Bytes field, HashRoom& room) const {
     if (!slot) return std::nullopt;
     return big().table().item(slot);
   }
+  if (encoding() == Encoding::small_hash) {
+    auto found = small().find(field);
+    if (!found) return std::nullopt;
+    return read(small(), *found, room);
+  }
   Position at = locate(ListpackValue::of(field));
   if (at == kNone) return std::nullopt;
   return read(at, room);
 }
 
 HashField HashView::field_at(std::uint64_t index, HashRoom& room) const {
+  if (encoding() == Encoding::small_hash) {
+    auto found = small().field_at(index);
+    return read(small(), found, room);
+  }
   Position at = listpack().at(static_cast<std::int64_t>(index * width()));
   return read(at, room);
 }
@@ -43,11 +55,20 @@ HashField HashView::random_field(Rng& rng, HashRoom& room) const {
   return field_at(rng.below(size()), room);
 }
 
-void Hash::create(Body& body) { body.set(Encoding::listpack, Listpack::make().data()); }
+Bytes HashView::as_listpack(std::string& room) const {
+  CHECK(encoding() != Encoding::hashtable);
+  if (encoding() != Encoding::small_hash) return listpack().bytes();
+  room = small().to_listpack();
+  return room;
+}
+
+void Hash::create(Body& body) { Hash(body).keep(SmallHash::make()); }
 
 void Hash::destroy(Body body) {
   if (body.encoding() == Encoding::hashtable) {
     delete body.as<BigHash>();
+  } else if (body.encoding() == Encoding::small_hash) {
+    SmallHash(body.pointer()).destroy();
   } else {
     Listpack(body.pointer()).destroy();
   }
@@ -56,14 +77,16 @@ void Hash::destroy(Body body) {
 void Hash::copy(Body from, Body& to) {
   if (from.encoding() == Encoding::hashtable) {
     to.set(Encoding::hashtable, from.as<BigHash>()->clone().release());
+  } else if (from.encoding() == Encoding::small_hash) {
+    Hash(to).keep(Hash(from).small().copy());
   } else {
-    to.set(from.encoding(), Listpack::copy_of(HashView(from).listpack().bytes()).data());
+    to.set(from.encoding(), Listpack::copy_of(Hash(from).listpack().bytes()).data());
   }
 }
 
 std::size_t Hash::memory_bytes(Body body, std::size_t) {
   if (body.encoding() == Encoding::hashtable) return body.as<BigHash>()->memory_bytes();
-  return encodings::allocation_class(HashView(body).listpack().total_bytes());
+  return encodings::allocation_class(Hash(body).packed_bytes());
 }
 
 std::size_t Hash::free_effort(Body body) {
@@ -71,20 +94,33 @@ std::size_t Hash::free_effort(Body body) {
   return 1;
 }
 
-void Hash::adopt(Body& body, Listpack pack, Encoding encoding) {
+void Hash::adopt(Body& body, Bytes pack, Encoding encoding) {
   destroy(body);
-  body.set(encoding, pack.data());
+  if (encoding == Encoding::listpack)
+    if (const auto hash = SmallHash::from_listpack(ListpackView(pack.data())))
+      return Hash(body).keep(*hash);
+  body.set(encoding, Listpack::copy_of(pack).data());
 }
 
 void Hash::become_hashtable(const EncodingLimits& limits, std::uint64_t fields) {
   if (encoding() == Encoding::hashtable) return;
   auto made = std::make_unique<BigHash>(limits.table_secret);
   const std::uint64_t size = this->size();
-  made->reserve(std::max(fields, size),
-                listpack().total_bytes() / std::max<std::uint64_t>(size, 1));
+  made->reserve(std::max(fields, size), packed_bytes() / std::max<std::uint64_t>(size, 1));
   for_each([&](const HashField& f) { made->insert(f, made->table().hash_of(f.member)); });
-  pack().destroy();
+  destroy(body());
   body().set(Encoding::hashtable, made.release());
+}
+
+bool Hash::has_room_for(std::size_t bytes) const {
+  return bytes <= ListpackView::kGrowthBytesMax &&
+         packed_bytes() + bytes <= ListpackView::kGrowthBytesMax;
+}
+
+void Hash::become_listpack() {
+  const Listpack made = Listpack::copy_of(small().to_listpack());
+  small().destroy();
+  body().set(Encoding::listpack, made.data());
 }
 
 void Hash::become_listpack_ex() {
@@ -109,13 +145,13 @@ void Hash::prepare(std::span<const Bytes> words, const EncodingLimits& limits) {
     if (word.size() > limits.hash_listpack_value_bytes) return become_hashtable(limits);
     sum += word.size();
   }
-  if (!listpack().fits(sum)) become_hashtable(limits);
+  if (!has_room_for(sum)) become_hashtable(limits);
 }
 
 bool Hash::set(Bytes field, Bytes value, const EncodingLimits& limits, UnixMs expiry) {
   if (encoding() == Encoding::hashtable) return set_big(field, value, expiry);
   const std::size_t longest = std::max(field.size(), value.size());
-  if (longest > limits.hash_listpack_value_bytes || !listpack().fits(field.size() + value.size())) {
+  if (longest > limits.hash_listpack_value_bytes || !has_room_for(field.size() + value.size())) {
     become_hashtable(limits);
     return set_big(field, value, expiry);
   }
@@ -137,6 +173,14 @@ bool Hash::set_big(Bytes field, Bytes value, UnixMs expiry) {
 }
 
 bool Hash::set_packed(Bytes field, Bytes value, UnixMs expiry) {
+  if (encoding() == Encoding::small_hash) {
+    SmallHash hash = small();
+    const auto outcome = expiry < 0 ? hash.set(field, value) : SmallHash::Outcome::does_not_fit;
+    keep(hash);
+    if (outcome != SmallHash::Outcome::does_not_fit) [[likely]]
+      return outcome == SmallHash::Outcome::added;
+    become_listpack();
+  }
   const ListpackValue pair[2] = {ListpackValue::of(field), ListpackValue::of(value)};
   if (expiry >= 0 && encoding() == Encoding::listpack) become_listpack_ex();
   Listpack pack = this->pack();
@@ -200,6 +244,12 @@ bool Hash::erase(Bytes field) {
     const auto slot = big().table().find(field);
     if (slot) big().erase(slot);
     return static_cast<bool>(slot);
+  }
+  if (encoding() == Encoding::small_hash) {
+    SmallHash hash = small();
+    const bool is_erased = hash.erase(field);
+    keep(hash);
+    return is_erased;
   }
   const Position at = locate(ListpackValue::of(field));
   if (at == kNone) return false;

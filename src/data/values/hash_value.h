@@ -1,6 +1,8 @@
 // Hash: the value of a key that is a hash; fields with their values, and perhaps an expiry each.
 //
-// Encodings    listpack      field, value, field, value, ...
+// Encodings    small_hash    a SmallHash
+//              listpack      field, value, field, value, ...; only if the limits for listpacks
+//                            admit more than a SmallHash can hold
 //              listpack_ex   field, value, expiry (0: none), ...; by expiry, those without last
 //              hashtable     a BigHash
 //              A hash becomes listpack_ex when a field first gets an expiry, and hashtable when it
@@ -15,9 +17,11 @@
 
 #include <optional>
 #include <span>
+#include <string>
 
 #include "data/encodings/big_hash.h"
 #include "data/encodings/listpack.h"
+#include "data/encodings/small_hash.h"
 #include "data/values/body.h"
 #include "data/values/encoding_limits.h"
 #include "data/values/type.h"
@@ -37,8 +41,11 @@ class HashView {
   explicit HashView(const Body& body) : body_(&body) {}
 
   Encoding encoding() const { return body_->encoding(); }
-  std::uint64_t size() const;     // expired fields included
-  UnixMs soonest_expiry() const;  // kNoExpiry when no field expires
+  std::uint64_t size() const;  // expired fields included
+  // Returns kNoExpiry when no field expires.
+  UnixMs soonest_expiry() const {
+    return encoding() == Encoding::small_hash ? kNoExpiry : find_soonest_expiry();
+  }
   std::optional<HashField> find(Bytes field, HashRoom& room) const;
   // Each about as likely. The hash must not be empty.
   HashField random_field(Rng& rng, HashRoom& room) const;
@@ -50,6 +57,12 @@ class HashView {
   void for_each(const Fn& fn) const {
     if (encoding() == Encoding::hashtable) return big().table().for_each(fn);
     HashRoom room;
+    if (encoding() == Encoding::small_hash) {
+      const encodings::SmallHash hash = small();
+      auto at = hash.begin();
+      for (std::size_t left = hash.size(); left > 0; --left) fn(read(hash, at, room));
+      return;
+    }
     const encodings::ListpackView pack = listpack();
     for (auto at = pack.begin(); at != pack.end();) fn(read(at, room));
   }
@@ -62,9 +75,25 @@ class HashView {
   }
 
   const encodings::BigHash& big() const { return *body_->as<const encodings::BigHash>(); }
-  encodings::ListpackView listpack() const { return encodings::ListpackView(body_->pointer()); }
+  // A hash that is not a hashtable, as the listpack that Redis would have. The view is valid until
+  // the hash or `room` changes.
+  Bytes as_listpack(std::string& room) const;
 
  protected:
+  encodings::SmallHash small() const { return encodings::SmallHash(body_->pointer()); }
+  encodings::ListpackView listpack() const { return encodings::ListpackView(body_->pointer()); }
+  // The size of a hash that is not a hashtable.
+  std::size_t packed_bytes() const {
+    return encoding() == Encoding::small_hash ? small().total_bytes() : listpack().total_bytes();
+  }
+  [[gnu::always_inline]] static HashField read(const encodings::SmallHash& hash,
+                                               encodings::SmallHash::Position& at, HashRoom& room) {
+    HashField field;
+    field.member = hash.read(at).as_text(room.member);
+    field.value = hash.read(at).as_text(room.value);
+    return field;
+  }
+
   using Position = encodings::ListpackView::Position;
   static constexpr Position kNone = encodings::ListpackView::kNone;
   // Elements of a listpack per field.
@@ -88,6 +117,8 @@ class HashView {
     return listpack().find(listpack().first(), field, width() - 1);
   }
 
+  UnixMs find_soonest_expiry() const;
+
   const Body* body_;
 };
 
@@ -101,8 +132,8 @@ class Hash : public HashView {
   static void copy(Body from, Body& to);
   static std::size_t memory_bytes(Body body, std::size_t samples = kAllBlocks);
   static std::size_t free_effort(Body body);
-  // Takes a listpack of either kind as its content: validated, in the right order, not empty.
-  static void adopt(Body& body, encodings::Listpack pack, Encoding encoding);
+  // Copies a listpack of either kind as its content: validated, in the right order, not empty.
+  static void adopt(Body& body, Bytes pack, Encoding encoding);
 
   static constexpr UnixMs kKeepExpiry = -2;
 
@@ -139,6 +170,11 @@ class Hash : public HashView {
   encodings::BigHash& big() { return *body_->as<encodings::BigHash>(); }
   encodings::Listpack pack() { return encodings::Listpack(body_->pointer()); }
   void keep(const encodings::Listpack& pack) { body().set(encoding(), pack.data()); }
+  void keep(const encodings::SmallHash& hash) {
+    body().set(Encoding::small_hash, hash.data(), hash.total_bytes());
+  }
+  bool has_room_for(std::size_t bytes) const;
+  void become_listpack();
   void become_listpack_ex();
   bool set_big(Bytes field, Bytes value, UnixMs expiry);
   bool set_packed(Bytes field, Bytes value, UnixMs expiry);

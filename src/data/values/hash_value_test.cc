@@ -135,16 +135,17 @@ TEST_F(HashTest, agrees_with_a_map_when_it_grows_out_of_the_listpack) {
 TEST_F(HashTest, a_plain_listpack_has_the_bytes_of_redis) {
   hash.set("f", "v", limits);
   hash.set("n", "1", limits);
-  EXPECT_EQ(hash.listpack().bytes(), Bytes("\x12\0\0\0\x04\0\x81"
-                                           "f\x02\x81v\x02\x81n\x02\x01\x01\xff",
-                                           18));
+  std::string room;
+  EXPECT_EQ(hash.as_listpack(room), Bytes("\x12\0\0\0\x04\0\x81"
+                                          "f\x02\x81v\x02\x81n\x02\x01\x01\xff",
+                                          18));
 }
 
 TEST_F(HashTest, outgrows_the_listpack_by_number_or_length_and_stays_a_hashtable) {
   for (int i = 0; i < 512; ++i) hash.set(std::to_string(i), "v", limits);
-  EXPECT_EQ(hash.encoding(), Encoding::listpack);
+  EXPECT_EQ(hash.encoding(), Encoding::small_hash);
   hash.set("0", "w", limits);
-  EXPECT_EQ(hash.encoding(), Encoding::listpack);
+  EXPECT_EQ(hash.encoding(), Encoding::small_hash);
   hash.set("one more", "v", limits);
   EXPECT_EQ(hash.encoding(), Encoding::hashtable);
   for (int i = 0; i < 512; ++i) hash.erase(std::to_string(i));
@@ -154,9 +155,29 @@ TEST_F(HashTest, outgrows_the_listpack_by_number_or_length_and_stays_a_hashtable
   Hash::destroy(body);
   Hash::create(body);
   hash.set("f", std::string(64, 'v'), limits);
-  EXPECT_EQ(hash.encoding(), Encoding::listpack);
+  EXPECT_EQ(hash.encoding(), Encoding::small_hash);
   hash.set("f", std::string(65, 'v'), limits);
   EXPECT_EQ(hash.encoding(), Encoding::hashtable);
+}
+
+TEST_F(HashTest, becomes_a_listpack_where_the_limits_admit_more_than_a_small_hash_holds) {
+  limits.hash_listpack_value_bytes = 1000;
+  for (const std::string field : {"a", "7"}) {
+    hash.set(field, "1", limits);
+    model[field] = {"1"};
+  }
+  model["a"] = {std::string(200, 'v')};
+  EXPECT_FALSE(hash.set("a", model["a"].value, limits));
+  EXPECT_EQ(hash.encoding(), Encoding::listpack);
+  EXPECT_TRUE(contents(body) == model);
+  EXPECT_TRUE(hash.erase("7"));
+  EXPECT_TRUE(hash.set("b", "2", limits));
+  EXPECT_EQ(hash.size(), 2U);
+}
+
+TEST_F(HashTest, five_short_fields_take_48_bytes) {
+  for (int i = 0; i < 5; ++i) hash.set("f" + std::to_string(i), "value", limits);
+  EXPECT_EQ(Hash::memory_bytes(body), 48U);
 }
 
 TEST_F(HashTest, prepares_for_what_comes) {
@@ -164,7 +185,7 @@ TEST_F(HashTest, prepares_for_what_comes) {
   const Bytes fits[] = {"f", "v"};
   const Bytes too_long[] = {"f", long_word};
   hash.prepare(fits, limits);
-  EXPECT_EQ(hash.encoding(), Encoding::listpack);
+  EXPECT_EQ(hash.encoding(), Encoding::small_hash);
   hash.prepare(too_long, limits);
   EXPECT_EQ(hash.encoding(), Encoding::hashtable);
 }

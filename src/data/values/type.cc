@@ -41,6 +41,7 @@ const char* name_of(Encoding encoding) {
     case Encoding::filter:
       return "raw";
     case Encoding::listpack:
+    case Encoding::small_hash:
       return "listpack";
     case Encoding::listpack_ex:
       return "listpackex";

@@ -49,9 +49,14 @@ Result<> debug_key_table(Call& call) {
 Result<> debug_listpack(Call& call) {
   const store::Entry* entry = find_raw(call, call.arg(2));
   if (entry == nullptr) return fail(Errc::no_such_key);
-  if (entry->encoding() != Encoding::listpack && entry->encoding() != Encoding::listpack_ex)
+  const Encoding encoding = entry->encoding();
+  const bool is_small_hash = encoding == Encoding::small_hash;
+  if (encoding != Encoding::listpack && encoding != Encoding::listpack_ex && !is_small_hash)
     return fail("Not a listpack encoded object.");
-  const encodings::ListpackView pack(entry->body().pointer());
+  std::string room;
+  const encodings::ListpackView pack(is_small_hash
+                                         ? values::HashView(entry->body()).as_listpack(room).data()
+                                         : entry->body().pointer());
   std::string text =
       fmt::format("{{total bytes {}}} {{num entries {}}}", pack.total_bytes(), pack.size());
   for (auto at = pack.begin(); at != pack.end();) {

@@ -1,0 +1,73 @@
+"""Large strings are sent from where they are stored, so they must outlast any change of the key."""
+import os
+import threading
+
+from lib.nodes import Node, Nodes
+from lib.wait import wait_until
+
+SIZE = 16 << 20  # more than the sockets hold
+CHANGES = [("SETRANGE", "k", SIZE - 3, "new"), ("SETBIT", "k", 8 * SIZE - 1, 1), ("DEL", "k"),
+           ("APPEND", "k", "x" * SIZE), ("SET", "k", "short"), ("FLUSHALL", "ASYNC"),
+           ("DEBUG", "RELOAD")]
+
+
+def used_bytes(node: Node) -> int:
+    return int(node.info("memory")["used_memory"])
+
+
+def waiting_replies(node: Node) -> int:
+    rows = node.call("CLIENT", "LIST").decode().splitlines()
+    return sum("cmd=get " in row and " omem=0 " not in row for row in rows)
+
+
+def test_a_reply_that_waits_keeps_the_value_that_was_read(nodes: Nodes):
+    node = nodes.banyan(threads=2, enable_debug_command="yes")
+    value = os.urandom(SIZE - 1) + b"\0"
+    for change in CHANGES:
+        node.call("SET", "k", value)
+        with node.client(timeout_s=60) as reader:
+            reader.send("GET", "k")
+            wait_until(lambda: waiting_replies(node) == 1, "the reply waits")
+            node.call(*change)
+            assert reader.answer() == value, change[0]
+
+
+def test_waiting_replies_share_one_copy_which_the_last_of_them_frees(nodes: Nodes):
+    node = nodes.banyan(threads=2)
+    node.call("SET", "k", b"v" * SIZE)
+    with_value = used_bytes(node)
+    readers = [node.client() for _ in range(8)]
+    for reader in readers:
+        reader.send("GET", "k")
+    wait_until(lambda: waiting_replies(node) == len(readers), "all replies wait")
+    assert used_bytes(node) < with_value + SIZE // 2
+    node.call("DEL", "k")
+    for reader in readers:
+        reader.close()
+    wait_until(lambda: used_bytes(node) < with_value - SIZE // 2, "the value is freed")
+
+
+def test_readers_see_whole_values_beside_writers_and_snapshots(nodes: Nodes):
+    node = nodes.banyan(threads=4)
+    size, torn = 100_000, []
+    node.call("SET", "k", bytes(size))
+
+    def read() -> None:
+        with node.client(timeout_s=60) as client:
+            for _ in range(60):
+                first, second = client.call("MGET", "k", "k")
+                if first != second or first != first[:1] * size:
+                    torn.append(first[:1])
+            torn.append(None)
+
+    readers = [threading.Thread(target=read) for _ in range(3)]
+    for reader in readers:
+        reader.start()
+    with node.client(timeout_s=60) as writer:
+        for number in range(1, 200):
+            writer.call("SETRANGE", "k", 0, bytes([number]) * size)
+            if number % 20 == 0 and node.info("persistence")["rdb_bgsave_in_progress"] == "0":
+                writer.call("BGSAVE")
+    for reader in readers:
+        reader.join()
+    assert torn == [None] * len(readers)
