@@ -65,7 +65,10 @@ void Batch::take(std::span<const std::span<const Bytes>> commands) {
     Request& request = requests_.emplace_back(first, static_cast<std::uint32_t>(words.size()),
                                               std::size_t{0}, std::size_t{0});
     request.key = static_cast<std::uint32_t>(keys_.size());
-    request.found = registry_.look_up_in_stream(words[0]);
+    const Request* const before = requests_.size() > 1 ? &request - 1 : nullptr;
+    const bool is_same = before != nullptr && before->found.only_key != 0 &&
+                         same_bytes(words_[before->word], words[0]);
+    request.found = is_same ? before->found : registry_.look_up_in_stream(words[0]);
     prepare(request);
   }
 }

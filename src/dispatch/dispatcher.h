@@ -70,18 +70,21 @@ class Dispatcher final : public commands::EffectLog, private commands::ChangeObs
   // refused.
   Result<> apply(commands::Session& session, std::span<const Bytes> words, resp::Output& scratch) {
     Result<> result;
-    apply_all(session, {&words, 1}, scratch, [&](auto, const Result<>& done) { result = done; });
+    apply_all(session, {&words, 1}, scratch, [&](auto, const Result<>& done) {
+      result = done;
+      return true;
+    });
     return result;
   }
   // The same for some of them, in order; what they read is brought into the cache together.
-  // `judge` gets the words of each, and its result.
+  // `judge` gets the words of each, and its result, and returns whether to go on.
   template <class Judge>
   void apply_all(commands::Session& session, std::span<const std::span<const Bytes>> commands,
                  resp::Output& scratch, const Judge& judge) {
     batch_.take(commands);
     if (commands.size() > 1) batch_.prefetch(session.database);
     for (const Request& request : batch_.requests())
-      judge(batch_.words(request), apply(session, request, scratch));
+      if (!judge(batch_.words(request), apply(session, request, scratch))) return;
   }
   // Alone on the node: clients that wait for keys are served after everything that `fn` applies.
   template <class Fn>

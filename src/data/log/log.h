@@ -32,6 +32,7 @@
 #include "data/log/block.h"
 #include "data/log/marks.h"
 #include "data/log/offset.h"
+#include "data/log/spinning_mutex.h"
 
 namespace banyan::log {
 
@@ -159,7 +160,7 @@ class Log {
   bool trim_locked(std::size_t blocks);  // at most so many
   void restart_at(Offset next);
 
-  mutable Yielding<std::mutex> mutex_;
+  mutable Yielding<SpinningMutex> mutex_;
   BlockChain chain_;
   Offset written_;  // >= published_; the difference is unfinished
   std::int64_t backlog_size_bytes_ = 0;
@@ -171,8 +172,9 @@ class Log {
   std::size_t readers_ = 0;
   Task on_append_;
 
-  std::atomic<bool> active_ = false;
   std::atomic<std::int64_t> published_ = 0;
+  // Every command reads this, so it must not share a cache line with what appends write.
+  alignas(64) std::atomic<bool> active_ = false;
   // Raised before published_ moves to another history: a reader that sees the new offset sees that
   // it is not its own (see Reader::readable_end()).
   std::atomic<std::uint64_t> generation_ = 0;

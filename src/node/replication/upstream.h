@@ -18,6 +18,7 @@
 #include "data/log/history.h"
 #include "node/clients/worker.h"
 #include "node/replication/dropped_writes.h"
+#include "node/replication/gathered_writes.h"
 #include "node/storage/data_loader.h"
 #include "node/storage/key_delay.h"
 #include "node/storage/stream_databases.h"
@@ -118,6 +119,9 @@ class Upstream final : private StreamHandler {
   void resume();
   void receive_stream(Bytes input);
   void apply_stream();
+  bool is_plain_write(std::span<const Bytes> words) const;
+  bool apply_writes();
+  void count_applied(std::span<const Bytes> words, std::size_t size);
   bool apply_command(std::span<const Bytes> words, std::size_t size);
   void hear(Bytes text);
   void end_stream(const std::string& why);
@@ -156,7 +160,8 @@ class Upstream final : private StreamHandler {
 
   commands::Session session_;
   resp::RequestParser parser_;
-  std::string stream_;  // received, not parsed
+  std::string stream_;     // received, not parsed
+  GatheredWrites writes_;  // empty outside apply_stream()
   dispatch::PauseKind held_by_ = dispatch::PauseKind::none;
   std::int64_t applied_ = 0;
   replication::Freshness freshness_;

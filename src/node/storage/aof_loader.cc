@@ -226,6 +226,7 @@ Result<> AofLoader::run_commands() {
       session_, std::span(commands).first(std::exchange(waiting_, 0)), scratch,
       [&](std::span<const Bytes> words, const Result<>& applied) {
         if (!applied && result) result = judge(words, applied);
+        return true;
       });
   return result;
 }
