@@ -63,12 +63,25 @@ std::uint64_t total_allocated_bytes() {
   return info.uordblks + info.hblkhd;
 }
 
+// jemalloc may add a page to each allocation of 16 KB or more, so that these begin at different
+// offsets. Moving data cannot free such a page, so it must not count as fragmentation.
+std::uint64_t padding_bytes() {
+  bool pads = false;
+  std::size_t size = sizeof pads;
+  if (mallctl("config.cache_oblivious", &pads, &size, nullptr, 0) != 0 || !pads) return 0;
+  // Arena 4096 stands for all of them.
+  const std::uint64_t large = jemalloc_figure("stats.arenas.4096.large.nmalloc") -
+                              jemalloc_figure("stats.arenas.4096.large.ndalloc");
+  return large * jemalloc_figure("arenas.page");
+}
+
 void add_allocator_figures(ProcessStats& stats) {
   if (mallctl) {
     std::uint64_t epoch = 1;  // writing it makes jemalloc add up its statistics anew
     mallctl("epoch", nullptr, nullptr, &epoch, sizeof epoch);
     stats.allocator_allocated_bytes = jemalloc_figure("stats.allocated");
     stats.allocator_active_bytes = jemalloc_figure("stats.active");
+    stats.allocator_active_bytes -= std::min(padding_bytes(), stats.allocator_active_bytes);
     stats.allocator_resident_bytes = jemalloc_figure("stats.resident");
   }
   if (stats.allocator_allocated_bytes == 0) {

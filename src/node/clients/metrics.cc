@@ -14,10 +14,7 @@ void Metrics::sample(std::span<const std::unique_ptr<Worker>> workers) {
   const Instant now = env_.main_loop().precise_now();
   tick_rate_.measure(read_ticks(), now.time_since_epoch());
   ticks_per_us_ = tick_rate_.per_us();
-  const ProcessStats process = env_.process_stats();
-  note_used_bytes(process.allocated_bytes);
-  main_loop_busy_us_ = static_cast<std::uint64_t>(
-      (process.main_thread_cpu_user_seconds + process.main_thread_cpu_system_seconds) * 1e6);
+  note_used_bytes(env_.allocated_bytes());
 
   std::array<std::uint64_t, kRates> totals = {};
   for (const auto& worker : workers) {
@@ -25,6 +22,13 @@ void Metrics::sample(std::span<const std::unique_ptr<Worker>> workers) {
     totals[static_cast<std::size_t>(Rate::input)] += worker->traffic().input_bytes;
     totals[static_cast<std::size_t>(Rate::output)] += worker->traffic().output_bytes;
     totals[static_cast<std::size_t>(Rate::turns)] += worker->traffic().turns;
+  }
+  // Asking for the figures of the process would be most of what an idle server does.
+  const auto commands = static_cast<std::size_t>(Rate::commands);
+  if (totals[commands] != series_[commands].last || next_sample_ == 0) {
+    const ProcessStats process = env_.process_stats();
+    main_loop_busy_us_ = static_cast<std::uint64_t>(
+        (process.main_thread_cpu_user_seconds + process.main_thread_cpu_system_seconds) * 1e6);
   }
   const auto elapsed_us = static_cast<std::uint64_t>((now - sampled_).count());
   for (std::size_t i = 0; i < kRates; ++i) {
