@@ -139,7 +139,6 @@ target_link_libraries(banyan_active PUBLIC lzf)
 banyan_folder(protocols/sentinel quorum resp config base)
 banyan_folder(protocols/cluster quorum resp config base)
 banyan_folder(protocols/storage log config base)
-target_link_libraries(banyan_cluster PUBLIC lzf)
 # The node and the program around it are one library, because they share the headers that take longest to read.
 banyan_folder(node dispatch keys replication quorum_mode active migration sentinel cluster storage persist log http transport
   resp config net os base

@@ -2,7 +2,7 @@
 # docs/decisions/0018-files-of-a-folder-are-compiled-together.md has the measurements.
 
 # Code in these folders does not run for ordinary requests, so the release build optimises it less (-O1).
-set(cold_folders config options http curl protocols/sentinel protocols/cluster protocols/migration protocols/storage
+set(cold_folders config options http curl protocols/sentinel protocols/migration protocols/storage
   protocols/quorum protocols/quorum_mode
   node/admin  # with the folders that share its unit: Sentinel, Cluster, MIGRATE and the server program
   proxy_settings programs/proxy programs/dashboard programs/dashboard/core

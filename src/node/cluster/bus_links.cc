@@ -1,6 +1,7 @@
 #include "node/cluster/bus_links.h"
 
 #include "base/check.h"
+#include "base/spare_room.h"
 #include "protocols/cluster/packed.h"
 
 namespace banyan::node {
@@ -10,6 +11,7 @@ using cluster::LinkId;
 namespace {
 
 constexpr std::int64_t kStrangerTimeMaxMs = 10'000;
+constexpr std::size_t kBufferBytesKept = 8192;
 
 std::string encode_for_tls(cluster::Message message) {
   cluster::exchange_ports(message);
@@ -111,16 +113,23 @@ bool BusLinks::take_frame(Link& link) {
   const auto type = static_cast<std::size_t>(message->header.type);
   CHECK(type < kMessageTypes);
   ++counts_.received[type];
+  if (link.local_host.empty()) {
+    link.peer_host = link.stream->peer().host;
+    link.local_host = link.stream->local().host;
+  }
   const LinkId id = link.id;
   on_event_(
       cluster::Received{.link = id,
-                        .peer_host = link.stream->peer().host,
-                        .local_host = link.stream->local().host,
+                        .peer_host = link.peer_host,
+                        .local_host = link.local_host,
                         .message = std::make_shared<const cluster::Message>(std::move(*message))});
   return links_.contains(id);
 }
 
 void BusLinks::close_useless(std::size_t unsent_max) {
+  // A large cluster has hundreds of links, and only a limit needs them checked at every tick.
+  if (unsent_max == 0 && loop_.now() < next_review_) return;
+  next_review_ = loop_.now() + 1s;
   std::vector<LinkId> useless;
   std::size_t bytes = 0;
   for (const auto& [id, link] : links_) {
@@ -128,8 +137,8 @@ void BusLinks::close_useless(std::size_t unsent_max) {
     const bool is_idle = id.is_inbound && link->peer.is_none() &&
                          loop_.unix_ms() - link->created > kStrangerTimeMaxMs;
     bytes += sizeof(Link) + link->input.size() + link->unsent.size();
-    if (link->input.empty()) link->input = {};
-    if (link->unsent.empty()) link->unsent = {};
+    for (std::string* buffer : {&link->input, &link->unsent})
+      if (buffer->empty() && buffer->capacity() > kBufferBytesKept) free_spare_room(*buffer);
     if (is_over) ++counts_.over_limit;
     if (is_over || is_idle) useless.push_back(id);
   }

@@ -42,6 +42,7 @@ class BusLinks {
     bool unpacks = false;    // it has said so on this link
     UnixMs created = 0;
     std::string input{}, unsent{};
+    std::string peer_host{}, local_host{};  // known from the first message on
   };
   using OnEvent = std::function<void(const cluster::Event&)>;
   using IsKnown = std::function<bool(const cluster::NodeId&)>;
@@ -89,6 +90,7 @@ class BusLinks {
   IsKnown is_known_;
   std::map<cluster::LinkId, std::unique_ptr<Link>> links_;
   std::uint64_t last_inbound_ = 0;
+  Instant next_review_{};
   Counts counts_;
   Figures figures_;
   std::optional<cluster::MessageType> ignored_;

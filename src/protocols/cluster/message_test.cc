@@ -174,6 +174,16 @@ TEST(Message, is_packed_to_a_fraction_and_read_all_the_same) {
   EXPECT_EQ(decode(encode(message)).value(), message);
 }
 
+TEST(Message, is_unpacked_whatever_the_lengths_of_its_runs) {
+  for (std::size_t run = 0; run < 600; ++run) {
+    const std::string frame = std::string(100, '\0') + std::string(run % 40, 'a') + "literal text" +
+                              std::string(run, '\xff') + std::string(run % 5, 'z');
+    const std::string packed = pack(frame);
+    ASSERT_LT(packed.size(), frame.size());
+    ASSERT_EQ(unpack(packed).value(), frame);
+  }
+}
+
 TEST(Message, that_is_packed_and_damaged_is_refused) {
   const std::string packed = pack(captured("pong_2592"));
   EXPECT_FALSE(decode(Bytes(packed).substr(0, packed.size() - 1)));

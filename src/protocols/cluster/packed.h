@@ -2,7 +2,7 @@
 // servers that have announced support for it to each other (Header::unpacks) compress their
 // messages.
 //
-//   0 "BYmz"  4 length  8 length unpacked  12 the message, packed by liblzf
+//   0 "BYmz"  4 length  8 length unpacked  12 the message, in the format of liblzf
 //
 // Invariants   unpack(pack(frame)) == frame.
 // Threads      None.

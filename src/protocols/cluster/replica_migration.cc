@@ -22,28 +22,42 @@ std::map<NodeId, std::vector<NodeId>> working_replicas(const State& state) {
   return result;
 }
 
-}  // namespace
-
-void migrate_replica(Step& step) {
+// Notes since when each primary has been without a working replica, and returns the first for which
+// that has lasted long enough.
+Node* find_orphan(Step& step) {
   State& state = step.state;
-  const Node& me = state.self();
-  if (me.is_primary() || state.settings.stays_in_shard) return;
-  const auto replicas = working_replicas(state);
+  std::vector<const NodeId*> followed;
+  for (const auto& [id, node] : state.nodes)
+    if (!node.primary.is_none() && (node.is_working() || id == state.id))
+      followed.push_back(&node.primary);
+  const auto value_of = [](const NodeId* id) -> const NodeId& { return *id; };
+  std::ranges::sort(followed, {}, value_of);
   Node* orphan = nullptr;
-  std::size_t most = 0;
-  for (const auto& [id, its] : replicas) {
-    Node& primary = state.nodes.at(id);
-    most = std::max(most, its.size());
-    if (!its.empty() || !primary.has(kMigrateTo)) {
+  for (auto& [id, primary] : state.nodes) {
+    if (!primary.is_voter() || primary.has(kFailed)) continue;
+    if (!primary.has(kMigrateTo) || std::ranges::binary_search(followed, id, {}, value_of)) {
       primary.orphaned_since.reset();
       continue;
     }
     if (!primary.orphaned_since) primary.orphaned_since = step.now;
     if (!orphan && step.now - *primary.orphaned_since > kOrphaned) orphan = &primary;
   }
+  return orphan;
+}
+
+}  // namespace
+
+void migrate_replica(Step& step) {
+  State& state = step.state;
+  const Node& me = state.self();
+  if (me.is_primary() || state.settings.stays_in_shard) return;
+  Node* const orphan = find_orphan(step);
+  if (!orphan || !state.is_ok || !state.settings.migrates_replicas) return;
+  const auto replicas = working_replicas(state);
+  std::size_t most = 0;
+  for (const auto& [id, its] : replicas) most = std::max(most, its.size());
   const auto mine = replicas.find(me.primary);
-  if (!orphan || !state.is_ok || !state.settings.migrates_replicas || mine == replicas.end())
-    return;
+  if (mine == replicas.end()) return;
   // This replica may have to take over soon.
   if (state.handover.until || !state.my_primary()->is_working()) return;
   if (mine->second.size() < std::max<std::size_t>(most, 2) ||

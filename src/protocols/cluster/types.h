@@ -33,9 +33,16 @@ class NodeId {
   bool is_none() const { return text_[0] == '\0'; }
   Bytes text() const { return is_none() ? Bytes() : Bytes(text_.data(), kBytes); }
   std::string str() const { return std::string(text()); }
-  auto operator<=>(const NodeId&) const = default;
+  bool operator==(const NodeId& other) const { return (*this <=> other) == 0; }
+  // In the order of the texts. Ids are random, so their first eight bytes nearly always decide.
+  std::strong_ordering operator<=>(const NodeId& other) const {
+    if (const auto order = beginning() <=> other.beginning(); order != 0) return order;
+    return std::memcmp(text_.data(), other.text_.data(), kBytes) <=> 0;
+  }
 
  private:
+  std::uint64_t beginning() const { return std::byteswap(load<std::uint64_t>(text_.data())); }
+
   std::array<char, kBytes> text_{};
 };
 
@@ -67,20 +74,26 @@ class SlotSet {
   template <class F>
   void for_each(F&& visit) const {
     const std::shared_ptr<const Bits> bits = bits_;  // `visit` may change this set
-    for (std::size_t i = 0; bits && i < bits->words.size(); ++i)
+    for (std::size_t i = begin_word(); bits && i < bits->end; ++i)
       for (std::uint64_t word = bits->words[i]; word != 0; word &= word - 1)
         visit(static_cast<Slot>(i * 64 + static_cast<std::size_t>(std::countr_zero(word))));
   }
   bool operator==(const SlotSet& other) const {
-    return bits_ == other.bits_ || (bits_ && other.bits_ && *bits_ == *other.bits_);
+    return bits_ == other.bits_ || (count() == other.count() && count_common(other) == count());
   }
 
  private:
   struct Bits {
-    std::array<std::uint64_t, kSlots / 64> words{};
     std::size_t count = 0;
-    bool operator==(const Bits&) const = default;
+    // The words outside this range are 0. In a large cluster a node has few slots, and reading all
+    // words of all nodes would mostly wait for memory.
+    std::size_t begin = kSlots / 64, end = 0;
+    std::array<std::uint64_t, kSlots / 64> words{};
+
+    void add(std::size_t word, std::uint64_t mask);
   };
+  std::size_t begin_word() const { return bits_ ? bits_->begin : 0; }
+  std::size_t end_word() const { return bits_ ? bits_->end : 0; }
   Bits& own();  // to be changed
 
   std::shared_ptr<Bits> bits_;  // none exactly when the set is empty

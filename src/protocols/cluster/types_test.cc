@@ -27,7 +27,26 @@ TEST(SlotSetTest, operations_on_whole_words_agree_with_those_on_single_slots) {
       listed.add(range);
     }
     ASSERT_EQ(listed, by_slots);
+    ASSERT_EQ(SlotSet::from_bytes(by_words.bytes()), by_slots);
   }
+}
+
+TEST(SlotSetTest, sets_of_one_size_differ_if_their_slots_do) {
+  SlotSet low, high;
+  low.add({0, 9});
+  high.add({kSlots - 10, kSlots - 1});
+  EXPECT_NE(low, high);
+  EXPECT_NE(low, SlotSet());
+}
+
+TEST(NodeIdTest, ids_are_ordered_as_their_texts) {
+  const auto id = [](const std::string& beginning) {
+    return NodeId::parse(beginning + std::string(NodeId::kBytes - beginning.size(), '0')).value();
+  };
+  EXPECT_LT(NodeId(), id("0"));
+  EXPECT_LT(id("0z"), id("10"));
+  EXPECT_LT(id("aaaaaaaa9z"), id("aaaaaaaaa0"));
+  EXPECT_EQ(id("abc"), id("abc0"));
 }
 
 }  // namespace
