@@ -14,6 +14,7 @@ endfunction()
 banyan_bench(dispatch banyan_dispatch banyan_keys)
 banyan_bench(list banyan_encodings)
 banyan_bench(resp banyan_resp)
+banyan_bench(workers banyan_dispatch banyan_keys)
 
 find_library(HIREDIS hiredis)
 if(HIREDIS)  # the client library beside it: client_cpu.py

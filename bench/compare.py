@@ -1,42 +1,47 @@
 #!/usr/bin/env python3
-"""Processor time per request beside another server, with the ratios that we want to reach.
+"""Processor time per request beside other servers.
 
-usage: compare.py [--rounds N] [--only get,lpush] SERVER [REFERENCE]
+usage: compare.py [--rounds N] [--only get,lpush] SERVER [PEER ...]
 
-Both are command lines; the reference is redis-server unless it is named. Each round starts both
-afresh and measures them in turn, on the last core, while 50 connections of redis-benchmark use the
-others. Prints medians of the rounds in microseconds, and the median of the rounds' ratios. `Bare`
-is a program that only receives the same requests and sends replies of the same size, if it is built
-(banyan-bare-server): what is above it is the server's own, what is below it is the kernel's. Where
-memcached is installed, GET and SET are compared with it too, under a load of our own that sends
-the same keys and values to both.
+All are command lines; the peer is redis-server unless some are named. All servers run on the last
+core and are measured in turn, in short bursts, while 50 connections of redis-benchmark use the
+others. The script prints the medians of the rounds in microseconds, and the median of our ratios to
+the cheapest peer. `Bare` is a program that only receives the same requests and sends replies of the
+same size, if it is built (banyan-bare-server): what is above it is the server's own, what is below
+it is the kernel's. Where memcached is installed, GET and SET are compared with it too, under a load
+of our own that sends the same keys and values to both.
 """
 import argparse
 import contextlib
 import getpass
+import itertools
 import os
 import random
 import shutil
 import statistics
 import sys
-from collections.abc import Callable
+from collections.abc import Callable, Iterable, Iterator
 from pathlib import Path
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from load import Client, Server, request
-from requests import measure, processor_seconds, send, split_cores
+from load import Client, Server, follow, request
+from requests import WORKLOADS, measure, processor_seconds, send, split_cores
 
-# Our time as a share of redis-server's that we want to reach, in the order of measuring: what a
-# workload reads was written by one before it.
-GOALS = {"SET, one at a time": 0.72, "GET, one at a time": 0.72, "SET": 0.28, "GET": 0.28,
-         "INCR": 0.32, "LPUSH": 0.45, "LRANGE of 100": 0.45, "SADD": 0.40, "SPOP": 0.30,
-         "HSET": 0.40, "XADD": 0.40, "ZADD": 0.30, "ZRANGE of 50": 0.30}
-WAITS = "p99 of a single GET"  # is to be no longer than the reference's
-SHARE = 0.2  # of the requests that requests.py sends
-BEFORE = {"SET": 0.5, "LPUSH": 0.01, "SADD": 0.2, "ZADD": 0.1}  # unmeasured: what others read
+WAITS = "p99 of a single GET"
+SHARE = 0.1  # of the requests that requests.py sends
+# What runs unmeasured before a workload, with its share, so that there are keys to read or replace.
+FILLING = {"SET": ("SET", 0.7), "GET": ("SET", 0.7), "SET, one at a time": ("SET", 0.7),
+           "GET, one at a time": ("SET", 0.7), "SET with EX": ("SET with EX", 0.7),
+           "SADD": ("SADD", 0.5), "SPOP": ("SADD", 0.5), "LRANGE of 100": ("LPUSH", 0.01),
+           "ZADD": ("ZADD", 0.3), "ZRANGE of 50": ("ZADD", 0.3),
+           "HGETALL of 20": ("HSET of 20 fields", 0.4),
+           "HSET in 20 fields": ("HSET of 20 fields", 0.4),
+           "GET of 16 KB": ("SET of 16 KB", 0.3), "GET of 512 KB": ("SET of 512 KB", 0.2)}
+REPLICATED = ["SET, one at a time", "SET"]  # also measured with two replicas and the AOF
 KEYS = 100_000  # beside memcached
 VALUE = b"v" * 64
 Times = dict[str, list[tuple[float, ...]]]
+Row = tuple[str, list[tuple[float, ...]]]
 
 
 class Memcached(Server):
@@ -95,54 +100,82 @@ def beside_memcached(ours: Server, path: str, cores: set[int], times: Times) -> 
                     (send_waves(ours, resp, keys, depth), send_waves(theirs, text, keys, depth)))
 
 
-def print_times(title: str, times: Times) -> None:
-    has_bare = any(len(rounds[0]) == 3 for rounds in times.values())
-    print(f"{title:<22}{'ours, µs':>10}{'theirs':>10}" + f"{'bare':>8}" * has_bare
-          + f"{'ratio':>8}{'goal':>8}")
-    for name, rounds in times.items():
-        ours, theirs, *bare = (statistics.median(side) for side in zip(*rounds))
-        ratio = statistics.median(each[0] / each[1] for each in rounds)
-        goal = f"{GOALS.get(name, 1):>8.2f}" if title == "redis-server" else ""
-        print(f"{name:<22}{ours:>10.2f}{theirs:>10.2f}" + "".join(f"{each:>8.2f}" for each in bare)
-              + f"{ratio:>8.2f}{goal}")
+def print_table(labels: list[str], peers: int, rows: Iterable[Row]) -> None:
+    """The columns of a row are ours, the peers, and then any that are only shown."""
+    print(f"{'µs per request':<42}" + "".join(f"{label:>15}" for label in labels) + "   ratio")
+    for name, rounds in rows:
+        medians = [statistics.median(column) for column in zip(*rounds)]
+        cheapest = min(range(1, 1 + peers), key=medians.__getitem__)
+        ratio = statistics.median(each[0] / each[cheapest] for each in rounds)
+        cells = "".join(f"{each:>15.2f}" for each in medians)
+        print(f"{name:<42}{cells:<{15 * len(labels)}}{ratio:>8.2f}", flush=True)
+
+
+def measure_rounds(servers: list[Server], name: str, rounds: int) -> list[tuple[float, ...]]:
+    cores = split_cores()[1]
+    return [tuple(measure(server, name, cores, SHARE) for server in servers)
+            for _ in range(rounds)]
+
+
+def measure_alone(commands: list[str], bare: Path, chosen: list[str], rounds: int) -> Iterator[Row]:
+    server_cores, client_cores = split_cores()
+    filled = set()
+    with contextlib.ExitStack() as stack:
+        servers = [stack.enter_context(Server(command, server_cores)) for command in commands]
+        floor = [stack.enter_context(Server(str(bare), server_cores))] if bare.exists() else []
+        for name in chosen:
+            if (filling := FILLING.get(name)) and filling not in filled:
+                filled.add(filling)
+                for server in servers:
+                    measure(server, filling[0], client_cores, filling[1])
+            has_floor = not name.endswith((" KB", "of 20", "of 20 fields"))
+            yield name, measure_rounds(servers + floor * has_floor, name, rounds)
+            if name == "GET, one at a time":
+                words = ["-n", "20000", "GET", "key:__rand_int__"]
+                yield WAITS, [tuple(send(server, words, client_cores) for server in servers)
+                              for _ in range(rounds)]
+
+
+def measure_replicated(commands: list[str], chosen: list[str], rounds: int) -> Iterator[Row]:
+    server_cores, client_cores = split_cores()
+    options = "--appendonly yes --auto-aof-rewrite-percentage 0 --repl-diskless-sync-delay 0"
+    with contextlib.ExitStack() as stack:
+        primaries = [stack.enter_context(Server(f"{command} {options}", server_cores))
+                     for command in commands]
+        for command, primary in 2 * list(zip(commands, primaries)):
+            follow(stack.enter_context(Server(command, server_cores)), primary)
+        for primary in primaries:
+            measure(primary, "SET", client_cores, 0.2)
+        for name in chosen:
+            yield f"{name}, two replicas and AOF", measure_rounds(primaries, name, rounds)
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--rounds", type=int, default=3)
+    parser.add_argument("--rounds", type=int, default=5)
     parser.add_argument("--only", default="", help="workloads with one of these in their name")
     parser.add_argument("server")
-    parser.add_argument("reference", nargs="?", default="redis-server")
-    options = parser.parse_args()
-    chosen = [name for name in GOALS
+    parser.add_argument("peers", nargs="*")
+    parser.add_argument("--default-peer", action="append", help="used if no peer is named")
+    options = parser.parse_intermixed_args()
+    options.peers = options.peers or options.default_peer or ["redis-server"]
+    chosen = [name for name in WORKLOADS
               if any(part in name.lower() for part in options.only.lower().split(","))]
-    server_cores, client_cores = split_cores()
-    memcached = shutil.which("memcached") if not options.only else None
-    bare_server = Path(options.server.split()[0]).with_name("banyan-bare-server")
-    times: Times = {}
-    memcached_times: Times = {}
-    for _ in range(options.rounds):
-        with contextlib.ExitStack() as stack:
-            pair = [stack.enter_context(Server(command, server_cores))
-                    for command in (options.server, options.reference)]
-            for server in pair:
-                for name, share in BEFORE.items():
-                    measure(server, name, client_cores, share)
-            if bare_server.exists():
-                pair.append(stack.enter_context(Server(str(bare_server), server_cores)))
-            for name in chosen:
-                times.setdefault(name, []).append(
-                    tuple(measure(server, name, client_cores, SHARE) for server in pair))
-            if not options.only:
-                times.setdefault(WAITS, []).append(tuple(
-                    send(server, ["-n", "40000", "GET", "key:__rand_int__"], client_cores)
-                    for server in pair))
-            if memcached is not None:
-                beside_memcached(pair[0], memcached, server_cores, memcached_times)
-    print_times("redis-server" if options.reference == "redis-server" else "reference", times)
-    if memcached_times:
-        print_times("memcached", memcached_times)
+    commands = [options.server, *options.peers]
+    bare = Path(options.server.split()[0]).with_name("banyan-bare-server")
+    rows = measure_alone(commands, bare, chosen, options.rounds)
+    if replicated := [name for name in REPLICATED if name in chosen]:
+        rows = itertools.chain(rows, measure_replicated(commands, replicated, options.rounds))
+    labels = [Path(command.split()[0]).name for command in commands]
+    print_table(labels + ["bare"] * bare.exists(), len(options.peers), rows)
+    if not options.only and (memcached := shutil.which("memcached")):
+        times: Times = {}
+        server_cores = split_cores()[0]
+        with Server(options.server, server_cores) as ours:
+            for _ in range(options.rounds):
+                beside_memcached(ours, memcached, server_cores, times)
+        print_table([labels[0], "memcached"], 1, times.items())
 
 
 if __name__ == "__main__":

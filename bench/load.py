@@ -7,6 +7,7 @@ import subprocess
 import sys
 import tempfile
 import time
+from collections.abc import Callable
 
 
 def request(*words: bytes) -> bytes:
@@ -31,19 +32,31 @@ class Client:
         self.socket.sendall(request(*words))
         return self.socket.recv(1 << 16)
 
+    def read_text(self) -> str:
+        """Reads a whole reply: the text of a bulk, or one line with its first character."""
+        with self.socket.makefile("rb") as stream:
+            line = stream.readline()
+            if not line:
+                raise ConnectionError("the server has closed the connection")
+            return (stream.read(int(line[1:]) + 2) if line[:1] == b"$" else line)[:-2].decode()
+
     def pipeline(self, requests: bytes, replies: int) -> None:
         self.socket.sendall(requests)
         while replies > 0:
             replies -= self.socket.recv(1 << 20).count(b"\n")
 
 
+def free_port() -> int:
+    with socket.socket() as probe:
+        probe.bind(("127.0.0.1", 0))
+        return int(probe.getsockname()[1])
+
+
 class Server:
     """A server on a free port with a directory of its own, for a `with` statement."""
 
     def __init__(self, command: str, cores: set[int] | None = None):
-        with socket.socket() as probe:
-            probe.bind(("127.0.0.1", 0))
-            self.port = probe.getsockname()[1]
+        self.port = free_port()
         self.directory = tempfile.TemporaryDirectory()
         self.path = os.path.join(self.directory.name, "socket")
         pin = (lambda: os.sched_setaffinity(0, cores)) if cores else None
@@ -69,6 +82,28 @@ class Server:
         self.process.kill()
         self.process.wait()
         self.directory.cleanup()
+
+
+def field_of(server: Server, name: str) -> str:
+    """A field of INFO replication, or an empty text."""
+    client = Client(server.port)
+    with client.socket:
+        client.socket.sendall(request(b"INFO", b"replication"))
+        return client.read_text().partition(f"\n{name}:")[2].partition("\r")[0]
+
+
+def wait_for(condition: Callable[[], bool], what: str, within_s: float = 300,
+             pause_s: float = 0.05) -> None:
+    end = time.monotonic() + within_s
+    while not condition():
+        if time.monotonic() > end:
+            raise SystemExit(f"waited {within_s:g} s in vain until {what}")
+        time.sleep(pause_s)
+
+
+def follow(replica: Server, primary: Server) -> None:
+    Client(replica.port).call(b"REPLICAOF", b"127.0.0.1", b"%d" % primary.port)
+    wait_for(lambda: field_of(replica, "master_link_status") == "up", "the replica has a copy")
 
 
 def run_first(server: subprocess.Popen, prober: int) -> None:

@@ -21,12 +21,14 @@ sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from load import Client, Server
 
 KEYS = 1_000_000
+FIELDS = " ".join(f"attribute{number} text-of-attribute{number}" for number in range(20))
 # What is sent, how many at a time on a connection, and how many in all.
 WORKLOADS = {
     "SET, one at a time": ("SET key:__rand_int__ value:0123456789", 1, 200_000),
     "GET, one at a time": ("GET key:__rand_int__", 1, 200_000),
     "SET": ("SET key:__rand_int__ value:0123456789", 32, 2_000_000),
     "GET": ("GET key:__rand_int__", 32, 2_000_000),
+    "SET with EX": ("SET session:__rand_int__ value:0123456789 EX 3600", 32, 1_000_000),
     "INCR": ("INCR counter:__rand_int__", 32, 1_000_000),
     "LPUSH": ("LPUSH list element:0123456789", 32, 1_000_000),
     "SADD": ("SADD set element:__rand_int__", 32, 1_000_000),
@@ -36,6 +38,14 @@ WORKLOADS = {
     "SPOP": ("SPOP set", 32, 500_000),
     "LRANGE of 100": ("LRANGE list 0 99", 4, 200_000),
     "ZRANGE of 50": ("ZRANGE sorted 0 49 WITHSCORES", 4, 200_000),
+    "HSET of 20 fields": (f"-r 100000 HSET object:__rand_int__ {FIELDS}", 8, 400_000),
+    "HGETALL of 20": ("-r 100000 HGETALL object:__rand_int__", 8, 400_000),
+    "HSET in 20 fields": ("-r 100000 HSET object:__rand_int__ attribute15 __rand_int__", 32,
+                          1_000_000),
+    "SET of 16 KB": ("-r 5000 -d 16384 -t set", 1, 100_000),
+    "GET of 16 KB": ("-r 5000 -t get", 1, 100_000),
+    "SET of 512 KB": ("-r 100 -d 524288 -t set", 1, 5_000),
+    "GET of 512 KB": ("-r 100 -t get", 1, 5_000),
 }
 # With --filters, beside SET and GET: for servers that have them.
 FILTER_WORKLOADS = {
@@ -84,6 +94,8 @@ RULE_WORKLOADS = {
 # What comes first, unmeasured.
 BEFORE = {"GET": "SET", "GET, one at a time": "SET", "BF.EXISTS": "BF.ADD", "CF.EXISTS": "CF.ADD",
           "SPOP": "SADD", "LRANGE of 100": "LPUSH", "ZRANGE of 50": "ZADD",
+          "HGETALL of 20": "HSET of 20 fields", "HSET in 20 fields": "HSET of 20 fields",
+          "GET of 16 KB": "SET of 16 KB", "GET of 512 KB": "SET of 512 KB",
           "GET while tracking, one at a time": "SET", "GET while tracking": "SET",
           "EVAL of a GET": "SET", "GET with ten rules": "SET"}
 

@@ -7,7 +7,7 @@ import sys
 import tempfile
 from pathlib import Path
 
-from . import builds
+from . import builds, peers
 from .common import BUILD, CPUS, ROOT, DevError, run, say
 
 SIM_SEEDS = 200  # of each world, in ./dev test --all
@@ -139,16 +139,23 @@ def bench_programs() -> list[str]:
     return sorted(path.stem for path in (ROOT / "bench").glob("*_bench.cc"))
 
 
+def current_peers() -> list[Path]:
+    return [peers.prefix(peer) / f"bin/{peer}-server" for peer in ("redis", "valkey")
+            if peers.is_installed(peer)]
+
+
 def bench_command(words: list[str]) -> int:
     options = parser("bench", "Runs micro-benchmarks (google-benchmark), or compares the server's "
-                              "processor time with that of redis-server. Words that are not known "
-                              "here go to the benchmark: --benchmark_filter=get")
+                              "processor time with that of Redis 8.8 and Valkey 9.1, or of the "
+                              "programs named after `compare`. Words that are not known here go to "
+                              "the benchmark: --benchmark_filter=get")
     options.add_argument("target", nargs="?", default="", help="part of a program's name; compare")
     options.add_argument("--against", metavar="REV", help="run those of another revision first")
     chosen, more = options.parse_known_args(words)
     if chosen.target == "compare":
         builds.build("release", ["banyan-server", "banyan-bare-server"])
-        return run([ROOT / "bench/compare.py", BUILD / "release/bin/banyan-server", *more])
+        return run([ROOT / "bench/compare.py", BUILD / "release/bin/banyan-server", *more,
+                    *(f"--default-peer={program}" for program in current_peers())])
     programs = [name for name in bench_programs() if chosen.target in name]
     if not programs:
         raise DevError(f"no benchmark {chosen.target}; there are: {', '.join(bench_programs())}")
