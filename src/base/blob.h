@@ -11,6 +11,7 @@
 #pragma once
 
 #include <atomic>
+#include <cstdint>
 #include <cstdlib>
 #include <memory>
 #include <new>
@@ -35,28 +36,46 @@ class BlobReaders {
 struct Blob {
   std::size_t size;
   std::size_t capacity;
-  BlobReaders* readers = nullptr;  // null: there are none
-  std::size_t holders = 1;
+  // These two share a word, because a larger header would move strings into larger size classes.
+  unsigned char readers_address[6] = {};
+  std::uint16_t holders = 1;
+
+  // Null if there are none.
+  BlobReaders* readers() const {
+    std::uintptr_t address = 0;
+    std::memcpy(&address, readers_address, sizeof readers_address);
+    return reinterpret_cast<BlobReaders*>(address);
+  }
+  void set_readers(BlobReaders* readers) {
+    const auto address = reinterpret_cast<std::uintptr_t>(readers);
+    std::memcpy(readers_address, &address, sizeof readers_address);
+  }
 
   char* data() { return reinterpret_cast<char*>(this + 1); }
   const char* data() const { return reinterpret_cast<const char*>(this + 1); }
   Bytes text() const { return {data(), size}; }
 
+  // Several threads may call hold() after this, so the limit leaves room for all of them.
+  bool has_room_for_holder() {
+    constexpr std::uint16_t kHoldersMax = 50'000;
+    return std::atomic_ref(holders).load(std::memory_order_relaxed) < kHoldersMax;
+  }
   void hold() { std::atomic_ref(holders).fetch_add(1, std::memory_order_relaxed); }
   void drop() {
     if (std::atomic_ref(holders).fetch_sub(1, std::memory_order_acq_rel) == 1) std::free(this);
   }
   bool is_shared() {
-    return readers != nullptr || std::atomic_ref(holders).load(std::memory_order_acquire) > 1;
+    return readers() != nullptr || std::atomic_ref(holders).load(std::memory_order_acquire) > 1;
   }
 
   // The owner's last act.
   struct Free {
     void operator()(Blob* blob) const {
-      blob->readers == nullptr ? blob->drop() : blob->readers->keep_blob(blob);
+      blob->readers() == nullptr ? blob->drop() : blob->readers()->keep_blob(blob);
     }
   };
 };
+static_assert(sizeof(Blob) == 24);
 using BlobPtr = std::unique_ptr<Blob, Blob::Free>;
 
 // Requires: capacity >= text.size().

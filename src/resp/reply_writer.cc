@@ -27,7 +27,8 @@ void ReplyWriter::long_bulk(Bytes text) {
 // A small part of a blob is copied: the next write to a shared blob would copy all of it.
 void ReplyWriter::shared_bulk(Bytes text, Blob& blob) {
   constexpr std::size_t kSharedMin = 4096;
-  if (text.size() < kSharedMin || text.size() < blob.size / 2) return bulk(text);
+  if (text.size() < kSharedMin || text.size() < blob.size / 2 || !blob.has_room_for_holder())
+    return bulk(text);
   header('$', text.size());
   output_.append_shared(text, blob);
   literal("\r\n");

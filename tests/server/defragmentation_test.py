@@ -74,3 +74,10 @@ def test_a_cache_whose_values_grow_returns_to_its_limit_with_default_settings(no
 
 
 test_a_cache_whose_values_grow_returns_to_its_limit_with_default_settings.limit_s = 180
+
+
+def test_the_padding_of_large_values_is_no_fragmentation(nodes: Nodes):
+    node = nodes.banyan()
+    with node.client(timeout_s=60) as client:
+        client.pipeline([("SET", number, b"v" * 16_384) for number in range(3000)])
+    assert float(node.info("memory")["allocator_frag_ratio"]) < 1.12  # a page for each is 1.2

@@ -69,10 +69,11 @@ def test_memory_of_replies_that_no_client_reads_makes_keys_go(nodes: Nodes):
     node = nodes.banyan(maxmemory=30 * MEGABYTE, maxmemory_policy="allkeys-lru")
     for number in range(100):
         node.call("SET", f"key{number}", "v" * 100_000)
+    node.call("SET", "copied", "v" * 4000)  # replies share a longer value, and need no memory
     assert node.info("stats")["evicted_keys"] == "0"
     silent = [node.client() for _ in range(10)]
     for client in silent:
-        client.send("MGET", *["key99"] * 200)  # more than the kernel takes
+        client.send("MGET", *["copied"] * 5000)  # more than the kernel takes
     wait_until(lambda: int(node.info("stats")["evicted_keys"]) > 50, "keys are evicted")
 
 

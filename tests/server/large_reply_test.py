@@ -47,6 +47,19 @@ def test_waiting_replies_share_one_copy_which_the_last_of_them_frees(nodes: Node
     wait_until(lambda: used_bytes(node) < with_value - SIZE // 2, "the value is freed")
 
 
+def test_a_value_may_be_in_more_replies_than_it_can_count(nodes: Nodes):
+    node = nodes.banyan()
+    value = b"v" * 4097
+    node.call("SET", "k", value)
+    with node.client(timeout_s=120) as client:
+        client.send("MGET", *["k"] * 65_536)  # would bring the count of holders back to 1
+        wait_until(lambda: b"cmd=mget" in node.call("CLIENT", "LIST"), "the reply waits", 60)
+        node.call("SETRANGE", "k", 0, "w" * len(value))
+        assert client.read_line().startswith(b"*65536")
+        for _ in range(5000):  # more than the sockets held
+            assert client.answer() == value
+
+
 def test_readers_see_whole_values_beside_writers_and_snapshots(nodes: Nodes):
     node = nodes.banyan(threads=4)
     size, torn = 100_000, []

@@ -165,10 +165,10 @@ Entry* Entry::make_reader(Entry& entry, std::shared_ptr<encodings::Loan>& loan) 
     reader->set_kind(Encoding::raw);
     reader->access_ = entry.access();
     store_to(reader->payload(), blob);
-    if (blob->readers != nullptr)
-      loan = static_cast<encodings::Loan*>(blob->readers)->shared_from_this();
+    if (blob->readers() != nullptr)
+      loan = static_cast<encodings::Loan*>(blob->readers())->shared_from_this();
     encodings::Loan::begin(loan);
-    blob->readers = loan.get();
+    blob->set_readers(loan.get());
     return reader;
   }
   if (entry.is_string()) return make_copy(entry, entry.key(), entry.expiry());
@@ -181,7 +181,7 @@ Entry* Entry::make_reader(Entry& entry, std::shared_ptr<encodings::Loan>& loan) 
 
 void Entry::end_reading(bool is_last) {
   if (encoding() != Encoding::raw) return;
-  if (is_last) load<Blob*>(payload())->readers = nullptr;
+  if (is_last) load<Blob*>(payload())->set_readers(nullptr);
   set_kind(Encoding::integer);  // the blob is its owner's or the loan's, and must not be freed here
 }
 
@@ -311,14 +311,14 @@ std::size_t Entry::free_effort() const {
   if (!is_string()) return values::free_effort(type(), body());
   if (encoding() != Encoding::raw) return 1;
   const Blob* const blob = load<Blob*>(payload());
-  return blob->readers != nullptr ? 1 : 1 + blob->capacity / kPartBytes;
+  return blob->readers() != nullptr ? 1 : 1 + blob->capacity / kPartBytes;
 }
 
 std::uint64_t Entry::defragment(BlockMover& mover, std::uint64_t cursor) {
   if (!is_string()) return values::defragment(type(), body(), mover, cursor);
   if (encoding() != Encoding::raw) return 0;
   Blob* blob = load<Blob*>(payload());
-  CHECK(blob->readers == nullptr);
+  CHECK(blob->readers() == nullptr);
   if (!blob->is_shared() && mover.offer(blob)) store_to(payload(), blob);
   return 0;
 }
