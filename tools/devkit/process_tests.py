@@ -10,12 +10,15 @@ from pathlib import Path
 
 from . import peers
 from .common import CACHE, ROOT, DevError, Stopwatch, Tally, count_crash, failure, watch
-from .schedule import Job, Lane
+from .schedule import LEAST_SHARE, Job, Lane
 
 RUNNER = ROOT / "tests/run.py"
 SKIPPED = 75  # the exit code of a test that cannot run here
 # The time limit only ends a test that hangs, so a test gets several times what it asks for.
 PATIENCE = 3
+# The browser keeps a processor busy. Nobody waits for its processes, so their time is missing from
+# the measured time of a test.
+BROWSER = "chromium-headless-shell"
 # Each test is a new interpreter. Compiling our libraries anew would be half of a short test's time.
 PYTHON = {"PYTHONUNBUFFERED": "1", "PYTHONDONTWRITEBYTECODE": "",
           "PYTHONPYCACHEPREFIX": str(CACHE / "python")}
@@ -27,7 +30,7 @@ class ProcessTest:
     name: str
     limit_s: float
     peers: list[str]     # of peers.PACKAGES
-    programs: list[str]  # ours that it starts, besides the server
+    programs: list[str]  # that it starts: ours, besides the server, and the browser
     modules: list[str]   # the Python files that it imports, its own among them
     crashes_on_purpose: bool
 
@@ -83,5 +86,5 @@ def run_test(test: ProcessTest, env: dict[str, str]) -> Tally:
 def job_of(test: ProcessTest, part: str, env: dict[str, str], after: tuple[str, ...] = ()) -> Job:
     """A test that has not been measured yet is taken for a long one if it has a long limit."""
     return Job(test.title, partial(run_test, test, env), part, Lane.waiting, after,
-               cpus=0.5, guess_s=test.limit_s / 20,
-               command=f"./dev test {part} --filter {test.title}")
+               cpus=0.5, least_cpus=1 if BROWSER in test.programs else LEAST_SHARE,
+               guess_s=test.limit_s / 20, command=f"./dev test {part} --filter {test.title}")

@@ -37,6 +37,7 @@ class Job:
     lane: Lane = Lane.computing
     after: tuple[str, ...] = ()  # the jobs that must have succeeded; they stand before it
     cpus: float = 1              # that it keeps busy; for a waiting job, until that is measured
+    least_cpus: float = LEAST_SHARE  # that a waiting job is given, whatever was measured
     guess_s: float = 0           # how long it takes, until that has been measured
     command: str = ""            # that runs it; ./dev test with its part, if empty
     run_case: Callable[[str], Tally] | None = None  # for a job of several tests: one of them
@@ -87,9 +88,8 @@ class Schedule:
         if self.waiting_max:
             return self.cpus / self.waiting_max
         last = self.known.get(job.name)
-        if not last or not last.cpu_seconds:
-            return min(job.cpus, self.cpus)
-        return min(max(last.cpu_seconds / last.seconds, LEAST_SHARE), 1.0)
+        used = min(last.cpu_seconds / last.seconds, 1.0) if last and last.cpu_seconds else job.cpus
+        return min(max(used, job.least_cpus), self.cpus)
 
     def run(self) -> list[Outcome]:
         outcomes = []

@@ -10,8 +10,8 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
-from devkit import durations
-from devkit.common import Tally, failure
+from devkit import durations, process_tests
+from devkit.common import ROOT, Tally, failure
 from devkit.durations import Duration
 from devkit.schedule import Job, Lane, Schedule, total_of
 
@@ -49,6 +49,14 @@ class ScheduleTest(unittest.TestCase):
         schedule.start_what_fits()
         self.assertEqual([job.name for job in schedule.running], ["a", "b"])
         self.assertEqual(len(schedule.run()), 4)
+
+    def test_a_test_with_a_browser_gets_a_processor_though_it_was_measured_as_idle(self):
+        tests = process_tests.discover([ROOT / "tests/dashboard/dashboard_api_test.py"])
+        jobs = [process_tests.job_of(test, "processes", {}) for test in tests]
+        schedule = Schedule(jobs, {job.name: Duration(20, 4) for job in jobs}, cpus=2)
+        shares = {job.name.partition(".")[2]: schedule.share(job) for job in jobs}
+        self.assertEqual(shares["test_the_page_without_a_mouse"], 1)
+        self.assertEqual(min(shares.values()), 0.2)
 
     def test_nothing_runs_on_a_failed_build_and_nothing_passes(self):
         jobs = [self.job("build", failure("build")), self.job("test", after=("build",))]
