@@ -398,19 +398,25 @@ def test_calls_wait_for_servers_that_have_too_many_clients(nodes: Nodes):
             assert driver.process.stdout.readline() == "OK\n"
 
 
+def hits_of_cached_reads(node: Node, driver: Driver, reads: int) -> int:
+    """How many lookups the server makes for so many cached reads of the key k."""
+    before = int(node.info("stats")["keyspace_hits"])
+    for _ in range(reads):
+        driver.ask("cached get k")
+    return int(node.info("stats")["keyspace_hits"]) - before
+
+
 def test_cached_replies_follow_the_server(nodes: Nodes):
     for node in (nodes.banyan(threads=2), nodes.redis()):
         with Driver(f"redis://{node.address}", "ask") as driver, node.client() as other:
             other.call("SET", "k", "0")
-            wait_until(lambda: driver.ask("cached get k") and int(
-                node.info("clients")["tracking_clients"]), "reads are tracked")
+            # Reads go to the server until the client has seen that the cache's connection is open.
+            wait_until(lambda: hits_of_cached_reads(node, driver, 1) == 0, "a read is cached")
+            assert int(node.info("clients")["tracking_clients"]) == 1
             for number in range(1, 20):
                 assert driver.ask("cached get k") == driver.ask("cached get k")
                 other.call("SET", "k", number)
                 wait_until(lambda: driver.ask("cached get k") == str(number), "the new value", 1)
                 assert driver.ask(f"set k own{number}") == "OK"
                 assert driver.ask("cached get k") == f"own{number}"
-            hits = int(node.info("stats")["keyspace_hits"])
-            for _ in range(100):
-                driver.ask("cached get k")
-            assert int(node.info("stats")["keyspace_hits"]) < hits + 10
+            assert hits_of_cached_reads(node, driver, 100) < 10
