@@ -14,19 +14,46 @@ def name_peer(nodes: list[Node], name: str, other: Node) -> None:
         node.call("CONFIG", "SET", "active-peer", f"{name} 127.0.0.1 {other.port}")
 
 
+def requests_of_other_sites(node: Node) -> dict[bytes, int]:
+    """The number of requests so far, for each connection from another site."""
+    rows = re.findall(rb"^id=(\d+) (.*cmd=active\|peer.*)", node.call("CLIENT", "LIST"), re.M)
+    return {client: int(re.findall(rb"tot-cmds=(\d+)", rest)[0]) for client, rest in rows}
+
+
+def link(ams: Node, fra: Node) -> None:
+    """Links two primaries that have no replicas yet. Each then sends all its questions to the
+    other, whereas a node without a link would try the replicas in turn."""
+    name_peer([ams], "fra", fra)
+    name_peer([fra], "ams", ams)
+    wait_until(lambda: all(b",state=online" in node.call("ACTIVE", "STATUS")
+                           for node in (ams, fra)), "the sites are linked", 30)
+
+
+def wait_until_replicas_are_known(primary: Node, askers: int) -> None:
+    """Each node of the other site asks for our nodes once a second. A second question on its
+    connection shows that it has received the answer to the first."""
+    wait_until(lambda: len(requests_of_other_sites(primary)) == 1 + askers,
+               "the other site has a link, and a connection from each node", 30)
+    before = requests_of_other_sites(primary)
+    wait_until(lambda: all(count >= before.get(client, 0) + 2
+                           for client, count in requests_of_other_sites(primary).items()),
+               "the other site has asked for the nodes twice", 30)
+
+
 def test_a_failover_by_sentinel_keeps_what_either_site_had(nodes: Nodes):
     primary, replica = (nodes.banyan(active_site="ams", repl_diskless_sync_delay=0) for _ in "ab")
     fra = nodes.banyan(active_site="fra")
     door = nodes.cutter(primary)
+    link(primary, fra)
     replica.follow(primary)
-    name_peer([primary, replica], "fra", fra)
-    name_peer([fra], "ams", primary)
+    name_peer([replica], "fra", fra)
     sentinels = [sentinel(nodes, server_path(), primary) for _ in range(2)]
     wait_known(sentinels, 1)
     with primary.client() as client:
         client.call("INCR", "count")
         assert client.call("WAIT", 1, 30_000) == 1
         replica.follow(door)
+        wait_until_replicas_are_known(primary, askers=1)
         door.stall()
         client.call("INCRBY", "count", 10)  # only the other site gets this
         assert client.call("WAITSITES", 1, 30_000) == 1
@@ -41,19 +68,14 @@ def test_a_failover_by_sentinel_keeps_what_either_site_had(nodes: Nodes):
 def test_a_promoted_replica_finds_a_site_whose_named_node_is_gone(nodes: Nodes):
     ams, ams_next, fra, fra_next = (nodes.banyan(active_site=name, repl_diskless_sync_delay=0)
                                     for name in ("ams", "ams", "fra", "fra"))
+    link(ams, fra)
     for replica, primary in ((ams_next, ams), (fra_next, fra)):
         replica.follow(primary)
         nodes.wait_in_step(primary, replica)
-    name_peer([ams, ams_next], "fra", fra)
-    name_peer([fra, fra_next], "ams", ams)
-    wait_until(lambda: is_at_rest(ams) and is_at_rest(fra), "the sites are linked", 30)
-
-    def count_askers(node: Node) -> int:  # a second question shows that the first was answered
-        return sum(b"cmd=active|peer" in line and not re.search(rb"tot-cmds=[01]\b", line)
-                   for line in node.call("CLIENT", "LIST").splitlines())
-
-    wait_until(lambda: count_askers(ams) == count_askers(fra) == 3,
-               "each site has a link, and questions of both nodes of the other", 30)
+    name_peer([ams_next], "fra", fra)
+    name_peer([fra_next], "ams", ams)
+    for primary in (ams, fra):
+        wait_until_replicas_are_known(primary, askers=2)
     for primary, replica in ((fra, fra_next), (ams, ams_next)):
         primary.kill()
         replica.call("REPLICAOF", "NO", "ONE")
