@@ -3,6 +3,10 @@ import os
 import threading
 
 from lib.nodes import Node, Nodes
+from lib.ports import free_port
+from lib.proxy import start_proxy, url_of
+from lib.resp import Client
+from lib.tls import Certificates
 from lib.wait import wait_until
 
 SIZE = 16 << 20  # more than the sockets hold
@@ -30,6 +34,32 @@ def test_a_reply_that_waits_keeps_the_value_that_was_read(nodes: Nodes):
             wait_until(lambda: waiting_replies(node) == 1, "the reply waits")
             node.call(*change)
             assert reader.answer() == value, change[0]
+
+
+def check_reads_between_writes(client: Client) -> None:
+    """In each request the key changes after a read, before the reply can have been sent."""
+    value = os.urandom(1 << 20)
+    changed = b"new" + value[3:]
+    steps = [("GET", "k"), ("SETRANGE", "k", 0, "new"), ("GETRANGE", "k", 1, -1), ("GETDEL", "k")]
+    replies = [value, len(value), changed[1:], changed]
+    script = """return {redis.call('GET', KEYS[1]), redis.call('SETRANGE', KEYS[1], 0, 'new'),
+                        redis.call('GETRANGE', KEYS[1], 1, -1), redis.call('GETDEL', KEYS[1])}"""
+    ways = {"pipeline": lambda: client.pipeline(steps),
+            "transaction": lambda: client.pipeline([("MULTI",), *steps, ("EXEC",)])[-1],
+            "script": lambda: client.call("EVAL", script, 1, "k")}
+    for name, run in ways.items():
+        client.call("SET", "k", value)
+        is_right = run() == replies  # a failed comparison would print megabytes
+        assert is_right, name
+
+
+def test_a_read_keeps_its_value_in_pipelines_transactions_and_scripts(nodes: Nodes):
+    certificates, tls_port = Certificates(nodes.folder / "tls"), free_port()
+    node = nodes.banyan(**certificates.settings(), tls_port=tls_port, threads=2)
+    proxy = start_proxy(nodes, url_of(node))
+    for port, tls in ((node.port, None), (tls_port, certificates.context()), (proxy.port, None)):
+        with Client(port, timeout_s=60, tls=tls) as client:
+            check_reads_between_writes(client)
 
 
 def test_waiting_replies_share_one_copy_which_the_last_of_them_frees(nodes: Nodes):
