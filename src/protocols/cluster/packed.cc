@@ -31,7 +31,8 @@ void append_literals(std::string& out, Bytes text) {
   }
 }
 
-// Repeats the previous byte `count` times, as far as matches can. Returns how many are left.
+// Appends matches that repeat the previous byte `count` times. A match covers at least three bytes,
+// so up to two bytes may remain. Returns their number; the caller writes them as literals.
 std::size_t append_repeats(std::string& out, std::size_t count) {
   constexpr std::size_t kMatchMin = 3, kMatchMax = 264, kShortMax = 6;
   while (count >= kMatchMin) {
@@ -44,8 +45,9 @@ std::size_t append_repeats(std::string& out, std::size_t count) {
   return count;
 }
 
-// Writes the format of base/lzf.h, with matches only for runs of equal bytes. They are nearly all
-// that a message has to spare, and a general search would need a table that is never in the cache.
+// Writes the format of base/lzf.h, but uses matches only for runs of equal bytes. Such runs give
+// nearly all of the compression of a message. A search for other matches would need a large hash
+// table, which the processor's cache loses between two messages.
 void append_packed(std::string& out, Bytes text) {
   std::size_t done = 0;
   for (std::size_t at = 0; at + 4 <= text.size();) {

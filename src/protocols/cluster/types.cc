@@ -7,7 +7,8 @@
 namespace banyan::cluster {
 
 std::optional<NodeId> NodeId::parse(Bytes text) {
-  // A table, because no processor can predict whether a letter or a digit comes next.
+  // Letters and digits follow each other at random in an id, so the processor would mispredict the
+  // branches of a test for two ranges. A lookup in a table has no such branch.
   static constexpr auto kIsFit = [] {
     std::array<bool, 256> table{};
     for (const char c : Bytes("0123456789abcdefghijklmnopqrstuvwxyz"))
