@@ -36,11 +36,12 @@ class BlobReaders {
 struct Blob {
   std::size_t size;
   std::size_t capacity;
-  // These two share a word, because a larger header would move strings into larger size classes.
+  // The address of the readers needs only 48 bits, so it fits into eight bytes together with the
+  // number of holders. With a larger header, some strings would need the allocator's next size.
   unsigned char readers_address[6] = {};
   std::uint16_t holders = 1;
 
-  // Null if there are none.
+  // Returns the readers of this blob, or null if no snapshot is reading it.
   BlobReaders* readers() const {
     std::uintptr_t address = 0;
     std::memcpy(&address, readers_address, sizeof readers_address);
@@ -55,7 +56,8 @@ struct Blob {
   const char* data() const { return reinterpret_cast<const char*>(this + 1); }
   Bytes text() const { return {data(), size}; }
 
-  // Several threads may call hold() after this, so the limit leaves room for all of them.
+  // Whether the caller may call hold(). Several threads can pass this test before any of them has
+  // raised the count, so the limit lies well below 65,535, where the count would overflow.
   bool has_room_for_holder() {
     constexpr std::uint16_t kHoldersMax = 50'000;
     return std::atomic_ref(holders).load(std::memory_order_relaxed) < kHoldersMax;
@@ -68,7 +70,7 @@ struct Blob {
     return readers() != nullptr || std::atomic_ref(holders).load(std::memory_order_acquire) > 1;
   }
 
-  // The owner's last act.
+  // Called when the owner gives up the blob. If there are readers, they take over its hold.
   struct Free {
     void operator()(Blob* blob) const {
       blob->readers() == nullptr ? blob->drop() : blob->readers()->keep_blob(blob);

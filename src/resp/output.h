@@ -62,7 +62,8 @@ class Output {
       append_split(bytes);
     }
   }
-  // Appends `bytes`, which lie in `blob`, without copying them. Requires: room for a holder.
+  // Appends `bytes`, which lie in `blob`, without copying them. The output keeps the blob
+  // allocated until they are sent or discarded. Requires: blob.has_room_for_holder().
   void append_shared(Bytes bytes, Blob& blob);
   // Room for `size` bytes in one piece, to be written directly; then commit(end of what was
   // written). Wastes the rest of a chunk, so it is meant for short things.
