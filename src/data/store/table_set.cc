@@ -128,8 +128,15 @@ std::uint32_t TableSet::next_used(std::uint32_t from) const {
 
 std::uint32_t TableSet::next_due(std::uint32_t from, UnixMs time) const {
   if (!is_open()) return count_;
-  while (from < count_ && soonest_expiry(from) >= time) ++from;
-  return from;
+  const Content& all = *content();
+  while (from < count_) {
+    // A node of a large cluster has keys in few of its 16384 tables, so empty ones are skipped.
+    const std::uint32_t end = std::min(count_, (from | 63) + 1);
+    if (all.used[from / 64].load(std::memory_order_relaxed) == 0) from = end;
+    for (; from < end; ++from)
+      if (all.soonest[from].load(std::memory_order_relaxed) < time) return from;
+  }
+  return count_;
 }
 
 std::uint64_t TableSet::keys_of_partition(unsigned partition, bool only_expiring) const {
