@@ -21,7 +21,7 @@ namespace banyan::cluster {
 
 class Cluster {
  public:
-  static constexpr Duration kTick = 100ms, kUrgentTick = 20ms;
+  static constexpr Duration kTick = kTickLength, kUrgentTick = 20ms;
   // A node is pinged at most every kTick, so a shorter timeout could not be noticed.
   static constexpr Duration kNodeTimeoutMin = 5 * kTick;
 

@@ -14,6 +14,7 @@ constexpr Duration kEndPause = quorum::kRefusalFresh / 2;  // between reports of
 constexpr Duration kUrgent = 1s;        // by then a process that has ended is replaced, or back
 constexpr Duration kAnswerTime = 1s;    // of a node that was stopped together with us
 constexpr Duration kBeatPause = 150ms;  // so every second tick has a beat
+constexpr Duration kPingReserve = 5s;   // of node_timeout, which a delayed ping leaves unused
 constexpr std::size_t kGossipMin = 3;
 constexpr std::size_t kNewsShare = 10;    // of all nodes, one in so many at most
 constexpr std::uint32_t kMentioned = 10;  // so often: it is no news any more
@@ -160,12 +161,35 @@ void miss_address(Node& node, Step& step) {
   believe_failure(node, step);
 }
 
+// A ping is due when a node's last answer is older than `shortest`, and it is sent at the latest
+// when that answer is older than `longest`.
+struct PingPauses {
+  Duration shortest, longest;
+};
+
+PingPauses ping_pauses(const State& state) {
+  const Duration timeout = state.settings.node_timeout, wanted = state.settings.ping_pause;
+  const Duration shortest = wanted > 0ms ? std::min(wanted, timeout / 3) : timeout / 3;
+  // A node that does not serve yet may be waiting for the answers of a majority.
+  if (wanted > 0ms || !state.is_ok) return {shortest, shortest};
+  return {shortest, std::max(shortest, timeout - kPingReserve)};
+}
+
+// Each tick sends just enough pings to reach all nodes within the longest pause, and at least one.
+// The answers are then spread evenly over that pause, so half of them are always recent.
+void ping_due(std::vector<Node*> due, Duration longest, Step& step) {
+  const auto others = static_cast<int>(step.state.nodes.size() - 1);
+  auto left = (others * kTickLength + longest - Duration{1}) / longest;
+  std::ranges::stable_sort(due, {}, &Node::answered_at);
+  for (Node* node : due)
+    if (left-- > 0 || step.real - node->answered_at > longest) ping(*node, step);
+}
+
 }  // namespace
 
 void keep_links(Step& step) {
-  const Duration timeout = step.state.settings.node_timeout;
-  const Duration wanted = step.state.settings.ping_pause;
-  const Duration pause = wanted > 0ms ? std::min(wanted, timeout / 3) : timeout / 3;
+  const PingPauses pauses = ping_pauses(step.state);
+  std::vector<Node*> due;
   choose_gossip(step);
   step.state.ended.clear();
   for (auto& [id, node] : step.state.nodes) {
@@ -176,13 +200,14 @@ void keep_links(Step& step) {
     }
     if (is_stuck(node, step)) drop_link(node, step);
     if (node.link == 0 && step.now - node.linked_at >= kReconnectPause) connect(node, step);
-    if (node.is_connected && !node.waiting_since && step.real - node.answered_at > pause)
-      ping(node, step);
+    if (node.is_connected && !node.waiting_since && step.real - node.answered_at > pauses.shortest)
+      due.push_back(&node);
     if (node.has(kHandshake)) continue;
     judge_silence(node, step);
     judge_end(node, step);
     believe_failure(node, step);
   }
+  ping_due(std::move(due), pauses.longest, step);
 }
 
 void on_connected(std::uint64_t link, Step& step) {

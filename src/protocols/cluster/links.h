@@ -1,7 +1,9 @@
 // Links: connects to every node and pings it. A node that does not answer is silent.
 //
-// A ping is sent every third of node_timeout. When a primary falls silent, its replicas are pinged
-// at once, because they need that news first.
+// A ping is sent every third of node_timeout. In a large cluster that would be more than one ping
+// for each tick, so the nodes are pinged in turn, but each at least five seconds before its last
+// answer is node_timeout old. When a primary falls silent, its replicas are pinged at once, because
+// they need that news first.
 //
 // Each message contains gossip about all silent nodes, about nodes with news (new, failed, back, or
 // moved), and about a few others in turn. Redis always includes a tenth of all nodes.

@@ -35,6 +35,8 @@
 
 namespace banyan::cluster {
 
+inline constexpr Duration kTickLength = 100ms;
+
 struct Node {
   bool has(std::uint16_t flag) const { return (flags & flag) != 0; }
   void set(std::uint16_t flag, bool on) {
