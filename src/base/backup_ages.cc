@@ -23,7 +23,7 @@ std::vector<std::string> BackupAges::warnings() const {
   std::vector<std::string> all;
   if (log_age_s >= kLogAgeMaxS)
     all.push_back(
-        fmt::format("the writes of the last {} minutes are in no backup", log_age_s / 60));
+        fmt::format("the writes of the last {} minutes have not been backed up", log_age_s / 60));
   if (base_age_s > base_age_max_s)
     all.push_back(fmt::format("no full backup has been verified for {} hours", base_age_s / 3600));
   return all;

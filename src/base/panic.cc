@@ -25,7 +25,7 @@ void end_for_memory(std::size_t bytes_asked) {
   if (panic_handler.on_no_memory != nullptr) {
     panic_handler.on_no_memory(bytes_asked);
   } else {
-    std::fprintf(stderr, "Out Of Memory allocating %zu bytes!\n", bytes_asked);
+    std::fprintf(stderr, "Out of memory: cannot allocate %zu bytes.\n", bytes_asked);
   }
   std::abort();
 }

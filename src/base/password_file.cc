@@ -16,7 +16,7 @@ std::vector<std::string> split_passwords(Bytes text) {
 Result<std::vector<std::string>> read_passwords(Files& files, const std::string& path) {
   TRY(const std::string text, read_text_file(files, path));
   std::vector<std::string> passwords = split_passwords(text);
-  if (passwords.empty()) return fail(path + " has no password in it");
+  if (passwords.empty()) return fail(path + " does not contain a password");
   return passwords;
 }
 

@@ -80,7 +80,7 @@ void end_lines_in_one_way(std::string& text) {
 
 Result<std::string> plain_text(Bytes bytes) {
   if (bytes.starts_with(Bytes("\xff\xfe\0\0", 4)) || bytes.starts_with(Bytes("\0\0\xfe\xff", 4)))
-    return fail("it is encoded in UTF-32, save it as UTF-8");
+    return fail("the file is encoded in UTF-32; save it as UTF-8");
   const auto order = order_of_utf16(bytes);
   std::string text = order ? from_utf16(bytes, *order) : std::string(bytes);
   if (text.starts_with(kMark)) text.erase(0, kMark.size());

@@ -63,8 +63,9 @@ Result<sockaddr_un> unix_address(const std::string& path) {
   sockaddr_un address{};
   address.sun_family = AF_UNIX;
   if (path.size() >= sizeof address.sun_path)
-    return fail(Errc::io, fmt::format("unix socket path too long ({}), must be under {}",
-                                      path.size(), sizeof address.sun_path));
+    return fail(Errc::io,
+                fmt::format("the path of the Unix socket has {} bytes, but must have fewer than {}",
+                            path.size(), sizeof address.sun_path));
   std::memcpy(address.sun_path, path.data(), path.size());
   return address;
 }

@@ -180,7 +180,7 @@ TEST_F(StreamTest, what_cannot_be_connected_fails_later_with_the_reason) {
   const std::vector<std::pair<Address, std::string>> cases = {
       {closed_port(loop), "Connection refused"},
       {unix_at("missing"), "No such file or directory"},
-      {{.host = {}, .port = 0, .path = std::string(300, 'p')}, "path too long"},
+      {{.host = {}, .port = 0, .path = std::string(300, 'p')}, "but must have fewer than"},
       {{.host = long_label + ".invalid", .port = 1, .path = {}}, ""},
       {{.host = "", .port = 1, .path = {}}, ""},
       {{.host = "255.255.255.255", .port = 1, .path = {}}, "Network is unreachable"},

@@ -52,9 +52,7 @@ Result<std::uint64_t> unwanted_protocols(Bytes names) {
       return equals_ignoring_case(each.name, name);
     });
     if (found == kProtocols.end())
-      return fail(
-          "Invalid tls-protocols specified. Use a combination of 'TLSv1', 'TLSv1.1', 'TLSv1.2' and "
-          "'TLSv1.3'.");
+      return fail("tls-protocols may only contain TLSv1, TLSv1.1, TLSv1.2 and TLSv1.3");
     unwanted &= ~found->option_without;
   }
   if (unwanted == none) return fail("tls-protocols names no protocol");
@@ -73,9 +71,9 @@ Result<> load_certificate(SSL_CTX* context, const OwnCertificate& own) {
   SSL_CTX_set_default_passwd_cb(context, &give_password);
   SSL_CTX_set_default_passwd_cb_userdata(context, const_cast<std::string*>(&own.key_password));
   if (SSL_CTX_use_certificate_chain_file(context, own.file.c_str()) <= 0)
-    return failure("Failed to load certificate: " + own.file);
+    return failure("Cannot load the certificate " + own.file);
   if (SSL_CTX_use_PrivateKey_file(context, own.key_file.c_str(), SSL_FILETYPE_PEM) <= 0)
-    return failure("Failed to load private key: " + own.key_file);
+    return failure("Cannot load the private key " + own.key_file);
   // OpenSSL keeps a pair for each type of key, and compares the two only if their types are equal.
   if (SSL_CTX_check_private_key(context) <= 0)
     return failure("The private key " + own.key_file + " does not match the certificate " +
@@ -89,7 +87,7 @@ Result<> load_authorities(SSL_CTX* context, const TlsOptions& options) {
   if (file.empty() && folder.empty()) return {};
   if (SSL_CTX_load_verify_locations(context, file.empty() ? nullptr : file.c_str(),
                                     folder.empty() ? nullptr : folder.c_str()) <= 0)
-    return failure("Failed to configure CA certificate(s) file/directory");
+    return failure("Cannot load the certificate authorities from the configured file or directory");
   return {};
 }
 
@@ -110,10 +108,10 @@ Result<Context> make_context(const TlsOptions& options, const OwnCertificate& ow
   if (own.is_needed || !own.file.empty()) TRY_DO(load_certificate(raw, own));
   TRY_DO(load_authorities(raw, options));
   if (!options.ciphers.empty() && SSL_CTX_set_cipher_list(raw, options.ciphers.c_str()) <= 0)
-    return failure("Failed to configure ciphers: " + options.ciphers);
+    return failure("Cannot use the ciphers " + options.ciphers);
   if (!options.cipher_suites.empty() &&
       SSL_CTX_set_ciphersuites(raw, options.cipher_suites.c_str()) <= 0)
-    return failure("Failed to configure ciphersuites: " + options.cipher_suites);
+    return failure("Cannot use the cipher suites " + options.cipher_suites);
   return context;
 }
 
@@ -123,12 +121,12 @@ Result<> load_dh_parameters(SSL_CTX* context, const std::string& path) {
     return {};
   }
   const std::unique_ptr<BIO, decltype(&BIO_free)> file(BIO_new_file(path.c_str(), "r"), &BIO_free);
-  if (!file) return failure("Failed to load DH params file: " + path);
+  if (!file) return failure("Cannot load the Diffie-Hellman parameters from " + path);
   EVP_PKEY* const parameters = PEM_read_bio_Parameters(file.get(), nullptr);
-  if (parameters == nullptr) return failure(path + ": failed to read DH params.");
+  if (parameters == nullptr) return failure(path + " does not contain Diffie-Hellman parameters");
   if (SSL_CTX_set0_tmp_dh_pkey(context, parameters) > 0) return {};  // which owns them
   EVP_PKEY_free(parameters);
-  return failure("Failed to load DH params file: " + path);
+  return failure("Cannot load the Diffie-Hellman parameters from " + path);
 }
 
 int verify_mode(PeerCertificate wanted) {
@@ -195,7 +193,7 @@ Result<> TlsContext::configure_client(const TlsOptions& options, PeerName server
   const bool has_authorities =
       !options.ca_certificate_file.empty() || !options.ca_certificate_directory.empty();
   if (!has_authorities && SSL_CTX_set_default_verify_paths(client.get()) != 1)
-    return failure("The system's authorities cannot be read");
+    return failure("Cannot load the system's certificate authorities");
   ERR_clear_error();
   const std::lock_guard lock(mutex_);
   client_.swap(client);

@@ -37,7 +37,8 @@ void TlsHandshakes::begin(std::unique_ptr<Stream> stream, OnEnd on_end) {
 
 void TlsHandshakes::add(std::unique_ptr<Stream> stream, OnEnd on_end) {
   if (under_way_.size() >= kHandshakesMax)
-    end(under_way_.begin()->first, Error(Errc::timed_out, "too many TLS handshakes are under way"));
+    end(under_way_.begin()->first,
+        Error(Errc::timed_out, "too many TLS handshakes are in progress"));
   const std::uint64_t number = ++last_;
   auto client = std::make_unique<Client>(*this, number, std::move(stream), std::move(on_end));
   client->stream->attach(loop_, *client);

@@ -160,9 +160,8 @@ void TlsStream::on_connect_failed(const Error& error) {
 }
 
 void TlsStream::start_handshake() {
-  deadline_ = loop_->call_after(kHandshakeTimeMax, [this] {
-    fail(Error(Errc::timed_out, "the TLS handshake took too long"));
-  });
+  deadline_ = loop_->call_after(
+      kHandshakeTimeMax, [this] { fail(Error(Errc::timed_out, "the TLS handshake timed out")); });
 }
 
 // Forgets the timer, too: the same number may name another one on the next loop.

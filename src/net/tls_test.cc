@@ -118,7 +118,7 @@ TEST_F(TlsTest, new_certificates_are_for_new_connections) {
     std::ofstream(certificates.path("server.crt")) << "no certificate";
     const Result<> refused = env.set_tls(certificates.options());
     ASSERT_FALSE(refused.has_value());
-    EXPECT_TRUE(refused.error().text().starts_with("Failed to load certificate: " +
+    EXPECT_TRUE(refused.error().text().starts_with("Cannot load the certificate " +
                                                    certificates.path("server.crt")))
         << refused.error().text();
     after.stream = loop.connect(server.address(), after, tls);
@@ -142,16 +142,18 @@ TEST_F(TlsTest, settings_that_cannot_be_used_are_named) {
     return configured ? "no refusal" : std::string(configured.error().text());
   };
   EXPECT_EQ(refusal_of(&TlsOptions::protocols, "tlsv1.2 TLSv1.3"), "no refusal");
-  EXPECT_TRUE(refusal_of(&TlsOptions::protocols, "SSLv3").starts_with("Invalid tls-protocols"));
+  EXPECT_TRUE(
+      refusal_of(&TlsOptions::protocols, "SSLv3").starts_with("tls-protocols may only contain"));
   EXPECT_TRUE(refusal_of(&TlsOptions::key_file, certificates.path("authority.key"))
                   .find("key values mismatch") != std::string::npos);
-  EXPECT_TRUE(refusal_of(&TlsOptions::ciphers, "none").starts_with("Failed to configure ciphers"));
+  EXPECT_TRUE(refusal_of(&TlsOptions::ciphers, "none").starts_with("Cannot use the ciphers"));
   EXPECT_TRUE(refusal_of(&TlsOptions::cipher_suites, "none")
-                  .starts_with("Failed to configure ciphersuites: none"));
+                  .starts_with("Cannot use the cipher suites none"));
   EXPECT_TRUE(refusal_of(&TlsOptions::ca_certificate_file, "/none")
-                  .starts_with("Failed to configure CA certificate(s)"));
+                  .starts_with("Cannot load the certificate authorities"));
   EXPECT_TRUE(refusal_of(&TlsOptions::dh_parameters_file, certificates.path("server.key"))
-                  .find("server.key: failed to read DH params.") != std::string::npos);
+                  .find("server.key does not contain Diffie-Hellman parameters") !=
+              std::string::npos);
 }
 
 // Timers of several loops have equal ids.

@@ -69,9 +69,8 @@ void on_no_memory(std::size_t bytes_asked) {
   crash->is_panic = true;
   crash->reserve.reset();
   const ProcessStats stats = process_stats(thread_id());
-  say("%d:M # Out Of Memory allocating %zu bytes! In use: %llu bytes by the allocator's count, "
-      "%llu "
-      "resident; the machine has %llu\n",
+  say("%d:M # Out of memory: cannot allocate %zu bytes. The allocator counts %llu bytes in use, "
+      "%llu are resident, and the machine has %llu.\n",
       ::getpid(), bytes_asked, static_cast<unsigned long long>(stats.allocated_bytes),
       static_cast<unsigned long long>(stats.resident_bytes),
       static_cast<unsigned long long>(stats.total_memory_bytes));
@@ -99,16 +98,18 @@ void* instruction_of(void* context) {
 }
 
 void write_fault(int signal, const siginfo_t& info, void* context) {
-  say("\n\n=== REDIS BUG REPORT START: Cut & paste starting from here ===\n");
+  say("\n\n=== REDIS BUG REPORT START: Banyan has crashed ===\n");
   say("%s crashed by signal: %d, si_code: %d\n", crash->options.program.c_str(), signal,
       info.si_code);
   if (info.si_code <= 0) {
-    say("Killed by PID: %d, UID: %d\n", info.si_pid, static_cast<int>(info.si_uid));
+    say("The signal was sent by process %d of user %d.\n", info.si_pid,
+        static_cast<int>(info.si_uid));
   } else {
-    say("Accessing address: %p\n", info.si_addr);
+    say("Faulting address: %p\n", info.si_addr);
   }
-  say("Crashed running the instruction at: %p\n", instruction_of(context));
-  say("\n------ STACK TRACE ------\nLines: addr2line -Cfie <program> <+0x...>\n");
+  say("Faulting instruction: %p\n", instruction_of(context));
+  say("\n------ STACK TRACE ------\nTo find the source lines: addr2line -Cfie <program> "
+      "<+0x...>\n");
   std::array<void*, 100> frames;
   const int count = ::backtrace(frames.data(), static_cast<int>(frames.size()));
   for (int i = 0; i < count; ++i) {
@@ -139,12 +140,12 @@ void on_crash(int signal, siginfo_t* info, void* context) {
     say_all(section.text());
   }
   if (crash->options.at_end) crash->options.at_end();
-  say("\n=== REDIS BUG REPORT END. Make sure to include from START to END. ===\n");
+  say("\n=== REDIS BUG REPORT END: please send the whole report to Banyan's developers ===\n");
   end_process(signal);
 }
 
 void on_timeout(int) {
-  say("\nThis report took too long: the process ends without the rest.\n");
+  say("\nWriting this report timed out, so the process exits without completing it.\n");
   end_process(SIGABRT);
 }
 

@@ -130,17 +130,17 @@ void Watchdog::report(Sample& sample, std::chrono::milliseconds period) {
   (void)::pthread_sigqueue(sample.thread, watchdog_signal(), {.sival_ptr = &sample});
   while (!sample.is_taken.load(std::memory_order_acquire)) {
     if (std::chrono::steady_clock::now() > until)
-      return options_.report(fmt::format(
-          "--- WATCHDOG TIMER EXPIRED --- Thread {} has been busy for more than {} ms. The kernel "
-          "does not interrupt it: it may wait for a disk.",
-          sample.thread_id.load(), period.count()));
+      return options_.report(
+          fmt::format("--- WATCHDOG TIMER EXPIRED --- Thread {} has been busy for more than {} ms. "
+                      "It cannot be interrupted for a stack trace, and may be waiting for a disk.",
+                      sample.thread_id.load(), period.count()));
     std::this_thread::sleep_for(std::chrono::milliseconds(1));
   }
-  options_.report(fmt::format(
-      "--- WATCHDOG TIMER EXPIRED --- Thread {} has been busy for more than {} ms, with {}. It is "
-      "here:",
-      sample.thread_id.load(), period.count(),
-      std::string_view(sample.text.data(), sample.text_size)));
+  options_.report(
+      fmt::format("--- WATCHDOG TIMER EXPIRED --- Thread {} has been busy for more than {} ms, "
+                  "with {}. Its stack trace follows:",
+                  sample.thread_id.load(), period.count(),
+                  std::string_view(sample.text.data(), sample.text_size)));
   for (std::size_t i = kFramesOfHandler; i < sample.frame_count; ++i) {
     const Place place = find_place(sample.frames[i], options_.program_file.c_str());
     options_.report(place.file == nullptr ? fmt::format("  {}", sample.frames[i])

@@ -96,7 +96,7 @@ Result<std::size_t> ReplyCutter::bulk_size(Bytes rest, std::size_t header) const
   const auto size = static_cast<std::size_t>(*length);
   if (room < 2 || room - 2 < size) return 0;
   if (rest.substr(header + 2 + size, 2) != "\r\n")
-    return fail(Errc::corrupt, "reply: no CR LF behind a bulk");
+    return fail(Errc::corrupt, "reply: no CR LF after a bulk string");
   return header + 2 + size + 2;
 }
 

@@ -62,7 +62,7 @@ Result<std::optional<Value>> parse_simple(char type, Bytes text) {
       return value;
     }
     case '_':
-      if (!text.empty()) return fail(Errc::corrupt, "reply: text behind a null");
+      if (!text.empty()) return fail(Errc::corrupt, "reply: text after a null");
       return Value{};
     case '#':
       if (text != "t" && text != "f") return fail(Errc::corrupt, "reply: not a boolean");
@@ -204,7 +204,7 @@ Result<> ReplyParser::take_payload(Bytes& bytes, std::vector<Value>& out) {
   const std::size_t present = std::min(bytes.size(), payload_missing_);
   if (payload_missing_ > 2 || present == 0) return {};
   if (bytes.substr(0, present) != ending.substr(0, present))
-    return fail(Errc::corrupt, "reply: no CR LF behind a bulk");
+    return fail(Errc::corrupt, "reply: no CR LF after a bulk string");
   bytes.remove_prefix(present);
   payload_missing_ -= present;
   if (payload_missing_ != 0) return {};

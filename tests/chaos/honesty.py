@@ -32,7 +32,9 @@ def has_unfinished_copy(member: Member, replication: dict[str, str]) -> bool:
     if replication.get("master_link_status") == "up":
         return False
     log = member.log.read_bytes()
-    return replication.get("master_sync_in_progress") == "1" or log.rfind(b"Full resync from") > \
+    # Redis and earlier versions of Banyan write the second phrase.
+    begun = max(map(log.rfind, (b"begins a full synchronisation", b"Full resync from")))
+    return replication.get("master_sync_in_progress") == "1" or begun > \
         max(map(log.rfind, (b"Finished with success", b"Successful partial", b"is starting")))
 
 

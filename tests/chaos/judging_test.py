@@ -163,7 +163,7 @@ def test_only_a_replica_that_never_had_its_data_counts_as_empty(nodes: Nodes):
 
 
 def test_a_replica_is_not_judged_while_its_last_copy_is_unfinished(nodes: Nodes):
-    begun = "Full resync from master\n"
+    begun = "The primary 10.0.0.1:6379 begins a full synchronisation\n"
     assert probed(nodes, 5, "70", "down", begun) is None
     for later in ("Finished with success", "Banyan is starting"):
         assert probed(nodes, 5, "70", "down", begun + later) == (False, honesty.SERVES)

@@ -119,7 +119,7 @@ def test_keys_stay_when_the_target_of_a_slot_migration_dies_at_the_handover(node
         log.seek(0, os.SEEK_END)
         source.call("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", first_slot, first_slot + 299,
                     "NODE", my_id(target))
-        wait_until(lambda: "have the digest" in log.read(), "the handover begins", 20, 0.0005)
+        wait_until(lambda: "have the same digest" in log.read(), "the handover begins", 20, 0.0005)
         time.sleep(delay_ms / 1000)
         target.kill()
         wait_until(lambda: heir.call("ROLE")[0] == b"master", "the replica leads", 20)

@@ -71,9 +71,9 @@ def test_a_replica_says_why_it_does_not_take_over(nodes: Nodes):
     replica.kill()
     primaries[0].kill()
     replica.start()
-    wait_until(lambda: "Currently unable to failover: This replica has not reached its master"
+    wait_until(lambda: "unable to failover at present: it has not reached its primary"
                in replica.log(), "it says so", 20)
-    assert replica.log().count("Currently unable to failover") == 1
+    assert replica.log().count("unable to failover") == 1
     replica.call("CLUSTER", "FAILOVER", "FORCE")
     wait_leads(replica)
 

@@ -275,7 +275,7 @@ def test_a_primary_that_is_told_to_end_hands_its_slots_over(nodes: Nodes):
     assert writer.pause_max_s < 1, writer.pause_max_s
     primaries[0].start()
     primaries[0].wait_link_up()
-    assert "Partial" in primaries[0].log() or "partial" in primaries[0].log()
+    assert "to resume" in primaries[0].log()
 
 
 def test_all_nodes_come_back_from_their_files(nodes: Nodes):

@@ -126,7 +126,7 @@ def test_all_databases_move(nodes: Nodes):
         assert client.call("CLUSTER", "COUNTKEYSINSLOT", first) == 1
         assert "out of range" in source.error_of("SELECT", 3)
         refusal = source.error_of("CLUSTER", "SETSLOT", first, "MIGRATING", my_id(target))
-        assert "keys in other databases" in refusal, "redis-cli would lose them"
+        assert "keys in databases other than 0" in refusal, "redis-cli would lose them"
         source.call("CONFIG", "SET", "rdb-key-save-delay", HELD_US)
         move(source, target, first, first)
         wait_until(lambda: moves(source)[0]["state"] == "snapshotting", "it copies")
@@ -199,7 +199,7 @@ def test_a_move_can_be_cancelled_and_leaves_nothing(nodes: Nodes):
     keys = source.call("DBSIZE")
     source.call("CONFIG", "SET", "rdb-key-save-delay", 100)  # 15 seconds for all
     move(source, target, 0, 8000)
-    assert "on its way already" in source.error_of(
+    assert "already being migrated" in source.error_of(
         "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", 5, 5, "NODE", my_id(target))
     wait_until(lambda: target.call("DBSIZE") > 0, "something arrives")
     wait_until(lambda: 0 < moves(source)[0]["seconds_left"] < 60, "it estimates the rest")
@@ -289,8 +289,9 @@ def test_a_target_that_is_flushed_gets_all_again(nodes: Nodes):
 def test_slots_move_in_one_way_at_a_time(nodes: Nodes):
     (source, target), _ = make_cluster(nodes, 2, 0)
     slow_move(source, target, delay_us=HELD_US)
-    slot, end = slot_of("a1"), "CLUSTER CANCELSLOTMIGRATIONS at its master ends that"
-    told = f"ERR Slot 5 is being migrated: {end}"
+    slot = slot_of("a1")
+    end = "To cancel the migration, send CLUSTER CANCELSLOTMIGRATIONS to its primary"
+    told = f"ERR Slot 5 is being migrated. {end}"
     assert target.error_of("CLUSTER", "SETSLOT", 5, "IMPORTING", my_id(source)) == told
     assert source.error_of("CLUSTER", "SETSLOT", 5, "MIGRATING", my_id(target)) == told
     source.call("CLUSTER", "DELSLOTS", 5)

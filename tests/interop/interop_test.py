@@ -60,7 +60,7 @@ def test_redis_follows_us_diskless(nodes: Nodes):
 def test_redis_follows_us_by_file(nodes: Nodes):
     primary = ours(nodes, repl_diskless_sync="no")
     check_follows(nodes, primary, theirs(nodes, repl_diskless_load="swapdb"))
-    assert "Starting BGSAVE for SYNC with target: disk" in primary.log()
+    assert "for a full synchronisation, saved to disk first" in primary.log()
 
 
 def test_we_follow_redis_diskless(nodes: Nodes):

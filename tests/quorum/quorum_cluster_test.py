@@ -44,7 +44,7 @@ def test_a_shard_is_led_by_the_voter_that_the_cluster_names(nodes: Nodes):
     for node in replicas:
         wait_until(lambda: node.call("CLUSTER", "MEET", first.host, first.port), "it runs", 20)
     voter = next(node for node in voters if node is not first)
-    wait_until(lambda: "that master is not" in voter.error_of("CLUSTER", "REPLICATE",
+    wait_until(lambda: "that primary is not" in voter.error_of("CLUSTER", "REPLICATE",
                                                               my_id(others[0])), "it refuses", 20)
     for node in replicas:
         wait_until(lambda: node.call("CLUSTER", "REPLICATE", my_id(first)), "they have met", 20)
@@ -169,7 +169,7 @@ def test_takeover_promotes_a_replica_that_is_no_voter_yet(nodes: Nodes):
     replica = nodes.banyan(**{**MEMBER, "repl-ack-mode": "quorum"})
     replica.call("CLUSTER", "MEET", primary.host, primary.port)
     wait_until(lambda: replica.call("CLUSTER", "REPLICATE", my_id(primary)), "they have met", 20)
-    wait_until(lambda: "is one and answers" in replica.error_of("CLUSTER", "FAILOVER"),
+    wait_until(lambda: "is reachable. If the shard" in replica.error_of("CLUSTER", "FAILOVER"),
                "it knows the voter")
     primary.kill()
     wait_until(lambda: "use CLUSTER FAILOVER TAKEOVER" in

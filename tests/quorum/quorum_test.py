@@ -209,7 +209,7 @@ def test_a_replaced_leader_that_cannot_store_its_promise_answers_reads(nodes: No
     file.unlink()
     file.mkdir()
     leader.call("CONFIG", "SET", "appendfsync", "everysec")  # which the file must say
-    wait_until(lambda: "Cannot store the promise" in leader.log(), "it cannot be written")
+    wait_until(lambda: "Cannot persist the vote" in leader.log(), "it cannot be written")
     heir.call("REPLICAOF", "NO", "ONE")
     wait_until(lambda: heir.call("SET", "x", 1) == "OK", "it leads")
     leader.call("REPLICAOF", "127.0.0.1", heir.port)

@@ -49,7 +49,7 @@ def kept_file(node: Node, writes: int) -> Path:
     wait_until(lambda: int(node.info("replication")["dropped_writes"]) == writes,
                f"{writes} writes are kept", 20)
     path = node.folder / node.info("replication")["dropped_writes_file"]
-    assert f"{writes} writes that the master does not have are kept in {path.name}" in node.log()
+    assert f"{writes} writes that the primary does not have are kept in {path.name}" in node.log()
     return path
 
 

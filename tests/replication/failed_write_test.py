@@ -100,10 +100,10 @@ def test_half_a_transaction_is_never_saved(nodes: Nodes):
         with failing_transaction(replica, FAILING[1]):
             wait_rewritten(replica)
         for command in ("SAVE", "BGSAVE"):
-            assert "half a transaction" in replica.error_of(command)
-        refusals = replica.log().count("half a transaction")
+            assert "part of a transaction" in replica.error_of(command)
+        refusals = replica.log().count("part of a transaction")
         replica.client().pipeline([("BGREWRITEAOF",)])
-        wait_until(lambda: replica.log().count("half a transaction") > refusals, "no rewrite")
+        wait_until(lambda: replica.log().count("part of a transaction") > refusals, "no rewrite")
         assert replica.stop() == 0
         assert replica.start().call("MGET", "before", "half") == [b"1", None]
 

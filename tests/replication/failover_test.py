@@ -91,7 +91,7 @@ def test_a_switch_that_is_aborted_changes_nothing(nodes: Nodes):
     assert primary.error_of("FAILOVER", "ABORT") == "ERR No failover in progress."
     primary.call("FAILOVER", "TIMEOUT", 50)
     wait_over(primary)
-    assert "aborted: Replica never caught up before timeout" in primary.log()
+    assert "is cancelled: no suitable replica caught up" in primary.log()
     replica.resume()
     nodes.wait_in_step(primary, replica)
     assert int(primary.info("stats")["sync_partial_ok"]) == 0, "the link never broke"
@@ -107,7 +107,7 @@ def test_a_replica_that_does_not_know_failover_leaves_us_the_role(nodes: Nodes):
     with Writer(primary) as writer:
         wait_until(lambda: len(writer.acknowledged) > 100, "the writer writes")
         assert primary.call("FAILOVER", "TO", "127.0.0.1", old.port, "TIMEOUT", 5000) == "OK"
-        wait_until(lambda: "Failover target rejected psync request" in primary.log(), "it says no")
+        wait_until(lambda: "the replica refused to take over" in primary.log(), "it says no")
         wait_over(primary)
         count = len(writer.acknowledged)
         wait_until(lambda: len(writer.acknowledged) > count + 100, "the writer goes on")

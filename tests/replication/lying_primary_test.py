@@ -103,7 +103,7 @@ def test_a_primary_that_sends_an_endless_line(nodes: Nodes):
         for _ in range(1000):
             talk.send(b"+" + b"x" * 100_000)
     complaints = check_liar(nodes, script)
-    assert complaints == ["Failed to read response from the server: line too long"]
+    assert len(complaints) == 1 and "sent a reply that is too long" in complaints[0], complaints
 
 
 def test_payloads_that_are_no_rdb(nodes: Nodes):
@@ -183,7 +183,7 @@ def test_a_stream_that_is_no_stream(nodes: Nodes):
         node.call("REPLICAOF", "127.0.0.1", liar.port)
         wait_until(lambda: liar.served == len(streams), "all were tried", 20)
     assert node.call("GET", "from the liar") == b"x" * 300
-    assert node.log().count("Protocol error from master") >= len(streams)
+    assert node.log().count("primary violates the protocol") >= len(streams)
 
 
 def test_a_stream_that_carries_more_than_replicates_is_not_obeyed(nodes: Nodes):

@@ -305,7 +305,7 @@ def test_a_stuck_replica_is_cut_off(nodes: Nodes):
         return primary.info("replication")["connected_slaves"] == "0"
 
     wait_until(is_cut_off, "it is cut off", 20)
-    assert "overcoming of output buffer limits" in primary.log()
+    assert "exceed client-output-buffer-limit" in primary.log()
     wait_until(lambda: int(primary.info("memory")["used_memory"]) < before + 12_000_000,
                "what was kept for it is freed")
     replica.resume()
@@ -335,7 +335,7 @@ def test_a_stuck_replica_does_not_cost_others_their_full_sync(nodes: Nodes):
         client.pipeline([("SET", f"k{i}", "x" * 10000) for i in range(3000)])
     replica, stuck = make(nodes, repl_timeout=4), fake_replica(primary.port)
     replica.follow(primary)
-    assert "Timeout receiving bulk data" not in replica.log()
+    assert "no part of its snapshot within repl-timeout" not in replica.log()
     assert syncs(primary)[0] == 2
     assert_same(nodes, primary, replica)
     stuck.close()

@@ -32,7 +32,7 @@ def test_a_sync_does_not_start_over_though_more_is_written_meanwhile_than_the_li
     primary.populate(20_000)
     with Writer(primary, value_bytes=10_000, every_s=0.002):
         replica.call("REPLICAOF", primary.host, primary.port)
-        wait_until(lambda: "is kept on disk" in primary.log(), "the writes exceed the limit", 30)
+        wait_until(lambda: "are buffered on disk" in primary.log(), "the limit is exceeded", 30)
         replica.call("CONFIG", "SET", "key-load-delay", 100)
         replica.wait_link_up()
     assert syncs(primary) == (1, 0)
@@ -49,7 +49,7 @@ def test_a_demoted_primary_sends_no_snapshot_that_was_asked_for_before(nodes: No
     old.call("REPLICAOF", new.host, new.port)
     old.call("CONFIG", "SET", "repl-diskless-sync-delay", 0)
     wait_until(lambda: "NOMASTERLINK" in new.log(), "the request is repeated, and refused")
-    assert new.call("GET", "k") == b"new" and "Starting BGSAVE" not in old.log()
+    assert new.call("GET", "k") == b"new" and "Starting a snapshot" not in old.log()
 
 
 def stalled_sync(nodes: Nodes) -> Node:
@@ -73,7 +73,7 @@ def test_the_writes_for_a_replica_go_to_the_disk_as_fast_as_it_takes_them(nodes:
     os.mkfifo(primary.folder / "temp-replica-1.log")  # a disk that takes what the test reads
     disk = os.open(primary.folder / "temp-replica-1.log", os.O_RDWR)
     write_megabytes(primary, 30)
-    wait_until(lambda: "is kept on disk" in primary.log(), "the first write begins")
+    wait_until(lambda: "are buffered on disk" in primary.log(), "the first write begins")
     # From here on no tick begins a write: only the end of the one before does.
     primary.call("CONFIG", "SET", "client-output-buffer-limit", "replica 0 0 0")
     taken = 0
@@ -89,7 +89,7 @@ def test_a_sync_ends_when_the_disk_refuses_the_writes_for_it(nodes: Nodes):
     resource.prlimit(primary.pid, resource.RLIMIT_FSIZE, (2**20, 2**20))
     write_megabytes(primary, 10)
     wait_until(lambda: primary.info("replication")["connected_slaves"] == "0", "the link ends")
-    assert "cannot be kept on disk" in primary.log()
+    assert "cannot be buffered on disk" in primary.log()
     replica = nodes.banyan(**FAST)
     replica.follow(primary)
     assert_same(nodes, primary, replica)
@@ -100,7 +100,7 @@ def test_a_sync_ends_when_the_disk_is_too_slow_for_the_writes_for_it(nodes: Node
     os.mkfifo(primary.folder / "temp-replica-1.log")  # a write to it never ends
     write_megabytes(primary, 270)
     wait_until(lambda: primary.info("replication")["connected_slaves"] == "0", "the link ends")
-    assert "overcoming of output buffer limits" in primary.log()
+    assert "exceed client-output-buffer-limit" in primary.log()
 
 
 def test_a_value_larger_than_the_limit_ends_no_link_once_it_is_sent(nodes: Nodes):

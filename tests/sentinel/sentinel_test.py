@@ -178,7 +178,7 @@ def keeps_its_role_over_a_restart(nodes: Nodes, data: list[Node]) -> None:
     assert named == {data[0].port}
     assert data[0].info("replication")["role"] == "master"
     for replica in data[1:]:
-        assert "MASTER MODE enabled" not in replica.log()
+        assert "This server is now a primary" not in replica.log()
     wait_until(lambda: data[0].call("GET", "k") == b"v", "it serves when it has been confirmed")
 
 

@@ -177,7 +177,7 @@ def test_a_query_buffer_has_a_limit(nodes: Nodes):
     client.send_raw(b"*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$100000000\r\n")
     assert send_until_closed(client, b"v" * MB, 100 * MB) < 32 * MB
     assert node.call("EXISTS", "k") == 0
-    assert "Closing client that reached max query buffer length: id=" in node.log()
+    assert "input exceeds client-query-buffer-limit: id=" in node.log()
 
 
 def test_a_transaction_is_gathered_within_the_limit_of_the_query_buffer(nodes: Nodes):
@@ -185,7 +185,7 @@ def test_a_transaction_is_gathered_within_the_limit_of_the_query_buffer(nodes: N
     client = node.client()
     assert client.call("MULTI") == "OK"
     assert send_until_closed(client, encode("SET", "k", b"v" * 100_000), 100 * MB) < 32 * MB
-    assert "Closing client that reached max query buffer length: id=" in node.log()
+    assert "input exceeds client-query-buffer-limit: id=" in node.log()
 
 
 def test_what_is_sent_behind_the_last_command_is_not_kept(nodes: Nodes):
@@ -212,7 +212,7 @@ def test_browsers_are_turned_away(nodes: Nodes):
         client.send_raw(request)
         assert client.is_closed_by_peer()
     assert node.call("EXISTS", "k") == 0
-    wait_until(lambda: node.log().count("Possible SECURITY ATTACK") == 2, "both are reported")
+    wait_until(lambda: node.log().count("it sent an HTTP request") == 2, "both are reported")
 
 
 # --- Files and disks.
@@ -296,7 +296,7 @@ def test_replicas_are_synced_though_the_disk_is_bad(nodes: Nodes):
     replica = nodes.banyan()
     started = time.monotonic()
     replica.call("REPLICAOF", "127.0.0.1", node.port)
-    wait_until(lambda: node.log().count("Failed opening the temp RDB file") >= 2, "two tries", 20)
+    wait_until(lambda: node.log().count("Cannot begin to write the snap") >= 2, "two tries", 20)
     assert time.monotonic() - started > 0.9, "no busy loop"
     node.call("CONFIG", "SET", "repl-diskless-sync", "yes")
     replica.wait_link_up()

@@ -50,7 +50,7 @@ def test_protected_clients_replicas_and_primaries_are_never_closed(nodes: Nodes)
     safe.call("CLIENT", "SETNAME", "safe")
     safe.call("CLIENT", "NO-EVICT", "ON")
     safe.send_raw(b"*2\r\n$%d\r\n" % (9 * MB) + b"x" * 3 * MB)
-    wait_until(lambda: "Over client maxmemory after evicting all" in primary.log(),
+    wait_until(lambda: "none of the remaining clients may be evicted" in primary.log(),
                "there is nothing to close but the protected client")
     admin.call("SET", "big", "x" * MB)
     wait_until(lambda: replica.call("STRLEN", "big") == MB, "the replica has it", 30)
@@ -107,7 +107,7 @@ def test_a_client_over_its_query_buffer_limit_is_counted(nodes: Nodes):
     client.send_raw(b"*2\r\n$%d\r\n" % (9 * MB) + b"x" * 1_100_000)
     wait_until(lambda: node.info("stats")["client_query_buffer_limit_disconnections"] == "1",
                "it is closed")
-    assert "Closing client that reached max query buffer length: id=" in node.log()
+    assert "input exceeds client-query-buffer-limit: id=" in node.log()
 
 
 # Memory exhaustion without a password: CVE-2021-32675 (input) and CVE-2025-21605 (output).

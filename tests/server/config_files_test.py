@@ -75,7 +75,7 @@ def test_renamed_commands_may_have_long_names_or_be_unknown_here(nodes: Nodes):
     assert node.call(name.upper(), "GET", "timeout")[0] == b"timeout"
     assert "unknown command" in node.error_of("CONFIG", "GET", "timeout")
     twice = node_with(nodes, b"rename-command CONFIG a\nrename-command CONFIG b\n")
-    assert "No such command in rename-command: 'CONFIG'" in twice.start_in_vain()[-1]
+    assert "names the unknown command 'CONFIG'" in twice.start_in_vain()[-1]
 
 
 def test_a_node_without_a_name_for_its_snapshot_starts(nodes: Nodes):

@@ -100,8 +100,8 @@ def test_other_settings_without_effect_are_named_in_the_log(nodes: Nodes):
 
 def test_an_error_names_the_line_also_when_it_is_found_late(nodes: Nodes):
     for line, reason in {
-        "logfile /none/x.log": "Can't open the log file: open /none/x.log: No such file",
-        "rename-command NONE x": "No such command in rename-command: 'NONE'",
+        "logfile /none/x.log": "Cannot open the log file: open /none/x.log: No such file",
+        "rename-command NONE x": "rename-command names the unknown command 'NONE'",
     }.items():
         said = refusal(nodes, line)
         assert f"line 2 of {nodes.nodes[-1].config}: {reason}" in said, said
@@ -111,7 +111,7 @@ def test_an_error_names_the_line_also_when_it_is_found_late(nodes: Nodes):
 
 def test_a_server_that_would_listen_nowhere_does_not_start(nodes: Nodes):
     said = unstarted(nodes).start_in_vain("--port", "0")
-    assert len(said) == 1 and said[0].endswith("Configured to not listen anywhere, exiting."), said
+    assert len(said) == 1 and "The server has no address to listen on." in said[0], said
     socket = nodes.folder / "s.sock"
     node = unstarted(nodes, f"unixsocket {socket}")
     node.launch("--port", "0")
@@ -125,7 +125,7 @@ def test_a_sentinel_without_a_file_for_its_state_does_not_start(nodes: Nodes):
         node = Node(program, nodes.folder / "sentinel", {}, free_port())
         nodes.nodes.append(node)
         said = node.start_in_vain(*words)
-        assert said[-1].endswith("Sentinel needs config file on disk to save state. Exiting...")
+        assert said[-1].endswith("Start it with the path of a writable file.")
 
 
 def test_a_dump_that_cannot_be_reached_is_not_taken_for_none(nodes: Nodes):
@@ -134,5 +134,5 @@ def test_a_dump_that_cannot_be_reached_is_not_taken_for_none(nodes: Nodes):
         node = unstarted(nodes)
         os.symlink(target, node.folder / "dump.rdb")
         said = node.start_in_vain()
-        assert len(said) == 1 and "Fatal error loading the DB" in said[0], said
+        assert len(said) == 1 and "Cannot load the snapshot" in said[0], said
         assert Path(node.folder / "dump.rdb").is_symlink()

@@ -9,7 +9,7 @@ from lib.resp import ReplyError, encode
 from lib.wait import wait_until
 
 MB = 1 << 20
-CLOSED = "overcoming of output buffer limits"
+CLOSED = "exceed client-output-buffer-limit"
 
 
 def errors(reply: bytes, code: str) -> int:

@@ -85,7 +85,8 @@ def test_why_a_node_does_not_start_in_the_background_is_in_its_log(nodes: Nodes)
     node = made(nodes, {"daemonize": "yes", "logfile": str(log), "active-expire-effort": "5"})
     node.launch("--dir", "/none")
     assert node.process.wait(20) == 0
-    wait_until(lambda: log.exists() and "Can't chdir to '/none'" in log.read_text(), "the reason")
+    wait_until(lambda: log.exists() and "Cannot change to the directory '/none'" in log.read_text(),
+               "the reason")
     assert "'active-expire-effort 5' has no effect" in log.read_text()
 
 
@@ -153,7 +154,7 @@ def test_lines_of_the_log_reach_the_systems_log(nodes: Nodes):
 def test_clients_never_take_the_descriptors_that_a_save_needs(nodes: Nodes):
     resource.setrlimit(resource.RLIMIT_NOFILE, (200, 200))
     node = nodes.banyan(threads=1, maxclients=500)
-    assert "maxclients has been reduced to 168 to compensate for low ulimit" in node.log()
+    assert "so maxclients is lowered to 168." in node.log()
     assert node.call("CONFIG", "GET", "maxclients") == [b"maxclients", b"168"]
     assert "try with 168" in node.error_of("CONFIG", "SET", "maxclients", 169)
     client = node.client()
@@ -172,8 +173,7 @@ def test_clients_never_take_the_descriptors_that_a_save_needs(nodes: Nodes):
 def test_a_limit_of_descriptors_is_raised_as_far_as_allowed(nodes: Nodes):
     resource.setrlimit(resource.RLIMIT_NOFILE, (100, 1000))
     node = nodes.banyan(threads=1, maxclients=500)
-    assert ("Increased maximum number of open files to 532 (it was originally set to 100)"
-            in node.log())
+    assert "Raised the limit on open files to 532 from 100." in node.log()
     node.call("CONFIG", "SET", "maxclients", 600)
     assert resource.prlimit(node.pid, resource.RLIMIT_NOFILE)[0] == 632
 
@@ -218,10 +218,10 @@ def test_a_crash_leaves_a_report_in_the_log(nodes: Nodes):
         node = nodes.banyan(enable_debug_command="yes", threads=2)
         report = crash_report(node, "DEBUG", command, "a-secret")
         for part in ("REDIS BUG REPORT START", sign, "------ STACK TRACE ------",
-                     "banyan-server +0x", "Dispatcher3run", "------ CURRENT CLIENT INFO ------",
+                     "banyan-server +0x", "Dispatcher3run", "------ RUNNING COMMAND ------",
                      "name=culprit", 'argv[0]: "DEBUG"', "argv[2]: (8 bytes)",
-                     "------ INFO OUTPUT ------", "used_memory:",
-                     "------ CLIENT LIST OUTPUT ------", "REDIS BUG REPORT END"):
+                     "------ SERVER INFO ------", "used_memory:",
+                     "------ CONNECTED CLIENTS ------", "REDIS BUG REPORT END"):
             assert part in report, f"{command}: no {part}"
         assert "a-secret" not in report
         assert node.process.returncode == -ended_by
@@ -253,7 +253,7 @@ def test_out_of_memory_says_how_much_was_asked_for_and_is_used(nodes: Nodes):
     except (ConnectionError, EOFError, OSError):
         pass
     node.process.wait(20)
-    assert "Out Of Memory allocating 4" in node.log(), node.log()[-3000:]
+    assert "Out of memory: cannot allocate 4" in node.log(), node.log()[-3000:]
     assert "used_memory_dataset:" in node.log()
 
 

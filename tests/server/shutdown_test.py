@@ -86,7 +86,7 @@ def test_shutdown_waits_for_replicas_and_can_be_aborted(nodes: Nodes):
     primary.call("SET", "k", "v")
     client = primary.client(timeout_s=20)
     client.send("SHUTDOWN")
-    wait_until(lambda: "Waiting for replicas" in primary.log(), "it waits")
+    wait_until(lambda: "Delaying the shutdown" in primary.log(), "it waits")
     writer = primary.client(timeout_s=20)
     writer.send("SET", "k", "late")
     assert not writer.has_data(within_s=0.2), "no new writes meanwhile"
@@ -94,7 +94,7 @@ def test_shutdown_waits_for_replicas_and_can_be_aborted(nodes: Nodes):
     assert str(client.read_reply().plain()) == "ERR Errors trying to SHUTDOWN. Check logs."
     assert writer.answer() == "OK"
     client.send("SHUTDOWN")
-    wait_until(lambda: primary.log().count("Waiting for replicas") == 2, "it waits again")
+    wait_until(lambda: primary.log().count("Delaying the shutdown") == 2, "it waits again")
     replica.resume()
     assert primary.process.wait(20) == 0
     assert replica.call("GET", "k") == b"late", "nothing was lost"
@@ -103,7 +103,7 @@ def test_shutdown_waits_for_replicas_and_can_be_aborted(nodes: Nodes):
     pause_once_counted(replica, primary)
     primary.call("SET", "k", "lost")
     assert end_by(primary, "NOW") == 0
-    assert "0 of 1 replicas are in sync when shutting down" in primary.log()
+    assert "At shutdown, 0 of 1 replicas are in sync" in primary.log()
 
 
 def test_shutdown_waits_for_a_replica_that_has_just_received_its_snapshot(nodes: Nodes):
@@ -111,11 +111,11 @@ def test_shutdown_waits_for_a_replica_that_has_just_received_its_snapshot(nodes:
     replica = primary.client()
     replica.call("REPLCONF", "capa", "eof")
     replica.send("PSYNC", "?", -1)
-    wait_until(lambda: "Waiting for REPLCONF ACK" in primary.log(), "the snapshot is sent")
+    wait_until(lambda: "has been streamed to replica" in primary.log(), "the snapshot is sent")
     primary.call("SET", "k", "v")
     client = primary.client()
     client.send("SHUTDOWN")
-    wait_until(lambda: "Waiting for replicas" in primary.log(), "it waits")
+    wait_until(lambda: "Delaying the shutdown" in primary.log(), "it waits")
     assert primary.info("server")["serves_writes"] == "0"
     replica.send("REPLCONF", "ACK", primary.offset())
     assert primary.process.wait(20) == 0
@@ -129,7 +129,8 @@ def test_a_node_that_cannot_save_does_not_end_unless_forced(nodes: Nodes):
     shutil.rmtree(data)
     assert node.error_of("SHUTDOWN") == "ERR Errors trying to SHUTDOWN. Check logs."
     node.process.terminate()
-    wait_until(lambda: node.log().count("can't exit") == 2, "the signal is refused, too")
+    wait_until(lambda: node.log().count("The shutdown is cancelled") == 2,
+               "the signal is refused, too")
     assert node.client(timeout_s=20).call("SET", "k", "w") == "OK", "it goes on as before"
     assert end_by(node, "FORCE") == 0
 
@@ -193,7 +194,7 @@ def test_what_is_acknowledged_while_a_node_ends_is_saved(nodes: Nodes):
     node.populate(1_000_000)
     clients = [node.client(timeout_s=30) for _ in range(8)]
     node.process.terminate()
-    wait_until(lambda: "Saving the final RDB" in node.log(), "it saves")
+    wait_until(lambda: "Saving a last snapshot" in node.log(), "it saves")
     for number, client in enumerate(clients):
         client.send("SET", f"late:{number}", "v")
     acknowledged = [f"late:{number}" for number, client in enumerate(clients)
@@ -209,7 +210,7 @@ def test_a_second_signal_ends_the_wait_for_replicas(nodes: Nodes):
     pause_once_counted(replica, primary)
     primary.call("SET", "k", "v")
     primary.process.send_signal(signal.SIGINT)
-    wait_until(lambda: "Waiting for replicas" in primary.log(), "it waits")
+    wait_until(lambda: "Delaying the shutdown" in primary.log(), "it waits")
     primary.process.send_signal(signal.SIGINT)
     assert primary.process.wait(20) == 1
 
@@ -229,9 +230,9 @@ def test_a_signal_waits_for_a_node_with_paused_ticks(nodes: Nodes):
     node = nodes.banyan(enable_debug_command="yes")
     node.call("DEBUG", "PAUSE-CRON", 1)
     node.process.terminate()
-    wait_until(lambda: "User requested shutdown" in node.log(), "it has heard")
+    wait_until(lambda: "Beginning to shut down" in node.log(), "it has heard")
     assert node.call("SHUTDOWN", "ABORT") == "OK"
-    assert "Shutdown manually aborted" in node.log()
+    assert "SHUTDOWN ABORT has cancelled the shutdown" in node.log()
     node.process.terminate()
     node.client().send("DEBUG", "PAUSE-CRON", 0)  # the node may end before it has replied
     assert node.process.wait(20) == 0

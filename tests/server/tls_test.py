@@ -89,8 +89,8 @@ def test_clients_of_the_other_kind_are_told_and_named_in_the_log(nodes: Nodes):
     except ssl.SSLError as error:
         assert "WRONG_VERSION_NUMBER" in str(error), error
     log = both.node.log()
-    assert "Error accepting a client connection: error:0A00010B:SSL routines::wrong version" in log
-    assert f"uses TLS on port {both.node.port}, which is not for TLS: see tls-port" in log
+    assert "a connection from a client: error:0A00010B:SSL routines::wrong version" in log
+    assert f"began a TLS handshake on port {both.node.port}, which does not use TLS" in log
 
 
 def test_clients_show_a_certificate_if_they_must(nodes: Nodes):
@@ -166,7 +166,7 @@ def test_certificates_are_replaced_while_clients_are_served(nodes: Nodes):
     wait_until(lambda: "second" in shown, "another file")
     shutil.copy(both.certificates.path("third.key"), both.certificates.path("next.key"))
     error = both.node.error_of(*set_again)
-    assert "Unable to update TLS configuration. Failed to load private key: " in error, error
+    assert "Unable to update TLS configuration. Cannot load the private key " in error, error
     assert "key values mismatch" in error, error
     shutil.copy(both.certificates.path("third.crt"), both.certificates.path("next.crt"))
     both.node.process.send_signal(signal.SIGHUP)
@@ -184,15 +184,15 @@ def test_a_server_does_not_start_with_tls_that_cannot_work(nodes: Nodes):
     certificates = Certificates(nodes.folder / "tls")
     server, key = certificates.path("server.crt"), certificates.path("server.key")
     for words, reason in {
-        (): "No tls-cert-file configured!",
-        ("--tls-cert-file", server): "No tls-key-file configured!",
-        ("--tls-cert-file", server, "--tls-key-file", key): "Either tls-ca-cert-file or",
+        (): "tls-cert-file is not set.",
+        ("--tls-cert-file", server): "tls-key-file is not set.",
+        ("--tls-cert-file", server, "--tls-key-file", key): "tls-cluster, tls-replication and",
         ("--tls-cert-file", "/none", "--tls-key-file", key, "--tls-auth-clients", "no"):
-            "Failed to load certificate: /none: error:80000002:system library::No such file",
+            "Cannot load the certificate /none: error:80000002:system library::No such file",
     }.items():
         node = Node(server_path(), nodes.folder / "node", {"save": ""})
         said = node.start_in_vain("--tls-port", str(free_port()), *words)
-        assert len(said) == 1 and "Failed to configure TLS. " + reason in said[0], said
+        assert len(said) == 1 and "Cannot set up TLS. " + reason in said[0], said
 
 
 def test_a_certificate_for_another_type_of_key_is_refused(nodes: Nodes):
@@ -289,7 +289,7 @@ def test_a_handshake_that_never_ends_is_given_up(nodes: Nodes):
     with socket.create_connection(("127.0.0.1", both.port)) as silent:
         silent.settimeout(20)
         assert silent.recv(1) == b""
-    assert "the TLS handshake took too long" in both.node.log()
+    assert "the TLS handshake timed out" in both.node.log()
 
 
 def test_replicas_and_primaries_of_both_makes_use_tls(nodes: Nodes):

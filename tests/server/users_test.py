@@ -79,7 +79,7 @@ def test_a_wrong_acl_file_changes_nothing_and_is_no_start(nodes: Nodes):
     assert commands_of(node, "alice") == b"-@all +get"
     node.stop()
     lines = node.start_in_vain()
-    assert len(lines) == 1 and "Aborting Redis startup because of ACL errors" in lines[0], lines
+    assert len(lines) == 1 and "cannot start with this ACL file" in lines[0], lines
     file.unlink()
     lines = node.start_in_vain()
     assert "Error loading ACLs, opening file 'users.acl': No such file" in lines[-1], lines
@@ -88,7 +88,7 @@ def test_a_wrong_acl_file_changes_nothing_and_is_no_start(nodes: Nodes):
 def test_an_acl_file_and_user_lines_do_not_go_together(nodes: Nodes):
     node, _ = with_file(nodes, user="bob on")
     lines = node.start_in_vain()
-    assert len(lines) == 1 and "but not both" in lines[0], lines
+    assert len(lines) == 1 and "Users are defined both by" in lines[0], lines
 
 
 def test_load_closes_clients_of_users_that_changed(nodes: Nodes):
@@ -216,7 +216,7 @@ def test_a_replica_whose_user_is_deleted_loses_its_link(nodes: Nodes):
     follow_as_user(replica, primary)
     primary.call("ACL", "DELUSER", "replica")
     wait_until(lambda: replica.info("replication")["master_link_status"] == "down", "it is cut")
-    wait_until(lambda: "Unable to AUTH to MASTER" in replica.log(), "it cannot come back")
+    wait_until(lambda: "rejected the login" in replica.log(), "it cannot come back")
 
 
 def start_sentinel(nodes: Nodes, program: str | Path, primary: Node) -> Node:

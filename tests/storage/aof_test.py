@@ -95,7 +95,7 @@ def test_the_end_of_a_file_that_was_cut_is_left_out(nodes: Nodes):
         last.write_bytes(tail)
         node.start()
         assert node.call("DBSIZE") == (9 if tail == whole[:-20] else 10)
-        assert "loaded anyway because aof-load-truncated is enabled" in node.log()
+        assert "as aof-load-truncated allows" in node.log()
         node.call("SET", "key9", "again")
         node.kill()
         node.start()
@@ -113,7 +113,7 @@ def test_a_damaged_file_is_refused_with_its_name_and_the_place(nodes: Nodes):
     whole[len(whole) // 2] ^= 4
     last.write_bytes(whole)
     said = " ".join(node.start_in_vain())
-    assert f"Bad file format reading the append only file {last.name} (at byte " in said, said
+    assert f"The append-only file {last.name} (at byte " in said and ") is corrupt" in said, said
 
 
 def test_a_node_that_comes_back_needs_no_full_sync(nodes: Nodes):
@@ -155,7 +155,7 @@ def test_the_single_file_of_older_versions_becomes_the_base(nodes: Nodes):
     client.call("SELECT", 3)
     assert client.call("GET", "a") == b"old"
     assert not (node.folder / "appendonly.aof").exists()
-    assert "Successfully migrated an old-style AOF file" in node.log()
+    assert "which has the old single-file layout, into the directory" in node.log()
 
 
 def test_it_is_switched_on_and_off_while_the_node_serves(nodes: Nodes):
@@ -205,7 +205,7 @@ def test_it_stays_on_when_it_cannot_move_to_another_directory(nodes: Nodes):
     other = node.folder / "other"
     (other / "appendonlydir").mkdir(parents=True)
     (other / "appendonlydir/appendonly.aof.manifest").write_text("rubbish\n")
-    assert "Invalid AOF manifest" in node.error_of("CONFIG", "SET", "dir", other)
+    assert "has a malformed line" in node.error_of("CONFIG", "SET", "dir", other)
     wait_rewritten(node)
     node.call("SET", "a", 1)
     node.kill()
@@ -244,7 +244,7 @@ def test_a_base_that_is_cut_is_refused(nodes: Nodes):
     node.kill()
     base = next(folder(node).glob("*.base.aof"))
     base.write_bytes(base.read_bytes()[:80])
-    assert "the truncated file is not the last file" in " ".join(node.start_in_vain())
+    assert "is truncated, but later files depend on it" in " ".join(node.start_in_vain())
 
 
 def test_data_of_an_rdb_file_are_not_lost_when_appendonly_is_new(nodes: Nodes):

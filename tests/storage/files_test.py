@@ -158,11 +158,11 @@ def test_the_log_goes_on_when_its_file_was_moved_or_removed(nodes: Nodes):
     node = nodes.banyan(logfile=log)
     log.rename(nodes.folder / "its.log.1")
     node.call("BGSAVE")
-    wait_until(lambda: log.exists() and "terminated with success" in log.read_text(), "a new file")
+    wait_until(lambda: log.exists() and "save has finished" in log.read_text(), "a new file")
     log.unlink()
     os.kill(node.pid, signal.SIGHUP)  # as other programs want it
     node.call("SAVE")
-    wait_until(lambda: log.exists() and "DB saved" in log.read_text(), "one more")
+    wait_until(lambda: log.exists() and "Saved the snapshot" in log.read_text(), "one more")
 
 
 def test_there_are_as_many_workers_as_the_process_may_use_cores(nodes: Nodes):

@@ -32,9 +32,9 @@ def stopped(nodes: Nodes) -> Node:
 def test_a_file_with_what_cannot_be_loaded_stops_the_start_and_names_it(nodes: Nodes):
     node = stopped(nodes)
     unknown = {
-        "no matching module 'ft_index0'":
+        "auxiliary data of the module 'ft_index0'":
             b"\xf7" + module("ft_index0") + b"\x02\x02\x05" + text(b"an index") + b"\x00",
-        "no matching module type 'ReJSON-RL'":
+        "unsupported module type 'ReJSON-RL'":
             b"\x07" + text(b"json") + module("ReJSON-RL") + b"\x02\x05\x00",
         "functions": b"\xf5" + text(b"#!lua name=lib"),
         "opcode 243 (data that a module keeps about a key) is not supported": b"\xf3\x00",
@@ -53,7 +53,7 @@ def test_what_has_no_meaning_any_more_is_named_in_the_log(nodes: Nodes):
     write_file(node, b"".join(b"\xfa" + field for field in fields))
     assert node.start().call("GET", "key") == b"value"
     for name in ("lua", "new"):
-        assert node.log().count(f"Unrecognized RDB AUX field: '{name}'") == 1
+        assert node.log().count(f"unknown auxiliary field '{name}'") == 1
 
 
 def test_a_stream_that_counts_its_entries_wrong_is_corrected(nodes: Nodes):
@@ -65,7 +65,7 @@ def test_a_stream_that_counts_its_entries_wrong_is_corrected(nodes: Nodes):
     write_file(node, b"\xfe\x00\x0f" + text(b"s") + stream, magic=b"REDIS0009")
     assert node.start().call("XLEN", "s") == 1
     assert node.call("XRANGE", "s", "-", "+") == [[b"1-0", [b"f", b"v"]]]
-    assert "Corrected while loading: s: its length was said to be 2" in node.log()
+    assert "while loading the key s: the stream's stored length was 2" in node.log()
 
 
 def test_the_version_of_a_file_follows_from_what_is_in_it(nodes: Nodes):

@@ -12,10 +12,12 @@ constexpr Duration kEndKnown = 1s;  // after a restart, all nodes know that it i
 
 void ClusterChecker::hear(ClusterHost& host, const Action& action) {
   if (const auto* log = std::get_if<LogLine>(&action)) {
-    if (log->text.starts_with("Failover election won")) on_win(host);
-    if (log->text.starts_with("All master replication stream")) in_step_.insert(host.host());
-    if (log->text.starts_with("Marking node ")) {
-      const NodeId node = NodeId::parse(Bytes(log->text).substr(13, NodeId::kBytes)).value();
+    if (log->text.starts_with("With the election won")) on_win(host);
+    if (log->text.starts_with("This replica has all the writes")) in_step_.insert(host.host());
+    constexpr Bytes kFailure = "A majority of the primaries agrees that node ";
+    if (log->text.starts_with(kFailure)) {
+      const NodeId node =
+          NodeId::parse(Bytes(log->text).substr(kFailure.size(), NodeId::kBytes)).value();
       log->text.ends_with("has ended.") ? on_end(host, node) : on_failure(host, node);
     }
   }

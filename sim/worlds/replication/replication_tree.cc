@@ -133,7 +133,7 @@ void ReplicationTree::instruct(NodeId node) {
   server::Server* const server = find(node);
   server->env().main_loop().post([server, address] {
     const node::Worker::Inside inside(server->main_worker());
-    server->replication().follow(address, "user request from 'operator'");
+    server->replication().follow(address, "requested by the client 'operator'");
   });
 }
 

@@ -25,7 +25,7 @@ bool is_expected(Bytes error) {
       "-ERR source and destination objects are the same",
       "-ERR WAIT cannot be used with replica",
       "-ERR Background save already in progress",
-      "-ERR error saving, see the log",
+      "-ERR the snapshot could not be saved; see the log",
       "-ERR Another child process is active",
       "-ERR value is not an integer",
   };

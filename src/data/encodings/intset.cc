@@ -47,10 +47,10 @@ Result<> validate_intset(Bytes bytes) {
   const auto width = load<std::uint32_t>(bytes.data());
   const std::size_t size = load<std::uint32_t>(bytes.data() + sizeof(std::uint32_t));
   if (width != 2 && width != 4 && width != 8)
-    return fail(Errc::corrupt, "intset: no such width of integers");
+    return fail(Errc::corrupt, "intset: invalid integer width");
   if (size == 0) return fail(Errc::corrupt, "intset: empty");
   if (size > Intset::kSizeMax || bytes.size() - kHeaderBytes != size * width)
-    return fail(Errc::corrupt, "intset: its size is not what its header says");
+    return fail(Errc::corrupt, "intset: the size does not match the header");
   const char* items = bytes.data() + kHeaderBytes;
   for (std::size_t i = 1; i < size; ++i)
     if (get(items, width, i - 1) >= get(items, width, i))

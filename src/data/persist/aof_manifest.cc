@@ -30,37 +30,44 @@ struct Line {
 Result<Line> parse_line(Bytes text) {
   const auto words = config::split_words(text);
   if (!words || words->size() < 6 || words->size() % 2 != 0)
-    return fail(Errc::corrupt, "Invalid AOF manifest file format");
+    return fail(Errc::corrupt, "The manifest of the append-only file has a malformed line");
   Line line;
   for (std::size_t i = 0; i < words->size(); i += 2) {
     const std::string& value = (*words)[i + 1];
     if (equals_ignoring_case((*words)[i], "file")) {
       if (value.find('/') != std::string::npos)
-        return fail(Errc::corrupt, "File can't be a path, just a filename");
+        return fail(
+            Errc::corrupt,
+            "The manifest of the append-only file has a path where a file name is expected");
       line.file.name = value;
     } else if (equals_ignoring_case((*words)[i], "seq")) {
       line.file.number = parse_int(value).value_or(0);
     } else if (equals_ignoring_case((*words)[i], "type")) {
       if (value != "b" && value != "h" && value != "i")
-        return fail(Errc::corrupt, "Unknown AOF file type");
+        return fail(Errc::corrupt,
+                    "The manifest of the append-only file has a type other than b, h or i");
       line.type = value[0];
     }  // newer versions add words of their own
   }
   if (line.file.name.empty() || line.file.number <= 0 || line.file.number > kNumberMax ||
       line.type == 0)
-    return fail(Errc::corrupt, "Invalid AOF manifest file format");
+    return fail(Errc::corrupt, "The manifest of the append-only file has a malformed line");
   return line;
 }
 
 Result<> add(AofManifest& manifest, Line line) {
   if (line.type == 'b') {
-    if (manifest.base) return fail(Errc::corrupt, "Found duplicate base file information");
+    if (manifest.base)
+      return fail(Errc::corrupt,
+                  "The manifest of the append-only file lists more than one base file");
     manifest.base = std::move(line.file);
   } else if (line.type == 'h') {
     manifest.history.push_back(std::move(line.file));
   } else {
     if (!manifest.increments.empty() && line.file.number <= manifest.increments.back().number)
-      return fail(Errc::corrupt, "Found a non-monotonic sequence number");
+      return fail(
+          Errc::corrupt,
+          "The manifest of the append-only file does not list its increments in ascending order");
     manifest.increments.push_back(std::move(line.file));
   }
   return {};
@@ -69,21 +76,21 @@ Result<> add(AofManifest& manifest, Line line) {
 }  // namespace
 
 Result<AofManifest> AofManifest::parse(Bytes text) {
-  if (text.empty()) return fail(Errc::corrupt, "Found an empty AOF manifest");
+  if (text.empty()) return fail(Errc::corrupt, "The manifest of the append-only file is empty");
   const std::size_t last = text.rfind('\n') + 1;  // 0 when there is none
   if (text.substr(last).starts_with(kChecksumMark)) {
     if (text.substr(last) != checksum_line(text.substr(0, last)))
       return fail(Errc::corrupt,
-                  "The checksum of the AOF manifest file is wrong. If you have changed the file, "
-                  "remove its last line");
+                  "The manifest of the append-only file has a wrong checksum. If you have edited "
+                  "the manifest, remove its last line");
     text = text.substr(0, last);
   }
   AofManifest manifest;
   for (int number = 1; !text.empty(); ++number) {
     const std::size_t end = text.find('\n');
     if (end == Bytes::npos || end >= kLineBytesMax)
-      return fail(Errc::corrupt, fmt::format("The AOF manifest file contains too long line, or one "
-                                             "that does not end (line {})",
+      return fail(Errc::corrupt, fmt::format("The manifest of the append-only file has a line that "
+                                             "is too long or incomplete (line {})",
                                              number));
     const Bytes line = text.substr(0, end);
     text.remove_prefix(end + 1);

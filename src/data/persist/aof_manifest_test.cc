@@ -65,21 +65,26 @@ TEST(AofManifestTest, reads_what_redis_reads) {
 }
 
 TEST(AofManifestTest, refuses_what_redis_refuses) {
-  EXPECT_EQ(complaint_about(""), "Found an empty AOF manifest");
+  EXPECT_EQ(complaint_about(""), "The manifest of the append-only file is empty");
   for (const char* line : {"", "file a seq 1 type", "filx a seq 1 type i", "file a seq 0 type i",
                            "file a seq 1", "file \"a seq 1 type i"})
-    EXPECT_TRUE(
-        complaint_about(std::string(line) + "\n").starts_with("Invalid AOF manifest file format"))
+    EXPECT_TRUE(complaint_about(std::string(line) + "\n")
+                    .starts_with("The manifest of the append-only file has a malformed line"))
         << line;
   EXPECT_EQ(complaint_about("file a seq 1 type x\n"),
-            "Unknown AOF file type (line 1: 'file a seq 1 type x')");
-  EXPECT_TRUE(complaint_about("file a/b seq 1 type i\n").starts_with("File can't be a path"));
-  EXPECT_TRUE(complaint_about("file a seq 1 type b\nfile b seq 2 type b\n")
-                  .starts_with("Found duplicate base file information (line 2"));
+            "The manifest of the append-only file has a type other than b, h or i (line 1: 'file a "
+            "seq 1 type x')");
+  EXPECT_TRUE(complaint_about("file a/b seq 1 type i\n")
+                  .starts_with("The manifest of the append-only file has a path"));
+  EXPECT_TRUE(
+      complaint_about("file a seq 1 type b\nfile b seq 2 type b\n")
+          .starts_with(
+              "The manifest of the append-only file lists more than one base file (line 2"));
   EXPECT_TRUE(complaint_about("file a seq 2 type i\nfile b seq 2 type i\n")
-                  .starts_with("Found a non-monotonic sequence number"));
+                  .starts_with("The manifest of the append-only file does not list its increments "
+                               "in ascending order"));
   EXPECT_TRUE(complaint_about("file a seq 1 type i")
-                  .starts_with("The AOF manifest file contains too long"));
+                  .starts_with("The manifest of the append-only file has a line that is too long"));
 }
 
 }  // namespace

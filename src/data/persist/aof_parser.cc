@@ -61,12 +61,12 @@ Result<AofParser::Step> AofParser::step() {
   const Bytes input = rest().substr(scanned_);
   if (input.empty()) return Step::need_more;
   if (input[0] == '*') return take_plain();
-  if (input[0] != '#') return stop("what stands there is no command");
+  if (input[0] != '#') return stop("expected a command");
   const Bytes line = first_line(input);
   if (line.size() > kAofLineBytesMax || (line.empty() && input.size() > kAofLineBytesMax))
     return stop("a line is too long");
   if (line.empty()) return Step::need_more;
-  if (line.find('\0') != Bytes::npos) return stop("zeros stand in a line");
+  if (line.find('\0') != Bytes::npos) return stop("a line contains zero bytes");
   if (scanned_ == 0) return take_line(line);
   if (line.starts_with(kAofRecordMark)) return stop("a transaction has no EXEC");
   scanned_ += line.size();
@@ -77,27 +77,27 @@ Result<AofParser::Step> AofParser::take_line(Bytes line) {
   const Bytes text = trim(line);
   if (line.starts_with(kAofRecordMark)) {
     const auto record = parse_aof_record_line(text);
-    if (!record) return stop("the line of a record is not as it was written");
+    if (!record) return stop("the header line of a record is corrupt");
     return take_record(*record, line.size());
   }
   if (line.starts_with(kAofHistoryMark)) {
     history_ = log::ReplicationId::parse(text.substr(kAofHistoryMark.size()));
-    if (!history_) return stop("the id of a history is not as it was written");
+    if (!history_) return stop("a replication id is corrupt");
   } else if (line.starts_with(kAofTimeMark)) {
     const auto seconds = parse_int(text.substr(kAofTimeMark.size()));
     if (seconds) TRY_DO(sink_.on_time(*seconds));
   } else if (history_ || id_in_line(text)) {  // no other server writes such lines
-    return stop("a line is not as it was written");
+    return stop("a line is corrupt");
   }
   consume(line.size());
   return Step::done;
 }
 
 Result<AofParser::Step> AofParser::take_record(const AofRecordLine& line, std::size_t line_bytes) {
-  if (!history_) return stop("a record has no history");
+  if (!history_) return stop("a record is not preceded by a replication id");
   const std::uint64_t begin = begin_ + at_;
   if (position_ && position_->offset != line.offset)
-    return stop(fmt::format("a record begins at offset {} of its history, not at {}",
+    return stop(fmt::format("a record begins at replication offset {}, but {} was expected",
                             line.offset.bytes(), position_->offset.bytes()));
   const Bytes behind = rest().substr(line_bytes);
   if (behind.size() < line.bytes) return Step::need_more;
@@ -125,8 +125,7 @@ Result<AofParser::Step> AofParser::take_plain() {
   }
   const std::size_t size = plain_.consumed();
   // The parser of requests does not ask what stands behind the last word.
-  if (!input.substr(0, size).ends_with("\r\n"))
-    return stop("a command does not end where it should");
+  if (!input.substr(0, size).ends_with("\r\n")) return stop("a command does not end with CR LF");
   const bool is_in_block = scanned_ > 0;
   if (is_in_block || is(words_, "MULTI")) {
     scanned_ += size;

@@ -24,8 +24,8 @@ bool ForeignKeys::note(std::uint64_t database, const RdbKey& key) {
   for (char& letter : name)
     if (letter < ' ' || letter > '~') letter = '?';
   const bool is_module = key.type == RdbType::module_2;
-  std::string& keys = keys_by_type_[is_module ? fmt::format("no matching module type '{}'", *type)
-                                              : "no type 'array'"];
+  std::string& keys = keys_by_type_[is_module ? fmt::format("unsupported module type '{}'", *type)
+                                              : "unsupported type 'array'"];
   keys += fmt::format("{}'{}' in DB {}", keys.empty() ? "" : ", ", name, database);
   return true;
 }
@@ -35,8 +35,8 @@ Result<> ForeignKeys::verdict() const {
   std::string text;
   for (const auto& [type, keys] : keys_by_type_)
     text += fmt::format("{}{} for {}", text.empty() ? "" : "; ", type, keys);
-  return fail(Errc::corrupt, fmt::format("The RDB file contains {}data I can't load: {}{}. Delete "
-                                         "these keys on the server that has them",
+  return fail(Errc::corrupt, fmt::format("The snapshot contains {}data that Banyan cannot load: "
+                                         "{}{}. Delete these keys on the source server",
                                          text.contains("module type") ? "module " : "", text,
                                          has_enough() ? ", and perhaps more" : ""));
 }

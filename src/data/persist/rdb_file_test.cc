@@ -241,10 +241,10 @@ TEST(RdbFileTest, what_is_wrong_with_a_file_is_said) {
             "open /data/dump.rdb: No such file or directory");
   files.put(kPath, "");
   EXPECT_EQ(load_file(files, 100).error,
-            "Short read or OOM loading DB. Unrecoverable error, aborting now. "
-            "(the input ends at byte 0)");
+            "The snapshot is truncated: it ends at byte 0, before its end marker");
   files.put(kPath, "not an rdb");
-  EXPECT_EQ(load_file(files, 100).error, "Wrong signature trying to load DB from file (at byte 0)");
+  EXPECT_EQ(load_file(files, 100).error,
+            "The data do not begin with the signature of an RDB file (at byte 0)");
   files.put(kPath, "REDIS0011");
   files.steps = 0;
   files.fail_at = 1;

@@ -28,8 +28,9 @@ Overloaded(Handlers...) -> Overloaded<Handlers...>;  // clang 16 does not deduce
 Result<> RdbSink::on_module(Bytes name) {
   return fail(
       Errc::corrupt,
-      fmt::format("The RDB file contains AUX module data I can't load: no matching module '{}'",
-                  name));
+      fmt::format(
+          "The snapshot contains auxiliary data of the module '{}', which Banyan cannot load",
+          name));
 }
 
 Result<RdbLoader::Progress> RdbLoader::feed(Bytes piece) {
@@ -99,9 +100,9 @@ Result<> RdbLoader::verify(std::uint64_t checksum) const {
   if (!limits_.verify_checksum || checksum == 0 || checksum == crc_) return {};
   return fail(
       Errc::corrupt,
-      fmt::format("RDB CRC error: wrong checksum expected: ({:x}) but got ({:x}). Aborting now. "
-                  "(at byte {})",
-                  crc_, checksum, parser_.offset()));
+      fmt::format(
+          "RDB CRC error: the data have the checksum {:x}, but the file records {:x} (at byte {})",
+          crc_, checksum, parser_.offset()));
 }
 
 // What a sink refuses, it refuses without knowing where that is.
@@ -132,8 +133,7 @@ Result<> RdbLoader::deliver(const RdbItem& item) {
 Result<> RdbLoader::finish() const {
   if (done()) return {};
   return fail(Errc::need_more,
-              fmt::format("Short read or OOM loading DB. Unrecoverable error, aborting now. "
-                          "(the input ends at byte {})",
+              fmt::format("The snapshot is truncated: it ends at byte {}, before its end marker",
                           parser_.offset() + buffer_.size()));
 }
 

@@ -60,10 +60,8 @@ TEST(RdbLoaderTest, a_file_cut_anywhere_is_a_short_read) {
   for (std::size_t cut = 0; cut < file.size(); ++cut) {
     const Loaded loaded = load_whole(Bytes(file).substr(0, cut));
     EXPECT_EQ(loaded.code, Errc::need_more);
-    EXPECT_EQ(loaded.error,
-              "Short read or OOM loading DB. Unrecoverable error, aborting now. "
-              "(the input ends at byte " +
-                  std::to_string(cut) + ")");
+    EXPECT_EQ(loaded.error, "The snapshot is truncated: it ends at byte " + std::to_string(cut) +
+                                ", before its end marker");
     ASSERT_LE(loaded.lines.size(), whole.lines.size());
     EXPECT_TRUE(std::equal(loaded.lines.begin(), loaded.lines.end(), whole.lines.begin()));
   }
@@ -96,10 +94,11 @@ TEST(RdbLoaderTest, a_flipped_bit_without_checksum_never_does_worse_than_another
 
 TEST(RdbLoaderTest, a_wrong_checksum_is_told_as_redis_does) {
   std::string file = b("REDIS0011\xff") + little_endian<std::uint64_t>(0xabc);
-  EXPECT_EQ(load_whole(file).error,
-            fmt::format("RDB CRC error: wrong checksum expected: ({:x}) but got (abc). "
-                        "Aborting now. (at byte 18)",
-                        crc64(0, b("REDIS0011\xff"))));
+  EXPECT_EQ(
+      load_whole(file).error,
+      fmt::format(
+          "RDB CRC error: the data have the checksum {:x}, but the file records abc (at byte 18)",
+          crc64(0, b("REDIS0011\xff"))));
   EXPECT_EQ(load_in_steps(file, 100, {.verify_checksum = false}).error, "");
 }
 

@@ -75,21 +75,23 @@ Result<> RdbParser::take_header(Bytes& input) {
   const bool is_valkey = input.starts_with(kValkeyMagic.front());
   const Bytes magic = is_valkey ? kValkeyMagic : kRdbMagic;
   if (!magic.starts_with(input.substr(0, magic.size())))
-    return corrupt("Wrong signature trying to load DB from file");
+    return corrupt("The data do not begin with the signature of an RDB file");
   needed_ = kRdbHeaderBytes;
   if (input.size() < kRdbHeaderBytes) return fail(Errc::need_more);
   int version = 0;
   for (const char c : input.substr(magic.size(), kRdbHeaderBytes - magic.size())) {
-    if (c < '0' || c > '9') return corrupt("Wrong signature trying to load DB from file");
+    if (c < '0' || c > '9')
+      return corrupt("The data do not begin with the signature of an RDB file");
     version = version * 10 + (c - '0');
   }
   if (is_valkey && version != kRdbVersionOfValkey)
-    return corrupt(
-        fmt::format("Can't handle RDB format version {} of Valkey ({}); the newest known one is {}",
-                    version, input.substr(0, kRdbHeaderBytes), kRdbVersionOfValkey));
+    return corrupt(fmt::format(
+        "RDB format version {} of Valkey ({}) is not supported; the newest supported version is {}",
+        version, input.substr(0, kRdbHeaderBytes), kRdbVersionOfValkey));
   if (!is_valkey && (version < kRdbVersionMin || version > kRdbVersionMax))
-    return corrupt(fmt::format("Can't handle RDB format version {}; the newest known one is {}",
-                               version, kRdbVersionMax));
+    return corrupt(
+        fmt::format("RDB format version {} is not supported; the newest supported version is {}",
+                    version, kRdbVersionMax));
   input.remove_prefix(kRdbHeaderBytes);
   offset_ += kRdbHeaderBytes;
   version_ = version;
@@ -108,7 +110,7 @@ Result<> RdbParser::start_item(std::uint8_t first) {
   } else if (RdbOpcode{first} == RdbOpcode::slot_import && version_ < kRdbVersionOfValkey) {
     return corrupt("opcode 243 (data that a module keeps about a key) is not supported");
   } else if (RdbOpcode{first} == RdbOpcode::function_pre_ga) {
-    return corrupt("functions of a pre-release are not supported");
+    return corrupt("functions in the format of a pre-release version of Redis are not supported");
   } else {
     scanner_.start(1, opcode_shape(RdbOpcode{first}, version_));
   }

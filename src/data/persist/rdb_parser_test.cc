@@ -15,8 +15,7 @@ TEST(RdbParserTest, names_the_format_of_a_later_version) {
     Bytes input = file;
     const auto header = parser.next(input);
     ASSERT_FALSE(header);
-    EXPECT_TRUE(header.error().text().starts_with("Can't handle RDB format version"))
-        << header.error().text();
+    EXPECT_TRUE(header.error().text().starts_with("RDB format version")) << header.error().text();
   }
   RdbParser parser;
   Bytes cut = "VAL";
@@ -186,30 +185,32 @@ struct Refusal {
 
 TEST(RdbParserTest, says_what_is_wrong_and_where) {
   const Refusal refusals[] = {
-      {"RUDIS0011", "Wrong signature trying to load DB from file (at byte 0)"},
-      {"X", "Wrong signature trying to load DB from file (at byte 0)"},
-      {"REDIS00x1", "Wrong signature trying to load DB from file (at byte 0)"},
-      {"REDIS0015", "Can't handle RDB format version 15; the newest known one is 14 (at byte 0)"},
-      {"REDIS0000", "Can't handle RDB format version 0; the newest known one is 14 (at byte 0)"},
+      {"RUDIS0011", "The data do not begin with the signature of an RDB file (at byte 0)"},
+      {"X", "The data do not begin with the signature of an RDB file (at byte 0)"},
+      {"REDIS00x1", "The data do not begin with the signature of an RDB file (at byte 0)"},
+      {"REDIS0015",
+       "RDB format version 15 is not supported; the newest supported version is 14 (at byte 0)"},
+      {"REDIS0000",
+       "RDB format version 0 is not supported; the newest supported version is 14 (at byte 0)"},
       {kHeader + b("\x08"), "unknown value type or opcode 8 (at byte 9)"},
       {kHeader + b("\x30"), "unknown value type or opcode 48 (at byte 9)"},
       {kHeader + b("\xf3"),
        "opcode 243 (data that a module keeps about a key) is not supported (at byte 9)"},
       {kHeader + b("\x06"), "type 6 (pre-release module value) is not supported (at byte 9)"},
-      {kHeader + b("\xf6"), "functions of a pre-release are not supported (at byte 9)"},
-      {kHeader + b("\x00\x82"), "unknown length encoding 130 (at byte 11)"},
-      {kHeader + b("\x00\xc4"), "unknown string encoding 4 (at byte 11)"},
-      {kHeader + b("\xfe\xc0"), "an encoded string where a length belongs (at byte 11)"},
+      {kHeader + b("\xf6"),
+       "functions in the format of a pre-release version of Redis are not supported (at byte 9)"},
+      {kHeader + b("\x00\x82"), "a length has the unknown encoding 130 (at byte 11)"},
+      {kHeader + b("\x00\xc4"), "a string has the unknown encoding 4 (at byte 11)"},
+      {kHeader + b("\xfe\xc0"), "expected a length, but found an encoded string (at byte 11)"},
       {kHeader + b("\x00\x81\xff\xff\xff\xff\xff\xff\xff\xff"),
-       "a length of 18446744073709551615 bytes (at byte 19)"},
+       "invalid length of 18446744073709551615 bytes (at byte 19)"},
       {kHeader + b("\x00\xc3\x01\x40\x59"),
-       "1 compressed bytes cannot be 89 bytes of text (at byte 14)"},
-      {kHeader + b("\x00\xc3\x00\x00"),
-       "0 compressed bytes cannot be 0 bytes of text (at byte 13)"},
+       "1 compressed bytes cannot expand to 89 bytes (at byte 14)"},
+      {kHeader + b("\x00\xc3\x00\x00"), "0 compressed bytes cannot expand to 0 bytes (at byte 13)"},
       {kHeader + b("\x00\xc3\x03\x20\xe0\x00\x00\x01v"),
        "invalid LZF compressed string (at byte 16)"},
-      {kHeader + b("\x03\x01k\x01\x01x\xfd"), "a score that is not a number (at byte 16)"},
-      {kHeader + b("\x07\x01k\x09\x06"), "unknown module opcode 6 (at byte 14)"},
+      {kHeader + b("\x03\x01k\x01\x01x\xfd"), "a score is not a number (at byte 16)"},
+      {kHeader + b("\x07\x01k\x09\x06"), "module data contain the unknown opcode 6 (at byte 14)"},
   };
   for (const Refusal& refusal : refusals) {
     const Loaded loaded = load_whole(refusal.bytes);

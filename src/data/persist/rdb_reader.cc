@@ -25,7 +25,7 @@ std::unexpected<Error> RdbReader::corrupt(Bytes what) const {
 
 std::unexpected<Error> RdbReader::ends_within(std::size_t count) {
   const auto end = checked_add(position_, count);
-  if (!end) return corrupt(fmt::format("a length of {} bytes", count));
+  if (!end) return corrupt(fmt::format("invalid length of {} bytes", count));
   needed_ = *end;
   return fail(Errc::need_more);
 }
@@ -33,7 +33,7 @@ std::unexpected<Error> RdbReader::ends_within(std::size_t count) {
 Result<std::uint64_t> RdbReader::length() {
   TRY(const std::uint8_t first, byte());
   if ((first & kLengthFormMask) == kLengthFormEncoded)
-    return corrupt("an encoded string where a length belongs");
+    return corrupt("expected a length, but found an encoded string");
   return length_after(first);
 }
 
@@ -52,18 +52,18 @@ Result<std::uint64_t> RdbReader::length_after(std::uint8_t first) {
     TRY(const std::uint64_t big_endian, number<std::uint64_t>());
     return __builtin_bswap64(big_endian);
   }
-  return corrupt(fmt::format("unknown length encoding {}", first));
+  return corrupt(fmt::format("a length has the unknown encoding {}", first));
 }
 
 Result<double> RdbReader::text_double() {
   constexpr std::uint8_t kNan = 253, kInfinity = 254, kMinusInfinity = 255;
   TRY(const std::uint8_t size, byte());
-  if (size == kNan) return corrupt("a score that is not a number");
+  if (size == kNan) return corrupt("a score is not a number");
   if (size == kInfinity) return std::numeric_limits<double>::infinity();
   if (size == kMinusInfinity) return -std::numeric_limits<double>::infinity();
   TRY(const Bytes text, raw(size));
   const auto value = parse_double(text);
-  if (!value) return corrupt("a score that is not a number");
+  if (!value) return corrupt("a score is not a number");
   return *value;
 }
 
@@ -93,7 +93,7 @@ Result<std::int64_t> RdbReader::small_int(std::uint8_t encoding) {
     TRY(const auto value, number<std::int32_t>());
     return value;
   }
-  return corrupt(fmt::format("unknown string encoding {}", encoding));
+  return corrupt(fmt::format("a string has the unknown encoding {}", encoding));
 }
 
 Result<RdbReader::StringHead> RdbReader::lzf_head() {
@@ -101,7 +101,7 @@ Result<RdbReader::StringHead> RdbReader::lzf_head() {
   TRY(const std::uint64_t text, length());
   if (packed == 0 || text == 0 || packed > kLzfBytesMax || text > kLzfBytesMax ||
       text > packed * kLzfExpansionMax)
-    return corrupt(fmt::format("{} compressed bytes cannot be {} bytes of text", packed, text));
+    return corrupt(fmt::format("{} compressed bytes cannot expand to {} bytes", packed, text));
   return StringHead{.form = StringHead::Form::lzf, .stored_bytes = packed, .text_bytes = text};
 }
 
@@ -131,7 +131,7 @@ Result<Bytes> RdbReader::unpack(Bytes packed, std::uint64_t text_bytes,
     whole = unpack_lzf(packed, {to, text_bytes});
     return whole ? text_bytes : 0;
   });
-  if (!whole) return corrupt("invalid LZF compressed string");
+  if (!whole) return corrupt("a string cannot be decompressed with LZF");
   return Bytes(scratch);
 }
 

@@ -225,7 +225,7 @@ Result<> ShapeScanner::module_pair(RdbReader& reader) {
       TRY_DO(reader.skip_string());
       return {};
     default:
-      return reader.corrupt(fmt::format("unknown module opcode {}", opcode));
+      return reader.corrupt(fmt::format("module data contain the unknown opcode {}", opcode));
   }
 }
 

@@ -107,7 +107,7 @@ class ModuleReader final : public sketches::FigureReader {
  private:
   Result<> expect(std::uint64_t opcode) {
     TRY(const std::uint64_t found, reader_.length());
-    if (found != opcode) return corrupt("something else was expected");
+    if (found != opcode) return corrupt("unexpected opcode in module data");
     return {};
   }
 
@@ -165,9 +165,9 @@ Result<Entry*> load_filter(RdbReader& reader, std::uint64_t id, Bytes key) {
   const auto* const kind = std::ranges::find_if(
       kKinds, [&](const Kind& known) { return name == values::name_of(known.type); });
   if (kind == std::end(kKinds))
-    return fail(Errc::corrupt, fmt::format("The RDB file contains module data I can't load: no "
-                                           "matching module type '{}'",
-                                           name));
+    return fail(
+        Errc::corrupt,
+        fmt::format("The snapshot contains a value of the unsupported module type '{}'", name));
   if (version > kind->version)
     return reader.corrupt(fmt::format("{}: encoding version {} is too new", name, version));
   ModuleReader in(reader);

@@ -45,7 +45,7 @@ class Loading {
     if (is_over) return {};
     if (expiry != kNoExpiry) expiry = std::min(expiry, values::kFieldExpiryMax);
     if (!Hash(entry_->body()).set(field, value, options_.limits, expiry))
-      return reader_.corrupt("a field is in a hash twice");
+      return reader_.corrupt("a hash has a duplicate field");
     return {};
   }
   // Null when nothing is left.
@@ -88,7 +88,7 @@ Result<Entry*> load_triples(RdbReader& reader, RdbType type, Bytes key,
   if (is_relative) {
     TRY(const UnixMs soonest, reader.milliseconds());
     if (soonest < 0 || static_cast<std::uint64_t>(soonest) > kExpiryMax + 1)
-      return reader.corrupt("the soonest expiry of a hash is out of range");
+      return reader.corrupt("the earliest expiry of a hash is out of range");
     base = static_cast<std::uint64_t>(soonest);
   }
   TRY(const std::uint64_t count, reader.length());
@@ -206,18 +206,19 @@ Times check_times(const ListpackView& pack, const LoadOptions& options) {
 
 Result<Entry*> load_packed(const ListpackView& pack, std::size_t width, Bytes key,
                            const RdbReader& reader, const LoadOptions& options) {
-  if (pack.size() % width != 0) return reader.corrupt("a listpack with half a field");
+  if (pack.size() % width != 0)
+    return reader.corrupt("the listpack of a hash ends with an incomplete field");
   if (pack.empty()) return nullptr;
   bool can_stay = true;
   if (width == 3) {
     const Times times = check_times(pack, options);
-    if (!times.are_valid) return reader.corrupt("the expiry of a field is no time");
+    if (!times.are_valid) return reader.corrupt("the expiry of a field is not a valid time");
     can_stay = times.can_stay;
   }
   if (pack.size() / width > options.limits.hash_listpack_entries) can_stay = false;
   if (!can_stay) return load_from(pack, width, key, reader, options);
   if (!has_distinct_fields(pack, width, options.limits.table_secret))
-    return reader.corrupt("a field is in a hash twice");
+    return reader.corrupt("a hash has a duplicate field");
   return Loading(key, reader, options)
       .adopt(pack.bytes(), width == 3 ? Encoding::listpack_ex : Encoding::listpack);
 }
@@ -226,7 +227,8 @@ Result<Entry*> load_hash_listpack(RdbReader& reader, std::size_t width, Bytes ke
                                   const LoadOptions& options) {
   std::string scratch;
   TRY(const Bytes bytes, reader.string(scratch));
-  if (!encodings::validate_listpack(bytes, true)) return reader.corrupt("bad listpack of a hash");
+  if (!encodings::validate_listpack(bytes, true))
+    return reader.corrupt("the listpack of a hash is invalid");
   return load_packed(ListpackView(bytes.data()), width, key, reader, options);
 }
 
@@ -237,7 +239,7 @@ Result<Entry*> load_converted(RdbReader& reader, Bytes key, const LoadOptions& o
   std::string scratch;
   TRY(const Bytes bytes, reader.string(scratch));
   std::optional<Listpack> pack = convert(bytes);
-  if (!pack) return reader.corrupt("bad ziplist or zipmap of a hash");
+  if (!pack) return reader.corrupt("the ziplist or zipmap of a hash is invalid");
   Result<Entry*> loaded = has_short_texts ? load_packed(*pack, 2, key, reader, options)
                                           : load_from(*pack, 2, key, reader, options);
   pack->destroy();

@@ -150,7 +150,7 @@ TEST_F(ValueHashTest, leaves_fields_out_that_are_over_unless_a_primary_shall_say
 }
 
 TEST_F(ValueHashTest, refuses_a_field_that_is_there_twice) {
-  const auto twice = testing::HasSubstr("a field is in a hash twice");
+  const auto twice = testing::HasSubstr("a hash has a duplicate field");
   EXPECT_THAT(error(RdbType::hash, b("\x02\x01"
                                      "f\x01"
                                      "v\x01"

@@ -58,13 +58,13 @@ Result<> read_node(RdbReader& reader, Quicklist& list) {
   TRY(const std::uint64_t container, reader.length());
   TRY(const Bytes bytes, reader.string(scratch));
   if (container == kPlain) {
-    if (bytes.empty()) return reader.corrupt("a list's node without content");
+    if (bytes.empty()) return reader.corrupt("a list has an empty node");
     list.append(ListNode::plain(bytes));
   } else if (container == kPacked) {
     if (!encodings::validate_listpack(bytes, true)) return reader.corrupt("invalid listpack");
     append_node(list, Listpack::copy_of(bytes));
   } else {
-    return reader.corrupt(fmt::format("unknown kind of a list's node: {}", container));
+    return reader.corrupt(fmt::format("a list has a node of the unknown kind {}", container));
   }
   return {};
 }

@@ -87,11 +87,11 @@ TEST_F(ValueListTest, without_elements_is_nothing) {
 }
 
 TEST_F(ValueListTest, is_refused_when_it_is_corrupt) {
-  EXPECT_EQ(
-      loaded(RdbType::list_quicklist_2, b("\x01\x03\x01x")),
-      "list (quicklist 2) integrity check failed: unknown kind of a list's node: 3 (at byte 4)");
+  EXPECT_EQ(loaded(RdbType::list_quicklist_2, b("\x01\x03\x01x")),
+            "list (quicklist 2) integrity check failed: a list has a node of the unknown kind 3 "
+            "(at byte 4)");
   EXPECT_EQ(loaded(RdbType::list_quicklist_2, b("\x01\x01\x00")),
-            "list (quicklist 2) integrity check failed: a list's node without content (at byte 3)");
+            "list (quicklist 2) integrity check failed: a list has an empty node (at byte 3)");
   EXPECT_EQ(loaded(RdbType::list_quicklist_2, b("\x01\x02\x07\x08\0\0\0\0\0\xff")),
             "list (quicklist 2) integrity check failed: invalid listpack (at byte 10)");
   EXPECT_EQ(loaded(RdbType::list_ziplist, b("\x01x")),

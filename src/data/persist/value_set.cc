@@ -24,7 +24,7 @@ OwnedEntry make_set(Bytes key, Encoding encoding, const EncodingLimits& limits) 
 
 Result<> add(Entry& entry, const SetMember& member, const RdbReader& reader,
              const EncodingLimits& limits) {
-  if (!Set(entry.body()).add(member, limits)) return reader.corrupt("a member is in a set twice");
+  if (!Set(entry.body()).add(member, limits)) return reader.corrupt("a set has a duplicate member");
   return {};
 }
 
@@ -64,7 +64,8 @@ Result<Entry*> load_intset(RdbReader& reader, Bytes key, const EncodingLimits& l
 Result<Entry*> load_set_listpack(RdbReader& reader, Bytes key, const EncodingLimits& limits) {
   std::string scratch;
   TRY(const Bytes bytes, reader.string(scratch));
-  if (!encodings::validate_listpack(bytes, true)) return reader.corrupt("bad listpack of a set");
+  if (!encodings::validate_listpack(bytes, true))
+    return reader.corrupt("the listpack of a set is invalid");
   const encodings::ListpackView view(bytes.data());
   if (view.empty()) return nullptr;
   const bool fits = view.size() <= limits.set_listpack_entries;

@@ -24,7 +24,7 @@ Result<> gather(MemberGatherer& members, Bytes text, double score, const RdbRead
   if (text.size() > encodings::Member::kBytesMax) return reader.corrupt("a member is too long");
   const std::uint64_t hash = members.hash(text);
   if (members.find(text, hash) != nullptr)
-    return reader.corrupt("a member is in a sorted set twice");
+    return reader.corrupt("a sorted set has a duplicate member");
   members.add(text, hash, score);
   return {};
 }
@@ -58,7 +58,7 @@ Result<Entry*> load_pairs(RdbReader& reader, RdbType type, Bytes key,
 // as text.
 Result<Entry*> load_pack(const RdbReader& reader, ListpackView pack, Bytes key,
                          const EncodingLimits& limits) {
-  if (pack.size() % 2 != 0) return reader.corrupt("a member without a score");
+  if (pack.size() % 2 != 0) return reader.corrupt("a member has no score");
   if (pack.empty()) return nullptr;
   MemberGatherer members(limits.table_secret);
   ListpackValue member;
@@ -79,7 +79,7 @@ Result<Entry*> load_sorted_set_listpack(RdbReader& reader, Bytes key,
   std::string scratch;
   TRY(const Bytes bytes, reader.string(scratch));
   if (!encodings::validate_listpack(bytes, true))
-    return reader.corrupt("bad listpack of a sorted set");
+    return reader.corrupt("the listpack of a sorted set is invalid");
   return load_pack(reader, ListpackView(bytes.data()), key, limits);
 }
 
@@ -87,7 +87,7 @@ Result<Entry*> load_ziplist(RdbReader& reader, Bytes key, const EncodingLimits& 
   std::string scratch;
   TRY(const Bytes bytes, reader.string(scratch));
   auto pack = listpack_of_ziplist(bytes);
-  if (!pack) return reader.corrupt("bad ziplist of a sorted set");
+  if (!pack) return reader.corrupt("the ziplist of a sorted set is invalid");
   Result<Entry*> entry = load_pack(reader, *pack, key, limits);
   pack->destroy();
   return entry;

@@ -236,13 +236,14 @@ Result<StreamValue::Blocks> read_blocks(RdbReader& reader) {
   StreamId before;
   for (; left > 0; --left) {
     TRY(const Bytes raw, reader.string(scratch));
-    if (raw.size() != kRawStreamIdBytes) return reader.corrupt("stream: a block without its ID");
+    if (raw.size() != kRawStreamIdBytes) return reader.corrupt("stream: a block has no valid ID");
     const StreamId id = values::read_raw_stream_id(raw.data());
     if (StreamEntry last; !blocks.empty() && id <= before && blocks.back().live() > 0) {
       blocks.back() = blocks.back().without_tombstones();  // see StreamBlock::decode()
       if (blocks.back().last(last)) before = last.id;
     }
-    if (!blocks.empty() && id <= before) return reader.corrupt("stream: its blocks do not ascend");
+    if (!blocks.empty() && id <= before)
+      return reader.corrupt("stream: the blocks are not in ascending order");
     TRY(const Bytes bytes, reader.string(scratch));
     auto block = StreamBlock::decode(id, bytes);
     if (!block) return reader.corrupt(block.error().text());
@@ -268,12 +269,12 @@ Result<StreamValue> read_entries(RdbReader& reader, RdbType type, std::string* r
   StreamValue stream = StreamValue::load(std::move(blocks), counters);
   if (remark == nullptr) return stream;
   if (stream.size() != size)
-    *remark =
-        fmt::format("its length was said to be {}, but it has {} entries", size, stream.size());
+    *remark = fmt::format("the stream's stored length was {}, but it has {} entries", size,
+                          stream.size());
   else if (stream.counters().last_id != counters.last_id)
-    *remark = "its last ID was below that of an entry";
+    *remark = "the stream's last ID was lower than the ID of an entry";
   else if (type != RdbType::stream_listpacks && stream.entries_added() != counters.entries_added)
-    *remark = "it was said to have had fewer entries than it has";
+    *remark = "the stream's count of added entries was lower than its length";
   return stream;
 }
 
@@ -287,7 +288,7 @@ Result<OrderedById<StreamPending>> read_pending(RdbReader& reader) {
     TRY(pending.delivered, reader.milliseconds());
     TRY(pending.deliveries, reader.length());
     if (!result.empty() && pending.id <= result.back().id)
-      return reader.corrupt("stream: pending entries do not ascend");
+      return reader.corrupt("stream: the pending entries are not in ascending order");
     result.append(pending);
   }
   return result;
@@ -298,7 +299,8 @@ Result<> read_consumer(RdbReader& reader, RdbType type, StreamGroup& group,
   std::string scratch;
   TRY(const Bytes name, reader.string(scratch));
   StreamConsumer* consumer = group.create_consumer(name, 0);
-  if (consumer == nullptr) return reader.corrupt("Duplicate stream consumer detected");
+  if (consumer == nullptr)
+    return reader.corrupt("stream: a group has two consumers with the same name");
   TRY(consumer->seen, reader.milliseconds());
   consumer->active = consumer->seen;
   if (type >= RdbType::stream_listpacks_3) {
@@ -309,7 +311,8 @@ Result<> read_consumer(RdbReader& reader, RdbType type, StreamGroup& group,
     TRY(const StreamId id, read_raw_id(reader));
     StreamPending* found = pending.find(id);
     if (found == nullptr || found->consumer != nullptr)
-      return reader.corrupt("stream: a consumer has what is not pending, or another's");
+      return reader.corrupt(
+          "stream: a consumer owns an entry that is not pending or belongs to another consumer");
     found->consumer = consumer;
   }
   return {};
@@ -337,10 +340,10 @@ Result<> read_group(RdbReader& reader, RdbType type, StreamValue& stream) {
     TRY(const std::uint64_t raw, reader.length());
     entries_read = static_cast<std::int64_t>(raw);
     if (entries_read < StreamGroup::kReadUnknown)
-      return reader.corrupt("stream: a group has read less than nothing");
+      return reader.corrupt("stream: a group has a negative count of entries read");
   }
   StreamGroup* group = stream.create_group(name, last_id, entries_read);
-  if (group == nullptr) return reader.corrupt("stream: a group comes twice");
+  if (group == nullptr) return reader.corrupt("stream: two groups have the same name");
   TRY(OrderedById<StreamPending> pending, read_pending(reader));
   TRY(std::uint64_t consumers, reader.length());
   for (; consumers > 0; --consumers) TRY_DO(read_consumer(reader, type, *group, pending));
@@ -364,7 +367,7 @@ Result<> read_producers(RdbReader& reader, StreamValue& stream, const config::En
   TRY(limits.size, reader.length());
   if (limits.seconds < 1 || limits.seconds > Limits::kSecondsMax || limits.size < 1 ||
       limits.size > Limits::kSizeMax)
-    return reader.corrupt("stream: the limits for its producers are out of range");
+    return reader.corrupt("stream: the limits for idempotent producers are out of range");
   StreamProducers producers(limits);
   std::string producer_room, name_room;
   TRY(std::uint64_t left, reader.length());
@@ -375,7 +378,7 @@ Result<> read_producers(RdbReader& reader, StreamValue& stream, const config::En
       TRY(const Bytes name, reader.string(name_room));
       TRY(const StreamId id, read_id(reader));
       if (producer.empty() || name.empty())
-        return reader.corrupt("stream: a producer without a name");
+        return reader.corrupt("stream: a producer's record has an empty name");
       producers.remember(producer, name, id);
     }
   }

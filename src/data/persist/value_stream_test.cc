@@ -106,10 +106,10 @@ std::string with_counts(char length, char last_ms, char added) {
 TEST(ValueStreamTest, counts_that_the_entries_prove_wrong_are_put_right_and_told) {
   for (const auto& [bytes, wrong] :
        {std::pair(with_counts(1, 1, 1), ""),
-        {with_counts(2, 1, 2), "its length was said to be 2, but it has 1 entries"},
-        {with_counts(0, 1, 1), "its length was said to be 0, but it has 1 entries"},
-        {with_counts(1, 0, 1), "its last ID was below that of an entry"},
-        {with_counts(1, 1, 0), "it was said to have had fewer entries than it has"}}) {
+        {with_counts(2, 1, 2), "the stream's stored length was 2, but it has 1 entries"},
+        {with_counts(0, 1, 1), "the stream's stored length was 0, but it has 1 entries"},
+        {with_counts(1, 0, 1), "the stream's last ID was lower than the ID of an entry"},
+        {with_counts(1, 1, 0), "the stream's count of added entries was lower than its length"}}) {
     RdbReader reader(bytes);
     std::string remark;
     const auto stream = load_stream(reader, RdbType::stream_listpacks_2, &remark);
@@ -149,18 +149,18 @@ TEST(ValueStreamTest, refuses_groups_that_cannot_be) {
   ASSERT_TRUE(loaded(with_groups({head + no_pending + no_consumers})));
   ASSERT_TRUE(loaded(with_groups({head + one + ann + "\1" + raw_id(1)})));
   const Refused refused[] = {
-      {"a group comes twice",
+      {"two groups have the same name",
        with_groups({head + no_pending + no_consumers, head + no_pending + no_consumers})},
       {"a pending entry has no consumer", with_groups({head + one + no_consumers})},
-      {"a consumer has what is not pending, or another's",
+      {"a consumer owns an entry that is not pending or belongs to another consumer",
        with_groups({head + one + ann + "\1" + raw_id(2)})},
-      {"a consumer has what is not pending, or another's",
+      {"a consumer owns an entry that is not pending or belongs to another consumer",
        with_groups(
            {head + one + "\2\1a" + kTime + "\1" + raw_id(1) + "\1b" + kTime + "\1" + raw_id(1)})},
-      {"Duplicate stream consumer detected",
+      {"a group has two consumers with the same name",
        with_groups(
            {head + no_pending + "\2\1a" + kTime + no_pending + "\1a" + kTime + no_pending})},
-      {"pending entries do not ascend",
+      {"pending entries are not in ascending order",
        with_groups({head + "\2" + raw_id(1) + kTime + "\1" + raw_id(1) + kTime + "\1"})},
   };
   for (const Refused& each : refused) {

@@ -116,7 +116,7 @@ void go_on_with(const Entry& copy, const Entry& entry, ValueProgress& progress) 
     go_on_with(values::Stream::of(copy.body()), values::Stream::of(entry.body()), progress);
 }
 
-// The names that Redis uses in its log, so that administrators find them.
+// These names precede "integrity check failed", a phrase that Redis's tests look for.
 static std::string_view checked_name(RdbType type) {
   constexpr std::pair<RdbType, std::string_view> kNames[] = {
       {RdbType::hash_zipmap, "Zipmap"},        {RdbType::list_ziplist, "List ziplist"},

@@ -9,7 +9,7 @@ namespace {
 constexpr std::size_t kHeapRecordBytes = 24;
 constexpr std::size_t kRandomStateAt = 8;  // of the first record: there RedisBloom has a pointer
 constexpr std::size_t kHeapCountAt = 16;
-constexpr Bytes kBadFigures = "its figures cannot be, or are more than this server takes";
+constexpr Bytes kBadFigures = "the parameters are invalid or exceed the limits of this server";
 
 std::string heap_records(const TopK& top) {
   std::string records(top.options().k * kHeapRecordBytes, '\0');
@@ -57,7 +57,8 @@ Result<std::vector<TopK::Kept>> read_heap(FigureReader& in, const std::string& r
   std::vector<TopK::Kept> heap;
   for (std::size_t at = 0; at < records.size(); at += kHeapRecordBytes) {
     TRY(const Bytes item, in.text());
-    if (item.empty() || item.back() != '\0') return in.corrupt("an item without its end");
+    if (item.empty() || item.back() != '\0')
+      return in.corrupt("an item lacks its terminating zero byte");
     const auto count = load<std::uint32_t>(records.data() + at + kHeapCountAt);
     if (count == 0) continue;
     const Bytes text = item.substr(0, item.size() - 1);

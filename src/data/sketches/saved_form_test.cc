@@ -150,7 +150,7 @@ TEST(SavedFormTest, figures_that_cannot_be_are_refused) {
     EXPECT_NE(loaded_filter(payload).error.find(" integrity check failed"), std::string::npos);
   }
   ByHand json("ReJSON-RL", 3);
-  EXPECT_NE(loaded_filter(json.end()).error.find("no matching module type 'ReJSON-RL'"),
+  EXPECT_NE(loaded_filter(json.end()).error.find("unsupported module type 'ReJSON-RL'"),
             std::string::npos);
 }
 

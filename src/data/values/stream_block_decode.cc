@@ -63,25 +63,25 @@ const char* check_entry(Walk& walk, StreamId block, std::uint64_t head_pairs, Co
   const auto flags = walk.flags();
   const auto ms = walk.integer();
   const auto seq = walk.integer();
-  if (!flags || !ms || !seq) return "an entry begins with no flags and ID";
+  if (!flags || !ms || !seq) return "an entry does not begin with flags and an ID";
   const StreamId id{block.ms + static_cast<std::uint64_t>(*ms),
                     block.seq + static_cast<std::uint64_t>(*seq)};
   const bool is_live = (*flags & 1) == 0;
   if (id < block || (is_live && counts.live > 0 && id <= counts.last_live))
-    return "its IDs do not ascend";
+    return "the IDs are not in ascending order";
   if (counts.live + counts.deleted > 0 && id <= counts.last) counts.ascends = false;
   counts.last = id;
   if (is_live) counts.last_live = id;
   std::uint64_t elements = 0;
   if ((*flags & 2) != 0) {
-    if (!walk.skip(head_pairs)) return "it ends inside an entry";
+    if (!walk.skip(head_pairs)) return "the block ends inside an entry";
     elements = head_pairs + 3;
   } else {
     const auto pairs = walk.count();
-    if (!pairs || !walk.skip(*pairs) || !walk.skip(*pairs)) return "it ends inside an entry";
+    if (!pairs || !walk.skip(*pairs) || !walk.skip(*pairs)) return "the block ends inside an entry";
     elements = *pairs * 2 + 4;
   }
-  if (walk.count() != elements) return "an entry has another length than it says";
+  if (walk.count() != elements) return "the stored length of an entry is wrong";
   ++(is_live ? counts.live : counts.deleted);
   return nullptr;
 }
@@ -89,13 +89,13 @@ const char* check_entry(Walk& walk, StreamId block, std::uint64_t head_pairs, Co
 }  // namespace
 
 Result<StreamBlock> StreamBlock::decode(StreamId id, Bytes bytes) {
-  if (!encodings::validate_listpack(bytes, true)) return corrupt("it is no listpack");
+  if (!encodings::validate_listpack(bytes, true)) return corrupt("the listpack is invalid");
   Walk walk(bytes.data() + kHeaderBytes, bytes.data() + bytes.size() - 1);
   const auto live = walk.count();
   const auto deleted = walk.count();
   const auto pairs = walk.count();
   if (!live || !deleted || !pairs || !walk.skip(*pairs) || walk.flags() != 0)
-    return corrupt("its head is broken");
+    return corrupt("the header is invalid");
   Counts counts;
   while (!walk.at_end())
     if (const char* problem = check_entry(walk, id, *pairs, counts)) return corrupt(problem);

@@ -113,7 +113,8 @@ Result<> save_file(Call& call) {
         },
         [&node, client, written] {
           if (!*written)
-            node.logger().warning("Writing ACL file for ACL SAVE: {}", written->error().text());
+            node.logger().warning("ACL SAVE cannot write the ACL file: {}",
+                                  written->error().text());
           answer(client, [written](resp::ReplyWriter& reply) {
             if (*written) return reply.ok();
             reply.error(
@@ -149,39 +150,40 @@ constexpr CommandSpec on_all_nodes(CommandSpec spec) {
 }
 
 constexpr CommandSpec kSubcommands[] = {
-    subcommand("acl|cat", "Lists the categories of commands, or the commands of one.", at_least(2),
-               kAnybody, acl_cat, "[category]"),
+    subcommand("acl|cat", "Lists the command categories, or the commands in a category.",
+               at_least(2), kAnybody, acl_cat, "[category]"),
     on_all_nodes(subcommand("acl|deluser", "Deletes users, and closes their connections.",
                             at_least(3), kAdmin | Flag::exclusive, delete_users,
                             "username [username ...]", "O(N) in the clients.")),
-    subcommand("acl|dryrun", "Tells whether a user may run a command, without running it.",
+    subcommand("acl|dryrun", "Checks whether a user may run a command, without running it.",
                at_least(4), kAdmin, acl_dryrun, "username command [arg ...]"),
     subcommand("acl|genpass", "Generates a random password.", at_least(2), kAnybody, acl_genpass,
                "[bits:integer]"),
-    subcommand("acl|getuser", "Tells what a user may do.", exactly(3), kAdmin, acl_getuser,
+    subcommand("acl|getuser", "Returns the permissions of a user.", exactly(3), kAdmin, acl_getuser,
                "username", "O(N) in the rules of the user."),
     subcommand("acl|help", "Lists the subcommands.", exactly(2),
                Flag::loading | Flag::stale | Flag::sentinel, acl_help),
-    subcommand("acl|list", "Shows the users as an ACL file has them.", exactly(2), kAdmin, acl_list,
-               "", kPerUser),
-    subcommand("acl|load", "Reads the users from the ACL file again.", exactly(2),
+    subcommand("acl|list", "Lists the users in the format of an ACL file.", exactly(2), kAdmin,
+               acl_list, "", kPerUser),
+    subcommand("acl|load", "Reloads the users from the ACL file.", exactly(2),
                kAdmin | Flag::ends_batch, load_file, "", kPerUser),
-    subcommand("acl|log", "Shows what users were refused lately.", at_least(2), kAdmin, acl_log,
-               "[<operation: count:integer | RESET>]", "O(N) in the entries shown."),
+    subcommand("acl|log", "Lists recently denied commands and logins.", at_least(2), kAdmin,
+               acl_log, "[<operation: count:integer | RESET>]", "O(N) in the entries shown."),
     on_all_nodes(subcommand("acl|save", "Writes the users to the ACL file.", exactly(2),
                             kAdmin | Flag::ends_batch, save_file, "", kPerUser)),
-    on_all_nodes(subcommand("acl|setuser", "Creates a user, or changes what it may do.",
+    on_all_nodes(subcommand("acl|setuser", "Creates a user, or changes its permissions.",
                             at_least(3), kAdmin | Flag::exclusive, set_user,
                             "username [rule [rule ...]]", "O(N) in the rules.")),
-    subcommand("acl|users", "Names the users.", exactly(2), kAdmin, acl_users, "", kPerUser),
-    subcommand("acl|whoami", "Names the user of this connection.", exactly(2), kAnybody,
+    subcommand("acl|users", "Lists the names of the users.", exactly(2), kAdmin, acl_users, "",
+               kPerUser),
+    subcommand("acl|whoami", "Returns the name of this connection's user.", exactly(2), kAnybody,
                acl_whoami),
 };
 static_assert(valid(kSubcommands));
 
 constexpr CommandSpec kTable[] = {
     {.name = "acl",
-     .summary = "Contains the commands about users and what they may do.",
+     .summary = "Contains the commands that manage users and their permissions.",
      .complexity = "Depends on the subcommand.",
      .since = "6.0.0",
      .group = Group::server,

@@ -109,7 +109,7 @@ void kill_link(Node& node, const dispatch::Dispatcher& by, const ConnectedPeer& 
     const Worker::Inside inside(node.main_worker());
     if (feed == 0) return node.replication().kill_link();
     if (Feed* const found = node.replication().replicas().find(feed))
-      found->close("killed by a client");
+      found->close("closed by CLIENT KILL");
   });
 }
 

@@ -62,9 +62,11 @@ Result<> rewrite(Call& call) {
         [work, &files = node.env().files()] { work->written = work->write(files); },
         [&node, client, work] {
           if (!work->written) {
-            node.logger().warning("CONFIG REWRITE failed: {}", work->written.error().text());
+            node.logger().warning("Cannot rewrite the configuration file: {}",
+                                  work->written.error().text());
           } else {
-            node.logger().notice("CONFIG REWRITE executed with success.");
+            node.logger().notice(
+                "CONFIG REWRITE has written the current settings to the configuration file.");
           }
           answer(client, [work](resp::ReplyWriter& reply) {
             work->written ? reply.ok() : reply.error(work->written.error());
@@ -118,7 +120,7 @@ constexpr CommandSpec kSubcommands[] = {
      .flags = Flag::loading | Flag::stale,
      .run = config_help},
     {.name = "config|resetstat",
-     .summary = "Starts the counters of INFO again from zero.",
+     .summary = "Resets the counters that INFO reports.",
      .complexity = "O(1)",
      .since = "2.0.0",
      .group = Group::server,
@@ -127,7 +129,7 @@ constexpr CommandSpec kSubcommands[] = {
      .tips = kAllNodes,
      .run = reset_statistics},
     {.name = "config|rewrite",
-     .summary = "Stores the present settings in the configuration file.",
+     .summary = "Writes the current settings to the configuration file.",
      .complexity = "O(1)",
      .since = "2.8.0",
      .group = Group::server,
@@ -136,7 +138,7 @@ constexpr CommandSpec kSubcommands[] = {
      .tips = kAllNodes,
      .run = rewrite},
     {.name = "config|set",
-     .summary = "Changes settings, all that are given or none.",
+     .summary = "Changes settings atomically: if one is refused, none is changed.",
      .complexity = "O(N) with N settings",
      .since = "2.0.0",
      .group = Group::server,

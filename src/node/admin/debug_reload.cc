@@ -18,7 +18,7 @@ using Reload = Result<> (*)(Node&);
 
 Result<> load(Node& node) {
   TRY_DO(node.persistence().reload());
-  node.logger().warning("DB reloaded by DEBUG RELOAD");
+  node.logger().warning("DEBUG RELOAD has reloaded the data from the snapshot.");
   return {};
 }
 
@@ -29,7 +29,7 @@ Result<> save_and_load(Node& node) {
 
 Result<> load_aof(Node& node) {
   TRY_DO(node.persistence().reload_aof());
-  node.logger().warning("Append Only File loaded by DEBUG LOADAOF");
+  node.logger().warning("DEBUG LOADAOF has reloaded the data from the append-only file.");
   return {};
 }
 
@@ -44,7 +44,7 @@ void reload_when_idle(Node& node, const DeferredReply& client, Reload reload) {
   const Worker::Inside inside(node.main_worker());
   Result<> result;
   node.main_worker().alone([&] { result = reload(node); });
-  if (!result) node.logger().warning("Not reloaded: {}", result.error().describe());
+  if (!result) node.logger().warning("Cannot reload the data: {}", result.error().describe());
   answer(client, [ok = result.has_value()](resp::ReplyWriter& reply) {
     if (ok) return reply.ok();
     reply.error(Error(Errc::err, "Error trying to load the RDB dump, check server logs."));
@@ -72,7 +72,7 @@ Result<> debug_change_id(Call& call) {
   Node& node = static_cast<Node&>(*call.node);
   TRY(const DeferredReply client, defer_reply(call));
   node.env().main_loop().post([&node, client] {
-    node.logger().notice("Changing replication IDs after receiving change-repl-id");
+    node.logger().notice("DEBUG CHANGE-REPL-ID gives this server a new replication id.");
     node.main_worker().alone([&] { node.log_history().change_id(); });
     answer(client, [](resp::ReplyWriter& reply) { reply.ok(); });
   });

@@ -207,14 +207,14 @@ Result<> hotkeys_get(Call& call) {
 Result<> hotkeys_help(Call& call) {
   static constexpr std::string_view kLines[] = {
       "GET",
-      "    Show the hottest keys of the present or the last session.",
+      "    Show the hottest keys of the current or the last session.",
       "RESET",
-      "    Forget the last session.",
+      "    Discard the results of the last session.",
       "START METRICS <count> [CPU] [NET] [COUNT <k>] [DURATION <s>] [SAMPLE <n>] [SLOTS <count> "
       "...]",
-      "    Begin a session that measures one of <n> commands, and reports <k> keys.",
+      "    Start a session that samples one in <n> commands and reports <k> keys.",
       "STOP",
-      "    End the session, and keep its figures.",
+      "    Stop the session, and keep its results.",
   };
   reply_help(call, kLines);
   return {};
@@ -224,7 +224,7 @@ constexpr Flag kHotFlags = Flag::admin | Flag::no_script | Flag::exclusive;
 
 constexpr CommandSpec kHotSubcommands[] = {
     {.name = "hotkeys|get",
-     .summary = "Shows the keys that cost most.",
+     .summary = "Returns the keys that use the most CPU time or network traffic.",
      .complexity = "O(1)",
      .since = "8.6.0",
      .group = Group::server,
@@ -241,7 +241,7 @@ constexpr CommandSpec kHotSubcommands[] = {
      .flags = Flag::loading | Flag::stale,
      .run = hotkeys_help},
     {.name = "hotkeys|reset",
-     .summary = "Forgets the figures of the last session.",
+     .summary = "Discards the results of the last session.",
      .complexity = "O(1)",
      .since = "8.6.0",
      .group = Group::server,
@@ -250,7 +250,7 @@ constexpr CommandSpec kHotSubcommands[] = {
      .tips = "request_policy:special",
      .run = hotkeys_reset},
     {.name = "hotkeys|start",
-     .summary = "Begins to measure what each key costs.",
+     .summary = "Starts measuring the CPU time and network traffic of each key.",
      .complexity = "O(1)",
      .since = "8.6.0",
      .group = Group::server,
@@ -261,7 +261,7 @@ constexpr CommandSpec kHotSubcommands[] = {
      .tips = "request_policy:special",
      .run = hotkeys_start},
     {.name = "hotkeys|stop",
-     .summary = "Ends the measurement, and keeps its figures.",
+     .summary = "Stops the measurement, and keeps its results.",
      .complexity = "O(1)",
      .since = "8.6.0",
      .group = Group::server,
@@ -274,7 +274,7 @@ static_assert(valid(kHotSubcommands));
 
 constexpr CommandSpec kHotTable[] = {
     {.name = "hotkeys",
-     .summary = "Finds the keys that cost most processor time and traffic.",
+     .summary = "Finds the keys that use the most CPU time and network traffic.",
      .complexity = "Depends on the subcommand.",
      .since = "8.6.0",
      .group = Group::server,

@@ -83,7 +83,7 @@ Result<> info(Call& call) {
 
 constexpr CommandSpec kTable[] = {
     {.name = "info",
-     .summary = "Figures and facts about the node, by section.",
+     .summary = "Returns information and statistics about the server, by section.",
      .complexity = "O(1)",
      .since = "1.0.0",
      .group = Group::server,

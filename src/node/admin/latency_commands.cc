@@ -98,7 +98,7 @@ Result<> latency_doctor(Call& call) {
                           name, event.samples.size(),
                           sum / static_cast<std::int64_t>(event.samples.size()), event.worst_ms);
     }
-    text += "\nSee SLOWLOG GET for the commands that took long.\n";
+    text += "\nUse SLOWLOG GET to list the slow commands.\n";
   }
   call.reply.verbatim("txt", text);
   return {};
@@ -144,17 +144,17 @@ Result<> histogram(Call& call) {
 Result<> latency_help(Call& call) {
   static constexpr std::string_view kLines[] = {
       "DOCTOR",
-      "    Tell in words what took long.",
+      "    Report latency spikes in readable form.",
       "GRAPH <event>",
-      "    Draw the samples of <event>.",
+      "    Draw a graph of the samples of <event>.",
       "HISTOGRAM [COMMAND ...]",
-      "    Show how long the calls of commands took: counts by microseconds, cumulative.",
+      "    Show cumulative histograms of the durations of commands, in microseconds.",
       "HISTORY <event>",
-      "    Show the samples of <event>: time and milliseconds.",
+      "    List the samples of <event>, each with its time and its latency in milliseconds.",
       "LATEST",
       "    Show the last sample of each event.",
       "RESET [<event> ...]",
-      "    Drop the samples of events (default: of all).",
+      "    Discard the samples of the given events (default: all events).",
   };
   reply_help(call, kLines);
   return {};
@@ -167,7 +167,7 @@ constexpr std::string_view kNodesDiffer =
 
 constexpr CommandSpec kSubcommands[] = {
     {.name = "latency|doctor",
-     .summary = "Tells in words what took long.",
+     .summary = "Reports latency spikes in readable form.",
      .complexity = "O(1)",
      .since = "2.8.13",
      .group = Group::server,
@@ -176,7 +176,7 @@ constexpr CommandSpec kSubcommands[] = {
      .tips = kNodesDiffer,
      .run = latency_doctor},
     {.name = "latency|graph",
-     .summary = "Draws the samples of an event.",
+     .summary = "Draws a graph of the samples of an event.",
      .complexity = "O(1)",
      .since = "2.8.13",
      .group = Group::server,
@@ -194,7 +194,7 @@ constexpr CommandSpec kSubcommands[] = {
      .flags = Flag::loading | Flag::stale,
      .run = latency_help},
     {.name = "latency|histogram",
-     .summary = "Shows how long the calls of commands took.",
+     .summary = "Returns histograms of the durations of commands.",
      .complexity = "O(N) with N commands",
      .since = "7.0.0",
      .group = Group::server,
@@ -223,7 +223,7 @@ constexpr CommandSpec kSubcommands[] = {
      .tips = kNodesDiffer,
      .run = latest},
     {.name = "latency|reset",
-     .summary = "Drops the samples of events.",
+     .summary = "Discards the samples of events.",
      .complexity = "O(1)",
      .since = "2.8.13",
      .group = Group::server,
@@ -237,7 +237,7 @@ static_assert(valid(kSubcommands));
 
 constexpr CommandSpec kTable[] = {
     {.name = "latency",
-     .summary = "Tells what took long, and how long commands take.",
+     .summary = "Reports latency spikes and the durations of commands.",
      .complexity = "Depends on the subcommand.",
      .since = "2.8.13",
      .group = Group::server,

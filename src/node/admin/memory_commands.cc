@@ -104,39 +104,40 @@ bool is_high(const MemoryFigures::Waste& waste, double ratio) {
 
 std::string diagnosis(const MemoryFigures& m) {
   if (m.used < 5 * 1024 * 1024)
-    return "Hi Sam, this instance is empty or is using very little memory: there is nothing that "
-           "could be told about it yet.\n";
+    return "Hi Sam, this instance is empty or is using very little memory, so there is nothing to "
+           "report yet.\n";
   std::string report;
   if (m.limit != 0 && m.used > m.limit / 100 * 99 + m.not_counted)
     report += fmt::format(
-        " * Memory limit reached: {} of maxmemory {} are in use, so keys are evicted or writes "
-        "refused (maxmemory-policy). Keys and values take {}, their tables {}, clients' buffers "
-        "{}, the replication backlog {}.\n\n",
+        " * Memory limit reached: {} of maxmemory {} are in use, so keys are evicted or writes are "
+        "refused, depending on maxmemory-policy. Keys and values take {}, their tables {}, client "
+        "buffers {}, and the replication backlog {}.\n\n",
         human_bytes(m.used - m.not_counted), human_bytes(m.limit), human_bytes(m.dataset()),
         human_bytes(m.tables()), human_bytes(m.clients_normal), human_bytes(m.backlog));
   if (m.peak * 2 > m.used * 3)
     report +=
-        " * Peak memory: more than 150% of what is in use now was in use once. Pages of that "
-        "time may still be with the process; MEMORY PURGE asks to give them back.\n\n";
+        " * Peak memory: the server once used more than 150% of the memory that it uses now. The "
+        "process may still hold pages from that time; MEMORY PURGE tries to release them.\n\n";
   if (is_high(m.total_waste(), 1.4))
     report +=
-        " * High total RSS: the process holds more than 1.4 times the memory that it uses. "
-        "See whether there was a peak, or fragmentation (below).\n\n";
+        " * High total RSS: the process holds more than 1.4 times the memory that it uses. Check "
+        "this report for an earlier peak or for fragmentation.\n\n";
   if (is_high(m.fragmentation(), 1.1))
     report += " * High allocator fragmentation: pages are only partly in use.\n\n";
   if (is_high(m.allocator_rss(), 1.1))
     report +=
         " * High allocator RSS overhead: the allocator holds pages that are not in use; MEMORY "
-        "PURGE asks to give them back.\n\n";
+        "PURGE tries to release them.\n\n";
   if (is_high(m.rss_overhead(), 1.1))
-    report += " * High process RSS overhead: much memory is taken past the allocator.\n\n";
+    report +=
+        " * High process RSS overhead: the process holds much memory outside the allocator.\n\n";
   if (m.replicas > 0 && m.clients_replicas / m.replicas > 10 * 1024 * 1024)
     report +=
-        " * Big replica buffers: replicas are more than 10 MB behind on average. See the "
-        "slaveN lines of INFO replication.\n\n";
+        " * Big replica buffers: replicas lag by more than 10 MB on average. See the slaveN lines "
+        "of INFO replication.\n\n";
   if (m.clients > 0 && m.clients_normal / m.clients > 200 * 1024)
     report +=
-        " * Big client buffers: more than 200 kB a client on average. See CLIENT LIST for "
+        " * Big client buffers: clients use more than 200 kB each on average. See CLIENT LIST for "
         "clients that do not read their replies.\n\n";
   if (report.empty()) return "Hi Sam, I can't find any memory issue in your instance.\n";
   return "Sam, I detected a few issues in this instance:\n\n" + report;
@@ -166,16 +167,16 @@ Result<> purge(Call& call) {
 Result<> memory_help(Call& call) {
   static constexpr std::string_view kLines[] = {
       "DOCTOR",
-      "    Tell what is unusual about the node's use of memory.",
+      "    Report problems with the server's memory usage.",
       "MALLOC-STATS",
       "    Show the allocator's own report.",
       "PURGE",
-      "    Ask the allocator to give free pages back to the system.",
+      "    Ask the allocator to return free pages to the operating system.",
       "STATS",
-      "    Show figures on the node's use of memory.",
+      "    Show statistics of the server's memory usage.",
       "USAGE <key> [SAMPLES <count>]",
-      "    Tell how many bytes <key> and its value take. <count> elements of a",
-      "    collection are looked at (default 5, 0 = all).",
+      "    Return the number of bytes that <key> and its value use. <count> elements of a",
+      "    collection are sampled (default 5, 0 = all).",
   };
   reply_help(call, kLines);
   return {};
@@ -186,7 +187,7 @@ constexpr std::string_view kAllShards =
 
 constexpr CommandSpec kSubcommands[] = {
     {.name = "memory|doctor",
-     .summary = "Tells what is unusual about the use of memory.",
+     .summary = "Reports problems with the server's memory usage.",
      .complexity = "O(1)",
      .since = "4.0.0",
      .group = Group::server,
@@ -211,7 +212,7 @@ constexpr CommandSpec kSubcommands[] = {
      .tips = kAllShards,
      .run = malloc_stats},
     {.name = "memory|purge",
-     .summary = "Asks the allocator to give free pages back.",
+     .summary = "Asks the allocator to return free pages to the operating system.",
      .complexity = "Depends on how much memory is allocated.",
      .since = "4.0.0",
      .group = Group::server,
@@ -219,7 +220,7 @@ constexpr CommandSpec kSubcommands[] = {
      .tips = "request_policy:all_shards,response_policy:all_succeeded",
      .run = purge},
     {.name = "memory|stats",
-     .summary = "Shows figures on the use of memory.",
+     .summary = "Returns statistics of the server's memory usage.",
      .complexity = "O(1)",
      .since = "4.0.0",
      .group = Group::server,
@@ -228,7 +229,7 @@ constexpr CommandSpec kSubcommands[] = {
      .tips = kAllShards,
      .run = stats},
     {.name = "memory|usage",
-     .summary = "Tells how many bytes a key and its value take.",
+     .summary = "Returns the number of bytes that a key and its value use.",
      .complexity = "O(N) with N samples",
      .since = "4.0.0",
      .group = Group::server,
@@ -242,7 +243,7 @@ static_assert(valid(kSubcommands));
 
 constexpr CommandSpec kTable[] = {
     {.name = "memory",
-     .summary = "Tells what takes memory.",
+     .summary = "Contains the commands that report memory usage.",
      .complexity = "Depends on the subcommand.",
      .since = "4.0.0",
      .group = Group::server,

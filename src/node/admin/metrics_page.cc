@@ -52,7 +52,7 @@ std::optional<double> number_in(Bytes value) {
 void add_field(Exposition& page, const MetricField& field, Bytes value) {
   if (const auto number = number_in(value))
     page.one(fmt::format("redis_{}", field.metric()), field.type,
-             fmt::format("{} of INFO.", field.field), *number);
+             fmt::format("The field {} of INFO.", field.field), *number);
 }
 
 void add_fields(Exposition& page, const InfoLines& info) {
@@ -68,11 +68,12 @@ void add_fields(Exposition& page, const InfoLines& info) {
 }
 
 void add_identity(Exposition& page, Node& node, const InfoLines& info) {
-  page.one("redis_up", Type::gauge, "1: the server answers.", 1);
+  page.one("redis_up", Type::gauge, "Always 1 while the server responds.", 1);
   const auto uptime = parse_double(info["uptime_in_seconds"]).value_or(0);
-  page.one("redis_start_time_seconds", Type::gauge, "When the server was started.",
+  page.one("redis_start_time_seconds", Type::gauge,
+           "The time at which the server started, in Unix seconds.",
            std::floor(static_cast<double>(node.env().unix_ms()) / 1000) - uptime);
-  page.begin("redis_instance_info", Type::gauge, "Facts about the server.");
+  page.begin("redis_instance_info", Type::gauge, "Information about the server, in labels.");
   page.add({{"role", info["role"]},
             {"redis_version", info["redis_version"]},
             {"redis_build_id", info["redis_build_id"]},
@@ -90,11 +91,13 @@ void add_identity(Exposition& page, Node& node, const InfoLines& info) {
 
 void add_readiness(Exposition& page, const InfoLines& info) {
   if (info["serves_reads"].empty()) return;  // a Sentinel
-  page.begin("banyan_serves", Type::gauge, "1: the server serves such requests.");
+  page.begin("banyan_serves", Type::gauge,
+             "1 if the server serves this kind of request, otherwise 0.");
   page.add({{"requests", "reads"}}, info["serves_reads"] == "1" ? 1 : 0);
   page.add({{"requests", "writes"}}, info["serves_writes"] == "1" ? 1 : 0);
   if (info["serves_reads"] == "1" && info["serves_writes"] == "1") return;
-  page.begin("banyan_refusal_info", Type::gauge, "Why the server does not serve such requests.");
+  page.begin("banyan_refusal_info", Type::gauge,
+             "The error code with which the server refuses this kind of request.");
   for (const Bytes requests : {"reads", "writes"})
     if (const Bytes why = info[fmt::format("{}_refusal", requests)]; !why.empty())
       page.add({{"requests", requests}, {"err", why.substr(0, why.find(' '))}}, 1);
@@ -107,18 +110,20 @@ void add_quorum(Exposition& page, const InfoLines& info) {
     page.add({{"quorum_group", info["quorum_group"]}}, value);
   };
   const Bytes voters = info["quorum_members"];
-  add("banyan_quorum_majority", "1: this node leads, and a majority is confirming its writes.",
+  add("banyan_quorum_majority",
+      "1 if this node is the leader and a majority of the voters confirms its writes.",
       info["quorum_majority"] == "1" ? 1 : 0);
-  add("banyan_quorum_voters", "The voters that the group has, whether or not they are running.",
+  add("banyan_quorum_voters", "The number of voters in the group, whether or not they are running.",
       voters.empty() ? 0 : static_cast<double>(std::ranges::count(voters, ' ') + 1));
-  add("banyan_quorum_complete", "0: this voter may have lost confirmed writes in a restart.",
+  add("banyan_quorum_complete",
+      "0 if this voter may have lost confirmed writes in a restart, otherwise 1.",
       info["quorum_complete"] == "1" ? 1 : 0);
 }
 
 void add_upstream(Exposition& page, const InfoLines& info) {
   if (info["role"] != "slave") return;
   const Bytes host = info["master_host"], port = info["master_port"];
-  page.begin("redis_slave_info", Type::gauge, "Which primary this replica follows.");
+  page.begin("redis_slave_info", Type::gauge, "The address of this replica's primary, in labels.");
   page.add({{"master_host", host}, {"master_port", port}, {"read_only", info["slave_read_only"]}},
            1);
   const auto add = [&](std::string_view name, std::string_view help, double value) {
@@ -126,11 +131,14 @@ void add_upstream(Exposition& page, const InfoLines& info) {
     page.add({{"master_host", host}, {"master_port", port}}, value);
   };
   const auto number = [&](Bytes name) { return parse_double(info[name]).value_or(0); };
-  add("redis_master_link_up", "1: the replica is in step with its primary.",
+  add("redis_master_link_up",
+      "1 if the replica is connected to its primary and synchronised, otherwise 0.",
       info["master_link_status"] == "up" ? 1 : 0);
-  add("redis_master_last_io_seconds_ago", "Seconds since the primary was last heard.",
+  add("redis_master_last_io_seconds_ago",
+      "Seconds since the replica last received data from its primary.",
       number("master_last_io_seconds_ago"));
-  add("redis_master_sync_in_progress", "1: a full synchronisation is under way.",
+  add("redis_master_sync_in_progress",
+      "1 while a full synchronisation is in progress, otherwise 0.",
       number("master_sync_in_progress"));
   add("redis_slave_repl_offset", "The replica's position in the replication stream.",
       number("slave_repl_offset"));
@@ -151,13 +159,13 @@ void add_config(Exposition& page, const config::Settings& settings) {
       {"slave", settings.limits.replica_output},
       {"pubsub", settings.limits.pubsub_output}};
   page.begin("redis_config_client_output_buffer_limit_bytes", Type::gauge,
-             "How many unsent bytes a client of a class may have; 0: any number.");
+             "The output buffer limit of a client class in bytes; 0 means no limit.");
   for (const auto& [name, limit] : classes) {
     page.add({{"class", name}, {"limit", "hard"}}, static_cast<double>(limit.hard_bytes));
     page.add({{"class", name}, {"limit", "soft"}}, static_cast<double>(limit.soft_bytes));
   }
   page.begin("redis_config_client_output_buffer_limit_overcome_seconds", Type::gauge,
-             "For how long a client may be above its soft limit.");
+             "How many seconds a client may stay above its soft limit.");
   for (const auto& [name, limit] : classes)
     page.add({{"class", name}, {"limit", "soft"}},
              static_cast<double>(limit.soft_duration.count()));
@@ -186,15 +194,16 @@ void add_commands(Exposition& page, Node& node, const std::vector<NamedTotals>& 
     for (const auto& [command, totals] : commands) page.add({{"cmd", command}}, figure(totals));
   };
   const auto count = [](std::uint64_t number) { return static_cast<double>(number); };
-  add("redis_commands_total", "Calls of a command.", [&](auto& t) { return count(t.calls); });
-  add("redis_commands_duration_seconds_total", "The time that the calls of a command took.",
+  add("redis_commands_total", "The number of calls of a command.",
+      [&](auto& t) { return count(t.calls); });
+  add("redis_commands_duration_seconds_total", "The total time spent in calls of a command.",
       [&](auto& t) { return metrics.to_us(t.ticks) / 1e6; });
   add("redis_commands_rejected_calls_total", "Calls that were refused before they ran.",
       [&](auto& t) { return count(t.rejected); });
   add("redis_commands_failed_calls_total", "Calls that ended with an error.",
       [&](auto& t) { return count(t.failed); });
   page.begin("redis_latency_percentiles_usec", Type::summary,
-             "Microseconds within which so many per cent of the calls ended.");
+             "Percentiles of the duration of a command, in microseconds.");
   for (const auto& [command, totals] : commands) {
     if (totals.latency_count == 0) continue;
     for (const double percent : node.settings().logging.latency_percentiles)
@@ -204,7 +213,7 @@ void add_commands(Exposition& page, Node& node, const std::vector<NamedTotals>& 
     page.add("_count", {{"cmd", command}}, count(totals.calls));
   }
   page.begin("redis_commands_latencies_usec", Type::histogram,
-             "How many calls ended within so many microseconds.");
+             "A histogram of the duration of a command, in microseconds.");
   for (const auto& [command, totals] : commands) {
     if (totals.latency_count == 0) continue;
     for (const auto& [us, calls] : distribution_of(totals, metrics))
@@ -219,7 +228,7 @@ void add_errors(Exposition& page, Node& node) {
   std::map<std::string, std::uint64_t> totals;
   for (const auto& worker : node.workers())
     for (const auto& [code, count] : worker->dispatcher().stats().errors) totals[code] += count;
-  page.begin("redis_errors_total", Type::counter, "Error replies, by their first word.");
+  page.begin("redis_errors_total", Type::counter, "The number of error replies, by error code.");
   for (const auto& [code, count] : totals) page.add({{"err", code}}, static_cast<double>(count));
 }
 
@@ -230,12 +239,14 @@ void add_databases(Exposition& page, Node& node) {
       page.add({{"db", fmt::format("db{}", number)}},
                static_cast<double>(figure(node.keyspace().database(number))));
   };
-  add("redis_db_keys", "Keys of a database.", [](const auto& db) { return db.size(); });
-  add("redis_db_keys_expiring", "Keys with an expiry.",
+  add("redis_db_keys", "The number of keys in a database.",
+      [](const auto& db) { return db.size(); });
+  add("redis_db_keys_expiring", "The number of keys with an expiry.",
       [](const auto& db) { return db.expiring_count(); });
-  add("redis_db_avg_ttl_seconds", "The mean time that such keys have left.", [&](const auto& db) {
-    return static_cast<double>(mean_ttl_ms(db, node.env().unix_ms())) / 1000;
-  });
+  add("redis_db_avg_ttl_seconds", "The mean remaining time to live of the keys with an expiry.",
+      [&](const auto& db) {
+        return static_cast<double>(mean_ttl_ms(db, node.env().unix_ms())) / 1000;
+      });
 }
 
 void add_replicas(Exposition& page, Node& node) {
@@ -254,9 +265,10 @@ void add_replicas(Exposition& page, Node& node) {
                figure(replica));
     }
   };
-  add("redis_connected_slave_offset_bytes", "How far a replica has acknowledged the stream.",
+  add("redis_connected_slave_offset_bytes",
+      "The replication offset that a replica has acknowledged.",
       [](auto& replica) { return static_cast<double>(replica.acked()); });
-  add("redis_connected_slave_lag_seconds", "Seconds since a replica was last heard.",
+  add("redis_connected_slave_lag_seconds", "Seconds since the last acknowledgement from a replica.",
       [&](auto& replica) {
         const bool is_online = replica.state() == replication::ReplicaFeed::State::online;
         return is_online ? static_cast<double>(seconds(replica.lag(now))) : 0;
@@ -275,15 +287,19 @@ void add_sites(Exposition& page, Node& node) {
     for (SitePeer& peer : site.peers())
       page.add({{"site", peer.name()}}, static_cast<double>(figure(peer)));
   };
-  add("banyan_site_online", "1: this site follows the other one.",
+  add("banyan_site_online",
+      "1 if the link that receives the writes of the other site is online, otherwise 0.",
       [](SitePeer& peer) { return peer.state() == SiteLink::State::online; });
   add("banyan_site_lag_milliseconds", "The age of the oldest write that the other site lacks.",
       [](SitePeer& peer) { return peer.lag_ms(); });
-  page.one("banyan_site_fresh_bytes", Type::gauge, "Memory for writes that some site may lack.",
+  page.one("banyan_site_fresh_bytes", Type::gauge,
+           "Memory used for writes that another site may still lack.",
            static_cast<double>(site.data().memory_bytes() + site.data().page_bytes()));
-  page.one("banyan_site_disk_bytes", Type::gauge, "Disk space for writes that some site may lack.",
+  page.one("banyan_site_disk_bytes", Type::gauge,
+           "Disk space used for writes that another site may still lack.",
            static_cast<double>(site.data().disk().shelf()->disk_bytes()));
-  page.begin("banyan_site_conflicts_total", Type::counter, "Writes lost to those of other sites.");
+  page.begin("banyan_site_conflicts_total", Type::counter,
+             "Writes that lost a conflict with a write of another site.");
   for (std::size_t i = 0; i < active::Conflict::kKinds; ++i) {
     const auto kind = static_cast<active::Conflict::Kind>(i);
     page.add({{"kind", name_of(kind)}}, static_cast<double>(site.data().count(kind)));
@@ -293,17 +309,20 @@ void add_sites(Exposition& page, Node& node) {
 void add_slow_commands(Exposition& page, Node& node) {
   const SlowLog& slow = node.slow_log();
   const auto newest = slow.newest(1);
-  page.one("redis_slowlog_length", Type::gauge, "Entries of SLOWLOG.",
+  page.one("redis_slowlog_length", Type::gauge, "The number of entries in the slow log.",
            static_cast<double>(slow.size()));
-  page.one("redis_slowlog_last_id", Type::gauge, "The id of the newest entry of SLOWLOG.",
+  page.one("redis_slowlog_last_id", Type::gauge, "The id of the newest entry in the slow log.",
            newest.empty() ? 0 : static_cast<double>(newest.front()->id));
-  page.one("redis_last_slow_execution_duration_seconds", Type::gauge, "How long that command took.",
+  page.one("redis_last_slow_execution_duration_seconds", Type::gauge,
+           "The duration of the newest command in the slow log.",
            newest.empty() ? 0 : node.metrics().to_us(newest.front()->took) / 1e6);
   const LatencyMonitor::Events events = node.slow_log().latency().events();
-  page.begin("redis_latency_spike_last", Type::gauge, "When an event last took long.");
+  page.begin("redis_latency_spike_last", Type::gauge,
+             "The time of an event's last latency spike, in Unix seconds.");
   for (const auto& [name, event] : events)
     page.add({{"event_name", name}}, static_cast<double>(event.samples.back().second));
-  page.begin("redis_latency_spike_duration_seconds", Type::gauge, "How long it took.");
+  page.begin("redis_latency_spike_duration_seconds", Type::gauge,
+             "The duration of an event's last latency spike.");
   for (const auto& [name, event] : events)
     page.add({{"event_name", name}}, static_cast<double>(event.samples.back().ms) / 1000);
 }
@@ -315,7 +334,7 @@ void add_workers(Exposition& page, Node& node) {
     for (const auto& worker : node.workers())
       page.add({{"worker", std::to_string(worker->number())}}, figure(*worker));
   };
-  add("banyan_worker_clients", Type::gauge, "Connections of a worker thread.",
+  add("banyan_worker_clients", Type::gauge, "The number of connections of a worker thread.",
       [](auto& worker) { return static_cast<double>(worker.connections().size()); });
   add("banyan_worker_commands_total", Type::counter, "Commands that a worker thread has run.",
       [](auto& worker) {
@@ -335,7 +354,7 @@ void add_moving_slots(Exposition& page, Node& node) {
   std::size_t in = map.arriving.count(), out = map.leaving.count();
   for (const auto& [slot, open] : map.open_slots) ++(open.is_importing ? in : out);
   page.begin("banyan_cluster_slots_moving", Type::gauge,
-             "Slots on their way to this node, or to another.");
+             "The number of slots that are migrating to or from this node.");
   page.add({{"direction", "in"}}, static_cast<double>(in));
   page.add({{"direction", "out"}}, static_cast<double>(out));
 }
@@ -345,7 +364,7 @@ void add_data(Exposition& page, Node& node) {
   add_replicas(page, node);
   add_sites(page, node);
   page.one("banyan_dropped_writes_total", Type::counter,
-           "Writes of this node that its new primary did not have; they are in a file.",
+           "Writes that this node saved to a file because its new primary did not have them.",
            static_cast<double>(node.replication().dropped_writes().count()));
   page.one("banyan_dropped_writes_files", Type::gauge,
            "Files in the data directory with writes that a new primary did not have.",

@@ -27,7 +27,8 @@ Result<> check_module_command(Call& call) {
 
 Result<> module_load(Call& call) {
   TRY_DO(check_module_command(call));
-  node_of(call).logger().warning("Module {} not loaded: this server has no modules", call.arg(2));
+  node_of(call).logger().warning("Cannot load the module {}: Banyan does not support modules.",
+                                 call.arg(2));
   return fail("Error loading the extension. Please check the server logs.");
 }
 
@@ -39,13 +40,13 @@ Result<> module_unload(Call& call) {
 Result<> module_help(Call& call) {
   static constexpr std::string_view kLines[] = {
       "LIST",
-      "    List the loaded modules: always none.",
+      "    List the loaded modules. The list is always empty.",
       "LOAD <path> [<arg> ...]",
-      "    Refused: this server loads no modules.",
+      "    Always fails, because Banyan does not support modules.",
       "LOADEX <path> [[CONFIG NAME VALUE] ...] [ARGS arg ...]",
-      "    Refused: this server loads no modules.",
+      "    Always fails, because Banyan does not support modules.",
       "UNLOAD <name>",
-      "    Refused: there is nothing to unload.",
+      "    Always fails, because no module can be loaded.",
   };
   reply_help(call, kLines);
   return {};
@@ -64,7 +65,7 @@ constexpr CommandSpec kModuleSubcommands[] = {
      .flags = Flag::loading | Flag::stale,
      .run = module_help},
     {.name = "module|list",
-     .summary = "Lists the loaded modules: always none.",
+     .summary = "Lists the loaded modules. The list is always empty.",
      .complexity = "O(N) with N modules",
      .since = "4.0.0",
      .group = Group::server,
@@ -115,7 +116,7 @@ constexpr CommandSpec kTable[] = {
      .reads_any_key = always,
      .run = dbsize},
     {.name = "module",
-     .summary = "Tells of modules, of which this server has none.",
+     .summary = "Contains the commands for modules, which Banyan does not support.",
      .complexity = "Depends on the subcommand.",
      .since = "4.0.0",
      .group = Group::server,

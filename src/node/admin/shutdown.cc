@@ -34,14 +34,15 @@ void Shutdown::start(const ShutdownRequest& request, std::move_only_function<voi
   if (request.is_safe && !request.force && state_ == State::idle && driver != nullptr &&
       !node_.policy().loading && !driver->state().self().slots.empty()) {
     node_.logger().warning(
-        "The safe shutdown is refused: this master has slots, and no replica has taken them over.");
+        "The safe shutdown is refused: this primary owns slots, and no replica has taken them "
+        "over.");
     if (failed) failed();
     return;
   }
   if (failed) failed_.push_back(std::move(failed));
   if (state_ == State::saving || state_ == State::over || (is_waiting() && !request.now)) return;
   request_ = request;
-  node_.logger().warning("User requested shutdown...");
+  node_.logger().warning("Beginning to shut down.");
   pause_writes();
   const std::chrono::seconds timeout = node_.settings().process.shutdown_timeout;
   const bool lag = !request.now && timeout.count() > 0 && replicas_lag();
@@ -49,7 +50,8 @@ void Shutdown::start(const ShutdownRequest& request, std::move_only_function<voi
   state_ = State::waiting_for_replicas;
   deadline_ = node_.main_worker().loop().now() + timeout;
   if (!lag) return;
-  node_.logger().notice("Waiting for replicas before shutting down.");
+  node_.logger().notice(
+      "Delaying the shutdown until the replicas have caught up, for at most shutdown-timeout.");
   node_.acknowledgements().request();
 }
 
@@ -92,14 +94,14 @@ void Shutdown::report_replicas() const {
       continue;
     }
     const Duration lag = feed->core().lag(node_.main_worker().loop().now());
-    node_.logger().notice("Lagging replica {} reported offset {} behind master, lag={}, state={}.",
-                          feed->core().name(), end_ - feed->core().acked(),
-                          std::chrono::duration_cast<std::chrono::seconds>(lag).count(),
-                          replication::info_name(feed->core().state()));
+    node_.logger().notice(
+        "Lagging replica {} has not acknowledged the last {} bytes (lag {} s, state {}).",
+        feed->core().name(), end_ - feed->core().acked(),
+        std::chrono::duration_cast<std::chrono::seconds>(lag).count(),
+        replication::info_name(feed->core().state()));
   }
   if (!feeds.empty())
-    node_.logger().notice("{} of {} replicas are in sync when shutting down.", in_step,
-                          feeds.size());
+    node_.logger().notice("At shutdown, {} of {} replicas are in sync.", in_step, feeds.size());
 }
 
 // A node that is still loading, or is torn, has incomplete data: the file must stay as it is.
@@ -115,11 +117,16 @@ void Shutdown::finish() {
   report_replicas();
   const bool may_lose = request_.force || node_.policy().is_replica;  // its primary has it, too
   if (node_.aof().is_enabled() && !node_.aof().is_complete()) {
-    node_.logger().warning("Writing initial AOF{}", may_lose ? ". Exit anyway." : ", can't exit.");
+    node_.logger().warning(
+        "The first append-only file is not complete yet{}",
+        may_lose ? ". The server shuts down without it."
+                 : ", so the shutdown is cancelled. Try again later, or use SHUTDOWN FORCE.");
     if (!may_lose) return go_on();
   }
   if (!node_.aof().finish() && !may_lose) {
-    node_.logger().warning("Error trying to sync the AOF file, can't exit.");
+    node_.logger().warning(
+        "The shutdown is cancelled because the append-only file cannot be synced. Check the disk, "
+        "or use SHUTDOWN FORCE.");
     return go_on();
   }
   if (must_save()) return save();
@@ -127,12 +134,12 @@ void Shutdown::finish() {
 }
 
 void Shutdown::save() {
-  node_.logger().notice("Saving the final RDB snapshot before exiting.");
+  node_.logger().notice("Saving a last snapshot for the shutdown.");
   CHECK(node_.pause().is_on(
       PausePurpose::shutdown));  // or what is acknowledged from here on would be lost
   state_ = State::saving;
   const Worker::Inside inside(node_.main_worker());
-  node_.replication().replicas().close_syncing("this node saves its data and ends");
+  node_.replication().replicas().close_syncing("this server is saving its data to shut down");
   node_.snapshots().stop();
   const bool last_ok = node_.snapshots().stats().last_ok;
   const auto over = [this, last_ok](bool ok, std::int64_t) {
@@ -150,26 +157,29 @@ void Shutdown::save() {
 void Shutdown::on_saved(bool ok) {
   CHECK(state_ != State::idle);
   if (!ok && !request_.force) {
-    node_.logger().warning("Error trying to save the DB, can't exit.");
+    node_.logger().warning("The snapshot for the shutdown could not be saved.");
     node_.logger().warning(
-        "Errors trying to shut down the server. Check the logs for more "
-        "information.");
+        "The shutdown is cancelled. Correct the cause and try again, or use SHUTDOWN FORCE to exit "
+        "without a snapshot.");
     return go_on();
   }
-  if (!ok) node_.logger().warning("Error trying to save the DB. Exit anyway.");
+  if (!ok)
+    node_.logger().warning(
+        "The snapshot for the shutdown could not be saved. The server exits because the shutdown "
+        "is forced.");
   stop(0);
 }
 
 void Shutdown::stop(int exit_code) {
   state_ = State::over;
-  if (exit_code == 0) node_.logger().warning("Redis is now ready to exit, bye bye...");
+  if (exit_code == 0) node_.logger().warning("Banyan is ready to exit, bye bye.");
   node_.close_for_good();
   node_.env().stop(exit_code);
 }
 
 bool Shutdown::insist() {
   if (state_ == State::idle || !request_.by_signal) return false;
-  node_.logger().warning("You insist... exiting now.");
+  node_.logger().warning("SIGINT arrived during the shutdown, so the server exits immediately.");
   (void)node_.aof().finish();
   stop(1);
   return true;
@@ -183,7 +193,7 @@ void Shutdown::go_on() {
 
 bool Shutdown::abort() {
   if (!is_waiting()) return false;
-  node_.logger().notice("Shutdown manually aborted.");
+  node_.logger().notice("SHUTDOWN ABORT has cancelled the shutdown.");
   go_on();
   return true;
 }

@@ -60,7 +60,8 @@ Result<> shutdown(Call& call) {
 
 constexpr CommandSpec kTable[] = {
     {.name = "shutdown",
-     .summary = "Lets replicas catch up, saves if so configured, and ends the node.",
+     .summary =
+         "Waits for replicas to catch up, saves the data if configured, and stops the server.",
      .complexity = "O(N) with N keys when it saves, else O(1)",
      .since = "1.0.0",
      .group = Group::server,

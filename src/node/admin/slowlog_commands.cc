@@ -67,7 +67,7 @@ Result<> commandlog_help(Call& call) {
   static constexpr std::string_view kLines[] = {
       "GET <count> <type>",
       "    Show the last <count> entries (-1 = all), newest first. The type is SLOW,",
-      "    LARGE-REQUEST or LARGE-REPLY. An entry has microseconds or bytes in third place.",
+      "    LARGE-REQUEST or LARGE-REPLY. An entry's third field is its microseconds or bytes.",
       "LEN <type>",
       "    Count the entries.",
       "RESET <type>",
@@ -81,7 +81,7 @@ Result<> slowlog_help(Call& call) {
   static constexpr std::string_view kLines[] = {
       "GET [<count>]",
       "    Show the last <count> entries (default 10, -1 = all), newest first: id, time",
-      "    of day, duration in microseconds, the command's words, the client's address",
+      "    of day, duration in microseconds, the command's arguments, the client's address",
       "    and name.",
       "LEN",
       "    Count the entries.",
@@ -96,7 +96,7 @@ constexpr Flag kFlags = Flag::admin | Flag::loading | Flag::stale | Flag::exclus
 
 constexpr CommandSpec kSubcommands[] = {
     {.name = "slowlog|get",
-     .summary = "Shows the last commands that took long.",
+     .summary = "Returns the most recent slow commands.",
      .complexity = "O(N) with N entries",
      .since = "2.2.12",
      .group = Group::server,
@@ -185,7 +185,7 @@ constexpr CommandSpec kTable[] = {
      .arity = at_least(2),
      .subcommands = kCommandLogSubcommands},
     {.name = "slowlog",
-     .summary = "Shows the last commands that took long.",
+     .summary = "Returns the most recent slow commands.",
      .complexity = "Depends on the subcommand.",
      .since = "2.2.12",
      .group = Group::server,

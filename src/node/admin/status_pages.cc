@@ -35,8 +35,9 @@ Result<> StatusPages::open() {
 http::Response StatusPages::answer(const http::Request& request, const Address& peer) {
   const Worker::Inside inside(node_.main_worker());
   if (is_refused_(peer))
-    return {.status = http::Status::forbidden,
-            .body = "The server is in protected mode: set a password, or `protected-mode no`.\n"};
+    return {
+        .status = http::Status::forbidden,
+        .body = "The server is in protected mode. Set a password, or set `protected-mode no`.\n"};
   if (request.path == "/metrics")
     return {.body = metrics_page(node_), .type = "text/plain; version=0.0.4; charset=utf-8"};
   if (request.path == "/alive") return health_page({});

@@ -48,17 +48,14 @@ Result<users::RightsByName> read_users(Node& node) {
   if (security.acl_file.empty()) return users::read_configured(security.users, grammar);
   if (!security.users.empty())
     return fail(
-        "Configuring Redis with users defined in redis.conf and at the same setting an ACL file "
-        "path is invalid. This setup is very likely to lead to configuration errors and security "
-        "holes, please define either an ACL file or declare users directly in your redis.conf, but "
-        "not both.");
+        "Users are defined both by 'user' lines in the configuration and by 'aclfile'. Remove "
+        "either the 'user' lines or the setting 'aclfile'.");
   const auto text = read_acl_text(node.env().files(), security.acl_file);
   if (!text)
-    return fail("Aborting Redis startup because of ACL errors: " +
-                std::string(text.error().text()));
+    return fail("The server cannot start with this ACL file: " + std::string(text.error().text()));
   auto read = users::read_acl_file(*text, security.acl_file, grammar);
   if (read) return read;
-  return fail("Aborting Redis startup because of ACL errors: " + std::string(read.error().text()));
+  return fail("The server cannot start with this ACL file: " + std::string(read.error().text()));
 }
 
 }  // namespace
@@ -83,8 +80,8 @@ Result<> load_users(Node& node) {
   for (auto& [name, rights] : read) {
     if (!rights.is_on())
       node.logger().notice(
-          "The user '{}' is disabled (there is no 'on' modifier in the user description). Make "
-          "sure this is not a configuration error.",
+          "The user '{}' cannot log in, because its rules do not include 'on'. Add 'on' if that is "
+          "not intended.",
           name);
     users.set(name, std::move(rights));
   }

@@ -51,7 +51,7 @@ Result<> client_receipt(Call& call) {
   if (caller.empty() || caller.size() > kCallerBytesMax || !is_printable(caller))
     return fail("the caller must have 1 to 64 printable characters without spaces");
   const auto number = parse_unsigned(call.arg(3));
-  if (!number) return fail("the number must be an integer that is not negative");
+  if (!number) return fail("the number must be a non-negative integer");
   const Bytes user = call.session.user == nullptr ? Bytes() : Bytes(call.session.user->name);
   dispatch::state_of(call.session).receipt =
       dispatch::ReceiptTicket{.owner = fmt::format("{} {}", user, caller), .number = *number};

@@ -18,7 +18,7 @@ Result<ClientSession*> client_of(Call& call) {
     auto& session = static_cast<ClientSession&>(call.session);
     if (session.connection != nullptr) return &session;
   }
-  return fail(fmt::format("'{}' is for clients only", call.spec.name));
+  return fail(fmt::format("'{}' can only be used on a client connection", call.spec.name));
 }
 
 std::unexpected<Error> too_many_arguments(const Call& call) {
@@ -37,7 +37,7 @@ constexpr std::string_view kToAllNodes = "request_policy:all_nodes,response_poli
 
 constexpr CommandSpec kSubcommands[] = {
     {.name = "client|caching",
-     .summary = "Tells whether this connection caches what the next command reads.",
+     .summary = "Sets whether the keys that the next command reads are tracked for caching.",
      .complexity = "O(1)",
      .since = "6.0.0",
      .group = Group::connection,
@@ -47,7 +47,7 @@ constexpr CommandSpec kSubcommands[] = {
      .syntax = "<mode: YES | NO>",
      .run = client_caching},
     {.name = "client|capa",
-     .summary = "Tells what this connection can handle: `redirect` lets a replica answer with the "
+     .summary = "Declares capabilities of this client. With `redirect`, a replica replies with the "
                 "address of its primary.",
      .complexity = "O(1)",
      .since = "8.0.0",
@@ -58,9 +58,8 @@ constexpr CommandSpec kSubcommands[] = {
      .syntax = "capability [capability ...]",
      .run = client_capa},
     {.name = "client|durability",
-     .summary =
-         "Answers this connection's writes only when they are on a majority of the nodes, or "
-         "on the disk.",
+     .summary = "Delays the replies to this connection's writes until they are on a majority of "
+                "the nodes, or on disk.",
      .complexity = "O(1)",
      .since = "7.2.0",
      .group = Group::connection,
@@ -71,7 +70,7 @@ constexpr CommandSpec kSubcommands[] = {
                "[TIMEOUT milliseconds:integer]",
      .run = client_durability},
     {.name = "client|getname",
-     .summary = "Tells the name of this connection.",
+     .summary = "Returns the name of this connection.",
      .complexity = "O(1)",
      .since = "2.6.9",
      .group = Group::connection,
@@ -80,7 +79,8 @@ constexpr CommandSpec kSubcommands[] = {
      .categories = Category::connection,
      .run = client_getname},
     {.name = "client|getredir",
-     .summary = "Tells which client gets this connection's invalidation messages.",
+     .summary =
+         "Returns the id of the client that receives this connection's invalidation messages.",
      .complexity = "O(1)",
      .since = "6.0.0",
      .group = Group::connection,
@@ -89,7 +89,7 @@ constexpr CommandSpec kSubcommands[] = {
      .categories = Category::connection,
      .run = client_getredir},
     {.name = "client|help",
-     .summary = "Tells what the subcommands are for.",
+     .summary = "Describes the subcommands.",
      .complexity = "O(1)",
      .since = "5.0.0",
      .group = Group::connection,
@@ -98,7 +98,7 @@ constexpr CommandSpec kSubcommands[] = {
      .categories = Category::connection,
      .run = client_help},
     {.name = "client|id",
-     .summary = "Tells the number of this connection.",
+     .summary = "Returns the id of this connection.",
      .complexity = "O(1)",
      .since = "5.0.0",
      .group = Group::connection,
@@ -127,7 +127,8 @@ constexpr CommandSpec kSubcommands[] = {
      .tips = "nondeterministic_output",
      .run = client_info},
     {.name = "client|kill",
-     .summary = "Closes connections: one by its address, or all that pass the filters.",
+     .summary =
+         "Closes the connection with a given address, or all connections that match the filters.",
      .complexity = "O(N), N being the number of connections.",
      .since = "2.4.0",
      .group = Group::connection,
@@ -171,7 +172,7 @@ constexpr CommandSpec kSubcommands[] = {
      .syntax = "<enabled: ON | OFF>",
      .run = client_no_evict},
     {.name = "client|no-touch",
-     .summary = "Lets the commands of this connection leave keys as old as they are.",
+     .summary = "Stops the commands of this connection from updating the access times of keys.",
      .complexity = "O(1)",
      .since = "7.2.0",
      .group = Group::connection,
@@ -181,7 +182,7 @@ constexpr CommandSpec kSubcommands[] = {
      .syntax = "<enabled: ON | OFF>",
      .run = client_no_touch},
     {.name = "client|pause",
-     .summary = "Lets commands, or only writes, wait for some milliseconds.",
+     .summary = "Pauses all commands, or only writes, for a number of milliseconds.",
      .complexity = "O(1)",
      .since = "3.0.0",
      .group = Group::connection,
@@ -192,7 +193,8 @@ constexpr CommandSpec kSubcommands[] = {
      .syntax = "timeout [mode: WRITE | ALL]",
      .run = client_pause},
     {.name = "client|position",
-     .summary = "Tells the position behind this connection's last write, for CLIENT READ-AFTER.",
+     .summary = "Returns the replication position after this connection's last write, for CLIENT "
+                "READ-AFTER.",
      .complexity = "O(1)",
      .since = "7.2.0",
      .group = Group::connection,
@@ -202,7 +204,7 @@ constexpr CommandSpec kSubcommands[] = {
      .tips = "nondeterministic_output",
      .run = client_position},
     {.name = "client|read-after",
-     .summary = "Waits until this replica has everything up to a position.",
+     .summary = "Waits until this replica has applied all writes up to a position.",
      .complexity = "O(1)",
      .since = "7.2.0",
      .group = Group::connection,
@@ -212,7 +214,7 @@ constexpr CommandSpec kSubcommands[] = {
      .syntax = "position [timeout:integer]",
      .run = client_read_after},
     {.name = "client|receipt",
-     .summary = "Names the next blocking command, so that a repetition gets the same reply.",
+     .summary = "Identifies the next blocking command, so that a retry gets the same reply.",
      .complexity = "O(1)",
      .since = "8.6.0",
      .group = Group::connection,
@@ -222,7 +224,7 @@ constexpr CommandSpec kSubcommands[] = {
      .syntax = "caller number:integer",
      .run = client_receipt},
     {.name = "client|reply",
-     .summary = "Decides whether this connection gets replies.",
+     .summary = "Turns the replies to this connection on or off.",
      .complexity = "O(1)",
      .since = "3.2.0",
      .group = Group::connection,
@@ -232,7 +234,7 @@ constexpr CommandSpec kSubcommands[] = {
      .syntax = "<action: ON | OFF | SKIP>",
      .run = client_reply},
     {.name = "client|setinfo",
-     .summary = "Notes which library is behind this connection.",
+     .summary = "Records the name or version of the client library that uses this connection.",
      .complexity = "O(1)",
      .since = "7.2.0",
      .group = Group::connection,
@@ -254,7 +256,7 @@ constexpr CommandSpec kSubcommands[] = {
      .tips = kToAllNodes,
      .run = client_setname},
     {.name = "client|tracking",
-     .summary = "Asks for messages about changes of keys that this connection caches.",
+     .summary = "Turns invalidation messages for the keys that this client caches on or off.",
      .complexity = "O(N) in the prefixes.",
      .since = "6.0.0",
      .group = Group::connection,
@@ -266,7 +268,7 @@ constexpr CommandSpec kSubcommands[] = {
          "[BCAST] [OPTIN] [OPTOUT] [NOLOOP]",
      .run = client_tracking},
     {.name = "client|trackinginfo",
-     .summary = "Tells what CLIENT TRACKING has set for this connection.",
+     .summary = "Returns the tracking options of this connection.",
      .complexity = "O(1)",
      .since = "6.2.0",
      .group = Group::connection,
@@ -275,7 +277,7 @@ constexpr CommandSpec kSubcommands[] = {
      .categories = Category::connection,
      .run = client_trackinginfo},
     {.name = "client|unblock",
-     .summary = "Ends the waiting of another client that a blocking command holds.",
+     .summary = "Unblocks another client that is waiting in a blocking command.",
      .complexity = "O(N), N being the number of workers.",
      .since = "5.0.0",
      .group = Group::connection,
@@ -285,7 +287,7 @@ constexpr CommandSpec kSubcommands[] = {
      .syntax = "client-id:integer [unblock-type: TIMEOUT | ERROR]",
      .run = client_unblock},
     {.name = "client|unpause",
-     .summary = "Ends what CLIENT PAUSE began.",
+     .summary = "Ends a pause that CLIENT PAUSE began.",
      .complexity = "O(N), N being the number of clients that wait.",
      .since = "6.2.0",
      .group = Group::connection,
@@ -298,7 +300,7 @@ static_assert(valid(kSubcommands));
 
 constexpr CommandSpec kTable[] = {
     {.name = "client",
-     .summary = "Contains the commands about clients' connections.",
+     .summary = "Contains the commands that manage client connections.",
      .complexity = "Depends on the subcommand.",
      .since = "2.4.0",
      .group = Group::connection,

@@ -63,13 +63,17 @@ void ClientMemory::close_largest(dispatch::Dispatcher& here, Instant now) {
   std::ranges::make_heap(clients, {}, &Connection::counted_bytes);
   while (is_over() && !clients.empty()) {
     std::ranges::pop_heap(clients, {}, &Connection::counted_bytes);
-    node_.logger().notice("Evicting client: {}", describe_client(*clients.back(), now));
+    node_.logger().notice(
+        "Disconnecting a client because clients use more memory than maxmemory-clients allows: {}",
+        describe_client(*clients.back(), now));
     kill_client(here, *clients.back());
     ++node_.metrics().clients_evicted;
     clients.pop_back();
   }
   if (!is_over()) return;
-  node_.logger().warning("Over client maxmemory after evicting all evictable clients");
+  node_.logger().warning(
+      "Clients still use more memory than maxmemory-clients allows, but none of the remaining "
+      "clients may be evicted.");
   futile_until_ = now + kFutilePause;
 }
 

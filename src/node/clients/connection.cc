@@ -144,8 +144,9 @@ bool Connection::is_input_over_limit() {
   if (pending().size() + parser_.apart_bytes() + queued <= worker_.limits().query_buffer_bytes)
     return false;
   worker_.count_input_limit_disconnection();
-  worker_.logger().warning("Closing client that reached max query buffer length: {}",
-                           describe_client(*this, worker_.loop().now()));
+  worker_.logger().warning(
+      "Disconnecting a client whose unprocessed input exceeds client-query-buffer-limit: {}",
+      describe_client(*this, worker_.loop().now()));
   return true;
 }
 
@@ -236,10 +237,12 @@ void Connection::protocol_error(const std::string& text, Bytes input) {
     return close();
   }
   if (resp::looks_like_tls(input))
-    worker_.logger().warning("Client {} uses TLS on port {}, which is not for TLS: see tls-port",
-                             peer_.to_string(), local_.port);
+    worker_.logger().warning(
+        "Client {} began a TLS handshake on port {}, which does not use TLS. Connect it to the "
+        "tls-port instead.",
+        peer_.to_string(), local_.port);
   constexpr Bytes kPrefix = "Protocol error: ";
-  worker_.logger().verbose("Protocol error ({}) from client: {}",
+  worker_.logger().verbose("A client violated the protocol ({}): {}",
                            Bytes(text).substr(text.starts_with(kPrefix) ? kPrefix.size() : 0),
                            describe_client(*this, worker_.loop().now()));
   resp::ReplyWriter(output_, session_.protocol).error("ERR " + text);
@@ -325,8 +328,8 @@ void Connection::drop_output() {
   released_ = kAll;
   resp::ReplyWriter(output_, session_.protocol)
       .error(
-          "UNCERTAIN No majority of the voters has confirmed this in time: what was written may "
-          "be lost, and what was read may be outdated.");
+          "UNCERTAIN No majority of the voters has confirmed this command in time. A write may be "
+          "lost, and a read may be outdated.");
   session_.close_after_reply = true;
   flush();
 }
@@ -339,8 +342,9 @@ void Connection::flush_judged() {
 bool Connection::close_if_over_limit() {
   if (is_closing()) return true;
   if (!is_over_limit()) return false;
-  worker_.logger().warning("Client {} closed for overcoming of output buffer limits.",
-                           describe_client(*this, worker_.loop().now()));
+  worker_.logger().warning(
+      "Disconnecting a client whose unsent replies exceed client-output-buffer-limit: {}",
+      describe_client(*this, worker_.loop().now()));
   worker_.count_output_limit_disconnection();
   return session_.close_asap = true;
 }
@@ -448,9 +452,8 @@ void Connection::flush_later() {
 
 void Connection::log_security_attack() {
   worker_.logger().warning(
-      "Possible SECURITY ATTACK detected. It looks like somebody is sending POST or Host: commands "
-      "to Redis. This is likely due to an attacker attempting to use Cross Protocol Scripting to "
-      "compromise your Redis instance. Connection from {} aborted.",
+      "Closed the connection from {} because it sent an HTTP request to the data port. Point "
+      "health checks at metrics-port; any other sender may be attempting a cross-protocol attack.",
       peer_.to_string());
 }
 

@@ -8,7 +8,7 @@ namespace banyan::node {
 
 Result<DeferredReply> defer_reply(commands::Call& call) {
   if (call.session.kind != commands::SessionKind::normal)
-    return fail("this command cannot wait here");
+    return fail("this command cannot block in this context");
   if (dispatch::dispatcher_of(call).scripts().is_running())
     return fail("This Redis command is not allowed from script");
   auto& session = static_cast<ClientSession&>(call.session);

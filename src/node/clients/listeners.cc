@@ -23,8 +23,8 @@ Result<> Listeners::open_one(const Address& at, const config::Network& network, 
 // Load balancers look whether a port is open and say nothing: that is no news.
 void Listeners::on_refused(const Error& why, const Address& peer, const Address& local) {
   logger_.write(why.code() == Errc::closed ? LogLevel::verbose : LogLevel::warning,
-                fmt::format("Error accepting {} connection: {} (addr={} laddr={})",
-                            whom_ == For::nodes ? "cluster node" : "a client", why.text(),
+                fmt::format("Cannot accept a connection from {}: {} (addr={} laddr={})",
+                            whom_ == For::nodes ? "a cluster node" : "a client", why.text(),
                             peer.to_string(), local.to_string()));
 }
 
@@ -42,12 +42,17 @@ Result<> Listeners::open_port(std::uint16_t port, const config::Network& network
       continue;
     }
     if (optional) continue;
-    logger_.warning("Warning: Could not create server TCP listening socket {}:{}: {}", host, port,
-                    opened.error().text());
-    return fail(fmt::format("Failed listening on port {} ({}), aborting.", port, kind));
+    logger_.warning("Cannot listen on {}:{}: {}", host, port, opened.error().text());
+    return fail(
+        fmt::format("Failed listening on port {} ({}). Check 'bind', and whether another process "
+                    "uses the port.",
+                    port, kind));
   }
   if (bound == 0 && !network.bind.empty())
-    return fail(fmt::format("Failed listening on port {} ({}), aborting.", port, kind));
+    return fail(
+        fmt::format("Failed listening on port {} ({}). Check 'bind', and whether another process "
+                    "uses the port.",
+                    port, kind));
   return {};
 }
 
@@ -59,8 +64,8 @@ Result<> Listeners::open(const config::Network& network, std::uint16_t tls_port)
   if (!network.unix_socket.empty()) {
     const Result<> opened = open_one(Address{{}, 0, network.unix_socket}, network, false, fresh);
     if (!opened) {
-      logger_.warning("Failed opening Unix socket: bind: {}", opened.error().text());
-      return fail("Failed opening Unix socket, aborting.");
+      logger_.warning("Cannot listen on the Unix socket: {}", opened.error().text());
+      return fail("The Unix socket cannot be opened. Check the setting 'unixsocket'.");
     }
   }
   listeners_ = std::move(fresh);

@@ -219,7 +219,7 @@ void Worker::add(std::unique_ptr<Stream> stream, std::uint64_t id) {
   Stream& socket = *stream;
   auto connection = std::make_unique<Connection>(*this, std::move(stream), id);
   socket.attach(loop_, *connection);
-  logger_.verbose("Accepted {}", connection->peer().to_string());
+  logger_.verbose("Accepted a connection from {}", connection->peer().to_string());
   const bool is_new = connections_.emplace(id, std::move(connection)).second;
   CHECK(is_new);
 }
@@ -261,11 +261,13 @@ bool Worker::is_overdue(Connection& connection) {
   if (connection.is_subscribed() || session.imports_slots) return false;
   const Instant now = loop_.now();
   if (!session.authenticated && now - session.unauthenticated_since > kAuthenticationTimeMax) {
-    logger_.verbose("Closing client that did not authenticate: {}", connection.peer().to_string());
+    logger_.verbose("Disconnecting the client {}, which did not authenticate in time.",
+                    connection.peer().to_string());
     return true;
   }
   if (limits_.idle_timeout == 0s || now - session.last_used <= limits_.idle_timeout) return false;
-  logger_.verbose("Closing idle client");
+  logger_.verbose("Disconnecting the client {}, which was idle for longer than 'timeout'.",
+                  connection.peer().to_string());
   return true;
 }
 

@@ -131,8 +131,8 @@ Configuration ClusterDriver::fresh_configuration() const {
 Result<> ClusterDriver::check(const config::Settings& settings) {
   if (settings.replication.primary_lease > 0ms)
     return fail(
-        "primary-lease is for primaries with Sentinels: in a cluster it is cluster-node-timeout "
-        "that ends the time of one that is cut off");
+        "primary-lease needs Sentinels and cannot be used in a cluster, where cluster-node-timeout "
+        "limits how long an isolated primary serves");
   return {};
 }
 
@@ -140,8 +140,8 @@ Result<> ClusterDriver::load() {
   TRY_DO(check(node_.settings()));
   if (bus_port() > 65535)
     return fail(
-        "Redis port number too high for cluster mode. The port of the cluster bus, which is 10000 "
-        "above it, cannot be higher than 65535. Exiting...");
+        "The port of the cluster bus, which is 'port' plus 10000, would exceed 65535. Choose a "
+        "lower port, or set cluster-port.");
   TRY(std::optional<Configuration> known, nodes_conf_.load());
   const bool is_new = !known;
   Configuration configuration = is_new ? fresh_configuration() : *std::move(known);
@@ -152,16 +152,18 @@ Result<> ClusterDriver::load() {
     if (node_.settings().tls.cluster && node.address.tls_port == 0)
       std::swap(node.address.port, node.address.tls_port);
   }
-  node_.logger().notice("{}, I'm {}",
-                        is_new ? "No cluster configuration found" : "Node configuration loaded",
-                        configuration.myself().id.text());
+  node_.logger().notice(
+      "{}. The id of this node is {}.",
+      is_new ? "Starting as a new cluster node, because there is no saved cluster configuration"
+             : "Loaded the saved cluster configuration",
+      configuration.myself().id.text());
   begin(configuration);
   if (state().self().is_primary()) leftover_keys_.restore(configuration.left);
   TRY_DO(nodes_conf_.write());
   if (state().self().is_primary()) return {};
   const cluster::Node* primary = state().find(state().self().primary);
   if (primary == nullptr)
-    return fail(node_.settings().cluster.config_file + " does not know the master of this node");
+    return fail(node_.settings().cluster.config_file + " does not list the primary of this node");
   data_status_.follow(primary->id);
   config::Replication& replication = node_.config().edit().replication;
   replication.primary_host = primary->address.host;
@@ -229,14 +231,15 @@ void ClusterDriver::reset(bool is_hard) {
     delete_all_keys();
   }
   begin(fresh);
-  node_.logger().notice("Cluster state was reset: I'm {}", fresh.myself().id.text());
+  node_.logger().notice("The cluster state was reset. The id of this node is {}.",
+                        fresh.myself().id.text());
   run([](Cluster& core, Time time, Actions& out) { core.tick(time, out); });
 }
 
 Result<> ClusterDriver::leave_shard() {
   if (state().self().is_primary()) return {};
   if (node_.settings().replication.needs_quorum())
-    return fail("A voter cannot leave its shard this way. Use CLUSTER RESET");
+    return fail("A voter cannot leave its shard with this command. Use CLUSTER RESET");
   Configuration changed = configuration();
   cluster::KnownNode& me = *std::ranges::find(changed.nodes, state().id, &cluster::KnownNode::id);
   cluster::KnownNode alone = fresh_configuration().nodes[0];
@@ -246,7 +249,7 @@ Result<> ClusterDriver::leave_shard() {
   lead();
   delete_all_keys();
   begin(changed);
-  node_.logger().notice("This node has left its shard, and is an empty master");
+  node_.logger().notice("This node has left its shard and is now an empty primary.");
   run([](Cluster& core, Time time, Actions& out) { core.tick(time, out); });
   return {};
 }

@@ -37,8 +37,8 @@ Errands::Errand::Errand(Errands& owner, const Address& to, const Commands& comma
       done_(std::move(done)),
       connection_(owner.node_.env().main_loop(), to, *this,
                   {.connect = owner.node_.connect_options(owner.node_.settings().tls.cluster)}),
-      timer_(
-          owner.node_.env().main_loop().call_after(kErrandTimeMax, [this] { end("no answer"); })) {
+      timer_(owner.node_.env().main_loop().call_after(kErrandTimeMax,
+                                                      [this] { end("the request timed out"); })) {
   const auto hear = [this](const resp::Value& reply) { on_reply(reply); };
   const config::Replication& s = owner.node_.settings().replication;
   if (!s.primary_password.empty()) {

@@ -17,8 +17,8 @@ Result<std::optional<cluster::Configuration>> NodesConf::load() {
   if (!lock && !files.exists(path + ".lock")) lock = files.lock(path);
   if (!lock)
     return fail(
-        fmt::format("The cluster configuration file {} is used by another node: each needs "
-                    "its own ({})",
+        fmt::format("The cluster configuration file {} is used by another node. Give each node its "
+                    "own file ({})",
                     path, lock.error().describe()));
   lock_ = *std::move(lock);
   if (!files.exists(path)) return std::nullopt;
@@ -26,7 +26,7 @@ Result<std::optional<cluster::Configuration>> NodesConf::load() {
          "Cannot read the cluster configuration");
   if (text.empty()) return std::nullopt;
   TRY_IN(cluster::Configuration configuration, cluster::parse_nodes(text),
-         "Unrecoverable error: corrupted cluster config file");
+         "The cluster configuration file is corrupt");
   return configuration;
 }
 
@@ -97,7 +97,7 @@ void NodesConf::answer_waiting(const Result<>& result) {
     }
     if (result && !is_known)
       member_.node().logger().warning(
-          "A replica has not confirmed yet which slots of this node are being moved.");
+          "A replica has not yet confirmed which slots of this node are being migrated.");
     each.done(result);
   }
   std::ranges::move(left, std::back_inserter(waiting_));

@@ -259,7 +259,7 @@ Result<> cluster_set_slot(Call& call, ClusterDriver& driver) {
     return fail("Invalid CLUSTER SETSLOT action or number of arguments. Try CLUSTER HELP");
   const bool opens = action == Action::migrating || action == Action::importing;
   if (opens && driver.node().active_site().is_on())
-    return fail("Slots of an active site move by CLUSTER MIGRATESLOTS, not key by key");
+    return fail("Slots of an active site cannot be moved key by key. Use CLUSTER MIGRATESLOTS");
   cluster::NodeId other;
   if (size == 5) {
     const auto id = cluster::NodeId::parse(call.arg(4));
@@ -272,8 +272,8 @@ Result<> cluster_set_slot(Call& call, ClusterDriver& driver) {
   if (driver.slot_migrations().leaving().has(slot) ||
       driver.slot_migrations().target().slots().has(slot))
     return fail(
-        fmt::format("Slot {} is being migrated: CLUSTER CANCELSLOTMIGRATIONS at its master "
-                    "ends that",
+        fmt::format("Slot {} is being migrated. To cancel the migration, send CLUSTER "
+                    "CANCELSLOTMIGRATIONS to its primary",
                     slot));
   // A primary that gave away its last slot may already be a replica of the slot's new owner. Then
   // nothing is left to do.
@@ -282,8 +282,8 @@ Result<> cluster_set_slot(Call& call, ClusterDriver& driver) {
   if (is_so && !driver.state().self().is_primary()) return reply_ok(call, {});
   if (action == Action::migrating && driver.slot_keys().has_beyond_database_0(slot))
     return fail(
-        fmt::format("Slot {} has keys in other databases than 0. A move key by key would leave "
-                    "them behind: use CLUSTER MIGRATESLOTS",
+        fmt::format("Slot {} has keys in databases other than 0, which a key-by-key migration "
+                    "would not move. Use CLUSTER MIGRATESLOTS",
                     slot));
   const bool was_left = action == Action::importing && driver.leftover_keys().make_room(slot);
   const bool has_keys = driver.has_keys(slot);

@@ -94,11 +94,11 @@ Result<> ShardVoters::check_primary(const cluster::Node& primary) const {
   if (!quorum().is_voter() || quorum().is_named_by_cluster() || voter_name(state.self()).empty() ||
       !voter_name(state.leader_of(primary)).empty())
     return {};
-  return fail(fmt::format(
-      "This node is a voter of the group {}, and that master is not. Choose a master from "
-      "repl-voters, or start all nodes without repl-voters: then the voters of a shard are its "
-      "nodes",
-      quorum_mode::to_text(quorum().core().voters())));
+  return fail(
+      fmt::format("This node is a voter of the group {}, but that primary is not. Choose a primary "
+                  "from repl-voters, or start all nodes without repl-voters, so that the nodes of "
+                  "each shard are its voters",
+                  quorum_mode::to_text(quorum().core().voters())));
 }
 
 Result<> ShardVoters::check_slots() {
@@ -116,7 +116,8 @@ Result<> ShardVoters::check_slots() {
   slots_refused_at_ = member_.now().instant;
   slots_refusal_ = fmt::format(
       "{} is in repl-voters of this node and has slots, but only one voter of a group can be a "
-      "master. Start all nodes without repl-voters: then the voters of a shard are its nodes",
+      "primary. Start all nodes without repl-voters, so that the nodes of each shard are its "
+      "voters",
       owner);
   return fail(std::string(slots_refusal_));
 }
@@ -171,8 +172,8 @@ void ShardVoters::join_own_shard() {
   if (member_.run([&](cluster::Cluster& core, cluster::Time now, cluster::Actions& out) {
         return core.replicate(id, false, now, out);
       }))
-    member_.node().logger().notice("Following {}, which is in repl-voters and has slots.",
-                                   id.text());
+    member_.node().logger().notice(
+        "This node becomes a replica of {}, which is in repl-voters and owns slots.", id.text());
 }
 
 // ---- Voters that are named by the cluster.
@@ -283,7 +284,9 @@ void ShardVoters::help_shard() {
       member_.run([](cluster::Cluster& core, cluster::Time now, cluster::Actions& out) {
         return core.fail_over(cluster::HandoverKind::takeover, now, out);
       });
-  if (!taken) member_.node().logger().warning("It cannot take the slots: {}", taken.error().text());
+  if (!taken)
+    member_.node().logger().warning("The elected replica cannot take over the slots: {}",
+                                    taken.error().text());
 }
 
 // A replica that has fetched from another voter, and then lost the election, still follows that
@@ -305,20 +308,20 @@ void ShardVoters::follow_source() {
 Result<> ShardVoters::check_candidate(cluster::HandoverKind kind) const {
   if (!quorum().is_on() || quorum().is_voter()) return {};
   if (!quorum().is_named_by_cluster())
-    return fail("This node is not in repl-voters: it cannot lead its shard");
+    return fail("This node cannot lead its shard because it is not in repl-voters");
   for (const std::string& voter : quorum().core().voters()) {
     const auto* const its = quorum().core().peers().recent_answer(voter, member_.now().instant);
     if (its != nullptr && its->roster && its->roster->is_bound &&
         quorum_mode::has_name(its->roster->voters, voter))
-      return fail(fmt::format(
-          "This node is not a voter of its shard yet, but {} is one and answers. If the shard has "
-          "no leader, send CLUSTER FAILOVER TAKEOVER to that node",
-          voter));
+      return fail(
+          fmt::format("This node is not a voter of its shard yet, but the voter {} is reachable. "
+                      "If the shard has no leader, send CLUSTER FAILOVER TAKEOVER to that node",
+                      voter));
   }
   if (kind == cluster::HandoverKind::takeover) return {};
   return fail(
-      "This node is not a voter of its shard yet. If the voters are gone for good, use CLUSTER "
-      "FAILOVER TAKEOVER: writes that only they had are lost");
+      "This node is not a voter of its shard yet. If the voters are permanently lost, use CLUSTER "
+      "FAILOVER TAKEOVER, which loses the writes that only they had");
 }
 
 // A primary that does not lead has the slots already, and lacks only the voters.
@@ -358,7 +361,7 @@ void ShardVoters::report_missing_voters() {
   reports_at_ = now + kReportPause;
   member_.node().logger().warning(
       "This shard has no leader, and these voters do not answer: {}. Start them again. If they are "
-      "gone for good, {}: writes that only they had are lost.",
+      "permanently lost, {}. That loses the writes that only they had.",
       quorum_mode::to_text(silent),
       quorum().is_named_by_cluster()
           ? "send CLUSTER FAILOVER TAKEOVER to one of the remaining voters"

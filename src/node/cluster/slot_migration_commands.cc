@@ -143,8 +143,8 @@ Result<const cluster::Node*> source_of(const SlotSet& slots, const cluster::Stat
   if (source->id == state.id) return fail("this node is already the owner of the slot range");
   if (!source->is_ours)
     return fail(
-        "the owner of the slots is not a Banyan node, and whole slots move only between nodes of "
-        "one kind. Use redis-cli --cluster reshard");
+        "the owner of the slots is not a Banyan node, and whole slots can only be migrated between "
+        "nodes of the same product. Use redis-cli --cluster reshard");
   return source;
 }
 
@@ -167,7 +167,7 @@ Result<> import_slots(Call& call, ClusterDriver& driver) {
   TRY(const DeferredReply client, defer_reply(call));
   driver.errands().send(*source, {request}, [&driver, client, migration](const std::string& error) {
     if (!error.empty())
-      return answer_error(client, "ERR the source has not agreed to the migration: " + error);
+      return answer_error(client, "ERR the source has not accepted the migration: " + error);
     driver.slot_migrations().await(migration);
     answer(client, [name = migration.name](resp::ReplyWriter& reply) { reply.bulk(name); });
   });
@@ -201,7 +201,8 @@ void describe_task(const cluster::SlotMigration& task, UnixMs now, resp::ReplyWr
       {"dest", task.target.str()},
       {"operation", task.is_outgoing ? "migrate" : "import"},
       {"state", state},
-      {"last_error", is_overdue ? "the source has not begun; ask it with CLUSTER MIGRATION STATUS"
+      {"last_error", is_overdue ? "the source has not started the migration; check CLUSTER "
+                                  "MIGRATION STATUS on the source"
                                 : task.message},
   };
   const std::pair<const char*, std::int64_t> numbers[] = {
@@ -232,7 +233,8 @@ Result<> cancel_tasks(Call& call, ClusterDriver& driver,
     if (!error.empty()) progress->error = error;
     if (--progress->open > 0) return;
     if (!progress->error.empty())
-      return answer_error(client, "ERR the source has not cancelled: " + progress->error);
+      return answer_error(client,
+                          "ERR the source has not cancelled the migration: " + progress->error);
     answer(client, [count](resp::ReplyWriter& reply) { reply.integer(count); });
   };
   for (cluster::SlotMigration& task : tasks) {
@@ -309,7 +311,7 @@ Result<> cluster_sync_slots(Call& call, ClusterDriver& driver) {
   }
   const bool wants_digest = call.is(2, "digest");
   if (!wants_digest && !call.is(2, "serve")) return fail(Errc::syntax);
-  if (!call.session.imports_slots) return fail("No slots migrate over this connection");
+  if (!call.session.imports_slots) return fail("This connection has no slot migration in progress");
   TRY(const DeferredReply held, defer_reply(call));
   return wants_digest ? target.send_digest(client, held) : target.tell_when_served(client, held);
 }

@@ -10,8 +10,8 @@ namespace {
 // In this state `redis-cli --cluster check` reports the slot, and `fix` moves its keys.
 Result<> keep_for(const cluster::Node& owner, cluster::Slot slot, Membership& member) {
   member.node().logger().notice(
-      "I have keys for slot {}, but the slot is assigned to another node. Setting it to "
-      "importing state.",
+      "This node has keys in slot {}, which another node owns, and marks the slot as importing. "
+      "Run 'redis-cli --cluster fix' to move the keys.",
       slot);
   return member.run([&](cluster::Cluster& core, cluster::Time now, cluster::Actions& out) {
     return core.set_slot(slot, cluster::SetSlotAction::importing, owner.id, true, now, out);
@@ -36,7 +36,7 @@ void claim_stray_keys(Membership& member, const SlotKeys& keys, const LeftoverKe
     CHECK(keep_for(*owner, slot, member));
   }
   if (unassigned.empty()) return;
-  logger.notice("I have keys for {} unassigned slots. Taking responsibility for them.",
+  logger.notice("This node has keys in {} slots without an owner, and claims these slots.",
                 unassigned.count());
   CHECK(member.run([&](cluster::Cluster& core, cluster::Time now, cluster::Actions& out) {
     return core.add_slots(unassigned, now, out);

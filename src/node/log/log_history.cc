@@ -290,7 +290,8 @@ void LogHistory::promote(const std::optional<replication::Position>& position) {
     history_.promote(fresh_id(lineage), log_.next());
     log_.forget_database();
     node_.logger().notice(
-        "Setting secondary replication ID to {}, valid up to offset: {}. New replication ID is {}",
+        "Starting a new replication history. The previous id {} remains valid up to offset {}, and "
+        "the new id is {}.",
         old, history_.previous_valid_up_to.number(), history_.id.text());
   } else {
     history_.adopt(fresh_id(lineage));

@@ -63,7 +63,7 @@ Result<> migrate(Call& call) {
     if (in_flight.add(copies[i].key)) continue;
     const std::string name = copies[i].key;
     for (std::size_t before = 0; before < i; ++before) in_flight.remove(copies[before].key);
-    return fail(fmt::format("the key '{}' is being migrated already", name.substr(0, 128)));
+    return fail(fmt::format("the key '{}' is already being migrated", name.substr(0, 128)));
   }
   const Result<DeferredReply> client = defer_reply(call);
   if (!client) {
@@ -87,8 +87,8 @@ constexpr KeySpecs kKeys = {
 
 constexpr CommandSpec kTable[] = {
     {.name = "migrate",
-     .summary = "Moves keys to another server: they are deleted here when they are there.",
-     .complexity = "O(N) in the bytes of the values, here and there.",
+     .summary = "Moves keys to another server, and deletes them here once they have arrived.",
+     .complexity = "O(N) in the bytes of the values, on both servers.",
      .since = "2.6.0",
      .group = Group::generic,
      .arity = at_least(6),

@@ -18,11 +18,12 @@ constexpr Duration kHistoryNewsMax = 1s, kHistoryLookPeriod = 10ms;
 Error lacks_position(Node& node) {
   const dispatch::Policy& policy = node.policy();
   if (policy.is_replica)
-    return {Errc::custom, fmt::format("BEHIND {} is the primary; this replica does not have that "
-                                      "position yet",
-                                      policy.primary)};
+    return {Errc::custom,
+            fmt::format("BEHIND {} is the primary; this replica has not reached that position yet",
+                        policy.primary)};
   return {Errc::custom,
-          "UNCERTAIN This server has another history: a write before that position may be lost"};
+          "UNCERTAIN That position is not in this server's replication history, so an earlier "
+          "write may have been lost"};
 }
 
 // On the main worker, as the next function.
@@ -75,7 +76,7 @@ Result<> client_position(Call& call) {
 Result<> client_read_after(Call& call) {
   if (call.size() > 4) return too_many_arguments(call);
   const std::optional<log::Position> position = log::Position::parse(call.arg(2));
-  if (!position) return fail("this is no position as CLIENT POSITION tells it");
+  if (!position) return fail("invalid position: pass a value that CLIENT POSITION returned");
   Duration patience = 1s;
   if (call.size() == 4) {
     TRY(patience, parse_patience(call.arg(3)));

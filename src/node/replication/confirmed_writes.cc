@@ -22,8 +22,7 @@ Result<> ConfirmedWrites::admit() const {
   const config::Persistence& file = node_.settings().persistence;
   if (wish_.on_disk && (!file.append_only || file.fsync == config::FsyncPolicy::never))
     return fail(
-        "CLIENT DURABILITY FSYNC needs an append-only file that is synced: see appendonly and "
-        "appendfsync.");
+        "CLIENT DURABILITY FSYNC needs 'appendonly yes' and an appendfsync other than 'no'.");
   if (node_.replication().replicas().good() >= copies()) return {};
   return fail(Errc::custom,
               "NOREPLICAS Fewer replicas are connected than CLIENT DURABILITY needs. The command "
@@ -49,8 +48,8 @@ void ConfirmedWrites::hold(std::string reply) {
         need, client.id, [client, reply = std::move(reply)](const log::Release& release) mutable {
           if (release.why != log::Release::Why::satisfied)
             return answer_error(client,
-                                "UNCERTAIN The command has run here, but was not confirmed in "
-                                "time: what it wrote may be lost.");
+                                "UNCERTAIN The command has run, but was not confirmed in time. Its "
+                                "writes may be lost.");
           answer(client,
                  [reply = std::move(reply)](resp::ReplyWriter& writer) { writer.raw(reply); });
         });
@@ -71,7 +70,7 @@ Result<> client_durability(commands::Call& call) {
     } else if (call.is(i, "nodes") && is_quorum) {
       const auto nodes = parse_int(call.arg(i + 1));
       if (!nodes || *nodes < 2 || *nodes > kGroupMax)
-        return fail("a group has 2 to 1000 nodes, with the primary");
+        return fail("NODES must be between 2 and 1000, including the primary");
       wish.nodes = static_cast<std::size_t>(*nodes);
     } else {
       return fail(Errc::syntax);

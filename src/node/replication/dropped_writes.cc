@@ -88,7 +88,7 @@ void DroppedWrites::look_at_files(const std::string& newest) {
       [this, names] {
         const Worker::Inside inside(node_.main_worker());
         for (const std::string& name : names->removed)
-          node_.logger().warning("{} is deleted to make room for newer dropped writes.", name);
+          node_.logger().warning("Deleted {} to make room for newer dropped writes.", name);
         files_ = std::move(names->left);
       });
 }
@@ -125,7 +125,8 @@ void DroppedWrites::on_offer(std::span<const replication::Position> theirs) {
   if (quorum::has_all_of({.line = {theirs.rbegin(), theirs.rend()}}, own)) return;
   if (node_.settings().replication.dropped_writes_bytes_max == 0)
     return node_.logger().warning(
-        "Writes that the master does not have will be lost, since dropped-writes-max-size is 0.");
+        "Writes that the primary does not have will be lost, because dropped-writes-max-size is "
+        "0.");
   Part part{*own.last_write, common(theirs)};
   // A write without a length is one that no log has seen.
   if (!node_.log().active() || part.common >= log::Offset(part.last_write.offset))
@@ -164,7 +165,8 @@ bool DroppedWrites::save_writes(log::Offset common) {
       [this, work] {
         const Worker::Inside inside(node_.main_worker());
         finish(work->name, work->writes,
-               "writes that the master does not have are kept in {}, for redis-cli --pipe.");
+               "writes that the primary does not have are kept in {}. Review them, and replay them "
+               "with redis-cli --pipe if needed.");
       });
   return true;
 }
@@ -182,8 +184,8 @@ void DroppedWrites::save_snapshot() {
       fmt::format("{}-{}.rdb", last.replid.substr(0, 8), last.offset), node_.env().unix_ms());
   const Result<> started =
       snapshots.start_copy(folder().path_of(name), [this, name, count](bool ok, std::int64_t) {
-        finish(ok ? Result<std::string>(name) : fail("the snapshot failed, see the log"), count,
-               "keys are kept in the snapshot {}, since the master lacks writes to them.");
+        finish(ok ? Result<std::string>(name) : fail("the snapshot failed; see the log"), count,
+               "keys are kept in the snapshot {}, because the primary lacks writes to them.");
       });
   if (!started) error_ = kCannotSave + started.error().describe();
 }

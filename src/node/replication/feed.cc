@@ -60,32 +60,34 @@ void Feed::carry_out() {
   carrying_out_ = true;
   for (std::size_t i = 0; i < actions_.size() && !over_; ++i) {
     const feed::Action action = actions_[i];
-    std::visit(overloaded{
-                   [&](const LogLine& a) { logger_.write(a); },
-                   [&](const feed::SendLine& a) { send(a.text + "\r\n"); },
-                   [&](const feed::SendNewline&) { send("\n"); },
-                   [&](const feed::RequestSnapshot&) { owner_.request_snapshot(*this); },
-                   [&](const feed::KeepLog& a) {
-                     reader_ = log::Reader::open(log_, log::offset_before(log::ByteNumber(a.from)));
-                     if (reader_ == nullptr) close("the log no longer holds what it needs");
-                   },
-                   [&](const feed::SendSnapshotFile&) { send_file(); },
-                   [&](const feed::StartStream& a) {
-                     if (reader_ == nullptr)
-                       reader_ =
-                           log::Reader::open(log_, log::offset_before(log::ByteNumber(a.from)));
-                     if (reader_ == nullptr) return close("the log no longer holds what it needs");
-                     CHECK(disk_ != nullptr ||
-                           reader_->position() == log::offset_before(log::ByteNumber(a.from)));
-                     streaming_ = true;
-                     flush();
-                   },
-                   [&](const feed::Disconnect& a) { close(a.reason); },
-                   [&](const feed::Count& a) { owner_.on_counter(a.counter); },
-                   [&](const feed::AcksMoved&) { owner_.on_acks(*this); },
-                   [&](const feed::PassAckRequest&) { owner_.pass_ack_request(); },
-               },
-               action);
+    std::visit(
+        overloaded{
+            [&](const LogLine& a) { logger_.write(a); },
+            [&](const feed::SendLine& a) { send(a.text + "\r\n"); },
+            [&](const feed::SendNewline&) { send("\n"); },
+            [&](const feed::RequestSnapshot&) { owner_.request_snapshot(*this); },
+            [&](const feed::KeepLog& a) {
+              reader_ = log::Reader::open(log_, log::offset_before(log::ByteNumber(a.from)));
+              if (reader_ == nullptr)
+                close("the backlog no longer holds the writes that the replica needs");
+            },
+            [&](const feed::SendSnapshotFile&) { send_file(); },
+            [&](const feed::StartStream& a) {
+              if (reader_ == nullptr)
+                reader_ = log::Reader::open(log_, log::offset_before(log::ByteNumber(a.from)));
+              if (reader_ == nullptr)
+                return close("the backlog no longer holds the writes that the replica needs");
+              CHECK(disk_ != nullptr ||
+                    reader_->position() == log::offset_before(log::ByteNumber(a.from)));
+              streaming_ = true;
+              flush();
+            },
+            [&](const feed::Disconnect& a) { close(a.reason); },
+            [&](const feed::Count& a) { owner_.on_counter(a.counter); },
+            [&](const feed::AcksMoved&) { owner_.on_acks(*this); },
+            [&](const feed::PassAckRequest&) { owner_.pass_ack_request(); },
+        },
+        action);
   }
   actions_.clear();
   carrying_out_ = false;
@@ -94,7 +96,7 @@ void Feed::carry_out() {
 void Feed::close(Bytes reason) {
   if (over_) return;
   over_ = true;
-  logger_.verbose("Connection with replica {} ends: {}", core_->name(), reason);
+  logger_.verbose("Closing the connection to replica {}: {}", core_->name(), reason);
   stream_->watch_readable(false);
   stream_->watch_writable(false);
   reader_.reset();
@@ -194,8 +196,8 @@ void Feed::move_log_to_disk(std::int64_t left, const std::string& path) {
   if (reader_ == nullptr || reader_->is_cut_off()) return;
   if (disk_ == nullptr) {
     logger_.notice(
-        "Replica {} lags during its synchronization: what it still needs of the writes "
-        "since is kept on disk.",
+        "Replica {} lags during its synchronisation, so the writes that it still needs are "
+        "buffered on disk.",
         core_->name());
     disk_ = std::make_unique<LogOnDisk>(worker_.loop(), worker_.files(), path,
                                         worker_.shared().keyspace.snapshots().memory());
@@ -208,10 +210,10 @@ void Feed::write_to_disk(std::int64_t left) {
   if (over_ || reader_->is_cut_off()) return;
   if (disk_->has_failed()) {
     logger_.warning(
-        "Replica {} must begin its synchronization again: the writes that it still needs cannot "
-        "be kept on disk. Check the free space in 'dir'.",
+        "Replica {} must restart its synchronisation, because the writes that it still needs "
+        "cannot be buffered on disk. Check the free space in 'dir'.",
         core_->name());
-    return close("the writes for it cannot be kept on disk");
+    return close("its pending writes cannot be buffered on disk");
   }
   disk_->take(*reader_, left, [this, left] {
     const Worker::Inside inside(worker_);
@@ -224,7 +226,7 @@ bool Feed::send_from_disk() {
   for (std::size_t total = 0; total < kPumpBytesMax && !blocked_;) {
     if (from_disk_.empty()) from_disk_ = disk_->read(kFileQueueBytesMax);
     if (disk_->has_failed()) {
-      close("the writes for it cannot be read from the disk");
+      close("its pending writes cannot be read from disk");
       return false;
     }
     if (from_disk_.empty()) break;
@@ -244,7 +246,7 @@ bool Feed::send_from_disk() {
 
 void Feed::pump() {
   if (over_ || !streaming_ || blocked_ || !queue_.empty()) return;
-  if (reader_->is_cut_off()) return close("the history has changed");
+  if (reader_->is_cut_off()) return close("the replication history has changed");
   if (disk_ != nullptr && !send_from_disk()) return;
   for (std::size_t total = 0; total < kPumpBytesMax && !blocked_;) {
     std::array<Bytes, 64> pieces;
@@ -326,12 +328,13 @@ void Feed::handle_request(std::span<const Bytes> words) {
     const std::string name(spec != nullptr ? spec->name : lower(words[0].substr(0, 64)));
     if (spec != nullptr && spec->keys[0].begin != commands::KeySpec::Begin::none)
       logger_.warning(
-          "== CRITICAL == This master is sending an error to its replica: '-ERR Replica can't "
-          "interact with the keyspace' after processing the command '{}'",
+          "== CRITICAL == A replica tried to access keys with the command '{}' on its replication "
+          "link, which is not allowed.",
           name);
-    logger_.warning("Replica generated a reply to command '{}', disconnecting it: {}", name,
-                    core_->name());
-    return close("it sent a command that a replica does not send");
+    logger_.warning(
+        "The command '{}' is not allowed on a replication link. Disconnecting replica {}.", name,
+        core_->name());
+    return close("it sent a command that is not allowed on a replication link");
   }
   session_.last_command = "replconf";
   on(feed::ReplConf{std::vector<std::string>(words.begin() + 1, words.end()), log_.next().bytes()});

@@ -115,8 +115,10 @@ std::vector<RdbTarget*> FullSyncs::tell_start() {
 void FullSyncs::on_socket_snapshot_over() {
   std::erase_if(sharing_, [&](std::uint64_t id) { return replicas_.find(id) == nullptr; });
   if (!sharing_.empty())
-    node_.logger().notice("Diskless rdb transfer, done reading from pipe, {} replicas still up.",
-                          sharing_.size());
+    node_.logger().notice(
+        "The snapshot for the full synchronisation is complete. {} of its replicas are still "
+        "connected.",
+        sharing_.size());
   sharing_.clear();
   tell(plan::SnapshotFinished{.ok = true});
 }

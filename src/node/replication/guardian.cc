@@ -24,8 +24,8 @@ void Guardian::start(bool is_primary) {
   const bool is_restored = is_primary && is_backup_;
   if (is_restored) {
     node_.logger().warning(
-        "The snapshot has been replaced since the shutdown. This primary takes "
-        "that for a restore, and its replicas will copy it.");
+        "The snapshot has been replaced since the shutdown. This primary treats it as a restored "
+        "backup, and its replicas will copy it.");
     node_.log_history().note_restore();
     core_.on_order(replication::Order::person, true);
   }

@@ -14,7 +14,7 @@ namespace {
 Result<> ask(Call& call, quorum_mode::Event question, bool is_short) {
   Node& node = node_of(call);
   if (!node.replication().quorum().is_on())
-    return fail("repl-ack-mode of this server is not quorum");
+    return fail("this server is not in quorum mode (see repl-ack-mode)");
   TRY(const DeferredReply client, defer_reply(call));
   node.env().main_loop().post([&node, client, is_short, question = std::move(question)]() mutable {
     const Worker::Inside inside(node.main_worker());
@@ -69,7 +69,7 @@ constexpr Flag kFlags = Flag::admin | Flag::no_script | Flag::no_multi | Flag::s
 
 constexpr CommandSpec kSubcommands[] = {
     {.name = "quorum|group",
-     .summary = "A voter asks or tells another one, and says which voters its group has.",
+     .summary = "An internal request between voters that also carries the sender's list of voters.",
      .complexity = "O(N) with N voters",
      .since = "7.2.0",
      .group = Group::server,
@@ -78,7 +78,7 @@ constexpr CommandSpec kSubcommands[] = {
      .syntax = "<STATE|PROMISE|LEADS> epoch name offset roster",
      .run = ask_in_group},
     {.name = "quorum|leads",
-     .summary = "A voter tells that it leads.",
+     .summary = "An internal command with which a voter announces that it is the leader.",
      .complexity = "O(N) with N voters",
      .since = "7.2.0",
      .group = Group::server,
@@ -87,7 +87,8 @@ constexpr CommandSpec kSubcommands[] = {
      .syntax = "epoch address offset",
      .run = leads},
     {.name = "quorum|promise",
-     .summary = "A voter that is to lead asks this one to follow no earlier leader.",
+     .summary = "An internal command with which a candidate asks this voter to stop following "
+                "earlier leaders.",
      .complexity = "O(N) with N voters",
      .since = "7.2.0",
      .group = Group::server,
@@ -96,7 +97,7 @@ constexpr CommandSpec kSubcommands[] = {
      .syntax = "epoch address",
      .run = promise},
     {.name = "quorum|state",
-     .summary = "What this voter has promised, and how far its data go.",
+     .summary = "Returns this voter's latest vote and the position of its data.",
      .complexity = "O(1)",
      .since = "7.2.0",
      .group = Group::server,
@@ -108,7 +109,7 @@ static_assert(valid(kSubcommands));
 
 constexpr CommandSpec kTable[] = {
     {.name = "quorum",
-     .summary = "What the voters of a group with repl-ack-mode quorum ask each other.",
+     .summary = "Contains the internal commands that voters exchange in quorum mode.",
      .complexity = "Depends on the subcommand.",
      .since = "7.2.0",
      .group = Group::server,

@@ -60,8 +60,8 @@ Result<> QuorumGroup::begin(std::uint64_t data_epoch, bool is_from_aof) {
   is_named_by_cluster_ = known.empty() || quorum_mode::is_node_id(known.front());
   if (is_named_by_cluster_ && !settings.voters.empty())
     return fail(
-        fmt::format("The voters of this group are named by its cluster. Remove repl-voters, "
-                    "or stop all voters and remove {} on each of them.",
+        fmt::format("The cluster determines the voters of this group. Remove repl-voters, or stop "
+                    "all voters and remove {} on each of them.",
                     VoterFiles::kSeatFile));
   if (!std::ranges::all_of(settings.voters, quorum_mode::is_voter_name))
     return fail("repl-voters has an address that is too long, or not in ASCII");
@@ -74,18 +74,18 @@ Result<> QuorumGroup::begin(std::uint64_t data_epoch, bool is_from_aof) {
                               random_hex(node_.env(), quorum_mode::kGroupDigits)));
   if (data().continued != quorum_mode::Rank{}) {
     node_.logger().warning(
-        "This voter has run without quorum mode. The writes of that time are kept only if it or "
-        "another voter that has them becomes the leader, and if no voter has writes from before "
-        "that time which they lack.");
+        "This voter has run without quorum mode. The writes of that period are kept only if a "
+        "voter that has them becomes the leader, and if no voter has earlier writes that these "
+        "data lack.");
   } else if (stored.is_complete && !is_kept) {
     node_.logger().warning(
-        "The data here are not those that this voter has confirmed, but perhaps a backup. It "
-        "counts as complete when it has caught up with a leader.");
+        "The data files do not match the writes that this voter has confirmed; they may come from "
+        "a backup. The voter counts as complete again when it has caught up with a leader.");
   }
   if (!settings.voters.empty() && !quorum_mode::are_same(settings.voters, known))
     node_.logger().warning(
-        "repl-voters differs from the voters of the group, which are {}. To change them, use "
-        "CONFIG SET repl-voters; to keep them, CONFIG REWRITE.",
+        "repl-voters differs from the voters of the group, which are {}. To change the voters, use "
+        "CONFIG SET repl-voters. To keep them, run CONFIG REWRITE.",
         quorum_mode::to_text(known));
   node_.log_history().keep_active(true);
   node_.log_history().on(replication::primary_clock::RoleChanged{.is_primary = false});
@@ -285,8 +285,8 @@ void QuorumGroup::on_answer(const std::string& voter, const resp::Value& value) 
     links_.doubt(voter);
     if (strangers_.insert(voter).second)
       node_.logger().warning(
-          "{} is a voter of the group {}, and this node of {}: they exchange neither votes nor "
-          "data.",
+          "{} is a voter of the group {}, but this node belongs to the group {}, so they exchange "
+          "neither votes nor data. Check repl-voters.",
           voter, answer->roster->group, core_->electorate().roster().group);
   }
   tell(quorum_mode::Answered{voter, *std::move(answer)});
@@ -298,8 +298,8 @@ void QuorumGroup::on_refusal(const std::string& voter, Bytes error) {
   const bool is_foreign = error.starts_with("ERR unknown command");
   if (refusing_.insert(voter).second)
     node_.logger().warning(
-        "{} is in repl-voters, but does not vote: {}. The others must make up the majority.", voter,
-        is_foreign ? "it is no Banyan server" : replication::printable(error));
+        "{} is in repl-voters, but does not vote: {}. The other voters must form the majority.",
+        voter, is_foreign ? "it is not a Banyan server" : replication::printable(error));
   if (is_foreign) tell(quorum_mode::CannotVote{voter});
 }
 
@@ -430,7 +430,7 @@ void QuorumGroup::leave_leader() {
   owner_.leave_primary();
   if (!led) return;
   node_.acknowledgements().release_all();
-  replicas_.close_all("this node does not lead any more");
+  replicas_.close_all("this node is no longer the leader");
   node_.log_history().on(replication::primary_clock::RoleChanged{.is_primary = false});
 }
 

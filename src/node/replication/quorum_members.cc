@@ -16,7 +16,9 @@ Result<> QuorumGroup::change_voters(const quorum_mode::Names& voters) {
   if (!is_on()) return {};
   if (is_named_by_cluster_ && voters.empty()) return {};
   if (is_named_by_cluster_)
-    return fail("the voters of this shard are its nodes: use CLUSTER REPLICATE and CLUSTER FORGET");
+    return fail(
+        "the nodes of this shard are its voters; change them with CLUSTER REPLICATE and CLUSTER "
+        "FORGET");
   if (quorum_mode::are_same(voters, core_->electorate().setting())) return {};
   if (!std::ranges::all_of(voters, quorum_mode::is_voter_name))
     return fail("an address is too long, or not in ASCII");
@@ -49,10 +51,10 @@ Result<> QuorumGroup::admit_replica(const replication::ReplicaProfile& replica) 
   if (!is_on() || replica.group.empty()) return {};
   const std::string& ours = core_->electorate().roster().group;
   if (ours.empty() || ours == replica.group) return {};
-  return fail(
-      fmt::format("This node is of the group {}, and the replica a voter of {}. Remove it "
-                  "from repl-voters there before it follows another group.",
-                  ours, replica.group));
+  return fail(fmt::format(
+      "This node belongs to the group {}, but the replica is a voter of the group {}. Remove the "
+      "replica from repl-voters of its group before it follows another group.",
+      ours, replica.group));
 }
 
 // ---- Voters that are named by the cluster.

@@ -170,9 +170,10 @@ void Replicas::enforce_output_limits() {
     if (!soft) over_soft_limit_.erase(feed.id());
     const Instant since = soft ? over_soft_limit_.try_emplace(feed.id(), now).first->second : now;
     if (feed.has_caught_up() && !hard && (!soft || now - since < limit.soft_duration)) return;
-    node_.logger().warning("Client {} closed for overcoming of output buffer limits.",
-                           feed.describe(now));
-    feed.close("overcoming of output buffer limits");
+    node_.logger().warning(
+        "Disconnecting a replica whose unsent data exceed client-output-buffer-limit: {}",
+        feed.describe(now));
+    feed.close("its unsent data exceed client-output-buffer-limit");
   });
 }
 

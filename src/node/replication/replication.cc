@@ -123,7 +123,7 @@ void Replication::follow(const std::optional<replication::Address>& primary, Byt
   }
   if (primary || !quorum_.is_on()) return change_primary(primary, by, false);
   node_.main_worker().alone([&] { node_.config().edit().replication.primary_host.clear(); });
-  if (!by.empty()) node_.logger().notice("MASTER MODE wanted ({})", by);
+  if (!by.empty()) node_.logger().notice("This voter will try to become the primary ({}).", by);
   quorum_.lead();
 }
 
@@ -148,7 +148,7 @@ void Replication::follow_voter(const replication::Address& voter) {
 
 void Replication::leave_primary() {
   upstream_.set_settings(link_settings());
-  if (is_replica()) upstream_.on(link::Closed{"this voter has promised a later epoch"});
+  if (is_replica()) upstream_.on(link::Closed{"this voter has voted in a later epoch"});
 }
 
 void Replication::on_marker(std::uint64_t epoch) {
@@ -177,8 +177,8 @@ void Replication::change_primary(const std::optional<replication::Address>& prim
   const std::optional<replication::Address> present = upstream_.link().primary();
   if (primary && present && *primary == *present) {
     node_.logger().notice(
-        "REPLICAOF would result into synchronization with the master we are already connected "
-        "with. No operation performed.");
+        "REPLICAOF changes nothing, because this server is already a replica of {}:{}.",
+        primary->host, primary->port);
     return;
   }
   // REPLICAOF NO ONE for a primary makes it serve, whatever it lacks.
@@ -189,7 +189,7 @@ void Replication::change_primary(const std::optional<replication::Address>& prim
   if (primary) become_replica(*primary, by, !present, hands_over, own);
   upstream_.on(link::TopologyChanged{primary, own, hands_over});
   if (!hands_over) failover_.on_other_role();  // its pause would hold up the new primary's stream
-  if (!primary && !by.empty()) node_.logger().notice("MASTER MODE enabled ({})", by);
+  if (!primary && !by.empty()) node_.logger().notice("This server is now a primary ({}).", by);
 }
 
 // `own`: the position of a node that was a primary: a partial resync may be possible from there.
@@ -208,16 +208,17 @@ void Replication::become_replica(const replication::Address& primary, Bytes by, 
     node_.policy().refresh();
     end_waiting(node_);
   });
-  if (history_.now().id != before) replicas_.close_all("the history has its old name again");
+  if (history_.now().id != before) replicas_.close_all("the previous replication id was restored");
   // Its data may be about to be replaced, and so must not replace those of others.
-  if (was_primary && !hands_over) replicas_.close_syncing("this node is no primary any more");
+  if (was_primary && !hands_over) replicas_.close_syncing("this server is no longer a primary");
   lease_.follow();
   acknowledgements_.release_all();
   if (was_primary) history_.on(primary_clock::RoleChanged{.is_primary = false});
   node_.logger().set_role('S');
   node_.on_role();
   if (!by.empty())
-    node_.logger().notice("REPLICAOF {}:{} enabled ({})", primary.host, primary.port, by);
+    node_.logger().notice("This server is now a replica of {}:{} ({}).", primary.host, primary.port,
+                          by);
 }
 
 void Replication::become_primary(const std::optional<replication::Position>& position) {
@@ -246,14 +247,14 @@ Result<> Replication::take_over(const std::vector<std::string>& words,
   const Result<replication::PsyncRequest> request =
       replication::parse_psync({words.begin() + 1, words.end()});
   if (!request || !request->is_failover) return {};
-  node_.logger().notice("Failover request received for replid {}.",
+  node_.logger().notice("The primary asks this replica to take over the replication history {}.",
                         replication::printable(request->replid));
   TRY_DO(replication::check_failover(*request, !is_replica(), history_.now().id.text()));
   upstream_.read_rest();
   const ClientFigures figures{.local_address = client.stream->local().to_string(),
                               .descriptor = client.stream->descriptor()};
   follow(std::nullopt,
-         fmt::format("failover request from '{}'",
+         fmt::format("handed over by the former primary '{}'",
                      describe_client(client.session, figures, node_.main_worker().loop().now())));
   lease_.lead(PrimaryLease::Cause::handover);
   return {};
@@ -329,7 +330,7 @@ void Replication::on_acks(Feed& feed) {
 
 void Replication::on_feed_over(Feed& feed) {
   if (replicas_.find(feed.id()) == nullptr) return node_.snapshots().drop_target(feed);
-  node_.logger().notice("Connection with replica {} lost.", feed.core().name());
+  node_.logger().notice("Replica {} is no longer connected.", feed.core().name());
   replicas_.remove(feed);
   acknowledgements_.remove_replica(feed.id());
   history_.on(primary_clock::ReplicasChanged{replicas_.all().size()});
@@ -354,7 +355,7 @@ void Replication::on_counter(feed::Counter counter) {
 
 void Replication::adopt_snapshot(DataLoader& loader,
                                  const std::optional<replication::Position>& position) {
-  replicas_.close_all("the history has changed");
+  replicas_.close_all("the replication history has changed");
   node_.durability().on_new_data();
   node_.persistence().on_new_data();
   auto old = std::make_shared<DataLoader::Content>();
@@ -387,7 +388,7 @@ void Replication::adopt_id(const std::string& id) {
     coming_ids_[epoch] = id;
     return;
   }
-  if (history_.follow(id)) replicas_.close_all("the history has a new name");
+  if (history_.follow(id)) replicas_.close_all("the replication id has changed");
 }
 
 void Replication::on_stream_error() {
@@ -395,7 +396,8 @@ void Replication::on_stream_error() {
   const bool ends = s.propagation_errors == config::PropagationErrors::panic ||
                     s.propagation_errors == config::PropagationErrors::panic_on_replicas;
   if (!ends || !s.read_only) return;
-  node_.logger().warning("This replica ends, as propagation-error-behavior says.");
+  node_.logger().warning(
+      "This replica exits after the failed write, as propagation-error-behavior requires.");
   node_.env().stop(1);
 }
 
@@ -407,7 +409,8 @@ void Replication::on_link_state() {
   if (upstream_.link().state() == replication::ReplicaLink::State::ping_sent)
     guardian_.tell_history();
   node_.snapshots().set_torn(upstream_.link().is_torn());
-  if (upstream_.link().is_torn()) replicas_.close_syncing("this node has half a transaction");
+  if (upstream_.link().is_torn())
+    replicas_.close_syncing("this server has applied only part of a transaction");
   publish_freshness(node_, upstream_);
   quorum_.on_data();
   if (quorum_.is_on() && quorum_.acks_disk() && upstream_.link().has_unsynced())
@@ -422,7 +425,7 @@ void Replication::on_link_state() {
 }
 
 void Replication::kill_link() {
-  if (upstream_.is_connected()) upstream_.on(link::Closed{"killed by a client"});
+  if (upstream_.is_connected()) upstream_.on(link::Closed{"closed by CLIENT KILL"});
 }
 
 void Replication::pass_ack_request() { upstream_.on(link::AckRequested{}); }

@@ -37,7 +37,8 @@ Result<> replicaof(Call& call) {
       return answer_error(client, "ERR REPLICAOF not allowed while failing over.");
     node.main_worker().alone([&] {
       if (is_there(client))
-        node.replication().follow(primary, fmt::format("user request from '{}'", user), order);
+        node.replication().follow(primary, fmt::format("requested by the client '{}'", user),
+                                  order);
     });
     answer(client, [](resp::ReplyWriter& reply) { reply.ok(); });
   });
@@ -106,11 +107,12 @@ Result<> begin_failover(Call& call) {
 
 // PSYNC and SYNC: the connection becomes a replica's.
 Result<> become_replica(Call& call) {
-  if (call.session.kind != SessionKind::normal) return fail("only a client can become a replica");
+  if (call.session.kind != SessionKind::normal)
+    return fail("only a client connection can become a replication link");
   Connection& connection = *static_cast<ClientSession&>(call.session).connection;
   if (call.is(0, "psync") && call.size() > 2 && !parse_int(call.arg(2))) {
     connection.worker().logger().warning(
-        "Replica {} asks for synchronization but with a wrong offset",
+        "Refused PSYNC from {}, because its offset is not an integer.",
         connection.peer().to_string());
     return fail(Errc::not_an_integer);
   }
@@ -164,7 +166,8 @@ Result<> replconf(Call& call) {
 // A Sentinel compares the reply with its own end of the connection, to find a TCP proxy.
 Result<> tell_peer(Call& call) {
   const Connection* const connection = static_cast<ClientSession&>(call.session).connection;
-  if (connection == nullptr) return fail("LEASE is for Sentinels");
+  if (connection == nullptr)
+    return fail("LEASE can only be sent by a Sentinel on its own connection");
   call.reply.array(2);
   call.reply.bulk(connection->peer().host);
   call.reply.integer(connection->peer().port);
@@ -180,7 +183,7 @@ Result<> lease(Call& call) {
   constexpr std::int64_t kVotersMax = 1'000'000;
   if (call.arg(1).size() != replication::kReplidSize || *voters < 1 || *voters > kVotersMax ||
       *stamp < 0)
-    return fail("LEASE is for Sentinels");
+    return fail("LEASE can only be sent by a Sentinel on its own connection");
   const PrimaryLease::Answer answer = node_of(call).replication().lease().hear(
       std::string(call.arg(1)), static_cast<std::size_t>(*voters), Instant(Duration(*stamp)),
       worker_of(call).loop().precise_now());
@@ -325,7 +328,8 @@ constexpr CommandSpec kTable[] = {
      .syntax = "[TO host port [FORCE]] [ABORT] [TIMEOUT milliseconds]",
      .run = begin_failover},
     {.name = "lease",
-     .summary = "A Sentinel tells a primary that it may go on taking writes.",
+     .summary =
+         "An internal command with which a Sentinel renews a primary's lease to accept writes.",
      .complexity = "O(N) with N Sentinels",
      .since = "7.2.0",
      .group = Group::server,
@@ -334,7 +338,8 @@ constexpr CommandSpec kTable[] = {
      .syntax = "sentinel-id voters stamp | PEER",
      .run = lease},
     {.name = "psync",
-     .summary = "A replica asks to continue with the stream, or for all of the data.",
+     .summary =
+         "An internal command with which a replica requests a partial or full synchronisation.",
      .complexity = "O(1), and the cost of a snapshot",
      .since = "2.8.0",
      .group = Group::server,
@@ -343,7 +348,8 @@ constexpr CommandSpec kTable[] = {
      .syntax = "replicationid offset",
      .run = become_replica},
     {.name = "replconf",
-     .summary = "What a replica and its primary tell each other about the link.",
+     .summary =
+         "An internal command that configures a replication link and carries acknowledgements.",
      .complexity = "O(1)",
      .since = "3.0.0",
      .group = Group::server,
@@ -351,7 +357,7 @@ constexpr CommandSpec kTable[] = {
      .flags = kAdmin | Flag::loading | Flag::stale | Flag::allow_busy,
      .run = replconf},
     {.name = "replicaof",
-     .summary = "Makes this node follow a primary, or be one again.",
+     .summary = "Makes this server a replica of another server, or a primary again.",
      .complexity = "O(1)",
      .since = "5.0.0",
      .group = Group::server,
@@ -360,7 +366,7 @@ constexpr CommandSpec kTable[] = {
      .syntax = "<host port|NO ONE>",
      .run = replicaof},
     {.name = "role",
-     .summary = "The replication role of this node, and the state of its links.",
+     .summary = "Returns the replication role of this server and the state of its links.",
      .complexity = "O(1)",
      .since = "2.8.12",
      .group = Group::server,
@@ -370,7 +376,7 @@ constexpr CommandSpec kTable[] = {
      .categories = Category::admin | Category::dangerous,
      .run = role},
     {.name = "slaveof",
-     .summary = "Makes this node follow a primary, or be one again.",
+     .summary = "Makes this server a replica of another server, or a primary again.",
      .complexity = "O(1)",
      .since = "1.0.0",
      .group = Group::server,
@@ -381,7 +387,8 @@ constexpr CommandSpec kTable[] = {
      .replaced_by = "REPLICAOF",
      .run = replicaof},
     {.name = "sync",
-     .summary = "A replica of the oldest kind asks for all of the data and the stream behind it.",
+     .summary = "An internal command with which an old replica requests all data and the writes "
+                "that follow.",
      .complexity = "O(N) with N keys",
      .since = "1.0.0",
      .group = Group::server,
@@ -400,7 +407,7 @@ constexpr CommandSpec kTable[] = {
      .tips = "request_policy:all_shards,response_policy:agg_min",
      .run = wait},
     {.name = "waitaof",
-     .summary = "Waits until this client's writes are on disk, here and on replicas.",
+     .summary = "Waits until this client's writes are on disk, locally and on replicas.",
      .complexity = "O(1)",
      .since = "7.2.0",
      .group = Group::generic,

@@ -43,7 +43,8 @@ void Upstream::apply_stream() {
     if (!apply_writes()) return;
     if (parsed == resp::RequestParser::Outcome::need_more) break;
     if (parsed == resp::RequestParser::Outcome::protocol_error) {
-      logger_.warning("Protocol error from master: {}", parser_.error());
+      logger_.warning("The replication stream from the primary violates the protocol: {}",
+                      parser_.error());
       return end_stream("protocol error in the stream");
     }
     if (must_wait(words)) {
@@ -193,7 +194,7 @@ void Upstream::end_stream(const std::string& why) {
 // What can be refused before any command of a transaction has run.
 Result<> Upstream::foresee(std::span<const Bytes> words) {
   if (const auto fits = check_databases(words, worker_.shared().keyspace.database_count()); !fits) {
-    logger_.warning("Unable to apply the stream of the master: {}", fits.error().text());
+    logger_.warning("Cannot apply the replication stream of the primary: {}", fits.error().text());
     return fail(describe_failed_write(words,
                                       worker_.shared().registry.resolve_in_stream(words).spec,
                                       {Errc::err, std::string(fits.error().text())}));
@@ -233,8 +234,8 @@ Result<> Upstream::judge(std::span<const Bytes> words, const Error& error) {
   const commands::CommandSpec* const spec = worker_.shared().registry.resolve_in_stream(words).spec;
   ++errors_;
   logger_.warning(
-      "== CRITICAL == This replica is sending an error to its master: '{}' after processing the "
-      "command '{}'",
+      "== CRITICAL == This replica got the error '{}' when it applied the command '{}' from its "
+      "primary.",
       error.reply_line(), words[0].substr(0, 64));
   owner_.on_stream_error();
   if (changes_no_data(spec, words) || may_leave_out(settings_, spec, error)) return {};

@@ -76,7 +76,7 @@ void VoterFiles::write(Content content, Task done) {
           storing_since_.reset();
           return done();
         }
-        node_.logger().warning("Cannot store the promise of this voter, and so not give it: {}",
+        node_.logger().warning("Cannot persist the vote; not voting: {}",
                                work->result.error().describe());
         node_.env().main_loop().call_after(
             kStoreRetryPause, [this, again = std::move(content), then = std::move(done)]() mutable {
@@ -107,8 +107,9 @@ void VoterFiles::write_mark(quorum_mode::Rank rank) {
       [this, result] {
         is_marking_ = false;
         if (!*result && !has_mark_failed_)
-          node_.logger().warning("Cannot write {}, by which a restored backup is recognized: {}",
-                                 kMarkFile, result->error().describe());
+          node_.logger().warning(
+              "Cannot write {}, which this voter needs to recognise a restored backup: {}",
+              kMarkFile, result->error().describe());
         has_mark_failed_ = !*result;
       });
 }

@@ -41,7 +41,7 @@ VoterLinks::Link::Link(VoterLinks& links, std::string name, const replication::A
   words.emplace_back(s.primary_password);
   connection.send(words, [this](const resp::Value& reply) {
     if (reply.is_error())
-      owner.node_.logger().warning("The voter {} refuses masterauth: {}", voter,
+      owner.node_.logger().warning("The voter {} rejected the login with masterauth: {}", voter,
                                    replication::printable(reply.text));
   });
 }

@@ -32,14 +32,17 @@ Result<> SentinelDriver::start() {
     sentinel_->log_in_with(login.primary_user, login.primary_password);
 
   if (config.file().empty())
-    return fail("Sentinel needs config file on disk to save state. Exiting...");
+    return fail(
+        "A Sentinel stores its state in its configuration file. Start it with the path of a "
+        "writable file.");
   config.edit().sentinel = write_lines(sentinel_->configuration());
   if (const Result<> written = config.rewrite(node_.env().files()); !written)
-    return fail(fmt::format("Sentinel config file {} is not writable: {}. Exiting...",
-                            config.file(), written.error().describe()));
+    return fail(fmt::format(
+        "The Sentinel cannot start because it cannot write its configuration file {}: {}",
+        config.file(), written.error().describe()));
 
-  node_.logger().notice("Running mode=sentinel, port={}.", node_.listening_port());
-  node_.logger().warning("Sentinel ID is {}", configuration.run_id);
+  node_.logger().notice("Running as a Sentinel on port {}.", node_.listening_port());
+  node_.logger().warning("The id of this Sentinel is {}.", configuration.run_id);
   links_ = std::make_unique<SentinelLinks>(node_.main_worker().loop(),
                                            [this](const sentinel::Event& event) { tell(event); });
   run([](sentinel::Sentinel& core, Instant now, sentinel::Actions& out) {
@@ -106,7 +109,7 @@ void SentinelDriver::carry_out(const sentinel::Actions& actions) {
                },
                action);
     if (!must_crash(action)) continue;
-    node_.logger().warning("Sentinel CRASH because of SENTINEL simulate-failure");
+    node_.logger().warning("This Sentinel exits now, as SENTINEL SIMULATE-FAILURE requested.");
     return node_.env().stop(99);
   }
 }
@@ -132,8 +135,8 @@ Result<> SentinelDriver::check_scripts(std::span<const config::RawLine> lines) c
   for (const config::RawLine& line : lines)
     if (line.words.size() == 3 && sentinel::is_script_option(line.words[0]) &&
         !line.words[2].empty() && !services_.is_program(line.words[2]))
-      return fail(fmt::format("{}: the script {} seems non existing or non executable",
-                              line.place(), line.words[2]));
+      return fail(fmt::format("{}: the script {} does not exist or is not executable", line.place(),
+                              line.words[2]));
   return {};
 }
 
@@ -176,10 +179,11 @@ void SentinelDriver::store(quorum::Promises::Number number) {
       [work, &files = node_.env().files()] { work->result = work->write(files); },
       [this, work, number] {
         if (work->result) {
-          node_.logger().notice("Sentinel new configuration saved on disk");
+          node_.logger().notice("Saved the state of this Sentinel in its configuration file.");
         } else {
           node_.logger().warning(
-              "WARNING: Sentinel was not able to save the new configuration on disk!!!: {}",
+              "Cannot save the state of this Sentinel: {}. Check the free space and the "
+              "permissions of its configuration file.",
               work->result.error().describe());
         }
         // A failed write fails all waiting requests. A successful one may be too old for some of

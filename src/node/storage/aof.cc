@@ -73,11 +73,13 @@ void Aof::carry_out(const storage::aof::Actions& actions) {
                    },
                    [&](const RefuseWrites&) {
                      const std::string error = writer_->error();
-                     node_.logger().warning("Error writing to the AOF file: {}", error);
-                     set_policy(error.empty() ? "it is being written anew" : error);
+                     node_.logger().warning(
+                         "Cannot write the append-only file: {}. Check the disk that holds 'dir'.",
+                         error);
+                     set_policy(error.empty() ? "the file is being rewritten" : error);
                    },
                    [&](const AcceptWrites&) {
-                     node_.logger().warning("AOF write error looks solved, Redis can write again.");
+                     node_.logger().warning("The append-only file can be written again.");
                      set_policy("");
                    },
                    [&](const DiskChanged&) { publish_disk(); },
@@ -177,10 +179,10 @@ void Aof::on_new_data() {
 
 bool Aof::finish() {
   if (!writer_->is_open()) return true;
-  node_.logger().notice("Calling fsync() on the AOF file.");
+  node_.logger().notice("Syncing the append-only file to disk.");
   writer_->finish();
   if (!writer_->has_failed()) return true;
-  node_.logger().warning("Fail to fsync the AOF file: {}.", writer_->error());
+  node_.logger().warning("Cannot sync the append-only file to disk: {}.", writer_->error());
   return false;
 }
 
@@ -276,8 +278,9 @@ void Aof::prepare_rewrite(bool with_increment) {
   if (!with_increment) return files_.prepare_rewrite({});
   files_.prepare_rewrite([this](const Result<>& created) {
     if (!created)
-      node_.logger().warning("Can't rewrite append only file in background: {}",
-                             created.error().text());
+      node_.logger().warning(
+          "Cannot create the increment for a rewrite of the append-only file: {}",
+          created.error().text());
     tell(IncrementCreated{created.has_value()});
   });
 }
@@ -302,7 +305,8 @@ void Aof::start_base(StartBase::Increment increment) {
 void Aof::commit_rewrite(bool has_successor) {
   files_.commit_rewrite(has_successor, [this](const Result<>& placed) {
     if (!placed)
-      node_.logger().warning("Can't put the new AOF files in place: {}", placed.error().text());
+      node_.logger().warning("Cannot install the rewritten append-only file: {}",
+                             placed.error().text());
     tell(Committed{placed.has_value()});
   });
 }

@@ -94,7 +94,7 @@ void AofFiles::remove_leftovers() {
 Result<> AofFiles::write_first_base() {
   const bool is_rdb = has_rdb_base(node_.settings());
   const persist::AofFile base = manifest_.next_base(folder_->stem(), is_rdb);
-  node_.logger().notice("Creating AOF base file {} on server start", base.name);
+  node_.logger().notice("Writing {}, the first base of the append-only file.", base.name);
   TRY_DO(node_.env().files().make_directories(folder_->path()));
   TRY_DO(node_.snapshots().write_base_now({folder_->path_of(base), !is_rdb}));
   manifest_.base = base;
@@ -107,8 +107,8 @@ Result<AofFiles::Sizes> AofFiles::open_last() {
   const bool is_new = manifest_.increments.empty();
   if (is_new) manifest_.increments.push_back(manifest_.next_increment(folder_->stem()));
   const persist::AofFile& last = manifest_.increments.back();
-  node_.logger().notice("{} AOF incr file {} on server start", is_new ? "Creating" : "Opening",
-                        last.name);
+  node_.logger().notice("{} {}, the increment of the append-only file that receives new writes.",
+                        is_new ? "Creating" : "Opening", last.name);
   TRY(std::unique_ptr<File> file, files.open_append(folder_->path_of(last)));
   TRY(const std::uint64_t size, file->size());
   if (is_new) TRY_DO(folder_->write(manifest_));
@@ -141,7 +141,7 @@ void AofFiles::prepare_rewrite(Done created) {
     (void)node_.env().files().make_directories(folder_->path());  // or else the base says why not
     return;
   }
-  node_.logger().notice("Creating AOF incr file {} on background rewrite",
+  node_.logger().notice("Creating {}, the new increment for the rewrite of the append-only file.",
                         rewrite_->increment.name);
   // On the files' thread, before the cut.
   const auto file = rewrite_->file = std::make_shared<std::unique_ptr<File>>();

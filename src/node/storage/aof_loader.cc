@@ -53,14 +53,15 @@ Result<std::unique_ptr<AofLoader>> AofLoader::open(Node& node, const DataLoader:
   TRY(std::optional<persist::AofManifest> manifest, folder.open(migrated));
   if (migrated)
     node.logger().notice(
-        "Successfully migrated an old-style AOF file ({}) into the AOF directory ({}).",
+        "Moved the append-only file {}, which has the old single-file layout, into the directory "
+        "{}.",
         folder.stem(), node.settings().persistence.aof_directory);
   if (!manifest || (!manifest->base && manifest->increments.empty())) return nullptr;
   std::unique_ptr<AofLoader> loader(
       new AofLoader(node, options, std::move(folder), *std::move(manifest)));
   for (const persist::AofFile& file : loader->files_) {
     TRY_IN(const auto opened, node.env().files().open_read(loader->folder_.path_of(file)),
-           fmt::format("the append only file {} cannot be opened", file.name));
+           fmt::format("the append-only file {} cannot be opened", file.name));
     TRY(const std::uint64_t size, opened->size());
     loader->sizes_.push_back(size);
     loader->bytes_total_ += size;
@@ -92,9 +93,11 @@ Result<> AofLoader::open_next() {
   if (!reader_->begins_with_snapshot()) snapshot_.reset();
   const bool is_base = manifest_.base && file == *manifest_.base;
   if (snapshot_ && is_base && file.name.ends_with(".rdb")) {
-    node_.logger().notice("Reading RDB base file on AOF loading...");
+    node_.logger().notice("Loading {}, the base of the append-only file, which is in RDB format.",
+                          file.name);
   } else if (snapshot_) {
-    node_.logger().notice("Reading RDB preamble from AOF file...");
+    node_.logger().notice("Loading the snapshot at the beginning of the append-only file {}.",
+                          file.name);
   }
   return {};
 }
@@ -108,7 +111,7 @@ Result<> AofLoader::end_file() {
   unsynced_from_ = reader_->unsynced_from();
   reader_.reset();
   const bool is_base = manifest_.base && name() == manifest_.base->name;
-  node_.logger().notice("DB loaded from {} file {}: {:.3f} seconds", is_base ? "base" : "incr",
+  node_.logger().notice("Loaded the {} file {} in {:.3f} seconds.", is_base ? "base" : "increment",
                         name(),
                         in_seconds(node_.main_worker().loop().precise_now() - file_started_));
   return {};
@@ -136,7 +139,7 @@ void AofLoader::adopt_snapshot() {
   loaded->report(node_.logger());
   session_.database = static_cast<unsigned>(restored_.stream_db);
   tail_database_ = static_cast<std::uint16_t>(session_.database);
-  node_.logger().notice("Done loading RDB, keys loaded: {}, keys expired: {}.",
+  node_.logger().notice("Read {} keys from the snapshot, and found {} expired keys.",
                         loaded->keys_loaded(), loaded->expired().size());
 }
 
@@ -146,32 +149,35 @@ Result<> AofLoader::cut(const persist::AofVerdict& verdict) {
   const std::string where =
       fmt::format("{} (at byte {}: {})", name(), verdict.bad_at, verdict.reason);
   if (verdict.end == persist::AofVerdict::End::damaged)
-    return fail(
-        Errc::corrupt,
-        fmt::format("Bad file format reading the append only file {}: make a backup of your "
-                    "AOF file, then use ./redis-check-aof --fix <filename.manifest>",
-                    where));
+    return fail(Errc::corrupt, fmt::format("The append-only file {} is corrupt. Restore a backup, "
+                                           "or repair the file with banyan-check.",
+                                           where));
   const bool is_base = manifest_.base && next_ == 1;
   if ((is_base && files_.size() > 1) ||
       std::any_of(sizes_.begin() + static_cast<std::ptrdiff_t>(next_), sizes_.end(),
                   [](std::uint64_t size) { return size > 0; }))
     return fail(Errc::corrupt,
-                fmt::format("Fatal error: the truncated file is not the last file: {}", where));
-  if (!node_.settings().persistence.aof_load_truncated)
-    return fail(Errc::corrupt,
-                fmt::format("Unexpected end of file reading the append only file {}. You can: 1) "
-                            "Make a backup of your AOF file, then use ./redis-check-aof --fix "
-                            "<filename.manifest>. 2) Alternatively you can set the "
-                            "'aof-load-truncated' configuration option to yes and restart the "
-                            "server.",
+                fmt::format("The append-only file {} is truncated, but later files depend on it. "
+                            "Restore a backup, or repair the file with banyan-check.",
                             where));
-  node_.logger().warning("!!! Warning: short read while loading the AOF file {}!!!", where);
-  node_.logger().warning("!!! Truncating the AOF {} at offset {} !!!", name(), verdict.whole_bytes);
+  if (!node_.settings().persistence.aof_load_truncated)
+    return fail(
+        Errc::corrupt,
+        fmt::format(
+            "The append-only file {} ends with an incomplete write. Repair it with banyan-check, "
+            "or set 'aof-load-truncated yes' so that the server removes that write.",
+            where));
+  node_.logger().warning(
+      "The append-only file {} ends with an incomplete write, probably after a crash or a power "
+      "failure.",
+      where);
+  node_.logger().warning("Truncating {} to {} bytes to remove the incomplete write.", name(),
+                         verdict.whole_bytes);
   TRY(const std::unique_ptr<File> file,
       node_.env().files().open_append(folder_.path_of(files_[next_ - 1])));
   TRY_DO(file->truncate(verdict.whole_bytes));
   TRY_DO(file->sync());
-  node_.logger().warning("AOF {} loaded anyway because aof-load-truncated is enabled", name());
+  node_.logger().warning("Loaded the complete writes of {}, as aof-load-truncated allows.", name());
   return {};
 }
 
@@ -210,7 +216,7 @@ Result<> AofLoader::on_command(std::span<const Bytes> words) {
   }
   if (Result<> fits = check_databases(words, node_.keyspace().database_count()); !fits)
     return std::unexpected(
-        std::move(fits).error().in("Unable to load the append only file " + name()));
+        std::move(fits).error().in("Cannot load the append-only file " + name()));
   ++keys_seen_;
   commands_[waiting_++].assign(words.begin(), words.end());
   const bool is_select = equals_ignoring_case(words[0], "SELECT");  // on_record() asks for it
@@ -236,17 +242,18 @@ Result<> AofLoader::judge(std::span<const Bytes> words, const Result<>& applied)
   const config::Replication& settings = node_.settings().replication;
   if (changes_no_data(spec, words)) return {};
   if (spec == nullptr && !may_leave_out(settings, spec, applied.error()))
-    return fail(Errc::corrupt, fmt::format("Unknown command '{}' reading the append only file {}",
-                                           words[0].substr(0, 64), name()));
+    return fail(Errc::corrupt,
+                fmt::format("Cannot replay the unknown command '{}' from the append-only file {}",
+                            words[0].substr(0, 64), name()));
   node_.logger().warning(
-      "== CRITICAL == This server is sending an error to its AOF-loading-client: '{}' after "
-      "processing the command '{}'",
+      "== CRITICAL == This server got the error '{}' when it replayed the command '{}' from the "
+      "append-only file.",
       applied.error().reply_line(), words[0].substr(0, 64));
   if (settings.propagation_errors == config::PropagationErrors::panic)
-    return fail("This server ends, as propagation-error-behavior says");
+    return fail("This server exits after the failed write, as propagation-error-behavior requires");
   if (may_leave_out(settings, spec, applied.error())) return {};
   return fail(Errc::corrupt,
-              fmt::format("The append only file {} has a write that this server cannot apply, {}. "
+              fmt::format("The append-only file {} has a write that this server cannot apply, {}. "
                           "To start without such writes, set 'propagation-error-behavior skip'",
                           name(), describe_failed_write(words, spec, applied.error())));
 }

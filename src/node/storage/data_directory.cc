@@ -39,10 +39,10 @@ Result<> DataDirectory::lock(const config::Persistence& settings) {
     const std::string path = fmt::format("{}/{}.lock", settings.directory, name);
     auto locked = files_.lock(path);
     if (!locked && locked.error().describe().contains(std::strerror(EWOULDBLOCK)))
-      return fail(fmt::format(
-          "Another server keeps its data in {}, and holds the lock {}. Give each server its own "
-          "'dir', or its own names for the files",
-          settings.directory, path));
+      return fail(
+          fmt::format("Another server keeps its data in {}, and holds the lock {}. Give each "
+                      "server its own 'dir', or different file names",
+                      settings.directory, path));
     if (locked) locks_.push_back(*std::move(locked));
   }
   return {};

@@ -35,11 +35,12 @@ constexpr std::size_t kUnknownAuxMax = 16;  // that are named in the log
 }  // namespace
 
 void DataLoader::report(Logger& logger) const {
-  for (const std::string& key : empty()) logger.notice("skipping empty key: {}", key);
+  for (const std::string& key : empty())
+    logger.notice("The key {} was not loaded because its value is empty.", key);
   for (const std::string& key : maker_.figures().corrected)
-    logger.warning("Corrected while loading: {}", key);
+    logger.warning("Corrected an inconsistency while loading the key {}", key);
   for (const std::string& name : unknown_aux_)
-    logger.notice("Unrecognized RDB AUX field: '{}', left out", name);
+    logger.notice("Ignored the unknown auxiliary field '{}' of the snapshot.", name);
   for (const auto& [name, library] : functions_.all())
     if (library->is_disabled()) logger.warning("{}", library->warning());
 }

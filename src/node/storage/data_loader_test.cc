@@ -59,7 +59,8 @@ TEST(DataLoaderTest, a_key_that_comes_twice_is_an_error_however_far_apart) {
     Load load;
     const Result<> loaded = load.all_with_one_again(count, again);
     ASSERT_FALSE(loaded) << count;
-    EXPECT_EQ(loaded.error().text(), "RDB has duplicated key '" + std::string(again) + "' in DB 0");
+    EXPECT_EQ(loaded.error().text(),
+              "The snapshot contains the key '" + std::string(again) + "' twice in database 0");
   }
 }
 
@@ -75,8 +76,8 @@ TEST(DataLoaderTest, the_same_key_in_two_databases_is_two_keys) {
 TEST(DataLoaderTest, a_refusal_of_what_the_file_asks_for_tells_where_that_is) {
   for (const auto& [item, refusal] :
        {std::pair(std::string("\xfe\x10"),
-                  "the data use database 16, but this server is configured to handle only 16 "
-                  "databases: raise the setting 'databases' (at byte 11)"),
+                  "the data use database 16, but this server has only 16 databases; raise the "
+                  "setting 'databases' (at byte 11)"),
         {"\xf5\x01x",
          "a library of functions cannot be loaded: Missing library metadata (at byte 12)"}}) {
     Load load;
@@ -92,14 +93,15 @@ TEST(DataLoaderTest, data_of_a_module_are_refused_by_its_name) {
   // Nine letters of six bits, and a version of ten: "ft_index0".
   const std::string id = std::string("\x81") + std::string("\x7e\xdf\xe2\x9d\xd7\xb1\xd0\x01", 8);
   for (const auto& [item, refusal] :
-       {std::pair(std::string("\xf7") + id + std::string("\x02\x02\x00", 3), "AUX module data"),
+       {std::pair(std::string("\xf7") + id + std::string("\x02\x02\x00", 3),
+                  "auxiliary data of the module"),
         {std::string("\x07\x01k") + id + std::string("\x02\x05\x00", 3), "module data"}}) {
     Load load;
     persist::RdbLoader parser(load.loader.sink(), {});
     const std::string file = "REDIS0011" + item + "\xff" + std::string(8, '\0');
     const auto loaded = parser.feed(file);
     ASSERT_FALSE(loaded);
-    EXPECT_NE(loaded.error().text().find(std::string("The RDB file contains ") + refusal),
+    EXPECT_NE(loaded.error().text().find(std::string("The snapshot contains ") + refusal),
               Bytes::npos)
         << loaded.error().text();
     EXPECT_NE(loaded.error().text().find("'ft_index0'"), Bytes::npos) << loaded.error().text();
@@ -129,7 +131,7 @@ TEST(DataLoaderTest, helpers_find_a_key_that_comes_twice) {
   Load load({&helper});
   const Result<> loaded = load.all_with_one_again(100'000, "k7");
   ASSERT_FALSE(loaded);
-  EXPECT_EQ(loaded.error().text(), "RDB has duplicated key 'k7' in DB 0");
+  EXPECT_EQ(loaded.error().text(), "The snapshot contains the key 'k7' twice in database 0");
 }
 
 TEST(DataLoaderTest, a_load_may_be_given_up_while_helpers_are_at_work) {

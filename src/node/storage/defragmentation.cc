@@ -82,7 +82,7 @@ void Defragmentation::run_slice() {
 
 void Defragmentation::end_pass() {
   const std::uint64_t waste = waste_of(node_.env().process_stats());
-  node_.logger().verbose("Active defrag done in {} ms: {} of {} wasted bytes remain",
+  node_.logger().verbose("A defragmentation pass took {} ms; {} of {} wasted bytes remain.",
                          running_for() / 1ms, waste, waste_before_);
   // One pass proves nothing, because clients may have made as much waste meanwhile.
   futile_passes_ = waste > waste_before_ / 20 * 19 ? futile_passes_ + 1 : 0;

@@ -199,8 +199,9 @@ Result<> EntryMaker::insert(std::vector<Made>& made, std::size_t partition, Figu
     DCHECK(each.entry != nullptr);
     const Bytes key = each.place.text;
     if (table_of(each).find(key, each.place.hash))
-      return fail(Errc::corrupt, fmt::format("RDB has duplicated key '{}' in DB {}",
-                                             key.substr(0, 128), each.database));
+      return fail(Errc::corrupt,
+                  fmt::format("The snapshot contains the key '{}' twice in database {}",
+                              key.substr(0, 128), each.database));
     table_of(each).insert(std::exchange(each.entry, nullptr), each.place.hash);
     ++figures.keys_loaded;
   }

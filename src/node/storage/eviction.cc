@@ -67,9 +67,8 @@ void Eviction::on_new_limit() {
   if (limit == 0) return;
   if (const std::int64_t more = excess(); more > 0)
     node_.logger().warning(
-        "WARNING: the new maxmemory value set via CONFIG SET ({}) is smaller than the current "
-        "memory usage ({}). This will result in key eviction and/or the inability to accept new "
-        "write commands depending on the maxmemory-policy.",
+        "The new maxmemory of {} bytes is below the {} bytes in use. Depending on "
+        "maxmemory-policy, the server will evict keys or refuse writes.",
         limit, limit + more);
   stop();
   next_slice_ = node_.env().main_loop().call_after(kRestBetweenSlices, [this] { run_slice(); });

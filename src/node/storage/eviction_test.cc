@@ -69,7 +69,7 @@ TEST_F(ContainedNode, refuses_writes_while_the_container_is_exhausted) {
   take_percent(96);
   EXPECT_EQ(send("SET b 1"), kRefused);
   EXPECT_EQ(send("GET a\r\nDEL a"), "$1\r\n1\r\n:1\r\n");
-  EXPECT_TRUE(world->world.logs().contains("The process takes 93 %"));
+  EXPECT_TRUE(world->world.logs().contains("The process uses 93 %"));
   take_percent(50);
   EXPECT_EQ(send("SET b 1"), "+OK\r\n");
 }

@@ -58,8 +58,8 @@ void MemoryGuard::relieve() {
   if (const Instant now = node_.env().main_loop().now(); now >= next_warning_) {
     next_warning_ = now + kShortageLogPeriod;
     node_.logger().warning(
-        "The process takes {} % of the {} bytes that it may use, and snapshots hold {} of them. "
-        "Writes that need memory are refused from {} %.",
+        "The process uses {} % of the {} bytes available to it, and snapshots hold {} of these "
+        "bytes. Writes that need memory are refused from {} % on.",
         percent_.load(), total_, held, kExhaustedPercent);
   }
   if (held > total_ / 16) return end_snapshots_();

@@ -42,7 +42,8 @@ Result<> set_aside(Node& node, const std::string& path) {
   for (UnixMs second = node.env().unix_ms() / 1000; kept.empty() || files.exists(kept); ++second)
     kept = fmt::format("{}.kept-{}", path, second);
   TRY_DO(files.rename(path, kept));
-  node.logger().warning("{} is kept as {}; remove it when it is not needed", path, kept);
+  node.logger().warning("{} is kept as {}. Remove that file when you no longer need it.", path,
+                        kept);
   return {};
 }
 
@@ -75,8 +76,8 @@ Result<DataSource> choose_data(Node& node, bool has_backup) {
   if (!files.exists(snapshot)) {
     if (!has_aof) return DataSource::nothing;
     if (s.append_only || !s.save_points.empty()) return DataSource::append_only_file;
-    node.logger().warning("{} is not loaded: appendonly is no, and there are no save points",
-                          folder.path());
+    node.logger().warning(
+        "{} is not loaded, because appendonly is no and there are no save points.", folder.path());
     return DataSource::nothing;
   }
   if (!has_aof) return DataSource::snapshot;
@@ -95,11 +96,11 @@ Result<DataSource> choose_data(Node& node, bool has_backup) {
   const std::string& other = loads_aof ? snapshot : aof;
   if (newer == Newer::unknown)
     node.logger().warning(
-        "{} and {} do not tell which is newer: {} is loaded, since appendonly is {}", snapshot, aof,
-        loaded, s.append_only ? "yes" : "no");
+        "Cannot determine whether {} or {} is newer. Loading {}, because appendonly is {}.",
+        snapshot, aof, loaded, s.append_only ? "yes" : "no");
   else if (loads_aof != s.append_only)
-    node.logger().warning("{} is newer than {}: it is loaded, although appendonly is {}", loaded,
-                          other, s.append_only ? "yes" : "no");
+    node.logger().warning("{} is newer than {}, so it is loaded, although appendonly is {}.",
+                          loaded, other, s.append_only ? "yes" : "no");
   // Without either setting no new file replaces it. The next start needs both copies to choose the
   // same again: without a snapshot it would load nothing.
   const bool is_saved = s.append_only || !s.save_points.empty();

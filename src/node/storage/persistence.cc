@@ -45,7 +45,7 @@ Result<> Persistence::start_loading() {
       reader_,
       persist::RdbFileReader::open(node_.env().files(), path, loader_->sink(),
                                    {.verify_checksum = node_.settings().persistence.rdb_checksum}),
-      "Fatal error loading the DB");
+      "Cannot load the snapshot");
   return {};
 }
 
@@ -77,9 +77,11 @@ bool Persistence::step() {
     if (aof_) {
       node_.logger().warning("{}", done.error().describe());
     } else {
-      node_.logger().warning("Fatal error loading the DB {}: {}. Exiting.",
-                             node_.snapshots().path(), done.error().describe());
-      node_.logger().warning("Terminating server after rdb file reading failure.");
+      node_.logger().warning("Cannot load the snapshot {}: {}.", node_.snapshots().path(),
+                             done.error().describe());
+      node_.logger().warning(
+          "The server exits because it cannot load its data. Check the file with banyan-check, or "
+          "restore a backup.");
     }
     aof_.reset();
     reader_.reset();
@@ -110,7 +112,7 @@ void Persistence::finish_loading() {
   stats_ = load_stats();
   const Duration took = node_.main_worker().loop().precise_now() - stats_.started;
   if (const std::unique_ptr<AofLoader> aof = std::move(aof_)) {
-    node_.logger().notice("DB loaded from append only file: {:.3f} seconds",
+    node_.logger().notice("Loaded the append-only file in {:.3f} seconds.",
                           std::chrono::duration<double>(took).count());
     return node_.on_loaded(aof->take_restored());
   }
@@ -121,10 +123,10 @@ void Persistence::finish_loading() {
   });
   loader_->report(node_.logger());
   const std::size_t empty = loader_->empty().size();
-  node_.logger().notice("Done loading RDB, keys loaded: {}, keys expired: {}{}.",
+  node_.logger().notice("Read {} keys from the snapshot, and found {} expired keys{}.",
                         stats_.keys_loaded, stats_.keys_expired,
-                        empty == 0 ? "" : fmt::format(", empty keys skipped: {}", empty));
-  node_.logger().notice("DB loaded from disk: {:.3f} seconds",
+                        empty == 0 ? "" : fmt::format(" and {} empty keys", empty));
+  node_.logger().notice("Loaded the snapshot in {:.3f} seconds.",
                         std::chrono::duration<double>(took).count());
   const std::unique_ptr<DataLoader> loader = std::move(loader_);
   Restored restored = restored_by(*loader);
@@ -181,13 +183,14 @@ void Persistence::tick() {
   const Instant now = node_.main_worker().loop().now();
   if (!snapshots.stats().last_ok && now - snapshots.stats().last_attempt < kSaveRetryPause) return;
   if (node_.policy().save_failed) {
-    node_.logger().notice("Writes are refused until a save succeeds. Saving...");
+    node_.logger().notice("Retrying the failed snapshot. Writes are refused until it succeeds.");
     return (void)node_.snapshots().start_file({});
   }
   const config::Persistence& settings = node_.settings().persistence;
   if (std::exchange(has_new_data_, false) && !settings.save_points.empty() &&
       !settings.append_only) {
-    node_.logger().notice("The data come from a full synchronisation or a restore. Saving...");
+    node_.logger().notice(
+        "Saving a snapshot, because the data come from a full synchronisation or a restore.");
     return (void)node_.snapshots().start_file({});
   }
   const auto changes =
@@ -195,7 +198,9 @@ void Persistence::tick() {
   const Duration elapsed = now - snapshots.stats().last_save;  // whatever happens to the clock
   for (const config::SavePoint& point : settings.save_points) {
     if (changes < point.changes || elapsed < std::chrono::seconds(point.seconds)) continue;
-    node_.logger().notice("{} changes in {} seconds. Saving...", point.changes, point.seconds);
+    node_.logger().notice(
+        "Saving a snapshot, because the save point of {} changes and {} seconds is reached.",
+        point.changes, point.seconds);
     (void)node_.snapshots().start_file({});
     return;
   }

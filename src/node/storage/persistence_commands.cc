@@ -28,7 +28,8 @@ Result<> save(Call& call) {
     Result<> result = node.snapshots().is_running()
                           ? Result<>(fail("Background save already in progress"))
                           : node.snapshots().save_now();
-    if (!result && result.error().code() == Errc::io) result = fail("error saving, see the log");
+    if (!result && result.error().code() == Errc::io)
+      result = fail("the snapshot could not be saved; see the log");
     answer(client, reply_of(std::move(result), "OK"));
   });
   return {};
@@ -91,7 +92,7 @@ Result<> lastsave(Call& call) {
 
 constexpr CommandSpec kTable[] = {
     {.name = "bgrewriteaof",
-     .summary = "Replaces the append-only file by a shorter one while the node goes on.",
+     .summary = "Rewrites the append-only file in the background to make it shorter.",
      .complexity = "O(1), and the cost of a snapshot in the background",
      .since = "1.0.0",
      .group = Group::server,
@@ -99,7 +100,7 @@ constexpr CommandSpec kTable[] = {
      .flags = Flag::admin | Flag::no_async_loading | Flag::no_script | Flag::ends_batch,
      .run = bgrewriteaof},
     {.name = "bgsave",
-     .summary = "Starts saving the data to disk while the node goes on.",
+     .summary = "Saves a snapshot to disk in the background.",
      .complexity = "O(1), and the cost of a snapshot in the background",
      .since = "1.0.0",
      .group = Group::server,
@@ -108,7 +109,7 @@ constexpr CommandSpec kTable[] = {
      .syntax = "[operation: SCHEDULE | CANCEL]",
      .run = bgsave},
     {.name = "lastsave",
-     .summary = "When the data was last saved, in seconds since 1970.",
+     .summary = "Returns the Unix time of the last successful save.",
      .complexity = "O(1)",
      .since = "1.0.0",
      .group = Group::server,
@@ -118,7 +119,7 @@ constexpr CommandSpec kTable[] = {
      .tips = "nondeterministic_output",
      .run = lastsave},
     {.name = "save",
-     .summary = "Saves the data to disk; blocks all clients meanwhile.",
+     .summary = "Saves a snapshot to disk, and blocks all clients until it is complete.",
      .complexity = "O(N) with N keys",
      .since = "1.0.0",
      .group = Group::server,

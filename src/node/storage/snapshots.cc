@@ -171,8 +171,7 @@ Result<> Snapshots::start_file(Over over, const std::function<void()>& at_cut) {
   stats_.last_attempt = node_.main_worker().loop().now();
   Result<> started = start({saved_path_}, std::move(over), at_cut);
   if (started && !is_last())
-    node_.logger().notice("Background saving started by pid {}, in the server itself",
-                          node_.env().process_id());
+    node_.logger().notice("Saving the snapshot {} in the background.", saved_path_);
   return started;
 }
 
@@ -191,10 +190,7 @@ void Snapshots::tick() {
 Result<> Snapshots::start_base(const Base& base, Over over, const std::function<void()>& at_cut) {
   kind_ = Kind::base;
   Result<> started = start(base, std::move(over), at_cut);
-  if (started)
-    node_.logger().notice(
-        "Background append only file rewriting started by pid {}, in the server itself",
-        node_.env().process_id());
+  if (started) node_.logger().notice("Rewriting the append-only file in the background.");
   return started;
 }
 
@@ -205,7 +201,9 @@ Result<> Snapshots::start_copy(const std::string& path, Over over) {
 
 Result<std::unique_ptr<Snapshots::Output>> Snapshots::open(const Base& file) {
   if (is_torn_ && kind_ != Kind::copy)
-    return fail("this replica has half a transaction, and saves nothing until it has a new copy");
+    return fail(
+        "this replica has applied only part of a transaction, and cannot save until it has "
+        "completed a full synchronisation");
   const config::Persistence& s = node_.settings().persistence;
   persist::RdbFileWriter::Options options;
   if (!(kind_ == Kind::base ? s.aof_incremental_fsync : s.rdb_incremental_fsync))
@@ -223,8 +221,7 @@ Result<> Snapshots::start(const Base& file, Over over, const std::function<void(
   CHECK(!is_running() && file_ == nullptr && !over_);
   auto writer = open(file);
   if (!writer) {
-    node_.logger().warning("Failed opening the temp RDB file for saving: {}",
-                           writer.error().text());
+    node_.logger().warning("Cannot begin to write the snapshot: {}", writer.error().text());
     if (kind_ == Kind::save && !is_torn_) {
       stats_.last_ok = false;
       refresh_policy();
@@ -247,8 +244,7 @@ void Snapshots::start_sockets(const std::vector<RdbTarget*>& targets, SocketSnap
   socket_owner_ = &owner;
   begin(at_cut, content);
   for (RdbTarget* target : targets) walk_->add_target(*target);
-  node_.logger().notice("Background RDB transfer started by pid {}, in the server itself",
-                        node_.env().process_id());
+  node_.logger().notice("Streaming a snapshot to the replicas that wait for it.");
   node_.wake_main();
 }
 
@@ -283,7 +279,7 @@ bool Snapshots::cancel_scheduled() {
 
 void Snapshots::cancel_file() {
   if (file_ == nullptr) return;
-  if (kind_ == Kind::save) node_.logger().notice("Background saving is cancelled");
+  if (kind_ == Kind::save) node_.logger().notice("The background save was cancelled.");
   walk_->abandon();
   file_.reset();
   if (walk_->is_over()) end_walk();  // all but the last writes were done
@@ -312,8 +308,9 @@ void Snapshots::on_file_over(bool ok, const std::string& error, std::int64_t byt
   if (kind_ == Kind::save) {
     on_save_over(ok, error);
   } else if (!ok) {
-    node_.logger().warning("Error writing the {}: {}",
-                           kind_ == Kind::base ? "AOF base file" : "snapshot", error);
+    node_.logger().warning("Cannot write the {}: {}",
+                           kind_ == Kind::base ? "base of the append-only file" : "snapshot",
+                           error);
   }
   walk_.reset();
   if (over_) std::exchange(over_, nullptr)(ok, bytes);
@@ -324,9 +321,9 @@ void Snapshots::on_save_over(bool ok, const std::string& error) {
   stats_.last_seconds = std::chrono::duration_cast<std::chrono::seconds>(running_for()).count();
   if (ok) {
     note_success();
-    if (!is_last()) node_.logger().notice("Background saving terminated with success");
+    if (!is_last()) node_.logger().notice("The background save has finished.");
   } else {
-    node_.logger().warning("Background saving error: {}", error);
+    node_.logger().warning("The background save failed: {}", error);
   }
   refresh_policy();
 }
@@ -336,14 +333,14 @@ void Snapshots::note_success() {
   stats_.last_save_ms = node_.env().unix_ms();
   stats_.last_save = node_.main_worker().loop().now();
   stats_.dirty_at_save = dirty_at_cut_;
-  node_.logger().notice("DB saved on disk");
+  node_.logger().notice("Saved the snapshot {}.", saved_path_);
 }
 
 Result<> Snapshots::save_now() {
   kind_ = Kind::save;
   saved_path_ = path();
   if (Result<> written = write_now({saved_path_}); !written) {
-    node_.logger().warning("Error saving DB on disk: {}", written.error().text());
+    node_.logger().warning("Cannot save the snapshot: {}", written.error().text());
     return written;
   }
   stats_.last_ok = true;

@@ -7,10 +7,9 @@
 namespace banyan::node {
 
 Error lacks_database(std::uint64_t number, std::size_t count) {
-  return Error(Errc::corrupt,
-               fmt::format("the data use database {}, but this server is configured to handle only "
-                           "{} databases: raise the setting 'databases'",
-                           number, count));
+  return Error(Errc::corrupt, fmt::format("the data use database {}, but this server has only {} "
+                                          "databases; raise the setting 'databases'",
+                                          number, count));
 }
 
 Result<> check_databases(std::span<const Bytes> words, std::size_t count) {

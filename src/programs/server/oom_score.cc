@@ -5,7 +5,7 @@
 namespace banyan::server {
 
 Result<> OomScore::refused(const char* what, const Error& error) {
-  logger_.warning("Unable to {} oom_score_adj: {}", what, error.text());
+  logger_.warning("Cannot {} oom_score_adj: {}", what, error.text());
   return fail("Failed to set current oom_score_adj. Check server logs.");
 }
 

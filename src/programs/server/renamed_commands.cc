@@ -8,11 +8,12 @@ Result<> rename_commands(std::span<const config::RenamedCommand> renamed,
                          commands::Registry& registry) {
   for (const config::RenamedCommand& command : renamed) {
     if (registry.find(command.from) == nullptr)
-      return fail(
-          fmt::format("{}: No such command in rename-command: '{}'", command.place, command.from));
+      return fail(fmt::format("{}: rename-command names the unknown command '{}'", command.place,
+                              command.from));
     if (!registry.rename(command.from, command.to))
       return fail(
-          fmt::format("{}: Target command name already exists: '{}'", command.place, command.to));
+          fmt::format("{}: rename-command cannot use the name '{}', which another command has",
+                      command.place, command.to));
   }
   return {};
 }

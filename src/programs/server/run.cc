@@ -42,7 +42,8 @@ std::optional<int> answer_only(config::CommandLine::Mode mode) {
       fmt::print("{}", options::render_help(config::describe_program()));
       return 0;
     case Mode::check_system:
-      fmt::print(stderr, "--check-system: this server knows no such checks.\n");
+      fmt::print(stderr,
+                 "--check-system is not supported. Use 'banyan doctor' to check the machine.\n");
       return 1;
   }
   return 1;

@@ -41,8 +41,8 @@ Result<> enter_directory(Node& node) {
   Files& files = node.env().files();
   std::string& directory = node.config().edit().persistence.directory;
   if (const Result<> changed = files.change_directory(directory); !changed)
-    return fail(fmt::format("{}: Can't chdir to '{}': {}", node.config().place_of("dir"), directory,
-                            changed.error().text()));
+    return fail(fmt::format("{}: Cannot change to the directory '{}': {}",
+                            node.config().place_of("dir"), directory, changed.error().text()));
   TRY(directory, files.working_directory());
   return {};
 }
@@ -61,7 +61,7 @@ Result<> open_log_file(Node& node) {
   const std::string& file = node.settings().logging.file;
   if (file.empty()) return {};
   if (const Result<> opened = node.env().set_log_file(file); !opened)
-    return fail(fmt::format("{}: Can't open the log file: {}", node.config().place_of("logfile"),
+    return fail(fmt::format("{}: Cannot open the log file: {}", node.config().place_of("logfile"),
                             opened.error().text()));
   return {};
 }
@@ -253,10 +253,9 @@ Result<> Server::start() {
   // First of all, so that whatever follows is in the log, and a relative name means one in `dir`.
   const Result<> moved = enter_directory(*this);
   const Result<> logs = open_log_file(*this);
-  logger_.notice("oO0OoO0OoO0Oo Banyan is starting oO0OoO0OoO0Oo");
-  logger_.notice("Banyan {}, compatible with Redis {}, PID: {}", kBanyanVersion, kRedisVersion,
-                 env_.process_id());
-  if (!config_.file().empty()) logger_.notice("Configuration loaded from {}", config_.file());
+  logger_.notice("Banyan {} is starting, compatible with Redis {}, PID: {}", kBanyanVersion,
+                 kRedisVersion, env_.process_id());
+  if (!config_.file().empty()) logger_.notice("Read the configuration file {}", config_.file());
   for (const std::string& warning : config_.take_warnings()) logger_.warning("{}", warning);
   TRY_DO(moved);
   TRY_DO(logs);
@@ -264,11 +263,12 @@ Result<> Server::start() {
   if (!sentinel_) TRY_DO(persistence_.directory().lock(settings().persistence));
   TRY_DO(rename_commands(settings().security.renamed_commands, registry_));
   if (const Result<> configured = load_certificates(settings()); !configured)
-    return fail(fmt::format("Failed to configure TLS. {}", configured.error().text()));
+    return fail(fmt::format("Cannot set up TLS. {}", configured.error().text()));
   TRY_DO(load_users(*this));
   TRY_DO(listeners_.open(settings().network, settings().tls.port));
   TRY_DO(status_pages_.open());
-  if (listeners_.empty()) return fail("Configured to not listen anywhere, exiting.");
+  if (listeners_.empty())
+    return fail("The server has no address to listen on. Set port, tls-port or unixsocket.");
   TRY_DO(on_phase_(Phase::listening));
   handle_signals();
   show_title();
@@ -336,7 +336,7 @@ persist::RdbInfo Server::rdb_info(bool is_aof_base) {
 
 void Server::handle_signals() {
   const auto end = [this](const char* name, const config::ShutdownOptions& options) {
-    logger_.warning("Received {} scheduling shutdown...", name);
+    logger_.warning("Shutting down because of the signal {}.", name);
     ShutdownRequest request;
     using config::ShutdownOption;
     if (options.has(ShutdownOption::save)) request.save = ShutdownRequest::Save::yes;

@@ -29,7 +29,7 @@ std::string reason(const Error& error) {
 Result<> change_directory(Server& server, Settings& settings) {
   Files& files = server.env().files();
   if (Result<> moved = files.change_directory(settings.persistence.directory); !moved)
-    return fail("Changing directory: " + reason(moved.error()));
+    return fail("Cannot change the directory: " + reason(moved.error()));
   TRY(settings.persistence.directory, files.working_directory());
   return server.aof().on_directory();
 }
@@ -140,8 +140,8 @@ void Server::check_oom_scores() {
   const auto& values = settings().process.oom_score_values;
   if (std::is_sorted(values.begin(), values.end())) return;
   logger_.warning(
-      "The oom-score-adj-values configuration may not work for non-privileged processes! Please "
-      "consult the documentation.");
+      "The values of oom-score-adj-values are not in ascending order. A process without privileges "
+      "cannot lower its score, so some of them may have no effect.");
 }
 
 void Server::show_title() {
@@ -185,8 +185,8 @@ void Server::check_memory_limit() {
     logger_.notice("With maxmemory-auto, the memory limit is {} bytes", limit);
   if (limit > 0 && limit < 1024 * 1024)
     logger_.warning(
-        "WARNING: You specified a maxmemory value that is less than 1MB (current value is {} "
-        "bytes). Are you sure this is what you really want?",
+        "maxmemory is only {} bytes, which is less than 1 MB. Check whether its value lacks a unit "
+        "such as mb or gb.",
         limit);
 }
 

@@ -101,7 +101,7 @@ Service::Service(net::KernelEnv& env, Server& server)
 void Service::set_memory_threads() {
   const auto apply = [](const config::Settings& settings) -> Result<> {
     if (os::return_memory_in_background(settings.process.jemalloc_background_thread)) return {};
-    return fail("jemalloc could not start or end its background threads");
+    return fail("jemalloc could not start or stop its background threads");
   };
   if (const Result<> applied = apply(server_.settings()); !applied)
     server_.logger().warning("{}", applied.error().text());
@@ -111,7 +111,7 @@ void Service::set_memory_threads() {
 Service::~Service() {
   // Why a node could not load its data stays the last that it says.
   if (!pid_file_.empty() && !server_.policy().loading)
-    server_.logger().notice("Removing the pid file.");
+    server_.logger().notice("Deleting the pid file {}.", pid_file_);
   remove_pid_file();
 }
 
@@ -145,14 +145,20 @@ void Service::report_supervisor() {
   const Supervised wanted = server_.settings().process.supervised;
   if (supervisor_ == Supervised::systemd) {
     server_.logger().notice(
-        "Supervised by systemd. Please make sure you set appropriate values for TimeoutStartSec "
-        "and TimeoutStopSec in your service unit.");
+        "Reporting the server's state to systemd. TimeoutStartSec and TimeoutStopSec of the unit "
+        "should leave enough time to load and save the data.");
   } else if (supervisor_ == Supervised::upstart) {
-    server_.logger().notice("Supervised by upstart, will stop to signal readiness.");
+    server_.logger().notice(
+        "Running under upstart. The process will stop itself with SIGSTOP to report that it is "
+        "ready.");
   } else if (wanted == Supervised::systemd) {
-    server_.logger().warning("systemd supervision error: NOTIFY_SOCKET not found!");
+    server_.logger().warning(
+        "'supervised systemd' has no effect, because the environment variable NOTIFY_SOCKET is not "
+        "set.");
   } else if (wanted == Supervised::upstart) {
-    server_.logger().warning("upstart supervision requested, but UPSTART_JOB not found!");
+    server_.logger().warning(
+        "'supervised upstart' has no effect, because the environment variable UPSTART_JOB is not "
+        "set.");
   }
 }
 
@@ -171,7 +177,9 @@ void Service::send_untold() {
       return;
     }
     if (notified == os::Notified::no)
-      server_.logger().warning("systemd supervision error: NOTIFY_SOCKET does not take messages");
+      server_.logger().warning(
+          "Cannot report the server's state to systemd, because NOTIFY_SOCKET does not accept "
+          "messages.");
     untold_.erase(untold_.begin());
   }
 }
@@ -191,25 +199,22 @@ Result<> Service::fit_clients_max(config::Settings& settings) {
   const os::DescriptorLimit limit = os::raise_descriptor_limit(wanted);
   if (limit.now >= wanted) {
     if (limit.now != limit.before)
-      server_.logger().notice(
-          "Increased maximum number of open files to {} (it was originally set to {}).", limit.now,
-          limit.before);
+      server_.logger().notice("Raised the limit on open files to {} from {}.", limit.now,
+                              limit.before);
     return {};
   }
   if (limit.now <= kept)
     return fail(
-        fmt::format("Your current 'ulimit -n' of {} is not enough for the server to start. "
-                    "Please increase your open file limit to at least {}. Exiting.",
+        fmt::format("The server cannot start with a limit of {} open files. Raise 'ulimit -n' or "
+                    "LimitNOFILE to at least {}.",
                     limit.now, wanted));
-  server_.logger().warning(
-      "You requested maxclients of {} requiring at least {} max file descriptors.", clients_max,
-      wanted);
-  server_.logger().warning("Server can't set maximum open files to {} because of OS error: {}.",
-                           wanted, limit.error);
+  server_.logger().warning("maxclients {} needs a limit of at least {} open files.", clients_max,
+                           wanted);
+  server_.logger().warning("Cannot raise the limit on open files to {}: {}.", wanted, limit.error);
   clients_max = static_cast<std::uint32_t>(limit.now - kept);
   server_.logger().warning(
-      "Current maximum open files is {}. maxclients has been reduced to {} to compensate for low "
-      "ulimit. If you need higher maxclients increase 'ulimit -n'.",
+      "The limit on open files is {}, so maxclients is lowered to {}. To serve more clients, raise "
+      "'ulimit -n' or LimitNOFILE.",
       limit.now, clients_max);
   return {};
 }
@@ -227,7 +232,7 @@ void Service::write_pid_file() {
     return file->write_all(fmt::format("{}\n", env_.process_id()));
   };
   if (const Result<> written = write(); !written)
-    return server_.logger().warning("Failed to write PID file: {}", written.error().text());
+    return server_.logger().warning("Cannot write the pid file: {}", written.error().text());
   pid_file_ = path;
 }
 
@@ -248,7 +253,8 @@ void Service::remove_leftovers() {
   for (const std::string& name : *names)
     if (persist::is_temporary_rdb(name) &&
         os::remove_if_abandoned(config::absolute_path(directory, name)))
-      server_.logger().notice("Removed {}, which a save left unfinished", name);
+      server_.logger().notice(
+          "Removed the temporary file {}, which an interrupted save left behind.", name);
 }
 
 void Service::copy_log() {
@@ -267,9 +273,9 @@ void Service::prepare_report() {
       .log = env_.log_descriptor(),
       .program = fmt::format("Banyan {}", kBanyanVersion),
       .program_file = env_.system_facts().executable,
-      .sections = {{"CURRENT CLIENT INFO", [this] { return describe_running(); }},
-                   {"INFO OUTPUT", [this] { return all_info(server_); }},
-                   {"CLIENT LIST OUTPUT", [this] { return list_clients(server_); }}},
+      .sections = {{"RUNNING COMMAND", [this] { return describe_running(); }},
+                   {"SERVER INFO", [this] { return all_info(server_); }},
+                   {"CONNECTED CLIENTS", [this] { return list_clients(server_); }}},
       .at_end = [this] { remove_pid_file(); }});
   const auto apply = [this](const config::Settings& settings) -> Result<> {
     report_->enable(settings.process.crash_log);
@@ -312,7 +318,7 @@ std::size_t Service::name_running(std::span<char> to) const {
                                                 running->spec->name, running->session.id)
                                    .size);
   }
-  return std::min(to.size(), fmt::format_to_n(to.data(), to.size(), "no client's command").size);
+  return std::min(to.size(), fmt::format_to_n(to.data(), to.size(), "no client command").size);
 }
 
 // On the thread that crashed.
@@ -331,7 +337,7 @@ std::string Service::describe_running() const {
       text += fmt::format("argv[{}]: {}\n", i, shown_word(*running, i, hides));
     return text;
   }
-  return "not a worker's thread\n";
+  return "not a worker thread\n";
 }
 
 }  // namespace banyan::server

@@ -19,16 +19,16 @@ PeerCertificate wanted_of_clients(config::TlsClientAuth setting) {
 }
 
 Result<> check(const config::Tls& tls) {
-  if (tls.certificate_file.empty()) return fail("No tls-cert-file configured!");
-  if (tls.key_file.empty()) return fail("No tls-key-file configured!");
+  if (tls.certificate_file.empty()) return fail("tls-cert-file is not set.");
+  if (tls.key_file.empty()) return fail("tls-key-file is not set.");
   const bool knows_authorities =
       !tls.ca_certificate_file.empty() || !tls.ca_certificate_directory.empty();
   const bool verifies =
       tls.client_auth != config::TlsClientAuth::no || tls.replication || tls.cluster;
   if (verifies && !knows_authorities)
     return fail(
-        "Either tls-ca-cert-file or tls-ca-cert-dir must be specified when tls-cluster, "
-        "tls-replication or tls-auth-clients are enabled!");
+        "tls-cluster, tls-replication and tls-auth-clients verify certificates. Set "
+        "tls-ca-cert-file or tls-ca-cert-dir.");
   return {};
 }
 

@@ -192,12 +192,12 @@ void take_back(const Node& primary, Step& step) {
   const State& state = step.state;
   if (state.settings.no_failover || !(state.data.is_whole || state.inherits))
     return step.log(Level::warning,
-                    "The master has returned with old files and follows this replica, which cannot "
-                    "take over. Send CLUSTER FAILOVER TAKEOVER to the node with the best data, and "
-                    "give it the slots with CLUSTER ADDSLOTS.");
+                    "The primary has restarted from outdated files and now follows this replica, "
+                    "which cannot take over. Send CLUSTER FAILOVER TAKEOVER to the node with the "
+                    "best data, and give it the slots with CLUSTER ADDSLOTS.");
   step.log(Level::warning,
-           fmt::format("The master {} has returned with old files and follows this replica, which "
-                       "therefore takes the slots.",
+           fmt::format("The primary {} has restarted from outdated files and now follows this "
+                       "replica, which therefore takes over the slots.",
                        primary.id.text()));
   step.see_epoch(quorum::next(state.current_epoch));
   take_over(state.current_epoch, step);
@@ -307,10 +307,11 @@ void on_reminder(const Ownership& ownership, Step& step) {
   Node& me = step.self();
   if (ownership.id != me.id || !me.is_primary() || ownership.config_epoch <= me.config_epoch)
     return;
-  step.log(Level::warning,
-           fmt::format("This master has started with an outdated configuration file. It takes the "
-                       "slots that it had in epoch {}, as another node remembers them.",
-                       number(ownership.config_epoch)));
+  step.log(
+      Level::warning,
+      fmt::format("This primary has started with an outdated cluster configuration file. It takes "
+                  "back the slots that it owned in epoch {}, as reported by another node.",
+                  number(ownership.config_epoch)));
   step.see_epoch(ownership.config_epoch);
   me.config_epoch = ownership.config_epoch;
   // In the later epoch it would win back the slots that it has given away meanwhile.
@@ -351,10 +352,9 @@ void on_lost(const SlotSet& lost, bool were_mine, Node& taker, Step& step) {
   const bool may_leave_shard =
       step.state.settings.migrates_replicas && !step.state.settings.stays_in_shard;
   if (!may_leave_shard && !is_all_it_has && !to.succeeds(leader->id)) return drop();
-  step.log(
-      Level::notice,
-      fmt::format("Configuration change detected. Reconfiguring myself as a replica of {} ({})",
-                  to.id.text(), to.labels.node_name));
+  step.log(Level::notice, fmt::format("The slots of this node's shard have a new owner, so this "
+                                      "node becomes a replica of {} ({}).",
+                                      to.id.text(), to.labels.node_name));
   follow(to, step);
 }
 
@@ -415,8 +415,9 @@ bool has_won_in_vain(const Step& step) {
 void step_back(Step& step) {
   Node& me = step.self();
   Node& old = *step.state.find(me.predecessors.front());
-  step.log(Level::warning, fmt::format("This took too long: {} ({}) is back, and stays the master.",
-                                       old.id.text(), old.labels.node_name));
+  step.log(Level::warning,
+           fmt::format("The failover is cancelled: {} ({}) has returned and remains the primary.",
+                       old.id.text(), old.labels.node_name));
   const SlotSet slots = me.slots;
   slots.for_each([&](Slot slot) { change_owner(slot, &me, old, step); });
   follow(old, step);
@@ -425,8 +426,8 @@ void step_back(Step& step) {
 void raise_epoch(Step& step) {
   step.see_epoch(quorum::next(step.state.current_epoch));
   step.self().config_epoch = step.state.current_epoch;
-  step.log(Level::notice,
-           fmt::format("New configEpoch set to {}", number(step.state.current_epoch)));
+  step.log(Level::notice, fmt::format("This node has raised its configuration epoch to {}.",
+                                      number(step.state.current_epoch)));
 }
 
 void leave_sub_replica(Step& step) {
@@ -434,8 +435,10 @@ void leave_sub_replica(Step& step) {
   if (!primary || primary->is_primary()) return;
   Node* above = step.state.find(primary->primary);
   if (!above || above->id == step.state.id || !above->is_primary()) return;
-  step.log(Level::notice, fmt::format("I'm a sub-replica! Reconfiguring myself as a replica of {}",
-                                      above->id.text()));
+  step.log(Level::notice,
+           fmt::format(
+               "This node's primary has become a replica, so this node now follows the primary {}.",
+               above->id.text()));
   follow(*above, step);
 }
 

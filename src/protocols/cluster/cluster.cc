@@ -354,7 +354,8 @@ Result<> Cluster::set_config_epoch(Epoch epoch, Time now, Actions& out) {
     step.self().config_epoch = epoch;
     step.see_epoch(epoch);
     step.log(Level::warning,
-             fmt::format("configEpoch set to {} via CLUSTER SET-CONFIG-EPOCH", number(epoch)));
+             fmt::format("CLUSTER SET-CONFIG-EPOCH has set this node's configuration epoch to {}.",
+                         number(epoch)));
     step.changed();
     return {};
   });

@@ -72,8 +72,8 @@ void give_way(Step& step) {
   if (step.real - behind.since >= kStuckAfter && step.real >= behind.complains_at) {
     behind.complains_at = step.real + kComplaintPause;
     step.log(Level::warning,
-             "This master has restarted with fewer data than a replica, and serves no clients. No "
-             "replica with these data has taken over: send CLUSTER FAILOVER to that replica.");
+             "This primary has restarted with less data than a replica, and serves no clients. No "
+             "replica with these data has taken over. Send CLUSTER FAILOVER to that replica.");
   }
   if (!heir || step.state.handover.until || step.real < behind.offers_at) return;
   behind.offers_at = step.real + kOfferPause;

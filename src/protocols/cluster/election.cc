@@ -34,27 +34,27 @@ Bytes find_obstacle(const State& state) {
   const Settings& settings = state.settings;
   const bool has_all = data.is_whole || state.inherits;
   if (!has_all || data.primary != state.self().primary)
-    return "This replica has never completed a synchronization with its master.";
+    return "it has never completed a synchronisation with its primary.";
   if (state.handover.can_start) return {};
   if (settings.no_failover)
-    return "Failover is disabled here, by 'cluster-replica-no-failover yes' or 'replica-priority "
-           "0' (CLUSTER FAILOVER FORCE promotes this replica), or because its shard has "
-           "'repl-ack-mode quorum' and this replica is no voter (if the voters are gone for good, "
-           "CLUSTER FAILOVER TAKEOVER promotes it in a shard without repl-voters).";
+    return "failover is disabled by 'cluster-replica-no-failover yes' or 'replica-priority 0' "
+           "(CLUSTER FAILOVER FORCE promotes this replica), or its shard has 'repl-ack-mode "
+           "quorum' and this replica is not a voter (if the voters are permanently lost, CLUSTER "
+           "FAILOVER TAKEOVER promotes it in a shard without repl-voters).";
   if (settings.validity_factor == 0) return {};
   if (data.silence >= kNeverHeard)
-    return "This replica has not reached its master since it was restarted, and its data may be "
-           "old. CLUSTER FAILOVER FORCE promotes it.";
+    return "it has not reached its primary since it was restarted, and its data may be old. "
+           "CLUSTER FAILOVER FORCE promotes it.";
   if (data.silence > settings.node_timeout * (settings.validity_factor + 1) + 10s)
-    return "Disconnected from master for longer than allowed. Please check the "
-           "'cluster-replica-validity-factor' configuration option.";
+    return "its link to the primary has been down for longer than cluster-replica-validity-factor "
+           "allows. CLUSTER FAILOVER FORCE promotes it.";
   return {};
 }
 
 void explain(std::string obstacle, Step& step) {
   if (obstacle == step.state.obstacle) return;
   step.state.obstacle = std::move(obstacle);
-  step.log(Level::notice, "Currently unable to failover: " + step.state.obstacle);
+  step.log(Level::notice, "This replica is unable to failover at present: " + step.state.obstacle);
 }
 
 bool competes(const Node& node, const State& state) {
@@ -104,9 +104,10 @@ void schedule(Step& step) {
   if (step.state.handover.can_start) return;
   election.start += quorum::place_delay(place(step), step.state.rng) +
                     static_cast<int>(election.rank) * kRankDelay;
-  step.log(Level::notice,
-           fmt::format("Start of election delayed for {} milliseconds (rank #{}, offset {}).",
-                       (election.start - step.now) / 1ms, election.rank, step.state.data.offset));
+  step.log(
+      Level::notice,
+      fmt::format("Start of election in {} ms. This replica has rank {} and replication offset {}.",
+                  (election.start - step.now) / 1ms, election.rank, step.state.data.offset));
   for (auto& [id, node] : step.state.nodes)
     if (node.primary == step.self().primary && id != step.state.id) ping(node, step);
 }
@@ -134,7 +135,8 @@ void start_round(Step& step) {
   election.epoch = step.state.current_epoch;
   election.promise = step.state.promises.make();
   step.log(Level::notice,
-           fmt::format("Starting a failover election for epoch {}.", number(election.epoch)));
+           fmt::format("Requesting votes from the primaries to take over in epoch {}.",
+                       number(election.epoch)));
 }
 
 void ask(Step& step) {
@@ -154,7 +156,7 @@ void win(Step& step) {
   State& state = step.state;
   const std::optional<Instant> asked_early_at = state.election.asked_early_at;
   const Instant fenced_until = state.my_primary()->fenced_until;
-  step.log(Level::notice, "Failover election won: I'm the new master.");
+  step.log(Level::notice, "With the election won, this replica becomes the primary of its shard.");
   take_over(state.election.epoch, step);
   if (!asked_early_at) return;
   state.quiet_until = *asked_early_at + kEarlyVoteLasts;
@@ -171,10 +173,9 @@ void count_votes(Step& step) {
   if (election.votes.size() >= needed && election.epoch > primary.config_epoch && !is_void)
     return win(step);
   if (step.now < election.start) return;
-  explain(fmt::format("Waiting for votes, but majority still not reached. Needed votes: {}, "
-                      "current votes: {}.",
-                      needed, election.votes.size()),
-          step);
+  explain(
+      fmt::format("it needs {} votes and has received {} so far.", needed, election.votes.size()),
+      step);
   start_round(step);
 }
 
@@ -223,7 +224,7 @@ void run_election(Step& step) {
     case Election::State::storing:
       if (state.promises.kept(election.promise)) return ask(step);
       if (state.promises.is_failing())
-        explain("The cluster configuration file cannot be written.", step);
+        explain("the cluster configuration file cannot be written.", step);
       return;
     case Election::State::asking:
       return count_votes(step);

@@ -152,29 +152,29 @@ TEST_F(Candidate, says_once_why_it_does_not_take_over) {
   const auto count = [&](const char* what) {
     return std::ranges::count_if(out, [&](const Action& action) {
       const LogLine* line = std::get_if<LogLine>(&action);
-      return line && line->text.starts_with("Currently unable to failover: ") &&
+      return line && line->text.starts_with("This replica is unable to failover at present: ") &&
              line->text.contains(what);
     });
   };
   state.data.is_whole = false;
   run_for(1s);
-  EXPECT_EQ(count("never completed a synchronization"), 1);
+  EXPECT_EQ(count("never completed a synchronisation"), 1);
   state.data.is_whole = true;
   state.data.silence = kNeverHeard;
   run_for(1s);
-  EXPECT_EQ(count("has not reached its master since it was restarted"), 1);
+  EXPECT_EQ(count("has not reached its primary since it was restarted"), 1);
   state.data.silence = 100s;
   run_for(1s);
-  EXPECT_EQ(count("Disconnected from master for longer than allowed"), 1);
+  EXPECT_EQ(count("has been down for longer than"), 1);
   state.settings.no_failover = true;
   run_for(1s);
-  EXPECT_EQ(count("Failover is disabled here"), 1);
+  EXPECT_EQ(count("failover is disabled by"), 1);
   EXPECT_EQ(count(""), 4);
   node('a').set(kFailed, false);
   run_for(1s);
   node('a').set(kFailed, true);
   run_for(1s);
-  EXPECT_EQ(count("Failover is disabled here"), 2) << "once for each failure";
+  EXPECT_EQ(count("failover is disabled by"), 2) << "once for each failure";
 }
 
 TEST_F(Voter, votes_once_in_an_epoch_and_tells_it_when_it_is_on_disk) {

@@ -75,9 +75,10 @@ bool is_in_touch(const Node& node, const Step& step) {
 }
 
 void on_end_report(Node& about, const Node& sender, Step& step) {
-  step.log(Level::verbose,
-           fmt::format("Node {} ({}) reported the end of the process of {} ({}).", sender.id.text(),
-                       sender.labels.node_name, about.id.text(), about.labels.node_name));
+  step.log(
+      Level::verbose,
+      fmt::format("Node {} ({}) reports that the process of {} ({}) has ended.", sender.id.text(),
+                  sender.labels.node_name, about.id.text(), about.labels.node_name));
   about.end_reports.hear(sender.id, true, step.now);
   judge_failure(about, step);
 }
@@ -90,9 +91,9 @@ void on_report(Node& about, const Node& sender, bool is_silent, Step& step) {
   const Duration fresh = 2 * step.state.settings.node_timeout;
   if (about.reports.agrees(sender.id, step.now, fresh) != is_silent)
     step.log(Level::verbose,
-             fmt::format("Node {} ({}) reported node {} ({}) {}.", sender.id.text(),
+             fmt::format("Node {} ({}) reports that node {} ({}) is {}.", sender.id.text(),
                          sender.labels.node_name, about.id.text(), about.labels.node_name,
-                         is_silent ? "as not reachable" : "is back online"));
+                         is_silent ? "unreachable" : "reachable again"));
   about.reports.hear(sender.id, is_silent, step.now);
   if (is_silent) judge_failure(about, step);
 }
@@ -117,8 +118,9 @@ void believe_failure(Node& node, Step& step) {
 void judge_failure(Node& node, Step& step) {
   if (node.has(kFailed) || !is_agreed(node, step)) return;
   step.log(Level::notice,
-           fmt::format("Marking node {} ({}) as failing (quorum reached){}.", node.id.text(),
-                       node.labels.node_name, node.has(kSilent) ? "" : ": its process has ended"));
+           fmt::format("A majority of the primaries agrees that node {} ({}) has failed{}.",
+                       node.id.text(), node.labels.node_name,
+                       node.has(kSilent) ? "" : ": its process has ended"));
   declare_failed(node, step);
 }
 
@@ -127,8 +129,9 @@ void judge_recovery(Node& node, Step& step) {
                               ? !is_about_to_be_replaced(node, step.now)
                               : step.now - node.failed_at > 2 * step.state.settings.node_timeout;
   if (node.is_voter() && !has_waited) return;
-  step.log(Level::notice, fmt::format("Clear FAIL state for node {} ({}): it is reachable again.",
-                                      node.id.text(), node.labels.node_name));
+  step.log(Level::notice,
+           fmt::format("Node {} ({}) is reachable again and no longer counts as failed.",
+                       node.id.text(), node.labels.node_name));
   node.set(kFailed, false);
   node.note_change(step.now);
   step.changed();
@@ -206,7 +209,7 @@ void judge_state(Step& step) {
   if (is_ok == state.is_ok) return;
   state.is_ok = is_ok;
   step.log(is_ok ? Level::notice : Level::warning,
-           fmt::format("Cluster state changed: {}", is_ok ? "ok" : "fail"));
+           fmt::format("The state of the cluster is now '{}'.", is_ok ? "ok" : "fail"));
 }
 
 }  // namespace banyan::cluster

@@ -38,7 +38,7 @@ void keep_source(Step& step, Move move) {
   if (source.id == state.fed_by && move == Move::none) return;
   if (&source != primary)
     step.log(Level::notice,
-             fmt::format("Taking the data of {} from its replica {} ({})", primary->id.text(),
+             fmt::format("Replicating the data of {} from its replica {} ({}).", primary->id.text(),
                          source.id.text(), source.labels.node_name));
   state.fed_by = source.id;
   step.out.push_back(Follow{primary->id, source.address, move});

@@ -73,9 +73,10 @@ void judge_fence(Step& step) {
   const bool is_cut_off = step.real >= state.fence_at && !is_majority_of_voters(state, is_there);
   if (std::exchange(state.is_cut_off, is_cut_off) == is_cut_off) return;
   step.log(is_cut_off ? Level::warning : Level::notice,
-           is_cut_off ? "This master reaches neither its replicas nor a majority of the masters: "
-                        "it refuses clients, because a replica may take over. Check the network."
-                      : "This node is no longer cut off from the cluster.");
+           is_cut_off
+               ? "This primary reaches neither its replicas nor a majority of the primaries. It "
+                 "refuses clients, because a replica may take over. Check the network."
+               : "This node is no longer cut off from the cluster.");
 }
 
 }  // namespace

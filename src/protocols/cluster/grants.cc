@@ -34,7 +34,7 @@ void say_owner(const Node& to, const NodeId& owner, Epoch epoch, const SlotSet& 
 // Uses an epoch above that of the grant, so that a late claim of the target has no effect.
 void take_back(Step& step) {
   step.log(Level::warning,
-           fmt::format("{} slots come back from {}, which did not take them",
+           fmt::format("This node takes {} slots back from {}, which did not accept them.",
                        step.state.grant->slots.count(), step.state.grant->to.text()));
   step.self().released = {};
   step.state.grant.reset();
@@ -63,10 +63,10 @@ Result<> grant(const SlotSet& slots, const NodeId& to, Step& step) {
   Node& me = step.self();
   const Node* target = state.find(to);
   if (!target || target->id == me.id || !target->is_primary() || !target->is_working())
-    return fail("The target is no working master");
+    return fail("The target is not a working primary");
   if (!me.is_primary() || slots.empty() || !has_all(me.slots, slots))
-    return fail("I'm not the owner of all these slots");
-  if (state.grant) return fail("Other slots are on their way already");
+    return fail("This node does not own all of these slots");
+  if (state.grant) return fail("Other slots are already being handed over");
   if (state.handover.until) return fail("A replica is taking over");
   if (!state.is_ok || step.real >= state.serves_until()) return fail("The cluster is down");
   step.see_epoch(quorum::next(state.current_epoch));
@@ -94,13 +94,13 @@ Result<> take_back_grant(Step& step) {
   if (!state.grant) return {};
   const Node* target = state.find(state.grant->to);
   if (target && !target->has(kFailed))
-    return fail("The target has the data, and may own the slots already");
+    return fail("The target has the data, and may already own the slots");
   take_back(step);
   return {};
 }
 
 Result<> expect_grant(const SlotSet& slots, const NodeId& from, Step& step) {
-  if (!slots.empty() && !step.self().is_primary()) return fail("I'm a replica");
+  if (!slots.empty() && !step.self().is_primary()) return fail("The target is a replica");
   step.state.expected = {from, slots};
   return {};
 }

@@ -40,7 +40,8 @@ Result<> start_handover(HandoverKind kind, Step& step) {
     return fail("Master is down or failed, please use CLUSTER FAILOVER FORCE");
   step.end_handover();
   if (kind == HandoverKind::takeover) {
-    step.log(Level::notice, "Taking over the master (user request).");
+    step.log(Level::notice,
+             "This replica takes over the slots of its primary without an election.");
     step.see_epoch(quorum::next(step.state.current_epoch));
     take_over(step.state.current_epoch, step);
     return {};
@@ -110,8 +111,11 @@ void on_handover_request(const Node& sender, Step& step) {
   step.state.handover = {.until = step.real + pause, .replica = sender.id};
   step.out.push_back(PauseWrites{pause + kReserve});
   if (is_known) return;
-  step.log(Level::notice, fmt::format("Manual failover requested by replica {} ({}).",
-                                      sender.id.text(), sender.labels.node_name));
+  step.log(
+      Level::notice,
+      fmt::format(
+          "Replica {} ({}) has requested a manual failover. Writes are paused until it takes over.",
+          sender.id.text(), sender.labels.node_name));
 }
 
 void on_paused(std::uint64_t offset, Step& step) {
@@ -134,7 +138,9 @@ void run_handover(Step& step) {
   Handover& handover = state.handover;
   if (!handover.until) return;
   if (step.real >= *handover.until) {
-    step.log(Level::warning, "Manual failover timed out.");
+    step.log(Level::warning,
+             "The manual failover did not finish in time and is cancelled. Check the replica's "
+             "lag, and try again.");
     if (state.self().is_primary()) lead_on(step);
     return step.end_handover();
   }
@@ -149,7 +155,9 @@ void run_handover(Step& step) {
   const Node* primary = state.my_primary();
   const bool has_more = handover.offset && primary && primary->marks.is_behind;
   if (handover.can_start || !(is_in_step || has_more)) return;
-  step.log(Level::notice, "All master replication stream processed, manual failover can start.");
+  step.log(
+      Level::notice,
+      "This replica has all the writes of its primary, and proceeds with the manual failover.");
   handover.can_start = true;
 }
 

@@ -39,8 +39,9 @@ void move_to(Node& node, const Address& address, Step& step) {
   node.note_change(step.now);
   node.set(kNoAddress, false);
   drop_link(node, step);
-  step.log(Level::notice, fmt::format("Address updated for node {} ({}), now {}:{}", node.id.text(),
-                                      node.labels.node_name, address.host, address.port));
+  step.log(Level::notice,
+           fmt::format("Node {} ({}) has moved to the address {}:{}.", node.id.text(),
+                       node.labels.node_name, address.host, address.port));
   if (step.state.fed_by == node.id) step.out.push_back(Follow{step.self().primary, address});
   step.changed();
 }
@@ -63,7 +64,7 @@ Result<> greet(const Address& address, bool is_invited, Step& step) {
     ++handshakes;
     if (node.address == address) return {};  // under way
   }
-  if (handshakes >= kHandshakesMax) return fail("Too many handshakes are under way");
+  if (handshakes >= kHandshakesMax) return fail("Too many handshakes are in progress");
   Node& node = add_node(random_id(step.state.rng), address, step);
   node.flags = static_cast<std::uint16_t>(is_invited ? kHandshake : kHandshake | kMeet);
   // The other node sends no second MEET once it has our answer. If this handshake failed, it would

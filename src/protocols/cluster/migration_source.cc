@@ -51,7 +51,7 @@ void MigrationSource::on(const Event& event, const View& view, Replicas replicas
                    is_asking_ = false;
                    on_reply(e.reply, now, out);
                  },
-                 [&](const Refused& e) { fail("the target answers: " + e.error, false, out); },
+                 [&](const Refused& e) { fail("the target replied: " + e.error, false, out); },
                  [&](const CopyFailed& e) { fail(e.why, false, out); },
                  [&](const Copied&) {
                    enter(Stage::following);
@@ -77,7 +77,7 @@ void MigrationSource::ask(std::vector<std::string> words, Actions& out) {
 
 void MigrationSource::prepare(const View& view, Actions& out) {
   if (view.owned < migration_.slots.count())
-    return fail("this node does not own all the slots any more", false, out);
+    return fail("this node no longer owns all the slots", false, out);
   enter(Stage::preparing);
   std::vector<std::string> words{"CLUSTER", "SYNCSLOTS", "IMPORT", migration_.name,
                                  migration_.source.str()};
@@ -97,7 +97,7 @@ void MigrationSource::on_reply(const resp::Value& reply, Instant now, Actions& o
     return;
   }
   if (stage_ == Stage::confirming && (reply.is_error() || reply.integer < copies_))
-    return fail("the target's replicas do not keep up", true, out);
+    return fail("the target's replicas lag too much", true, out);
   if (reply.is_error()) return fail(reply.text, true, out);
   if (stage_ == Stage::preparing) {
     migration_.message.clear();
@@ -122,11 +122,12 @@ void MigrationSource::on_reply(const resp::Value& reply, Instant now, Actions& o
 void MigrationSource::judge_digests(Instant now, Actions& out) {
   if (ours_.empty() || theirs_.empty()) return;
   if (ours_ != theirs_)
-    return fail(fmt::format("the data differ: digest {} here, {} there", ours_, theirs_), true,
-                out);
+    return fail(fmt::format("the data differ: the digest is {} on the source and {} on the target",
+                            ours_, theirs_),
+                true, out);
   log(LogLevel::notice,
-      fmt::format("{} slots have the digest {} here and on {}", migration_.slots.count(), ours_,
-                  migration_.target.text()),
+      fmt::format("The {} slots have the same digest {} on this node and on {}.",
+                  migration_.slots.count(), ours_, migration_.target.text()),
       out);
   await_replicas(now, out);
 }
@@ -162,7 +163,7 @@ void MigrationSource::tick(const Progress& progress, const View& view, Instant n
 void MigrationSource::begin(const View& view, Instant now, Actions& out) {
   if (!next_at_) next_at_ = now + kRetryPause;
   if (now < *next_at_) return;
-  if (!view.to) return fail("the target was forgotten", false, out);
+  if (!view.to) return fail("the target is no longer a known node", false, out);
   log(LogLevel::notice,
       fmt::format("Moving {} slots to {}", migration_.slots.count(), migration_.target.text()),
       out);
@@ -178,17 +179,18 @@ bool MigrationSource::judge_failure(const Progress& progress, const View& view, 
     return true;
   };
   if (stage_ > Stage::preparing && stage_ < Stage::granting) {
-    if (!view.is_primary) return ends("this node is no master any more", false);
+    if (!view.is_primary) return ends("this node is no longer a primary", false);
     if (progress.collected_max > 0 && progress.collected > progress.collected_max)
       return ends(
-          "the target is too slow for what is written: see client-output-buffer-limit replica",
+          "the target cannot keep up with the writes within the replica class of "
+          "client-output-buffer-limit",
           false);
   }
   if (stage_ >= Stage::pausing && now - paused_at_ >= kPauseMax)
     return ends("the target did not take the slots in time", stage_ < Stage::granted);
   // Digests of large values take long: meanwhile the cluster bus tells whether the target is alive.
   const bool is_silent = now - active_at_ >= kPatience && stage_ != Stage::comparing;
-  return (view.is_lost || is_silent) && ends("the target says nothing", true);
+  return (view.is_lost || is_silent) && ends("the target does not respond", true);
 }
 
 void MigrationSource::advance(const Progress& progress, const View& view, Instant now,
@@ -207,7 +209,7 @@ void MigrationSource::advance(const Progress& progress, const View& view, Instan
     copies_ > 0 ? ask({"WAIT", std::to_string(copies_), "1000"}, out)
                 : ask({"CLUSTER", "SYNCSLOTS", "READY"}, out);
   } else if (stage_ == Stage::granted && (view.owned == 0 || !view.has_grant)) {
-    if (view.owned > 0) return fail("the target gave them back", true, out);
+    if (view.owned > 0) return fail("the slots were returned to the source", true, out);
     // Redirecting clients earlier would make the target send them back here.
     if (!is_served_ && now - paused_at_ <= kPauseMax / 2) return;
     migration_.state = SlotMigration::State::success;

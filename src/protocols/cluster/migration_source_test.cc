@@ -178,7 +178,7 @@ TEST_F(MigrationSourceTest, asks_again_while_the_target_is_not_ready) {
   tick(MigrationSource::kTick);
   EXPECT_TRUE(asked().starts_with("CLUSTER SYNCSLOTS IMPORT mmm"));
   EXPECT_TRUE(asked().ends_with(" 10 19"));
-  reply_error("ERR Slot 10 has keys at the target");
+  reply_error("ERR Slot 10 has keys on the target");
   EXPECT_EQ(migration.state, State::failed);
 }
 
@@ -203,7 +203,7 @@ TEST_F(MigrationSourceTest, slots_that_come_back_are_sent_anew) {
   view.has_grant = false;
   tick();
   EXPECT_TRUE(find<Stop>());
-  EXPECT_EQ(migration.message, "the target gave them back");
+  EXPECT_EQ(migration.message, "the slots were returned to the source");
   EXPECT_FALSE(core.is_over());
 }
 
@@ -216,7 +216,7 @@ TEST_F(MigrationSourceTest, a_silent_target_is_given_up_but_not_while_it_has_not
   EXPECT_FALSE(find<Stop>());
   tick(1ms);
   EXPECT_TRUE(find<Stop>());
-  EXPECT_EQ(migration.message, "the target says nothing");
+  EXPECT_EQ(migration.message, "the target does not respond");
 }
 
 TEST_F(MigrationSourceTest, ends_for_good_when_another_attempt_would_not_help) {
@@ -224,7 +224,7 @@ TEST_F(MigrationSourceTest, ends_for_good_when_another_attempt_would_not_help) {
   view.is_primary = false;
   tick();
   EXPECT_EQ(migration.state, State::failed);
-  EXPECT_EQ(migration.message, "this node is no master any more");
+  EXPECT_EQ(migration.message, "this node is no longer a primary");
 }
 
 TEST_F(MigrationSourceTest, can_be_cancelled_between_two_attempts) {

@@ -34,33 +34,34 @@ std::vector<Bytes> split(Bytes text, char separator) {
 
 Result<int> parse_port(Bytes text) {
   const auto port = parse_int(text);
-  if (!port || *port < 0 || *port > 65535) return fail(fmt::format("'{}' is no port", text));
+  if (!port || *port < 0 || *port > 65535)
+    return fail(fmt::format("'{}' is not a valid port", text));
   return static_cast<int>(*port);
 }
 
 Result<NodeId> parse_id(Bytes text) {
   const auto id = NodeId::parse(text);
-  if (!id) return fail(fmt::format("'{}' is no node's id", text));
+  if (!id) return fail(fmt::format("'{}' is not a valid node id", text));
   return *id;
 }
 
 Result<Epoch> parse_epoch(Bytes text) {
   const auto epoch = quorum::parse_epoch(text);
-  if (!epoch) return fail(fmt::format("'{}' is no epoch", text));
+  if (!epoch) return fail(fmt::format("'{}' is not a valid epoch", text));
   return *epoch;
 }
 
 Result<Slot> parse_slot(Bytes text) {
   const auto slot = parse_int(text);
   if (!slot || *slot < 0 || *slot >= static_cast<std::int64_t>(kSlots))
-    return fail(fmt::format("'{}' is no slot", text));
+    return fail(fmt::format("'{}' is not a valid slot", text));
   return static_cast<Slot>(*slot);
 }
 
 // "<first>-<last>" or "<slot>".
 Result<SlotSet::Range> parse_range(Bytes text) {
   const auto ends = split(text, '-');
-  if (ends.size() > 2) return fail(fmt::format("'{}' is no range of slots", text));
+  if (ends.size() > 2) return fail(fmt::format("'{}' is not a valid range of slots", text));
   TRY(const Slot first, parse_slot(ends.front()));
   TRY(const Slot last, parse_slot(ends.back()));
   return SlotSet::Range{first, last};
@@ -69,11 +70,11 @@ Result<SlotSet::Range> parse_range(Bytes text) {
 // "<host>:<port>@<bus port>"; files of Redis 3 have no bus port.
 Result<> parse_address(Bytes text, KnownNode& node) {
   const std::size_t colon = text.rfind(':');
-  if (colon == Bytes::npos) return fail("an address without a port");
+  if (colon == Bytes::npos) return fail("an address has no port");
   const auto ports = split(text.substr(colon + 1), '@');
-  if (ports.size() > 2) return fail("an address with too many ports");
+  if (ports.size() > 2) return fail("an address has too many ports");
   node.address.host = text.substr(0, colon);
-  if (node.address.host.size() > 46) return fail("a host of more than 46 bytes");
+  if (node.address.host.size() > 46) return fail("a host is longer than 46 bytes");
   TRY(node.address.port, parse_port(ports[0]));
   node.address.bus_port = node.address.port + 10000;
   if (ports.size() < 2) return {};
@@ -105,7 +106,7 @@ Result<> parse_flags(Bytes text, KnownNode& node) {
   if (text == "noflags") return {};
   for (const Bytes name : split(text, ',')) {
     const auto found = std::ranges::find(kFlags, name, &FlagName::name);
-    if (found == std::end(kFlags)) return fail(fmt::format("'{}' is no flag", name));
+    if (found == std::end(kFlags)) return fail(fmt::format("'{}' is not a known flag", name));
     node.flags |= found->flag;
   }
   return {};
@@ -122,7 +123,7 @@ class Parser {
       if (auto done = read(line); !done)
         return std::unexpected(std::move(done).error().in(fmt::format("line {}", number)));
     }
-    if (!has_vars_) return fail("the last line, vars, is missing: the file is not whole");
+    if (!has_vars_) return fail("the file is incomplete: its last line, vars, is missing");
     TRY_DO(judge());
     return std::move(result_);
   }
@@ -136,7 +137,7 @@ class Parser {
   }
 
   Result<> read_vars(const std::vector<Bytes>& words) {
-    if (words.size() % 2 == 0) return fail("a variable without a value");
+    if (words.size() % 2 == 0) return fail("a variable has no value");
     for (std::size_t i = 1; i < words.size(); i += 2) {
       if (equals_ignoring_case(words[i], "granted")) TRY_DO(read_grant(words[i + 1]));
       if (equals_ignoring_case(words[i], "feeder")) {
@@ -161,10 +162,10 @@ class Parser {
   Result<> read_successors(Bytes text) {
     for (const Bytes pair : split(text, ',')) {
       const auto ids = split(pair, '/');
-      if (ids.size() != 2) return fail(fmt::format("'{}' names no successor", pair));
+      if (ids.size() != 2) return fail(fmt::format("'{}' is not a valid successor entry", pair));
       TRY(const NodeId id, parse_id(ids[0]));
       const auto node = std::ranges::find(result_.nodes, id, &KnownNode::id);
-      if (node == result_.nodes.end()) return fail(fmt::format("'{}' is no node", ids[0]));
+      if (node == result_.nodes.end()) return fail(fmt::format("'{}' is not a known node", ids[0]));
       TRY(const NodeId predecessor, parse_id(ids[1]));
       node->predecessors.push_back(predecessor);
     }
@@ -177,7 +178,7 @@ class Parser {
       const auto id = NodeId::parse(parts[0]);
       const auto node = std::ranges::find(result_.nodes, id, &KnownNode::id);
       if (parts.size() != 3 || node == result_.nodes.end())
-        return fail(fmt::format("'{}' tells no addresses of a node", entry));
+        return fail(fmt::format("'{}' is not a valid entry of client addresses", entry));
       node->labels.client_ipv4 = parts[1];
       node->labels.client_ipv6 = parts[2];
     }
@@ -194,7 +195,7 @@ class Parser {
 
   Result<> read_grant(Bytes text) {
     const auto parts = split(text, '/');
-    if (parts.size() != 3) return fail(fmt::format("'{}' grants nothing", text));
+    if (parts.size() != 3) return fail(fmt::format("'{}' is not a valid grant of slots", text));
     GrantedSlots grant;
     TRY(grant.to, parse_id(parts[0]));
     TRY(grant.epoch, parse_epoch(parts[1]));
@@ -204,10 +205,10 @@ class Parser {
   }
 
   Result<> read_node(const std::vector<Bytes>& words) {
-    if (words.size() < 8) return fail("a node needs eight words");
+    if (words.size() < 8) return fail("the line of a node needs at least eight fields");
     KnownNode node;
     TRY(node.id, parse_id(words[0]));
-    if (result_.find(node.id)) return fail("this node has a line already");
+    if (result_.find(node.id)) return fail("the node is listed twice");
     const auto place = split(words[1], ',');
     TRY_DO(parse_address(place[0], node));
     if (place.size() > 1) node.labels.hostname = place[1];
@@ -217,7 +218,7 @@ class Parser {
       TRY(node.primary, parse_id(words[3]));
     }
     const auto ping = parse_int(words[4]), pong = parse_int(words[5]);
-    if (!ping || !pong) return fail("the times of ping and pong are no numbers");
+    if (!ping || !pong) return fail("the times of ping and pong are not numbers");
     node.ping_sent = *ping;
     node.pong_received = *pong;
     TRY(node.config_epoch, parse_epoch(words[6]));
@@ -245,16 +246,17 @@ class Parser {
     const std::size_t dash = word.find('-');
     if (dash == Bytes::npos || word.size() != dash + 3 + NodeId::kBytes + 1 ||
         word[dash + 2] != '-' || !word.ends_with(']'))
-      return fail(fmt::format("'{}' is no open slot", word));
-    if ((node.flags & kMyself) == 0) return fail("another node's open slots");
+      return fail(fmt::format("'{}' is not a valid migrating or importing slot", word));
+    if ((node.flags & kMyself) == 0)
+      return fail("only the line of 'myself' may have migrating or importing slots");
     OpenSlot open;
     TRY(open.slot, parse_slot(word.substr(1, dash - 1)));
     TRY(open.other, parse_id(word.substr(dash + 3, NodeId::kBytes)));
     open.is_importing = word[dash + 1] == '<';
     if (!open.is_importing && word[dash + 1] != '>')
-      return fail("an open slot without a direction");
+      return fail("a slot is marked as neither migrating nor importing");
     if (!open_.insert(open.slot).second)
-      return fail(fmt::format("slot {} is open twice", open.slot));
+      return fail(fmt::format("slot {} is marked as migrating or importing twice", open.slot));
     result_.open_slots.push_back(open);
     return {};
   }
@@ -262,16 +264,18 @@ class Parser {
   Result<> judge() {
     const auto is_myself = [](const KnownNode& node) { return (node.flags & kMyself) != 0; };
     if (std::ranges::count_if(result_.nodes, is_myself) != 1)
-      return fail("one node must be 'myself'");
+      return fail("exactly one node must have the flag 'myself'");
     const KnownNode& self = result_.myself();
     const bool is_primary = (self.flags & kPrimary) != 0, is_replica = (self.flags & kReplica) != 0;
-    if (is_primary == is_replica) return fail("'myself' must be master or slave");
-    if (is_replica == self.primary.is_none()) return fail("a slave needs a master, a master none");
-    if (self.primary == self.id) return fail("'myself' follows itself");
+    if (is_primary == is_replica)
+      return fail("'myself' must have either the flag 'master' or the flag 'slave'");
+    if (is_replica == self.primary.is_none())
+      return fail("a replica must name its primary, and a primary must not name one");
+    if (self.primary == self.id) return fail("'myself' is listed as its own primary");
     if (result_.grant) {
       bool are_mine = !result_.grant->slots.empty();
       result_.grant->slots.for_each([&](Slot slot) { are_mine &= self.slots.has(slot); });
-      if (!are_mine) return fail("'myself' grants what is not its own");
+      if (!are_mine) return fail("'myself' grants slots that it does not own");
     }
     // If the file was edited by hand, its epoch may be too low: it must not fall behind what was
     // sent.

@@ -80,18 +80,20 @@ TEST(NodesConf, that_is_wrong_says_where_and_why) {
     return read ? "fine" : std::string(read.error().text());
   };
   EXPECT_EQ(error(mine + vars), "fine");
-  EXPECT_EQ(error(""), "the last line, vars, is missing: the file is not whole");
-  EXPECT_EQ(error(mine), "the last line, vars, is missing: the file is not whole");
-  EXPECT_EQ(error("\n" + mine + " 5-x" + vars), "line 2: 'x' is no slot");
+  EXPECT_EQ(error(""), "the file is incomplete: its last line, vars, is missing");
+  EXPECT_EQ(error(mine), "the file is incomplete: its last line, vars, is missing");
+  EXPECT_EQ(error("\n" + mine + " 5-x" + vars), "line 2: 'x' is not a valid slot");
   EXPECT_EQ(error(mine + " 5 3-7" + vars), "line 1: slot 5 has two owners");
-  EXPECT_EQ(error(mine + " [5->-" + self + vars), "line 1: '[5->-" + self + "' is no open slot");
-  EXPECT_EQ(error(mine + "\n" + mine + vars), "line 2: this node has a line already");
-  EXPECT_EQ(error(other + " h:1@2 master - 0 0 1 connected" + vars), "one node must be 'myself'");
+  EXPECT_EQ(error(mine + " [5->-" + self + vars),
+            "line 1: '[5->-" + self + "' is not a valid migrating or importing slot");
+  EXPECT_EQ(error(mine + "\n" + mine + vars), "line 2: the node is listed twice");
+  EXPECT_EQ(error(other + " h:1@2 master - 0 0 1 connected" + vars),
+            "exactly one node must have the flag 'myself'");
   EXPECT_EQ(error(self + " h:1@2 myself,slave - 0 0 1 connected" + vars),
-            "a slave needs a master, a master none");
+            "a replica must name its primary, and a primary must not name one");
   EXPECT_EQ(error(self + " h:1@2 myself,king - 0 0 1 connected" + vars),
-            "line 1: 'king' is no flag");
-  EXPECT_EQ(error(mine + "\nvars currentEpoch x" + vars), "line 2: 'x' is no epoch");
+            "line 1: 'king' is not a known flag");
+  EXPECT_EQ(error(mine + "\nvars currentEpoch x" + vars), "line 2: 'x' is not a valid epoch");
 }
 
 TEST(NodesConf, keeps_predecessors_and_grants) {

@@ -72,7 +72,8 @@ Result<> add_slots(const SlotSet& slots, Step& step) {
       result = fail(fmt::format("Slot {} is already busy", slot));
   });
   if (!result) return result;
-  if (!step.self().is_primary()) return fail("I'm a replica: only a master owns slots");
+  if (!step.self().is_primary())
+    return fail("This node is a replica, and only a primary can own slots");
   slots.for_each([&](Slot slot) { change_owner(slot, nullptr, step.self(), step); });
   return {};
 }

@@ -65,7 +65,10 @@ void migrate_replica(Step& step) {
     return;
   for (const auto& [id, its] : replicas)
     if (its.size() == most && std::ranges::min(its) < state.id) return;
-  step.log(Level::notice, fmt::format("Migrating to orphaned master {}", orphan->id.text()));
+  step.log(Level::notice,
+           fmt::format(
+               "The primary {} has no working replica, so this spare replica moves to its shard.",
+               orphan->id.text()));
   follow(*orphan, step);
 }
 

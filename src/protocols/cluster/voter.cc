@@ -34,14 +34,14 @@ bool is_premature(const Node& primary, const Header& header, const Step& step) {
 const char* refusal(const Node& candidate, const Header& header, Step& step) {
   const State& state = step.state;
   const Node* primary = state.find(candidate.primary);
-  if (header.current_epoch < state.current_epoch) return "its epoch is old";
+  if (header.current_epoch < state.current_epoch) return "its epoch is outdated";
   if (!state.votes_above || header.current_epoch <= *state.votes_above)
-    return "the master I replaced may have voted in it";
-  if (candidate.is_primary() || !primary) return "it is no replica of a known master";
-  if (is_premature(*primary, header, step)) return "its master is up";
+    return "the primary that this node replaced may have voted in that epoch";
+  if (candidate.is_primary() || !primary) return "it is not a replica of a known primary";
+  if (is_premature(*primary, header, step)) return "its primary has not failed";
   if (!primary->voted_for.is_none() && primary->voted_for != candidate.id &&
       step.now - primary->voted_at < kRevote)
-    return "another replica of its master has just been voted for";
+    return "this node has just voted for another replica of the same primary";
   return nullptr;
 }
 
@@ -69,7 +69,7 @@ bool lacks_slots(const Node& primary, const Header& header) {
 }
 
 void log_refusal(const Node& candidate, const Header& header, const char* why, Step& step) {
-  step.log(Level::warning, fmt::format("Failover auth denied to {} for epoch {}: {}",
+  step.log(Level::warning, fmt::format("Refused to vote for {} in epoch {}: {}",
                                        candidate.id.text(), number(header.current_epoch), why));
 }
 
@@ -86,11 +86,11 @@ bool judge_request(const Node& candidate, const Header& header, Step& step) {
     }
   }
   if (!why && lacks_slots(*primary, header)) {
-    why = "its master has more slots than it knows of";
+    why = "it does not know all the slots of its primary";
     send_update(candidate, *primary, step);
   }
   if (!why && !state.ballot.cast({header.current_epoch, candidate.id.str()}))
-    why = "already voted in this epoch";
+    why = "this node has already voted in that epoch";
   if (why) {
     log_refusal(candidate, header, why, step);
     return true;
@@ -140,7 +140,7 @@ void tell_votes(Step& step) {
     Message message = step.message(MessageType::vote);
     message.header.current_epoch = vote.epoch;  // ours may have grown since
     step.send(*candidate, std::move(message));
-    step.log(Level::notice, fmt::format("Failover auth granted to {} for epoch {}",
+    step.log(Level::notice, fmt::format("Voted for replica {} to become a primary in epoch {}.",
                                         vote.candidate.text(), number(vote.epoch)));
     return true;
   });

@@ -127,7 +127,8 @@ void Voter::tick_following(const Data& data, Instant now, Actions& out) {
     adrift_since_ = now;
   } else if (now - *adrift_since_ > kAdrift + 2 * split_patience()) {
     out.emplace_back(LogLine{LogLevel::warning,
-                             "No voter leads, and none has been told to: this one will ask."});
+                             "The group has no leader, and no voter was ordered to lead, so this "
+                             "voter starts an election."});
     wants_to_lead_ = true;
   }
   if (now - asked_at_ < (wants_to_lead_ ? kRepeat : kAnnounce)) return;
@@ -156,8 +157,8 @@ void Voter::handle(const LeadOrdered&, const Data& data, Instant now, Actions& o
   if (state_ != State::following) return;
   if (!electorate_.knows(self_)) {
     out.emplace_back(LogLine{LogLevel::warning,
-                             "This node cannot lead: its address is not in repl-voters, or was not "
-                             "found there yet."});
+                             "This node cannot lead: its address is not in repl-voters, or it has "
+                             "not yet recognised its address there."});
     wants_to_lead_ = true;  // as soon as it is found
     return;
   }
@@ -178,8 +179,8 @@ void Voter::give_up(Actions& out) {
   if (state_ == State::leading) {
     out.emplace_back(LeaveLeader{});
     out.emplace_back(LogLine{LogLevel::notice,
-                             fmt::format("This node no longer leads epoch {}. Writes that are not "
-                                         "certain get an error.",
+                             fmt::format("This node is no longer the leader of epoch {}. Writes "
+                                         "that a majority has not confirmed get an error.",
                                          number(promise_.epoch))});
   }
   state_ = State::following;
@@ -203,16 +204,17 @@ void Voter::ask(const Data& data, Instant now, Actions& out) {
   const Epoch last = std::max({promise_.epoch, seen_, data.rank.epoch, electorate_.roster().epoch});
   if (last >= kLastEpoch) {
     out.emplace_back(LogLine{LogLevel::warning,
-                             "This node cannot lead: the epochs of its group are used up. Move the "
-                             "data to a new group."});
+                             "This node cannot lead: its group has run out of epoch numbers. Move "
+                             "the data to a new group."});
     return;
   }
   state_ = State::asking;
   stood_at_ = asked_at_ = now;
   promise_ = {quorum::next(last), self_};
   seen_ = promise_.epoch;
-  out.emplace_back(LogLine{LogLevel::notice,
-                           fmt::format("Asking the other voters for epoch {}.", number(seen_))});
+  out.emplace_back(LogLine{
+      LogLevel::notice,
+      fmt::format("Requesting the votes of the other voters for epoch {}.", number(seen_))});
   out.emplace_back(LeaveLeader{});
   // All disks work at the same time. Our own vote is used only by actions behind Persist.
   out.emplace_back(AskPromise{others(), promise_});
@@ -329,8 +331,8 @@ void Voter::decide(const Data& data, Instant now, Actions& out) {
   if (elected_by_.empty()) return;
   if (!is_elected || sure < majority())
     out.emplace_back(LogLine{LogLevel::notice,
-                             "No majority of the voters is sure to have everything that was "
-                             "certain: taking the most complete data of all voters (" +
+                             "No majority of the voters is sure to have all confirmed writes, so "
+                             "this node takes the most complete data among these voters (" +
                                  to_text(elected_by_) + ")."});
   const auto best =
       std::ranges::max_element(votes_, {}, [](const auto& vote) { return vote.second.rank; });
@@ -367,8 +369,8 @@ void Voter::lead(Instant now, Actions& out) {
   was_settled_ = false;
   earlier_voters_.clear();
   takeover_until_ = {};
-  out.emplace_back(
-      LogLine{LogLevel::notice, fmt::format("This node leads epoch {}.", number(promise_.epoch))});
+  out.emplace_back(LogLine{LogLevel::notice, fmt::format("This node is the leader of epoch {}.",
+                                                         number(promise_.epoch))});
   out.emplace_back(Lead{promise_.epoch});
   announce(now, out);
   out.emplace_back(Persist{promise_});

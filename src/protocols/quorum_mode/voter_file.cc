@@ -40,7 +40,7 @@ Result<VoterFile> parse_voter_file(Bytes text) {
     if (name.empty() && value.empty()) continue;
     if (name == "epoch") {
       const auto epoch = quorum::parse_epoch(value);
-      if (!epoch) return fail("the epoch is no number");
+      if (!epoch) return fail("the epoch is not a number");
       file.promise.epoch = *epoch;
       has_epoch = true;
     } else if (name == "candidate") {
@@ -51,7 +51,7 @@ Result<VoterFile> parse_voter_file(Bytes text) {
       return fail(fmt::format("a line begins with the unknown word '{}'", name));
     }
   }
-  if (!has_epoch) return fail("it names no epoch");
+  if (!has_epoch) return fail("the file has no epoch");
   return file;
 }
 
@@ -69,7 +69,8 @@ Result<Seat> parse_seat(Bytes text) {
     const auto [name, value] = take_voter_line(text);
     if (name.empty() && value.empty()) continue;
     if (name == "name") {
-      if (value != "-" && !is_voter_name(value)) return fail("the name is no address or node id");
+      if (value != "-" && !is_voter_name(value))
+        return fail("the name is neither an address nor a node id");
       seat.name = value == "-" ? Bytes() : value;
     } else if (name == "roster") {
       const auto roster = parse_roster(value);
@@ -78,13 +79,13 @@ Result<Seat> parse_seat(Bytes text) {
       has_roster = true;
     } else if (name == "former") {
       const auto list = parse_names(value);
-      if (!list) return fail("a former list cannot be read");
+      if (!list) return fail("a former list of voters cannot be read");
       seat.former.push_back(*list);
     } else {
       return fail(fmt::format("a line begins with the unknown word '{}'", name));
     }
   }
-  if (!has_roster) return fail("it has no roster");
+  if (!has_roster) return fail("the file has no roster");
   return seat;
 }
 

@@ -9,10 +9,9 @@ namespace banyan::quorum_mode {
 void Voter::tick_leading(const Data& data, Instant now, Actions& out) {
   find_certain(data, now);
   if (is_forsaken(now)) {
-    out.emplace_back(
-        LogLine{LogLevel::warning,
-                "This leader has lost touch with the majority of the voters, and steps "
-                "down. It asks again when they are back without another leader."});
+    out.emplace_back(LogLine{LogLevel::warning,
+                             "This leader cannot reach a majority of the voters, and steps down. "
+                             "It will start an election if they return without another leader."});
     give_up(out);
     wants_to_lead_ = has_stepped_down_ = true;
     return;
@@ -24,7 +23,7 @@ void Voter::tick_leading(const Data& data, Instant now, Actions& out) {
     out.emplace_back(LogLine{
         LogLevel::warning,
         "Most voters answer this leader, but do not replicate from it. It steps down, so that "
-        "another one can lead. Their logs give the cause, such as a wrong masterauth."});
+        "another voter can lead. Their logs give the cause, such as a wrong masterauth."});
     give_up(out);
     has_stepped_down_ = true;
     return;

@@ -10,8 +10,8 @@ namespace banyan::quorum_mode {
 namespace {
 
 constexpr char kManyGone[] =
-    ". If several are gone for good and the rest is no majority, write the new list into the "
-    "configuration files of all remaining voters and restart them";
+    ". If several voters are permanently lost and the rest are not a majority, write the new list "
+    "into the configuration files of all remaining voters and restart them";
 
 }  // namespace
 
@@ -25,11 +25,11 @@ void Voter::handle(const FoundSelf& event, const Data&, Instant, Actions& out) {
   electorate_.take_seat(self_);
   if (!before.empty()) {
     is_sure_ = false;
-    out.emplace_back(LogLine{
-        LogLevel::warning,
-        fmt::format("The files here are those of the voter {}, but this node is {}. It counts as "
-                    "complete when it has caught up with a leader.",
-                    before, self_)});
+    out.emplace_back(
+        LogLine{LogLevel::warning,
+                fmt::format("The data files belong to the voter {}, but this node is {}. It counts "
+                            "as complete when it has caught up with a leader.",
+                            before, self_)});
   }
   out.emplace_back(Persist{promise_});
 }
@@ -137,18 +137,18 @@ std::string Voter::objection_to(const Names& wanted, const Data& data, Instant n
   const bool leads = state_ == State::leading;
   if (answer(data).has_leader && electorate_.has(promise_.candidate) &&
       !has_name(wanted, promise_.candidate))
-    return fmt::format("{} leads: hand its role to another voter before you remove it",
+    return fmt::format("{} is the leader; hand its role to another voter before you remove it",
                        promise_.candidate);
   if (!leads) return "";
   // To take a change back brings no third list into play.
   if (!is_settled(data, wanted) && !are_same(wanted, earlier_voters_))
-    return "a majority of the voters has another list, or lacks data: wait until the last change "
-           "or election has reached them";
+    return "a majority of the voters has a different list or lacks data; wait until the last "
+           "change or election has reached them";
   const auto present = std::ranges::count_if(wanted, [&](const std::string& voter) {
     return voter == self_ || !electorate_.has(voter) || peers_.recent_answer(voter, now) != nullptr;
   });
   if (static_cast<std::size_t>(present) <= wanted.size() / 2)
-    return "no majority of these voters answers: remove the silent ones first";
+    return "no majority of these voters is reachable; remove the unreachable voters first";
   return "";
 }
 
@@ -156,8 +156,8 @@ void Voter::handle(const VotersOrdered& event, const Data&, Instant now, Actions
   electorate_.set_wish(event.voters, true);
   if (electorate_.wish().empty()) return;
   if (state_ == State::leading) return change_roster(event.voters, now, out);
-  out.emplace_back(
-      LogLine{LogLevel::notice, "Asking the leader for the voters " + to_text(event.voters)});
+  out.emplace_back(LogLine{LogLevel::notice,
+                           "Asking the leader to change the voters to " + to_text(event.voters)});
 }
 
 // ---- Leading.

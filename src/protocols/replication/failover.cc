@@ -58,7 +58,7 @@ Result<> Failover::begin(const Request& request, bool is_primary, const View& no
     if (!target->is_online) return fail("FAILOVER target replica is not online.");
   }
   request_ = request;
-  say(fmt::format("FAILOVER requested to {}.", target_name()), out);
+  say(fmt::format("FAILOVER begins to hand the primary role to {}.", target_name()), out);
   state_ = State::waiting_for_sync;
   wanted_.reset();
   is_paused_ = was_asked_ = false;
@@ -82,12 +82,13 @@ void Failover::on(const Event& event, const View& node, Instant now, Actions& ou
             if (state_ != State::in_progress) return;
             if (e.to == HandOver::asked) was_asked_ = true;
             if (e.to == HandOver::accepted) end(now, out);
-            if (e.to == HandOver::refused)
-              abort("Failover target rejected psync request", now, out);
+            if (e.to == HandOver::refused) abort("the replica refused to take over", now, out);
           },
-          [&](const Abort&) { abort("Failover manually aborted", now, out); },
+          [&](const Abort&) { abort("a client sent FAILOVER ABORT", now, out); },
           [&](const Overtaken&) {
-            say(fmt::format("FAILOVER to {} aborted: an election has decided", target_name()), out);
+            say(fmt::format("The handover to {} is cancelled: an election has chosen the primary",
+                            target_name()),
+                out);
             end(now, out);
           },
       },
@@ -97,7 +98,7 @@ void Failover::on(const Event& event, const View& node, Instant now, Actions& ou
 void Failover::tick(const View& node, Instant now, Actions& out) {
   if (state_ == State::waiting_for_sync) return look_for_successor(node, now, out);
   if (state_ == State::in_progress && !was_asked_ && now >= deadline_)
-    abort("Failover target cannot be reached", now, out);
+    abort("the replica cannot be reached", now, out);
 }
 
 const Replica* Failover::successor(const Replicas& all, std::int64_t wanted) const {
@@ -130,8 +131,12 @@ void Failover::look_for_successor(const View& node, Instant now, Actions& out) {
   const Replica* next = wanted_ ? successor(node.replicas, *wanted_) : nullptr;
   if (next != nullptr) return hand_over(next->address, now, out);
   if (now >= deadline_) {
-    if (!request_.is_forced) return abort("Replica never caught up before timeout", now, out);
-    say(fmt::format("FAILOVER to {} time out exceeded, failing over.", target_name()), out);
+    if (!request_.is_forced)
+      return abort("no suitable replica caught up within the timeout", now, out);
+    say(fmt::format("Replica {} has not caught up within the timeout. Handing over anyway, because "
+                    "of FORCE.",
+                    target_name()),
+        out);
     return follow(*request_.target, now, out);
   }
   if (!wanted_) return pause_when_near(node, now, out);
@@ -144,7 +149,8 @@ void Failover::look_for_successor(const View& node, Instant now, Actions& out) {
 
 void Failover::hand_over(const Address& target, Instant now, Actions& out) {
   request_.target = target;
-  say(fmt::format("Failover target {} is synced, failing over.", target_name()), out);
+  say(fmt::format("Replica {} has caught up. Handing the primary role over to it.", target_name()),
+      out);
   follow(target, now, out);
 }
 
@@ -156,14 +162,15 @@ void Failover::follow(const Address& target, Instant now, Actions& out) {
 }
 
 void Failover::abort(Bytes why, Instant now, Actions& out) {
-  say(fmt::format("FAILOVER to {} aborted: {}", target_name(), why), out);
+  say(fmt::format("The handover to {} is cancelled: {}", target_name(), why), out);
   if (state_ == State::in_progress) out.emplace_back(TakeBack{});
   end(now, out);
 }
 
 void Failover::end(Instant now, Actions& out) {
   if (is_paused_)
-    say(fmt::format("Failover is over, writers were held for {} ms.", (now - paused_since_) / 1ms),
+    say(fmt::format("The handover has ended. Writes were paused for {} ms.",
+                    (now - paused_since_) / 1ms),
         out);
   state_ = State::idle;
   request_ = {};

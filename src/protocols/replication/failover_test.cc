@@ -74,7 +74,7 @@ TEST_F(FailoverTest, holds_writers_and_then_hands_over_to_a_replica_that_has_eve
   after(AcksMoved{});
   ASSERT_TRUE(find<Follow>());
   EXPECT_EQ(find<Follow>()->target, kSecond);
-  EXPECT_TRUE(said("Failover target 10.0.0.2:6379 is synced, failing over."));
+  EXPECT_TRUE(said("Replica 10.0.0.2:6379 has caught up. Handing the primary role over to it."));
   after(HandOverMoved{HandOver::asked});
   EXPECT_TRUE(actions.empty());
   after(HandOverMoved{HandOver::accepted});
@@ -127,14 +127,17 @@ TEST_F(FailoverTest, gives_up_when_its_time_is_over_unless_it_is_forced) {
   EXPECT_EQ(begin({.target = kFirst, .timeout = 100ms}), "");
   after(WritesPaused{});
   after(100ms);
-  EXPECT_TRUE(said("FAILOVER to 10.0.0.1:6379 aborted: Replica never caught up before timeout"));
+  EXPECT_TRUE(
+      said("The handover to 10.0.0.1:6379 is cancelled: no suitable replica caught up within the "
+           "timeout"));
   EXPECT_TRUE(find<ResumeWrites>());
   EXPECT_FALSE(find<TakeBack>()) << "we never gave the role away";
 
   EXPECT_EQ(begin({.target = kFirst, .is_forced = true, .timeout = 100ms}), "");
   after(WritesPaused{});
   after(100ms);
-  EXPECT_TRUE(said("FAILOVER to 10.0.0.1:6379 time out exceeded, failing over."));
+  EXPECT_TRUE(
+      said("Replica 10.0.0.1:6379 has not caught up within the timeout. Handing over anyway"));
   EXPECT_TRUE(find<Follow>());
 }
 
@@ -142,7 +145,7 @@ TEST_F(FailoverTest, takes_the_role_back_if_the_target_refuses_it) {
   until_in_progress();
   after(HandOverMoved{HandOver::asked});
   after(HandOverMoved{HandOver::refused});
-  EXPECT_TRUE(said("aborted: Failover target rejected psync request"));
+  EXPECT_TRUE(said("is cancelled: the replica refused to take over"));
   ASSERT_EQ(actions.size(), 4u);
   EXPECT_TRUE(std::holds_alternative<TakeBack>(actions[1])) << "before writers go on";
   EXPECT_TRUE(std::holds_alternative<ResumeWrites>(actions[3]));

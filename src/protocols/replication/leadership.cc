@@ -92,20 +92,21 @@ void Leadership::report(Instant now, std::vector<LogLine>& out) {
   const bool holds = state_ == State::leading && now < until_;
   if (std::exchange(told_, state_) != state_) {
     if (state_ == State::asking)
-      out.push_back({Level::notice, "Restarted in a group: asking which node is the primary."});
+      out.push_back({Level::notice,
+                     "This server has restarted as a member of a group, and is checking which node "
+                     "is the primary."});
     if (state_ == State::behind)
-      out.push_back(
-          {Level::warning,
-           "A replica holds newer data than this restarted primary: clients are not served "
-           "until another one leads. To keep the data of this one instead, send it REPLICAOF NO "
-           "ONE."});
+      out.push_back({Level::warning,
+                     "A replica holds newer data than this restarted primary, so this server "
+                     "refuses clients until another node becomes the primary. To keep this "
+                     "server's data instead, send it REPLICAOF NO ONE."});
   }
   if (std::exchange(told_lease_, holds) == holds) return;
-  if (holds) out.push_back({Level::notice, "This primary holds a lease: it acknowledges writes."});
+  if (holds) out.push_back({Level::notice, "This primary holds a lease and accepts writes."});
   if (!holds && state_ == State::leading)
     out.push_back({Level::warning,
-                   "The lease of this primary is over, no majority of its Sentinels answers: "
-                   "writes are refused."});
+                   "The lease of this primary has expired, because no majority of its Sentinels "
+                   "responds. Writes are refused. Check the Sentinels and the network."});
 }
 
 void Leadership::tick(Instant now, std::vector<LogLine>& out) {
@@ -116,7 +117,8 @@ void Leadership::tick(Instant now, std::vector<LogLine>& out) {
   if (state_ == State::behind && now - claimed_at_ >= kClaimLasts) {
     lead(Cause::rejoin, now);  // the Sentinels were not bound meanwhile
     out.push_back(
-        {Level::warning, "No replica with newer data has taken over: this primary serves again."});
+        {Level::warning,
+         "No replica with newer data has taken over, so this primary serves clients again."});
   }
   const bool has_waited = now - since_ >= kAskMin;
   if (state_ == State::asking && is_on() && has_waited && now < until_) state_ = State::leading;

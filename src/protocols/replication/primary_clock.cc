@@ -40,10 +40,10 @@ void PrimaryClock::tick(Instant now, Actions& out) {
   has_backlog_ = false;
   out.emplace_back(DropBacklog{});
   const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(settings_.backlog_ttl);
-  out.emplace_back(LogLine{
-      Level::notice, fmt::format("Replication backlog freed after {} seconds without connected "
-                                 "replicas.",
-                                 seconds.count())});
+  out.emplace_back(
+      LogLine{Level::notice, fmt::format("No replica has been connected for {} seconds "
+                                         "(repl-backlog-ttl), so the backlog is released.",
+                                         seconds.count())});
 }
 
 int count_good_replicas(std::span<const ReplicaFeed* const> feeds, Instant now, Duration lag_max) {

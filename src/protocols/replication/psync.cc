@@ -47,20 +47,21 @@ std::string explain(const Verdict& verdict, const PsyncRequest& request, Bytes r
     case Continuation::yes:
       return {};
     case Continuation::full_wanted:
-      return fmt::format("Full resync requested by replica {}", replica_name);
+      return fmt::format("Replica {} requests a full synchronisation.", replica_name);
     case Continuation::unknown_id:
       return fmt::format(
-          "Partial resynchronization not accepted: Replication ID mismatch (Replica asked for "
-          "'{}', my replication IDs are '{}' and '{}')",
-          printable(request.replid), window.replid, window.second_replid);
+          "Replica {} needs a full synchronisation: its replication id '{}' is neither this "
+          "server's current id '{}' nor its previous id '{}'.",
+          replica_name, printable(request.replid), window.replid, window.second_replid);
     case Continuation::second_id_passed:
       return fmt::format(
-          "Partial resynchronization not accepted: Requested offset for second ID was {}, but I "
-          "can reply up to {}",
-          request.first_wanted, window.second_next);
+          "Replica {} needs a full synchronisation: it requests offset {} of the previous history, "
+          "which this server shares only up to offset {}.",
+          replica_name, request.first_wanted, window.second_next);
     case Continuation::not_held:
       return fmt::format(
-          "Unable to partial resync with replica {} for lack of backlog (Replica request was: {}).",
+          "Replica {} needs a full synchronisation: the backlog does not hold offset {}. If this "
+          "recurs, consider a larger repl-backlog-size.",
           replica_name, request.first_wanted);
   }
   return {};

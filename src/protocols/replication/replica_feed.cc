@@ -99,10 +99,18 @@ void ReplicaFeed::tick(Instant now, Duration timeout, Actions& out) {
     case State::rdb_transmitted:
     case State::online:
       if (is_pre_psync_ || now - ack_time_ <= patience(timeout)) return;
-      say(Level::warning, "Disconnecting timedout replica (streaming sync): " + name(), out);
+      say(Level::warning,
+          fmt::format(
+              "Disconnecting replica {}, which has sent no acknowledgement within repl-timeout.",
+              name()),
+          out);
       return drop("timed out", out);
   }
-  say(Level::warning, "Disconnecting timedout replica (full sync): " + name(), out);
+  say(Level::warning,
+      fmt::format("Disconnecting replica {}, whose full synchronisation has made no progress "
+                  "within repl-timeout.",
+                  name()),
+      out);
   drop("timed out", out);
 }
 
@@ -126,8 +134,9 @@ void ReplicaFeed::handle(const ReplConf& event, Instant now, Actions& out) {
   }
   if (!outcome) {
     say(Level::warning,
-        fmt::format("Replica {} sent a bad REPLCONF: {}", name(), outcome.error().describe()), out);
-    return drop("bad REPLCONF", out);
+        fmt::format("Replica {} sent an invalid REPLCONF: {}", name(), outcome.error().describe()),
+        out);
+    return drop("invalid REPLCONF", out);
   }
   switch (outcome->kind) {
     case ReplConfOutcome::Kind::ok:
@@ -152,10 +161,11 @@ void ReplicaFeed::on_ack(const Ack& ack, std::int64_t log_offset, Instant now, A
   // copies that do not exist.
   if (ack.offset > log_offset) {
     say(Level::warning,
-        fmt::format("Replica {} acknowledged offset {}, but the log ends at {}", name(), ack.offset,
-                    log_offset),
+        fmt::format("Disconnecting replica {}, which acknowledged offset {} although the "
+                    "replication stream ends at {}.",
+                    name(), ack.offset, log_offset),
         out);
-    return drop("impossible acknowledgement", out);
+    return drop("it acknowledged an offset that does not exist", out);
   }
   const std::int64_t fsynced = std::min(ack.fsynced.value_or(0), ack.offset);
   const bool is_counted = has_acked_ && !in_doubt_;
@@ -182,7 +192,8 @@ bool ReplicaFeed::refuse(Refusal refusal, Actions& out) const {
   } else if (refusal == Refusal::failing_over) {
     out.emplace_back(SendLine{"-NOMASTERLINK Can't SYNC while failing over"});
   } else if (refusal == Refusal::behind) {
-    out.emplace_back(SendLine{"-NOMASTERLINK I don't have yet what you have"});
+    out.emplace_back(
+        SendLine{"-NOMASTERLINK This server does not yet have all the writes of its replica"});
   } else if (profile_.filter.is_filtered() && !profile_.capa_eof) {
     // A filtered snapshot must never replace the dump file, so it is sent through a socket only.
     out.emplace_back(SendLine{"-ERR Filtered replica requires EOF capability"});
@@ -195,14 +206,15 @@ bool ReplicaFeed::refuse(Refusal refusal, Actions& out) const {
 void ReplicaFeed::handle(const Psync& event, Instant now, Actions& out) {
   if (state_ != State::handshake) return;  // a replica already: a reply would corrupt its stream
   if (refuse(event.refusal, out)) return;
-  say(Level::notice, fmt::format("Replica {} asks for synchronization", name()), out);
+  say(Level::notice,
+      fmt::format("Replica {} has connected and requests the replication stream.", name()), out);
   if (event.verdict.answer == Continuation::yes) return continue_stream(event, now, out);
   say(Level::notice, explain(event.verdict, event.request, name()), out);
   if (event.verdict.answer == Continuation::not_held &&
       event.request.first_wanted > event.verdict.window.next) {
     say(Level::warning,
-        fmt::format("Warning: replica {} tried to PSYNC with an offset that is greater than the "
-                    "master replication offset.",
+        fmt::format("Replica {} requests an offset beyond the end of this server's replication "
+                    "stream, so it has writes that this server lacks.",
                     name()),
         out);
   }
@@ -229,7 +241,8 @@ void ReplicaFeed::handle(const Psync& event, Instant now, Actions& out) {
 void ReplicaFeed::handle(const Sync& event, Instant now, Actions& out) {
   if (state_ != State::handshake) return;
   if (refuse(event.refusal, out)) return;
-  say(Level::notice, fmt::format("Replica {} asks for synchronization", name()), out);
+  say(Level::notice,
+      fmt::format("Replica {} has connected and requests the replication stream.", name()), out);
   is_pre_psync_ = true;
   want_snapshot(now, out);
 }
@@ -240,8 +253,8 @@ void ReplicaFeed::continue_stream(const Psync& event, Instant now, Actions& out)
   out.emplace_back(KeepLog{stream_from_});
   out.emplace_back(SendLine{profile_.capa_psync2 ? "+CONTINUE " + window.replid : "+CONTINUE"});
   say(Level::notice,
-      fmt::format("Partial resynchronization request from {} accepted. Sending {} bytes of backlog "
-                  "starting from offset {}.",
+      fmt::format("Replica {} resumes with a partial synchronisation: {} bytes of the backlog "
+                  "follow, from offset {}.",
                   name(), window.next - stream_from_, stream_from_),
       out);
   out.emplace_back(Count{Counter::sync_partial_ok});
@@ -294,19 +307,21 @@ void ReplicaFeed::handle(const SnapshotSent&, Instant now, Actions& out) {
   ack_time_ = now;  // it had no occasion to acknowledge
   if (is_socket) {
     say(Level::notice,
-        fmt::format("Streamed RDB transfer with replica {} succeeded (socket). Waiting for "
-                    "REPLCONF ACK from replica to enable streaming",
+        fmt::format("The snapshot has been streamed to replica {}. The writes follow when it has "
+                    "acknowledged the snapshot.",
                     name()),
         out);
   }
   if (profile_.rdb_only) {
     say(Level::notice,
-        fmt::format("RDB transfer completed, rdb only replica ({}) should be disconnected asap",
-                    name()),
+        fmt::format(
+            "Closing the connection to {}, which requested only a snapshot and has received it.",
+            name()),
         out);
-    return drop("rdb only replica has its snapshot", out);
+    return drop("it requested only a snapshot and has received it", out);
   }
-  say(Level::notice, fmt::format("Synchronization with replica {} succeeded", name()), out);
+  say(Level::notice,
+      fmt::format("Replica {} has received the whole snapshot and is now online.", name()), out);
   // A mark ends the payload on a socket. Replicas find it more easily (Redis replicas only then) if
   // nothing follows before they confirm it. A replica that does not know ACK cannot confirm.
   if (is_socket && !is_pre_psync_) {
@@ -338,17 +353,21 @@ void ReplicaFeed::handle(const ExtensionFound& event, Instant, Actions& out) {
         "-NOMASTERLINK Can't SYNC: this server has {}",
         has_filters ? "filters (BF, CF, CMS, TOPK), which only replicas of Banyan can hold"
                     : kStreams)});
-  drop(has_filters ? "it cannot hold filters" : "it cannot hold our streams", out);
+  drop(has_filters ? "it cannot hold filters" : "it cannot hold the streams of this server", out);
 }
 
 void ReplicaFeed::handle(const SnapshotFailed&, Instant, Actions& out) {
   if (state_ == State::wait_snapshot_start) {
     out.emplace_back(SendLine{"-ERR BGSAVE failed, replication can't continue"});
-    return drop("no snapshot", out);
+    return drop("the snapshot failed", out);
   }
   if (state_ != State::wait_snapshot_end && state_ != State::send_bulk) return;
-  say(Level::warning, "SYNC failed. BGSAVE child returned an error", out);
-  drop("no snapshot", out);
+  say(Level::warning,
+      fmt::format(
+          "Disconnecting replica {}, because the snapshot for its full synchronisation failed.",
+          name()),
+      out);
+  drop("the snapshot failed", out);
 }
 
 void ReplicaFeed::start_stream(Instant now, Actions& out) {

@@ -138,10 +138,10 @@ TEST_F(ReplicaFeedTest, continues_from_the_first_wanted_byte) {
   EXPECT_EQ(find<KeepLog>()->from, 501);
   EXPECT_EQ(find<StartStream>()->from, 501);
   EXPECT_TRUE(counted(Counter::sync_partial_ok));
-  EXPECT_TRUE(said("Replica 10.0.0.7:6380 asks for synchronization"));
+  EXPECT_TRUE(said("Replica 10.0.0.7:6380 has connected and requests the replication stream"));
   EXPECT_TRUE(
-      said("Partial resynchronization request from 10.0.0.7:6380 accepted. Sending 500 "
-           "bytes of backlog starting from offset 501."));
+      said("Replica 10.0.0.7:6380 resumes with a partial synchronisation: 500 bytes of the backlog "
+           "follow, from offset 501."));
 }
 
 TEST_F(ReplicaFeedTest, an_old_replica_gets_a_bare_continue) {
@@ -152,19 +152,19 @@ TEST_F(ReplicaFeedTest, an_old_replica_gets_a_bare_continue) {
 TEST_F(ReplicaFeedTest, says_why_it_cannot_continue) {
   const std::string zero(40, '0');
   const std::tuple<std::string, std::int64_t, std::string> cases[] = {
-      {"?", -1, "Full resync requested by replica 10.0.0.7:6380"},
+      {"?", -1, "Replica 10.0.0.7:6380 requests a full synchronisation."},
       {zero, 5,
-       "Partial resynchronization not accepted: Replication ID mismatch (Replica asked for '" +
-           zero + "', my replication IDs are '" + kIdA + "' and '" + kIdB + "')"},
+       "Replica 10.0.0.7:6380 needs a full synchronisation: its replication id '" + zero +
+           "' is neither this server's current id '" + kIdA + "' nor its previous id '" + kIdB +
+           "'."},
       {kIdB, 400,
-       "Partial resynchronization not accepted: Requested offset for second ID was 400, but I can "
-       "reply up to 301"},
+       "Replica 10.0.0.7:6380 needs a full synchronisation: it requests offset 400 of the previous "
+       "history, which this server shares only up to offset 301."},
       {kIdA, 5,
-       "Unable to partial resync with replica 10.0.0.7:6380 for lack of backlog (Replica request "
-       "was: 5)."},
+       "Replica 10.0.0.7:6380 needs a full synchronisation: the backlog does not hold offset 5."},
       {kIdA, 2000,
-       "Warning: replica 10.0.0.7:6380 tried to PSYNC with an offset that is greater than the "
-       "master replication offset."},
+       "Replica 10.0.0.7:6380 requests an offset beyond the end of this server's replication "
+       "stream"},
   };
   for (const auto& [replid, first_wanted, text] : cases) {
     feed = ReplicaFeed{"10.0.0.7"};
@@ -181,7 +181,7 @@ TEST_F(ReplicaFeedTest, says_why_it_cannot_continue) {
 TEST_F(ReplicaFeedTest, what_a_stranger_asks_for_cannot_forge_log_lines) {
   introduce();
   after_psync("x\r\nfake line" + std::string(1000, 'y'), 1);
-  EXPECT_TRUE(said("Replica asked for 'x??fake line"));
+  EXPECT_TRUE(said("its replication id 'x??fake line"));
   for (const Action& action : actions) {
     const LogLine* log = std::get_if<LogLine>(&action);
     if (log == nullptr) continue;
@@ -197,7 +197,8 @@ TEST_F(ReplicaFeedTest, refuses_when_it_has_nothing_to_offer) {
   after(Sync{Refusal::failing_over});
   EXPECT_EQ(lines(), Lines{"-NOMASTERLINK Can't SYNC while failing over"});
   after(Psync{request, judge(request, window()), Refusal::behind});
-  EXPECT_EQ(lines(), Lines{"-NOMASTERLINK I don't have yet what you have"});
+  EXPECT_EQ(lines(),
+            Lines{"-NOMASTERLINK This server does not yet have all the writes of its replica"});
   after_replconf({"rdb-filter-only", "functions"});
   after_psync("?", -1);
   EXPECT_EQ(lines(), Lines{"-ERR Filtered replica requires EOF capability"});
@@ -223,7 +224,7 @@ TEST_F(ReplicaFeedTest, a_snapshot_through_a_file_goes_through_all_its_steps) {
   after(SnapshotSent{});
   EXPECT_EQ(feed.state(), State::online);
   EXPECT_EQ(find<StartStream>()->from, 1001);
-  EXPECT_TRUE(said("Synchronization with replica 10.0.0.7:6380 succeeded"));
+  EXPECT_TRUE(said("Replica 10.0.0.7:6380 has received the whole snapshot and is now online."));
 }
 
 TEST_F(ReplicaFeedTest, tells_of_the_history_before_ours_where_that_is_understood) {
@@ -243,8 +244,8 @@ TEST_F(ReplicaFeedTest, a_snapshot_through_a_socket_waits_for_an_ack_before_the_
   after(SnapshotSent{});
   EXPECT_EQ(feed.state(), State::rdb_transmitted);
   EXPECT_TRUE(
-      said("Streamed RDB transfer with replica 10.0.0.7:6380 succeeded (socket). Waiting "
-           "for REPLCONF ACK from replica to enable streaming"));
+      said("The snapshot has been streamed to replica 10.0.0.7:6380. The writes follow when it has "
+           "acknowledged the snapshot."));
   EXPECT_FALSE(find<StartStream>());
   after_replconf({"ACK", "1000"});
   EXPECT_EQ(find<StartStream>()->from, 1001);
@@ -279,7 +280,7 @@ TEST_F(ReplicaFeedTest, an_rdb_only_replica_is_let_go_after_its_snapshot) {
   after(SnapshotStarted{{kIdA, 1000}, SnapshotTarget::socket, kIdB});
   EXPECT_FALSE(find<KeepLog>());
   after(SnapshotSent{});
-  EXPECT_TRUE(said("RDB transfer completed, rdb only replica (10.0.0.7:6380) should be"));
+  EXPECT_TRUE(said("Closing the connection to 10.0.0.7:6380, which requested only a snapshot"));
   EXPECT_TRUE(find<Disconnect>());
 }
 
@@ -364,7 +365,7 @@ TEST_F(ReplicaFeedTest, a_replica_that_acks_nothing_is_cut_off) {
   after(60s);
   EXPECT_TRUE(actions.empty());
   after(1ms);
-  EXPECT_TRUE(said("Disconnecting timedout replica (streaming sync): 10.0.0.7:6380"));
+  EXPECT_TRUE(said("Disconnecting replica 10.0.0.7:6380, which has sent no acknowledgement"));
   EXPECT_TRUE(find<Disconnect>());
 }
 
@@ -394,7 +395,8 @@ TEST_F(ReplicaFeedTest, a_replica_that_takes_no_bytes_of_its_snapshot_is_cut_off
     after(60s);
     EXPECT_TRUE(actions.empty()) << "slow is not stuck";
     after(1ms);
-    EXPECT_TRUE(said("Disconnecting timedout replica (full sync): 10.0.0.7:6380"));
+    EXPECT_TRUE(said(
+        "Disconnecting replica 10.0.0.7:6380, whose full synchronisation has made no progress"));
     EXPECT_TRUE(find<Disconnect>());
   }
 }

@@ -12,7 +12,7 @@ using State = ReplicaLink::State;
 
 namespace {
 void say_loading(Actions& out) {
-  say(Level::notice, "MASTER <-> REPLICA sync: Loading DB in memory", out);
+  say(Level::notice, "Loading DB in memory from the primary's snapshot.", out);
 }
 }  // namespace
 
@@ -111,7 +111,7 @@ void ReplicaLink::tick(Instant now, Actions& out) {
     case State::none:
       return;
     case State::connect:
-      if (now >= next_attempt_) start_attempt(now, "Connecting to MASTER {}:{}", out);
+      if (now >= next_attempt_) start_attempt(now, "Connecting to the primary {}:{}.", out);
       return;
     case State::connecting:
     case State::ping_sent:
@@ -122,14 +122,19 @@ void ReplicaLink::tick(Instant now, Actions& out) {
     case State::version_sent:
     case State::psync_sent:
       if (!is_silent(now)) return;
-      say(Level::warning, "Timeout connecting to the MASTER...", out);
+      say(Level::warning,
+          fmt::format("The primary {} did not complete the handshake within repl-timeout. Check "
+                      "its address and the network.",
+                      host_and_port(*primary_)),
+          out);
       return retry(now, out);
     case State::awaiting_snapshot:
     case State::receiving_snapshot:
       if (!is_silent(now)) return;
       say(Level::warning,
-          "Timeout receiving bulk data from MASTER... If the problem persists try to set the "
-          "'repl-timeout' parameter in redis.conf to a larger value.",
+          fmt::format("The primary {} has sent no part of its snapshot within repl-timeout. If "
+                      "this recurs, check the network or raise repl-timeout.",
+                      host_and_port(*primary_)),
           out);
       return retry(now, out);
     case State::loading_snapshot:
@@ -140,7 +145,11 @@ void ReplicaLink::tick(Instant now, Actions& out) {
       return;
     case State::streaming:
       if (is_silent(now)) {
-        say(Level::warning, "MASTER timeout: no data nor PING received...", out);
+        say(Level::warning,
+            fmt::format("The primary {} has sent nothing within repl-timeout. Check that server "
+                        "and the network.",
+                        host_and_port(*primary_)),
+            out);
         return retry(now, out);
       }
       if (now - last_ack_ >= kAckPeriod) send_ack(now, out);
@@ -153,10 +162,11 @@ void ReplicaLink::tick(Instant now, Actions& out) {
 void ReplicaLink::handle(const TopologyChanged& event, Instant now, Actions& out) {
   if (!event.primary) return become_primary(out);
   if (primary_ == event.primary) {
-    return say(Level::notice,
-               "REPLICAOF would result into synchronization with the master we are already "
-               "connected with. No operation performed.",
-               out);
+    return say(
+        Level::notice,
+        fmt::format("REPLICAOF changes nothing, because this server is already a replica of {}.",
+                    host_and_port(*primary_)),
+        out);
   }
   if (state_ == State::none) {
     position_ = event.own;
@@ -164,8 +174,8 @@ void ReplicaLink::handle(const TopologyChanged& event, Instant now, Actions& out
     down_since_ = now;
     if (position_) {
       say(Level::notice,
-          "Before turning into a replica, using my own master parameters to synthesize a cached "
-          "master: I may be able to synchronize with the new master with just a partial transfer.",
+          "This server keeps its replication position, and will ask its new primary to resume from "
+          "there.",
           out);
     }
   } else {
@@ -174,14 +184,16 @@ void ReplicaLink::handle(const TopologyChanged& event, Instant now, Actions& out
   primary_ = event.primary;
   link_error_.clear();
   hand_over_ = event.hands_over ? HandOver::wanted : HandOver::no;
-  start_attempt(now, "Connecting to MASTER {}:{}", out);
+  start_attempt(now, "Connecting to the primary {}:{}.", out);
 }
 
 void ReplicaLink::become_primary(Actions& out) {
   if (state_ == State::none) return;
   hand_over_ = HandOver::no;
   leave(last_io_, out);
-  if (position_) say(Level::notice, "Discarding previously cached master state.", out);
+  if (position_)
+    say(Level::notice,
+        "This server gives up its position in the former primary's replication stream.", out);
   out.emplace_back(BecomePrimary{is_torn_ ? std::nullopt : position_});
   fault_.clear();
   load_error_.clear();
@@ -203,7 +215,6 @@ void ReplicaLink::start_attempt(Instant now, Bytes headline, Actions& out) {
   next_attempt_ = now + kRetryPause;
   say(Level::notice, fmt::format(fmt::runtime(headline), primary_->host, primary_->port), out);
   out.emplace_back(Connect{*primary_});
-  say(Level::notice, "MASTER <-> REPLICA sync started", out);
 }
 
 // Aborts what is in progress; the data and their position stay.
@@ -213,8 +224,14 @@ void ReplicaLink::leave(Instant now, Actions& out) {
   has_socket_ = false;
   if (state_ == State::psync_sent && hand_over_ == HandOver::wanted) hand_over_ = HandOver::asked;
   if (state_ == State::streaming) {
-    say(Level::notice, "Connection with master lost.", out);
-    if (position_) say(Level::notice, "Caching the disconnected master state.", out);
+    say(Level::notice,
+        fmt::format("The replication link to the primary {} is closed.", host_and_port(*primary_)),
+        out);
+    if (position_)
+      say(Level::notice,
+          fmt::format("Keeping the replication offset {}, to resume from there.",
+                      position_->offset),
+          out);
     down_since_ = now;
   }
   state_ = State::connect;
@@ -229,10 +246,10 @@ void ReplicaLink::retry(Instant now, Actions& out) {
     link_error_ = cause->text;
   leave(now, out);
   if (now < next_attempt_) return;
-  start_attempt(
-      now,
-      was_streaming ? "Reconnecting to MASTER {}:{}" : "Reconnecting to MASTER {}:{} after failure",
-      out);
+  start_attempt(now,
+                was_streaming ? "Reconnecting to the primary {}:{}."
+                              : "Retrying the connection to the primary {}:{}.",
+                out);
 }
 
 // After a snapshot or a stream that this node could not use.
@@ -246,7 +263,9 @@ void ReplicaLink::retry_later(Instant now, Actions& out) {
 void ReplicaLink::handle(const Connected&, Instant now, Actions& out) {
   if (state_ != State::connecting) return;  // of a link we gave up
   last_io_ = now;
-  say(Level::notice, "Non blocking connect for SYNC fired the event.", out);
+  say(Level::notice,
+      fmt::format("Connected to the primary {}; starting the handshake.", host_and_port(*primary_)),
+      out);
   state_ = State::ping_sent;
   out.emplace_back(SendCommand{{"PING"}});
 }
@@ -254,7 +273,10 @@ void ReplicaLink::handle(const Connected&, Instant now, Actions& out) {
 void ReplicaLink::handle(const ConnectFailed& event, Instant now, Actions& out) {
   if (state_ != State::connecting) return;
   has_socket_ = false;
-  say(Level::warning, "Error condition on socket for SYNC: " + printable(event.error), out);
+  say(Level::warning,
+      fmt::format("Cannot connect to the primary {}: {}", host_and_port(*primary_),
+                  printable(event.error)),
+      out);
   retry(now, out);
 }
 
@@ -267,7 +289,8 @@ void ReplicaLink::handle(const Closed& event, Instant now, Actions& out) {
     case State::connect:
       return;
     case State::connecting:
-      say(Level::warning, "Error condition on socket for SYNC: " + why, out);
+      say(Level::warning,
+          fmt::format("Cannot connect to the primary {}: {}", host_and_port(*primary_), why), out);
       break;
     case State::ping_sent:
     case State::auth_sent:
@@ -275,24 +298,39 @@ void ReplicaLink::handle(const Closed& event, Instant now, Actions& out) {
     case State::ip_sent:
     case State::capa_sent:
     case State::version_sent:
-      say(Level::warning, "Failed to read response from the server: " + why, out);
-      say(Level::warning, "Master did not respond to command during SYNC handshake", out);
+      say(Level::warning,
+          fmt::format("The connection to the primary {} broke during the handshake: {}",
+                      host_and_port(*primary_), why),
+          out);
       break;
     case State::psync_sent:
-      say(Level::warning, "Failed to read response from the server: " + why, out);
-      say(Level::warning, "Master did not reply to PSYNC, will try later", out);
+      say(Level::warning,
+          fmt::format("The connection to the primary {} broke before it replied to PSYNC: {}",
+                      host_and_port(*primary_), why),
+          out);
       break;
     case State::awaiting_snapshot:
-      say(Level::warning, "I/O error reading bulk count from MASTER: " + why, out);
+      say(Level::warning,
+          fmt::format("The connection to the primary {} broke before its snapshot began: {}",
+                      host_and_port(*primary_), why),
+          out);
       break;
     case State::receiving_snapshot:
-      say(Level::warning, "I/O error trying to sync with MASTER: " + why, out);
+      say(Level::warning,
+          fmt::format(
+              "The connection to the primary {} broke during the transfer of its snapshot: {}",
+              host_and_port(*primary_), why),
+          out);
       break;
     case State::loading_snapshot:
       // The snapshot is complete: finish loading it, then continue from its position. Starting
       // again could repeat the transfer for ever if loading is slow and the primary's timeout
       // short.
-      return say(Level::notice, "MASTER <-> REPLICA sync: link lost while loading: " + why, out);
+      return say(Level::notice,
+                 fmt::format("The connection to the primary {} broke while its snapshot was being "
+                             "loaded; loading continues: {}",
+                             host_and_port(*primary_), why),
+                 out);
     case State::streaming:
       break;
   }
@@ -302,12 +340,11 @@ void ReplicaLink::handle(const Closed& event, Instant now, Actions& out) {
 // ---- Snapshots.
 
 void ReplicaLink::begin_snapshot(std::int64_t length, std::string mark, Actions& out) {
-  const char* where = session_.load_from_socket ? "to parser" : "to disk";
+  const char* where = session_.load_from_socket ? "loading it as it arrives" : "storing it on disk";
   say(Level::notice,
       mark.empty()
-          ? fmt::format("MASTER <-> REPLICA sync: receiving {} bytes from master {}", length, where)
-          : fmt::format("MASTER <-> REPLICA sync: receiving streamed RDB from master with EOF {}",
-                        where),
+          ? fmt::format("Receiving a snapshot of {} bytes from the primary, and {}.", length, where)
+          : fmt::format("Receiving a streamed snapshot from the primary, and {}.", where),
       out);
   // A snapshot from a socket is loaded while it arrives.
   if (session_.load_from_socket) say_loading(out);
@@ -334,7 +371,9 @@ void ReplicaLink::handle(const SnapshotReceived& event, Instant now, Actions& ou
 
 void ReplicaLink::handle(const SnapshotFailed& event, Instant now, Actions& out) {
   if (!has_snapshot() || event.number != snapshot_number_) return;
-  say(Level::warning, "MASTER <-> REPLICA sync: snapshot not stored: " + printable(event.error),
+  say(Level::warning,
+      fmt::format("Cannot store the snapshot of the primary {}: {}", host_and_port(*primary_),
+                  printable(event.error)),
       out);
   load_error_ = printable(event.error);
   retry_later(now, out);
@@ -343,7 +382,7 @@ void ReplicaLink::handle(const SnapshotFailed& event, Instant now, Actions& out)
 void ReplicaLink::handle(const OldDataDropped&, Instant now, Actions& out) {
   if (state_ == State::none) return;
   position_.reset();
-  say(Level::notice, "MASTER <-> REPLICA sync: Flushing old data", out);
+  say(Level::notice, "Discarding the old data to make way for the primary's snapshot.", out);
   // The stream belongs to data that are gone.
   if (state_ == State::streaming) retry(now, out);
 }
@@ -352,19 +391,25 @@ void ReplicaLink::handle(const SnapshotLoaded& event, Instant now, Actions& out)
   if (state_ != State::loading_snapshot || event.number != snapshot_number_) return;
   if (!event.error.empty()) {
     say(Level::warning,
-        fmt::format("Failed trying to load the MASTER synchronization DB from {}: {}",
-                    session_.load_from_socket ? "socket" : "disk", printable(event.error)),
+        fmt::format("Cannot load the snapshot of the primary {} from {}: {}",
+                    host_and_port(*primary_), session_.load_from_socket ? "socket" : "disk",
+                    printable(event.error)),
         out);
     load_error_ = printable(event.error);
     return retry_later(now, out);
   }
   fault_.clear();
   is_torn_ = false;
-  if (position_) say(Level::notice, "Discarding previously cached master state.", out);
+  if (position_)
+    say(Level::notice, "The snapshot replaces the previous replication position.", out);
   position_ = incoming_;
   fsynced_.reset();  // it counted bytes of the other history
   out.emplace_back(AdoptSnapshot{position_});
-  say(Level::notice, "MASTER <-> REPLICA sync: Finished with success", out);
+  say(Level::notice,
+      fmt::format(
+          "Finished with success: the full synchronisation with the primary {} is complete.",
+          host_and_port(*primary_)),
+      out);
   if (has_socket_) return begin_streaming(now, out);
   state_ = State::connect;
   retry(now, out);
@@ -431,7 +476,7 @@ bool ReplicaLink::has_unsynced() const {
 }
 
 void ReplicaLink::handle(const PrimaryReady&, Instant now, Actions& out) {
-  if (state_ == State::connect) return start_attempt(now, "Connecting to MASTER {}:{}", out);
+  if (state_ == State::connect) return start_attempt(now, "Connecting to the primary {}:{}.", out);
   next_attempt_ = now;  // a refusal from before may be on its way
 }
 

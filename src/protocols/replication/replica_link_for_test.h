@@ -93,7 +93,7 @@ struct ReplicaLinkTest : testing::Test {
     EXPECT_FALSE(find<Connect>());
     after(1ms);
     EXPECT_TRUE(find<Connect>());
-    EXPECT_TRUE(said("Connecting to MASTER 10.0.0.1:6379"));
+    EXPECT_TRUE(said("Connecting to the primary 10.0.0.1:6379"));
   }
 };
 

@@ -63,7 +63,10 @@ void ReplicaLink::handle(const ReplyLine& event, Instant now, Actions& out) {
   if (state_ == State::ping_sent) return on_ping_reply(line, now, out);
   if (line[0] == '-') {
     if (state_ == State::auth_sent) {
-      say(Level::warning, "Unable to AUTH to MASTER: " + printable(line), out);
+      say(Level::warning,
+          fmt::format("The primary {} rejected the login (check masteruser and masterauth): {}",
+                      host_and_port(*primary_), printable(line)),
+          out);
       return retry(now, out);
     }
     const char* what = state_ == State::port_sent   ? "listening-port"
@@ -71,8 +74,8 @@ void ReplicaLink::handle(const ReplyLine& event, Instant now, Actions& out) {
                        : state_ == State::capa_sent ? "capa"
                                                     : "version";
     say(Level::notice,
-        fmt::format("(Non critical) Master does not understand REPLCONF {}: {}", what,
-                    printable(line)),
+        fmt::format("The primary {} does not accept REPLCONF {}; continuing without it: {}",
+                    host_and_port(*primary_), what, printable(line)),
         out);
   }
   take_step(step_after(state_), out);
@@ -80,7 +83,10 @@ void ReplicaLink::handle(const ReplyLine& event, Instant now, Actions& out) {
 
 void ReplicaLink::handle(const LineTooLong&, Instant now, Actions& out) {
   if (!wants_lines()) return;
-  say(Level::warning, "Failed to read response from the server: line too long", out);
+  say(Level::warning,
+      fmt::format("The primary {} sent a reply that is too long during the handshake.",
+                  host_and_port(*primary_)),
+      out);
   retry(now, out);
 }
 
@@ -89,10 +95,15 @@ void ReplicaLink::on_ping_reply(const std::string& line, Instant now, Actions& o
   // down must go on hearing our claim, or it would serve again.
   if (line[0] != '+' && !line.starts_with("-NOAUTH") && !line.starts_with("-NOPERM") &&
       !line.starts_with("-STALE") && !line.starts_with("-ERR operation not permitted")) {
-    say(Level::warning, fmt::format("Error reply to PING from master: '{}'", printable(line)), out);
+    say(Level::warning,
+        fmt::format("The primary {} replied to PING with an error: '{}'", host_and_port(*primary_),
+                    printable(line)),
+        out);
     return retry(now, out);
   }
-  say(Level::notice, "Master replied to PING, replication can continue...", out);
+  say(Level::notice,
+      fmt::format("The primary {} responds; continuing the handshake.", host_and_port(*primary_)),
+      out);
   // Send all commands at once, to save round trips: the replies arrive in order.
   const State first = step_after(State::ping_sent);
   for (State step = first; step != State::psync_sent; step = step_after(step))
@@ -169,14 +180,15 @@ void ReplicaLink::take_step(State step, Actions& out) {
   state_ = step;
   if (step != State::psync_sent) return;
   if (!position_ || !fault_.empty()) {
-    say(Level::notice, "Partial resynchronization not possible (no cached master)", out);
+    say(Level::notice,
+        "Requesting a full synchronisation, because there is no position to resume from.", out);
     out.emplace_back(SendCommand{{"PSYNC", "?", "-1"}});
     return;
   }
   const std::string first_wanted = std::to_string(position_->offset + 1);
   say(Level::notice,
-      fmt::format("Trying a partial resynchronization (request {}:{}).", position_->replid,
-                  first_wanted),
+      fmt::format("Asking the primary to resume the replication history {} at offset {}.",
+                  position_->replid, first_wanted),
       out);
   SendCommand psync{{"PSYNC", position_->replid, first_wanted}};
   if (hand_over_ != HandOver::no) {
@@ -218,21 +230,25 @@ void ReplicaLink::on_psync_reply(const std::string& line, Instant now, Actions& 
   if (line.starts_with("+CONTINUE")) return on_continue(line, now, out);
   if (line.starts_with("-NOMASTERLINK") || line.starts_with("-LOADING")) {
     say(Level::notice,
-        "Master is currently unable to PSYNC but should be in the future: " + printable(line), out);
+        fmt::format("The primary {} is unable to PSYNC at present; retrying later: {}",
+                    host_and_port(*primary_), printable(line)),
+        out);
     return retry(now, out);
   }
   if (line.starts_with("-ERR")) {
     say(Level::notice,
-        fmt::format("Master does not support PSYNC or is in error state (reply: {})",
-                    printable(line)),
+        fmt::format("The primary {} refused PSYNC: {}", host_and_port(*primary_), printable(line)),
         out);
   } else {
-    say(Level::warning, "Unexpected reply to PSYNC from master: " + printable(line), out);
+    say(Level::warning,
+        fmt::format("The primary {} sent an invalid reply to PSYNC: {}", host_and_port(*primary_),
+                    printable(line)),
+        out);
   }
   // SYNC would tell neither the epoch nor the offset.
   if (settings_.epoch_min > 0 || settings_.fetches_to > 0) return retry(now, out);
   if (!accepts({Position{}}, false, now, out)) return retry(now, out);
-  say(Level::notice, "Retrying with SYNC...", out);
+  say(Level::notice, "Falling back to the older command SYNC.", out);
   incoming_.reset();
   state_ = State::awaiting_snapshot;
   out.emplace_back(SendCommand{{"SYNC"}});
@@ -240,14 +256,19 @@ void ReplicaLink::on_psync_reply(const std::string& line, Instant now, Actions& 
 
 bool ReplicaLink::is_outdated(Bytes replid, Actions& out) const {
   if (!settings_.group.empty() && quorum::is_of_other_voters(replid, settings_.group)) {
-    say(Level::warning, "This primary has the data of another group than this voter.", out);
+    say(Level::warning,
+        fmt::format("The primary {} has the data of a different group than this voter, which "
+                    "therefore does not follow it.",
+                    host_and_port(*primary_)),
+        out);
     return true;
   }
   const std::uint64_t epoch = quorum::epoch_of(replid);
   if (epoch >= settings_.epoch_min) return false;
   say(Level::notice,
-      fmt::format("This primary leads epoch {}, but this voter belongs to epoch {}.", epoch,
-                  settings_.epoch_min),
+      fmt::format("The primary {} leads epoch {}, but this voter is already in epoch {} and does "
+                  "not follow it.",
+                  host_and_port(*primary_), epoch, settings_.epoch_min),
       out);
   return true;
 }
@@ -258,17 +279,22 @@ void ReplicaLink::on_continue(const std::string& line, Instant now, Actions& out
   // CONTINUE is no valid answer to "? -1", and an invalid id must not get into our replicas and
   // files.
   if (!position_ || !fault_.empty() || (!rest.empty() && (rest[0] != ' ' || !is_replid(replid)))) {
-    say(Level::warning, "Unexpected reply to PSYNC from master: " + printable(line), out);
+    say(Level::warning,
+        fmt::format("The primary {} sent an invalid reply to PSYNC: {}", host_and_port(*primary_),
+                    printable(line)),
+        out);
     return retry(now, out);
   }
   if (is_outdated(replid.empty() ? Bytes(position_->replid) : replid, out)) return retry(now, out);
-  say(Level::notice, "Successful partial resynchronization with master.", out);
+  say(Level::notice,
+      fmt::format("Successful partial resynchronization: the primary {} resumes after offset {}.",
+                  host_and_port(*primary_), position_->offset),
+      out);
   if (!replid.empty() && replid != position_->replid) {
     position_->replid = replid;
-    say(Level::notice, "Master replication ID changed to " + position_->replid, out);
+    say(Level::notice, "The primary has a new replication id, " + position_->replid, out);
     out.emplace_back(AdoptId{position_->replid});
   }
-  say(Level::notice, "MASTER <-> REPLICA sync: Master accepted a Partial Resynchronization.", out);
   begin_streaming(now, out);
 }
 
@@ -279,13 +305,18 @@ void ReplicaLink::on_full_resync(const std::string& line, Instant now, Actions& 
   if (is_ordered) rest.remove_suffix(kOrdered.size());
   const std::vector<Position> theirs = parse_positions(rest);
   if (theirs.empty()) {
-    say(Level::warning, "Master replied with wrong +FULLRESYNC syntax.", out);
+    say(Level::warning,
+        fmt::format("The primary {} sent a malformed +FULLRESYNC reply.", host_and_port(*primary_)),
+        out);
     return retry(now, out);
   }
   if (is_outdated(theirs.front().replid, out)) return retry(now, out);
   if (quorum::epoch_of(theirs.front().replid) == settings_.epoch_min &&
       theirs.front().offset < settings_.fetches_to) {
-    say(Level::notice, "This voter no longer has the data that it told of.", out);
+    say(Level::notice,
+        fmt::format("The voter {} no longer has the data that it reported during the election.",
+                    host_and_port(*primary_)),
+        out);
     return retry(now, out);
   }
   if (!accepts(theirs, is_ordered, now, out)) {
@@ -297,7 +328,10 @@ void ReplicaLink::on_full_resync(const std::string& line, Instant now, Actions& 
   incoming_ = theirs.front();
   state_ = State::awaiting_snapshot;
   say(Level::notice,
-      fmt::format("Full resync from master: {}:{}", incoming_->replid, incoming_->offset), out);
+      fmt::format(
+          "The primary {} begins a full synchronisation with replication id {} at offset {}.",
+          host_and_port(*primary_), incoming_->replid, incoming_->offset),
+      out);
 }
 
 bool ReplicaLink::accepts(const std::vector<Position>& theirs, bool is_ordered, Instant now,
@@ -317,15 +351,20 @@ void ReplicaLink::on_snapshot_header(const std::string& line, Instant now, Actio
     if (text.starts_with("EOF:") && text.size() == 4 + kReplidSize)
       return begin_snapshot(0, std::string(text.substr(4)), out);
     if (const auto length = parse_offset(text)) return begin_snapshot(*length, {}, out);
-    say(Level::warning, "Bad protocol from MASTER, not a snapshot length: " + printable(line), out);
+    say(Level::warning,
+        fmt::format("The primary {} sent an invalid snapshot length: {}", host_and_port(*primary_),
+                    printable(line)),
+        out);
   } else if (line[0] == '-') {
     say(Level::warning,
-        "MASTER aborted replication with an error: " + printable(Bytes(line).substr(1)), out);
+        fmt::format("The primary {} cancelled the full synchronisation: {}",
+                    host_and_port(*primary_), printable(Bytes(line).substr(1))),
+        out);
   } else {
     say(Level::warning,
-        fmt::format("Bad protocol from MASTER, the first byte is not '$' (we received '{}'), are "
-                    "you sure the host and port are right?",
-                    printable(line)),
+        fmt::format("Expected a snapshot from {}, but received '{}'. Check that this is the "
+                    "address of the primary.",
+                    host_and_port(*primary_), printable(line)),
         out);
   }
   retry(now, out);

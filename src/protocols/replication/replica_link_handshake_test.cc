@@ -23,8 +23,7 @@ TEST_F(ReplicaLinkTest, connects_at_once_when_told_its_primary) {
   follow();
   ASSERT_TRUE(find<Connect>());
   EXPECT_EQ(find<Connect>()->primary, (Address{"10.0.0.1", 6379}));
-  EXPECT_TRUE(said("Connecting to MASTER 10.0.0.1:6379"));
-  EXPECT_TRUE(said("MASTER <-> REPLICA sync started"));
+  EXPECT_TRUE(said("Connecting to the primary 10.0.0.1:6379"));
   EXPECT_STREQ(role_name(link.state()), "connecting");
 }
 
@@ -85,7 +84,7 @@ TEST_F(ReplicaLinkTest, every_error_reply_to_ping_but_those_about_rights_is_a_re
     after(Connected{});
     after_line(bad);
     EXPECT_TRUE(find<Disconnect>()) << bad;
-    EXPECT_TRUE(said(std::string("Error reply to PING from master: '") + bad));
+    EXPECT_TRUE(said(std::string("replied to PING with an error: '") + bad));
     expect_retry_after_pause();
   }
 }
@@ -97,7 +96,7 @@ TEST_F(ReplicaLinkTest, a_wrong_password_is_logged_and_tried_again) {
   after_line("+PONG");
   EXPECT_EQ(commands()[0], (Words{"AUTH", "p"}));
   after_line("-WRONGPASS invalid username-password pair");
-  EXPECT_TRUE(said("Unable to AUTH to MASTER: -WRONGPASS invalid"));
+  EXPECT_TRUE(said("rejected the login (check masteruser and masterauth): -WRONGPASS invalid"));
   expect_retry_after_pause();
 }
 
@@ -108,25 +107,25 @@ TEST_F(ReplicaLinkTest, a_primary_that_knows_no_replconf_is_still_a_primary) {
   after_line("+PONG");
   for (const char* what : {"listening-port", "ip-address", "capa", "version"}) {
     after_line("-ERR unknown command");
-    EXPECT_TRUE(said(std::string("(Non critical) Master does not understand REPLCONF ") + what +
-                     ": -ERR unknown command"));
+    EXPECT_TRUE(said(std::string("does not accept REPLCONF ") + what +
+                     "; continuing without it: -ERR unknown command"));
   }
   EXPECT_EQ(link.state(), State::psync_sent);
 }
 
 TEST_F(ReplicaLinkTest, asks_for_the_byte_after_the_last_it_holds) {
   follow(Position{kIdA, 700});
-  EXPECT_TRUE(said("Before turning into a replica, using my own master parameters"));
+  EXPECT_TRUE(said("This server keeps its replication position"));
   link = ReplicaLink{{}};
   until_psync(Position{kIdA, 700});
   EXPECT_EQ(commands(), (std::vector<Words>{{"PSYNC", kIdA, "701"}}));
-  EXPECT_TRUE(said("Trying a partial resynchronization (request " + kIdA + ":701)."));
+  EXPECT_TRUE(said("resume the replication history " + kIdA + " at offset 701."));
 }
 
 TEST_F(ReplicaLinkTest, continues_and_acknowledges_at_once) {
   until_streaming();
-  EXPECT_TRUE(said("Successful partial resynchronization with master."));
-  EXPECT_TRUE(said("MASTER <-> REPLICA sync: Master accepted a Partial Resynchronization."));
+  EXPECT_TRUE(said(
+      "Successful partial resynchronization: the primary 10.0.0.1:6379 resumes after offset 700."));
   EXPECT_EQ(find<ResumeStream>()->position, (Position{kIdA, 700}));
   EXPECT_EQ(find<SendAck>()->offset, 700);
   EXPECT_FALSE(find<AdoptId>());
@@ -136,7 +135,7 @@ TEST_F(ReplicaLinkTest, continues_and_acknowledges_at_once) {
 TEST_F(ReplicaLinkTest, takes_a_new_id_before_the_stream_resumes) {
   until_psync(Position{kIdA, 700});
   after(ReplyLine{"+CONTINUE " + kIdB});
-  EXPECT_TRUE(said("Master replication ID changed to " + kIdB));
+  EXPECT_TRUE(said("The primary has a new replication id, " + kIdB));
   EXPECT_EQ(find<AdoptId>()->replid, kIdB);
   EXPECT_EQ(find<ResumeStream>()->position, (Position{kIdB, 700}));
   const auto index = [&](auto* found) {
@@ -161,7 +160,7 @@ TEST_F(ReplicaLinkTest, nonsense_about_continuing_is_refused) {
     link = ReplicaLink{{}};
     until_psync(Position{kIdA, 700});
     after(ReplyLine{line});
-    EXPECT_TRUE(said("Unexpected reply to PSYNC from master: "));
+    EXPECT_TRUE(said("sent an invalid reply to PSYNC: "));
     EXPECT_EQ(link.position(), (Position{kIdA, 700}));
     expect_retry_after_pause();
   }
@@ -184,7 +183,7 @@ TEST_F(ReplicaLinkTest, nonsense_about_full_resync_is_refused) {
     link = ReplicaLink{{}};
     until_psync(Position{kIdB, 70});
     after(ReplyLine{line});
-    EXPECT_TRUE(said("Master replied with wrong +FULLRESYNC syntax.")) << line;
+    EXPECT_TRUE(said("sent a malformed +FULLRESYNC reply.")) << line;
     EXPECT_EQ(link.position(), (Position{kIdB, 70}));
     expect_retry_after_pause();
   }
@@ -210,7 +209,7 @@ TEST_F(ReplicaLinkTest, comes_back_later_to_a_primary_that_is_busy) {
     link = ReplicaLink{{}};
     until_psync();
     after_line(line);
-    EXPECT_TRUE(said("Master is currently unable to PSYNC but should be in the future: "));
+    EXPECT_TRUE(said("is unable to PSYNC at present; retrying later: "));
     EXPECT_TRUE(commands().empty());
     expect_retry_after_pause();
   }
@@ -219,8 +218,8 @@ TEST_F(ReplicaLinkTest, comes_back_later_to_a_primary_that_is_busy) {
 TEST_F(ReplicaLinkTest, falls_back_to_sync_and_then_knows_no_position) {
   until_psync(Position{kIdB, 70});
   after_line("-ERR unknown command 'PSYNC'");
-  EXPECT_TRUE(said("Master does not support PSYNC or is in error state (reply: -ERR unknown"));
-  EXPECT_TRUE(said("Retrying with SYNC..."));
+  EXPECT_TRUE(said("refused PSYNC: -ERR unknown"));
+  EXPECT_TRUE(said("Falling back to the older command SYNC."));
   EXPECT_EQ(commands(), (std::vector<Words>{{"SYNC"}}));
   after_line("$10");
   EXPECT_FALSE(find<BeginSnapshot>()->position);
@@ -240,9 +239,9 @@ TEST_F(ReplicaLinkTest, falls_back_to_sync_and_then_knows_no_position) {
 TEST_F(ReplicaLinkTest, says_why_a_primary_that_wants_a_password_gets_nowhere) {
   until_psync();
   after_line("-NOAUTH Authentication required.");
-  EXPECT_TRUE(said("Unexpected reply to PSYNC from master: -NOAUTH"));
+  EXPECT_TRUE(said("sent an invalid reply to PSYNC: -NOAUTH"));
   after_line("-NOAUTH Authentication required.");
-  EXPECT_TRUE(said("MASTER aborted replication with an error: NOAUTH Authentication required."));
+  EXPECT_TRUE(said("cancelled the full synchronisation: NOAUTH Authentication required."));
   expect_retry_after_pause();
 }
 

@@ -8,12 +8,12 @@ using namespace link;
 TEST_F(ReplicaLinkTest, a_full_sync_goes_through_all_its_steps) {
   until_psync(Position{kIdB, 70});
   after(ReplyLine{"+FULLRESYNC " + kIdA + " 500"});
-  EXPECT_TRUE(said("Full resync from master: " + kIdA + ":500"));
+  EXPECT_TRUE(said("full synchronisation with replication id " + kIdA + " at offset 500."));
   EXPECT_STREQ(role_name(link.state()), "sync");
   after_line("");
   EXPECT_TRUE(actions.empty());
   after_line("$1000");
-  EXPECT_TRUE(said("MASTER <-> REPLICA sync: receiving 1000 bytes from master to disk"));
+  EXPECT_TRUE(said("Receiving a snapshot of 1000 bytes from the primary, and storing it on disk."));
   EXPECT_EQ(find<BeginSnapshot>()->position, (Position{kIdA, 500}));
   EXPECT_EQ(find<BeginSnapshot>()->length, 1000);
   after(SnapshotProgress{400});
@@ -25,7 +25,7 @@ TEST_F(ReplicaLinkTest, a_full_sync_goes_through_all_its_steps) {
   EXPECT_EQ(find<AdoptSnapshot>()->position, (Position{kIdA, 500}));
   EXPECT_EQ(find<ResumeStream>()->position, (Position{kIdA, 500}));
   EXPECT_EQ(find<SendAck>()->offset, 500);
-  EXPECT_TRUE(said("MASTER <-> REPLICA sync: Finished with success"));
+  EXPECT_TRUE(said("Finished with success"));
   EXPECT_EQ(link.position(), (Position{kIdA, 500}));
 }
 
@@ -48,8 +48,9 @@ TEST_F(ReplicaLinkTest, a_streamed_snapshot_is_announced_by_its_mark) {
   until_psync();
   after(ReplyLine{"+FULLRESYNC " + kIdA + " 500"});
   after(ReplyLine{"$EOF:" + kIdB});
-  EXPECT_TRUE(said("receiving streamed RDB from master with EOF to parser"));
-  EXPECT_TRUE(said("MASTER <-> REPLICA sync: Loading DB in memory"));
+  EXPECT_TRUE(
+      said("Receiving a streamed snapshot from the primary, and loading it as it arrives."));
+  EXPECT_TRUE(said("Loading DB in memory"));
   EXPECT_EQ(find<BeginSnapshot>()->mark, kIdB);
   EXPECT_EQ(link.snapshot_length(), -1);
 }
@@ -63,7 +64,8 @@ TEST_F(ReplicaLinkTest, nonsense_instead_of_a_snapshot_is_refused) {
     until_psync(Position{kIdB, 70});
     after(ReplyLine{"+FULLRESYNC " + kIdA + " 500"});
     after(ReplyLine{line});
-    EXPECT_TRUE(said("Bad protocol from MASTER")) << line;
+    EXPECT_TRUE(said(line[0] == '$' ? "sent an invalid snapshot length" : "Expected a snapshot"))
+        << line;
     EXPECT_FALSE(find<BeginSnapshot>());
     EXPECT_EQ(link.position(), (Position{kIdB, 70}));
     expect_retry_after_pause();
@@ -96,7 +98,8 @@ TEST_F(ReplicaLinkTest, data_and_position_survive_every_failure_of_a_full_sync) 
   link = ReplicaLink{{}};
   until_loading();
   after(SnapshotLoaded{1, "bad checksum"});
-  EXPECT_TRUE(said("Failed trying to load the MASTER synchronization DB from disk: bad checksum"));
+  EXPECT_TRUE(
+      said("Cannot load the snapshot of the primary 10.0.0.1:6379 from disk: bad checksum"));
   EXPECT_TRUE(find<AbortSnapshot>());
   EXPECT_EQ(link.position(), (Position{kIdB, 70}));
   expect_retry_after_pause();
@@ -128,7 +131,7 @@ TEST_F(ReplicaLinkTest, tells_the_primary_that_it_lives_while_it_loads) {
 TEST_F(ReplicaLinkTest, old_data_that_had_to_go_is_never_claimed_again) {
   until_loading();
   after(OldDataDropped{});
-  EXPECT_TRUE(said("MASTER <-> REPLICA sync: Flushing old data"));
+  EXPECT_TRUE(said("Discarding the old data"));
   after(SnapshotLoaded{1, "bad checksum"});
   EXPECT_EQ(link.position(), std::nullopt);
   after(TopologyChanged{});
@@ -167,23 +170,23 @@ TEST_F(ReplicaLinkTest, gives_up_on_a_primary_that_falls_silent_in_any_state) {
     link = ReplicaLink{{}};
   };
   follow();
-  expect_timeout("Timeout connecting to the MASTER...");
+  expect_timeout("did not complete the handshake within repl-timeout");
   follow();
   after(Connected{});
-  expect_timeout("Timeout connecting to the MASTER...");
+  expect_timeout("did not complete the handshake within repl-timeout");
   follow();
   after(Connected{});
   after_line("+PONG");
-  expect_timeout("Timeout connecting to the MASTER...");
+  expect_timeout("did not complete the handshake within repl-timeout");
   until_psync();
-  expect_timeout("Timeout connecting to the MASTER...");
+  expect_timeout("did not complete the handshake within repl-timeout");
   until_psync();
   after(ReplyLine{"+FULLRESYNC " + kIdA + " 500"});
-  expect_timeout("Timeout receiving bulk data from MASTER...");
+  expect_timeout("has sent no part of its snapshot within repl-timeout");
   until_receiving();
-  expect_timeout("Timeout receiving bulk data from MASTER...");
+  expect_timeout("has sent no part of its snapshot within repl-timeout");
   until_streaming();
-  expect_timeout("MASTER timeout: no data nor PING received...");
+  expect_timeout("has sent nothing within repl-timeout");
 }
 
 TEST_F(ReplicaLinkTest, signs_of_life_postpone_the_timeout) {
@@ -215,7 +218,7 @@ TEST_F(ReplicaLinkTest, empty_lines_are_no_answer_to_ping) {
     now += 1s;
   }
   after(0s);
-  EXPECT_TRUE(said("Timeout connecting to the MASTER..."));
+  EXPECT_TRUE(said("did not complete the handshake within repl-timeout"));
 }
 
 TEST_F(ReplicaLinkTest, says_at_which_step_the_primary_closed) {
@@ -227,19 +230,19 @@ TEST_F(ReplicaLinkTest, says_at_which_step_the_primary_closed) {
     link = ReplicaLink{{}};
   };
   follow();
-  expect_closed("Error condition on socket for SYNC: connection lost");
+  expect_closed("Cannot connect to the primary 10.0.0.1:6379: connection lost");
   follow();
   after(Connected{});
-  expect_closed("Master did not respond to command during SYNC handshake");
+  expect_closed("broke during the handshake: connection lost");
   until_psync();
-  expect_closed("Master did not reply to PSYNC, will try later");
+  expect_closed("broke before it replied to PSYNC: connection lost");
   until_psync();
   after(ReplyLine{"+FULLRESYNC " + kIdA + " 500"});
-  expect_closed("I/O error reading bulk count from MASTER: connection lost");
+  expect_closed("broke before its snapshot began: connection lost");
   until_receiving();
-  expect_closed("I/O error trying to sync with MASTER: connection lost");
+  expect_closed("broke during the transfer of its snapshot: connection lost");
   until_streaming();
-  expect_closed("Connection with master lost.");
+  expect_closed("The replication link to the primary 10.0.0.1:6379 is closed.");
 }
 
 TEST_F(ReplicaLinkTest, a_line_without_end_ends_the_link) {
@@ -247,7 +250,7 @@ TEST_F(ReplicaLinkTest, a_line_without_end_ends_the_link) {
   after(Connected{});
   after(LineTooLong{});
   EXPECT_TRUE(find<Disconnect>());
-  EXPECT_TRUE(said("Failed to read response from the server: line too long"));
+  EXPECT_TRUE(said("sent a reply that is too long"));
   expect_retry_after_pause();
 }
 
@@ -255,7 +258,7 @@ TEST_F(ReplicaLinkTest, a_refused_connection_is_tried_again_once_a_second) {
   follow();
   for (int i = 0; i < 5; ++i) {
     after(ConnectFailed{"connection refused"});
-    EXPECT_TRUE(said("Error condition on socket for SYNC: connection refused"));
+    EXPECT_TRUE(said("Cannot connect to the primary 10.0.0.1:6379: connection refused"));
     expect_retry_after_pause();
   }
 }
@@ -265,8 +268,8 @@ TEST_F(ReplicaLinkTest, reconnects_at_once_when_a_good_link_breaks) {
   now += 10s;
   after(StreamApplied{800});
   after(Closed{});
-  EXPECT_TRUE(said("Caching the disconnected master state."));
-  EXPECT_TRUE(said("Reconnecting to MASTER 10.0.0.1:6379"));
+  EXPECT_TRUE(said("Keeping the replication offset"));
+  EXPECT_TRUE(said("Reconnecting to the primary 10.0.0.1:6379"));
   EXPECT_TRUE(find<Connect>());
   EXPECT_EQ(link.down_since(), now);
   after(Closed{});
@@ -320,7 +323,7 @@ TEST_F(ReplicaLinkTest, being_sent_to_the_same_primary_changes_nothing) {
   until_streaming();
   follow();
   EXPECT_TRUE(silent());
-  EXPECT_TRUE(said("No operation performed."));
+  EXPECT_TRUE(said("REPLICAOF changes nothing"));
 }
 
 TEST_F(ReplicaLinkTest, after_a_failed_write_only_a_snapshot_brings_the_link_up) {

@@ -47,25 +47,27 @@ void SnapshotPlan::handle(const ReplicaWaiting& event, Instant now, Actions& out
   if (can_join(event)) {
     members_.push_back(event.id);
     if (!event.rdb_only) must_keep_log_ = true;
-    say("Waiting for end of BGSAVE for SYNC", out);
+    say("The replica will receive the snapshot that is already being saved.", out);
     out.emplace_back(JoinSnapshot{event.id});
     return;
   }
   waiting_.push_back({event, now});
   if (state_ == State::running) {
     return say(target_ == SnapshotTarget::socket
-                   ? "Current BGSAVE has socket target. Waiting for next BGSAVE for SYNC"
-                   : "Can't attach the replica to the current BGSAVE. Waiting for next BGSAVE for "
-                     "SYNC",
+                   ? "The current snapshot is already being streamed to other replicas, so the "
+                     "replica waits for the next one."
+                   : "The replica cannot use the snapshot that is being saved, and waits for the "
+                     "next one.",
                out);
   }
   if (other_walk_) {
     return say(
-        "No BGSAVE in progress, but another BG operation is active. BGSAVE for replication "
-        "delayed",
+        "Another background save or rewrite is running, so the snapshot for the replica starts "
+        "after it.",
         out);
   }
-  if (is_delayed(now)) say("Delay next BGSAVE for diskless SYNC", out);
+  if (is_delayed(now))
+    say("Waiting up to repl-diskless-sync-delay for more replicas to share the snapshot.", out);
   tick(now, out);
 }
 
@@ -82,10 +84,10 @@ void SnapshotPlan::handle(const ReplicaGone& event, Instant now, Actions& out) {
   const bool was_member = std::erase(members_, event.id) > 0;
   if (was_member && members_.empty() && state_ == State::running) {
     must_keep_log_ = false;
-    // A file may still be useful for a restart; a walk into sockets without readers is not. The
-    // text is Redis's, which operators know, though there is no child process.
+    // A file may still be useful for a restart; a walk into sockets without readers is not.
     const bool is_socket = target_ == SnapshotTarget::socket;
-    if (is_socket) say("Diskless rdb transfer, last replica dropped, killing fork child", out);
+    if (is_socket)
+      say("Cancelling the streamed snapshot, because all its replicas have disconnected.", out);
     if (is_socket || !settings_.wants_file) out.emplace_back(CancelSnapshot{});
   }
   tick(now, out);
@@ -101,7 +103,7 @@ void SnapshotPlan::handle(const SnapshotFinished& event, Instant now, Actions& o
     state_ = State::idle;
     return tick(now, out);
   }
-  out.emplace_back(LogLine{Level::warning, "BGSAVE for replication failed"});
+  out.emplace_back(LogLine{Level::warning, "The snapshot for a full synchronisation failed."});
   constexpr int kDoublingsMax = 3;
   const Duration pause =
       std::min<Duration>(1s * (1 << std::min(failures_, kDoublingsMax)), kPauseMax);
@@ -150,8 +152,9 @@ void SnapshotPlan::start(Actions& out) {
     return true;
   });
   state_ = State::running;
-  say(target_ == SnapshotTarget::socket ? "Starting BGSAVE for SYNC with target: replicas sockets"
-                                        : "Starting BGSAVE for SYNC with target: disk",
+  say(target_ == SnapshotTarget::socket
+          ? "Starting a snapshot for a full synchronisation, streamed directly to the replicas."
+          : "Starting a snapshot for a full synchronisation, saved to disk first.",
       out);
   out.emplace_back(StartSnapshot{target_, filter_, members_});
 }

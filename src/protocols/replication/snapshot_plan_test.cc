@@ -52,13 +52,13 @@ struct SnapshotPlanTest : testing::Test {  // drives one plan by hand
 
 TEST_F(SnapshotPlanTest, waits_for_company_before_it_fills_sockets) {
   arrives(1);
-  EXPECT_TRUE(said("Delay next BGSAVE for diskless SYNC"));
+  EXPECT_TRUE(said("Waiting up to repl-diskless-sync-delay"));
   after(3s);
   arrives(2);
   after(1999ms);
   EXPECT_FALSE(find<StartSnapshot>());
   after(1ms);
-  EXPECT_TRUE(said("Starting BGSAVE for SYNC with target: replicas sockets"));
+  EXPECT_TRUE(said("streamed directly to the replicas"));
   expect_start(SnapshotTarget::socket, {1, 2});
 }
 
@@ -73,7 +73,7 @@ TEST_F(SnapshotPlanTest, starts_at_once_when_enough_are_there) {
 TEST_F(SnapshotPlanTest, starts_at_once_through_a_file) {
   plan.set_settings({.diskless = false});
   arrives(1);
-  EXPECT_TRUE(said("Starting BGSAVE for SYNC with target: disk"));
+  EXPECT_TRUE(said("saved to disk first"));
   expect_start(SnapshotTarget::file, {1});
 }
 
@@ -87,7 +87,7 @@ TEST_F(SnapshotPlanTest, a_late_replica_joins_a_file_but_not_a_socket) {
   plan.set_settings({.diskless = false});
   arrives(1);
   arrives(2);
-  EXPECT_TRUE(said("Waiting for end of BGSAVE for SYNC"));
+  EXPECT_TRUE(said("will receive the snapshot that is already being saved"));
   EXPECT_EQ(find<JoinSnapshot>()->id, 2);
   EXPECT_EQ(plan.running_for(), (Ids{1, 2}));
   after(SnapshotFinished{true});
@@ -95,7 +95,7 @@ TEST_F(SnapshotPlanTest, a_late_replica_joins_a_file_but_not_a_socket) {
   arrives(3);
   expect_start(SnapshotTarget::socket, {3});
   arrives(4);
-  EXPECT_TRUE(said("Current BGSAVE has socket target. Waiting for next BGSAVE for SYNC"));
+  EXPECT_TRUE(said("is already being streamed to other replicas"));
   after(SnapshotFinished{true});
   expect_start(SnapshotTarget::socket, {4});
 }
@@ -104,8 +104,7 @@ TEST_F(SnapshotPlanTest, no_replica_joins_a_file_if_the_stream_was_not_kept) {
   plan.set_settings({.diskless = false});
   after(ReplicaWaiting{.id = 1, .capa_eof = true, .rdb_only = true, .filter = {}});
   arrives(2);
-  EXPECT_TRUE(
-      said("Can't attach the replica to the current BGSAVE. Waiting for next BGSAVE for SYNC"));
+  EXPECT_TRUE(said("cannot use the snapshot that is being saved"));
   after(ReplicaWaiting{.id = 3, .capa_eof = true, .rdb_only = true, .filter = {}});
   EXPECT_TRUE(find<JoinSnapshot>()) << "it wants no stream";
   after(SnapshotFinished{true});
@@ -133,9 +132,7 @@ TEST_F(SnapshotPlanTest, waits_while_another_walk_runs) {
   plan.set_settings({.diskless = false});
   after(OtherWalk{true});
   arrives(1);
-  EXPECT_TRUE(
-      said("No BGSAVE in progress, but another BG operation is active. BGSAVE for "
-           "replication delayed"));
+  EXPECT_TRUE(said("Another background save or rewrite is running"));
   after(100s);
   EXPECT_TRUE(actions.empty());
   after(OtherWalk{false});

@@ -30,6 +30,10 @@ struct Address {
   bool operator==(const Address&) const = default;
 };
 
+inline std::string host_and_port(const Address& address) {
+  return address.host + ':' + std::to_string(address.port);
+}
+
 // The progress of handing our role to the node at the other end of the link.
 enum class HandOver : std::uint8_t { no, wanted, asked, accepted, refused };
 

@@ -57,7 +57,9 @@ class Reader {
       if (!is_monitor(line)) TRY_DO(read_line(line));
     for (const RawLine& line : lines_)
       if (is_monitor(line) && !result_.resolves_hostnames && !is_ip(line.words[2]))
-        return fail_at(line, "Can't resolve instance hostname: resolve-hostnames is off.");
+        return fail_at(
+            line,
+            "The primary is given by a host name, which needs 'sentinel resolve-hostnames yes'.");
     return std::move(result_);
   }
 
@@ -98,7 +100,8 @@ class Reader {
     TRY(GroupConfiguration group, parse_group(std::span(line.words).subspan(1)));
     const std::string name = group.settings.name;
     if (GroupConfiguration* known = find(name)) {
-      if (files_[name] == line.file) return fail("Duplicate master name.");
+      if (files_[name] == line.file)
+        return fail("Another 'sentinel monitor' line already uses this name.");
       if (!is_state_file(line.file)) return {};
       *known = std::move(group);
     } else {
@@ -112,9 +115,9 @@ class Reader {
     if (words.empty()) return {};
     if (words.size() == 2)
       if (auto result = set_general(result_, words[0], words[1])) return *std::move(result);
-    if (words.size() < 3) return fail("Unrecognized sentinel configuration statement.");
+    if (words.size() < 3) return fail("Unknown Sentinel directive, or wrong number of arguments.");
     GroupConfiguration* group = find(words[1]);
-    if (!group) return fail("No such master with specified name.");
+    if (!group) return fail("No 'sentinel monitor' line defines a primary with this name.");
     const std::string name = lower(words[0]);
     const std::span<const std::string> values = std::span(words).subspan(2);
     if (name == "config-epoch" && values.size() == 1) {
@@ -147,7 +150,7 @@ class Reader {
   static Result<> read_sentinel(GroupConfiguration& group, std::span<const std::string> values) {
     if (values.size() == 2) return {};
     TRY(const int port, parse_port(values[1]));
-    if (!is_run_id(values[2])) return fail("Malformed Sentinel id.");
+    if (!is_run_id(values[2])) return fail("The id of the Sentinel is not valid.");
     KnownSentinel known{{values[0], port}, values[2]};
     const bool is_known = std::ranges::any_of(group.sentinels, [&](const KnownSentinel& each) {
       return each.run_id == known.run_id || each.address == known.address;
@@ -209,7 +212,7 @@ std::optional<Result<>> set_general(Configuration& into, Bytes any_case, const s
     return {};
   };
   if (name == "myid") {
-    if (!is_run_id(value)) return fail("Malformed Sentinel id in myid option.");
+    if (!is_run_id(value)) return fail("The value of 'sentinel myid' is not a valid id.");
     into.run_id = value;
     return Result<>{};
   }
@@ -235,7 +238,7 @@ std::optional<Result<>> set_general(Configuration& into, Bytes any_case, const s
 }
 
 Result<GroupConfiguration> parse_group(std::span<const std::string> words) {
-  if (words.size() != 4) return fail("Unrecognized sentinel configuration statement.");
+  if (words.size() != 4) return fail("Unknown Sentinel directive, or wrong number of arguments.");
   const auto quorum = parse_int(words[3]);
   if (!quorum || *quorum < 1 || *quorum > 1'000'000) return fail("Quorum must be 1 or greater.");
   GroupConfiguration group{

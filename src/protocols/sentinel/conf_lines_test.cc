@@ -100,17 +100,17 @@ TEST_F(ConfLinesTest, errors_name_file_line_and_reason) {
   expect_error(monitor + "sentinel down-after-milliseconds m soon", "at line 3 of /s.conf");
   expect_error(monitor + "sentinel down-after-milliseconds m 0", "Invalid number of milliseconds");
   expect_error(monitor + "sentinel parallel-syncs m 0", "1 or greater");
-  expect_error(monitor + "sentinel monitor m 10.0.0.1 6379 2", "Duplicate master name.");
-  expect_error(monitor + "sentinel auth-pass other x", "No such master with specified name.");
-  expect_error(monitor + "sentinel auth-pass m a b", "Unrecognized sentinel configuration");
+  expect_error(monitor + "sentinel monitor m 10.0.0.1 6379 2", "already uses this name.");
+  expect_error(monitor + "sentinel auth-pass other x", "defines a primary with this name.");
+  expect_error(monitor + "sentinel auth-pass m a b", "Unknown Sentinel directive");
   expect_error(monitor + "sentinel known-replica m 10.0.0.1 -1", "Invalid port number.");
   expect_error(monitor + "sentinel config-epoch m 99999999999999999999", "Invalid epoch");
   expect_error("sentinel monitor m 10.0.0.1 6379 0", "Quorum must be 1 or greater.");
   expect_error("sentinel monitor m 10.0.0.1 70000 2", "Invalid port number.");
-  expect_error("sentinel monitor m db.example 6379 2", "Can't resolve instance hostname");
-  expect_error("sentinel myid abc", "Malformed Sentinel id");
+  expect_error("sentinel monitor m db.example 6379 2", "is given by a host name");
+  expect_error("sentinel myid abc", "is not a valid id");
   expect_error("sentinel resolve-hostnames maybe", "Please specify yes or no.");
-  expect_error("sentinel nonsense", "Unrecognized sentinel configuration statement.");
+  expect_error("sentinel nonsense", "Unknown Sentinel directive");
 }
 
 TEST_F(ConfLinesTest, what_was_written_is_read_back_through_the_file) {

@@ -347,10 +347,11 @@ void start_failover_if_needed(Group& group, Step& step) {
   if (failover.is_delay_told) return;
   failover.is_delay_told = true;
   const auto left = std::chrono::ceil<std::chrono::seconds>(failover.not_before - step.now);
-  step.out.push_back(
-      LogLine{Level::warning, fmt::format("Next failover delay: I will not start a failover "
-                                          "of {} within the next {} seconds",
-                                          group.settings.name, left.count())});
+  step.out.push_back(LogLine{
+      Level::warning,
+      fmt::format(
+          "This Sentinel will wait before it attempts another failover of {}, for {} seconds.",
+          group.settings.name, left.count())});
 }
 
 void start_failover(Group& group, const Order& order, Step& step) {
@@ -398,7 +399,7 @@ void advance_failover(Group& group, Step& step) {
 void on_handover(Group& group, const resp::Value& reply, Step& step) {
   const bool is_refused = reply.kind == resp::Value::Kind::error;
   if (!is_refused || group.failover.state != State::wait_promotion) return;
-  step.out.push_back(LogLine{Level::warning, fmt::format("The master of {} does not hand over: {}",
+  step.out.push_back(LogLine{Level::warning, fmt::format("The primary of {} does not hand over: {}",
                                                          group.settings.name, reply.text)});
   abort(group, "-failover-abort-refused", step);
 }

@@ -30,7 +30,7 @@ template <class Number>
 Result<> set_count(Number& to, const std::string& text) {
   const auto value = parse_int(text);
   if (!value || *value < 1 || *value > 1'000'000)
-    return fail("'" + text + "' is no number of 1 or greater");
+    return fail("'" + text + "' is not a number of 1 or greater");
   to = static_cast<Number>(*value);
   return {};
 }
@@ -114,7 +114,7 @@ const Option* find_option(Bytes name) {
 Result<> set_option(GroupSettings& group, Bytes name, Values values) {
   const Option* option = find_option(name);
   if (!option || option->values != values.size())
-    return fail("Unrecognized sentinel configuration statement.");
+    return fail("Unknown Sentinel directive, or wrong number of arguments.");
   return option->set(group, values);
 }
 

@@ -63,9 +63,10 @@ void warn_of_lost_majority(const Group& group, Step& step) {
   if (group.lease.length == 0s || all - down >= quorum::majority(all)) return;
   step.out.push_back(LogLine{
       Level::warning,
-      fmt::format("{} of the {} Sentinels of {} are down, so its primary may get no lease and "
-                  "refuse writes. If they are gone for good, send SENTINEL RESET {} to the others.",
-                  down, all, group.settings.name, group.settings.name)});
+      fmt::format(
+          "{} of the {} Sentinels of {} are down, so its primary may get no lease and refuse "
+          "writes. If they are permanently lost, send SENTINEL RESET {} to the others.",
+          down, all, group.settings.name, group.settings.name)});
 }
 
 }  // namespace
@@ -159,8 +160,9 @@ void on_opinion(Group& group, Peer& sentinel, const resp::Value& reply, Step& st
   if (!is_run_id(items[1].text)) return;
   const quorum::Vote vote{Epoch{static_cast<std::uint64_t>(items[2].integer)}, items[1].text};
   if (sentinel.vote.epoch != vote.epoch)
-    step.out.push_back(LogLine{Level::notice, fmt::format("{} voted for {} {}", sentinel.run_id,
-                                                          vote.leader, number(vote.epoch))});
+    step.out.push_back(
+        LogLine{Level::notice, fmt::format("Sentinel {} has voted for {} in epoch {}.",
+                                           sentinel.run_id, vote.leader, number(vote.epoch))});
   sentinel.has_turned = items[0].integer == 1 || (sentinel.has_turned && sentinel.vote == vote);
   sentinel.vote = vote;
 }

@@ -74,7 +74,7 @@ Result<> Sentinel::fail_over(const std::string& name, bool is_coordinated, Insta
   Step step{advance_clock(now, out), self_, out};
   if (!select_replica(*group, step))
     return fail(Errc::custom, "NOGOODSLAVE No suitable replica to promote");
-  out.push_back(LogLine{Level::notice, "Executing user requested FAILOVER of '" + name + "'"});
+  out.push_back(LogLine{Level::notice, "SENTINEL FAILOVER starts a failover of '" + name + "'"});
   start_failover(*group, {.is_forced = true, .is_coordinated = is_coordinated}, step);
   end_step(step);
   return {};

@@ -178,7 +178,10 @@ bool AofPlan::is_grown(const View& view, Actions& out) const {
   if (bytes <= settings_.rewrite_min_bytes || bytes < base) return false;
   const std::uint64_t growth = (bytes - base) / (base / 100 + 1);
   if (growth < settings_.rewrite_percentage) return false;
-  notice(fmt::format("Starting automatic rewriting of AOF on {}% growth", growth), out);
+  notice(fmt::format("The append-only file has grown by {}% since its last rewrite, so an "
+                     "automatic rewrite starts.",
+                     growth),
+         out);
   return true;
 }
 
@@ -229,7 +232,7 @@ void AofPlan::finish_rewrite(const View& view, Instant now, Actions& out) {
   ++stats_.rewrites;
   stats_.failures_in_a_row = 0;
   stats_.base_bytes = sealed_bytes_ + view.bytes;
-  notice("Background AOF rewrite finished successfully", out);
+  notice("The rewrite of the append-only file is complete.", out);
   judge_writes(view, out);
 }
 
@@ -237,7 +240,7 @@ void AofPlan::fail_rewrite(Instant now, Actions& out) {
   end_rewrite(false, now);
   if (state_ != State::complete) out.emplace_back(CloseFile{});
   out.emplace_back(DropRewrite{});
-  warning("Background AOF rewrite terminated with error", out);
+  warning("The rewrite of the append-only file failed.", out);
   const std::uint64_t failures = ++stats_.failures_in_a_row;
   is_scheduled_ = state_ == State::incomplete;
   retry_at_ = now + kRewriteRetryPause;
@@ -250,8 +253,8 @@ void AofPlan::fail_rewrite(Instant now, Actions& out) {
   const auto pause = std::min<std::chrono::minutes>(
       1min * (1 << std::min(failures - kFailuresAtOnce, kPauseDoublingsMax)), 60min);
   retry_at_ = now + pause;
-  warning(fmt::format("Background AOF rewrite has repeatedly failed and triggered the limit, will "
-                      "retry in {} minutes",
+  warning(fmt::format("The rewrite of the append-only file has failed repeatedly. The next "
+                      "automatic attempt is in {} minutes; check the disk that holds 'dir'.",
                       pause.count()),
           out);
 }
@@ -259,7 +262,7 @@ void AofPlan::fail_rewrite(Instant now, Actions& out) {
 void AofPlan::cancel_rewrite(Actions& out) {
   if (rewrite_ == Rewrite::none) return;
   rewrite_ = Rewrite::none;
-  notice("Killing running AOF rewrite: it ran in this process, not in a child", out);
+  notice("Cancelling the rewrite of the append-only file.", out);
   out.emplace_back(DropRewrite{});
 }
 

@@ -102,7 +102,7 @@ TEST_F(AofPlanTest, the_files_of_a_rewrite_stand_beside_the_old_ones_until_they_
   EXPECT_TRUE(find<Commit>()->has_successor);
   EXPECT_TRUE(plan.promise().is_on);
   after(Committed{true});
-  EXPECT_TRUE(said("Background AOF rewrite finished successfully"));
+  EXPECT_TRUE(said("The rewrite of the append-only file is complete."));
   EXPECT_EQ(plan.stats().rewrites, 1U);
 }
 
@@ -140,7 +140,7 @@ TEST_F(AofPlanTest, files_that_have_grown_are_rewritten) {
   view.bytes = 500;
   after(1s);
   EXPECT_TRUE(find<PrepareRewrite>());
-  EXPECT_TRUE(said("Starting automatic rewriting of AOF on "));
+  EXPECT_TRUE(said("so an automatic rewrite starts"));
 }
 
 TEST_F(AofPlanTest, with_fsync_always_replies_wait_for_the_disk) {
@@ -250,7 +250,7 @@ TEST_F(AofPlanTest, automatic_rewrites_that_fail_become_less_frequent) {
     after(0s);
     rewrite_until(Rewrite::creating_increment);
     after(IncrementCreated{false});
-    EXPECT_TRUE(said("Background AOF rewrite terminated with error"));
+    EXPECT_TRUE(said("The rewrite of the append-only file failed."));
     EXPECT_EQ(plan.state(), State::complete) << "the old files go on";
     after(pause - 1ms);
     EXPECT_FALSE(find<PrepareRewrite>());

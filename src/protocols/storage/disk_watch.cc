@@ -25,13 +25,14 @@ std::optional<LogLine> DiskWatch::look(std::optional<std::int64_t> progress, Ins
   silence_ = is_stuck ? silence_ + gap : Duration{};
   if (state() == before) return std::nullopt;
   if (before == State::hangs)
-    return LogLine{LogLevel::warning, "Replies no longer wait for the disk that did not answer."};
-  if (state() == State::hangs)
     return LogLine{LogLevel::warning,
-                   fmt::format("The disk of the append-only file has not answered for {} seconds: "
-                               "a primary refuses writes until it does. Check the device that "
-                               "holds 'dir'.",
-                               kHang / 1s)};
+                   "Replies no longer wait for the disk that was not responding."};
+  if (state() == State::hangs)
+    return LogLine{
+        LogLevel::warning,
+        fmt::format("The disk of the append-only file has not responded for {} seconds. A primary "
+                    "refuses writes until it does. Check the device that holds 'dir'.",
+                    kHang / 1s)};
   if (state() == State::works || now < quiet_until_) return std::nullopt;
   quiet_until_ = now + kStallLogPeriod;
   return LogLine{LogLevel::warning,

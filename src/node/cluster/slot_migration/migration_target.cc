@@ -22,7 +22,7 @@ Result<> expect_grant(Membership& member, const SlotSet& slots, const cluster::N
 
 Result<MigrationTarget::Incoming*> MigrationTarget::find(std::uint64_t client) {
   const auto found = incoming_.find(client);
-  if (found == incoming_.end()) return fail("No slots migrate over this connection");
+  if (found == incoming_.end()) return fail("This connection has no slot migration in progress");
   if (found->second.is_spoilt) return fail("The data of the target were flushed");
   return &found->second;
 }
@@ -34,9 +34,10 @@ void MigrationTarget::spoil() {
 Result<> MigrationTarget::begin(std::uint64_t client, cluster::SlotMigration migration) {
   const cluster::State& state = member_.state();
   const cluster::Node* source = state.find(migration.source);
-  if (!state.self().is_primary()) return fail("I'm a replica");
-  if (source == nullptr) return fail("I don't know the source");
-  if (incoming_.contains(client)) return fail("Slots migrate over this connection already");
+  if (!state.self().is_primary()) return fail("The target is a replica");
+  if (source == nullptr) return fail("The target does not know the source node");
+  if (incoming_.contains(client))
+    return fail("This connection already has a slot migration in progress");
   // A primary that has restarted may have fewer data than its replica. An import would give it
   // writes that the replica lacks, and then it would no longer give way to that replica.
   if (state.self().is_voter() && !state.is_ok)
@@ -51,13 +52,14 @@ Result<> MigrationTarget::begin(std::uint64_t client, cluster::SlotMigration mig
     member_.is_leftover(slot) ? void(is_left = true) : void(full = std::to_string(slot));
   });
   if (!taken.empty())
-    return fail(Errc::custom, "TRYAGAIN The source does not own the slots, as I see it");
+    return fail(Errc::custom,
+                "TRYAGAIN The target does not see the source as the owner of the slots");
   // A failover may have left keys here, from such a move or from one by SETSLOT: then this is their
   // only copy.
   if (!full.empty())
     return fail(
-        fmt::format("Slot {} has keys at the target, from a move that was broken off. If "
-                    "they are not needed, delete them there by CLUSTER FLUSHSLOT {}",
+        fmt::format("Slot {} has keys on the target, left by an interrupted migration. If they are "
+                    "not needed, delete them there with CLUSTER FLUSHSLOT {}",
                     full, full));
   if (is_left) return fail(Errc::custom, "TRYAGAIN The slots are still being emptied");
   migration.state = MigrationState::copying;

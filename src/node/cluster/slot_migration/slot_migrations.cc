@@ -16,18 +16,20 @@ SlotMigrations::~SlotMigrations() = default;
 
 Result<> SlotMigrations::add(const std::vector<Request>& requests) {
   const cluster::State& state = member_.state();
-  if (!state.self().is_primary()) return fail("I'm a replica: only a master has slots to move");
+  if (!state.self().is_primary())
+    return fail("This node is a replica, and only a primary can migrate slots");
   SlotSet moving = leaving();
   std::string error;
   for (const Request& request : requests) {
     const cluster::Node* target = state.find(request.target);
     if (target == nullptr) return fail("Unknown node " + request.target.str());
     if (target->id == state.id || !target->is_primary())
-      return fail("The target is no other master");
+      return fail("The target must be another primary");
     request.slots.for_each([&](Slot slot) {
       if (!error.empty()) return;
-      if (!state.self().slots.has(slot)) error = fmt::format("Slot {} is not mine", slot);
-      if (moving.has(slot)) error = fmt::format("Slot {} is on its way already", slot);
+      if (!state.self().slots.has(slot))
+        error = fmt::format("Slot {} is not owned by this node", slot);
+      if (moving.has(slot)) error = fmt::format("Slot {} is already being migrated", slot);
       moving.add(slot);
     });
   }
@@ -60,7 +62,7 @@ void SlotMigrations::end_first() {
   cluster::SlotMigration& migration = outgoing_.front();
   migration.updated = member_.now().wall;
   if (migration.state == MigrationState::success)
-    member_.node().logger().notice("{} slots are with {} now; writers waited for {} ms",
+    member_.node().logger().notice("Migrated {} slots to {}. Writes were paused for {} ms.",
                                    migration.slots.count(), migration.target.text(),
                                    migration.pause / 1ms);
   remember(migration);
