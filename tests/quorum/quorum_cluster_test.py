@@ -45,7 +45,7 @@ def test_a_shard_is_led_by_the_voter_that_the_cluster_names(nodes: Nodes):
         wait_until(lambda: node.call("CLUSTER", "MEET", first.host, first.port), "it runs", 20)
     voter = next(node for node in voters if node is not first)
     wait_until(lambda: "that primary is not" in voter.error_of("CLUSTER", "REPLICATE",
-                                                              my_id(others[0])), "it refuses", 20)
+                                                               my_id(others[0])), "it refuses", 20)
     for node in replicas:
         wait_until(lambda: node.call("CLUSTER", "REPLICATE", my_id(first)), "they have met", 20)
     assert primary_of(voters) is first

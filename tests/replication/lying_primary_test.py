@@ -91,7 +91,7 @@ def test_a_primary_that_closes_at_each_step(nodes: Nodes):
                  header + b"$%d\r\n" % len(rdb) + rdb[:-1]]
         talk.send(steps[number - 4])
     complaints = check_liar(nodes, script, tries=11)
-    assert 11 <= len(complaints) <= 22, complaints  # one line or two for each
+    assert 11 <= len(complaints) <= 22, complaints  # at least one line for each
 
 
 test_a_primary_that_closes_at_each_step.limit_s = 90

@@ -6,7 +6,7 @@
 // Invariants   to_text() of what parse() accepted is accepted again, and means the same. A changed
 //              bit of what to_text() wrote changes nothing, or is found.
 // Threads      None; a value.
-// Failure      corrupt, in Redis's words, with the line and its number.
+// Failure      corrupt, with the line and its number.
 #pragma once
 
 #include <cstdint>

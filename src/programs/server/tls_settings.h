@@ -1,7 +1,7 @@
 // The settings tls-*: what becomes of them.
 //
 // Threads   The main loop's, alone on the node.
-// Failure   Errors name the setting or the file, in Redis's words. What was in use stays in use.
+// Failure   Errors name the setting or the file. What was in use stays in use.
 #pragma once
 
 #include "base/env.h"

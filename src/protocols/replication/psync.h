@@ -45,7 +45,7 @@ struct Verdict {
 Verdict judge(const PsyncRequest& request, LogWindow window);
 // A request with FAILOVER asks us, a replica, to become a primary first. The error is the reply.
 Result<> check_failover(const PsyncRequest& request, bool is_primary, Bytes own_replid);
-// The reason for the refusal, in Redis's words; empty for `yes`.
+// The reason for the refusal, as a line for the log; empty for `yes`.
 std::string explain(const Verdict& verdict, const PsyncRequest& request, Bytes replica_name);
 
 }  // namespace banyan::replication
