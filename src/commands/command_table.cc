@@ -112,19 +112,19 @@ Result<> list(Call& call) {
 Result<> help(Call& call) {
   static constexpr std::string_view kLines[] = {
       "(no subcommand)",
-      "    Tell all about all commands.",
+      "    Return the details of every command.",
       "COUNT",
       "    Count the commands.",
       "DOCS [<command-name> ...]",
-      "    Explain the given commands, or all.",
+      "    Return the documentation of the given commands, or of all commands.",
       "GETKEYS <full-command>",
       "    List the keys in a command.",
       "GETKEYSANDFLAGS <full-command>",
-      "    List the keys in a command, and what the command does with each.",
+      "    List the keys in a command, with flags that show how each key is used.",
       "INFO [<command-name> ...]",
-      "    Tell all about the given commands, or about all.",
+      "    Return the details of the given commands, or of all commands.",
       "LIST [FILTERBY (MODULE <module-name>|ACLCAT <category>|PATTERN <pattern>)]",
-      "    List the names of all commands, or of some.",
+      "    List the names of all commands, or of those that match a filter.",
   };
   reply_help(call, kLines);
   return {};
@@ -151,22 +151,25 @@ constexpr CommandSpec with(CommandSpec spec, std::string_view complexity, std::s
 }
 
 constexpr std::string_view kPerName = "O(N) in the commands asked for.";
-constexpr std::string_view kPerWord = "O(N) in the words of the command.";
-constexpr std::string_view kPerCommand = "O(N) in the commands that there are.";
+constexpr std::string_view kPerWord = "O(N) in the arguments of the command.";
+constexpr std::string_view kPerCommand = "O(N) in the total number of commands.";
 constexpr std::string_view kUnordered = "nondeterministic_output_order";
 
 constexpr CommandSpec kSubcommands[] = {
     about("command|count", "2.8.13", exactly(2), "Counts the commands.", count),
-    with(about("command|docs", "7.0.0", at_least(2), "Explains commands.", docs), kPerName,
-         "[command-name ...]", kUnordered),
+    with(
+        about("command|docs", "7.0.0", at_least(2), "Returns the documentation of commands.", docs),
+        kPerName, "[command-name ...]", kUnordered),
     with(about("command|getkeys", "2.8.13", at_least(3), "Lists the keys in a command.",
                command_getkeys),
          kPerWord, "command [arg ...]", ""),
     with(about("command|getkeysandflags", "7.0.0", at_least(3),
-               "Lists the keys in a command, and what it does with each.", command_getkeysandflags),
+               "Lists the keys in a command, with flags that show how each key is used.",
+               command_getkeysandflags),
          kPerWord, "command [arg ...]", ""),
     about("command|help", "5.0.0", exactly(2), "Explains the subcommands.", help),
-    with(about("command|info", "2.8.13", at_least(2), "Tells how commands are to be called.", info),
+    with(about("command|info", "2.8.13", at_least(2),
+               "Returns the arity, flags and key positions of commands.", info),
          kPerName, "[command-name ...]", kUnordered),
     with(about("command|list", "7.0.0", at_least(2), "Lists the names of commands.", list),
          kPerCommand,
@@ -176,9 +179,10 @@ constexpr CommandSpec kSubcommands[] = {
 static_assert(valid(kSubcommands));
 
 constexpr CommandSpec make_container() {
-  CommandSpec spec = with(
-      about("command", "2.8.13", at_least(1), "Tells how all commands are to be called.", command),
-      kPerCommand, "", kUnordered);
+  CommandSpec spec =
+      with(about("command", "2.8.13", at_least(1),
+                 "Returns the arity, flags and key positions of all commands.", command),
+           kPerCommand, "", kUnordered);
   spec.subcommands = kSubcommands;
   return spec;
 }

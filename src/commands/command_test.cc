@@ -65,7 +65,8 @@ TEST_F(CommandTest, docs_show_the_arguments_as_a_tree) {
   h.session.protocol = resp::Protocol::resp3;
   EXPECT_EQ(run("COMMAND DOCS nobody persist"),
             "%1\r\n$7\r\npersist\r\n%5\r\n"
-            "$7\r\nsummary\r\n$39\r\nTakes the time to live away from a key.\r\n" +
+            "$7\r\nsummary\r\n$64\r\n"
+            "Removes the time to live of a key, so that it no longer expires.\r\n" +
                 std::string()
                     .append("$5\r\nsince\r\n$5\r\n2.2.0\r\n$5\r\ngroup\r\n$7\r\ngeneric\r\n")
                     .append("$10\r\ncomplexity\r\n$4\r\nO(1)\r\n$9\r\narguments\r\n*1\r\n%4\r\n")

@@ -13,17 +13,17 @@ namespace {
 constexpr std::string_view kIntroduction =
     R"(# Commands
 
-Generated from the command tables. [] is optional, | separates alternatives, <> keeps
-them together, ... repeats.
+This page is generated from the command tables. In a syntax line, [] encloses an optional part,
+| separates alternatives, <> groups alternatives or arguments, and ... marks a repeatable part.
 
-All commands of Redis 7.2 are here, with all their options. Some do nothing but refuse:
+Banyan has all commands of Redis 7.2, with all their options. The following only return an error:
 
 | Refused | Reason |
 |---|---|
-| `MODULE LOAD`, `LOADEX`, `UNLOAD` | there are no modules; the filters of RedisBloom are built in |
-| `SCRIPT DEBUG YES`, `SYNC` | there is no debugger for scripts |
-| `DEBUG` beyond `DEBUG HELP` | it shows Redis's own memory, or breaks a server for Redis's tests |
-| `SENTINEL` | as in Redis, only a server in Sentinel mode knows it |
+| `MODULE LOAD`, `LOADEX`, `UNLOAD` | There are no modules. RedisBloom's filters are built in. |
+| `SCRIPT DEBUG YES`, `SYNC` | There is no debugger for scripts. |
+| `DEBUG` subcommands not in `DEBUG HELP` | They expose Redis's internals or exist for its tests. |
+| `SENTINEL` | As in Redis, it is available only in Sentinel mode. |
 )";
 
 std::string joined(const Words& words, std::string_view before_each) {

@@ -105,10 +105,10 @@ Result<> check_hostname(Bytes name) {
 Result<> check_cluster_address(Bytes host) {
   if (host.size() > 46)
     return fail(
-        "An announced address has 46 bytes at most: for names there is "
-        "cluster-announce-hostname");
+        "An announced address can be at most 46 bytes long; use cluster-announce-hostname for host "
+        "names");
   if (!std::ranges::all_of(host, [](char c) { return c > ' ' && c < 127 && c != ',' && c != '@'; }))
-    return fail("An announced address has no spaces, commas or @");
+    return fail("An announced address must not contain spaces, commas or @");
   return {};
 }
 

@@ -127,11 +127,12 @@ Result<Config::Changes> Config::set(std::span<const NameAndValue> pairs, SetCont
     const std::string odd = oddities(pairs[i].second);
     if (const auto result = assign(*changes[i].setting, changed, words, nullptr); !result)
       return std::unexpected(set_failed(
-          changes[i].name,
-          std::string(result.error().text()) + (odd.empty() ? "" : " (it has " + odd + ")")));
+          changes[i].name, std::string(result.error().text()) +
+                               (odd.empty() ? "" : " (the value contains " + odd + ")")));
     if (!odd.empty())
       loaded_.warnings.push_back(
-          fmt::format("CONFIG SET: the value of '{}' has {}, perhaps where plain ones were meant",
+          fmt::format("CONFIG SET: the value of '{}' contains {}; check whether plain ASCII "
+                      "characters were intended",
                       changes[i].name, odd));
   }
   changed.process.hz = std::clamp(changed.process.hz, kHzMin, kHzMax);
@@ -157,7 +158,7 @@ Result<> Config::check_effects(std::span<const Change> changes, const Settings& 
             setting.has(Flag::sensitive) ? password_file_of(setting.name, changed) : "";
         !file.empty())
       loaded_.warnings.push_back(fmt::format(
-          "CONFIG SET: the next start takes {} from {} again, even after CONFIG REWRITE",
+          "CONFIG SET: {} will be read from {} again at the next start, even after CONFIG REWRITE",
           setting.name, file));
     if (setting.effect == Effect::full || is_default(setting, changed) ||
         to_text(setting, settings()) == to_text(setting, changed))
@@ -194,8 +195,9 @@ void Config::put_back(const Settings& old, std::size_t hooks_tried,
   for (Watch& watch : std::span(watches_).first(hooks_tried)) {
     if (first_watched(watch, changes) == nullptr) continue;
     if (const auto result = watch.hook(loaded_.settings); !result)
-      loaded_.warnings.push_back("Failed applying restored failed CONFIG SET command: " +
-                                 result.error().describe());
+      loaded_.warnings.push_back(
+          "CONFIG SET failed, and the previous value could not be applied again: " +
+          result.error().describe());
   }
 }
 
@@ -228,11 +230,11 @@ std::span<const std::string_view> help() {
       "GET <pattern> [<pattern> ...]",
       "    List the settings whose names match a pattern, with their values.",
       "SET <setting> <value> [<setting> <value> ...]",
-      "    Change settings, all of them or, when one is refused, none.",
+      "    Change settings. If any value is refused, no setting is changed.",
       "RESETSTAT",
-      "    Start the counters that INFO shows again from zero.",
+      "    Reset the counters that INFO reports to zero.",
       "REWRITE",
-      "    Store the present settings in the configuration file.",
+      "    Write the current settings to the configuration file.",
   };
   return kLines;
 }

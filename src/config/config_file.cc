@@ -58,8 +58,8 @@ Result<std::string> ConfigReader::open(const std::string& path) {
   Result<std::string> text = read_text_file(files_, path, &has_bare_returns);
   if (has_bare_returns)
     warnings_.push_back(
-        fmt::format("The lines of {} end in carriage returns. Banyan reads them all, but Redis "
-                    "would take them for one line",
+        fmt::format("The lines of {} end in carriage returns. Banyan reads them as separate lines, "
+                    "but Redis would read the file as a single line",
                     path));
   return text;
 }
@@ -93,8 +93,9 @@ Result<> ConfigReader::read_line(const Place& place) {
   if (place.text.empty()) return {};
   if (place.text.starts_with('#')) {
     if (place.text.find('\r') != Bytes::npos)
-      warnings_.push_back(place.describe() +
-                          ": a carriage return ends no comment: what follows it is not read");
+      warnings_.push_back(
+          place.describe() +
+          ": a carriage return does not end a comment, so the rest of this line is ignored");
     return {};
   }
   const auto words = split_words(place.text);
@@ -104,11 +105,13 @@ Result<> ConfigReader::read_line(const Place& place) {
   if (const auto result = run(*words, place); !result)
     return read_second_time(place, result.error().text());
   if (words->size() > 1 && (*words)[1].starts_with('='))
-    warnings_.push_back(fmt::format("{}: the value of '{}' begins with the equals sign",
-                                    place.describe(), words->front()));
+    warnings_.push_back(fmt::format(
+        "{}: the value of '{}' begins with an equals sign, which is treated as part of the value",
+        place.describe(), words->front()));
   if (const std::string odd = oddities(place.text); !odd.empty())
-    warnings_.push_back(fmt::format("{}: '{}' has {}, perhaps where plain ones were meant",
-                                    place.describe(), words->front(), odd));
+    warnings_.push_back(
+        fmt::format("{}: '{}' contains {}; check whether plain ASCII characters were intended",
+                    place.describe(), words->front(), odd));
   return {};
 }
 
@@ -119,9 +122,11 @@ Result<> ConfigReader::read_second_time(const Place& place, std::string_view rea
   if (typed->words.empty() || typed->words[0].starts_with('#')) return {};
   if (is_include(typed->words)) return include(typed->words[1], place);
   if (!run(typed->words, place))
-    return fail_at(place, fmt::format("{} (the line has {})", reason, typed->cause));
-  warnings_.push_back(fmt::format("{}: '{}' is read without {}, with which Redis refuses it",
-                                  place.describe(), typed->words.front(), typed->cause));
+    return fail_at(place, fmt::format("{} (the line contains {})", reason, typed->cause));
+  warnings_.push_back(
+      fmt::format("{}: the line for '{}' contains {}; Banyan has corrected this while reading it, "
+                  "but Redis would refuse the line",
+                  place.describe(), typed->words.front(), typed->cause));
   return {};
 }
 
@@ -130,7 +135,8 @@ Result<> ConfigReader::include(const std::string& pattern, const Place& place) {
   std::vector<std::string> paths = {name};
   if (is_pattern(name)) paths = expand_pattern(files_, name, kFilesMax);
   if (paths.empty())
-    warnings_.push_back(fmt::format("{}: there is no file '{}'", place.describe(), name));
+    warnings_.push_back(
+        fmt::format("{}: no file matches the include pattern '{}'", place.describe(), name));
   for (const std::string& path : paths) {
     if (std::ranges::find(open_, path) != open_.end())
       return fail_at(place, fmt::format("'{}' includes itself", path));
@@ -179,7 +185,7 @@ Result<> ConfigReader::run_other(const std::string& name, const std::vector<std:
                                  const Place& place) {
   const RawLine raw{.words = words, .file = place.name, .line = place.line};
   if (name == "user" && !words.empty()) {
-    if (std::ranges::find(words, "#") != words.end()) return fail("'#' is no rule of a user");
+    if (std::ranges::find(words, "#") != words.end()) return fail("'#' is not a valid ACL rule");
     into_.security.users.push_back(raw);
     return {};
   }

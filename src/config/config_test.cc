@@ -177,9 +177,9 @@ TEST_F(ConfigTest, what_cannot_be_put_back_is_told) {
   Config config = config_of("");
   config.on_change({"port"}, [](Settings&) -> Result<> { return fail("no socket"); });
   EXPECT_NE(set_error(config, {{"port", "2"}}), "no error");
-  EXPECT_EQ(
-      config.take_warnings(),
-      std::vector<std::string>{"Failed applying restored failed CONFIG SET command: no socket"});
+  EXPECT_EQ(config.take_warnings(),
+            std::vector<std::string>{
+                "CONFIG SET failed, and the previous value could not be applied again: no socket"});
 }
 
 TEST_F(ConfigTest, hooks_run_once_and_only_for_real_changes) {

@@ -58,11 +58,12 @@ std::string values_of(const Kind& kind) {
 // What is special about changing or showing it, as sentences behind its effect.
 std::string remarks_on(const Setting& setting) {
   std::string text;
-  if (setting.has(Flag::immutable)) text += " Set only at the start.";
+  if (setting.has(Flag::immutable)) text += " Can be set only at startup.";
   if (setting.has(Flag::guarded)) text += " CONFIG SET needs `enable-protected-configs`.";
   if (setting.has(Flag::denied_while_loading)) text += " CONFIG SET is refused during loading.";
   if (setting.has(Flag::sensitive)) text += " Never written to the log.";
-  if (setting.has(Flag::hidden)) text += " CONFIG GET needs its exact name.";
+  if (setting.has(Flag::hidden))
+    text += " CONFIG GET returns it only when asked for its exact name.";
   return text;
 }
 
@@ -80,12 +81,10 @@ void render(std::string& out, const Setting& setting, const Settings& defaults) 
 
 std::string render_settings_md() {
   std::string out =
-      "# Settings\n\n"
-      "What a configuration file, the command line (`--port 7000`) and CONFIG SET accept. CONFIG "
-      "SET\n"
-      "changes a setting at once, unless its row says that it is set only at the start. `./dev "
-      "docs`\n"
-      "writes this page from the tables in `src/config`.\n";
+      "# Settings\n\nThis page lists the settings that a configuration file, the command line "
+      "(`--port 7000`) and CONFIG SET\naccept. A change with CONFIG SET takes effect immediately, "
+      "unless the setting can be set only at\nstartup. `./dev docs` generates this page from the "
+      "tables in `src/config`.\n";
   const Settings defaults;
   const auto groups = all_settings();
   for (std::size_t i = 0; i < groups.size(); ++i) {

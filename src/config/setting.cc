@@ -174,10 +174,11 @@ bool is_default(const Setting& setting, const Settings& settings) {
 
 std::string gap_text(const Setting& setting, const Settings& settings) {
   const std::string value = setting.has(Flag::sensitive) ? "" : ' ' + to_text(setting, settings);
-  return fmt::format("'{}{}' {}", setting.name, value,
-                     setting.effect == Effect::refused
-                         ? "is not supported yet, and to ignore it would endanger data or access"
-                         : "has no effect");
+  return fmt::format(
+      "'{}{}' {}", setting.name, value,
+      setting.effect == Effect::refused
+          ? "is not supported yet, and ignoring it could put data or access control at risk"
+          : "has no effect");
 }
 
 std::vector<Line> to_lines(const Setting& setting, const Settings& settings) {

@@ -131,8 +131,8 @@ Result<> assign_voters(Settings& settings, Words words, LoadState*) {
     const std::size_t colon = word.rfind(':');
     const auto port = colon == std::string::npos ? std::nullopt : parse_int(word.substr(colon + 1));
     if (colon == 0 || !port || *port < 1 || *port > 65535 || !is_address(word))
-      return fail("each voter is an address and its port, such as 10.0.0.1:6379");
-    if (std::ranges::find(voters, word) != voters.end()) return fail("a voter is named twice");
+      return fail("each voter must be given as host:port, such as 10.0.0.1:6379");
+    if (std::ranges::find(voters, word) != voters.end()) return fail("a voter is listed twice");
     voters.push_back(word);
   }
   settings.replication.voters = std::move(voters);

@@ -19,7 +19,7 @@ bool is_name(const std::string& word) {
   });
 }
 
-constexpr const char* kBadName = "the name of a site has letters, digits, - and _";
+constexpr const char* kBadName = "a site name must consist of at most 32 letters, digits, - and _";
 
 Lines line(std::string_view name, const std::string& value) {
   if (value.empty()) return {};
@@ -49,14 +49,14 @@ Result<> assign_active_peer(Settings& settings, Words words, LoadState* state) {
   if (state != nullptr && state->active_peer_seen && !words.empty())
     peers = settings.replication.active.peers;
   if (words.size() % 3 != 0)
-    return fail("name each other site, and the host and port of one of its nodes");
+    return fail("each peer needs a site name, followed by the host and port of one of its nodes");
   std::set<std::string> names;
   for (const ActiveSite::Peer& peer : peers) names.insert(peer.name);
   for (std::size_t i = 0; i < words.size(); i += 3) {
     const auto port = parse_int(words[i + 2]);
     if (!is_name(words[i])) return fail(kBadName);
     names.insert(words[i]);
-    if (names.size() > kPeersMax) return fail("there may be 8 sites");
+    if (names.size() > kPeersMax) return fail("at most 8 sites are supported");
     if (!port || *port < 0 || *port > 65535) return fail("invalid port");
     peers.push_back({words[i], words[i + 1], static_cast<std::uint16_t>(*port)});
   }
@@ -81,7 +81,7 @@ Result<> assign_active_home(Settings& settings, Words words, LoadState* state) {
   if (is_nothing(words)) words = {};
   if (state != nullptr && state->active_home_seen && !words.empty())
     homes = settings.replication.active.homes;
-  if (words.size() % 2 != 0) return fail("each pattern needs a site");
+  if (words.size() % 2 != 0) return fail("each pattern must be followed by a site name");
   for (std::size_t i = 0; i < words.size(); i += 2) {
     if (!is_name(words[i + 1])) return fail(kBadName);
     std::erase_if(homes, [&](const ActiveSite::Home& home) { return home.pattern == words[i]; });

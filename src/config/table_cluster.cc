@@ -23,7 +23,8 @@ constexpr Setting kTable[] = {
     {.name = "cluster-databases",
      .kind = integer<In<&Cluster::databases>>(1, 10'000),
      .flags = Flag::immutable,
-     .summary = "How many databases each node of a cluster has; all nodes need the same number."},
+     .summary =
+         "The number of databases on each node of a cluster. All nodes must use the same number."},
     {.name = "cluster-config-file",
      .kind = text<In<&Cluster::config_file>>(check_cluster_file),
      .flags = Flag::immutable,
@@ -32,79 +33,82 @@ constexpr Setting kTable[] = {
     {.name = "cluster-node-timeout",
      .kind = integer<In<&Cluster::node_timeout>>(0, kMillisecondsMax),
      .extreme = {200, 3000},
-     .summary =
-         "Milliseconds without an answer after which a node counts as failing. Unless this is "
-         "set, a primary whose machine has vanished is replaced within three seconds."},
+     .summary = "Milliseconds without a reply after which a node is considered to be failing. If "
+                "this is not set, a primary whose machine has stopped responding is replaced "
+                "within three seconds."},
     {.name = "cluster-ping-interval",
      .kind = integer<In<&Cluster::ping_interval>>(0, kMillisecondsMax),
      .flags = Flag::hidden,
-     .summary = "Milliseconds between pings to the same node; 0, or more than a third of "
-                "`cluster-node-timeout`, means that third."},
+     .summary = "Milliseconds between pings to the same node. A third of `cluster-node-timeout` is "
+                "used if the value is 0 or larger than that."},
     {.name = "cluster-manual-failover-timeout",
      .kind = integer<In<&Cluster::manual_failover_timeout>>(1, kIntMax),
      .extreme = {1000, 5000},
-     .summary = "Milliseconds that a replica has to take over after CLUSTER FAILOVER; writes wait "
-                "for at most a tenth longer."},
+     .summary = "Milliseconds within which a replica must take over after CLUSTER FAILOVER. Writes "
+                "are paused for at most 10% longer than this."},
     {.name = "cluster-port",
      .kind = integer<In<&Cluster::port>>(0, 65535),
      .flags = Flag::immutable,
      .summary = "The port for links between nodes; 0 means `port` plus 10000."},
     {.name = "cluster-announce-ip",
      .kind = optional_text<In<&Cluster::announce_ip>>(check_cluster_address),
-     .summary = "The address that a node tells clients and other nodes instead of its own."},
+     .summary = "The address that a node announces to clients and other nodes instead of its own."},
     {.name = "cluster-announce-client-ipv4",
      .kind = optional_text<In<&Cluster::announce_client_ipv4>>(check_ipv4),
-     .summary = "The IPv4 address that a node tells clients that connect by IPv4."},
+     .summary = "The IPv4 address that a node announces to clients that connect over IPv4."},
     {.name = "cluster-announce-client-ipv6",
      .kind = optional_text<In<&Cluster::announce_client_ipv6>>(check_ipv6),
-     .summary = "The IPv6 address that a node tells clients that connect by IPv6."},
+     .summary = "The IPv6 address that a node announces to clients that connect over IPv6."},
     {.name = "cluster-announce-hostname",
      .kind = optional_text<In<&Cluster::announce_hostname>>(check_hostname),
-     .summary = "The host name that a node tells clients."},
+     .summary = "The host name that a node announces to clients."},
     {.name = "cluster-announce-human-nodename",
      .kind = optional_text<In<&Cluster::announce_human_nodename>>(check_node_name),
      .summary = "A name for this node in the log lines of all nodes."},
     {.name = "cluster-announce-port",
      .kind = integer<In<&Cluster::announce_port>>(0, 65535),
-     .summary =
-         "The port that a node tells clients and other nodes instead of its own; 0 for its own."},
+     .summary = "The port that a node announces to clients and other nodes; 0 announces the port "
+                "on which it listens."},
     {.name = "cluster-announce-tls-port",
      .kind = integer<In<&Cluster::announce_tls_port>>(0, 65535),
-     .summary = "The TLS port that a node tells other nodes."},
+     .summary = "The TLS port that a node announces to other nodes."},
     {.name = "cluster-announce-bus-port",
      .kind = integer<In<&Cluster::announce_bus_port>>(0, 65535),
-     .summary = "The port for links between nodes that a node tells the others; 0 for its own."},
+     .summary = "The cluster bus port that a node announces to other nodes; 0 announces the port "
+                "on which it listens."},
     {.name = "cluster-preferred-endpoint-type",
      .kind = choice<In<&Cluster::preferred_endpoint>>(kEndpoints),
-     .summary = "What redirections and CLUSTER SLOTS call a node by: its address, its host name, "
-                "or nothing."},
+     .summary = "How redirections and CLUSTER SLOTS identify a node: by its IP address, by its "
+                "host name, or with no host at all."},
     {.name = "cluster-replica-validity-factor",
      .aliases = {{{"cluster-slave-validity-factor"}}},
      .kind = integer<In<&Cluster::replica_validity_factor>>(0, kIntMax),
      .extreme = {0, 2},
-     .summary = "A replica does not stand for election after it was cut off from its primary for "
-                "this many times `cluster-node-timeout`; 0 sets no limit."},
+     .summary = "A replica does not stand for election if it has been disconnected from its "
+                "primary for this many times `cluster-node-timeout`; 0 sets no limit."},
     {.name = "cluster-migration-barrier",
      .kind = integer<In<&Cluster::migration_barrier>>(0, kIntMax),
      .extreme = {0, 1},
-     .summary = "A replica moves to a primary without replicas only when its own primary keeps at "
-                "least this many."},
+     .summary = "A replica moves to a primary that has no replicas only if its current primary "
+                "keeps at least this many replicas."},
     {.name = "cluster-replica-no-failover",
      .aliases = {{{"cluster-slave-no-failover"}}},
      .kind = boolean<In<&Cluster::replica_no_failover>>(),
-     .summary = "Keeps a replica from taking over by itself; CLUSTER FAILOVER still works."},
+     .summary = "Prevents a replica from starting a failover automatically. CLUSTER FAILOVER still "
+                "works."},
     {.name = "cluster-allow-replica-migration",
      .kind = boolean<In<&Cluster::replica_migration>>(),
-     .summary = "Lets replicas move to primaries that have none."},
+     .summary = "Lets replicas move automatically to primaries that have no replicas."},
     {.name = "cluster-require-full-coverage",
      .kind = boolean<In<&Cluster::require_full_coverage>>(),
-     .summary = "Refuses all keys while a slot has no working node; `no` serves the other slots."},
+     .summary = "Refuses commands for all keys while any slot has no working node. With `no`, the "
+                "other slots are still served."},
     {.name = "cluster-allow-reads-when-down",
      .kind = boolean<In<&Cluster::reads_when_down>>(),
-     .summary = "Answers reads while the cluster is down."},
+     .summary = "Serves reads while the cluster is down."},
     {.name = "cluster-allow-pubsubshard-when-down",
      .kind = boolean<In<&Cluster::sharded_pubsub_when_down>>(),
-     .summary = "Answers sharded Pub/Sub commands while the cluster is down."},
+     .summary = "Serves sharded Pub/Sub commands while the cluster is down."},
     {.name = "cluster-link-sendbuf-limit",
      .kind = integer<In<&Cluster::link_send_buffer_max_bytes>>(0, kInt64Max, Notation::memory),
      .extreme = {16 * 1024, 64 * 1024},
@@ -112,30 +116,33 @@ constexpr Setting kTable[] = {
     {.name = "cluster-blacklist-ttl",
      .kind = integer<In<&Cluster::blacklist_ttl>>(0, kIntMax),
      .extreme = {0, 5},
-     .summary = "Seconds for which a node removed by CLUSTER FORGET cannot come back."},
+     .summary = "Seconds during which a node that was removed with CLUSTER FORGET cannot rejoin."},
     {.name = "cluster-slot-migration-log-max-len",
      .kind = integer<In<&Cluster::migration_log_max_length>>(0, kIntMax),
      .summary = "How many finished slot migrations CLUSTER GETSLOTMIGRATIONS lists."},
     {.name = "slot-migration-max-failover-repl-bytes",
      .kind = integer<In<&Cluster::migration_unsent_max_bytes>>(-1, kInt64Max, Notation::memory),
-     .summary =
-         "Bytes of writes that may still be on their way when a slot migration pauses writes, for "
-         "at most 2 seconds, to hand over; below 64 KiB counts as 64 KiB, -1 sets no limit."},
+     .summary = "A slot migration pauses writes, for at most 2 seconds, to transfer ownership of "
+                "the slots. It begins that pause when at most this many bytes of writes are still "
+                "in transit. Values below 64 KiB are treated as 64 KiB; -1 sets no limit."},
     {.name = "cluster-announce-client-port",
      .kind = integer<In<&Cluster::announce_client_port>>(0, 65535),
-     .summary = "The port to which clients are sent, if it is not the one that other nodes use."},
+     .summary = "The port that a node announces to clients, if it differs from the one that other "
+                "nodes use."},
     {.name = "cluster-announce-client-tls-port",
      .kind = integer<In<&Cluster::announce_client_tls_port>>(0, 65535),
-     .summary = "The same for clients that use TLS."},
+     .summary = "The TLS port that a node announces to clients, if it differs from the one that "
+                "other nodes use."},
     {.name = "cluster-allow-mixed-slots",
      .kind = boolean<In<&Cluster::mixed_slots>>(),
-     .summary = "Accepts commands whose keys are in several slots, if this node has them all."},
+     .summary = "Accepts commands whose keys are in several slots, provided that this node owns "
+                "all of those slots."},
     {.name = "cluster-slot-stats-enabled",
      .kind = choices<In<&Cluster::slot_stats>>(kSlotMeasures, nullptr),
      .flags = Flag::several_words,
-     .summary = "Measures what each slot costs for CLUSTER SLOT-STATS; memory figures are up to "
-                "half a minute old for each million keys. Any of `cpu`, `net` and `mem` has the "
-                "effect of `yes`."},
+     .summary = "Measures the resource usage of each slot for CLUSTER SLOT-STATS. Memory figures "
+                "can be up to 30 seconds old for each million keys. Any of `cpu`, `net` and `mem` "
+                "has the same effect as `yes`."},
 };
 static_assert(valid(kTable));
 

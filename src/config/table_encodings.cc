@@ -21,12 +21,13 @@ constexpr Setting kTable[] = {
      .aliases = {{{"list-max-ziplist-size"}}},
      .kind = integer<In<&Encodings::list_listpack_size>>(kIntMin, kIntMax),
      .extreme = {1, 4},
-     .summary = "The size of a node of a list: a number of elements, or -1 to -5 for 4, 8, 16, 32 "
-                "or 64 KiB."},
+     .summary = "The maximum size of one node of a list. A positive value is a number of elements; "
+                "-1 to -5 mean 4, 8, 16, 32 or 64 KiB."},
     {.name = "list-compress-depth",
      .kind = integer<In<&Encodings::list_compress_depth>>(0, kIntMax),
      .extreme = {0, 3},
-     .summary = "Compresses a list except for this many nodes at each end; 0 compresses nothing."},
+     .summary = "Compresses the nodes of a list, except for this many at each end; 0 disables "
+                "compression."},
     {.name = "set-max-intset-entries",
      .kind = integer<In<&Encodings::set_intset_entries>>(0, kInt64Max),
      .extreme = {0, 8},
@@ -63,12 +64,12 @@ constexpr Setting kTable[] = {
      .summary = "The largest number of entries in a block of a stream; 0 sets no limit."},
     {.name = "stream-idmp-duration",
      .kind = integer<In<&Encodings::stream_idmp_seconds>>(1, 86'400),
-     .summary = "Seconds for which a stream remembers the ID that a producer gave to XADD IDMP, "
-                "unless XCFGSET has set another time."},
+     .summary = "Seconds for which a stream remembers an ID that a producer passed to XADD IDMP. "
+                "XCFGSET overrides this for one stream."},
     {.name = "stream-idmp-maxsize",
      .kind = integer<In<&Encodings::stream_idmp_size>>(1, 10'000),
-     .summary = "How many such IDs a stream remembers for each producer, unless XCFGSET has set "
-                "another number."},
+     .summary = "How many of the IDs passed to XADD IDMP a stream remembers for each producer. "
+                "XCFGSET overrides this for one stream."},
 };
 static_assert(valid(kTable));
 

@@ -24,7 +24,8 @@ constexpr Setting kTable[] = {
     {.name = "dir",
      .kind = text<In<&Persistence::directory>>(),
      .flags = Flag::guarded | Flag::denied_while_loading | Flag::always_applied,
-     .summary = "The data directory: the server changes to it and writes all its files there."},
+     .summary = "The data directory. The server makes it its working directory and writes all its "
+                "files there."},
     {.name = "dbfilename",
      .kind = text<In<&Persistence::rdb_file>>(check_rdb_file),
      .flags = Flag::guarded,
@@ -32,8 +33,8 @@ constexpr Setting kTable[] = {
     {.name = "save",
      .kind = kSave,
      .flags = Flag::several_words,
-     .summary = "Saves a snapshot after so many seconds if there were at least so many writes; "
-                "`\"\"` never does."},
+     .summary = "Saves a snapshot when the given number of seconds has passed and there have been "
+                "at least the given number of writes; `\"\"` disables automatic snapshots."},
     {.name = "rdbcompression",
      .kind = boolean<In<&Persistence::rdb_compression>>(),
      .summary = "Compresses long strings in snapshots."},
@@ -43,10 +44,10 @@ constexpr Setting kTable[] = {
      .summary = "Writes and verifies a checksum at the end of snapshots."},
     {.name = "rdb-format",
      .kind = choice<In<&Persistence::rdb_format>>(kRdbFormats),
-     .summary =
-         "Which servers can read snapshots and DUMP payloads: `auto` writes the oldest format of "
-         "Redis that holds the data. `redis-7` and `valkey` keep the data readable for those "
-         "servers, and refuse the stream commands whose state they cannot store."},
+     .summary = "Determines which servers can read snapshots and DUMP payloads. `auto` writes the "
+                "oldest Redis format that can represent the data. `redis-7` and `valkey` keep the "
+                "data readable for those servers, and refuse the stream commands whose state those "
+                "servers cannot store."},
     {.name = "rdb-del-sync-files",
      .kind = boolean<In<&Persistence::rdb_delete_sync_files>>(),
      .summary =
@@ -57,7 +58,7 @@ constexpr Setting kTable[] = {
                 "long stall at its end."},
     {.name = "stop-writes-on-bgsave-error",
      .kind = boolean<In<&Persistence::stop_writes_on_save_error>>(),
-     .summary = "Refuses writes after a snapshot failed, until one succeeds."},
+     .summary = "Refuses writes after a snapshot has failed, until a later snapshot succeeds."},
     {.name = "rdb-key-save-delay",
      .kind = integer<In<&Persistence::key_save_delay>>(kIntMin, kIntMax),
      .flags = Flag::hidden,
@@ -72,8 +73,8 @@ constexpr Setting kTable[] = {
      .kind = integer<In<&Persistence::loading_events_interval_bytes>>(1024, kIntMax),
      .flags = Flag::hidden,
      .extreme = {1024, 4096},
-     .summary =
-         "Bytes to load before clients are served again; more than 256 KiB counts as 256 KiB."},
+     .summary = "How many bytes the server loads before it serves clients again. Values above 256 "
+                "KiB are treated as 256 KiB."},
     {.name = "appendonly",
      .kind = boolean<In<&Persistence::append_only>>(),
      .flags = Flag::denied_while_loading,
@@ -81,11 +82,11 @@ constexpr Setting kTable[] = {
     {.name = "appendfilename",
      .kind = text<In<&Persistence::aof_file>>(check_aof_file),
      .flags = Flag::immutable,
-     .summary = "The beginning of the names of the append-only files."},
+     .summary = "The prefix of the names of the append-only files."},
     {.name = "appenddirname",
      .kind = text<In<&Persistence::aof_directory>>(check_aof_directory),
      .flags = Flag::immutable,
-     .summary = "The folder for the append-only files, inside `dir`."},
+     .summary = "The directory for the append-only files, inside `dir`."},
     {.name = "appendfsync",
      .kind = choice<In<&Persistence::fsync>>(kFsync),
      .summary = "When the append-only file is flushed to the disk: before each reply to a write, "
@@ -98,22 +99,24 @@ constexpr Setting kTable[] = {
      .kind = integer<In<&Persistence::aof_rewrite_percentage>>(0, kIntMax),
      .extreme = {0, 20},
      .summary = "Rewrites the append-only file when it has grown by this percentage since the last "
-                "rewrite; 0 never does."},
+                "rewrite; 0 disables automatic rewrites."},
     {.name = "auto-aof-rewrite-min-size",
      .kind = integer<In<&Persistence::aof_rewrite_min_bytes>>(0, kInt64Max, Notation::memory),
      .extreme = {0, 16 * 1024},
-     .summary = "Does not rewrite an append-only file that is smaller than this."},
+     .summary = "An append-only file that is smaller than this is not rewritten automatically."},
     {.name = "aof-load-truncated",
      .kind = boolean<In<&Persistence::aof_load_truncated>>(),
-     .summary = "Starts with an append-only file whose end is missing, and cuts it off after the "
-                "last whole command; `no` refuses to start."},
+     .summary =
+         "Lets the server start when the end of the append-only file is missing. The file is then "
+         "truncated after the last complete command. With `no`, the server refuses to start."},
     {.name = "aof-use-rdb-preamble",
      .kind = boolean<In<&Persistence::aof_rdb_preamble>>(),
-     .summary = "Writes the base of the append-only file as a snapshot; `no` writes commands."},
+     .summary = "Writes the base of the append-only file as a snapshot. With `no`, it is written "
+                "as commands."},
     {.name = "aof-timestamp-enabled",
      .kind = boolean<In<&Persistence::aof_timestamps>>(),
-     .summary = "Adds the time to the append-only file, so that it can be restored up to a chosen "
-                "second."},
+     .summary = "Adds timestamps to the append-only file, so that it can be restored up to a "
+                "chosen second."},
     {.name = "aof-rewrite-incremental-fsync",
      .kind = boolean<In<&Persistence::aof_incremental_fsync>>(),
      .summary = "Flushes the new base to the disk in small steps during a rewrite, to avoid a long "

@@ -39,13 +39,13 @@ constexpr Setting kTable[] = {
     {.name = "threads",
      .kind = integer<In<&Process::threads>>(0, 1024),
      .flags = kUnlisted,
-     .summary = "The number of worker threads; 0 starts one for each processor core but one."},
+     .summary = "The number of worker threads. With 0, the server starts one fewer than there are "
+                "processor cores."},
     {.name = "described-settings",
      .kind = optional_text<In<&Process::described_settings>>(),
-     .summary =
-         "The names of the settings that come from the description of a deployment. `banyan "
-         "deploy` and the operator keep this list, so that they can reset a setting that was "
-         "removed from the description. The server only stores it."},
+     .summary = "The names of the settings that come from the description of a deployment. `banyan "
+                "deploy` and the Kubernetes operator maintain this list, so that they can reset a "
+                "setting that was removed from the description. The server only stores it."},
     {.name = "io-threads",
      .kind = integer<In<&Process::io_threads>>(1, 128),
      .flags = Flag::immutable,
@@ -63,7 +63,7 @@ constexpr Setting kTable[] = {
     {.name = "prefetch-batch-max-size",
      .kind = integer<In<&Process::prefetch_batch_max>>(0, 128),
      .effect = Effect::none,
-     .summary = "No effect: the server decides how many keys of a batch it fetches ahead."},
+     .summary = "No effect: the server decides how many keys of a batch it prefetches."},
     {.name = "daemonize",
      .kind = boolean<In<&Process::daemonize>>(),
      .flags = Flag::immutable,
@@ -71,7 +71,7 @@ constexpr Setting kTable[] = {
     {.name = "supervised",
      .kind = choice<In<&Process::supervised>>(kSupervised),
      .flags = Flag::immutable,
-     .summary = "Reports the start and the end of the server to systemd or upstart."},
+     .summary = "Notifies systemd or upstart when the server starts and stops."},
     {.name = "pidfile",
      .kind = optional_text<In<&Process::pid_file>>(),
      .flags = Flag::immutable,
@@ -79,12 +79,12 @@ constexpr Setting kTable[] = {
     {.name = "set-proc-title",
      .kind = boolean<In<&Process::set_title>>(),
      .flags = Flag::immutable,
-     .summary = "Shows address and mode of the server in the list of processes."},
+     .summary = "Shows the address and the mode of the server in the process list."},
     {.name = "proc-title-template",
      .kind = text<In<&Process::title_template>>(check_title_template),
-     .summary = "The text shown by `set-proc-title`, with the fields `{title}`, `{listen-addr}`, "
-                "`{server-mode}`, `{port}`, `{tls-port}`, `{unixsocket}` and `{config-file}`; `{{` "
-                "is a brace."},
+     .summary = "The text shown by `set-proc-title`. It can contain the fields `{title}`, "
+                "`{listen-addr}`, `{server-mode}`, `{port}`, `{tls-port}`, `{unixsocket}` and "
+                "`{config-file}`. Write `{{` for a literal brace."},
     {.name = "always-show-logo",
      .kind = boolean<In<&Process::always_show_logo>>(),
      .flags = Flag::immutable,
@@ -93,16 +93,17 @@ constexpr Setting kTable[] = {
     {.name = "locale-collate",
      .kind = text<In<&Process::locale_collate>>(),
      .effect = Effect::none,
-     .summary = "No effect: texts are compared byte by byte, so that all nodes sort alike."},
+     .summary =
+         "No effect: strings are compared byte by byte, so that all nodes sort in the same order."},
     {.name = "disable-thp",
      .kind = boolean<In<&Process::disable_transparent_huge_pages>>(),
      .flags = Flag::immutable,
-     .summary = "Uses transparent huge pages only for the data loaded at the start; `no` uses them "
-                "for all data."},
+     .summary = "Uses transparent huge pages only for the data that is loaded at startup. With "
+                "`no`, they are used for all data."},
     {.name = "jemalloc-bg-thread",
      .kind = boolean<In<&Process::jemalloc_background_thread>>(),
-     .summary = "Returns freed memory to the system in the background; with `no`, only while "
-                "commands allocate."},
+     .summary = "Returns freed memory to the system in the background. With `no`, memory is "
+                "returned only while commands allocate memory."},
     {.name = "server_cpulist",
      .aliases = {{{"server-cpulist", true}}},
      .kind = optional_text<In<&Process::server_cpus>>(),
@@ -134,8 +135,9 @@ constexpr Setting kTable[] = {
     {.name = "oom-score-adj-values",
      .kind = kOomScores,
      .flags = Flag::several_words,
-     .summary = "The scores for `oom-score-adj`, from -2000 to 2000: of a primary, of a replica, "
-                "and of a child process, which never exists."},
+     .summary = "The scores for `oom-score-adj`, each from -2000 to 2000: for a primary, for a "
+                "replica, and for a child process. The third is unused, because the server has no "
+                "child processes."},
     {.name = "hz",
      .kind = integer<In<&Process::hz>>(0, kIntMax),
      .effect = Effect::none,
@@ -166,13 +168,14 @@ constexpr Setting kTable[] = {
     {.name = "use-exit-on-panic",
      .kind = boolean<In<&Process::exit_on_panic>>(),
      .flags = Flag::hidden,
-     .summary = "Ends the process by `exit` instead of `abort` after a failed assertion, so that "
-                "no core file is written."},
+     .summary = "Terminates the process with `exit` instead of `abort` after a failed assertion, "
+                "so that no core file is written."},
     {.name = "enable-debug-assert",
      .kind = boolean<In<&Process::debug_assert>>(),
      .flags = kUnlisted,
      .effect = Effect::none,
-     .summary = "No effect: builds for tests have these assertions, other builds do not."},
+     .summary = "No effect: these assertions are always enabled in test builds and are absent from "
+                "other builds."},
     {.name = "debug-context",
      .kind = text<In<&Process::debug_context>>(),
      .flags = Flag::hidden,
@@ -181,16 +184,17 @@ constexpr Setting kTable[] = {
     {.name = "watchdog-period",
      .kind = integer<In<&Process::watchdog_period>>(0, kIntMax),
      .flags = Flag::hidden,
-     .summary = "Milliseconds, at least 200, after which the log shows what a worker thread is "
-                "busy with, with a stack trace; 0 is off."},
+     .summary = "If a worker thread is busy for this many milliseconds (at least 200), the server "
+                "logs what it is doing, with a stack trace; 0 disables the watchdog."},
     {.name = "ignore-warnings",
      .kind = text<In<&Process::ignore_warnings>>(),
      .effect = Effect::none,
-     .summary = "No effect: the warnings that it silences do not exist."},
+     .summary =
+         "No effect: Banyan does not issue the warnings that this setting suppresses in Redis."},
     {.name = "availability-zone",
      .kind = text<In<&Process::availability_zone>>(),
-     .summary = "The name of the zone where this node runs, for clients that prefer a near node; "
-                "HELLO, INFO and CLUSTER SHARDS show it."},
+     .summary = "The name of the zone in which this node runs, for clients that prefer a nearby "
+                "node. HELLO, INFO and CLUSTER SHARDS report it."},
     {.name = "extended-redis-compatibility",
      .kind = boolean<In<&Process::extended_redis_compatibility>>(),
      .effect = Effect::none,

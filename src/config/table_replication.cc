@@ -31,8 +31,8 @@ constexpr Setting kTable[] = {
      .aliases = {{{"slaveof"}}},
      .kind = kReplicaOf,
      .flags = Flag::immutable | Flag::several_words,
-     .summary = "The host and port of the primary that this node replicates; without it the node "
-                "is a primary."},
+     .summary = "The host and port of the primary that this node replicates. If it is not set, the "
+                "node is a primary."},
     {.name = "masteruser",
      .aliases = {{{"primaryuser"}}},
      .kind = optional_text<In<&Replication::primary_user>>(),
@@ -47,53 +47,54 @@ constexpr Setting kTable[] = {
      .aliases = {{{"primaryauth-file"}}},
      .kind = optional_text<In<&Replication::primary_password_file>>(),
      .flags = Flag::immutable,
-     .summary = "A file whose first line is the value of `masterauth`, like `requirepass-file`. A "
-                "Sentinel uses it, with `masteruser`, for each group that has no `auth-pass`."},
+     .summary = "A file whose first line is the value of `masterauth`. It is read in the same way "
+                "as `requirepass-file`. A Sentinel uses it, with `masteruser`, for each group that "
+                "has no `auth-pass`."},
     {.name = "replica-serve-stale-data",
      .aliases = {{{"slave-serve-stale-data"}}},
      .kind = boolean<In<&Replication::serve_stale_data>>(),
-     .summary = "Lets a replica without a link to its primary answer with the data it has; `no` "
-                "answers MASTERDOWN."},
+     .summary = "Lets a replica that is disconnected from its primary serve the data that it has. "
+                "With `no`, it returns a MASTERDOWN error."},
     {.name = "replica-read-only",
      .aliases = {{{"slave-read-only"}}},
      .kind = boolean<In<&Replication::read_only>>(),
-     .summary = "Refuses writes of clients on a replica."},
+     .summary = "Makes a replica refuse writes from clients."},
     {.name = "replica-ignore-maxmemory",
      .aliases = {{{"slave-ignore-maxmemory"}}},
      .kind = boolean<In<&Replication::ignore_maxmemory>>(),
-     .summary =
-         "Lets a replica keep all keys of its primary, whatever `maxmemory` says; `no` makes "
-         "it evict keys by itself."},
+     .summary = "Lets a replica keep all keys of its primary, regardless of `maxmemory`. With "
+                "`no`, the replica evicts keys on its own."},
     {.name = "replica-lazy-flush",
      .aliases = {{{"slave-lazy-flush"}}},
      .kind = boolean<In<&Replication::lazy_flush>>(),
      .summary = "No effect: a replica always frees its old data in the background."},
     {.name = "replica-ignore-disk-write-errors",
      .kind = boolean<In<&Replication::ignore_disk_write_errors>>(),
-     .summary =
-         "No effect: a replica always goes on, and writes to the disk again as soon as it can."},
+     .summary = "No effect: a replica always keeps running after a disk error, and resumes writing "
+                "to the disk as soon as it can."},
     {.name = "replica-announced",
      .kind = boolean<In<&Replication::announced>>(),
      .summary = "Lets Sentinel list this replica for clients."},
     {.name = "replica-priority",
      .aliases = {{{"slave-priority"}}},
      .kind = integer<In<&Replication::priority>>(0, kIntMax),
-     .summary =
-         "Sentinel promotes the replica with the lowest number first, and never one with 0."},
+     .summary = "Sentinel prefers the replica with the lowest value for promotion. A replica with "
+                "the value 0 is never promoted."},
     {.name = "replica-announce-ip",
      .aliases = {{{"slave-announce-ip"}}},
      .kind = optional_text<In<&Replication::announce_ip>>(),
-     .summary = "The address that a replica tells its primary and Sentinel instead of its own."},
+     .summary =
+         "The address that a replica announces to its primary and to Sentinel instead of its own."},
     {.name = "replica-announce-port",
      .aliases = {{{"slave-announce-port"}}},
      .kind = integer<In<&Replication::announce_port>>(0, 65535),
-     .summary = "The port that a replica tells its primary and Sentinel instead of its own; 0 for "
-                "its own."},
+     .summary = "The port that a replica announces to its primary and to Sentinel; 0 announces the "
+                "port on which it listens."},
     {.name = "repl-timeout",
      .kind = integer<In<&Replication::timeout>>(1, kIntMax),
      .extreme = {2, 10},
-     .summary =
-         "Seconds of silence after which a primary or a replica gives up the link to the other."},
+     .summary = "Seconds without any traffic after which a primary or a replica closes the "
+                "replication link."},
     {.name = "repl-ping-replica-period",
      .aliases = {{{"repl-ping-slave-period"}}},
      .kind = integer<In<&Replication::ping_period>>(1, kIntMax),
@@ -101,12 +102,12 @@ constexpr Setting kTable[] = {
      .summary = "Seconds between pings from a primary to its replicas."},
     {.name = "repl-disable-tcp-nodelay",
      .kind = boolean<In<&Replication::disable_tcp_nodelay>>(),
-     .summary =
-         "Sends fewer and larger packets to replicas, which receive writes up to 40 ms later."},
+     .summary = "Sends fewer and larger packets to replicas. This can delay writes to the replicas "
+                "by up to 40 ms."},
     {.name = "repl-diskless-sync",
      .kind = boolean<In<&Replication::diskless_sync>>(),
-     .summary =
-         "Sends a full synchronisation directly to replicas; `no` saves it to a file first."},
+     .summary = "Sends the snapshot for a full synchronisation directly to the replicas. With "
+                "`no`, it is saved to a file first."},
     {.name = "repl-diskless-sync-delay",
      .kind = integer<In<&Replication::diskless_sync_delay>>(0, kIntMax),
      .extreme = {0, 1},
@@ -114,13 +115,13 @@ constexpr Setting kTable[] = {
     {.name = "repl-diskless-sync-max-replicas",
      .kind = integer<In<&Replication::diskless_sync_replicas_max>>(0, kIntMax),
      .extreme = {0, 2},
-     .summary = "Starts a full synchronisation early when this many replicas wait; 0 waits for the "
-                "whole `repl-diskless-sync-delay`."},
+     .summary = "Starts a full synchronisation as soon as this many replicas are waiting. With 0, "
+                "it always waits for the whole `repl-diskless-sync-delay`."},
     {.name = "repl-diskless-load",
      .kind = choice<In<&Replication::diskless_load>>(kDisklessLoad),
      .flags = Flag::denied_while_loading,
-     .summary =
-         "No effect: a replica always loads new data beside its old data and then replaces them."},
+     .summary = "No effect: a replica always loads the new data in addition to its old data, and "
+                "discards the old data afterwards."},
     {.name = "dual-channel-replication-enabled",
      .kind = boolean<In<&Replication::dual_channel>>(),
      .effect = Effect::none,
@@ -133,27 +134,28 @@ constexpr Setting kTable[] = {
     {.name = "repl-backlog-ttl",
      .kind = integer<In<&Replication::backlog_ttl>>(0, kIntMax),
      .extreme = {1, 10},
-     .summary = "Seconds after which a primary without replicas drops the backlog; 0 keeps it."},
+     .summary = "Seconds after which a primary without replicas frees the backlog; 0 keeps it "
+                "indefinitely."},
     {.name = "dropped-writes-max-size",
      .kind = integer<In<&Replication::dropped_writes_bytes_max>>(0, kInt64Max, Notation::memory),
-     .summary = "Bytes for the files in which this server saves writes that its new primary lacks. "
-                "The newest file is kept whatever its size. With 0, such writes are lost, as in "
-                "Redis."},
+     .summary = "The maximum total size of the files in which this server saves writes that its "
+                "new primary does not have. The newest file is kept regardless of its size. With "
+                "0, such writes are lost, as in Redis."},
     {.name = "min-replicas-to-write",
      .aliases = {{{"min-slaves-to-write"}}},
      .kind = integer<In<&Replication::min_replicas_to_write>>(0, kIntMax),
      .summary = "Refuses writes when fewer replicas than this are connected and up to date; 0 "
-                "always accepts them."},
+                "disables the check."},
     {.name = "min-replicas-max-lag",
      .aliases = {{{"min-slaves-max-lag"}}},
      .kind = integer<In<&Replication::min_replicas_max_lag>>(0, kIntMax),
-     .summary = "Seconds since its last acknowledgement after which a replica does not count for "
-                "`min-replicas-to-write`; 0 switches that rule off."},
+     .summary = "A replica does not count for `min-replicas-to-write` if its last acknowledgement "
+                "is more than this many seconds old; 0 disables that check."},
     {.name = "replica-max-lag",
      .kind = integer<In<&Replication::replica_max_lag>>(0, kMillisecondsMax),
      .flags = Flag::hidden,
      .summary = "Milliseconds by which a replica may lag behind its primary before it refuses "
-                "reads; 0 never refuses them, and less than 500 counts as 500."},
+                "reads; 0 sets no limit. Other values below 500 are treated as 500."},
     {.name = "primary-lease",
      .kind = integer<In<&Replication::primary_lease>>(0, 10'000),
      .summary = "Milliseconds for which a primary accepts writes after it last heard from a "
@@ -161,78 +163,83 @@ constexpr Setting kTable[] = {
     {.name = "repl-ack-mode",
      .kind = choice<In<&Replication::ack_mode>>(kAckModes),
      .flags = Flag::immutable,
-     .summary = "When writes are answered: once they are run, or once a majority of `repl-voters` "
-                "has them (`quorum`)."},
+     .summary = "Determines when the server replies to a write: as soon as it has run it "
+                "(`async`), or when a majority of `repl-voters` has it (`quorum`)."},
     {.name = "repl-voters",
      .kind = kVoters,
      .flags = Flag::several_words,
-     .summary = "The addresses, as host:port, of the nodes whose majority confirms writes and "
-                "decides which node leads. Voters store the list, and pass a change on to each "
-                "other. A cluster needs none: the voters of a shard are then its nodes."},
+     .summary =
+         "The voters of quorum mode, each as host:port. A majority of them confirms writes and "
+         "elects the primary. The voters persist this list and propagate changes to each other. A "
+         "cluster does not need it, because the voters of each shard are the nodes of that shard."},
     {.name = "repl-ack-timeout",
      .kind = integer<In<&Replication::ack_timeout>>(10, kMillisecondsMax),
-     .summary = "Milliseconds after which a write that no majority has confirmed gets -UNCERTAIN, "
-                "and further writes are refused."},
+     .summary = "If no majority has confirmed a write within this many milliseconds, the write "
+                "returns an UNCERTAIN error and further writes are refused."},
     {.name = "linearizable-reads",
      .kind = boolean<In<&Replication::linearizable_reads>>(),
-     .summary = "With `repl-ack-mode quorum`: a majority confirms before each read is answered "
-                "that this node still leads."},
+     .summary = "With `repl-ack-mode quorum`, the server replies to each read only after a "
+                "majority has confirmed that it is still the primary."},
     {.name = "active-site",
      .kind = kActiveSite,
      .flags = Flag::immutable,
-     .summary = "The name of this site, where several sites take writes and agree afterwards."},
+     .summary = "The name of this site, in a deployment in which several sites accept writes and "
+                "merge them asynchronously."},
     {.name = "active-peer",
      .kind = kActivePeer,
      .flags = Flag::several_words,
-     .summary =
-         "Of each other site: its name, and the host and port of one of its nodes. A name "
-         "may come again with another node; with port 0 its writes come through other sites. "
-         "Several lines add up."},
+     .summary = "The name of another site, followed by the host and port of one of its nodes. "
+                "Repeat a name to list more nodes of that site. Port 0 means that the site's "
+                "writes arrive through other sites. Multiple lines are combined."},
     {.name = "active-home",
      .kind = kActiveHome,
      .flags = Flag::several_words,
-     .summary = "Pairs of a pattern and a site: keys that match are written at that site only, the "
-                "others refuse it with -HOMESITE. The longest pattern that matches counts. Several "
-                "lines add up. ACTIVE HOME overrides them."},
+     .summary =
+         "Pairs of a key pattern and a site name. Keys that match the pattern can be written only "
+         "at that site; the other sites return a HOMESITE error. If several patterns match, the "
+         "longest applies. Multiple lines are combined. ACTIVE HOME overrides this setting."},
     {.name = "active-user",
      .kind = optional_text<In<&Replication::active_user>>(),
      .flags = Flag::sensitive,
-     .summary = "The user name with which a site logs in to the others. It needs `+active` only."},
+     .summary = "The user name with which a site logs in to the other sites. The user needs only "
+                "the `+active` permission."},
     {.name = "active-auth",
      .kind = optional_text<In<&Replication::active_password>>(),
      .flags = Flag::sensitive,
-     .summary = "The password with which a site logs in to the others; without one, `masteruser` "
-                "and `masterauth` are used."},
+     .summary = "The password with which a site logs in to the other sites. If it is not set, "
+                "`masteruser` and `masterauth` are used."},
     {.name = "active-backlog-size",
      .kind = integer<In<&Replication::active_backlog_bytes>>(1, kInt64Max, Notation::memory),
-     .summary = "Bytes of memory for the writes that another site lacks. Further writes are kept "
-                "on disk."},
+     .summary = "Bytes of memory for the writes that another site has not received yet. Writes "
+                "that do not fit are kept on disk."},
     {.name = "active-backlog-disk-size",
      .kind = integer<In<&Replication::active_backlog_disk_bytes>>(0, std::int64_t{128} << 30,
                                                                   Notation::memory),
-     .summary = "Bytes of such writes that are kept in `dir`; 0 keeps none there. After a longer "
-                "outage, one site needs a full copy of the other."},
+     .summary = "Bytes of disk space in `dir` for the writes that another site has not received "
+                "yet; 0 keeps none on disk. If an outage lasts longer than this space allows, one "
+                "site needs a full copy of the other's data."},
     {.name = "active-compression",
      .kind = boolean<In<&Replication::active_compression>>(),
-     .summary = "Compresses what this node sends to other sites."},
+     .summary = "Compresses the data that this node sends to other sites."},
     {.name = "active-max-lag",
      .kind = integer<In<&Replication::active_max_lag>>(0, kMillisecondsMax),
-     .summary = "Milliseconds for which another site may lack a write before this one refuses "
-                "further writes; 0 never refuses them."},
+     .summary = "This site refuses further writes when another site has been missing one of its "
+                "writes for this many milliseconds; 0 sets no limit."},
     {.name = "active-conflict-log-max-len",
      .kind = integer<In<&Replication::active_conflicts_max>>(0, kInt64Max),
-     .summary = "How many lost writes ACTIVE CONFLICTS keeps."},
+     .summary = "How many writes that lost a conflict are kept for ACTIVE CONFLICTS."},
     {.name = "import-mode",
      .kind = boolean<In<&Replication::import_mode>>(),
-     .summary =
-         "Stops eviction and expiry in the background while a tool copies data to this primary. "
-         "The tool's connection sends CLIENT IMPORT-SOURCE ON, and then also sees expired keys."},
+     .summary = "Suspends eviction and background expiry while a tool copies data to this primary. "
+                "The tool sends CLIENT IMPORT-SOURCE ON on its connection, which then also sees "
+                "expired keys."},
     {.name = "propagation-error-behavior",
      .kind = choice<In<&Replication::propagation_errors>>(kPropagationErrors),
-     .summary = "What happens when a write from the primary or from the append-only file fails "
-                "here. With `ignore`, a replica stops counting as a copy until it has loaded a new "
-                "snapshot, and the file is refused. The two values with `panic` end the process. "
-                "`skip` logs the write and goes on without it, as Redis does."},
+     .summary = "Determines what happens when a write from the primary or from the append-only "
+                "file fails on this server. With `ignore`, a replica no longer counts as a copy of "
+                "the data until it has loaded a new snapshot, and the server refuses to load such "
+                "an append-only file. `panic` and `panic-on-replicas` terminate the process. "
+                "`skip` logs the write and continues without it, as Redis does."},
 };
 static_assert(valid(kTable));
 

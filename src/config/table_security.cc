@@ -30,13 +30,13 @@ constexpr Setting kTable[] = {
      .kind = optional_text<In<&Security::password_file>>(),
      .flags = Flag::immutable,
      .summary =
-         "A file whose first line is the value of `requirepass`. It is read at the start and "
-         "on SIGHUP, and CONFIG REWRITE does not copy the password."},
+         "A file whose first line is the value of `requirepass`. It is read at startup and on "
+         "SIGHUP. CONFIG REWRITE does not copy the password into the configuration file."},
     {.name = "aclfile",
      .kind = text<In<&Security::acl_file>>(),
      .flags = Flag::immutable,
-     .summary = "The file with the users, for ACL LOAD and ACL SAVE; then there may be no `user` "
-                "lines."},
+     .summary = "The file that defines the users, for ACL LOAD and ACL SAVE. If it is set, the "
+                "configuration must not contain `user` lines."},
     {.name = "acl-pubsub-default",
      .kind = choice<In<&Security::pubsub_default>>(kPubsubDefault),
      .summary = "Whether new users may use all channels, or none until a rule allows some."},
@@ -47,17 +47,18 @@ constexpr Setting kTable[] = {
     {.name = "enable-protected-configs",
      .kind = choice<In<&Security::protected_configs>>(kAllowed),
      .flags = Flag::immutable,
-     .summary = "Lets CONFIG SET change `dir` and `dbfilename`: for all clients, for those on this "
-                "machine, or for none."},
+     .summary = "Determines who may change `dir` and `dbfilename` with CONFIG SET: all clients "
+                "(`yes`), clients on this machine (`local`), or no client (`no`)."},
     {.name = "enable-debug-command",
      .kind = choice<In<&Security::debug_command>>(kAllowed),
      .flags = Flag::immutable,
-     .summary = "Allows DEBUG: to all clients, to those on this machine, or to none."},
+     .summary = "Determines who may run DEBUG: all clients (`yes`), clients on this machine "
+                "(`local`), or no client (`no`)."},
     {.name = "enable-module-command",
      .kind = choice<In<&Security::module_command>>(kAllowed),
      .flags = Flag::immutable,
-     .summary = "Allows MODULE: to all clients, to those on this machine, or to none; modules "
-                "cannot be loaded."},
+     .summary = "Determines who may run MODULE: all clients (`yes`), clients on this machine "
+                "(`local`), or no client (`no`). Modules cannot be loaded in any case."},
     {.name = "sanitize-dump-payload",
      .kind = choice<In<&Security::sanitize_payload>>(kSanitize),
      .summary = "No effect: payloads of RESTORE and snapshots are always checked."},

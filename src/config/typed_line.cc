@@ -69,7 +69,7 @@ std::string as_meant(Bytes line, std::string& causes) {
   std::string text;
   while (!line.empty()) {
     if (const std::size_t size = colour_size(line); size > 0) {
-      add_cause(causes, "colours of a terminal");
+      add_cause(causes, "terminal colour codes");
       line.remove_prefix(size);
       continue;
     }
@@ -91,14 +91,14 @@ void cut_comment(std::string& text, std::string& causes) {
     const auto before = split_words(Bytes(text).substr(0, at));
     if (!before || before->size() < 2) continue;
     text.resize(at);
-    return add_cause(causes, "a comment behind the value");
+    return add_cause(causes, "a comment after the value");
   }
 }
 
 // `name=value`, `name = value`, `name =value`; the same with a colon.
 void split_at_sign(std::vector<std::string>& words, std::string& causes) {
   const auto cause = [](char sign) {
-    return sign == '=' ? "an equals sign behind the name" : "a colon behind the name";
+    return sign == '=' ? "an equals sign after the name" : "a colon after the name";
   };
   const std::size_t sign = words[0].find_first_of("=:");
   if (sign != std::string::npos && sign > 0) {

@@ -17,7 +17,7 @@ namespace banyan::config {
 
 struct TypedLine {
   std::vector<std::string> words;  // may be none
-  std::string cause;               // "a comment behind the value": what Redis does not read
+  std::string cause;               // "a comment after the value": what Redis does not read
 };
 // nullopt: the line has nothing of this sort.
 std::optional<TypedLine> read_as_typed(Bytes line);

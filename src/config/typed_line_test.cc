@@ -36,7 +36,7 @@ TEST_F(TypedLineTest, what_redis_refuses_is_read_as_it_was_meant_and_the_log_say
         "77"}) {
     EXPECT_EQ(read(line), "") << line;
     EXPECT_EQ(settings.network.idle_timeout.count(), 77) << line;
-    expect_warning("line 1 of it: 'timeout' is read without ");
+    expect_warning("line 1 of it: the line for 'timeout' contains ");
   }
   EXPECT_EQ(read("\x1b[32m# mine\x1b[0m\n\u00a0\n\ufeff# more\n\x1b[1;32mtimeout\x1b[0m 77"), "");
   EXPECT_EQ(settings.network.idle_timeout.count(), 77);
@@ -53,10 +53,10 @@ TEST_F(TypedLineTest, what_redis_refuses_is_read_as_it_was_meant_and_the_log_say
 TEST_F(TypedLineTest, what_redis_accepts_is_read_as_redis_reads_it) {
   EXPECT_EQ(read("requirepass \u201csecret\u201d"), "");
   EXPECT_EQ(settings.security.password, "\u201csecret\u201d");
-  expect_warning("'requirepass' has curly quotes");
+  expect_warning("'requirepass' contains curly quotes");
   EXPECT_EQ(read("requirepass ="), "");
   EXPECT_EQ(settings.security.password, "=");
-  expect_warning("begins with the equals sign");
+  expect_warning("begins with an equals sign");
   EXPECT_EQ(read("requirepass #1"), "");
   EXPECT_EQ(settings.security.password, "#1");
   EXPECT_EQ(read("requirepass a#b=c"), "");
@@ -68,7 +68,8 @@ TEST_F(TypedLineTest, what_redis_accepts_is_read_as_redis_reads_it) {
 
 TEST_F(TypedLineTest, what_stays_wrong_is_refused_with_what_may_be_the_cause) {
   const std::string told = read("timeout=many");
-  EXPECT_NE(told.find("(the line has an equals sign behind the name)"), std::string::npos) << told;
+  EXPECT_NE(told.find("(the line contains an equals sign after the name)"), std::string::npos)
+      << told;
   EXPECT_EQ(read("no-such=1").find("at line 1 of it") == std::string::npos, false);
 }
 
@@ -79,10 +80,10 @@ TEST_F(TypedLineTest, config_set_names_what_only_looks_like_plain_characters) {
     return result ? std::string() : result.error().reply_line();
   };
   const std::string told = set("timeout", "\u201c5\u201d");
-  EXPECT_NE(told.find("(it has curly quotes)"), std::string::npos) << told;
+  EXPECT_NE(told.find("(the value contains curly quotes)"), std::string::npos) << told;
   EXPECT_EQ(set("requirepass", "secret\u00a0"), "");
   warnings = config.take_warnings();
-  expect_warning("the value of 'requirepass' has no-break spaces");
+  expect_warning("the value of 'requirepass' contains no-break spaces");
 }
 
 TEST_F(TypedLineTest, included_files_are_looked_for_where_redis_looks) {
@@ -102,7 +103,7 @@ TEST_F(TypedLineTest, included_files_are_looked_for_where_redis_looks) {
   EXPECT_EQ(read("include [!b].conf", "/start"), "");
   EXPECT_EQ(settings.network.idle_timeout.count(), 1);
   EXPECT_EQ(read("include none*.conf", "/start"), "");
-  expect_warning("there is no file '/start/none*.conf'");
+  expect_warning("no file matches the include pattern '/start/none*.conf'");
 }
 
 }  // namespace

@@ -48,8 +48,8 @@ Result<> admit_unless_led(Standing standing, const CommandSpec& spec, Flag flags
     return fail(Errc::custom, "LOADING This primary does not know yet whether it still leads.");
   if (standing == Standing::behind && spec.name == "ping")
     return fail(Errc::custom,
-                "STALE A replica holds newer data than this primary, or it has lost its majority "
-                "of voters.");
+                "STALE A replica holds newer data than this primary, or this primary has lost its "
+                "majority of voters.");
   return {};
 }
 

@@ -369,7 +369,8 @@ Result<> Dispatcher::apply(Session& session, const Request& request, resp::Outpu
   if (shared_.policy.restricted)
     TRY_DO(admit_by_policy(shared_.policy, session, {.spec = *request.found.spec}));
   if (!has(request.found.spec->flags, Flag::write | Flag::may_replicate | Flag::in_stream))
-    return fail("only commands that replicate are obeyed here");
+    return fail(
+        "only replicated commands are allowed in a replication stream or an append-only file");
   // A replica may evict keys by itself, but obeys in any case.
   if (lacks_memory(request.found.spec->flags) && !in_block_)
     (void)shared_.memory_limit->make_room(*this);

@@ -18,8 +18,8 @@ Result<> monitor(Call& call) {
 
 constexpr CommandSpec kTable[] = {
     {.name = "monitor",
-     .summary = "Shows all commands that the server runs, as they come.",
-     .complexity = "O(1), and the cost of a message for each command.",
+     .summary = "Streams every command that the server runs to this connection.",
+     .complexity = "O(1), plus the cost of one message for each command.",
      .since = "1.0.0",
      .group = Group::server,
      .arity = exactly(1),

@@ -334,11 +334,11 @@ Result<> Scripts::stop_for_all_keys() {
   by_digest_.at(running_->name).declares_keys = false;
   if (running_->has_written)
     return fail(
-        "the script used a key that it had not declared, after it had written. From now on it runs "
-        "alone, and may do that");
+        "the script accessed an undeclared key after it had written. From now on this script runs "
+        "with exclusive access to the server, so it may access such keys");
   must_restart_ = true;
   interrupt();
-  return fail("the script runs again, alone");
+  return fail("the script is being restarted with exclusive access to the server");
 }
 
 Result<> Scripts::admit_slots(const CommandSpec& spec) {
@@ -455,7 +455,8 @@ void Scripts::begin_long() {
 Result<> Scripts::was_ended() const { return fail("Script killed by user with SCRIPT KILL..."); }
 
 Result<> Scripts::on_interrupt() {
-  if (must_restart_) return fail("the script runs again, alone");
+  if (must_restart_)
+    return fail("the script is being restarted with exclusive access to the server");
   if (state_.is_being_ended()) return was_ended();
   if (!state_.is_overdue()) return {};  // that was the one before
   if (state_.is_library()) return fail("FUNCTION LOAD timeout");

@@ -37,7 +37,7 @@ Result<> try_admission(const Shared& shared, const commands::CommandSpec& spec, 
       {.spec = spec, .keys = {&key, 1}, .now = now, .lease_is_over = policy.lease.is_over(now)});
   if (!admitted && !admitted.error().text().starts_with("HOMESITE")) return admitted;
   if (is_paused(policy, client, spec) && now - policy.paused_since > kShortPauseMax)
-    return fail(Errc::custom, "PAUSED Clients wait for the end of a pause: see INFO clients.");
+    return fail(Errc::custom, "PAUSED Client commands are paused; see INFO clients.");
   if (policy.disk == Disk::stalls) return std::unexpected(disk_is_silent());
   return {};
 }

@@ -229,12 +229,14 @@ constexpr std::string_view kProduct =
     "O(N*M) at worst, for N members of the smallest set and M sets.";
 
 constexpr CommandSpec kTable[] = {
-    reading("sdiff", "Lists the members of a set that no other of several sets has.", kSum, sdiff),
-    storing("sdiffstore", "Stores the members of a set that no other of several sets has.", kSum,
-            kOverwrite, sdiffstore),
-    reading("sinter", "Lists the members that all of several sets have.", kProduct, sinter),
+    reading("sdiff", "Lists the members of the first set that are in none of the other sets.", kSum,
+            sdiff),
+    storing("sdiffstore", "Stores the members of the first set that are in none of the other sets.",
+            kSum, kOverwrite, sdiffstore),
+    reading("sinter", "Lists the members that all the given sets have in common.", kProduct,
+            sinter),
     {.name = "sintercard",
-     .summary = "Counts the members that all of several sets have.",
+     .summary = "Counts the members that all the given sets have in common.",
      .complexity = kProduct,
      .since = "7.0.0",
      .group = Group::set,
@@ -247,11 +249,12 @@ constexpr CommandSpec kTable[] = {
                       .first_at = 1}},
      .syntax = "numkeys key [key ...] [LIMIT limit]",
      .run = sintercard},
-    storing("sinterstore", "Stores the members that all of several sets have.", kProduct,
+    storing("sinterstore", "Stores the members that all the given sets have in common.", kProduct,
             KeyFlag::rw | KeyFlag::update, sinterstore),
-    reading("sunion", "Lists the members that any of several sets has.", kSum, sunion),
-    storing("sunionstore", "Stores the members that any of several sets has.", kSum, kOverwrite,
-            sunionstore),
+    reading("sunion", "Lists the members that are in at least one of the given sets.", kSum,
+            sunion),
+    storing("sunionstore", "Stores the members that are in at least one of the given sets.", kSum,
+            kOverwrite, sunionstore),
 };
 static_assert(valid(kTable));
 

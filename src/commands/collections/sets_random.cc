@@ -227,8 +227,8 @@ Result<> srandmember(Call& call) {
 
 constexpr CommandSpec kTable[] = {
     {.name = "spop",
-     .summary = "Takes members out of a set at random.",
-     .complexity = "O(1) for one, else O(N) in the members taken.",
+     .summary = "Removes randomly chosen members from a set, and returns them.",
+     .complexity = "O(1) for one member; otherwise O(N) in the members removed.",
      .since = "1.0.0",
      .group = Group::set,
      .arity = at_least(2),
@@ -239,7 +239,7 @@ constexpr CommandSpec kTable[] = {
      .run = spop},
     {.name = "srandmember",
      .summary = "Picks members of a set at random; a negative count allows repetitions.",
-     .complexity = "O(1) for one, else O(N) in the members picked.",
+     .complexity = "O(1) for one member; otherwise O(N) in the members returned.",
      .since = "1.0.0",
      .group = Group::set,
      .arity = at_least(2),

@@ -67,14 +67,14 @@ Result<> refcount(Call& call) {
 Result<> help(Call& call) {
   static constexpr std::string_view kLines[] = {
       "ENCODING <key>",
-      "    Tell how the value of <key> is held in memory.",
+      "    Return the encoding in which the value of <key> is held in memory.",
       "FREQ <key>",
-      "    Tell how often <key> is used: a counter that grows logarithmically",
+      "    Return the access counter of <key>, which grows logarithmically",
       "    and decays. Needs an LFU maxmemory policy.",
       "IDLETIME <key>",
-      "    Tell how many seconds ago <key> was last used.",
+      "    Return how many seconds ago <key> was last used.",
       "REFCOUNT <key>",
-      "    Tell how many references the value of <key> has.",
+      "    Return how many references the value of <key> has.",
   };
   reply_help(call, kLines);
   return {};
@@ -97,8 +97,9 @@ constexpr CommandSpec about_key(std::string_view name, std::string_view since,
 }
 
 constexpr CommandSpec kSubcommands[] = {
-    about_key("object|encoding", "2.2.3", "Tells how a value is held in memory.", encoding),
-    about_key("object|freq", "4.0.0", "Tells how often a key is used, on a logarithmic scale.",
+    about_key("object|encoding", "2.2.3",
+              "Returns the encoding in which a value is held in memory.", encoding),
+    about_key("object|freq", "4.0.0", "Returns how often a key is used, on a logarithmic scale.",
               freq),
     {.name = "object|help",
      .summary = "Explains the subcommands.",
@@ -109,15 +110,15 @@ constexpr CommandSpec kSubcommands[] = {
      .flags = Flag::loading | Flag::stale,
      .categories = Category::keyspace,
      .run = help},
-    about_key("object|idletime", "2.2.3", "Tells how long ago a key was last used, in seconds.",
+    about_key("object|idletime", "2.2.3", "Returns how long ago a key was last used, in seconds.",
               idletime),
-    about_key("object|refcount", "2.2.3", "Tells how many references a value has.", refcount),
+    about_key("object|refcount", "2.2.3", "Returns how many references a value has.", refcount),
 };
 static_assert(valid(kSubcommands));
 
 constexpr CommandSpec kTable[] = {
     {.name = "object",
-     .summary = "Looks at how values are held and used.",
+     .summary = "Inspects how values are stored and used.",
      .complexity = "Depends on the subcommand.",
      .since = "2.2.3",
      .group = Group::generic,

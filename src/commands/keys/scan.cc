@@ -122,8 +122,9 @@ constexpr CommandSpec kTable[] = {
      .reads_any_key = always,
      .run = randomkey},
     {.name = "scan",
-     .summary = "Lists the keys of the database piece by piece; cursor 0 begins and ends.",
-     .complexity = "O(1) for a call, O(N) in the keys of the database for all of them.",
+     .summary = "Returns the next batch of keys of the database. An iteration starts and ends with "
+                "cursor 0.",
+     .complexity = "O(1) for one call; O(N) in the number of keys for a complete iteration.",
      .since = "2.8.0",
      .group = Group::generic,
      .arity = at_least(2),

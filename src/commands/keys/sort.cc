@@ -222,18 +222,19 @@ constexpr KeyFlag kRead = KeyFlag::ro | KeyFlag::access;
 constexpr Category kCategories =
     Category::set | Category::sorted_set | Category::list | Category::dangerous;
 constexpr std::string_view kComplexity =
-    "O(N+M*log(M)) for N elements of which M are answered; O(N) where nothing is sorted.";
+    "O(N+M*log(M)) for N elements of which M are returned; O(N) if no sorting is needed.";
 constexpr KeySpec kPatternKeys = {
     .flags = kRead,
     .begin = KeySpec::Begin::unknown,
-    .notes = "The keys that BY and GET look at follow from the elements of the key."};
-constexpr KeySpec kTarget = {.flags = KeyFlag::ow | KeyFlag::update,
-                             .begin = KeySpec::Begin::unknown,
-                             .notes = "The key behind STORE, which may be anywhere."};
+    .notes = "The keys that BY and GET read depend on the elements being sorted."};
+constexpr KeySpec kTarget = {
+    .flags = KeyFlag::ow | KeyFlag::update,
+    .begin = KeySpec::Begin::unknown,
+    .notes = "The key that follows STORE, an option that can appear at any position."};
 
 constexpr CommandSpec kTable[] = {
     {.name = "sort",
-     .summary = "Sorts the elements of a list, a set or a sorted set, and may store the result.",
+     .summary = "Sorts the elements of a list, a set or a sorted set, and can store the result.",
      .complexity = kComplexity,
      .since = "1.0.0",
      .group = Group::generic,

@@ -124,19 +124,19 @@ Result<> xgroup_delconsumer(Call& call) {
 Result<> xgroup_help(Call& call) {
   static constexpr std::string_view kLines[] = {
       "CREATE <key> <groupname> <id|$> [option]",
-      "    Create a consumer group that has got everything up to <id>. Options are:",
+      "    Create a consumer group that starts reading after <id>. Options are:",
       "    * MKSTREAM",
       "      Create the stream, empty, if it does not exist.",
       "    * ENTRIESREAD entries_read",
-      "      Say how many entries the group has read (for internal use).",
+      "      Set how many entries the group has read (for internal use).",
       "CREATECONSUMER <key> <groupname> <consumer>",
       "    Create a consumer in the group.",
       "DELCONSUMER <key> <groupname> <consumer>",
-      "    Remove a consumer, and what is pending for it.",
+      "    Remove a consumer together with its pending entries.",
       "DESTROY <key> <groupname>",
       "    Remove the group.",
       "SETID <key> <groupname> <id|$> [ENTRIESREAD entries_read]",
-      "    Set what the group has got, and how many entries it has read.",
+      "    Set the last ID delivered to the group, and how many entries it has read.",
   };
   reply_help(call, kLines);
   return {};

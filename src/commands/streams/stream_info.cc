@@ -214,7 +214,7 @@ Result<> xinfo_help(Call& call) {
       "GROUPS <key>",
       "    Show the consumer groups of the stream.",
       "STREAM <key> [FULL [COUNT <count>]",
-      "    Show what there is to know of the stream.",
+      "    Show the details of the stream.",
   };
   reply_help(call, kLines);
   return {};
