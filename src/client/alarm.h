@@ -3,9 +3,10 @@
 // How it works  A request for a time that is not earlier than the pending one costs a comparison,
 //               and is then forgotten. The task must therefore set the alarm again for whatever
 //               remains to be done.
-// Threads       The loop's.
+// Threads       Only the event loop's thread.
 // Failure       None.
-// Callbacks     The task never runs inside a call, nor after the Alarm has been destroyed.
+// Callbacks     The task never runs inside a call to the Alarm, or after the Alarm has been
+//               destroyed.
 #pragma once
 
 #include <utility>

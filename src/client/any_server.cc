@@ -11,7 +11,7 @@ namespace {
 
 constexpr Duration kStallCheck = 100ms;
 
-// Destroys itself when it has ended.
+// This object destroys itself when the command has ended.
 class AnyServerCall final : private Answer {
  public:
   AnyServerCall(Loop& loop, Router& router, Command command, Answer& answer)
@@ -20,20 +20,20 @@ class AnyServerCall final : private Answer {
         command_(std::move(command)),
         answer_(answer),
         deadline_(loop.now() + command_.timeout),
-        look_(loop, [this] { look(); }) {}
+        stall_check_(loop, [this] { check_stall(); }) {}
 
   void start() {
     group_ = router_.find_group(kAnywhere);
     ticket_ = router_.start(Command(command_), *this);
-    look_.ring_by(loop_.now() + kStallCheck);
+    stall_check_.ring_by(loop_.now() + kStallCheck);
   }
 
  private:
-  void look() {
+  void check_stall() {
     const Group* const best = router_.find_group(kAnywhere);
     if (best == group_ || best->primary == nullptr || best->primary->is_stalled() ||
         deadline_ < loop_.now() + kStallCheck)
-      return look_.ring_by(loop_.now() + kStallCheck);
+      return stall_check_.ring_by(loop_.now() + kStallCheck);
     router_.cancel(ticket_);
     command_.timeout = deadline_ - loop_.now();
     start();
@@ -54,8 +54,8 @@ class AnyServerCall final : private Answer {
   Command command_;
   Answer& answer_;
   const Instant deadline_;
-  Alarm look_;
-  const Group* group_ = nullptr;  // that was the best when the command was started
+  Alarm stall_check_;
+  const Group* group_ = nullptr;  // the best group when the command was started
   Router::Ticket ticket_;
 };
 

@@ -1,7 +1,8 @@
-// Commands that any server can answer, and that are harmless to repeat. In a ring, such a command
-// leaves a server that stalls, because no failover would come to its aid.
+// Runs commands that any server can answer and that are harmless to repeat. In a ring, such a
+// command moves to another server when its own server stalls, because a ring has no failover that
+// would replace that server.
 //
-// Threads      The loop's.
+// Threads      Only the event loop's thread.
 // Failure      The command fails at its timeout if no server answers.
 #pragma once
 
@@ -20,8 +21,8 @@ inline bool suits_any_server(const CommandFacts* facts) {
          is_harmless(*facts);
 }
 
-// Is like Router::start(), for a read-only command without a place. It cannot be cancelled, and the
-// Router must not be destroyed before it has ended while the loop still runs.
+// Works like Router::start() for a read-only command that has no place. The command cannot be
+// cancelled. While the loop still runs, the Router must not be destroyed before the command ends.
 void ask_any_server(Loop& loop, Router& router, Command command, Answer& answer);
 
 }  // namespace banyan::client

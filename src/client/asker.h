@@ -1,11 +1,13 @@
 // Asker: the interface through which the parts of a Router send commands of their own to a server.
 //
-// Vocabulary   A *question* is such a command, or several in one piece. It goes to one given
-//              server, is written at once, is never repeated and is not counted as traffic.
-// Threads      The loop's.
+// Vocabulary   A *question* is such an internal command, or several that are sent together. It goes
+//              to one given server, is written at once, is never retried and is not counted as
+//              traffic.
+// Threads      Only the event loop's thread.
 // Failure      The callback receives an error if the server cannot be reached or is too slow.
 //              Error replies of the server are ordinary answers.
-// Callbacks    Never inside a call. The callback runs once, unless the Router is destroyed first.
+// Callbacks    The callback never runs inside a call to the Asker. It runs once, unless the Router
+//              is destroyed first.
 #pragma once
 
 #include <functional>

@@ -12,10 +12,10 @@ namespace {
 constexpr Duration kRefreshPause = 1s, kRefreshPauseAfterFailure = 20ms, kMapAge = 5s;
 // A map of many ranges is expensive for the node that writes it.
 constexpr Duration kUrgentPause = 10ms, kUrgentPausePerRange = 100us;
-constexpr Duration kAvoided = 10s;  // a node that has failed to give a map
-constexpr std::size_t kInformantsMin = 3;
+constexpr Duration kAvoided = 10s;  // how long to avoid a node that failed to return a map
+constexpr std::size_t kConnectedNodesMin = 3;
 
-bool is_down(const Server& server) { return server.is_resting() || server.is_silent; }
+bool is_down(const Server& server) { return server.is_backing_off() || server.is_silent; }
 
 // Parses a node in the reply to CLUSTER SLOTS. A null host means the host of the node that replied.
 std::optional<Address> parse_node(const resp::Value& node, const Address& from) {
@@ -41,8 +41,8 @@ void ClusterFollower::refresh_urgently() {
   refresh();
 }
 
-// A few nodes are enough, so that a large cluster does not cost a connection to each node. One is
-// not, because it may be cut off from the others.
+// The client asks only a few nodes, so that a large cluster does not cost a connection to each
+// node. A single node is not enough, because it may be partitioned from the others.
 Server* ClusterFollower::choose_node() {
   std::vector<Server*> connected, good, all;
   for (Server* server : std::exchange(asks_a_seed_, false) ? seeds_ : servers_.data_servers()) {
@@ -52,7 +52,9 @@ Server* ClusterFollower::choose_node() {
     good.push_back(server);
     if (server->is_reachable()) connected.push_back(server);
   }
-  const auto& choice = connected.size() >= kInformantsMin ? connected : good.empty() ? all : good;
+  const auto& choice = connected.size() >= kConnectedNodesMin ? connected
+                       : good.empty()                         ? all
+                                                              : good;
   return choice.empty() ? nullptr : choice[rng_.below(choice.size())];
 }
 
@@ -82,11 +84,12 @@ void ClusterFollower::on_answers(Server& from, const Result<std::vector<resp::Va
     asks_a_seed_ = std::ranges::count(seeds_, &from) == 0;
   }
   if (!answers && from.group == nullptr &&
-      from.is_reachable()) {  // a new connection looks its name up again
+      from.is_reachable()) {  // a new connection resolves the host name again
     from.renew();
     owner_.on_renewed(from);
   }
-  // The client may not have logged in, its user may lack the right to ask, or this is no cluster.
+  // An error here means that the client has not logged in, that its user may not run CLUSTER SLOTS,
+  // or that the server is not in cluster mode.
   const std::string text = answers ? answers->front().text : std::string();
   if (last_map_ == Instant() &&
       (text.starts_with("NOAUTH") || text.starts_with("NOPERM") || text.starts_with("ERR")))
@@ -120,7 +123,8 @@ bool ClusterFollower::apply_slots(const Server& from, const resp::Value& reply) 
   for (const Range& range : ranges) {
     const std::span<Group* const> slots = groups_.slots().subspan(range.first, range.count);
     const Group* const before = slots.front();
-    // The node that was asked may not have heard yet what we have seen.
+    // The reply assigns the slots to a node that we have seen fail, while their known owner works.
+    // The node that replied may not have heard of the failure yet, so the known owner stays.
     if (before != nullptr && before->primary != range.primary && is_down(*range.primary) &&
         !is_down(*before->primary) && (range.primary->is_silent || before->primary->is_reachable()))
       continue;
@@ -138,7 +142,8 @@ bool ClusterFollower::apply_slots(const Server& from, const resp::Value& reply) 
   return true;
 }
 
-// If such a group's primary is down, a node that was not known as its replica has replaced it.
+// Retires the groups that no longer own a slot. If the primary of such a group is down, it has been
+// replaced by a node that we did not know as its replica.
 void ClusterFollower::retire_groups_without_slots(const std::vector<Group*>& owners_before) {
   for (const auto& group : groups_.all()) group->is_retired = true;
   for (Group* owner : groups_.slots())
@@ -148,8 +153,8 @@ void ClusterFollower::retire_groups_without_slots(const std::vector<Group*>& own
     group->is_in_doubt = false;
     const auto slot = std::ranges::find(owners_before, group.get());
     if (slot == owners_before.end()) continue;
-    const Group& heir = *groups_.find(static_cast<Place>(slot - owners_before.begin()));
-    roles_.on_replaced(*group->primary, *heir.primary);
+    const Group& successor = *groups_.find(static_cast<Place>(slot - owners_before.begin()));
+    roles_.on_replaced(*group->primary, *successor.primary);
   }
 }
 
@@ -173,9 +178,9 @@ bool ClusterFollower::redirect(Request& request, const Server& from, Bytes error
   group.is_retired = false;
   if (before != nullptr && before != &group) owner_.on_tracking_lost();
   owner_.on_route_changed();
-  request.command.from = ReadFrom::primary;  // a replica may say so, too
-  // A new primary has probably taken all slots of a node that is about to end. The other nodes may
-  // not have heard of that yet.
+  request.command.from = ReadFrom::primary;  // a replica can send MOVED too
+  // If the named node is new as a primary, it has probably taken all slots of a node that is about
+  // to stop. The other nodes may not know that yet, so the new primary itself is asked.
   was_primary ? refresh() : ask_for_slots(server);
   return true;
 }

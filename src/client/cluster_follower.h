@@ -2,7 +2,7 @@
 // and from redirections.
 //
 // Invariants   At most one CLUSTER SLOTS is outstanding. Every group of a cluster has a primary.
-// Threads      The loop's.
+// Threads      Only the event loop's thread.
 // Failure      Malformed parts of a reply are skipped. If a node refuses CLUSTER SLOTS before any
 //              node has answered it, the waiting requests fail with that error.
 #pragma once
@@ -21,14 +21,16 @@ class ClusterFollower {
                   TopologyOwner& owner)
       : loop_(loop), rng_(rng), servers_(servers), groups_(groups), roles_(roles), owner_(owner) {}
 
-  // A seed is an address of the URL. Its name may lead to the cluster when no other address does.
+  // A seed is an address from the URL. Its host name may still resolve to a node of the cluster
+  // when all other known addresses are out of date.
   void add_seed(const Address& address) { seeds_.push_back(&servers_.data_server_at(address)); }
 
   // Asks a random node for the slots, unless a node is being asked or has just been asked.
   void refresh();
-  // The same with a much shorter pause, for the time in which a failover is expected.
+  // Works like refresh() with a much shorter pause. It is used while a failover is expected.
   void refresh_urgently();
-  // This node serves nothing. It may be cut off and not know its successor, so others are asked.
+  // Called when a node serves no commands. That node may be partitioned from the cluster and not
+  // know that it was replaced, so other nodes are asked for the slots.
   void on_out_of_service(Server& server);
   // Returns whether the last reply is so old that it should be refreshed without any other reason.
   bool is_stale(Instant now) const;
@@ -54,7 +56,7 @@ class ClusterFollower {
   Instant next_urgent_refresh_{};
   Instant last_map_{};  // when the last usable reply arrived
   bool is_refreshing_ = false;
-  bool asks_a_seed_ = false;  // next time
+  bool asks_a_seed_ = false;  // the next refresh asks a seed
   std::vector<Server*> seeds_;
 };
 

@@ -23,7 +23,7 @@ constexpr std::uint32_t add_to_hash(std::uint32_t hash, std::string_view text) {
 constexpr std::size_t place_of(std::uint32_t hash) { return (hash ^ hash >> 15) % kPlaces; }
 
 constexpr auto kTable = [] {
-  std::array<std::uint16_t, kPlaces> table{};  // numbers from 1 on
+  std::array<std::uint16_t, kPlaces> table{};  // an index into kCommands plus 1; 0 is empty
   for (std::size_t i = 0; i < std::size(kCommands); ++i) {
     std::size_t at = place_of(add_to_hash(0, kCommands[i].name));
     while (table[at] != 0) at = (at + 1) % kPlaces;
@@ -32,7 +32,8 @@ constexpr auto kTable = [] {
   return table;
 }();
 
-// Of a name in lower case. In place: most are so short that a call would cost more.
+// `name` is in lower case. This is inline because most names are so short that a call would cost
+// more than the comparison.
 inline bool is_name(Bytes name, Bytes given) {
   if (name.size() != given.size()) return false;
   for (std::size_t i = 0; i < name.size(); ++i)
@@ -68,7 +69,7 @@ std::span<const CommandFacts> all_commands() { return kCommands; }
 const CommandFacts* find_command(std::span<const Bytes> words) {
   if (words.empty()) return nullptr;
   const CommandFacts* const found = find(words[0], {});
-  // The table has containers with an empty entry, so that others need one look only.
+  // Commands with subcommands have a placeholder entry, so all other commands need only one lookup.
   if (found == nullptr || found->first_key != CommandFacts::kContainer) return found;
   return words.size() > 1 && !words[1].empty() ? find(words[0], words[1]) : nullptr;
 }
@@ -93,17 +94,17 @@ struct KeyRun {
 };
 
 void add_run(const KeyRun& run, std::span<const Bytes> words, std::vector<std::size_t>& keys) {
-  std::size_t end = words.size();  // behind the last
+  std::size_t end = words.size();  // one past the last key
   if (run.count_at != 0) {
     const auto count = run.count_at < words.size() ? parse_unsigned(words[run.count_at]) : 0;
     const std::size_t given = words.size() - std::min(run.first, words.size());
-    end = run.first +
-          (count && *count <= given ? *count * run.step : 0);  // too many: a server refuses it
+    // If the count is too large, no keys are returned, and the server refuses the command.
+    end = run.first + (count && *count <= given ? *count * run.step : 0);
   } else if (run.last >= 0) {
     end = run.first + static_cast<std::size_t>(run.last) + 1;
   } else {
-    const auto behind = static_cast<std::size_t>(-1 - run.last);
-    end = words.size() - std::min(behind, words.size());
+    const auto trailing = static_cast<std::size_t>(-1 - run.last);
+    end = words.size() - std::min(trailing, words.size());
     if (end > run.first) end = run.first + (end - run.first) / run.share;
   }
   for (std::size_t at = run.first; at < std::min(end, words.size()); at += run.step)
@@ -114,7 +115,7 @@ bool is_one_of(std::initializer_list<Bytes> names, Bytes given) {
   return std::ranges::any_of(names, [given](Bytes name) { return is_name(name, given); });
 }
 
-// A value may be the name of an option, too.
+// The value of an option is skipped, because it may look like the name of another option.
 void find_option_values(std::size_t from, std::span<const Bytes> words, bool of_patterns,
                         std::vector<std::size_t>& values) {
   for (std::size_t i = from; from != 0 && i + 1 < words.size(); ++i) {
@@ -164,7 +165,7 @@ std::size_t find_timeout(const CommandFacts& facts, std::span<const Bytes> words
   if (!facts.blocks || !has_right_arity(facts, words.size())) return 0;
   if (facts.keyword.empty())
     return facts.first_key == 0 ? 0 : facts.count_at != 0 ? 1 : words.size() - 1;
-  std::size_t found = 0;  // XREAD takes the last of its options of that name
+  std::size_t found = 0;  // XREAD uses the last BLOCK option
   for (std::size_t i = 1; i + 1 < words.size() && !is_name("streams", words[i]); ++i) {
     if (is_name("group", words[i]))
       i += 2;

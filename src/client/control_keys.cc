@@ -16,10 +16,12 @@ namespace {
 
 using topology::SlotMap;
 
-// If a server has one key beside the two control keys, all these draws miss it once in 10^11 times.
+// If a server has one key besides the two control keys, the probability that all these draws miss
+// it is about 10^-11.
 constexpr std::uint32_t kDraws = 64;
 
-// The permit of a copy is deleted with the copied keys, which makes the move begin its step again.
+// This script flushes a server but keeps the slot map. The key that permits a copy is deleted
+// together with the copied keys, which makes a running slot move restart its current step.
 constexpr Bytes kFlushAllButMap = R"(
 local fields = redis.call('HGETALL', KEYS[1])
 local reply = redis.pcall(unpack(ARGV))
@@ -44,7 +46,7 @@ bool is_control_key_reply(Bytes reply) {
   return reply.size() >= 2 && topology::is_control_key(reply.substr(0, reply.size() - 2));
 }
 
-// Gives the replies to a function, which tells the Answer or starts another command for it.
+// Passes the replies to a function, which either calls the Answer or starts another command for it.
 class Intercepted final : public Answer {
  public:
   using OnReplies = std::move_only_function<void(Bytes replies)>;
@@ -70,12 +72,13 @@ class Intercepted final : public Answer {
   OnReplies on_replies_;
 };
 
-// HGET is a command that every user of a proxy has. A question that is refused counts no key.
+// This uses HGET because every user of a proxy may run it. If the server refuses one of the two
+// checks, that control key is not subtracted.
 void count_keys(Router& router, Command command, Answer& answer) {
   resp::append_command(command.bytes, {"HGET", SlotMap::kKey, "version"});
   resp::append_command(command.bytes, {"EXISTS", SlotMap::kCopyKey});
   command.replies = 3;
-  command.is_transaction = true;  // so that a refusal of the first command has all repeated
+  command.is_transaction = true;  // if the first command is refused, all are retried
   Intercepted::start(router, std::move(command), answer, [&answer](Bytes replies) {
     const std::vector<Bytes> all = split_replies(replies);
     const Bytes size = all.at(0);
@@ -102,7 +105,8 @@ void draw_key(Router& router, const Command& command, Answer& answer) {
   });
 }
 
-// If the script is refused, the server gets the command itself, and either runs it or says why not.
+// If the server refuses the script, the original command is sent instead. The server then either
+// runs it or returns its own error.
 void flush_keys(Router& router, std::span<const Bytes> words, Command plain, Answer& answer) {
   std::vector<Bytes> call = {"EVAL", kFlushAllButMap, "1", SlotMap::kKey};
   call.insert(call.end(), words.begin(), words.end());

@@ -2,7 +2,7 @@
 //
 // How it works  A command that names a control key is refused. A command that concerns all keys of
 //               a server is extended or replaced, so that it leaves the control keys out.
-// Threads       The loop's.
+// Threads       Only the event loop's thread.
 // Failure       A script can reach keys that it does not declare. A user who may not run scripts
 //               or HGETALL flushes the map too, and the dashboard then writes it again.
 #pragma once

@@ -1,5 +1,5 @@
-// DedicatedSessions: the sequences of commands that need one connection for themselves, such as
-// WATCH and the transaction after it.
+// DedicatedSessions: the sequences of commands that need a connection of their own, such as WATCH
+// and the transaction that follows it.
 //
 // Vocabulary   A session is *connected* while it holds a leased link, which it gets with its first
 //              command. It is *broken* when that link has ended or its slot has moved; all further

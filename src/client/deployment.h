@@ -1,4 +1,5 @@
-// Deployment: what a client is told of its servers (url.h reads it from an address).
+// Deployment: the servers that a client is configured with, and how it uses them. url.h reads this
+// from a URL.
 //
 // Threads   None.
 #pragma once
@@ -15,28 +16,38 @@ namespace banyan::client {
 
 struct Origin {
   std::vector<Address> servers;
-  std::string sentinel_group = {};  // set: `servers` are Sentinels, that watch a group by this name
-  std::string site = {};            // set: it is this other active site (home_follower.h)
+  // If this is set, `servers` are the Sentinels that watch the group of this name.
+  std::string sentinel_group = {};
+  // If this is set, the origin is the remote active site of this name (see home_follower.h).
+  std::string site = {};
 };
 
-// Of all its groups.
+// The configuration for all groups of a client.
 struct Deployment {
-  std::vector<Origin> origins;  // of a cluster: one, some of its nodes
+  // A cluster has a single origin, which lists some of its nodes.
+  std::vector<Origin> origins;
   bool is_cluster = false;
-  std::uint32_t slots = 0;  // of a SlotMap, which also names all groups; 0: there is none
-  std::optional<Place> channel_slot = {};  // whose group has all channels, instead of its first
-  std::shared_ptr<const topology::Placement> placement = {};  // of keys over several groups
+  // The number of slots in the SlotMap, which also lists all groups, or 0 if there is no map.
+  std::uint32_t slots = 0;
+  // If this is set, all channels use the group of this slot instead of the first group.
+  std::optional<Place> channel_slot = {};
+  // How keys are distributed over several groups.
+  std::shared_ptr<const topology::Placement> placement = {};
   Login login = {}, sentinel_login = {};
   std::string password_file = {}, sentinel_password_file = {};  // see read_password_files()
-  std::string zone = {};                                        // where the client is
-  std::vector<Address> order = {};  // of replicas: the first one that will do is read from
-  Duration lag_max = 0us;           // for reads from replicas; 0: any
-  bool repeats_writes = false;      // also when they may have run
-  bool finds_own_writes = false;    // reads from replicas show what this Router has written before
-  // CLIENT TRACKING, as each connection says it; see Tracker.
+  std::string zone = {};                                        // the client's availability zone
+  // The order of preference among replicas. Reads go to the first usable one.
+  std::vector<Address> order = {};
+  Duration lag_max = 0us;       // the maximum lag for reads from replicas; 0 allows any
+  bool repeats_writes = false;  // retry writes even if they may have run
+  // Reads from replicas see the earlier writes of this Router.
+  bool finds_own_writes = false;
+  // The CLIENT TRACKING commands that each new connection sends. See Tracker.
   std::vector<Words> tracking = {};
-  Words durability = {};       // CLIENT DURABILITY, as each connection says it; empty: not at all
-  EjectionRule ejection = {};  // of origins that are one server, which nothing can replace
+  // The CLIENT DURABILITY command that each new connection sends, or empty for none.
+  Words durability = {};
+  // This applies to origins that are a single server, which has no replacement.
+  EjectionRule ejection = {};
 
   bool has_slots() const { return is_cluster || slots != 0; }
   bool has_sites() const { return !origins.empty() && !origins.back().site.empty(); }

@@ -1,9 +1,9 @@
 // Detours: keeps track of the events after which a later command could overtake an earlier one.
 //
-// Vocabulary   A *detour* is such an event: a command has to wait or to be repeated, or a place
-//              gets another server. A request is *on a detour* from the second time that it is sent
-//              until it is released. So is one that waits for its reply from a replaced primary, or
-//              on a retired connection.
+// Vocabulary   A *detour* is such an event: a command has to wait or be retried, or a place is
+//              assigned to another server. A request is *on a detour* from the second time that it
+//              is sent until it is released. A request that waits for its reply from a replaced
+//              primary, or on a retired connection, is also on a detour.
 // Invariants   The count never decreases. The list holds exactly the requests whose `is_on_detour`
 //              is set.
 // Threads      None.

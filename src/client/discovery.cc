@@ -54,7 +54,8 @@ void Discovery::on_lost(Server& server, const Link& link, bool had_requests) {
   server.is_unproven = true;
   server.current_as_of = {};
   Group* const group = server.group;
-  // An idle connection may end for reasons of its own, but Sentinels and other nodes know more.
+  // An idle connection can close for harmless reasons, which alone is no cause for doubt. If there
+  // are Sentinels or other cluster nodes, they are asked anyway, because they know more.
   if (group != nullptr && group->primary == &server &&
       (had_requests || !link.was_open() || group->sentinels != nullptr || cluster_))
     roles_.doubt(*group);
@@ -70,7 +71,7 @@ void Discovery::tick() {
     is_urgent = is_urgent || group.is_unsettled();
     search_.poll(group);
   }
-  // No failover helps a login that all servers refuse.
+  // If all servers refuse the login, no failover will help, so there is no need to poll quickly.
   if (is_urgent && !servers_.data_servers().empty() && servers_.have_all_refused())
     is_urgent = false;
   if (cluster_ && is_urgent)

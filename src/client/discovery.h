@@ -15,7 +15,7 @@
 //               applies the result through Roles and GroupTable. To add a source, make it a member
 //               of this class, and call it from start() and tick().
 // Invariants    start() is called once. A deployment in which nothing can change has no tick.
-// Threads       The loop's.
+// Threads       Only the event loop's thread.
 // Failure       None. While a source does not answer, the table keeps what it has.
 // Callbacks     No Answer is called inside a call.
 #pragma once
@@ -57,7 +57,7 @@ class Discovery {
   void on_lost(Server& server, const Link& link, bool had_requests);
   // A server of `group` has refused a command that was meant for the primary.
   void on_not_primary(Group& group) { roles_.doubt(group); }
-  // A read could use `replica`, if that had proved its role.
+  // A read could use `replica`, but its role has not been verified yet.
   void on_wanted(Group& group, Server& replica) { search_.check_replica(group, replica); }
 
  private:

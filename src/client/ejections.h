@@ -1,8 +1,9 @@
-// Ejections: which members of a ring are left out for now, because they have failed too often.
+// Ejections: which members of a ring are temporarily excluded because they have failed too often.
 //
-// Vocabulary   A member is *ejected* after so many failures without a reply between them. Its keys
-//              go to others until it answers a test, which comes when its pause is over.
-// Invariants   Never are all ejected: when the last one fails, too, all are back.
+// Vocabulary   A member is *ejected* after the configured number of consecutive failures. Its keys
+//              go to other members until it answers a test, which is sent when its pause is over.
+// Invariants   At least one member is always in the ring. When the last one fails too, all members
+//              are put back.
 // Threads      None.
 // Failure      None.
 #pragma once
@@ -15,7 +16,7 @@
 namespace banyan::client {
 
 struct EjectionRule {
-  unsigned failures = 0;  // 0: never
+  unsigned failures = 0;  // 0 disables ejection
   Duration pause = 30s;
   friend bool operator==(const EjectionRule&, const EjectionRule&) = default;
 };
@@ -28,17 +29,18 @@ class Ejections {
   bool is_any() const { return count_ > 0; }
   const std::vector<bool>& is_ejected() const { return is_ejected_; }
 
-  // Returns whether the members that are left out are others now. What fails at one instant, as
-  // the requests on one connection do, is one failure.
+  // Returns whether the set of ejected members has changed. Failures at the same instant, such as
+  // those of all requests on one connection, count as one.
   bool on_failure(std::size_t member, Instant now);
   void on_reply(std::size_t member) { members_[member].failures = 0; }
 
-  // When the next test is due; then the members to be tested, each with another pause until it is
-  // their turn again.
+  // next_test() returns when the next test is due. take_due() returns the members to test now, and
+  // schedules another test for each of them.
   std::optional<Instant> next_test() const;
   std::vector<std::size_t> take_due(Instant now);
   void put_back(std::size_t member);
-  // Takes over what another user of the ring has found. Returns whether anything has changed.
+  // Applies an ejection or a return that another user of the ring has detected. Returns whether
+  // anything has changed.
   bool adopt(std::size_t member, bool is_ejected, Instant now);
 
  private:
@@ -51,7 +53,7 @@ class Ejections {
   const EjectionRule rule_;
   std::vector<Member> members_;
   std::vector<bool> is_ejected_;
-  std::size_t count_ = 0;  // of those that are
+  std::size_t count_ = 0;  // the number of ejected members
 };
 
 }  // namespace banyan::client

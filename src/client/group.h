@@ -1,6 +1,7 @@
 // Group: a primary and its replicas, as far as a Router knows them.
 //
-// Vocabulary   A group is *in doubt* when its primary cannot be reached or says that it is none.
+// Vocabulary   A group is *in doubt* when its primary is unreachable or reports that it is not a
+//              primary.
 // Threads      None.
 #pragma once
 
@@ -15,31 +16,31 @@
 namespace banyan::client {
 
 struct Group {
-  Server* primary = nullptr;  // null: not known yet
+  Server* primary = nullptr;  // null if it is not known yet
   std::vector<Server*> replicas;
-  std::unique_ptr<Sentinels> sentinels;  // null: no Sentinels watch it
-  bool has_alternatives = false;         // another server may take the primary's place
+  std::unique_ptr<Sentinels> sentinels;  // null if no Sentinels watch the group
+  bool has_alternatives = false;         // another server can replace the primary
   bool is_in_doubt = false;
-  bool is_retired = false;          // a SlotMap does not name it, or a cluster gives it no slot
-  std::string name = {}, url = {};  // as that map has them
+  bool is_retired = false;          // it is not in the SlotMap, or owns no slot of the cluster
+  std::string name = {}, url = {};  // as given in the SlotMap
   unsigned failovers = 0;
-  Instant replaced_at{};    // when it last got another primary
-  std::uint64_t epoch = 0;  // of the Sentinels, in which the primary was named
-  // Former primaries, with the epoch in which they were replaced: only a higher one brings them
-  // back, even if they call themselves primary, for as long as their successor has the role.
+  Instant replaced_at{};    // when the primary last changed
+  std::uint64_t epoch = 0;  // the Sentinel epoch in which the primary was named
+  // The former primaries, each with the epoch in which it was replaced. While its successor has the
+  // role, a former primary is accepted again only in a higher epoch, even if it claims the role.
   std::map<const Server*, std::uint64_t> replaced;
 
   // Returns whether another server may be about to become its primary.
   bool is_unsettled() const { return is_in_doubt || (primary != nullptr && primary->is_silent); }
 
-  // How far the primary was, and when it was asked; the newest last.
+  // The primary's replication offset and the time at which it was requested. The newest is last.
   struct Sample {
     Instant asked;
     std::int64_t offset;
   };
   std::deque<Sample> samples;
 
-  // `offset` is how far a replica is now.
+  // `offset` is the current replication offset of `replica`.
   void note_replica(Server& replica, std::int64_t offset) const {
     for (auto sample = samples.rbegin(); sample != samples.rend(); ++sample)
       if (sample->offset <= offset) {

@@ -3,7 +3,7 @@
 //
 // Invariants   Member i of the ring is group i, which is also place i. Only a group that consists
 //              of a single server is ever ejected, and none is if the deployment has slots.
-// Threads      The loop's.
+// Threads      Only the event loop's thread.
 // Failure      None.
 #pragma once
 
@@ -38,7 +38,8 @@ class GroupRing {
   void on_reply(std::size_t member) { ejections_.on_reply(member); }
   // A connection to `server` has ended, or a request to it has timed out.
   void on_failure(const Server& server);
-  // Takes over what another Router has found, without reporting or counting it.
+  // Applies an ejection or a return that another Router has detected, without reporting or counting
+  // it.
   void adopt(const Address& server, bool is_ejected);
   // Counts the ejections and returns of servers, each of which moves keys to other servers.
   std::uint64_t changes() const { return changes_; }

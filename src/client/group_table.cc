@@ -26,15 +26,15 @@ void GroupTable::assign_slots(std::size_t first, std::size_t count, Group& owner
   std::ranges::fill(std::span(slots_).subspan(first, count), &owner);
 }
 
-// Prefers a group whose primary seems to work. A server without alternatives has no heartbeat, so
-// only its requests show whether it is frozen.
+// Prefers a group whose primary seems to work. A server that has no replacement gets no heartbeat,
+// so only its outstanding requests show whether it is frozen.
 Group* GroupTable::find_any() const {
   if (has_sites_) return groups_[0].get();
   Group *found = nullptr, *stalled = nullptr;
   for (const auto& group : groups_) {
     if (group->primary == nullptr || group->is_retired) continue;
     found = group.get();
-    if (group->is_unsettled() || group->primary->is_resting()) continue;
+    if (group->is_unsettled() || group->primary->is_backing_off()) continue;
     if (group->has_alternatives || !group->primary->is_stalled()) return found;
     if (stalled == nullptr) stalled = found;
   }

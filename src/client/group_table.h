@@ -60,7 +60,7 @@ class GroupTable {
   std::size_t index_of(const Group* group) const;  // size() if it is null
 
   const bool is_cluster_;
-  const bool has_sites_;  // then the first group has all keys
+  const bool has_sites_;  // if so, the first group has all keys
   std::vector<std::unique_ptr<Group>> groups_;
   std::vector<Group*> slots_;
 };

@@ -8,7 +8,8 @@ namespace banyan::client {
 namespace {
 
 constexpr Duration kBeat = 250ms, kProbeAfter = 200ms, kProbeTimeout = 2s;
-// Without a reply to PING in this time, a connection is given up. A cache is wrong meanwhile.
+// A connection is abandoned if PING gets no reply within this time. The timeout is shorter with a
+// client-side cache, which may serve stale data in the meantime.
 constexpr Duration kPingTimeout = 10s, kPingTimeoutOfCache = 3s;
 
 bool is_member(const Server& server) {
@@ -37,7 +38,7 @@ void Heartbeat::beat() {
     } else if (server->is_silent && server->is_pinged && (link == nullptr || link->is_open())) {
       probe(*server);  // the PING may be waiting on a connection that has been retired
     }
-    if (!pings || server->is_resting() || server->has_refused()) continue;
+    if (!pings || server->is_backing_off() || server->has_refused()) continue;
     if ((is_replaceable && (link == nullptr || !link->is_owed_replies())) ||
         (tracks_keys_ && server->group != nullptr && server->is_reachable()))
       ping(*server);
@@ -52,32 +53,32 @@ void Heartbeat::ping(Server& server) {
     if (answers || answers.error().code() != Errc::timed_out) return end_silence(server);
     if (!tracks_keys_) return;
     server.renew();
-    owner_.on_tracking_lost();  // requests under way may keep the old connection for a while
+    owner_.on_tracking_lost();  // outstanding requests may keep the old connection open
     owner_.on_renewed(server);
   });
 }
 
 void Heartbeat::probe(Server& server) {
-  if (server.is_resting() || std::exchange(server.is_probed, true)) return;
+  if (server.is_backing_off() || std::exchange(server.is_probed, true)) return;
   owner_.probe(kProbeTimeout, server, [this, &server](const auto& answers) {
     server.is_probed = false;
     if (answers || answers.error().code() != Errc::timed_out || !is_member(server))
       return end_silence(server);
     if (!server.is_silent) return;  // only the probe's own connection was dead
     owner_.events().report(ServerEvent::Kind::lost, server, "it does not answer PING");
-    // A replica has only reads, which another server can answer.
+    // A replica has only reads outstanding, and another server can answer those.
     if (server.group->primary != &server) {
       const Error cause(Errc::closed, "it does not answer PING");
       server.close_shared(cause);
-      server.close_silent(cause);  // a question that timed out may have retired their connection
+      server.close_silent(cause);  // the reads may be on a connection that a timeout has retired
     }
-    // If its machine has vanished, all its connections are dead, also when it returns.
+    // If the server's machine has failed, its idle connections are dead, even after it comes back.
     server.close_idle();
     if (!owner_.has_sent([&](Place, const Server& each) { return &each == &server; })) {
       server.renew();
       owner_.on_renewed(server);
     }
-    if (!server.is_resting()) ping(server);
+    if (!server.is_backing_off()) ping(server);
   });
 }
 

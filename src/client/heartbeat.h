@@ -1,16 +1,16 @@
 // Heartbeat: notices servers that stop answering without closing their connections, as a frozen
 // process or a machine without power does.
 //
-// How it works  A server whose shared connection is idle gets a PING twice a second. If that
-//               connection has owed a reply for 200 ms, the server is *probed* with a PING over
-//               another one, because it may merely be holding up one command.
+// How it works  A server whose shared connection is idle gets a PING twice a second. If a reply on
+//               that connection has been outstanding for 200 ms, the server is *probed* with a PING
+//               over another connection, because it may merely be delaying one command.
 // Vocabulary    A server is *silent* from then on, and also while it is slow to accept the shared
 //               connection, until it sends any reply or refuses a connection. Requests for a silent
 //               primary are held back, so that they can still go to its successor, and Discovery
 //               looks for that successor.
 // Invariants    Only servers that are in use are tested, and only if another server could take
 //               their place or if they track keys.
-// Threads       The loop's.
+// Threads       Only the event loop's thread.
 // Failure       None.
 #pragma once
 

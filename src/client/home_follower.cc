@@ -27,8 +27,8 @@ std::optional<Place> HomeFollower::place_of_site(Bytes name) const {
   return static_cast<Place>(found - deployment_.origins.begin());
 }
 
-// The reply has the name of the site, and then each pattern with its home. The first pattern that
-// matches a key counts. A home that the deployment does not name is left out, so the writes to its
+// The reply contains the name of the site, and then each pattern with its home. The first pattern
+// that matches a key applies. A home that the deployment does not list is skipped, so writes to its
 // keys are refused.
 void HomeFollower::take(const Server& from, const resp::Value& reply) {
   if (reply.is_error() || reply.items.empty()) {
@@ -45,18 +45,21 @@ void HomeFollower::take(const Server& from, const resp::Value& reply) {
   for (const Home& former : std::exchange(homes_, homes).value_or(homes))
     if (Server* const server = groups_.at(former.place).primary;
         server != nullptr && std::ranges::count(homes, former) == 0)
-      leave_if_lost(*server);
+      close_if_unreachable(*server);
   owner_.on_route_changed();
   owner_.on_tracking_lost();
   owner_.on_route_available();
 }
 
-// A former home that is alive refuses the commands that wait there. A lost one would keep them.
-void HomeFollower::leave_if_lost(Server& server) {
-  constexpr Duration kPatience = 2s;
-  owner_.probe(kPatience, server, [&server](const Result<std::vector<resp::Value>>& answers) {
-    if (!answers) server.close_silent(Error(Errc::closed, "its home has moved"));
-  });
+// Commands may still be blocked at a site that is no longer their home. If that site is alive, it
+// refuses them. If it is unreachable, they would wait indefinitely, so its connections are closed.
+void HomeFollower::close_if_unreachable(Server& server) {
+  constexpr Duration kHomeProbeTimeout = 2s;
+  owner_.probe(
+      kHomeProbeTimeout, server, [&server](const Result<std::vector<resp::Value>>& answers) {
+        if (!answers)
+          server.close_silent(Error(Errc::closed, "the home site of its keys has changed"));
+      });
 }
 
 std::vector<Place> HomeFollower::homes_in(Bytes commands, bool& has_keys) const {
@@ -91,7 +94,7 @@ std::optional<Place> HomeFollower::place_of(Bytes commands) {
   return std::nullopt;
 }
 
-// The error is "HOMESITE key is written at site", and that of a script goes on behind the name.
+// The error is "HOMESITE key is written at site". For a script, more text follows the site name.
 bool HomeFollower::on_refused(Bytes commands, Bytes error) {
   constexpr Bytes kBeforeName = " is written at ";
   alarm_.ring_by(loop_.now());

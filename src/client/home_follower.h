@@ -3,11 +3,11 @@
 // Vocabulary   The first origin is the *local* site. The *home* of a key is the only site that may
 //              write it.
 // How it works The local primary is asked for the homes once a second, and whenever a site refuses
-//              a write. A command goes to the home of its first key that has one, and otherwise to
-//              the local site.
-// Threads      The loop's.
-// Failure      Commands with keys wait for the first answer. If that is an error, they fail with
-//              it.
+//              a write. A command goes to the home of the first of its keys that has a home, and
+//              otherwise to the local site.
+// Threads      Only the event loop's thread.
+// Failure      Commands with keys wait for the first reply about the homes. If that reply is an
+//              error, they fail with it.
 // Callbacks    No Answer is called inside a call.
 #pragma once
 
@@ -26,10 +26,11 @@ class HomeFollower {
       : loop_(loop), deployment_(deployment), groups_(groups), owner_(owner) {}
 
   void poll();
-  // `commands` are those of one request. Returns nothing if they have to wait for the homes.
+  // `commands` are the commands of one request. Returns nullopt if they have to wait until the
+  // homes are known.
   std::optional<Place> place_of(Bytes commands);
-  // A site has refused these commands with HOMESITE. Returns whether another one will take them
-  // once all sites agree on the homes.
+  // Called when a site has refused these commands with HOMESITE. Returns whether another site will
+  // accept them once all sites agree on the homes.
   bool on_refused(Bytes commands, Bytes error);
 
  private:
@@ -41,7 +42,7 @@ class HomeFollower {
   std::optional<Place> place_of_site(Bytes name) const;
   std::vector<Place> homes_in(Bytes commands, bool& has_keys) const;
   void take(const Server& from, const resp::Value& reply);
-  void leave_if_lost(Server& server);
+  void close_if_unreachable(Server& server);
 
   Loop& loop_;
   const Deployment& deployment_;

@@ -8,14 +8,14 @@
 namespace banyan::client {
 namespace {
 
-constexpr std::size_t kScriptsMax = 10'000;  // that a link remembers
+constexpr std::size_t kScriptsMax = 10'000;  // the most scripts that a link remembers
 constexpr Duration kLateTimer = 100ms;
 constexpr Bytes kTooManyClients = "ERR max number of clients";
 constexpr Bytes kAsking = "*1\r\n$6\r\nASKING\r\n";
 constexpr Bytes kCaching = "*3\r\n$6\r\nCLIENT\r\n$7\r\nCACHING\r\n";
 constexpr Bytes kReadOnly = "*1\r\n$8\r\nREADONLY\r\n", kReadWrite = "*1\r\n$9\r\nREADWRITE\r\n";
 
-// What the next attempt would be told, too.
+// Returns whether a retry would get the same error.
 bool is_refusal(Bytes error) {
   if (error.starts_with(kTooManyClients)) return false;
   const Bytes code = error.substr(0, error.find(' '));
@@ -52,13 +52,13 @@ Link::Link(Loop& loop, const Address& to, const Login& login, Owner& owner, std:
                          .bound = login.reply_bound});
 }
 
-// The loop of the client library stands still between calls. If the timer is late, the server may
-// not have had its time, so the time begins again.
+// The event loop of the client library does not run between calls. If this timer fires late, the
+// connection attempt may not have had its full time, so the timeout starts again.
 void Link::limit_connecting(Duration timeout) {
   deadline_ = loop_.call_after(timeout, [this, timeout, due = loop_.now() + timeout] {
     deadline_ = TimerId::none;
     if (loop_.now() > due + kLateTimer) return limit_connecting(timeout);
-    end(Error(Errc::timed_out, "no connection in time"));
+    end(Error(Errc::timed_out, "timed out while connecting"));
   });
 }
 
@@ -84,13 +84,14 @@ void Link::send(Request& request) {
   }
   if (request.command.runs_script) [[unlikely]]
     load(request.answer->script());
-  if (request.command.is_patient) [[unlikely]] {
+  if (request.command.is_resumable) [[unlikely]] {
     if (!client_id_) ask_for_id();
     ask_for_receipt(request.answer->receipt());
   }
   if (request.command.has_cursor && !run_id_) [[unlikely]]
     ask_for_run_id();
-  // Nothing may come between the two. ASKING undoes CACHING: see RequestDispatcher::on_replies().
+  // CLIENT CACHING and ASKING each apply only to the next command, so ASKING cancels the effect of
+  // CLIENT CACHING. RequestDispatcher::on_replies() handles that case.
   if (request.command.caching != Caching::as_usual) [[unlikely]]
     set_caching(request.command.caching);
   if (request.target != nullptr) connection_->send_encoded(std::string(kAsking), 1, [](auto&&) {});
@@ -102,7 +103,7 @@ void Link::send(Request& request) {
   connection_->send_raw(commands, request.command.replies, request);
 }
 
-// Without READONLY, a node that has lost the slot says so, instead of answering with old data.
+// Without READONLY, a node that has lost the slot sends a redirection instead of stale data.
 void Link::set_mode(bool reads_replica) {
   reads_replica_ = reads_replica;
   connection_->send_encoded(std::string(reads_replica ? kReadOnly : kReadWrite), 1, [](auto&&) {});
@@ -136,7 +137,7 @@ void Link::ask_for_run_id() {
   run_id_.emplace();
   connection_->send({"INFO", "server"}, [this](const resp::Value& reply) {
     constexpr Bytes kField = "\nrun_id:";
-    if (reply.is_error() && !is_refusal(reply.text)) return run_id_.reset();  // it may be busy
+    if (reply.is_error() && !is_refusal(reply.text)) return run_id_.reset();  // retry later
     const std::size_t at = reply.text.find(kField);
     if (at == Bytes::npos) return;
     const Bytes rest = Bytes(reply.text).substr(at + kField.size());
@@ -144,8 +145,8 @@ void Link::ask_for_run_id() {
   });
 }
 
-// Redis, Valkey and earlier versions of Banyan lack the command, and a user may lack the right to
-// it.
+// Redis, Valkey and earlier versions of Banyan do not have CLIENT RECEIPT, and a user may lack the
+// permission to run it.
 void Link::ask_for_receipt(Bytes command) {
   if (command.empty() || refuses_receipts_) return;
   connection_->send_encoded(std::string(command), 1, [this](const resp::Value& reply) {
@@ -192,8 +193,8 @@ void Link::on_connected() {
 }
 
 void Link::on_greeted(const std::string& name, const resp::Value& reply) {
-  // A user may lack the right to READWRITE, which changes nothing here. PING only shows that a
-  // server is there.
+  // A user may lack the permission for READWRITE, which changes nothing on a new connection. PING
+  // is sent only to check that a server responds.
   const bool may_fail =
       name == "READWRITE" || (name == "PING" && !reply.text.starts_with(kTooManyClients));
   if (reply.is_error() && !may_fail)

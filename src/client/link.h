@@ -1,9 +1,10 @@
-// Link: a connection on which its client is logged in. Requests that come earlier wait.
+// Link: a connection that logs in to its server. Requests wait until the login has completed.
 //
-// Invariants   on_ended() comes at most once, and nothing after it.
-// Threads      The loop's.
-// Failure      on_ended(). Errc::custom: the server refuses the login: trying again is of no use.
-// Callbacks    Never run inside a call of this class. Each of them may destroy the link.
+// Invariants   on_ended() is called at most once, and no other callback follows it.
+// Threads      Only the event loop's thread.
+// Failure      on_ended() reports failures. Errc::custom means that the server has refused the
+//              login, so a retry would not help.
+// Callbacks    They never run inside a call to this class. Each of them may destroy the link.
 #pragma once
 
 #include <memory>
@@ -17,7 +18,7 @@ namespace banyan::client {
 
 using Words = std::vector<std::string>;
 
-// "127.0.0.1:6381", "::1:6381", ":6381" for the host that says it.
+// Parses "127.0.0.1:6381", "::1:6381" or ":6381". An empty host stands for the host of `from`.
 std::optional<Address> parse_endpoint(Bytes text, const Address& from);
 
 struct Login {
@@ -26,11 +27,11 @@ struct Login {
   int protocol = 2;
   bool asks_for_zone = false;
   bool is_encrypted = false;
-  bool has_empty_password = false;  // it is sent like any other
+  bool has_empty_password = false;  // the empty password is sent like any other
   Duration connect_timeout = 2s;
   ReplyBound reply_bound{};
 
-  // What a new connection says first.
+  // Returns the commands that a new connection sends first.
   std::vector<Words> greeting() const;
 };
 
@@ -41,14 +42,15 @@ class Link final : private ConnectionHandler {
     virtual void on_open(Link& link) = 0;
     virtual void on_ended(Link& link, const Error& cause) = 0;
     virtual void on_push(Link&, const resp::Value&) {}
-    // An open link is gone, for whatever reason; also inside a call.
+    // Called when a link that was open is destroyed, for any reason. Unlike the other callbacks, it
+    // can run inside a call.
     virtual void on_gone() {}
 
    protected:
     ~Owner() = default;
   };
 
-  // `more` is said after the greeting.
+  // The commands in `more` are sent after the greeting.
   Link(Loop& loop, const Address& to, const Login& login, Owner& owner,
        std::vector<Words> more = {});
   ~Link();
@@ -56,11 +58,11 @@ class Link final : private ConnectionHandler {
   Link& operator=(const Link&) = delete;
 
   void send(Request& request);
-  // Takes one back that still waits for the login. False: it has been sent.
+  // Withdraws a request that still waits for the login. Returns false if it has been sent.
   bool withdraw(const Request& request);
-  // For commands that are answered by pushes. Requires: is_open().
+  // Sends a command whose replies arrive as pushes. Requires is_open().
   void send_quietly(const Words& words);
-  // For an owner that has its own requests in place of a Router's. Requires: is_open().
+  // For an owner that manages its own requests instead of using a Router. Requires is_open().
   void send_raw(Bytes commands, std::size_t replies, RawRequest& request) {
     connection_->send_raw(commands, replies, request);
   }
@@ -71,24 +73,25 @@ class Link final : private ConnectionHandler {
 
   bool is_open() const { return is_open_; }
   bool was_open() const { return was_open_; }
-  // Nothing has come for so long, though something is owed.
+  // Returns whether nothing has arrived for `length`, although the server should have responded.
   bool is_silent(Duration length) const;
   bool is_owed_replies() const { return connection_->awaited() > 0; }
-  // The server's CLIENT ID, once a patient command has been sent. It is 0 if it is not known.
+  // The server's CLIENT ID, once a resumable command has been sent. It is 0 if it is not known.
   std::int64_t client_id() const { return client_id_.value_or(0); }
   // The server's run ID, once a command with a cursor has been answered. Empty if it is not known.
   Bytes run_id() const { return run_id_ ? Bytes(*run_id_) : Bytes(); }
-  const std::string& zone() const { return zone_; }  // as the server says; may be empty
+  const std::string& zone() const { return zone_; }  // as reported; may be empty
   Stream* stream() { return connection_->stream(); }
 
-  // Requests whose answer is waited for.
+  // The number of requests whose reply is still awaited.
   std::size_t live = 0;
 
   struct Lost {
     Request* request;
     bool was_sent;
   };
-  // All that have no answer, in their order, when the link has ended or is given up.
+  // Removes and returns all unanswered requests, in order. Call this when the link has ended or is
+  // being abandoned.
   std::vector<Lost> take_requests();
 
  private:
@@ -110,16 +113,16 @@ class Link final : private ConnectionHandler {
   Loop& loop_;
   Owner& owner_;
   std::vector<Words> greeting_;
-  std::size_t unanswered_ = 0;  // of the greeting
+  std::size_t unanswered_ = 0;  // greeting commands without a reply yet
   std::vector<Request*> waiting_;
   bool is_open_ = false, was_open_ = false;
-  bool reads_replica_ = false;  // the server's replies may be those of a replica: READONLY
+  bool reads_replica_ = false;  // READONLY is in effect, so replies may come from a replica
   bool refuses_receipts_ = false;
   std::string zone_;
-  std::set<std::uint64_t> scripts_;        // that this connection has loaded
-  std::optional<std::int64_t> client_id_;  // none until it is asked for
-  std::optional<std::string> run_id_;      // the same
-  TimerId deadline_ = TimerId::none;       // of connecting and the greeting
+  std::set<std::uint64_t> scripts_;        // the scripts that this connection has loaded
+  std::optional<std::int64_t> client_id_;  // nullopt until it is requested
+  std::optional<std::string> run_id_;      // nullopt until it is requested
+  TimerId deadline_ = TimerId::none;       // for connecting and for the greeting
   std::unique_ptr<Connection> connection_;
 };
 

@@ -10,10 +10,11 @@
 namespace banyan::client {
 namespace {
 
-// Each server has an order of its own, so the next page must come from where the last one did.
+// Each server iterates in its own order, so every page must come from the same server.
 bool has_cursor(const CommandFacts& facts) { return facts.name.ends_with("scan"); }
 
-// Servers of a cluster refuse the others themselves.
+// Returns whether all keys that match a SORT pattern are in `place`. Cluster nodes check this
+// themselves.
 bool is_in_place(const Router& router, Bytes pattern, Place place) {
   const Bytes beginning = pattern.substr(0, pattern.find('*'));
   return router.is_cluster() ||
@@ -40,17 +41,17 @@ Command make_command(Router& router, const CommandFacts* facts, std::span<const 
     if (key != 0 && !router.has_one_group())
       command.place = router.place_of(words[key]);
     else if (facts->name == "publish" && !router.has_one_group() && words.size() > 1)
-      command.place = router.place_of_channel(words[1]);  // where its subscribers of a ring are
+      command.place = router.place_of_channel(words[1]);  // where a ring has its subscribers
     command.is_readonly = facts->is_readonly || (key == 0 && is_harmless(*facts));
     command.may_write = may_write(facts);
     command.runs_script = runs_script(*facts);
-    // What ends a script must not wait behind it.
+    // A command that kills a script must not be queued after that script on the same connection.
     command.blocks =
         will_block(*facts, words) || facts->name == "script|kill" || facts->name == "function|kill";
   } else if (words.size() > 1 && !router.has_one_group()) {
     command.place = router.place_of(words[1]);  // see find_place_of_unknown()
   } else if (words.size() == 1) {
-    command.is_readonly = equals_ignoring_case(words[0], "command");  // it has no facts of its own
+    command.is_readonly = equals_ignoring_case(words[0], "command");  // not in the table
   }
   command.blocks |= options.is_alone;
   if (command.from != ReadFrom::primary &&
@@ -67,7 +68,7 @@ Result<Place> find_place(const Router& router, const CommandFacts& facts,
                          std::span<const Bytes> words) {
   if (router.has_one_group()) return Place{0};
   if (!has_right_arity(facts, words.size())) return kAnywhere;  // any server refuses it
-  // Only the nodes of a cluster pass messages on to each other.
+  // Only cluster nodes forward messages to each other.
   if (facts.name == "publish" && !router.is_cluster()) return router.place_of_channel(words[1]);
   std::vector<std::size_t> keys, patterns;
   find_keys(facts, words, keys);
@@ -76,10 +77,10 @@ Result<Place> find_place(const Router& router, const CommandFacts& facts,
   if (std::ranges::all_of(keys, [&](auto key) { return router.place_of(words[key]) == place; }) &&
       std::ranges::all_of(patterns, [&](auto at) { return is_in_place(router, words[at], place); }))
     return place;
-  return fail(Errc::custom, router.deployment().has_prefixes()
-                                ? "CROSSSLOT The keys belong to different servers, by their "
-                                  "prefixes"
-                                : "CROSSSLOT Keys in request don't hash to the same slot");
+  return fail(Errc::custom,
+              router.deployment().has_prefixes()
+                  ? "CROSSSLOT The prefixes of these keys are routed to different servers"
+                  : "CROSSSLOT Keys in request don't hash to the same slot");
 }
 
 Result<Place> find_place_of_unknown(const Router& router, std::span<const Bytes> words) {
@@ -94,8 +95,8 @@ Result<Place> find_place_of_unknown(const Router& router, std::span<const Bytes>
         fmt::format("unknown subcommand '{}'. Try {} HELP.", words[1].substr(0, 128), upper(name)));
   if (name.contains('.'))
     return fail(
-        fmt::format("unknown command '{}': its keys are not known, so it cannot be sent to one of "
-                    "several servers",
+        fmt::format("unknown command '{}': the positions of its keys are not known, so it cannot "
+                    "be routed to one of several servers",
                     name));
   std::string arguments;
   for (std::size_t i = 1; i < words.size() && arguments.size() < 128; ++i)

@@ -1,4 +1,4 @@
-// A command as a Router wants it: encoded, with its place and what is known of it.
+// Builds a Command for a Router: it encodes the words, and adds the place and the command's flags.
 //
 // Threads   Pure functions.
 #pragma once
@@ -14,27 +14,30 @@ namespace banyan::client {
 struct CallOptions {
   Duration timeout = 10s;
   ReadFrom from = ReadFrom::primary;
-  Instant as_of{};                          // see Command
-  std::optional<Instant> write_began = {};  // the sender's last; if none is given, the Router's
+  Instant as_of{};  // see Command
+  // When the sender's last write began. The default is the last write of the Router.
+  std::optional<Instant> write_began = {};
   Caching caching = Caching::as_usual;
   std::uint64_t sender = 0;  // see Command
-  bool is_alone = false;     // it gets a connection of its own, unless it is sent in parts
-  Bytes encoded = {};        // the command, if its bytes are there already
+  // The command gets a connection of its own, unless it is split into parts.
+  bool is_alone = false;
+  Bytes encoded = {};  // the encoded command, if the caller already has it
 };
 
-// As it would go to one server.
+// Returns the command in the form in which it is sent to a single server.
 Command make_command(Router& router, std::span<const Bytes> words, const CallOptions& options);
-// The same for one whose find_command() is known.
+// This overload takes the result of find_command() from the caller.
 Command make_command(Router& router, const CommandFacts* facts, std::span<const Bytes> words,
                      const CallOptions& options);
 
-// Where all keys of a command are, or the subscribers of PUBLISH; kAnywhere: it has none. An error
-// when they are in several places, or can be.
+// Returns the place of all keys of a command or, for PUBLISH, of the subscribers. Returns kAnywhere
+// if there are no keys, and an error if the keys are or can be in several places.
 Result<Place> find_place(const Router& router, const CommandFacts& facts,
                          std::span<const Bytes> words);
 
-// For a command without facts. Only the nodes of a cluster refuse keys of other servers, so
-// elsewhere a guess could lose a write: the error is then the reply.
+// Finds the place of an unknown command. Only cluster nodes refuse keys that belong to other
+// servers, so in other deployments a wrong guess could lose a write. In that case the result is an
+// error, which becomes the reply.
 Result<Place> find_place_of_unknown(const Router& router, std::span<const Bytes> words);
 
 }  // namespace banyan::client

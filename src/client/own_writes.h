@@ -1,4 +1,4 @@
-// OwnWrites: makes reads from replicas show what the same Router has written before, by raising
+// OwnWrites: makes reads from replicas see the earlier writes of the same Router, by raising
 // Command::as_of. See Deployment::finds_own_writes.
 //
 // Invariants   on_end() is called once for every command that on_start() has seen.

@@ -15,7 +15,7 @@ void ParkedRequests::park(Request& request, Duration pause) {
   CHECK(request.number != 0 && request.link == nullptr);
   Request::Delay& delay = request.delay();
   delay.not_before = loop_.now() + pause;
-  if (!delay.verdict) {
+  if (!delay.rejection) {
     detours_.add();
     delay.not_before = last_until_ = std::max(delay.not_before, last_until_);
   }
@@ -24,13 +24,13 @@ void ParkedRequests::park(Request& request, Duration pause) {
 }
 
 void ParkedRequests::reject(Request& request, Error error) {
-  request.delay().verdict = Failure{.error = std::move(error), .may_have_run = false};
+  request.delay().rejection = Failure{.error = std::move(error), .may_have_run = false};
   park(request, 0us);
 }
 
 void ParkedRequests::reject_waiting(const Error& error) {
   for (Request* const request : requests_)
-    if (!request->delay().verdict) reject(*request, error);
+    if (!request->delay().rejection) reject(*request, error);
 }
 
 void ParkedRequests::resume() {
@@ -45,7 +45,8 @@ void ParkedRequests::take_due(const std::function<void(Request&)>& proceed) {
   parked.swap(requests_);
   by_sender_.clear();
   is_resuming_ = false;
-  // They may have been refused in another order.
+  // Restore the order in which the requests were started, since they may have been refused in
+  // another.
   std::ranges::sort(parked, {}, &Request::number);
   DCHECK(std::ranges::adjacent_find(parked) == parked.end());
   const Instant now = loop_.now();

@@ -5,7 +5,7 @@
 // Invariants   A request is in the list once, and no connection holds it meanwhile. A waiting
 //              request is not due before any that was parked earlier, and due requests continue in
 //              the order in which they were started.
-// Threads      The loop's.
+// Threads      Only the event loop's thread.
 // Failure      None.
 // Callbacks    `on_due` never runs inside a call.
 #pragma once
@@ -27,17 +27,17 @@ class ParkedRequests {
       : loop_(loop), detours_(detours), wake_(loop, std::move(on_due)) {}
 
   bool empty() const { return requests_.empty(); }
-  // Returns whether a request that `request` must follow is waiting. One without a sender follows
-  // those that are about to continue.
+  // Returns whether a request that `request` must follow is waiting. A request without a sender
+  // must follow those that are about to be resumed.
   bool would_overtake(const Request& request) const {
     if (is_resuming_ && request.command.sender == 0 && request.only == nullptr) return true;
     return by_sender_.has_earlier(request,
-                                  [](const Request& other) { return !other.delay().verdict; });
+                                  [](const Request& other) { return !other.delay().rejection; });
   }
 
   // Parks `request` for at least `pause`, unless resume() is called first.
   void park(Request& request, Duration pause);
-  // Parks a request that has not run, with `error` as its verdict.
+  // Parks a request that has not run, so that it fails with `error` on a later turn.
   void reject(Request& request, Error error);
   void reject_waiting(const Error& error);
   // Makes all requests due.

@@ -11,7 +11,7 @@
 namespace banyan::client {
 namespace {
 
-// Makes a position of INFO replication. Destroys itself.
+// Builds a position from the reply to INFO replication. The object destroys itself afterwards.
 class EndOfLog final : public Answer {
  public:
   EndOfLog(const Router& router, Instant write_began, Answer& answer)
@@ -21,7 +21,8 @@ class EndOfLog final : public Answer {
     const std::unique_ptr<EndOfLog> self(this);
     if (info.starts_with('-')) return answer_.on_reply(info);
     const Bytes id = field(info, "\nmaster_replid:"), end = field(info, "\nmaster_repl_offset:");
-    if (id.empty() || end.empty()) return answer_.on_reply("-ERR the server tells no position\r\n");
+    if (id.empty() || end.empty())
+      return answer_.on_reply("-ERR the server does not report a replication position\r\n");
     const std::string position = may_lack_the_write(field(info, "\nrole:"))
                                      ? std::string(id.size(), '0') + ":0"
                                      : fmt::format("{}:{}", id, end);
@@ -59,7 +60,9 @@ Router::Ticket run_for_position(Router& router, const CommandFacts& facts,
                                 std::span<const Bytes> words, const CallOptions& options,
                                 Answer& answer) {
   if (!router.has_one_group()) {
-    answer.on_reply("-ERR a position belongs to one group of servers, and here are several\r\n");
+    answer.on_reply(
+        "-ERR a position applies to one group of servers, but this deployment has several "
+        "groups\r\n");
     return {};
   }
   if (facts.name != "client|position" || words.size() != 2)

@@ -1,11 +1,13 @@
-// CLIENT POSITION and READ-AFTER for a client whose commands take several connections.
+// Implements CLIENT POSITION and READ-AFTER for a client whose commands use several connections.
 //
 // How it works  No single connection knows the client's last write, so the position is the end of
-//               the primary's log. If that primary may lack the write, it is a position that no
-//               server confirms. READ-AFTER goes to the primary, and counts as a write: a client
-//               that finds its own writes on replicas then finds all up to the position, too.
-// Threads       The loop's.
-// Failure       With several groups both are errors: each group has a history of its own.
+//               the primary's log. If that primary may lack the write, the result is a position
+//               that no server confirms. READ-AFTER goes to the primary and counts as a write. A
+//               client that sees its own writes on replicas therefore also sees all writes up to
+//               the position.
+// Threads       Only the event loop's thread.
+// Failure       With several groups, both commands return an error, because each group has its own
+//               replication history.
 #pragma once
 
 #include <span>
@@ -19,7 +21,7 @@ inline bool concerns_position(const CommandFacts& facts) {
          (facts.name == "client|position" || facts.name == "client|read-after");
 }
 
-// As run_command().
+// The contract is that of run_command().
 Router::Ticket run_for_position(Router& router, const CommandFacts& facts,
                                 std::span<const Bytes> words, const CallOptions& options,
                                 Answer& answer);

@@ -16,7 +16,7 @@ Group& PrimarySearch::add_group(const Origin& origin) {
     group.primary->group = &group;
     return group;
   } else {
-    roles_.set_replicas(group, origin.servers);  // one of them will say that it is the primary
+    roles_.set_replicas(group, origin.servers);  // one of them will report that it is the primary
   }
   group.has_alternatives = group.is_in_doubt = true;
   return group;
@@ -44,34 +44,33 @@ void PrimarySearch::poll(Group& group) {
 
 void PrimarySearch::watch_sentinels(Group& group, const Origin& origin) {
   group.sentinels = std::make_unique<Sentinels>(
-      owner_, servers_, origin,
-      [this, &group](const auto& verdict) { on_verdict(group, verdict); });
+      owner_, servers_, origin, [this, &group](const auto& report) { on_report(group, report); });
   group.sentinels->listen(loop_, deployment_.sentinel_login);
 }
 
-void PrimarySearch::on_verdict(Group& group, const std::optional<Sentinels::Verdict>& verdict) {
+void PrimarySearch::on_report(Group& group, const std::optional<Sentinels::Report>& report) {
   if (group.is_retired) return;
-  if (!verdict) {
+  if (!report) {
     // No Sentinel has answered, so the last known primary is asked whether it still has the role.
     if (group.is_in_doubt && group.primary != nullptr) confirm(group, *group.primary, group.epoch);
     return;
   }
-  roles_.set_replicas(group, verdict->replicas);
-  Server& named = servers_.data_server_at(verdict->primary);
-  if (verdict->epoch < group.epoch) {
-    if (verdict->is_of_majority) on_lower_epoch(group, named, verdict->epoch);
+  roles_.set_replicas(group, report->replicas);
+  Server& named = servers_.data_server_at(report->primary);
+  if (report->epoch < group.epoch) {
+    if (report->is_of_majority) on_lower_epoch(group, named, report->epoch);
     return;
   }
   const auto replaced = group.replaced.find(&named);
-  if (replaced != group.replaced.end() && replaced->second >= verdict->epoch) {
+  if (replaced != group.replaced.end() && replaced->second >= report->epoch) {
     if (!group.is_in_doubt) return;
-    if_role_is_lost(group, [this, &group, &named, epoch = verdict->epoch] {
+    if_role_is_lost(group, [this, &group, &named, epoch = report->epoch] {
       if (epoch >= group.epoch) confirm(group, named, epoch);
     });
   } else if (&named == group.primary && !group.is_in_doubt) {
-    group.epoch = verdict->epoch;
+    group.epoch = report->epoch;
   } else {
-    confirm(group, named, verdict->epoch);
+    confirm(group, named, report->epoch);
   }
 }
 
@@ -88,9 +87,10 @@ void PrimarySearch::on_lower_epoch(Group& group, Server& named, std::uint64_t ep
   if_role_is_lost(group, start_over);
 }
 
-// The Sentinels name another server than our primary, in no later epoch. Usually they are about to
-// announce a switch. If our primary is a replica or is gone, no higher epoch will come. A
-// connection that merely ends proves nothing, since a promotion closes connections.
+// Called when the Sentinels name a server other than our primary, but not in a later epoch. Usually
+// they are about to announce a switch. However, if our primary has become a replica or is gone, no
+// higher epoch will follow, so `then` runs. A closed connection alone proves nothing, because a
+// promotion closes connections.
 void PrimarySearch::if_role_is_lost(Group& group, Task then) {
   Server& primary = *group.primary;
   if (std::exchange(primary.is_asked, true)) return;
@@ -98,7 +98,7 @@ void PrimarySearch::if_role_is_lost(Group& group, Task then) {
     primary.is_asked = false;
     const bool is_lost =
         answers ? !answers->front().items.empty() && answers->front().items[0].text != "master"
-                : answers.error().code() == Errc::timed_out || primary.is_resting();
+                : answers.error().code() == Errc::timed_out || primary.is_backing_off();
     if (is_lost && group.primary == &primary) then();
   });
 }
@@ -120,8 +120,9 @@ void PrimarySearch::confirm(Group& group, Server& server, std::uint64_t epoch) {
 
 // ---- ROLE.
 
-// A replica may call itself a primary until it has loaded its files, which the reply to PING shows.
-// Every user may run HELLO. It names the role too, but gives no offsets.
+// A replica may report itself as a primary until it has loaded its files; the reply to PING shows
+// that it is loading. If ROLE is forbidden, HELLO is used, which every user may run. It reports the
+// role too, but no offsets.
 void PrimarySearch::ask_role(Server& server, bool pings, Asker::OnAnswers on_answers) {
   std::vector<Words> question = {{is_role_forbidden_ ? "HELLO" : "ROLE"}};
   if (pings) question.push_back({"PING"});
@@ -151,7 +152,7 @@ void PrimarySearch::check_replica(Group& group, Server& replica) {
 }
 
 void PrimarySearch::ask_member(Group& group, Server& server) {
-  if (server.is_resting() || std::exchange(server.is_asked, true)) return;
+  if (server.is_backing_off() || std::exchange(server.is_asked, true)) return;
   ask_role(server, group.is_in_doubt,
            [this, &group, &server,
             asked = loop_.now()](const Result<std::vector<resp::Value>>& answers) {
@@ -166,7 +167,8 @@ void PrimarySearch::on_role(Group& group, Server& server, Instant asked, const r
   if (role.items.size() < 2 || group.is_retired) return;
   const bool is_primary = role.items[0].text == "master";
   if (!is_primary) {
-    // Without Sentinels or a cluster, nothing else says that it was replaced.
+    // Our primary reports that it is a replica. Without Sentinels or a cluster, this is the only
+    // sign that it was replaced.
     if (&server == group.primary && group.sentinels == nullptr && !deployment_.is_cluster) {
       group.primary = nullptr;
       group.replicas.push_back(&server);
@@ -174,7 +176,7 @@ void PrimarySearch::on_role(Group& group, Server& server, Instant asked, const r
     }
     const bool is_connected = role.items.size() == 5 && role.items[3].text == "connected";
     if (is_connected) group.note_replica(server, role.items[4].integer);
-    // HELLO does not tell whether a replica is connected.
+    // HELLO does not report whether a replica is connected.
     if (is_connected || role.items.size() == 2) server.is_unproven = false;
     return;
   }

@@ -3,13 +3,13 @@
 // how the primary is found.
 //
 // How it works  A server that the Sentinels name becomes the primary once it has confirmed the role
-//               itself. Without their verdict, a server that claims the role is accepted only while
-//               the group is in doubt and the known primary cannot be reached. If it then
-//               fails too, or turns out to be a replica, the Sentinels' verdict holds again. The
-//               replies to ROLE also show how far each replica lags behind.
+//               itself. Without a report from them, a server that claims the role is accepted only
+//               while the group is in doubt and the known primary cannot be reached. If that server
+//               then fails too, or turns out to be a replica, the Sentinels' report applies again.
+//               The replies to ROLE also show how far each replica lags.
 // Invariants    A server has at most one question of poll() outstanding. The epoch of a group
 //               decreases only when a majority of its Sentinels has a lower one.
-// Threads       The loop's.
+// Threads       Only the event loop's thread.
 // Failure       A question that fails is ignored; the next poll() asks again.
 #pragma once
 
@@ -33,7 +33,7 @@ class PrimarySearch {
 
   // Adds a group to the table. It starts in doubt unless the origin is a single data server.
   Group& add_group(const Origin& origin);
-  // Gives a group without Sentinels another list of servers, among which its primary is.
+  // Replaces the servers of a group that has no Sentinels. The new list includes its primary.
   void set_servers(Group& group, const std::vector<Address>& addresses);
   // Starts looking for another primary, if the group has other servers.
   void doubt(Group& group) { roles_.doubt(group); }
@@ -44,7 +44,7 @@ class PrimarySearch {
 
  private:
   void watch_sentinels(Group& group, const Origin& origin);
-  void on_verdict(Group& group, const std::optional<Sentinels::Verdict>& verdict);
+  void on_report(Group& group, const std::optional<Sentinels::Report>& report);
   void on_lower_epoch(Group& group, Server& named, std::uint64_t epoch);
   void if_role_is_lost(Group& group, Task then);
   void confirm(Group& group, Server& server, std::uint64_t epoch);
@@ -59,7 +59,7 @@ class PrimarySearch {
   GroupTable& groups_;
   Roles& roles_;
   TopologyOwner& owner_;
-  bool is_role_forbidden_ = false;  // to this user
+  bool is_role_forbidden_ = false;  // the user may not run ROLE
 };
 
 }  // namespace banyan::client

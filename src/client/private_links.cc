@@ -26,7 +26,7 @@ Link& PrivateLinks::add_leased(std::unique_ptr<Link> link) {
 
 void PrivateLinks::give_back(const Link& link, bool is_clean) {
   CHECK(positions_.contains(&link));
-  DCHECK(link.live == 0);  // Its next user would get the reply to another request.
+  DCHECK(link.live == 0);  // Otherwise the next user would get the reply to another request.
   std::unique_ptr<Link> returned = take(&link);
   if (!is_clean || !returned->is_open()) return;
   idle_.push_back({std::move(returned), loop_.now()});

@@ -1,9 +1,9 @@
 // PrivateLinks: the connections to one server that serve one request or one session at a time.
 //
 // Vocabulary   A link is *leased* while it has a user, and *idle* while it waits for the next one.
-// Invariants   Leasing a link and giving it back cost the same however many are leased. All but a
-//              few idle links are closed within two seconds, unless they are used again.
-// Threads      The loop's.
+// Invariants   Leasing a link and returning it take constant time. All but a few idle links are
+//              closed within two seconds, unless they are used again.
+// Threads      Only the event loop's thread.
 // Failure      None.
 #pragma once
 
@@ -41,7 +41,7 @@ class PrivateLinks {
 
   Loop& loop_;
   std::vector<std::unique_ptr<Link>> leased_;
-  std::unordered_map<const Link*, std::size_t> positions_;  // in `leased_`
+  std::unordered_map<const Link*, std::size_t> positions_;  // indexes into `leased_`
   std::vector<Idle> idle_;                                  // the oldest first
   Alarm trim_;
 };

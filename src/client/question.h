@@ -1,7 +1,7 @@
-// Question: receives the replies to what a Router asks for itself (asker.h), and then deletes
+// Question: receives the replies to a Router's internal commands (see asker.h), and then deletes
 // itself.
 //
-// Threads   The loop's.
+// Threads   Only the event loop's thread.
 #pragma once
 
 #include "base/check.h"

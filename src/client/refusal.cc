@@ -7,11 +7,11 @@
 namespace banyan::client {
 namespace {
 
-// A primary that has just taken over, or that is about to be replaced.
+// This comes from a primary that has just taken over, or that is about to be replaced.
 constexpr Bytes kWithoutLease =
     "NOREPLICAS No majority of the Sentinels says that this primary still leads.";
 
-// Of Banyan, Redis and Valkey.
+// The exact texts of the refusals of Banyan, Redis and Valkey.
 constexpr Bytes kTextsOfServers[] = {
     "CLUSTERDOWN Hash slot not served",
     "CLUSTERDOWN The cluster is down",
@@ -37,7 +37,7 @@ bool is_slot_and_address(Bytes text) {
 
 bool is_text_of_server(Bytes code, Bytes error) {
   if (code == "BEHIND") return error.find(" is the primary; this replica ") != Bytes::npos;
-  // A server that takes no writes stops a script at its first one, and adds where that was.
+  // A server that accepts no writes stops a script at its first write, and appends the location.
   const Bytes text = error.substr(0, error.find(" script: "));
   return std::ranges::find(kTextsOfServers, text) != std::end(kTextsOfServers);
 }

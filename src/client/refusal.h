@@ -1,5 +1,5 @@
-// Refusals: the errors by which a server says that a command has not run, and that another server
-// will run it, or the same one later.
+// Refusals: the errors by which a server reports that a command has not run, but can run on another
+// server or on the same server later.
 //
 // Threads   A pure function.
 #pragma once
@@ -8,12 +8,12 @@
 
 namespace banyan::client {
 
-// Returns the first of these replies, which is an error, without its '-' and its line end. If EXEC
-// itself was refused, so that nothing has run, the result is the reason for that.
+// Returns the first of these replies, which must be an error, without its '-' and its line end. If
+// EXEC itself was refused, so that nothing has run, the result is the reason for the refusal.
 Bytes reason_in(Bytes replies);
 
-// `error` is without its '-' and its line end. A script can answer any error after it has written:
-// for scripts, only the exact texts of servers count, and not their first words.
+// `error` is given without its '-' and its line end. A script can return any error after it has
+// written. For scripts, therefore, the whole text must match that of a server, not just the code.
 bool is_refusal(Bytes error, bool has_slots, bool is_of_script);
 
 // Returns whether a primary in quorum mode has lost its majority. The outcome is then as unknown as

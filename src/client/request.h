@@ -1,9 +1,9 @@
-// What is asked of a Router, and how it ends.
+// The commands that a Router accepts, and the interfaces through which it reports their outcome.
 //
-// Vocabulary   The *place* of a command is where its keys are, in the numbers of one Router: a slot
-//              of a cluster, or else the number of a group.
-//              What *may have run* was sent, and its reply is not known. What has not run never
-//              will.
+// Vocabulary   The *place* of a command identifies where its keys are, and is meaningful only
+//              within one Router. It is a slot of a cluster, or otherwise the number of a group.
+//              A command *may have run* if it was sent and its reply is unknown. A command that is
+//              reported as not run will never run.
 // Threads      None.
 #pragma once
 
@@ -22,41 +22,43 @@ namespace banyan::client {
 using Place = std::uint32_t;
 inline constexpr Place kAnywhere = ~Place{0};  // any primary
 
-// As in the client library's interface, and one more.
+// The values of the client library's ReadFrom, plus `only_replica`.
 enum class ReadFrom : std::uint8_t {
   primary,
-  replica,  // or the primary, while no replica will do
+  replica,  // falls back to the primary while no replica is usable
   nearest,
-  only_replica,  // it waits for one
+  only_replica,  // waits until a replica is usable
 };
-// CLIENT CACHING, for one command: what its connection tracks of it.
+// The CLIENT CACHING mode for one command, which decides whether the server tracks its keys.
 enum class Caching : std::uint8_t { as_usual, yes, no };
 enum class SessionId : std::uint64_t { none = 0 };
 
 struct Command {
-  std::string bytes = {};     // encoded; several commands travel in one piece
-  std::uint32_t replies = 1;  // one for each of them
+  std::string bytes = {};     // one or more encoded commands, which are sent together
+  std::uint32_t replies = 1;  // one for each command in `bytes`
   Place place = kAnywhere;
-  bool is_readonly = false;  // running twice does no harm, for all of them
-  bool may_write = true;     // unless it is read-only
-  bool blocks = false;       // it may wait at the server: it gets a connection of its own
+  bool is_readonly = false;  // all the commands can safely run twice
+  bool may_write = true;     // ignored if `is_readonly` is set
+  bool blocks = false;       // it can block, so it gets a connection of its own
   ReadFrom from = ReadFrom::primary;
-  // The first bytes may be a *preface*: harmless commands that prepare whichever server gets the
-  // others. Their replies are dropped, and are not counted in `replies`.
+  // `bytes` may begin with a *preface*: harmless commands that prepare whichever server receives
+  // the rest. Their replies are discarded, and are not counted in `replies`.
   std::uint8_t preface_replies = 0;
   std::uint32_t preface_bytes = 0;
-  // A replica must have all that its primary had then. Instant::max(): the command is behind a
-  // write of the same sender, and must find it.
+  // A replica may serve this command only if it has all writes that its primary had at this time.
+  // Instant::max() means that the command follows a write of the same sender and must see it.
   Instant as_of{};
   SessionId session = SessionId::none;
   Caching caching = Caching::as_usual;
-  std::uint64_t sender = 0;  // of those with one number, none overtakes an earlier one; 0: any may
-  bool is_part = false;      // of a command for several groups
-  bool is_transaction = false;  // MULTI ... EXEC: if it is refused, nothing of it has run
+  // Commands with the same nonzero sender stay in order. With 0, the order is not guaranteed.
+  std::uint64_t sender = 0;
+  bool is_part = false;         // it is one part of a command for several groups
+  bool is_transaction = false;  // MULTI ... EXEC; if it is refused, none of it has run
   bool runs_script = false;     // see is_refusal() and Answer::script()
-  // It blocks, and is sent again when its connection is lost, although it may have run. It waits
-  // for any server to return, for as long as Answer::renew() agrees.
-  bool is_patient = false;
+  // A *resumable* command is a blocking command that is sent again when its connection is lost,
+  // although it may have run. It waits for a server to become available for as long as
+  // Answer::renew() returns true.
+  bool is_resumable = false;
   bool has_cursor = false;  // see Answer::note_process()
   Duration timeout = 10s;
 };
@@ -67,28 +69,29 @@ struct Failure {
 };
 
 struct Script {
-  std::uint64_t id;  // no other text has it, among those that one Router sees
+  std::uint64_t id;  // unique among the scripts that one Router sees
   std::string text;
 };
 
-// Exactly one of the first two is called, once. Either may start other commands.
+// Receives the outcome of a command. Either on_reply() or on_failure() is called, exactly once.
+// Both may start other commands.
 class Answer {
  public:
-  // The replies as they came, errors of the server included. Valid until this returns.
+  // Receives the raw replies, including errors from the server. They are valid until this returns.
   virtual void on_reply(Bytes replies) = 0;
   virtual void on_failure(const Failure& failure) = 0;
 
-  // Is called before each further attempt to send a patient command, and may rewrite its `bytes`.
-  // If it returns false, the command fails. It must not use the Router.
+  // Called before each retry of a resumable command, and may rewrite its `bytes`. If it returns
+  // false, the command fails. It must not use the Router.
   virtual bool renew(std::string& /*bytes*/) { return true; }
   // Returns the script that the command names by its digest, or null. Each connection loads a
   // script once, ahead of the first command that needs it.
   virtual const Script* script() const { return nullptr; }
-  // Returns the encoded CLIENT RECEIPT that goes ahead of each attempt of a patient command, or
-  // nothing. A connection stops sending these when its server has refused one.
+  // Returns the encoded CLIENT RECEIPT to send in front of each attempt of a resumable command, or
+  // an empty string. A connection stops sending these when its server has refused one.
   virtual Bytes receipt() const { return {}; }
-  // Is called ahead of each reply to a command that has a cursor. `name` is the run ID of the
-  // server that has replied, or its address if it does not tell that. It must not use the Router.
+  // Called before each reply to a command that has a cursor. `name` is the run ID of the server
+  // that has replied, or its address if the run ID is unknown. It must not use the Router.
   virtual void note_process(Bytes /*name*/) {}
 
  protected:
@@ -110,18 +113,18 @@ class RequestOwner {
   ~RequestOwner() = default;
 };
 
-// A command on its way. Of the Router.
+// The Router's record of a command in progress. It passes through these states:
 //
-//   parked: no server can take it -> sent: a link has it -> ended
+//   parked (no server can accept it) -> sent (a link holds it) -> ended
 //
-// It has whole cache lines, of which most requests need the first three.
+// The object is aligned to cache lines, and most requests touch only the first three.
 struct alignas(64) Request final : RawRequest {
   explicit Request(RequestOwner& of) : owner(of) {}
   void on_replies(Bytes replies) override { owner.on_replies(*this, replies); }
 
-  // Why it is not answered yet.
+  // The state of a request that has had to wait or be retried.
   struct Delay {
-    std::optional<Failure> verdict = {};  // to be told, on a later turn
+    std::optional<Failure> rejection = {};  // the failure to report on a later turn
     Instant not_before{};
     Duration pause{};
     std::uint16_t redirections = 0;
@@ -130,7 +133,7 @@ struct alignas(64) Request final : RawRequest {
     Instant lost_at{};
     bool may_have_run = false;  // it is a write, and an earlier attempt has an unknown outcome
     std::string last_error = {};
-    std::uint64_t map_version = 0;  // by which it was sent, if `checks_map` is set
+    std::uint64_t map_version = 0;  // the map version used to send it, if `checks_map` is set
   };
   Delay& delay() {
     is_delayed_ = true;
@@ -151,22 +154,23 @@ struct alignas(64) Request final : RawRequest {
 
   RequestOwner& owner;
   Command command;
-  Answer* answer = nullptr;  // null: given up; only its place on a link is left, or nothing
-  std::uint64_t number = 0;  // of this use of the object
-  Server* only = nullptr;    // no other server will do
-  Server* target = nullptr;  // after ASK: where it goes this time
-  Server* server = nullptr;  // and where it is
-  Link* link = nullptr;      // that has it
+  // This is null once the request is given up. A link may still hold it, to discard the reply.
+  Answer* answer = nullptr;
+  std::uint64_t number = 0;  // identifies this use of the object
+  Server* only = nullptr;    // if set, the request must go to this server
+  Server* target = nullptr;  // the server that an ASK has named for the next attempt
+  Server* server = nullptr;  // the server to which it was last sent
+  Link* link = nullptr;      // the link that holds it
   Instant deadline{};
-  bool reads_replica = false;  // of a cluster, where the connection has to say so
-  bool checks_map = false;     // it is a checked command: see slot_leases.h
+  bool reads_replica = false;  // it goes to a cluster replica, which requires READONLY
+  bool checks_map = false;     // it is a checked command; see slot_leases.h
   bool is_parked = false;
-  bool has_lease = false;  // of `link`, which it gives back when it ends
-  bool was_sent_before = false, is_on_detour = false;  // sent again
+  bool has_lease = false;  // it has leased `link`, and returns it when it ends
+  bool was_sent_before = false, is_on_detour = false;  // see detours.h
 
  private:
   bool is_delayed_ = false;
-  Delay delay_;  // most requests have none, and do not touch it
+  Delay delay_;  // placed last, because most requests never touch it
 };
 
 }  // namespace banyan::client

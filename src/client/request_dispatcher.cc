@@ -19,7 +19,7 @@ constexpr Duration kLongestClusterPause = 40ms;
 constexpr Duration kDetourPause = 1ms, kLeasePause = 5ms;
 constexpr unsigned kRedirectionsAtOnce = 5;
 constexpr unsigned kLossesMax = 4, kIsolatedMax = 16;
-constexpr Duration kUnrelatedLoss = 2s;  // so long after the one before
+constexpr Duration kUnrelatedLoss = 2s;  // losses further apart than this are unrelated
 constexpr Duration kUnblockTimeout = 1s;
 
 std::int64_t ms(Duration length) { return length / 1ms; }
@@ -27,17 +27,17 @@ std::int64_t ms(Duration length) { return length / 1ms; }
 std::string name_of(const Server& server) { return server.address().to_string(); }
 
 bool may_run_twice(const Command& command, const Deployment& deployment) {
-  return command.is_readonly || command.is_patient || deployment.repeats_writes;
+  return command.is_readonly || command.is_resumable || deployment.repeats_writes;
 }
 
 bool can_take(const Server& server, const Request& request) {
   if (server.is_silent && request.only == nullptr) return false;
   // A server that accepts no further connection may still serve the shared one.
-  return !server.is_resting() || (server.is_reachable() && !request.command.blocks &&
-                                  request.command.session == SessionId::none);
+  return !server.is_backing_off() || (server.is_reachable() && !request.command.blocks &&
+                                      request.command.session == SessionId::none);
 }
 
-// The error for which a command may have to go elsewhere; empty: there is none.
+// Returns the error reply that may require a retry elsewhere, or an empty string.
 Bytes refusal_of(const Command& command, Bytes replies) {
   if (!command.is_transaction) return replies[0] == '-' && command.replies == 1 ? replies : Bytes();
   while (replies.starts_with('+')) replies.remove_prefix(replies.find('\n') + 1);
@@ -99,13 +99,13 @@ RequestTicket RequestDispatcher::start_at(Server* only, Command&& command, Answe
   return {&request, request.number};
 }
 
-// ---- Towards a server.
+// ---- Sending requests.
 
 // Sends or parks the request. It calls no Answer: a failure is reported on a later turn.
 void RequestDispatcher::dispatch(Request& request) {
   DCHECK(request.link == nullptr && !request.is_parked);
   if (request.command.session != SessionId::none) return dispatch_in_session(request);
-  if (request.command.is_patient && request.is_delayed() &&
+  if (request.command.is_resumable && request.is_delayed() &&
       !request.answer->renew(request.command.bytes)) [[unlikely]]
     return parked_.reject(request, Error(Errc::timed_out, request.delay().last_error));
   if (parked_.would_overtake(request)) return parked_.park(request, 0us);
@@ -114,7 +114,7 @@ void RequestDispatcher::dispatch(Request& request) {
   if (server == nullptr) return;
   if (request.is_delayed() && request.delay().losses > 0) [[unlikely]] {
     if (server != request.server) request.delay().losses = 0;
-    // Only a sender keeps requests on several links in order, and a server tracks keys by link.
+    // Order across links is kept only for a sender, and a server tracks keys per link.
     else if (request.command.sender != 0 && !request.command.blocks && deployment_.tracking.empty())
       return dispatch_after_loss(request, *server);
   }
@@ -136,9 +136,9 @@ void RequestDispatcher::dispatch_after_loss(Request& request, Server& server) {
 void RequestDispatcher::hand_over_alone(Request& request, Server& server) {
   request.has_lease = true;
   if (!request.command.blocks) ++isolated_;
-  // A forwarder, such as that of a container, accepts connections also while its server is down.
-  // Their ends must not count as losses of a command that waits for the server to return.
-  Link& link = server.lease(request.command.is_patient && request.is_delayed());
+  // A port forwarder, such as a container's, accepts connections even while its server is down.
+  // When they close, that must not count as a loss for a command that waits for the server.
+  Link& link = server.lease(request.command.is_resumable && request.is_delayed());
   hand_over(request, server, &link);
   link.flush();
 }
@@ -191,7 +191,7 @@ Server* RequestDispatcher::find_server(Request& request) {
         name_of(*server) + ": " +
         (server->is_silent ? "it does not answer PING" : server->last_error());
   else if (request.command.from == ReadFrom::only_replica)
-    request.delay().last_error = "no replica is reachable, and current enough";
+    request.delay().last_error = "no replica is both reachable and sufficiently up to date";
   if (choice_.may_wait(request, server))
     parked_.park(request, kFirstPause);
   else
@@ -203,7 +203,7 @@ Server* RequestDispatcher::find_server(Request& request) {
 void RequestDispatcher::hand_over(Request& request, Server& server, Link* link) {
   DCHECK(request.only == nullptr || request.only == &server);
   // A rejected request is reported as one that has not run.
-  DCHECK(!std::as_const(request).delay().verdict);
+  DCHECK(!std::as_const(request).delay().rejection);
   request.server = &server;
   request.reads_replica = request.command.from != ReadFrom::primary && deployment_.is_cluster &&
                           server.group != nullptr && server.group->primary != &server;
@@ -222,8 +222,8 @@ void RequestDispatcher::run_parked() {
   parked_.take_due([this](Request& request) {
     if (request.answer == nullptr)
       release(request);
-    else if (request.delay().verdict)
-      end(request, Failure(*request.delay().verdict));
+    else if (request.delay().rejection)
+      end(request, Failure(*request.delay().rejection));
     else
       dispatch(request);
   });
@@ -234,7 +234,7 @@ void RequestDispatcher::reject_parked(const Server& from, const std::string& rea
   parked_.reject_waiting(Error(Errc::custom, name_of(from) + ": " + reason));
 }
 
-// ---- From a server.
+// ---- Handling replies.
 
 void RequestDispatcher::on_replies(Request& request, Bytes replies) {
   DCHECK(request.number != 0 && request.link != nullptr && !request.is_parked);
@@ -264,12 +264,16 @@ void RequestDispatcher::on_replies(Request& request, Bytes replies) {
     end_lease(request);
     server.give_back(*link, true);
   } else if (link->live == 0 && link != server.shared_link()) {
-    forget_retired(server);
+    close_retired(server);
   }
   const SlotMapFollower* const slot_map = discovery_.slot_map();
   if (slot_map != nullptr && slot_map->is_too_late(request, server, map_version)) {
     if (request.command.is_readonly) return parked_.park(request, 0us);
-    return end(request, {fail(name_of(server) + ": its reply came too late").error(), true});
+    return end(request,
+               {fail(name_of(server) +
+                     ": the reply arrived too late, and the slot may have moved to another group")
+                    .error(),
+                true});
   }
   const Bytes refusal = refusal_of(request.command, replies);
   if (!refusal.empty() && react(request, server, refusal)) return;
@@ -304,7 +308,7 @@ bool RequestDispatcher::react(Request& request, Server& from, Bytes error) {
   const bool is_from_replica = code == "READONLY" || code == "BEHIND";
   if (is_from_replica && from.group != nullptr && request.command.from == ReadFrom::primary)
     discovery_.on_not_primary(*from.group);
-  if (request.command.session != SessionId::none) {  // it has to begin anew
+  if (request.command.session != SessionId::none) {  // a session must be restarted
     if (code == "MOVED") (void)redirect(request, from, error);
     return false;
   }
@@ -355,8 +359,8 @@ void RequestDispatcher::settle(Link::Lost lost, const Error& cause) {
   delay.may_have_run |= lost.was_sent && !request.command.is_readonly;
   if (lost.was_sent && ++delay.losses == kLossesMax) {
     const std::string text = fmt::format(
-        "{}, each of the {} times that the command was sent; it or its reply may exceed a limit of "
-        "the server",
+        "{}, each of the {} times that the command was sent; the command or its reply may exceed a "
+        "limit of the server",
         delay.last_error, kLossesMax);
     return end(request, {Error(cause.code(), text), true});
   }
@@ -377,11 +381,11 @@ void RequestDispatcher::cancel(RequestTicket ticket) {
   if (ticket.is_awaited()) give_up(*ticket.request);
 }
 
-// Closing its connection instead could lose an element that the server has just taken for it.
+// This sends CLIENT UNBLOCK, since closing the connection could lose an element just popped.
 void RequestDispatcher::interrupt(RequestTicket ticket) {
   if (!ticket.is_awaited()) return;
   const Request& request = *ticket.request;
-  CHECK(request.command.is_patient);
+  CHECK(request.command.is_resumable);
   if (request.link == nullptr || request.link->client_id() == 0) return;
   ask(kUnblockTimeout, *request.server,
       {{"CLIENT", "UNBLOCK", std::to_string(request.link->client_id()), "ERROR"}}, [](auto&&) {});
@@ -424,10 +428,10 @@ void RequestDispatcher::expire() {
   }
 }
 
-// Returns whether it may have run. Then its place on a shared link stays, and swallows the reply.
+// Returns whether the request may have run. If so, a shared link keeps it to discard the reply.
 bool RequestDispatcher::give_up(Request& request) {
   request.answer = nullptr;
-  if (request.link == nullptr) return false;  // it is parked, and released there
+  if (request.link == nullptr) return false;  // run_parked() will release it
   Server& server = *request.server;
   Link& link = *request.link;
   DCHECK(link.live > 0 && !request.is_parked);
@@ -436,16 +440,16 @@ bool RequestDispatcher::give_up(Request& request) {
   const bool had_lease = request.has_lease;
   end_lease(request);
   if (had_lease)
-    server.give_back(link, false);  // ends it: the server must not serve a client that has gone
+    server.give_back(link, false);  // closes the link, so that the server stops the command
   if (had_lease || !was_sent) {
     release(request);
   } else {
-    if (server.look_for_silence(link)) {
+    if (server.retire_if_silent(link)) {
       detours_.add();
       protect_order(server);
       events_.report(ServerEvent::Kind::lost, server, "it does not answer");
     }
-    forget_retired(server);
+    close_retired(server);
   }
   return was_sent;
 }
@@ -455,8 +459,8 @@ void RequestDispatcher::protect_order(const Server& server) {
     if (request.link != nullptr && request.server == &server) detours_.include(request);
 }
 
-void RequestDispatcher::forget_retired(Server& server) {
-  for (const Link::Lost& each : server.drop_forgotten()) {
+void RequestDispatcher::close_retired(Server& server) {
+  for (const Link::Lost& each : server.close_unused_retired()) {
     DCHECK(each.request->answer == nullptr);  // Its Answer would never be called.
     release(*each.request);
   }

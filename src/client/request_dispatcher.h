@@ -1,15 +1,16 @@
-// RequestDispatcher: takes each request of a Router from its start to its end. It sends the
-// request, parks it while no server can take it, repeats it after a refusal or a lost connection,
+// RequestDispatcher: manages each request of a Router from its start to its end. It sends the
+// request, parks it while no server can accept it, retries it after a refusal or a lost connection,
 // and fails it at its deadline.
 //
 // Vocabulary   A request is *given up* when it is cancelled or times out. If it has been sent over
 //              a shared connection, it stays live until its reply has been discarded.
 // Invariants   Between turns of the loop, a live request is either parked or held by one
 //              connection. Its Answer is called once, or not at all if it is cancelled. A request
-//              that may have run is repeated only if it is read-only or patient, or if the
+//              that may have run is retried only if it is read-only or resumable, or if the
 //              deployment allows it. A server may close a connection because of one request, so a
-//              request is repeated over the side link first, then alone, and then not at all.
-// Threads      The loop's.
+//              request is retried over the side link first, then on a connection of its own, and
+//              then not at all.
+// Threads      Only the event loop's thread.
 // Failure      Answer::on_failure().
 // Callbacks    Of the public methods, only settle() calls an Answer. An Answer may start and cancel
 //              other requests.
@@ -58,7 +59,7 @@ class RequestDispatcher final : private RequestOwner {
   RequestDispatcher(const RequestDispatcher&) = delete;
   RequestDispatcher& operator=(const RequestDispatcher&) = delete;
 
-  // These do what the Router's methods of the same names promise.
+  // These implement the Router's methods of the same names.
   RequestTicket start(Command&& command, Answer& answer);
   void cancel(RequestTicket ticket);
   void interrupt(RequestTicket ticket);
@@ -76,11 +77,11 @@ class RequestDispatcher final : private RequestOwner {
   void resume_parked() { parked_.resume(); }
   // Fails all parked requests on the next turn of the loop, with an error that `from` has given.
   void reject_parked(const Server& from, const std::string& reason);
-  // New requests no longer queue behind those that `server` owes replies to, because it has been
-  // replaced or gets a new connection. Those of the same sender and place must wait for them.
+  // Called when `server` has been replaced or gets a new connection, so that new requests no longer
+  // queue after its outstanding ones. Makes requests of the same sender and place wait for those.
   void protect_order(const Server& server);
   // Closes the retired connections of `server` that have only given-up requests left.
-  void forget_retired(Server& server);
+  void close_retired(Server& server);
 
  private:
   RequestTicket start_at(Server* only, Command&& command, Answer& answer);
@@ -119,10 +120,10 @@ class RequestDispatcher final : private RequestOwner {
   ServerChoice choice_;
   OwnWrites own_writes_;
   Instant write_began_{};
-  std::size_t questions_ = 0;  // that are live
+  std::size_t questions_ = 0;  // the number of live questions
   std::size_t isolated_ = 0;   // requests that have a leased link although they do not block
   ParkedRequests parked_;
-  // Most commands have the same timeout, so this alarm is set about once in that time.
+  // Most commands have the same timeout, so this alarm is set only about once per timeout period.
   Alarm deadline_;
 };
 

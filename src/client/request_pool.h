@@ -32,7 +32,7 @@ struct RequestTicket {
 
 class RequestPool {
  public:
-  // Returns an empty string that has the memory of an earlier command.
+  // Returns an empty string that reuses the buffer of an earlier command.
   std::string take_buffer() {
     std::string buffer;
     if (!spare_.empty()) buffer.swap(spare_.back()->command.bytes);

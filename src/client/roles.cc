@@ -5,7 +5,7 @@
 namespace banyan::client {
 namespace {
 
-// A replaced primary that is alive sends the replies that it owes within this time.
+// A replaced primary that is still alive sends its outstanding replies within this time.
 constexpr Duration kGrace = 200ms, kGraceIfSilent = 20ms;
 
 }  // namespace
@@ -70,7 +70,7 @@ void Roles::close_replaced(Instant now) {
     due.push_back(each.first);
     return true;
   });
-  for (Server* server : due) server->close_silent(Error(Errc::closed, "it was replaced"));
+  for (Server* server : due) server->close_silent(Error(Errc::closed, "the primary was replaced"));
 }
 
 }  // namespace banyan::client

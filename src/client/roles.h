@@ -2,10 +2,10 @@
 // such a change. Every source of topology applies its findings through this class.
 //
 // Vocabulary   A *replaced* primary has lost its role. It gets a short grace period in which it can
-//              send the replies that it still owes; then the connections that wait for it are
+//              send its outstanding replies. After that, the connections that wait for it are
 //              closed.
 // Invariants   Only a group with alternatives is ever in doubt.
-// Threads      The loop's.
+// Threads      Only the event loop's thread.
 // Failure      None.
 // Callbacks    Only close_replaced() can call an Answer.
 #pragma once

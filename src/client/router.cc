@@ -60,7 +60,7 @@ std::optional<Address> Router::watch_primary_at(Place place) const {
   return address;
 }
 
-// ---- What the parts report and ask for.
+// ---- Callbacks from the parts.
 
 void Router::on_reachable(Server& server) {
   traffic_.count_connect(server);
@@ -82,7 +82,7 @@ void Router::on_lost(Server& server, Link& link, std::vector<Link::Lost> lost, c
 
 void Router::on_renewed(Server& server) {
   dispatcher_.protect_order(server);
-  dispatcher_.forget_retired(server);
+  dispatcher_.close_retired(server);
 }
 
 void Router::ask_within(Duration timeout, Server& server, const std::vector<Words>& commands,

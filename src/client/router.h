@@ -1,15 +1,16 @@
-// Router: brings commands to the servers that are to run them, and their replies back. It follows
-// one server, groups that Sentinels watch, clusters, and rings of groups.
+// Router: sends each command to the server that should run it, and returns the reply. It supports
+// single servers, groups that Sentinels watch, clusters, and rings of groups.
 //
-// How it works  A command whose server is gone or names another one goes there next, until its
-//               deadline; but what may have run is sent again only if it is read-only. While a
-//               primary is missing, its replicas are asked every 20 ms whether one has taken over.
-// Structure     The Router owns the following parts, connects them, and is their front for users.
+// How it works  If a command's server is gone or redirects it, the command is retried on the new
+//               server until its deadline. A command that may have run is retried only if it is
+//               read-only. While a primary is missing, its replicas are asked every 20 ms whether
+//               one of them has taken over.
+// Structure     The Router owns the following parts, connects them, and is their public interface.
 //
 //                 RequestDispatcher  sends, repeats and ends requests (with ServerChoice,
 //                                    ParkedRequests and OwnWrites)
 //                 RequestPool        the Request objects
-//                 Detours            when commands could overtake each other
+//                 Detours            tracks when commands could overtake each other
 //                 DedicatedSessions  sequences of commands that have a connection of their own
 //                 ServerSet          the servers and their connections
 //                 GroupTable         the groups, and which of them serves each place
@@ -19,14 +20,15 @@
 //
 //               The dispatcher calls the parts that follow the topology. They do not depend on it,
 //               and report back through TopologyOwner.
-// Invariants    Every command ends exactly once, by its deadline. Of two commands that go to the
-//               same place, the earlier one runs first, unless it has to be repeated: detours().
-//               What has failed as not run never runs.
-// Threads       The loop's.
-// Failure       Answer::on_failure(). Errors of a server are replies, but for those that say where
-//               or when the command can run.
-// Callbacks     Never inside a call, but for replies to earlier commands. An Answer may start and
-//               cancel others; it must not destroy the Router.
+// Invariants    Every command ends exactly once, by its deadline. Of two commands for the same
+//               place, the earlier one runs first, unless it has to be retried; see detours(). A
+//               command that is reported as not run never runs.
+// Threads       Only the event loop's thread.
+// Failure       Answer::on_failure() reports failures. Errors from a server are delivered as
+//               replies, except for those that say where or when the command can run.
+// Callbacks     An Answer never runs inside a call to the Router, except with the reply to an
+//               earlier command. It may start and cancel other commands, but must not destroy the
+//               Router.
 #pragma once
 
 #include <optional>
@@ -65,63 +67,69 @@ class Router final : private Server::Owner, private TopologyOwner {
   // From now on, flushing `list` also flushes this Router, which must not outlive it.
   void flush_with(FlushList& list) { servers_.flush_with(list); }
 
-  // Empty, with the memory of an earlier command: for the bytes of the next one.
+  // Returns an empty string for the next command, which reuses the buffer of an earlier one.
   std::string take_buffer() { return requests_.take_buffer(); }
-  // It leaves with flush(), or when its server is reached.
+  // The command is written by the next flush(), or when the connection to its server opens.
   Ticket start(Command command, Answer& answer) {
     return dispatcher_.start(std::move(command), answer);
   }
-  // It is not waited for any more: the Answer hears nothing. Nothing when it has ended.
+  // Stops waiting for the command, so that its Answer is never called. This has no effect if the
+  // command has already ended.
   void cancel(Ticket ticket) { dispatcher_.cancel(ticket); }
-  // Asks the server to end the wait of a patient command, so that Answer::renew() is called. This
-  // has no effect if the command has only just been sent, or if CLIENT UNBLOCK is forbidden.
+  // Asks the server to unblock a resumable command, so that Answer::renew() is called. This has no
+  // effect if the command has only just been sent, or if CLIENT UNBLOCK is forbidden.
   void interrupt(Ticket ticket) { dispatcher_.interrupt(ticket); }
   void flush() { servers_.flush(); }
 
   Place place_of(Bytes key) const;
   Place place_of_channel(Bytes channel) const;  // where its messages are published
-  // One in each group that has keys; empty until a cluster is known.
+  // Returns one place for each group that has keys. For a cluster, the result is empty until the
+  // slots are known.
   std::vector<Place> all_places() const;
-  // Tells apart the groups of two places; null: not known yet.
+  // Returns the group of a place, or null if it is not known yet. Callers use this to find out
+  // whether two places belong to the same group.
   const Group* find_group(Place place) const { return groups_.find(place); }
-  // The group's number, which stays.
+  // Returns the number of the place's group, which does not change.
   std::size_t group_at(Place place) const { return groups_.group_at(place); }
   std::optional<Address> primary_at(Place place) const;
-  // The same for a caller that connects by itself. The Router will notice if that server fails.
+  // Works like primary_at(), for a caller that opens its own connection. The Router also starts to
+  // monitor that server, so that it notices a failure.
   std::optional<Address> watch_primary_at(Place place) const;
   // Returns whether `address` is the primary of any group.
   bool is_primary(const Address& address) const { return groups_.is_primary(address); }
   // Leaves a server out of the ring, or puts it back, because another Router has done so. It calls
   // no Answer and no observer.
   void set_ejected(const Address& server, bool is_ejected) { ring_.adopt(server, is_ejected); }
-  // Grows when a server is ejected from the ring or put back.
+  // Increases whenever a server is ejected from the ring or put back.
   std::uint64_t ring_changes() const { return ring_.changes(); }
   bool is_cluster() const { return deployment_.is_cluster; }
   // Also true for active sites, each of which has all keys.
   bool has_one_group() const { return has_one_group_; }
-  // One server, that nothing can replace.
+  // Returns whether the deployment is a single server that has no replacement.
   bool is_plain() const { return has_one_group() && !groups_.at(0).has_alternatives; }
-  // The questions that the Router asks for itself do not count.
+  // The Router's internal commands do not count.
   bool is_idle() const { return dispatcher_.is_idle(); }
-  // Adds what it has counted, for each of the origins in their order; for a cluster, once.
+  // Adds the Router's counters to `sums`, which has one entry for each origin, in their order. A
+  // cluster has a single entry.
   void add_traffic(std::span<Traffic> sums) const { traffic_.add_to(sums, requests_); }
-  // Grows when a command has to be repeated, or when a place gets another server. Commands that
-  // are started then may run before those that are under way.
+  // Increases when a command has to be retried, or when a place is assigned to another server.
+  // Commands that are started after that may run before those that are still in progress.
   std::uint64_t detours() const { return detours_.count(); }
   Instant now() const { return loop_.now(); }
-  Instant write_began() const { return dispatcher_.write_began(); }  // the last one
-  std::uint64_t draw() { return rng_.next(); }                       // a number by chance
+  Instant write_began() const { return dispatcher_.write_began(); }  // of the latest write
+  std::uint64_t draw() { return rng_.next(); }                       // returns a random number
   const Deployment& deployment() const { return deployment_; }
 
-  // For commands that need one connection for themselves: WATCH and what follows.
+  // Opens a session for commands that need a connection of their own, such as WATCH and the
+  // commands that follow it.
   SessionId open_session(Place place) { return sessions_.open(place); }
-  // `is_clean`: the connection is as it was, and may serve others.
+  // `is_clean` means that the connection's state is unchanged, so that it can be reused.
   void close_session(SessionId session, bool is_clean) {
     dispatcher_.close_session(session, is_clean);
   }
 
-  // The connection on which the only command under way waits for its reply; null when there are
-  // others, or something else has to be done meanwhile.
+  // If exactly one command is in progress, returns the connection on which it waits for its reply.
+  // Returns null if there are other commands, or if other work must be done in the meantime.
   Stream* only_awaited() const { return dispatcher_.only_awaited(); }
 
  private:

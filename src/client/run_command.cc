@@ -21,7 +21,8 @@ using Views = std::vector<Bytes>;
 
 constexpr Bytes kUncertain = "UNCERTAIN", kInPart = " servers failed, the others are done: ";
 
-// The word after the keys and their values. MSETEX counts them, and may have options there.
+// Returns the index after the last key and its value. MSETEX gives the number of keys, and may have
+// options after them.
 std::size_t end_of_keys(const CommandFacts& facts, std::span<const Bytes> words) {
   if (facts.count_at == 0) return words.size();
   const std::uint64_t count =
@@ -29,7 +30,7 @@ std::size_t end_of_keys(const CommandFacts& facts, std::span<const Bytes> words)
   return count <= words.size() ? facts.first_key + count * facts.step : 0;
 }
 
-// A command in parts. Destroys itself when all have ended.
+// A command that is split into parts. The object destroys itself when all parts have ended.
 class Parts {
  public:
   Parts(Router& router, const CommandFacts& facts, const CallOptions& options, Answer& answer)
@@ -63,7 +64,7 @@ class Parts {
 
     Parts& whole;
     std::string reply;
-    Bytes unread;  // of `reply`, while the replies are joined
+    Bytes unread;  // the rest of `reply`, while the replies are joined
     std::optional<Failure> failure;
   };
 
@@ -80,7 +81,8 @@ class Parts {
     const auto key_at = [&](std::size_t key) {
       return words.subspan(head.size() + key * facts_.step, facts_.step);
     };
-    // Each has the place in its upper half, and the number of the key in its lower half.
+    // Each element has the place in its upper 32 bits, and the number of the key in its lower 32
+    // bits.
     std::vector<std::uint64_t> keys((end - head.size()) / facts_.step);
     for (std::size_t key = 0; key < keys.size(); ++key)
       keys[key] = std::uint64_t{router_.place_of(key_at(key)[0])} << 32 | key;
@@ -92,23 +94,24 @@ class Parts {
     for (std::size_t i = 0; i < keys.size(); ++i) parts += ends_part(i) ? 1 : 0;
     parts_.reserve(parts);
     part_of_key_.resize(keys.size());
-    Views said(words.begin(), words.end());
-    said.resize(head.size());
+    Views part_words(words.begin(), words.end());
+    part_words.resize(head.size());
     for (std::size_t i = 0; i < keys.size(); ++i) {
       const auto key = static_cast<std::uint32_t>(keys[i]);
       part_of_key_[key] = static_cast<std::uint32_t>(parts_.size());
-      for (const Bytes word : key_at(key)) said.push_back(word);
+      for (const Bytes word : key_at(key)) part_words.push_back(word);
       if (!ends_part(i)) continue;
       std::string count;
       if (facts_.count_at != 0)
-        said[facts_.count_at] = count = std::to_string((said.size() - head.size()) / facts_.step);
-      said.insert(said.end(), tail.begin(), tail.end());
-      start(said, static_cast<Place>(keys[i] >> 32));
-      said.resize(head.size());
+        part_words[facts_.count_at] = count =
+            std::to_string((part_words.size() - head.size()) / facts_.step);
+      part_words.insert(part_words.end(), tail.begin(), tail.end());
+      start(part_words, static_cast<Place>(keys[i] >> 32));
+      part_words.resize(head.size());
     }
   }
 
-  // Any command that reaches a cluster brings its map.
+  // Sends PING, because any command that reaches a cluster makes the Router fetch the slot map.
   void learn_places() {
     is_learning_ = true;
     Part& part = parts_.emplace_back(*this);
@@ -163,19 +166,19 @@ class Parts {
 
   std::string join() {
     std::size_t failed = 0;
-    const Part* wrong = nullptr;
+    const Part* error_part = nullptr;
     for (const Part& part : parts_) {
       const Bytes reply = part.reply;
       if (reply[0] == '-' && (++failed == 1 || reply.substr(1).starts_with(kUncertain)))
-        wrong = &part;
+        error_part = &part;
       if (part.reply[0] != '-' && facts_.gather == Gather::any_ok) return part.reply;
     }
-    if (facts_.gather == Gather::one) return choose(wrong);
-    if (wrong != nullptr && (facts_.gather == Gather::in_order || failed == parts_.size()))
-      return wrong->reply;
-    if (wrong != nullptr)
+    if (facts_.gather == Gather::one) return choose(error_part);
+    if (error_part != nullptr && (facts_.gather == Gather::in_order || failed == parts_.size()))
+      return error_part->reply;
+    if (error_part != nullptr)
       return fmt::format("-ERR {} of {}{}{}", failed, parts_.size(), kInPart,
-                         wrong->reply.substr(1));
+                         error_part->reply.substr(1));
     switch (facts_.gather) {
       case Gather::in_order:
         return join_in_order();
@@ -200,7 +203,7 @@ class Parts {
     return list[0] == '*' || list[0] == '~' ? list.substr(list.find('\n') + 1) : list;
   }
 
-  // The elements of a list, as they came.
+  // Returns the encoded elements of a list.
   static std::vector<Bytes> elements(Bytes list) {
     std::vector<Bytes> found;
     for (list = content_of(list); !list.empty();) found.push_back(take_reply(list));
@@ -232,17 +235,17 @@ class Parts {
     return fmt::format(":{}\r\n", total);
   }
 
-  // That there is none is sure only if all have said so.
-  std::string choose(const Part* wrong) const {
+  // Picks one non-null reply. The result is null only if every server has returned null.
+  std::string choose(const Part* error_part) const {
     std::vector<Bytes> found;
     for (const Part& part : parts_)
       if (part.reply[0] != '-' && part.reply != "$-1\r\n" && part.reply != "_\r\n")
         found.push_back(part.reply);
     if (!found.empty()) return std::string(found[router_.draw() % found.size()]);
-    return wrong != nullptr ? wrong->reply : parts_[0].reply;
+    return error_part != nullptr ? error_part->reply : parts_[0].reply;
   }
 
-  // Lists of one length, of which the numbers become one.
+  // Combines lists of equal length element by element, merging the numbers.
   std::string join_each() const {
     std::vector<std::string> all;
     for (const Part& part : parts_) {
@@ -288,7 +291,7 @@ class Parts {
   }
 
   Router& router_;
-  std::vector<std::string> words_;  // only of a command for all servers
+  std::vector<std::string> words_;  // set only for a command that goes to all servers
   const CommandFacts& facts_;
   const CallOptions options_;
   const Instant deadline_;
@@ -299,8 +302,8 @@ class Parts {
   bool is_learning_ = false;
 };
 
-// Otherwise a server has to say what is wrong, before any part has run. A condition concerns all
-// keys at once.
+// A malformed command is not split, so that a server reports the error before any part has run.
+// Neither is a command with NX or XX, because the condition applies to all keys together.
 bool can_be_split(const CommandFacts& facts, std::span<const Bytes> words) {
   const std::size_t end = end_of_keys(facts, words);
   if (facts.first_key >= end || end > words.size() || (end - facts.first_key) % facts.step != 0)
@@ -354,11 +357,12 @@ Router::Ticket run_command(Router& router, std::span<const Bytes> words, const C
 Router::Ticket run_command(Router& router, const CommandFacts* facts, std::span<const Bytes> words,
                            const CallOptions& options, Answer& answer) {
   if (words.empty() || (facts != nullptr && facts->changes_connection)) {
-    answer.on_failure({Error(Errc::err, words.empty() ? "a command has at least one word"
-                                                      : "'" + std::string(words[0]) +
-                                                            "' would change a connection that "
-                                                            "other calls share"),
-                       false});
+    answer.on_failure(
+        {Error(Errc::err, words.empty() ? "the command is empty"
+                                        : "'" + std::string(words[0]) +
+                                              "' is not allowed, because it would change the state "
+                                              "of a connection that other calls share"),
+         false});
     return {};
   }
   if (facts != nullptr && concerns_position(*facts)) [[unlikely]]

@@ -16,8 +16,8 @@ namespace {
 constexpr std::uint64_t kMarks = 1 << 13;
 
 struct Cursor {
-  std::uint64_t inner = 0;  // the server's
-  std::uint64_t mark = 0;   // 0: any process will do
+  std::uint64_t inner = 0;  // the server's own cursor
+  std::uint64_t mark = 0;   // 0 matches any process
   std::uint64_t group = 0;
 };
 
@@ -27,11 +27,12 @@ std::uint64_t mark_of(Bytes process) {
   return 1 + hash % (kMarks - 1);
 }
 
-// The cursor within a key has its mark in high bits, which servers ignore. An iteration can thus
-// have some of its steps in transactions or scripts, where cursors pass unchanged.
+// The cursor of HSCAN, SSCAN or ZSCAN has its mark in high bits, which servers ignore. Some steps
+// of an iteration can therefore run in transactions or scripts, where cursors pass unchanged.
 struct KeyCursors {
   static constexpr std::uint64_t kInners = std::uint64_t{1} << 40;
-  static constexpr std::uint64_t kUnmarked = kInners * kMarks;  // is added to a larger one
+  // This is added to a cursor that is too large to carry a mark.
+  static constexpr std::uint64_t kUnmarked = kInners * kMarks;
 
   static Cursor read(std::uint64_t number) {
     if (number >= kUnmarked) return {.inner = number - kUnmarked};
@@ -44,9 +45,9 @@ struct KeyCursors {
   }
 };
 
-// From its lowest bits on, the cursor of SCAN has three bits of the mark, the group, the rest of
-// the mark, and the server's cursor. Every version has the group there, so that an iteration
-// survives an upgrade of the proxy.
+// Starting from its lowest bits, the cursor of SCAN contains three bits of the mark, the group, the
+// rest of the mark, and the server's cursor. The group has the same position in every version, so
+// that an iteration survives an upgrade of the proxy.
 struct DatabaseCursors {
   static constexpr std::uint64_t kLow = 8, kHigh = kMarks / kLow;
   static constexpr std::uint64_t kUnmarked = std::uint64_t{1} << 62;
@@ -57,7 +58,7 @@ struct DatabaseCursors {
     const std::uint64_t upper = number / kLow / groups;
     const std::uint64_t mark = upper % kHigh * kLow + number % kLow;
     return {.inner = upper / kHigh,
-            .mark = mark == 0 ? kMarks : mark,  // no process has given this cursor
+            .mark = mark == 0 ? kMarks : mark,  // no process has issued this cursor
             .group = number / kLow % groups};
   }
   std::optional<std::uint64_t> write(const Cursor& cursor) const {
@@ -71,7 +72,7 @@ struct DatabaseCursors {
   std::uint64_t groups;
 };
 
-// Destroys itself when it has ended.
+// This object destroys itself when the step has ended.
 class Scan final : Answer {
  public:
   Scan(Router& router, const CommandFacts& facts, std::span<const Bytes> words,
@@ -113,7 +114,7 @@ class Scan final : Answer {
     return command;
   }
 
-  // Returns a place of the group with the lowest number from `first` on.
+  // Returns a place of the group with the lowest number that is at least `first`.
   std::optional<Place> find_group_from(std::size_t first) const {
     std::optional<Place> found;
     std::size_t lowest = SIZE_MAX;
@@ -136,10 +137,10 @@ class Scan final : Answer {
   void on_reply(Bytes reply) override {
     if (std::exchange(is_learning_, false) && reply[0] != '-') {
       Router& router = router_;
-      begin_in_database(0);  // perhaps the end of this object
+      begin_in_database(0);  // this may destroy the object
       return router.flush();
     }
-    // "*2", the cursor as a bulk, and the elements.
+    // The reply consists of "*2", the cursor as a bulk string, and the elements.
     constexpr Bytes kHeader = "*2\r\n$";
     if (!reply.starts_with(kHeader)) return end(reply);
     const std::size_t begin = reply.find('\n', kHeader.size()) + 1, stop = reply.find('\r', begin);
@@ -164,7 +165,7 @@ class Scan final : Answer {
   std::optional<std::uint64_t> next_cursor(std::uint64_t inner) const {
     Cursor next{.inner = inner, .mark = answered_by_, .group = cursor_.group};
     if (cursor_.inner != 0 && cursor_.mark != 0 && cursor_.mark != answered_by_) {
-      next.inner = 0;  // the mark keeps this from meaning the end
+      next.inner = 0;  // restart; the mark keeps the cursor from being 0
     } else if (inner == 0) {
       const auto place = is_in_key() ? std::nullopt : find_group_from(cursor_.group + 1);
       if (!place) return 0;
@@ -185,7 +186,7 @@ class Scan final : Answer {
   Answer& answer_;
   const DatabaseCursors database_;
   Cursor cursor_;
-  std::uint64_t answered_by_ = 0;  // a mark
+  std::uint64_t answered_by_ = 0;  // the mark of the process that replied
   bool is_learning_ = false;
 };
 

@@ -22,19 +22,19 @@ std::optional<Address> address_in(const resp::Value& fields) {
   return parse_address(host->text, port->text);
 }
 
-// The replies to GET-MASTER-ADDR-BY-NAME, MASTER and REPLICAS. The address of MASTER would be the
-// old one for a second after a switch, beside the new epoch.
-std::optional<Sentinels::Verdict> read_answers(const std::vector<resp::Value>& answers) {
+// Reads the replies to GET-MASTER-ADDR-BY-NAME, MASTER and REPLICAS. The address is not taken from
+// MASTER, which shows the old address with the new epoch for a second after a switch.
+std::optional<Sentinels::Report> read_answers(const std::vector<resp::Value>& answers) {
   if (answers.size() < 3 || answers[0].items.size() != 2) return std::nullopt;
   const auto primary = parse_address(answers[0].items[0].text, answers[0].items[1].text);
   const resp::Value* epoch = find_field(answers[1], "config-epoch");
   if (!primary || epoch == nullptr) return std::nullopt;
-  Sentinels::Verdict verdict{
+  Sentinels::Report report{
       .primary = *primary, .epoch = parse_unsigned(epoch->text).value_or(0), .replicas = {}};
   for (const resp::Value& replica : answers[2].items)
     if (const auto address = address_in(replica); address && *address != *primary)
-      verdict.replicas.push_back(*address);
-  return verdict;
+      report.replicas.push_back(*address);
+  return report;
 }
 
 }  // namespace
@@ -45,11 +45,11 @@ const resp::Value* find_field(const resp::Value& fields, Bytes name) {
   return nullptr;
 }
 
-Sentinels::Sentinels(Asker& asker, ServerSet& servers, const Origin& origin, OnVerdict on_verdict)
+Sentinels::Sentinels(Asker& asker, ServerSet& servers, const Origin& origin, OnReport on_report)
     : asker_(asker),
       servers_(servers),
       name_(origin.sentinel_group),
-      on_verdict_(std::move(on_verdict)) {
+      on_report_(std::move(on_report)) {
   for (const Address& address : origin.servers)
     sources_.push_back({.server = &servers.sentinel_at(address)});
 }
@@ -103,18 +103,18 @@ void Sentinels::learn(const resp::Value& others) {
 }
 
 void Sentinels::on_answers(Source& from, const Result<std::vector<resp::Value>>& answers) {
-  std::optional<Verdict> verdict;
+  std::optional<Report> report;
   if (answers && (from.id.empty() || answers->back().text == from.id))
-    verdict = read_answers(*answers);
+    report = read_answers(*answers);
   from.is_asked = false;
-  from.has_failed = !verdict;
-  if (verdict) learn((*answers)[3]);
+  from.has_failed = !report;
+  if (report) learn((*answers)[3]);
   if (!is_in_round_) {
-    if (verdict) ask();  // it is back, and may know more than the others
+    if (report) ask();  // it is back, and may know more than the others
     return;
   }
-  from.has_answered = verdict.has_value();
-  if (verdict && (!best_ || verdict->epoch > best_->epoch)) best_ = std::move(verdict);
+  from.has_answered = report.has_value();
+  if (report && (!best_ || report->epoch > best_->epoch)) best_ = std::move(report);
   const auto is_awaited = [this](const Source& each) {
     return each.is_asked && (!each.has_failed || !best_);
   };
@@ -136,8 +136,8 @@ void Sentinels::end_round() {
     epoch_ = std::max(best_->is_of_majority ? 0 : epoch_.value_or(0), best_->epoch);
   }
   is_in_round_ = false;
-  // Also if another round is wanted: while a group is in doubt, that is nearly always so.
-  on_verdict_(std::exchange(best_, std::nullopt));
+  // Report even if another round is pending, which is nearly always so while a group is in doubt.
+  on_report_(std::exchange(best_, std::nullopt));
   if (std::exchange(asks_again_, false)) ask();
 }
 

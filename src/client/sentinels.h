@@ -1,13 +1,13 @@
 // Sentinels: asks the Sentinels of a group which server is its primary.
 //
-// How it works  All are asked at once; of those that answer in time, the one with the highest epoch
-//               is right. One that has failed to answer is not waited for until it has answered
-//               again. Their messages of a switch only make us ask at once.
+// How it works  All Sentinels are asked at once. Among those that reply in time, the one with the
+//               highest epoch wins. A Sentinel that has failed to reply is not waited for until it
+//               replies again. A +switch-master message only triggers an immediate round.
 //               Sentinels that the URL does not name are *learned* from the others. They are asked
-//               only while the primary is in question or no named one answers, and they count only
-//               if they have the expected id, since their address may have changed hands.
-// Threads       The loop's.
-// Failure       While no Sentinel answers there is no verdict.
+//               only while the primary is in question or no named Sentinel replies. Their replies
+//               count only if they have the expected id, since the address may have been reused.
+// Threads       Only the event loop's thread.
+// Failure       While no Sentinel replies, there is no report.
 #pragma once
 
 #include <functional>
@@ -25,21 +25,21 @@ namespace banyan::client {
 
 class Sentinels {
  public:
-  struct Verdict {
+  struct Report {
     Address primary;
     std::uint64_t epoch = 0;
     std::vector<Address> replicas;
     bool is_of_majority = false;  // most of the Sentinels that the URL names know no higher epoch
   };
-  using OnVerdict = std::function<void(const std::optional<Verdict>&)>;
+  using OnReport = std::function<void(const std::optional<Report>&)>;
 
-  // Must not outlive `servers` and `asker`.
-  Sentinels(Asker& asker, ServerSet& servers, const Origin& origin, OnVerdict on_verdict);
+  // The object must not outlive `servers` and `asker`.
+  Sentinels(Asker& asker, ServerSet& servers, const Origin& origin, OnReport on_report);
 
   void set_primary_in_question(bool on) { is_primary_in_question_ = on; }
-  // One round at a time: a call during one is followed by another round.
+  // Starts a round. If one is already running, another round follows it.
   void ask();
-  // From now on, messages of a switch are listened to.
+  // Subscribes to the +switch-master messages of the Sentinels.
   void listen(Loop& loop, const Login& login);
 
  private:
@@ -47,7 +47,7 @@ class Sentinels {
     Server* server;
     std::string id = {};  // empty if the URL names it
     bool is_asked = false;
-    bool has_failed = false;    // to answer the last question
+    bool has_failed = false;    // it did not answer the last question
     bool has_answered = false;  // in this round
   };
 
@@ -59,15 +59,17 @@ class Sentinels {
   ServerSet& servers_;
   const std::string name_;
   std::list<Source> sources_;
-  OnVerdict on_verdict_;
+  OnReport on_report_;
   std::vector<std::unique_ptr<Subscriber>> listeners_;
   bool is_in_round_ = false, asks_again_ = false;
   bool is_primary_in_question_ = false;
-  std::optional<Verdict> best_;
-  std::optional<std::uint64_t> epoch_;  // the highest of all verdicts since that of a majority
+  std::optional<Report> best_;
+  // The highest epoch that was reported since the last report of a majority.
+  std::optional<std::uint64_t> epoch_;
 };
 
-// The fields of SENTINEL MASTER and its like: a flat list in RESP2, a map in RESP3. Null: absent.
+// Returns a field from the reply to SENTINEL MASTER or a similar command, or null if it is absent.
+// The reply is a flat list in RESP2 and a map in RESP3.
 const resp::Value* find_field(const resp::Value& fields, Bytes name);
 
 }  // namespace banyan::client

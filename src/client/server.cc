@@ -8,14 +8,15 @@
 namespace banyan::client {
 namespace {
 
-constexpr Duration kFirstRest = 20ms, kLongestRest = 1s;
+constexpr Duration kFirstBackoff = 20ms, kLongestBackoff = 1s;
 constexpr Duration kSilence = 1s, kRepeatedHandshake = 5s;
 
 }  // namespace
 
 std::unique_ptr<Link> Server::make_link(bool pings_first) {
   is_used = true;
-  // If every client gave up a slow handshake and began another, the server would finish none.
+  // A retry gets more time for its TLS handshake. If all clients abandoned slow handshakes and
+  // began new ones, an overloaded server would never complete any.
   Login login = login_;
   if (login.is_encrypted && failures_ > 0)
     login.connect_timeout = std::max(login.connect_timeout, kRepeatedHandshake);
@@ -51,15 +52,15 @@ Link& Server::lease(bool pings_first) {
   return private_.add_leased(idle != nullptr ? std::move(idle) : make_link(pings_first));
 }
 
-// One that only shares the fate of a busy server costs a connection more.
-bool Server::look_for_silence(const Link& link) {
+// If the link is silent only because the server is busy, this merely costs one more connection.
+bool Server::retire_if_silent(const Link& link) {
   if (&link != link_.get() || !link.is_silent(kSilence)) return false;
   retired_.push_back(std::move(link_));
-  private_.close_idle();  // if the server has vanished, each of them would cost a request
+  private_.close_idle();  // if the server is gone, each idle link would make a request fail
   return true;
 }
 
-std::vector<Link::Lost> Server::drop_forgotten() {
+std::vector<Link::Lost> Server::close_unused_retired() {
   std::vector<Link::Lost> all;
   std::erase_if(retired_, [&](const auto& link) {
     if (link->live > 0) return false;
@@ -83,7 +84,7 @@ void Server::close_silent(const Error& cause) {
 void Server::on_open(Link& link) {
   failures_ = 0;
   has_refused_ = false;
-  rests_until_ = {};
+  backoff_until_ = {};
   zone_ = link.zone();
   world_.owner.on_reachable(*this);
 }
@@ -102,15 +103,16 @@ std::unique_ptr<Link> Server::take(const Link* link) {
 
 void Server::end(const Link* link, bool was_open, const Error& cause) {
   const std::unique_ptr<Link> ended = take(link);
-  if (ended == nullptr) return;  // a callback of an earlier one has ended it
+  if (ended == nullptr) return;  // the callback for an earlier link has closed it
   last_error_ = cause.describe();
   if (was_open) {
     broke_at = world_.loop.now();
-  } else if (!is_resting()) {  // attempts that fail together count once
-    const Duration longest = std::min(kLongestRest, kFirstRest * (1 << std::min(failures_, 6U)));
+  } else if (!is_backing_off()) {  // attempts that fail together count once
+    const Duration longest =
+        std::min(kLongestBackoff, kFirstBackoff * (1 << std::min(failures_, 6U)));
     ++failures_;
     has_refused_ = cause.code() == Errc::custom;
-    rests_until_ =
+    backoff_until_ =
         world_.loop.now() +
         Duration(world_.rng.between(failures_ == 1 ? 0 : longest.count() / 2, longest.count()));
   }

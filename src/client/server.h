@@ -1,13 +1,13 @@
-// Server: one server as a Router uses it: a connection that all commands share, connections of
-// their own for those that may wait at the server, and pauses between attempts to reach it.
+// Server: the connections of a Router to one server. All commands share one connection, except that
+// blocking commands get their own. After a failed attempt to connect, the Server backs off.
 //
 // Vocabulary   A link is *leased* to one request, or to a session of several. A *retired* link has
 //              been silent for too long: it gets no new requests, and ends when nothing waits for
 //              its replies any more. The *side link* ends in the same way. It carries repeated
 //              requests, one of which may have made the server close the shared link.
-// Threads      The loop's.
-// Failure      on_lost(): a link has ended; so have its requests.
-// Callbacks    Never run inside a call of this class, but for close().
+// Threads      Only the event loop's thread.
+// Failure      on_lost() reports that a link has ended, together with its unanswered requests.
+// Callbacks    They never run inside a call to this class, except in the methods that close links.
 #pragma once
 
 #include <memory>
@@ -29,7 +29,8 @@ class Server final : private Link::Owner {
     virtual void on_lost(Server& server, Link& link, std::vector<Link::Lost> lost,
                          const Error& cause) = 0;
     virtual void on_push(const resp::Value&) {}
-    // An open connection is gone, for whatever reason; also inside a call.
+    // Called when a connection that was open is destroyed, for any reason. Unlike the other
+    // callbacks, it can run inside a call.
     virtual void on_gone() {}
 
    protected:
@@ -49,12 +50,12 @@ class Server final : private Link::Owner {
         private_(world.loop) {}
 
   const Address& address() const { return address_; }
-  // An attempt has failed, and the next one has to wait.
-  bool is_resting() const { return rests_until_ > world_.loop.now(); }
+  // Returns whether an attempt to connect has failed, and the next one has to wait.
+  bool is_backing_off() const { return backoff_until_ > world_.loop.now(); }
   bool is_reachable() const { return link_ != nullptr && link_->is_open(); }
-  // It has failed and not answered since, or it has owed a reply for a while.
+  // Returns whether the server has failed and not replied since, or a reply is overdue.
   bool is_stalled() const { return is_lost || (link_ != nullptr && link_->is_silent(250ms)); }
-  // It has answered the last login with an error.
+  // Returns whether the server has answered the last login with an error.
   bool has_refused() const { return has_refused_; }
   const std::string& last_error() const { return last_error_; }
   const std::string& zone() const { return zone_; }
@@ -63,7 +64,8 @@ class Server final : private Link::Owner {
   void send(Request& request);
   void flush();
   Link* shared_link() { return link_.get(); }
-  // New requests get a new connection: a replica that is promoted closes those of its clients.
+  // Makes new requests use a new connection. This is needed because a replica closes the
+  // connections of its clients when it is promoted.
   void renew() {
     if (link_ != nullptr) retired_.push_back(std::move(link_));
   }
@@ -77,33 +79,35 @@ class Server final : private Link::Owner {
 
   void close_idle() { private_.close_idle(); }
 
-  // For a link on which a request has been given up. True: it is retired now, and what is sent from
-  // now on may arrive before what is still on its way there.
-  bool look_for_silence(const Link& link);
-  // Ends links that nothing waits for; returns their requests.
-  std::vector<Link::Lost> drop_forgotten();
-  // For a server that others stand in for: ends what it still owes replies to. Calls on_lost().
+  // Called for a link on which a request has been given up. Returns true if the link has been
+  // retired, in which case later requests may arrive before those that are still in transit on it.
+  bool retire_if_silent(const Link& link);
+  // Closes the retired links that have no awaited requests, and returns their given-up requests.
+  std::vector<Link::Lost> close_unused_retired();
+  // Closes the connections that have outstanding replies, when other servers have taken over from
+  // this one. Calls on_lost().
   void close_silent(const Error& cause);
-  // The same for the shared link alone.
+  // Works like close_silent(), but only for the shared link.
   void close_shared(const Error& cause) {
     if (link_ != nullptr) end(link_.get(), true, cause);
   }
 
-  Group* group = nullptr;   // in which it serves
-  Instant current_as_of{};  // as a replica: it has all that its primary had then
-  Instant leased_until{};   // as SlotLeases have it
-  Instant checks_until{};   // it may get checked commands, as SlotLeases has them
-  Instant broke_at{};       // when it last lost an open connection
-  Instant failed_at{};      // when it last refused a read, or a question about the topology
-  Instant checked_at{};     // when a reader last had it asked for its role
+  Group* group = nullptr;  // the group to which it belongs
+  // As a replica, it has all writes that its primary had at this time.
+  Instant current_as_of{};
+  Instant leased_until{};  // the end of its lease; see SlotLeases
+  Instant checks_until{};  // until when it may get checked commands; see SlotLeases
+  Instant broke_at{};      // when it last lost an open connection
+  Instant failed_at{};     // when it last refused a read, or a question about the topology
+  Instant checked_at{};    // when its role was last checked for a read
   // It may have restarted or lost its role, and has not been seen as a connected replica since.
   bool is_unproven = false;
-  bool is_asked = false;  // for its role
+  bool is_asked = false;  // a question for its role is outstanding
   bool is_asked_map = false;
   bool is_used = false;  // it has had a connection, or a subscriber depends on it
   bool is_pinged = false, is_probed = false, is_silent = false;  // see heartbeat.h
   bool has_answered = false;  // since it was last reported as lost
-  bool is_lost = false;       // that was the last report
+  bool is_lost = false;       // the last event reported it as lost
   bool is_dirty = false;      // it has something to flush
 
  private:
@@ -125,9 +129,9 @@ class Server final : private Link::Owner {
   Links retired_;
   Link* side_ = nullptr;  // one of `retired_`
   PrivateLinks private_;
-  unsigned failures_ = 0;  // since it was last reached
+  unsigned failures_ = 0;  // failed attempts since it was last reached
   bool has_refused_ = false;
-  Instant rests_until_{};
+  Instant backoff_until_{};
   std::string last_error_, zone_;
 };
 

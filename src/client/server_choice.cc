@@ -22,13 +22,13 @@ Server* ServerChoice::choose(const Request& request) {
     Server* const replica = choose_replica(*group, request.command);
     if (replica != nullptr || request.command.from == ReadFrom::only_replica) return replica;
   }
-  // A primary that was unreachable may have been replaced, so the Sentinels' verdict is awaited.
+  // A primary that was unreachable may have been replaced, so wait for the Sentinels' report.
   if (group->is_in_doubt && group->sentinels != nullptr) return nullptr;
   return group->primary;
 }
 
-// The configured order decides first, then the client's zone, then chance. The zone of a server is
-// known once it has been connected to.
+// Prefers replicas by the configured order, then by the client's zone, and picks one of the best at
+// random. The zone of a server is known only after the client has connected to it.
 Server* ServerChoice::choose_replica(Group& group, const Command& command) {
   const Instant now = loop_.now();
   const Duration lag_max = deployment_.lag_max;
@@ -38,7 +38,7 @@ Server* ServerChoice::choose_replica(Group& group, const Command& command) {
   const auto add = [&](Server* server) {
     const bool has_refused =
         server->failed_at != Instant() && server->failed_at + kAvoidedAfterRefusal > now;
-    if (server->is_resting() || server->is_silent || has_refused) return;
+    if (server->is_backing_off() || server->is_silent || has_refused) return;
     const bool is_far = !server->zone().empty() && server->zone() != deployment_.zone;
     const std::pair rank(std::ranges::find(order, server->address()) - order.begin(), is_far);
     if (rank < best) chosen.clear();
@@ -59,7 +59,7 @@ Server* ServerChoice::choose_replica(Group& group, const Command& command) {
 
 bool ServerChoice::may_wait(const Request& request, const Server* server) const {
   if (request.only != nullptr) return false;
-  if (request.command.is_patient) return server == nullptr || !server->has_refused();
+  if (request.command.is_resumable) return server == nullptr || !server->has_refused();
   const Group* const group =
       server == nullptr ? groups_.find(request.command.place) : server->group;
   return group == nullptr ? deployment_.has_slots() : group->has_alternatives;

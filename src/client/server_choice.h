@@ -1,8 +1,8 @@
 // ServerChoice: decides which server gets a request: the primary of its group, or one of the
 // replicas.
 //
-// Threads   The loop's.
-// Failure   If no server will do, may_wait() says whether one can still appear.
+// Threads   Only the event loop's thread.
+// Failure   If no server is usable, may_wait() returns whether one can still become usable.
 #pragma once
 
 #include "base/rng.h"
@@ -17,14 +17,14 @@ class ServerChoice {
                Discovery& discovery)
       : loop_(loop), deployment_(deployment), rng_(rng), groups_(groups), discovery_(discovery) {}
 
-  // Returns null if no server will do at present. If the owner of a cluster's slot is not known,
+  // Returns null if no server is usable at present. If the owner of a cluster's slot is not known,
   // the cluster is asked for it.
   Server* choose(const Request& request);
   // Returns whether `request` should wait when choose() has returned `server`, which is null or
-  // resting. Otherwise the request fails at once.
+  // backing off. Otherwise the request fails at once.
   bool may_wait(const Request& request, const Server* server) const;
-  // For the reply to a read that must find an earlier write. Returns whether `from` may have lost
-  // the role of primary, in which case it has refused that write.
+  // Called for the reply to a read that must see an earlier write. Returns whether `from` may have
+  // lost the role of primary, in which case it has refused that write.
   bool has_missed_write(const Request& request, const Server& from) const;
 
  private:

@@ -1,6 +1,6 @@
-// ServerEvents: tells the user of a Router what has happened to its servers, for a log.
+// ServerEvents: reports to the user of a Router what has happened to its servers, for logging.
 //
-// Threads     The loop's.
+// Threads     Only the event loop's thread.
 // Failure     None.
 // Callbacks   The observer may be called inside any call, and must not use the Router.
 #pragma once

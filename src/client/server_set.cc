@@ -29,8 +29,8 @@ Server& ServerSet::data_server_at(const Address& address) {
   if (server == nullptr) {
     std::vector<Words> more = deployment_.tracking;
     if (!deployment_.durability.empty()) more.push_back(deployment_.durability);
-    // With a greeting to wait for, a node that dies during the first connection has not been sent
-    // any request yet. See Link::set_mode().
+    // READWRITE gives the link a greeting to wait for, so that no request has been sent yet if the
+    // node dies while the connection is being opened. See Link::set_mode().
     if (deployment_.is_cluster) more.push_back({"READWRITE"});
     server = std::make_unique<Server>(world_, address, deployment_.login, std::move(more));
   }

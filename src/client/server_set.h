@@ -4,7 +4,7 @@
 // Vocabulary   A *data server* is any server other than a Sentinel.
 // Invariants   A Server is never removed, so pointers to it stay valid as long as the set exists.
 //              A Server is in the list for flush() exactly while its `is_dirty` is set.
-// Threads      The loop's.
+// Threads      Only the event loop's thread.
 // Failure      None. Adding a server does not connect to it.
 #pragma once
 

@@ -19,7 +19,8 @@ bool may_be_used(const Server& primary, Instant now) {
   return primary.leased_until > now || primary.checks_until > now;
 }
 
-// A primary that replies so still serves reads. That is not true of one that may be replaced.
+// A primary that returns one of these errors still serves reads. That is not true of a primary that
+// refuses writes because it may have been replaced.
 bool refuses_only_writes(Bytes error) {
   return error.starts_with("OOM") || error.starts_with("MISCONF") ||
          error.starts_with("NOREPLICAS Not enough good replicas");
@@ -48,18 +49,17 @@ std::optional<std::string> SlotMapFollower::find_obstacle(const Request& request
   const Place place = request.command.place;
   const bool has_slot = groups_.is_slot(place);
   const bool is_closed = has_slot && leases_.has_map() && leases_.map().closed[place];
-  // A replica may be used as long as its primary.
+  // A replica may be used for as long as its primary has a lease.
   const Server* const leased = has_slot && server != nullptr ? server->group->primary : nullptr;
-  const bool has_lease = !has_slot || server == nullptr || server->is_resting() ||
+  const bool has_lease = !has_slot || server == nullptr || server->is_backing_off() ||
                          (leased != nullptr && may_be_used(*leased, loop_.now()));
   if (request.only != nullptr || (leases_.has_map() && !is_closed && has_lease)) [[likely]]
     return std::nullopt;
-  if (!leases_.has_map()) return "the map of the slots is not known yet" + leases_.trouble;
-  if (is_closed) return fmt::format("slot {} is on its way to another group", place);
+  if (!leases_.has_map()) return "the slot map is not known yet" + leases_.last_error;
+  if (is_closed) return fmt::format("slot {} is being moved to another group", place);
   if (leased == nullptr) return "the primary of " + server->address().to_string() + " is not known";
   if (!leased->is_asked_map) poll_at(loop_.now());
-  return leased->address().to_string() + " has not confirmed the map of the slots" +
-         leases_.trouble;
+  return leased->address().to_string() + " has not confirmed the slot map" + leases_.last_error;
 }
 
 bool SlotMapFollower::prepare_check(Request& request, const Server& server) const {
@@ -77,7 +77,7 @@ bool SlotMapFollower::is_too_late(const Request& request, Server& from,
   if (request.only != nullptr || !groups_.is_slot(place)) return false;
   Server* const primary = from.group == nullptr ? nullptr : from.group->primary;
   if (request.checks_map) [[unlikely]] {
-    // A slot leaves only after its source has a map that closes it.
+    // A slot moves away only after its source has stored a newer map that closes it.
     if (version != 0 && version <= request.delay().map_version) return false;
     if (primary != nullptr) primary->checks_until = {};
     return true;
@@ -96,17 +96,17 @@ RouteTest SlotMapFollower::forbidden_routes() const {
   };
 }
 
-// ---- The map, as the primaries have it.
+// ---- Reading the map from the primaries.
 
 void SlotMapFollower::poll() {
   if (!leases_.is_following() && !owner_.has_sent(forbidden_routes())) leases_.follow();
   for (const auto& group : groups_.all()) {
     if (group->is_retired) continue;
     Server* const primary = group->primary;
-    if (primary != nullptr) ask_version(*primary, has_map() ? Telling::plain : Telling::none);
+    if (primary != nullptr) ask_version(*primary, has_map() ? FieldWrite::plain : FieldWrite::none);
     // The successor of a lost primary may be named only in a map that this follower lacks.
     if (group->sentinels == nullptr && (primary == nullptr || !may_be_used(*primary, loop_.now())))
-      for (Server* const replica : group->replicas) ask_version(*replica, Telling::none);
+      for (Server* const replica : group->replicas) ask_version(*replica, FieldWrite::none);
   }
   poll_at(loop_.now() + leases_.pace());
   servers_.flush();
@@ -117,27 +117,30 @@ void SlotMapFollower::poll_at(Instant when) {
   timer_ = loop_.call_at(when, [this] { poll(); });
 }
 
-void SlotMapFollower::ask_version(Server& server, Telling telling) {
-  if (server.is_resting() || std::exchange(server.is_asked_map, true)) return;
+void SlotMapFollower::ask_version(Server& server, FieldWrite field_write) {
+  if (server.is_backing_off() || std::exchange(server.is_asked_map, true)) return;
   const std::string key(SlotMap::kKey);
   std::vector<Words> questions;
-  if (telling == Telling::plain) questions.push_back({"HSET", key, leases_.name(), leases_.tell()});
-  if (telling == Telling::by_script)
-    questions.push_back({"EVAL", SlotMap::kSetField, "1", key, leases_.name(), leases_.tell()});
+  if (field_write == FieldWrite::plain)
+    questions.push_back({"HSET", key, leases_.name(), leases_.next_report()});
+  if (field_write == FieldWrite::by_script)
+    questions.push_back(
+        {"EVAL", SlotMap::kSetField, "1", key, leases_.name(), leases_.next_report()});
   questions.push_back({"HGET", key, "version"});
-  owner_.ask(server, questions, [this, &server, telling, asked = loop_.now()](const auto& answers) {
-    CHECK(server.is_asked_map);
-    server.is_asked_map = false;
-    if (answers) on_version(server, telling, asked, *answers);
-  });
+  owner_.ask(server, questions,
+             [this, &server, field_write, asked = loop_.now()](const auto& answers) {
+               CHECK(server.is_asked_map);
+               server.is_asked_map = false;
+               if (answers) on_version(server, field_write, asked, *answers);
+             });
 }
 
-void SlotMapFollower::on_version(Server& server, Telling telling, Instant asked,
+void SlotMapFollower::on_version(Server& server, FieldWrite field_write, Instant asked,
                                  const std::vector<resp::Value>& answers) {
   const auto error = std::ranges::find_if(answers, &resp::Value::is_error);
   const Bytes refusal = error == answers.end() ? Bytes() : Bytes(error->text);
-  const bool matters = telling != Telling::none || !has_map();
-  if (!refusal.empty() && matters) leases_.trouble = ": " + std::string(refusal);
+  const bool matters = field_write != FieldWrite::none || !has_map();
+  if (!refusal.empty() && matters) leases_.last_error = ": " + std::string(refusal);
   if (answers.back().is_error()) return;
   if (refusal.starts_with("READONLY") && server.group != nullptr &&
       server.group->primary == &server)
@@ -148,20 +151,21 @@ void SlotMapFollower::on_version(Server& server, Telling telling, Instant asked,
                       [this](const Result<std::vector<resp::Value>>& maps) {
                         if (maps && !maps->front().is_error()) on_map(maps->front().text);
                       });
-  if (telling == Telling::plain && refusal.starts_with("OOM"))
-    return ask_version(server, Telling::by_script);
+  if (field_write == FieldWrite::plain && refusal.starts_with("OOM"))
+    return ask_version(server, FieldWrite::by_script);
   // The script fails if the user may not run it.
-  const bool is_unrecorded = telling == Telling::by_script
+  const bool is_unrecorded = field_write == FieldWrite::by_script
                                  ? !refusal.empty() && !refusal.starts_with("READONLY")
                                  : refuses_only_writes(refusal);
   if (!refusal.empty() && !is_unrecorded) return;
-  const std::optional<Instant> until = leases_.judge(version, asked, telling != Telling::none);
+  const std::optional<Instant> until =
+      leases_.lease_end(version, asked, field_write != FieldWrite::none);
   if (!until) {
     if (version == 0 && matters)
-      leases_.trouble = ": it has none, until banyan-dashboard writes it";
+      leases_.last_error = ": the server has no slot map until banyan-dashboard writes one";
     return;
   }
-  leases_.trouble.clear();
+  leases_.last_error.clear();
   const bool was_usable = may_be_used(server, loop_.now());
   server.checks_until = is_unrecorded ? *until : Instant();
   if (!is_unrecorded) server.leased_until = std::max(server.leased_until, *until);
@@ -171,7 +175,8 @@ void SlotMapFollower::on_version(Server& server, Telling telling, Instant asked,
 void SlotMapFollower::on_map(Bytes text) {
   Result<SlotMap> map = topology::parse_slot_map(text);
   if (map && map->slots() != groups_.slots().size())
-    map = fail(fmt::format("it has {} slots, not {}", map->slots(), groups_.slots().size()));
+    map = fail(
+        fmt::format("the map has {} slots instead of {}", map->slots(), groups_.slots().size()));
   std::vector<Origin> origins;
   for (std::size_t i = 0; map && i < map->groups.size(); ++i) {
     Result<Deployment> parsed = parse_url(map->groups[i].url);
@@ -181,13 +186,14 @@ void SlotMapFollower::on_map(Bytes text) {
       map = std::unexpected(parsed.error());
   }
   if (!map) {
-    leases_.trouble = ": " + map.error().describe();
+    leases_.last_error = ": " + map.error().describe();
     return;
   }
   if (leases_.adopt(*std::move(map))) apply_map(origins);
 }
 
-// A group whose primary the map no longer lists begins anew, so that no route leads to that server.
+// If the map no longer lists a group's primary, the group is created again, so that no route leads
+// to that server.
 Group& SlotMapFollower::find_or_add(const SlotMap::Group& named, const Origin& origin) {
   const auto all = groups_.all();
   const auto found = std::ranges::find(all, named.name, &Group::name);

@@ -5,7 +5,7 @@
 // Invariants   The adopted map has as many slots as the GroupTable. The first group of the map is
 //              the first group of the table. A server has at most one question for the version of
 //              the map outstanding.
-// Threads      The loop's.
+// Threads      Only the event loop's thread.
 // Failure      A map that is invalid or cannot be read is ignored. Requests wait without a lease,
 //              and the reason appears in their error if they time out.
 #pragma once
@@ -20,8 +20,8 @@
 
 namespace banyan::client {
 
-// Removes the answer to the check from the replies to a checked command, and returns the version in
-// it, or 0 if it has none.
+// Removes the reply to the version check from the replies to a checked command. Returns the version
+// in it, or 0 if it has none.
 std::uint64_t take_map_version(const Request& request, Bytes& replies);
 
 class SlotMapFollower {
@@ -52,17 +52,17 @@ class SlotMapFollower {
   // of the map in the request.
   bool prepare_check(Request& request, const Server& server) const;
   // Returns whether the lease had ended when the reply arrived. That happens when this process was
-  // held up, and another server may then have received the slot before the command ran.
-  // For a checked command, `version` decides instead, which is the result of take_map_version().
+  // delayed, and another server may then have received the slot before the command ran. For a
+  // checked command, the decision depends instead on `version`, the result of take_map_version().
   bool is_too_late(const Request& request, Server& from, std::uint64_t version) const;
 
  private:
   // How this follower writes its field before it asks for the version.
-  enum class Telling : std::uint8_t { none, plain, by_script };
+  enum class FieldWrite : std::uint8_t { none, plain, by_script };
 
   void poll_at(Instant when);
-  void ask_version(Server& server, Telling telling);
-  void on_version(Server& server, Telling telling, Instant asked,
+  void ask_version(Server& server, FieldWrite field_write);
+  void on_version(Server& server, FieldWrite field_write, Instant asked,
                   const std::vector<resp::Value>& answers);
   void on_map(Bytes text);
   void apply_map(const std::vector<Origin>& origins);

@@ -6,10 +6,11 @@
 namespace banyan::client {
 namespace {
 
-constexpr Duration kPause = 50ms, kNextLook = 25ms;
+constexpr Duration kPause = 50ms, kCheckInterval = 25ms;
 // A new connection loses messages, so a server that is only busy gets ample time.
 constexpr Duration kPingAfter = 1s, kVanishedAfter = 10s;
-constexpr std::array<const char*, 3> kPrefixes = {"", "P", "S"};  // of the verbs, by Way
+// Of the command names, indexed by Way.
+constexpr std::array<const char*, 3> kPrefixes = {"", "P", "S"};
 
 }  // namespace
 
@@ -20,20 +21,21 @@ Subscriber::Subscriber(Loop& loop, const Login& login, Where where, OnMessage on
 
 Subscriber::~Subscriber() {
   loop_.cancel(retry_);
-  loop_.cancel(look_);
+  loop_.cancel(check_timer_);
 }
 
-void Subscriber::follow(WillDo will_do) {
-  will_do_ = std::move(will_do);
-  look();
+void Subscriber::follow(IsAcceptable is_acceptable) {
+  is_acceptable_ = std::move(is_acceptable);
+  check_server();
 }
 
-void Subscriber::look() {
-  look_ = loop_.call_after(kNextLook, [this] { look(); });
+void Subscriber::check_server() {
+  check_timer_ = loop_.call_after(kCheckInterval, [this] { check_server(); });
   const std::optional<Address> named = where_();
-  // After MOVED, the link is ahead of what `where_` knows: only a change of that counts.
+  // After MOVED, the link is more up to date than `where_`. It therefore moves only when the result
+  // of `where_` changes.
   if (named && named != address_ && named != named_ &&
-      (link_ == nullptr || !link_->is_open() || !will_do_(address_))) {
+      (link_ == nullptr || !link_->is_open() || !is_acceptable_(address_))) {
     has_gap_ = has_gap_ || (link_ != nullptr && link_->is_open());
     loop_.cancel(std::exchange(retry_, TimerId::none));
     connect();
@@ -45,10 +47,10 @@ void Subscriber::look() {
 void Subscriber::test_connection() {
   const Duration quiet = loop_.now() - heard_;
   if (is_pinged_ || !unconfirmed_.empty()) {
-    if (quiet >= kVanishedAfter) start_anew();
+    if (quiet >= kVanishedAfter) reconnect();
   } else if (quiet >= kPingAfter) {
     is_pinged_ = true;
-    heard_ = loop_.now();  // this process may have been the one that stood still
+    heard_ = loop_.now();  // restart the timeout, since this process may have been suspended
     link_->send_quietly({"PING"});
     link_->flush();
   }
@@ -57,7 +59,7 @@ void Subscriber::test_connection() {
 void Subscriber::add(Way way, const std::string& name) {
   const auto [channel, is_new] = channels_.emplace(way, name);
   if (!is_new || link_ == nullptr || !link_->is_open()) return;
-  say("SUBSCRIBE", *channel);
+  send_command("SUBSCRIBE", *channel);
   unconfirmed_.push_back(*channel);
   link_->flush();
 }
@@ -65,18 +67,18 @@ void Subscriber::add(Way way, const std::string& name) {
 void Subscriber::remove(Way way, const std::string& name) {
   const Channel channel(way, name);
   if (channels_.erase(channel) == 0 || link_ == nullptr || !link_->is_open()) return;
-  say("UNSUBSCRIBE", channel);
+  send_command("UNSUBSCRIBE", channel);
   link_->flush();
 }
 
-void Subscriber::start_anew() {
+void Subscriber::reconnect() {
   if (link_ == nullptr) return;
   has_gap_ = has_gap_ || link_->is_open();
   link_.reset();
   try_later();
 }
 
-void Subscriber::say(const char* verb, const Channel& channel) {
+void Subscriber::send_command(const char* verb, const Channel& channel) {
   link_->send_quietly(
       {kPrefixes[static_cast<std::size_t>(channel.first)] + std::string(verb), channel.second});
 }
@@ -103,7 +105,7 @@ void Subscriber::on_open(Link& link) {
   heard_ = loop_.now();
   is_pinged_ = false;
   unconfirmed_.assign(channels_.begin(), channels_.end());
-  for (const Channel& channel : channels_) say("SUBSCRIBE", channel);
+  for (const Channel& channel : channels_) send_command("SUBSCRIBE", channel);
   link.flush();
   if (channels_.empty() && on_complete_) on_complete_();
 }
@@ -132,11 +134,11 @@ void Subscriber::on_push(Link&, const resp::Value& value) {
   // PING was sent when no subscription was unconfirmed, so the first error is its reply.
   const bool is_pong = items.empty() || items[0].text == "pong";
   if (is_pong && std::exchange(is_pinged_, false)) return;
-  if (value.is_error()) {  // refused to this user, or the slot is elsewhere
+  if (value.is_error()) {  // the user lacks permission, or the slot has moved
     error_ = value.text;
     if (error_.starts_with("MOVED "))  // "MOVED 3999 127.0.0.1:6381"
       moved_to_ = parse_endpoint(Bytes(error_).substr(error_.rfind(' ') + 1), address_);
-    if (!on_refused_ || !error_.starts_with("NOPERM") || unconfirmed_.empty()) return start_anew();
+    if (!on_refused_ || !error_.starts_with("NOPERM") || unconfirmed_.empty()) return reconnect();
     const Channel refused = unconfirmed_.front();
     channels_.erase(refused);
     on_refused_(refused, error_);
@@ -146,7 +148,7 @@ void Subscriber::on_push(Link&, const resp::Value& value) {
   const std::string& kind = items[0].text;
   if (kind == "subscribe" || kind == "psubscribe" || kind == "ssubscribe") return confirm();
   if (kind == "sunsubscribe" && channels_.contains({Way::shard, items[1].text}))
-    return start_anew();  // its slot has moved
+    return reconnect();  // its slot has moved
   if (kind == "message" || kind == "smessage") {
     on_message_({.channel = items[1].text,
                  .text = items[2].text,

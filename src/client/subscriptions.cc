@@ -4,7 +4,7 @@
 
 namespace banyan::client {
 
-// In a cluster, any node has the messages of all; a ring has no such thing.
+// In a cluster, every node receives the messages of all nodes. Servers in a ring do not.
 std::vector<Place> find_channel_places(const Router& router, Subscriber::Way way, Bytes name) {
   using Way = Subscriber::Way;
   if (router.has_one_group() || (router.is_cluster() && way != Way::shard)) return {kAnywhere};

@@ -1,6 +1,6 @@
-// Where channels are subscribed among the servers of a Router.
+// Decides on which of a Router's servers a channel is subscribed.
 //
-// Threads   The loop's.
+// Threads   Only the event loop's thread.
 #pragma once
 
 #include <memory>
@@ -11,10 +11,11 @@
 
 namespace banyan::client {
 
-// The places at which each message of a channel comes once.
+// Returns the places at which to subscribe so that each message of a channel arrives once.
 std::vector<Place> find_channel_places(const Router& router, Subscriber::Way way, Bytes name);
 
-// It listens to the primary of `place`, also after a failover. Must not outlive the Router.
+// The Subscriber listens to the primary of `place`, and follows failovers. It must not outlive the
+// Router.
 std::unique_ptr<Subscriber> make_subscriber(Loop& loop, const Router& router, Place place,
                                             Subscriber::OnMessage on_message);
 

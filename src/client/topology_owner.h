@@ -4,7 +4,7 @@
 //
 // Vocabulary   The *topology* is the set of groups, the roles of their servers, and the assignment
 //              of keys to groups. A *route* is a place together with a server.
-// Threads      The loop's.
+// Threads      Only the event loop's thread.
 // Failure      None.
 // Callbacks    No method calls an Answer. The Tracker may be called.
 #pragma once
@@ -19,18 +19,18 @@ namespace banyan::client {
 class TopologyOwner : public Asker {
  public:
   virtual const ServerEvents& events() const = 0;
-  // Sends PING over a connection of its own, so that it waits behind no other command.
+  // Sends PING over a connection of its own, so that it is not queued after any other command.
   virtual void probe(Duration timeout, Server& server, OnAnswers on_answers) = 0;
 
   // A place may have another server now, so new commands may overtake those that are under way.
   virtual void on_route_changed() = 0;
-  // `server` is no longer a primary, so the requests that it owes replies to may be sent again.
+  // `server` is no longer a primary, so its outstanding requests may be sent again.
   virtual void on_replaced(const Server& server) = 0;
   // A server has become usable, so the requests that wait for one should be tried again.
   virtual void on_route_available() = 0;
   // Invalidations of some tracked keys will no longer arrive.
   virtual void on_tracking_lost() = 0;
-  // `from` has given an error that waiting will not cure, so the waiting requests should fail.
+  // `from` has returned an error that a retry will not fix, so the waiting requests should fail.
   virtual void on_refused(const Server& from, const std::string& reason) = 0;
   // Must follow Server::renew(), so that the old connection is closed if nothing waits for it.
   virtual void on_renewed(Server& server) = 0;

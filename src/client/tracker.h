@@ -1,7 +1,7 @@
 // Tracker: the interface through which a client-side cache learns from a Router that its entries
 // are out of date. TrackerFeed is the Router's end of it.
 //
-// Threads   The loop's.
+// Threads   Only the event loop's thread.
 // Failure   None.
 #pragma once
 
@@ -9,12 +9,12 @@
 
 namespace banyan::client {
 
-// Hears which keys have changed that were read through a Router that tracks.
+// Is notified of changes to the keys that were read through a Router with tracking enabled.
 class Tracker {
  public:
-  virtual void on_changed(const resp::Value& invalidation) = 0;  // as it came
-  // Of some keys, nothing will be heard any more: a connection is gone, or another server has them.
-  // Also inside a call.
+  virtual void on_changed(const resp::Value& invalidation) = 0;  // the raw push message
+  // Invalidations for some keys will no longer arrive, because a connection has closed or the keys
+  // have moved to another server. This can run inside a call to the Router.
   virtual void on_forgotten() = 0;
 
  protected:

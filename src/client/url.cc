@@ -26,7 +26,7 @@ Result<std::string> decode(Bytes text) {
     }
     const int high = i + 2 < text.size() ? hex_digit(text[i + 1]) : -1;
     const int low = i + 2 < text.size() ? hex_digit(text[i + 2]) : -1;
-    if (high < 0 || low < 0) return fail("'%' needs two hexadecimal digits behind it");
+    if (high < 0 || low < 0) return fail("'%' must be followed by two hexadecimal digits");
     out += static_cast<char>(high * 16 + low);
     i += 2;
   }
@@ -40,18 +40,18 @@ Result<Address> parse_host(Bytes text, std::uint16_t port) {
     if (end == Bytes::npos) return fail("a ']' is missing");
     host = text.substr(1, end - 1);
     port_text = text.substr(end + 1);
-    if (!port_text.empty() && port_text[0] != ':') return fail("':' is expected behind ']'");
+    if (!port_text.empty() && port_text[0] != ':') return fail("expected ':' after ']'");
     if (!port_text.empty()) port_text.remove_prefix(1);
   } else if (const std::size_t colon = text.find(':'); colon != Bytes::npos) {
     host = text.substr(0, colon);
     port_text = text.substr(colon + 1);
-    if (port_text.empty()) return fail("there is no port behind ':'");
+    if (port_text.empty()) return fail("the port is missing after ':'");
   }
-  if (host.empty()) return fail("there is no host");
+  if (host.empty()) return fail("the host is missing");
   if (!port_text.empty()) {
     const auto number = parse_unsigned(port_text);
     if (!number || *number == 0 || *number > UINT16_MAX)
-      return fail("a port is a number from 1 to 65535");
+      return fail("the port must be a number from 1 to 65535");
     port = static_cast<std::uint16_t>(*number);
   }
   return Address{.host = std::string(host), .port = port, .path = {}};
@@ -60,8 +60,9 @@ Result<Address> parse_host(Bytes text, std::uint16_t port) {
 Result<> set_database(Deployment& out, Bytes text) {
   if (text.empty()) return {};
   const auto number = parse_unsigned(text);
-  if (!number || *number > INT32_MAX) return fail(fmt::format("'{}' is no database", text));
-  if (out.is_cluster && *number != 0) return fail("a cluster has only the database 0");
+  if (!number || *number > INT32_MAX)
+    return fail(fmt::format("'{}' is not a valid database number", text));
+  if (out.is_cluster && *number != 0) return fail("a cluster has only database 0");
   out.login.database = static_cast<std::int64_t>(*number);
   return {};
 }
@@ -70,8 +71,9 @@ Result<> set_user(Deployment& out, Bytes text) {
   Bytes password = text;
   const Bytes user = take_until(password, ':');
   const bool has_password = text.contains(':'), has_file = !out.password_file.empty();
-  if (!has_password && !has_file) return fail("a user needs a password behind ':'");
-  if (has_password && has_file) return fail("it has both a password and a password-file");
+  if (!has_password && !has_file)
+    return fail("the user name must be followed by ':' and a password");
+  if (has_password && has_file) return fail("a password and a password-file cannot both be given");
   TRY(out.login.user, decode(user));
   TRY(out.login.password, decode(password));
   return {};
@@ -91,7 +93,9 @@ Result<> take_parameters(Deployment& out, Bytes& rest) {
                                : name == "sentinel-user"          ? &out.sentinel_login.user
                                                                   : nullptr;
     if (field == nullptr)
-      return fail("its parameters may be password-file, sentinel-user and sentinel-password-file");
+      return fail(
+          "unknown parameter; the valid ones are password-file, sentinel-user and "
+          "sentinel-password-file");
     if (value.empty()) return fail(fmt::format("{} has no value", name));
     TRY(*field, decode(value));
   }
@@ -103,27 +107,27 @@ Result<> take_parameters(Deployment& out, Bytes& rest) {
 Result<Deployment> parse_unix(Bytes rest) {
   Deployment out;
   const Bytes path = take_until(rest, '?');
-  if (path.empty() || path[0] != '/') return fail("a socket's path begins with '/'");
+  if (path.empty() || path[0] != '/') return fail("the path of a Unix socket must begin with '/'");
   TRY(std::string decoded, decode(path));
   out.origins = {{.servers = {{.host = {}, .port = 0, .path = std::move(decoded)}}}};
   if (rest.starts_with("db=")) {
     TRY_DO(set_database(out, rest.substr(3)));
   } else if (!rest.empty()) {
-    return fail(fmt::format("'{}' is not known; db= is", rest));
+    return fail(fmt::format("unknown parameter '{}'; only db= is supported", rest));
   }
   return out;
 }
 
 Result<Deployment> parse(Bytes url) {
   const std::size_t end = url.find("://");
-  if (end == Bytes::npos) return fail("it does not begin with redis:// or its like");
+  if (end == Bytes::npos) return fail("the URL must begin with a scheme such as redis://");
   Bytes scheme = url.substr(0, end), rest = url.substr(end + 3);
   if (scheme == "unix") return parse_unix(rest);
   Deployment out;
   const Bytes base = take_until(scheme, '+');
   if ((base != "redis" && base != "rediss") ||
       (!scheme.empty() && scheme != "sentinel" && scheme != "cluster"))
-    return fail(fmt::format("'{}' is not known", url.substr(0, end)));
+    return fail(fmt::format("unknown URL scheme '{}'", url.substr(0, end)));
   const bool has_sentinels = scheme == "sentinel";
   out.is_cluster = scheme == "cluster";
   out.login.is_encrypted = out.sentinel_login.is_encrypted = base == "rediss";
@@ -141,7 +145,8 @@ Result<Deployment> parse(Bytes url) {
   if (has_sentinels) {
     TRY(origin.sentinel_group, decode(take_until(rest, '/')));
     if (origin.sentinel_group.empty())
-      return fail("the name of the group is missing: .../mymaster");
+      return fail(
+          "the name of the Sentinel group is missing; add it after the hosts, as in .../mymaster");
   }
   TRY_DO(set_database(out, rest));
   return out;
@@ -151,7 +156,7 @@ Result<Deployment> parse(Bytes url) {
 
 Result<Deployment> parse_url(Bytes url) {
   Result<Deployment> parsed = parse(url);
-  // The url may hold a password: it is not repeated.
+  // The URL may contain a password, so the error does not quote it.
   if (!parsed) return std::unexpected(std::move(parsed).error().in("server address"));
   return parsed;
 }

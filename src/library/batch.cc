@@ -18,10 +18,10 @@ using library::Call;
 using library::Engine;
 
 constexpr banyan::Duration kPause = 10ms;
-constexpr Bytes kNoWords = "*0\r\n";  // which no server answers
+constexpr Bytes kNoWords = "*0\r\n";  // servers do not reply to this
 
-// The server has not run the command; another one will, or the same one later.
-bool can_go_on(Engine& engine, const Node& reply, const client::CommandFacts* facts) {
+// Returns whether the server has refused a command that can run on another server, or later.
+bool can_retry(Engine& engine, const Node& reply, const client::CommandFacts* facts) {
   return reply.kind == Kind::error &&
          client::is_refusal(reply.view(), engine.router().deployment().has_slots(),
                             facts != nullptr && client::runs_script(*facts));
@@ -31,7 +31,7 @@ bool can_go_on(Engine& engine, const Node& reply, const client::CommandFacts* fa
 
 std::optional<Error> join_place(const client::Router& router, std::span<const banyan::Bytes> words,
                                 client::Place& place, bool may_watch) {
-  if (words.empty()) return Error(Code::misuse, "a command has at least one word", false);
+  if (words.empty()) return Error(Code::misuse, "the command is empty", false);
   const client::CommandFacts* const facts = client::find_command(words);
   const bool watches = facts != nullptr && (facts->name == "watch" || facts->name == "unwatch");
   if (facts != nullptr && facts->changes_connection && !(watches && may_watch))
@@ -42,8 +42,8 @@ std::optional<Error> join_place(const client::Router& router, std::span<const ba
   if (!found && facts == nullptr)
     return Error(Code::misuse, std::string(found.error().text()), false);
   if (!found || (*found != client::kAnywhere && place != client::kAnywhere && *found != place))
-    return Error(Code::misuse, "the keys of a transaction must be in one slot: give them one {tag}",
-                 false);
+    return Error(Code::misuse,
+                 "the keys of a transaction must be in one slot; give them the same {tag}", false);
   if (*found != client::kAnywhere) place = *found;
   return std::nullopt;
 }
@@ -67,7 +67,7 @@ Outcome Batch::outcome_of(std::size_t number) const {
   const Found found = find(number);
   if (found.error != nullptr) return {{}, nullptr, *found.error};
   if (found.node == nullptr)
-    return {{}, nullptr, Error(Code::misuse, "the pipeline has not run", false)};
+    return {{}, nullptr, Error(Code::misuse, "the pipeline has not run yet", false)};
   if (found.node->kind == Kind::error) return {{}, nullptr, library::to_error(*found.node)};
   return {storages_, found.node, {}};
 }
@@ -134,7 +134,7 @@ client::Command Batch::command_for(const client::Router& router, const Numbers& 
   return command;
 }
 
-// Otherwise it goes to several servers, or is refused.
+// Returns false for a command that must go to several servers, or that will be refused.
 bool Batch::can_join_others(const client::Router& router, std::size_t number) const {
   const client::CommandFacts* const facts = items_[number].facts;
   if (facts == nullptr) return bytes_of(number) != kNoWords;
@@ -167,13 +167,14 @@ void Batch::run(Engine& engine, const client::CallOptions& options) {
   run_segment(engine, std::move(segment), options);
 }
 
-// One that a server refuses, because its slot has moved, shows us the way for the others.
+// If a server refuses commands because their slot has moved, the first of them is run alone. That
+// makes the Router learn the new route, and the others are then sent together again.
 void Batch::run_segment(Engine& engine, Numbers numbers, const client::CallOptions& options) {
   while (!numbers.empty()) {
     run_once(engine, numbers, options);
     std::erase_if(numbers, [&](std::size_t number) {
       return failures_.contains(number) ||
-             !can_go_on(engine, replies_[number], items_[number].facts);
+             !can_retry(engine, replies_[number], items_[number].facts);
     });
     if (numbers.empty()) return;
     run_alone(engine, numbers[0], options);
@@ -285,7 +286,7 @@ Batch::Committed Batch::commit(Engine& engine, const client::CallOptions& option
     }
   }
   refusal_ = library::to_error(refusal);
-  if (can_go_on(engine, refusal, nullptr)) return Committed::again;
+  if (can_retry(engine, refusal, nullptr)) return Committed::again;
   fail_all(*refusal_);
   return Committed::yes;
 }
@@ -300,7 +301,7 @@ void Batch::run_atomic(Engine& engine, const client::CallOptions& options) {
   const std::string key = first_key();
   const Instant deadline = engine.loop().precise_now() + options.timeout;
   while (commit(engine, options, client::SessionId::none) == Committed::again) {
-    // Any command for the same key finds its server again.
+    // An ordinary command for the same key makes the Router find the key's current server.
     const std::vector<Bytes> words =
         key.empty() ? std::vector<Bytes>{"PING"} : std::vector<Bytes>{"EXISTS", key};
     const Outcome outcome = library::run_and_wait(engine, words, options);

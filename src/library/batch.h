@@ -1,5 +1,5 @@
-// Batch: the commands of a Pipeline, sent in as few pieces as there are groups that have their
-// keys, and their replies.
+// Batch: the commands of a Pipeline and their replies. The commands for each group are sent
+// together, as one request.
 //
 // Invariants   Commands for one key run in their order, also when some are sent again because their
 //              slot has moved or their server was replaced.
@@ -16,8 +16,8 @@
 
 namespace banyan::v1::detail {
 
-// Takes a command into a transaction: `place` is where all of its keys are, if it has any yet.
-// `may_watch`: it runs before MULTI.
+// Checks that a command can be added to a transaction, and updates `place`, the place of all keys
+// of the transaction so far. `may_watch` means that the command runs before MULTI.
 std::optional<Error> join_place(const client::Router& router, std::span<const banyan::Bytes> words,
                                 client::Place& place, bool may_watch = false);
 
@@ -32,16 +32,17 @@ class Batch {
   Found find(std::size_t number) const;
   Outcome outcome_of(std::size_t number) const;
   std::vector<std::string> words_of(std::size_t number) const;
-  std::string first_key() const;  // of the first command that has one; else empty
+  std::string first_key() const;  // of the first command that has a key; otherwise empty
 
-  // For commands whose keys are where another one is, whatever they are called.
+  // Sends all commands to `place`, regardless of the names of their keys.
   void go_to(client::Place place) { place_ = place; }
   void run(library::Engine& engine, const client::CallOptions& options);
-  // MULTI and EXEC around them.
+  // Runs the commands between MULTI and EXEC.
   void run_atomic(library::Engine& engine, const client::CallOptions& options);
   std::optional<Error> join_places(const client::Router& router, client::Place& place) const;
   enum class Committed : std::uint8_t { yes, no, again };
-  // One attempt. no: a key that `session` watches has changed. again: it could not run there.
+  // Makes one attempt. Returns `no` if a key that `session` watches has changed, and `again` if the
+  // server could not run the transaction.
   Committed commit(library::Engine& engine, const client::CallOptions& options,
                    client::SessionId session);
   // The server's error, after commit() has returned `again`.
@@ -50,14 +51,14 @@ class Batch {
  private:
   using Numbers = std::vector<std::size_t>;
   struct Item {
-    std::size_t begin, end;  // in bytes_
+    std::size_t begin, end;  // offsets in bytes_
     const client::CommandFacts* facts;
   };
 
   Bytes bytes_of(std::size_t number) const {
     return Bytes(bytes_).substr(items_[number].begin, items_[number].end - items_[number].begin);
   }
-  std::string key_of(std::size_t number) const;  // the first; empty: it has none
+  std::string key_of(std::size_t number) const;  // its first key, or empty
   bool can_join_others(const client::Router& router, std::size_t number) const;
   bool blocks(std::size_t number) const;
   client::Place place_of(const client::Router& router, std::size_t number) const;

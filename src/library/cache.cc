@@ -12,10 +12,10 @@ namespace {
 using v1::detail::Outcome;
 
 constexpr Duration kProof = 1s;
-constexpr std::size_t kOverhead = 300;  // of an entry, about
+constexpr std::size_t kOverhead = 300;  // the approximate overhead of an entry
 
 client::Login tracked(client::Login login) {
-  login.protocol = 3;  // where invalidations come over the same connection
+  login.protocol = 3;  // RESP3 delivers invalidations over the same connection
   return login;
 }
 
@@ -36,7 +36,7 @@ bool may_change_any_key(const client::CommandFacts* facts) {
 
 }  // namespace
 
-// A read on its way to a source, with the time that its key has left.
+// An outstanding read on a source, which also fetches the remaining time to live of its key.
 class Cache::Fill final : public Waiter, public client::RawRequest {
  public:
   Fill(Engine& engine, Bytes key_word, std::string bytes)
@@ -47,7 +47,7 @@ class Cache::Fill final : public Waiter, public client::RawRequest {
     storage->bytes = replies;
     engine_.finish(*this);
   }
-  void lose() { engine_.finish(*this); }  // then there is no storage
+  void lose() { engine_.finish(*this); }  // leaves `storage` null
 
   const Bytes key;
   const std::string command;
@@ -75,17 +75,19 @@ class Cache::Source final : private client::Link::Owner {
   }
   void send(Fill& fill) {
     std::string commands;
-    // In this order: a change between the two only shortens a life.
+    // PTTL is sent first, so that a change between the two commands can only shorten the time for
+    // which the reply is cached.
     resp::append_command(commands, {"PTTL", fill.key});
     link_->send_raw(commands + fill.command, 2, fill);
     link_->flush();
   }
-  // A server that is silent for so long has broken its promise.
+  // If the server is silent for this long, invalidations may have been missed.
   void end_if_silent() {
     if (is_open() && link_->is_silent(kProof)) on_ended(*link_, Errc::timed_out);
   }
 
-  std::uint64_t caught_up_to = 0;  // so many of the unanswered writes cannot be overtaken any more
+  // This many of the unanswered writes can no longer be overtaken by a read on this source.
+  std::uint64_t caught_up_to = 0;
 
  private:
   void on_open(client::Link&) override {}
@@ -140,7 +142,9 @@ Outcome Cache::read(std::span<const Bytes> words, const client::CallOptions& opt
     if (const Node* const node = accept(*source, fill)) return {fill.storage, node, {}};
   }
   lock.unlock();
-  return run_and_wait(engine_, words, options);  // lost, moved, or an error that it will repeat
+  // The connection was lost, the key has moved, or the server returned an error that it will
+  // repeat.
+  return run_and_wait(engine_, words, options);
 }
 
 // Waits until the server has run what this client has sent on the shared connection.
@@ -263,7 +267,7 @@ void Cache::on_command(std::span<const Bytes> words, Answered answered) {
   on_write(words, answered);
 }
 
-// Which words are keys does not matter: one too many costs a read.
+// Every word is treated as a key, because dropping an entry needlessly costs only one read.
 void Cache::on_write(std::span<const Bytes> words, Answered answered) {
   if (answered == Answered::no) ++unanswered_writes_;
   if (may_change_any_key(client::find_command(words))) return drop_all();

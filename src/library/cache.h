@@ -1,16 +1,17 @@
-// Cache: replies to reads, kept in this program while the server vouches for them (CLIENT
+// Cache: replies to reads, kept in this process until the server invalidates them (CLIENT
 // TRACKING).
 //
-// Vocabulary   A *source* is a tracked connection to one server. It is *proven* by a reply: no
-//              change can have been missed until the request for that was sent.
-// Invariants   What is returned is not older than a second, nor than own writes that have returned.
-//              A reply is not kept if its key was changed, or its connection lost, while it was
-//              under way.
-// How it works Once a second, a read of any kept key goes to the server, and proves the source.
-//              A write whose reply is not awaited may still be on the shared connection, and a
-//              source could overtake it. So the next miss first makes a round trip there.
-// Threads      Any; all under the engine's lock.
-// Failure      What cannot be kept is read as without a cache.
+// Vocabulary   A *source* is a tracked connection to one server. A reply *proves* the source: no
+//              invalidation can have been missed up to the time at which the request was sent.
+// Invariants   A returned value is never more than a second out of date, and reflects all of this
+//              client's writes that have returned. A reply is not cached if its key changed, or its
+//              connection was lost, while the request was outstanding.
+// How it works Once a second, a read of some cached key goes to the server and proves the source.
+//              A write whose reply is not awaited may still be queued on the shared connection, and
+//              a read on a source could overtake it. The next cache miss therefore first makes a
+//              round trip on the shared connection.
+// Threads      Any. All state is protected by the engine's lock.
+// Failure      A read that cannot be cached is run as if there were no cache.
 #pragma once
 
 #include <list>
@@ -58,7 +59,7 @@ class Cache {
     const Source* source;
     Instant expires;
   };
-  struct Entry {  // what is kept of one key
+  struct Entry {  // the cached replies for one key
     std::map<std::string, Value, std::less<>> by_command;
     std::list<const std::string*>::iterator order;
     std::size_t bytes = 0;
@@ -87,10 +88,10 @@ class Cache {
   const std::size_t bytes_max_;
   std::map<std::string, std::unique_ptr<Source>> sources_;  // by address
   Entries entries_;
-  std::list<const std::string*> order_;  // keys; those that are asked for move to the end
+  std::list<const std::string*> order_;  // keys in eviction order; used keys move to the end
   std::size_t bytes_ = 0;
-  std::uint64_t unanswered_writes_ = 0;  // only grows
-  std::list<Fill*> fills_;               // under way
+  std::uint64_t unanswered_writes_ = 0;  // never decreases
+  std::list<Fill*> fills_;               // the outstanding reads
 };
 
 }  // namespace banyan::library

@@ -8,7 +8,8 @@ Outcome Call::outcome() const {
   if (failure_) return {{}, nullptr, to_error(*failure_)};
   Node& root = storage_->root;
   Bytes rest = storage_->bytes;
-  // A call may be asked more than once, by one thread at a time.
+  // The outcome may be requested more than once, by one thread at a time, so it is parsed only
+  // once.
   if (root.kind == v1::Kind::nil && storage_->lists.empty() && !storage_->build(rest, root))
     return {{}, nullptr, v1::Error(v1::Code::shape, "the reply is not valid", true)};
   if (root.kind == v1::Kind::error) return {{}, nullptr, to_error(root)};
@@ -16,7 +17,11 @@ Outcome Call::outcome() const {
 }
 
 Outcome inherited_outcome() {
-  return {{}, nullptr, v1::Error(v1::Code::closed, "the call belongs to the parent process", true)};
+  return {{},
+          nullptr,
+          v1::Error(v1::Code::closed,
+                    "the call was started by the parent process and cannot be used after fork()",
+                    true)};
 }
 
 Outcome run_and_wait(Engine& engine, std::span<const Bytes> words,

@@ -1,6 +1,6 @@
-// Call: a command for which a thread waits, and what came of it.
+// Call: a command for which a thread waits, and its outcome.
 //
-// Threads   Made and read by the caller; answered by the thread that leads.
+// Threads   The caller creates and reads it. The thread that leads (see engine.h) completes it.
 #pragma once
 
 #include <optional>
@@ -24,7 +24,7 @@ class Call : public Waiter, public client::Answer {
     engine_.finish(*this);
   }
 
-  // When it is done.
+  // Requires that the call is done.
   v1::detail::Outcome outcome() const;
   Engine& engine() { return engine_; }
   const std::optional<client::Failure>& failure() const { return failure_; }
@@ -41,7 +41,8 @@ class Call : public Waiter, public client::Answer {
 // What a child process gets from a future or a transaction that its parent began.
 v1::detail::Outcome inherited_outcome();
 
-// Runs a command, and waits for it. `place`: where it goes, if not to its keys.
+// Runs a command and waits for it. If `place` is given, the command goes there regardless of its
+// keys.
 v1::detail::Outcome run_and_wait(Engine& engine, std::span<const Bytes> words,
                                  const client::CallOptions& options,
                                  std::optional<client::Place> place = {});

@@ -50,7 +50,7 @@ void CallerLoop::read_and_wait(Stream& stream) {
   static_cast<net::KernelStream&>(stream).read_and_wait(kReadTime);
 }
 
-// Another thread may wait until a later time.
+// Another thread may be waiting in turn() with a later deadline, and must then be woken.
 TimerId CallerLoop::call_at(Instant when, Task task) {
   if (is_waiting_ && (!wakes_at_ || when < *wakes_at_)) {
     wakes_at_ = when;
@@ -65,7 +65,7 @@ void CallerLoop::offload(Task work, Task done) {
 }
 
 Result<std::unique_ptr<Listener>> CallerLoop::listen(const Address&, ListenOptions, OnAccept) {
-  return fail("a client does not listen");
+  return fail("a client cannot listen for connections");
 }
 
 std::unique_ptr<Stream> CallerLoop::connect(const Address& to, StreamHandler& handler,

@@ -1,9 +1,9 @@
-// CallerLoop: an event loop that the threads of the callers run, one at a time, turn by turn.
+// CallerLoop: an event loop that is run by the callers' threads, one thread at a time.
 //
-// Invariants   Everything but post() and the wait of a turn happens under one mutex, the owner's.
-//              now() is the time of refresh() or of the last turn.
-// Threads      As above; post(): any.
-// Failure      As net::EpollLoop. offload() runs its work at once.
+// Invariants   Everything except post() and the wait within a turn happens under the owner's mutex.
+//              now() returns the time of the last refresh() or turn.
+// Threads      See above. Any thread may call post().
+// Failure      The same as for net::EpollLoop. offload() runs its work immediately.
 #pragma once
 
 #include <memory>
@@ -25,12 +25,13 @@ class CallerLoop final : public net::PollingLoop {
   ~CallerLoop() override;
 
   void refresh();
-  // Runs what is due, once; with `waits`, first waits until something is. `lock` is open meanwhile.
+  // Runs everything that is due, once. With `waits`, it first waits until something is due. `lock`
+  // is released while it polls.
   void turn(std::unique_lock<std::mutex>& lock, bool waits);
   bool is_waiting() const { return is_waiting_; }
   Instant last_turn() const { return last_turn_; }
-  // Has the owner of `stream` read, and waits for input some milliseconds at most. `lock` stays
-  // closed. Requires: not encrypted.
+  // Makes the owner of `stream` read from it, waiting at most a few milliseconds for input. The
+  // lock stays held. The stream must not be encrypted.
   void read_and_wait(Stream& stream);
 
   Instant now() const override { return now_; }
@@ -45,7 +46,7 @@ class CallerLoop final : public net::PollingLoop {
   std::unique_ptr<Stream> connect(const Address& to, StreamHandler& handler,
                                   const ConnectOptions& options) override;
   void hang(Duration) override {}
-  void stop() override { mailbox_.wake(); }  // of a turn that waits
+  void stop() override { mailbox_.wake(); }  // wakes a turn that is waiting
 
   net::Poller& poller() override { return poller_; }
   net::Resolver& resolver() override;
@@ -55,13 +56,14 @@ class CallerLoop final : public net::PollingLoop {
 
  private:
   net::Tls tls_;
-  net::Poller poller_;  // outlives what follows: tasks may own streams
+  net::Poller poller_;  // outlives the members below, because tasks may own streams
   net::Mailbox mailbox_;
   net::Timers timers_;
   Instant now_, last_turn_{};
   bool is_waiting_ = false;
   std::optional<Instant> wakes_at_;
-  std::unique_ptr<net::Resolver> resolver_;  // it has a thread: made for the first name
+  // It has a thread, so it is created only when the first host name is resolved.
+  std::unique_ptr<net::Resolver> resolver_;
 };
 
 }  // namespace banyan::library

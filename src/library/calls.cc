@@ -1,4 +1,4 @@
-// What banyan/calls.h promises: calls, futures and pipelines of a Core.
+// Implements banyan/calls.h: the calls, futures and pipelines of a Core.
 #include "library/batch.h"
 #include "library/cache.h"
 #include "library/core.h"
@@ -10,36 +10,36 @@ namespace banyan::v1::detail {
 using library::Cache;
 using library::Engine;
 
-// One that may outlive the thread that started it.
+// A call that may outlive the thread that started it.
 class Pending final : public library::Call {
  public:
   Pending(std::shared_ptr<Core> core, Engine& engine) : Call(engine), core_(std::move(core)) {}
 
   void on_reply(Bytes replies) override {
-    tell_cache(Cache::Answered::yes);
+    notify_cache(Cache::Answered::yes);
     Call::on_reply(replies);
     end();
   }
   void on_failure(const client::Failure& failure) override {
-    tell_cache(Cache::Answered::no);
+    notify_cache(Cache::Answered::no);
     Call::on_failure(failure);
     end();
   }
 
-  // Under the lock, before the command is started.
+  // Call this under the lock, before the command is started.
   void note_command(std::span<const Bytes> words) {
     is_write_ = !Cache::is_read(words);
     if (is_write_ && core_->find_cache() != nullptr) words_.assign(words.begin(), words.end());
-    tell_cache(Cache::Answered::no);
+    notify_cache(Cache::Answered::no);
   }
 
   client::Router::Ticket ticket;
-  std::shared_ptr<Pending> self;  // while the Router refers to it
+  std::shared_ptr<Pending> self;  // keeps the object alive while the Router refers to it
   std::function<void()> then;
   bool is_cancelled = false;
 
  private:
-  void tell_cache(Cache::Answered answered) {
+  void notify_cache(Cache::Answered answered) {
     if (Cache* const cache = core_->find_cache(); cache != nullptr && is_write_)
       cache->on_write(std::vector<Bytes>(words_.begin(), words_.end()), answered);
   }
@@ -49,13 +49,14 @@ class Pending final : public library::Call {
     engine_.end_unattended();
     if (then == nullptr) return;
     engine_.end_background();
-    // Not inside the Router's callback, and not under the lock.
+    // `then` must not run inside the Router's callback or under the lock.
     engine_.call_back([kept, then = std::exchange(then, nullptr)] { then(); });
   }
 
   const std::shared_ptr<Core> core_;
   bool is_write_ = false;
-  std::vector<std::string> words_;  // of a write; empty if there was no cache when it began
+  // The words of a write; empty if there was no cache when it began.
+  std::vector<std::string> words_;
 };
 
 Outcome call(Core& core, const Line& line, const How& how) {

@@ -19,7 +19,7 @@ Core::~Core() {
   Parts* const parts = parts_.load();
   const bool is_own_thread = parts->engine->is_background_thread() ||
                              (parts->listening && parts->listening->is_background_thread());
-  if (is_own_thread)  // the last Future ended in a callback: a thread cannot wait for its own end
+  if (is_own_thread)  // the last Future ended in a callback, and a thread cannot join itself
     std::thread([parts] { delete parts; }).detach();
   else
     delete parts;
@@ -71,7 +71,7 @@ Made make_core(const Settings& settings) {
     if (!configured) wrong = configured.error().describe();
   }
   if (wrong.empty() && settings.deployment.finds_own_writes && settings.deployment.lag_max == 0us)
-    wrong = "own_writes() needs the greatest lag that zone() takes";
+    wrong = "own_writes() requires a maximum lag; set it with the second argument of zone()";
   if (!wrong.empty()) return {nullptr, Error(Code::misuse, wrong, false)};
   library::watch_forks();
   return {std::make_shared<Core>(settings), std::nullopt};

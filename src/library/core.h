@@ -1,8 +1,8 @@
-// Core: what a Client has: its settings and its connections.
+// Core: the shared state of a Client, which consists of its settings and its connections.
 //
-// How it works  A process that was forked must not use the connections of its parent, nor locks
-//               that some thread of it may have held: it gets an Engine of its own. The old one is
-//               never touched again; see forks.h.
+// How it works  A forked process must not use the connections of its parent, or locks that a thread
+//               of the parent may have held. It therefore gets an Engine of its own, and never
+//               touches the old one again. See forks.h.
 // Threads       Any.
 #pragma once
 
@@ -33,10 +33,11 @@ class Core : public std::enable_shared_from_this<Core> {
     if (forks_.load(std::memory_order_relaxed) != library::count_forks()) begin_anew();
     return *parts_.load(std::memory_order_acquire)->engine;
   }
-  // For subscriptions that call back: their thread leads all the time, and would slow calls down.
+  // A separate Engine for subscriptions with callbacks. Their thread leads all the time, which
+  // would slow down ordinary calls.
   library::Engine& listening_engine();
   library::Cache& cache();
-  // Null until it is used.
+  // Returns null until cache() has been called.
   library::Cache* find_cache() {
     return parts_.load()->cache_in_use.load(std::memory_order_acquire);
   }
@@ -56,7 +57,7 @@ class Core : public std::enable_shared_from_this<Core> {
     std::unique_ptr<library::Cache> cache;
     std::unique_ptr<library::Loads> loads;
     std::atomic<library::Cache*> cache_in_use = nullptr;
-    std::mutex mutex;  // of what is made late
+    std::mutex mutex;  // protects the members that are created on demand
   };
 
   void begin_anew();

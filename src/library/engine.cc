@@ -15,15 +15,16 @@
 namespace banyan::library {
 namespace {
 
-// How long a single caller may leave everything unseen but its own reply.
-constexpr Duration kUnseenMax = 5ms;
+// For this long, a single caller may read only its own connection without polling the others.
+constexpr Duration kPollIntervalMax = 5ms;
 // How long the library's thread leaves unattended work to the callers. The time doubles while they
-// stay busy, because each look competes with them for the lock.
-constexpr Duration kPatienceMin = 2ms, kPatienceMax = 32ms;
+// stay busy, because each check competes with them for the lock.
+constexpr Duration kTakeoverDelayMin = 2ms, kTakeoverDelayMax = 32ms;
 constexpr unsigned kCrowdedCalls = 200;
 constexpr int kYieldsBeforeSleep = 3, kSleepingCalls = 10'000;
 
-// Its holder mostly runs on another core, and needs less time than a sleep would cost.
+// Spins before it blocks, because the lock's holder usually runs on another core and finishes in
+// less time than a sleep would cost.
 void take(Engine::Lock& lock) {
   constexpr int kAttempts = 300;
   for (int i = 0; i < kAttempts; ++i) {
@@ -35,7 +36,8 @@ void take(Engine::Lock& lock) {
   lock.lock();
 }
 
-// The files were read once before; if they have gone, no connection succeeds, and says why.
+// The files have already been read once, by make_core(). If they have disappeared since, every
+// connection fails with an error that gives the reason.
 CallerLoop& with_tls(CallerLoop& loop, const v1::detail::Settings& settings) {
   if (settings.deployment.login.is_encrypted)
     (void)loop.tls().context.configure_client(settings.tls, settings.tls_name);
@@ -77,7 +79,7 @@ Engine::Lock Engine::enter() {
   else if (crowded_ > 0)
     --crowded_;
   loop_.refresh();
-  if (!has_leader_ && loop_.now() >= loop_.last_turn() + kUnseenMax) {
+  if (!has_leader_ && loop_.now() >= loop_.last_turn() + kPollIntervalMax) {
     has_leader_ = true;
     turn(lock, false);
     hand_over();
@@ -109,9 +111,9 @@ void Engine::await(Waiter& waiter, Lock& lock) {
   hand_over();
 }
 
-// To sleep and be woken costs about three times as much as to let the other callers run once, and a
-// near server has answered by then. For a far one the yields are wasted: if a third of the calls
-// sleep in spite of them, the next ones sleep at once.
+// Sleeping and being woken costs about three times as much as yielding to the other callers once,
+// and a nearby server has replied by then. With a distant server the yields are wasted. If a third
+// of the calls have to sleep in spite of them, the following calls sleep immediately.
 bool Engine::is_served_awake(Waiter& waiter, Lock& lock) {
   if (sleeping_calls_ > 0) {
     --sleeping_calls_;
@@ -129,7 +131,7 @@ bool Engine::is_served_awake(Waiter& waiter, Lock& lock) {
     } else {
       has_leader_ = true;
       loop_.turn(lock, false);
-      // Else more commands gather, until one that yields misses its reply, or is the last.
+      // Otherwise commands accumulate until a yielding caller misses its reply or is the last one.
       if (!waiter.is_done || yielding_ == 0) router_.flush();
       resign();
     }
@@ -151,7 +153,7 @@ void Engine::lead(Waiter& waiter, Lock& lock) {
       lock.lock();
     }
     router_.flush();
-    if (crowded_ == 0 && loop_.now() < loop_.last_turn() + kUnseenMax) {
+    if (crowded_ == 0 && loop_.now() < loop_.last_turn() + kPollIntervalMax) {
       Stream* const stream = router_.only_awaited();
       if (stream != nullptr && !stream->is_encrypted()) {
         loop_.read_and_wait(*stream);
@@ -169,7 +171,7 @@ void Engine::turn(Lock& lock, bool waits) {
 }
 
 void Engine::finish(Waiter& waiter) {
-  // One that is awake may see it at once, and be gone.
+  // A waiter that is awake may see the flag immediately and be destroyed.
   if (!std::exchange(waiter.is_asleep_, false))
     return waiter.is_done.store(true, std::memory_order_release);
   waiter.is_done = true;
@@ -179,7 +181,7 @@ void Engine::finish(Waiter& waiter) {
   served_.push_back(&waiter);
 }
 
-// Not under the lock, which they would meet at once.
+// The waiters are woken without the lock, because they would block on it immediately.
 void Engine::wake_served(Lock& lock) {
   if (served_.empty()) return;
   std::vector<Waiter*> served;
@@ -188,11 +190,11 @@ void Engine::wake_served(Lock& lock) {
   for (Waiter* waiter : served) ::sem_post(&waiter->wake_);
   lock.lock();
   served.clear();
-  if (served_.empty()) served_.swap(served);  // its memory serves the next turn
+  if (served_.empty()) served_.swap(served);  // reuse its buffer in the next turn
 }
 
 void Engine::hand_over() {
-  router_.flush();  // of what others have started since the last turn
+  router_.flush();  // other threads may have started commands since the last turn
   resign();
 }
 
@@ -200,14 +202,14 @@ void Engine::resign() {
   has_leader_ = false;
   for (Waiter* waiter : std::exchange(served_, {})) ::sem_post(&waiter->wake_);
   if (!sleepers_.empty()) {
-    Waiter& heir = *sleepers_.front();
+    Waiter& successor = *sleepers_.front();
     sleepers_.front() = sleepers_.back();
     sleepers_.front()->place_ = 0;
     sleepers_.pop_back();
-    heir.is_asleep_ = false;
-    heir.leads_ = true;
+    successor.is_asleep_ = false;
+    successor.leads_ = true;
     has_leader_ = true;
-    ::sem_post(&heir.wake_);
+    ::sem_post(&successor.wake_);
   } else if (background_ > 0 || (unattended_ > 0 && is_background_idle_)) {
     background_wake_.notify_one();
   }
@@ -251,14 +253,15 @@ void Engine::end_background() {
 
 void Engine::work_in_background() {
   Lock lock(mutex_);
-  Duration patience = kPatienceMin;
+  Duration takeover_delay = kTakeoverDelayMin;
   while (!is_ending_ && !is_inherited()) {  // a callback may fork
     is_background_idle_ = false;
     if (!callbacks_.empty()) {
       run_callbacks(lock);
     } else if (background_ == 0 && std::exchange(expects_caller_, false)) {
-      background_wake_.wait_for(lock, patience);
-      patience = expects_caller_ ? std::min(patience * 2, kPatienceMax) : kPatienceMin;
+      background_wake_.wait_for(lock, takeover_delay);
+      takeover_delay =
+          expects_caller_ ? std::min(takeover_delay * 2, kTakeoverDelayMax) : kTakeoverDelayMin;
     } else if (background_ + unattended_ == 0 || has_leader_) {
       is_background_idle_ = true;
       background_wake_.wait(lock);
@@ -276,7 +279,8 @@ void Engine::run_callbacks(Lock& lock) {
   lock.lock();
 }
 
-// It hands over after each turn, so that sleeping callers do not depend on a slow callback.
+// The library's thread gives up the lead after each turn, so that a slow callback does not delay
+// sleeping callers.
 void Engine::lead_in_background(Lock& lock) {
   has_leader_ = true;
   is_standing_in_ = background_ == 0;

@@ -1,15 +1,18 @@
 // Engine: the connections of a Client, and the threads that take turns in serving them.
 //
-// Vocabulary   A *waiter* is a thread that needs something to happen. The one that *leads* runs the
-//              loop for all; the others sleep until they are served, or until the lead is theirs.
-// How it works A single caller sends and receives by itself: two calls of the kernel. Many callers
-//              share one send and one receive: each lets the others run before it leads or sleeps.
-//              Futures are *unattended* work: callers advance it along with their own, and the
-//              library's thread stands in only when they pause, because a call that another thread
-//              serves costs two context switches more.
-// Invariants   While threads sleep, another leads, and hands over when it leaves. If something
-//              has to go on though none waits, a thread of the library leads.
-// Threads      All; what is reached through the lock of enter(), only under it.
+// Vocabulary   A *waiter* is a thread that waits for an event. The waiter that *leads* runs the
+//              event loop for all of them. The others sleep until they are served or become the
+//              leader.
+// How it works A single caller sends and receives by itself, with two system calls. Concurrent
+//              callers share one send and one receive, because each yields to the others before it
+//              leads or sleeps.
+//              Futures are *unattended* work. Callers advance it along with their own work, and the
+//              library's thread takes over only when they pause, because a call that another thread
+//              serves costs two more context switches.
+// Invariants   While any thread sleeps, another thread leads, and passes the lead on when it
+//              returns. If work has to continue although no caller waits, the library's thread
+//              leads.
+// Threads      Any. Everything that the lock of enter() protects is accessed only under that lock.
 #pragma once
 
 #include <semaphore.h>
@@ -45,7 +48,7 @@ class Waiter {
   sem_t wake_;
   bool leads_ = false;
   bool is_asleep_ = false;
-  std::size_t place_ = 0;  // among the sleepers
+  std::size_t place_ = 0;  // its index in Engine::sleepers_
 };
 
 class Engine {
@@ -57,28 +60,31 @@ class Engine {
   Engine(const Engine&) = delete;
   Engine& operator=(const Engine&) = delete;
 
-  // Whether it was made before a fork(), by the parent. Then nothing else may be called.
+  // Returns whether the parent process created this Engine before a fork(). If so, no other method
+  // may be called.
   bool is_inherited() const { return forks_ != count_forks(); }
 
-  // The time is fresh, and what has happened since the last turn is known.
+  // Takes the lock, updates the loop's time, and processes events since the last turn.
   Lock enter();
   client::Router& router() { return router_; }
   CallerLoop& loop() { return loop_; }
 
-  // Returns when `waiter` is done; the lock may be open then.
+  // Returns when `waiter` is done. The lock may have been released by then.
   void await(Waiter& waiter, Lock& lock);
-  // Under the lock.
+  // Marks `waiter` as done. The caller holds the lock.
   void finish(Waiter& waiter);
-  // What was started leaves, if no leader will see to it. Under the lock.
+  // Writes the started commands, unless a leader is about to do so. The caller holds the lock.
   void flush();
 
-  // Something has to go on though nobody waits for it; once for each end_background().
+  // Declares work that must continue although no caller waits for it. Each call must be matched by
+  // one of end_background().
   void begin_background();
   void end_background();
-  // The same for work that can wait briefly for a caller to lead. Under the lock.
+  // Declares such work that can wait briefly for a caller to lead. The caller holds the lock.
   void begin_unattended();
   void end_unattended();
-  // Runs it on the thread of the library, without the lock. Under the lock.
+  // Schedules `callback` to run on the library's thread, without the lock. The caller holds the
+  // lock.
   void call_back(std::function<void()> callback);
   bool is_background_thread() const {
     return background_thread_.get_id() == std::this_thread::get_id();
@@ -87,12 +93,12 @@ class Engine {
  private:
   static constexpr int kCreditMax = 300;
 
-  // True: the lock may be open.
+  // If this returns true, the lock may have been released.
   bool is_served_awake(Waiter& waiter, Lock& lock);
   void lead(Waiter& waiter, Lock& lock);
   void turn(Lock& lock, bool waits);
   void hand_over();
-  void resign();  // the same without sending
+  void resign();  // like hand_over(), but without flushing
   void wake_served(Lock& lock);
   void wake_background();
   void work_in_background();
@@ -104,10 +110,11 @@ class Engine {
   CallerLoop loop_;
   client::Router router_;
   bool has_leader_ = false;
-  unsigned crowded_ = 0;  // for so many calls more, others are expected
+  unsigned crowded_ = 0;  // for this many more calls, concurrent callers are expected
   std::atomic<int> yielding_ = 0;
-  int credit_ = kCreditMax;  // of yielding: falls when waiters have to sleep after it
-  int sleeping_calls_ = 0;   // so many more do not try it
+  // The budget for yielding. It decreases when waiters have to sleep although they have yielded.
+  int credit_ = kCreditMax;
+  int sleeping_calls_ = 0;  // this many more calls sleep without yielding first
   std::vector<Waiter*> sleepers_, served_;
   std::size_t background_ = 0, unattended_ = 0;
   bool expects_caller_ = false;     // a caller is likely to advance the unattended work soon

@@ -15,7 +15,8 @@ void watch_forks();
 unsigned count_forks();
 
 void register_socket(int socket);
-// Also ends the connection, since a child may not have run yet. The caller closes the socket.
+// Also shuts the connection down, because a new child may not have closed its copy yet. The caller
+// closes the socket.
 void retire_socket(int socket);
 
 }  // namespace banyan::library

@@ -1,4 +1,4 @@
-// The steps of get_or_load(): see loads.h.
+// Implements get_or_load(). See loads.h for the design.
 #include <algorithm>
 #include <array>
 #include <chrono>
@@ -15,11 +15,12 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-constexpr std::string_view kNone = "N";  // as the value of a lease: there is no such row
+constexpr std::string_view kNone = "N";  // the value of a lease if the row does not exist
 constexpr std::string_view kBuilt = "~built";
 constexpr std::int64_t kLeaseMs = 1000;
 constexpr Duration kFirstPause(5), kLongestPause(200);
-constexpr double kDistrust = 0.001;  // so many answers of the filter are checked
+// This fraction of the filter's negative answers is checked by loading anyway.
+constexpr double kFilterCheckRate = 0.001;
 
 constexpr std::string_view kStore =
     "if redis.call('GET',KEYS[2])~=ARGV[1] then return 0 end "
@@ -38,12 +39,12 @@ constexpr std::string_view kRelease =
 
 constexpr std::string_view kForget = "return redis.call('DEL',KEYS[1],KEYS[2])";
 
-// In the slot of `key`.
+// Returns the name of the lease for `key`, which is in the same slot.
 std::string lease_of(std::string_view key) {
   const topology::Tag tag{.kind = topology::Tag::Kind::pair};
   if (tag.part_of(key).size() != key.size()) return std::string(key) + "~load";
   if (key.find_first_of("{}") == key.npos) return "{" + std::string(key) + "}~load";
-  // No tag can hold it: another one in its slot.
+  // The key contains braces and cannot serve as a tag, so find a number that has the same slot.
   std::uint32_t other = 0;
   while (topology::cluster_slot(std::to_string(other)) != topology::cluster_slot(key)) ++other;
   return "{" + std::to_string(other) + "}" + std::string(key) + "~load";
@@ -79,9 +80,10 @@ class Attempt {
         deadline_(Clock::now() + plan_.wait) {}
 
   Loaded run() {
-    if (auto found = look()) return *std::move(found);
-    // In this program, one at a time asks on; the others have the old value, or wait.
-    if (!loads_.enter(key_, old_ ? Clock::now() : deadline_)) return old_ ? give_old() : give_up();
+    if (auto found = look_up()) return *std::move(found);
+    // Within this process, only one thread continues. The others return the old value, or wait.
+    if (!loads_.enter(key_, old_ ? Clock::now() : deadline_))
+      return old_ ? old_value() : timed_out();
     Loaded loaded = run_alone();
     loads_.leave(key_);
     // Nothing will be stored, so other threads would gain nothing by waiting for this loader.
@@ -91,21 +93,24 @@ class Attempt {
  private:
   using Found = std::optional<Loaded>;
 
-  Loaded give_old() const { return {old_, {}}; }
-  Loaded give_up() const {
-    return {{}, Error(Code::timeout, "another caller loads '" + key_ + "' for too long", false)};
+  Loaded old_value() const { return {old_, {}}; }
+  Loaded timed_out() const {
+    return {{},
+            Error(Code::timeout,
+                  "timed out while waiting for another caller to load '" + key_ + "'", false)};
   }
 
-  // What Redis knows. Nothing: it has to be loaded.
-  Found look() {
+  // Looks the key up on the server. Returns nullopt if the value has to be loaded.
+  Found look_up() {
     if (!plan_.filter.empty()) {
       Outcome known = library::run_and_wait(
           core_.engine(), std::array<banyan::Bytes, 4>{"BF.MEXISTS", plan_.filter, key_, kBuilt},
           core_.options({}));
       std::vector<std::int64_t> exists;
       if (const auto error = read_outcome(known, exists)) return on_error(*error);
-      // A filter that was not finished says nothing.
-      if (exists == std::vector<std::int64_t>{0, 1} && loads_.draw() >= kDistrust) return Loaded{};
+      // A filter that lacks the kBuilt marker is incomplete, and is ignored.
+      if (exists == std::vector<std::int64_t>{0, 1} && loads_.draw() >= kFilterCheckRate)
+        return Loaded{};
     }
     Batch batch;
     batch.go_to(place_);
@@ -117,11 +122,11 @@ class Attempt {
     std::int64_t left = 0;
     if (const auto error = read_outcome(life, left)) return on_error(*error);
     if (const auto error = read_outcome(value, old_)) return on_error(*error);
-    if (old_ && (left < 0 || !is_due(left))) return give_old();
+    if (old_ && (left < 0 || !is_due(left))) return old_value();
     return std::nullopt;
   }
 
-  // Before a value is old, one caller loads the next: the earlier, the longer loading takes.
+  // One caller reloads a value before it expires. The longer loading takes, the earlier it starts.
   bool is_due(std::int64_t left) const {
     const double early = loads_.cost_ms() * -std::log(1 - loads_.draw());
     return static_cast<double>(left) < static_cast<double>(plan_.stale.count()) + early;
@@ -132,7 +137,8 @@ class Attempt {
     return is_gone ? load_without_lease(error) : Loaded{{}, error};
   }
 
-  // When Redis cannot help, the database must not get all that it was spared.
+  // When the server is unavailable, the number of concurrent loads is limited, so that the database
+  // does not receive all the load that the cache had absorbed.
   Loaded load_without_lease(const Error& error) {
     if (!loads_.enter_database()) return {{}, error};
     Loaded loaded;
@@ -144,7 +150,7 @@ class Attempt {
   Loaded run_alone() {
     Duration pause = kFirstPause;
     while (true) {
-      if (auto found = look()) return *std::move(found);
+      if (auto found = look_up()) return *std::move(found);
       const std::string token = loads_.draw_token();
       Batch batch;
       batch.go_to(place_);
@@ -156,14 +162,14 @@ class Attempt {
       std::optional<std::string> held;
       const std::optional<Error> read_error = read_outcome(holder, held);
       if (held == token) return load(token);
-      if (old_) return give_old();  // another program loads the next, or none can store it
+      if (old_) return old_value();  // another process is loading, or no value can be stored
       if (held == kNone) return {};
       if (const std::optional<Error> refusal = batch.outcome_of(0).error) {
         is_lease_refused_ = true;
         return {{}, refusal};
       }
       if (read_error) return on_error(*read_error);
-      if (Clock::now() >= deadline_) return give_up();
+      if (Clock::now() >= deadline_) return timed_out();
       std::this_thread::sleep_for(pause);
       pause = std::min(pause * 2, kLongestPause);
     }
@@ -193,7 +199,7 @@ class Attempt {
     if (!value)
       return change_key(core_, place_, key_,
                         {"EVAL", kRemember, 2, key_, lease_, token, kNone, plan_.absent.count()});
-    // Values that were loaded together do not end together.
+    // Random jitter keeps values that were loaded together from expiring together.
     const double life = static_cast<double>(plan_.ttl.count()) * (0.9 + 0.1 * loads_.draw()) +
                         static_cast<double>(plan_.stale.count());
     return change_key(core_, place_, key_,

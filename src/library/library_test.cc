@@ -313,7 +313,7 @@ TEST(Client, refuses_a_wrong_address_with_its_reason) {
     FAIL() << "that is no address";
   } catch (const v1::Error& error) {
     EXPECT_EQ(error.code(), v1::Code::misuse);
-    EXPECT_NE(std::string(error.what()).find("'http' is not known"), std::string::npos);
+    EXPECT_NE(std::string(error.what()).find("unknown URL scheme 'http'"), std::string::npos);
   }
 }
 

@@ -1,5 +1,5 @@
-// Listener: what a Subscription has asked for. Its Receiver does the work, and is replaced when a
-// forked process first uses the Subscription.
+// Listener: records what a Subscription has subscribed to. Its Receiver does the work, and is
+// replaced when a forked process first uses the Subscription.
 #include <set>
 #include <utility>
 
@@ -20,7 +20,7 @@ class Listener {
   void add(Channels kind, const Words& channels) { change(kind, channels, true); }
   void remove(Channels kind, const Words& channels) { change(kind, channels, false); }
   bool next(Duration wait, Message& message) { return receiver().next(bounded(wait), message); }
-  // Only before the first add().
+  // This may be called only before the first add().
   void deliver(Receiver::OnMessage to) { on_message_ = std::move(to); }
   void deliver_errors(Receiver::OnError to) {
     on_error_ = std::move(to);
@@ -62,7 +62,8 @@ class Listener {
   const std::shared_ptr<Core> core_;
   Receiver::OnMessage on_message_;
   Receiver::OnError on_error_;
-  std::mutex mutex_;  // of `channels_`, which a handler may change as well as the owner
+  // Protects `channels_`, which both a handler and the owner may change.
+  std::mutex mutex_;
   std::set<std::pair<Receiver::Way, std::string>> channels_;
   std::unique_ptr<Receiver> receiver_;
 };

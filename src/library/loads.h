@@ -1,15 +1,17 @@
-// Loads: get_or_load(): values of a database that are kept in Redis, so that of many callers, in
-// all programs, one asks the database.
+// Loads: the state of get_or_load() in one process. get_or_load() caches values from a database on
+// the server, so that only one of many callers, across all processes, queries the database.
 //
-// Vocabulary   A *lease* of a key is held by the caller that loads it: a key of its own, in the
-//              same slot, with a token. Its other value says that the database has no such row.
-// Invariants   What is loaded is stored only under a lease that still holds, in one step. forget()
-//              ends leases: what was read before the database changed is not stored after it.
-// How it works A thread renews the leases of loaders that take long; that of a program that has
-//              died ends within a second.
+// Vocabulary   The caller that loads a key holds its *lease*. The lease is a separate key in the
+//              same slot, whose value is a token. A special value instead records that the database
+//              has no such row.
+// Invariants   A loaded value is stored only if the lease is still held, which is checked in the
+//              same atomic step. forget() ends the lease, so a value that was read before the
+//              database changed is not stored afterwards.
+// How it works A thread renews the leases of slow loaders. The lease of a process that has died
+//              expires within a second.
 // Threads      Any.
-// Failure      When no server can be reached, or the server refuses the lease, a few callers at
-//              once ask the database, and the others fail.
+// Failure      When no server can be reached, or the server refuses the lease, a few callers at a
+//              time query the database, and the others fail.
 #pragma once
 
 #include <chrono>
@@ -32,8 +34,8 @@ class Loads {
   Loads(const Loads&) = delete;
   Loads& operator=(const Loads&) = delete;
 
-  // Waits while another thread of this program is busy with the key; then it is the caller's until
-  // leave(). False: not in time.
+  // Waits while another thread of this process works on the key, and then reserves the key for the
+  // caller until leave(). Returns false if the deadline passes first.
   bool enter(const std::string& key, std::chrono::steady_clock::time_point deadline);
   void leave(const std::string& key);
 
@@ -41,11 +43,12 @@ class Loads {
   void begin_renewing(const std::string& key, std::function<void()> renew);
   void end_renewing(const std::string& key);
 
-  // While Redis is gone: whether the caller may ask the database. leave_database() follows.
+  // Returns whether the caller may query the database while the server is unavailable. If so, the
+  // caller must call leave_database() afterwards.
   bool enter_database();
   void leave_database();
 
-  // How long loading takes, on average.
+  // These maintain the average duration of a load.
   void note_cost(double ms);
   double cost_ms();
 
@@ -63,7 +66,7 @@ class Loads {
   double cost_ms_ = 0;
   Rng rng_;
   bool is_ending_ = false;
-  std::thread thread_;  // made for the first renewal
+  std::thread thread_;  // started for the first renewal
 };
 
 }  // namespace banyan::library

@@ -12,12 +12,12 @@ namespace {
 constexpr std::size_t kMessagesMax = 100'000;
 constexpr Duration kSettlingCheck = 20ms;
 
-// Returns the error of a Subscriber if the next attempt would meet it too.
+// Returns the error of a Subscriber if a retry would get the same error.
 std::optional<v1::Error> find_lasting_refusal(const std::string& text) {
   if (text.contains("ERR max number of clients")) return std::nullopt;
   if (text.starts_with("NOPERM ")) return std::nullopt;  // it was reported with its channel
   for (const Bytes code : {"ERR ", "WRONGPASS ", "NOAUTH ", "NOPERM ", "NOPROTO ", "DENIED "}) {
-    // An error of the login follows the name of its command.
+    // A login error begins with the name of the failed command, not with the code.
     if (text.contains(code))
       return v1::Error(text.starts_with(code) ? v1::Code::server : v1::Code::refused, text, false);
   }
@@ -103,7 +103,7 @@ void Receiver::call_back(const Handler& handler, Event event) {
 void Receiver::deliver(v1::Message message) {
   if (on_message_ != nullptr) return call_back(on_message_, std::move(message));
   if (messages_.size() >= kMessagesMax) {
-    messages_.clear();  // nobody reads them
+    messages_.clear();  // the application is not reading them
     message = {v1::Message::Kind::gap, {}, {}, {}};
   }
   messages_.push_back(std::move(message));

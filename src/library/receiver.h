@@ -1,14 +1,16 @@
 // Receiver: the connections of one Subscription in one process, and the messages and errors that
 // wait to be read.
 //
-// Vocabulary    It *settles* from add() until the servers have answered for every channel.
-// How it works  Channels of a ring, and sharded ones of a cluster, live where a key of their name
-//               would; other channels of a cluster on any node, patterns and events of keys on all
-//               servers of a ring. Once it has settled, messages wait in the kernel while no thread
-//               calls next() or the client.
-// Threads       next(): one at a time. The handlers run on the thread of the library.
-// Failure       A forbidden channel is reported and given up. Any other refusal while it settles,
-//               such as that of the login, is reported once, and the attempts continue.
+// Vocabulary    The Receiver is *settling* from add() until the servers have replied for every
+//               channel.
+// How it works  Channels of a ring, and sharded channels of a cluster, are subscribed where a key
+//               of the same name would be. Other channels of a cluster are subscribed on any node.
+//               In a ring, patterns and keyspace events are subscribed on all servers. Once the
+//               Receiver has settled, messages wait in the kernel while no thread calls next() or
+//               the client.
+// Threads       One thread at a time may call next(). The handlers run on the library's thread.
+// Failure       A forbidden channel is reported and dropped. Any other refusal during settling,
+//               such as a refused login, is reported once, and the attempts continue.
 #pragma once
 
 #include <deque>
@@ -42,9 +44,9 @@ class Receiver {
   void set_on_error(OnError on_error);
 
  private:
-  struct Gate {  // lives as long as calls of the handlers are on their way
+  struct Gate {  // lives for as long as calls of the handlers are queued
     std::recursive_mutex mutex;
-    bool is_open = true;  // false: the Receiver has gone
+    bool is_open = true;  // false once the Receiver has been destroyed
   };
 
   client::Subscriber& subscriber_at(client::Place place);
@@ -65,7 +67,7 @@ class Receiver {
   Waiter* waiter_ = nullptr;
   TimerId settling_ = TimerId::none;
   bool has_gap_;
-  bool has_reported_ = false;  // a refusal, since it began to settle
+  bool has_reported_ = false;  // a refusal has been reported since settling began
 };
 
 }  // namespace banyan::library

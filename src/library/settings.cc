@@ -70,7 +70,7 @@ void set_timeouts(Settings& settings, Duration call, Duration connect) {
   settings.deployment.sentinel_login.connect_timeout = bounded(connect);
 }
 void set_protocol(Settings& settings, int version) {
-  if (version != 2 && version != 3) settings.error = "the protocol is 2 or 3";
+  if (version != 2 && version != 3) settings.error = "the protocol version must be 2 or 3";
   settings.deployment.login.protocol = version;
 }
 void set_replica_reads(Settings& settings, std::string_view zone, Duration lag_max) {
@@ -115,12 +115,13 @@ void add_member(Settings& ring, std::string_view url, int weight, std::string_vi
   auto parsed = read_url(url);
   if (!parsed || parsed->is_cluster || weight < 1 || weight > 10'000) {
     ring.error = !parsed ? parsed.error().describe()
-                         : "a ring has servers and Sentinel groups, with weights from 1 to 10000";
-    if (is_first) ring.deployment.origins.emplace_back();  // later ones do not hide the error
+                         : "the members of a ring must be single servers or Sentinel groups, with "
+                           "weights from 1 to 10000";
+    if (is_first) ring.deployment.origins.emplace_back();  // keeps the error from being cleared
     return;
   }
   if (!is_first && !client::have_same_login(*parsed, ring.deployment)) {
-    ring.error = "all servers of a ring need the same user, password and database, and TLS or none";
+    ring.error = "all servers of a ring need the same user, password, database and TLS setting";
     return;
   }
   client::Origin& origin = parsed->origins[0];

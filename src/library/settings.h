@@ -1,9 +1,9 @@
-// Settings: what the users' Options have collected.
+// Settings: the values that an Options object has collected.
 //
 // Threads   A value.
 #pragma once
 
-#define BANYAN_INSIDE  // its names stand in banyan::v1 alone
+#define BANYAN_INSIDE  // keeps the public names inside banyan::v1
 #include <banyan/client.h>
 
 #include <algorithm>
@@ -23,17 +23,17 @@ constexpr Duration bounded(Duration length) {
 }
 
 struct Settings {
-  std::string error;  // why they cannot be used
+  std::string error;  // why the settings are invalid, or empty
   client::Deployment deployment;
-  std::optional<Places> places;  // of a ring
-  topology::Members members;     // of it
+  std::optional<Places> places;  // set for a ring
+  topology::Members members;     // the members of the ring
   banyan::Duration timeout = 10s;
   int transaction_attempts = 1000;
   std::size_t cache_bytes = std::size_t{64} << 20;
   TlsOptions tls;
   net::PeerName tls_name;
 
-  // With the placement of a ring.
+  // Returns the deployment, with the placement added if it is a ring.
   client::Deployment complete() const;
 };
 

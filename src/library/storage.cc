@@ -83,11 +83,11 @@ bool Storage::build(Bytes& rest, Node& out, int depth) {
   if (*number < 0) return type == '*';  // nil
   const std::uint64_t count =
       static_cast<std::uint64_t>(*number) * (type == '%' || type == '|' ? 2 : 1);
-  if (count > rest.size() / 3) return false;  // no element is shorter
+  if (count > rest.size() / 3) return false;  // every element has at least 3 bytes
   auto items = std::make_unique<Node[]>(count);
   for (std::uint64_t i = 0; i < count; ++i)
     if (!build(rest, items[i], depth + 1)) return false;
-  if (type == '|') return build(rest, out, depth + 1);  // attributes of the value behind them
+  if (type == '|') return build(rest, out, depth + 1);  // skip attributes; the value follows
   out.kind = type == '%' ? v1::Kind::map : v1::Kind::list;
   out.count = static_cast<std::uint32_t>(count);
   out.items = items.get();

@@ -1,7 +1,7 @@
-// Storage: replies as they came, with the nodes by which a program reads them.
+// Storage: the raw bytes of replies, and the nodes through which a program reads them.
 //
 // Threads   Any, once it is built.
-// Failure   build() is false for bytes that are no reply, or one nested too deeply.
+// Failure   build() returns false if the bytes are not a valid reply, or are nested too deeply.
 #pragma once
 
 #include <memory>
@@ -19,7 +19,7 @@ struct Storage {
   Node root;
   std::vector<std::unique_ptr<Node[]>> lists;
 
-  // The first reply of `rest`, which is dropped from it. Both refer to `bytes`.
+  // Parses the first reply of `rest` into `out`, and removes it from `rest`. Both refer to `bytes`.
   bool build(Bytes& rest, Node& out, int depth = 0);
 };
 

@@ -1,4 +1,4 @@
-// Transactions that watch keys: a connection of their own, from WATCH to EXEC.
+// Transactions that watch keys. Each has a connection of its own from WATCH to EXEC.
 //
 // An *attempt* runs from WATCH to EXEC. It is repeated after a *conflict*, in which a watched key
 // has changed, and after an *interruption*, in which the server cannot serve the keys at present.
@@ -46,7 +46,7 @@ class Session {
   Session(const Session&) = delete;
   Session& operator=(const Session&) = delete;
 
-  // The calls that follow a failure report it too.
+  // If this fails, the following calls report the same error.
   std::optional<Error> begin_attempt(const Words& keys) {
     do {
       close(false);
@@ -69,7 +69,7 @@ class Session {
       cache->on_command(words.all(), Cache::answered(outcome));
     if (!outcome.error) return outcome;
     const client::CommandFacts* const facts = client::find_command(words.all());
-    is_interrupted_ = will_pass(*outcome.error, facts != nullptr && client::runs_script(*facts));
+    is_interrupted_ = is_retryable(*outcome.error, facts != nullptr && client::runs_script(*facts));
     // The attempt must not commit, even if the caller catches the error.
     if (is_interrupted_ || (facts != nullptr && facts->name == "watch")) error_ = outcome.error;
     return outcome;
@@ -89,8 +89,8 @@ class Session {
     const Line line{{"WATCH"}, keys, none_};
     const library::LineWords words(line);
     if (!find_place(words.all())) {
-      error_ =
-          Error(Code::misuse, "the watched keys must be in one slot: give them one {tag}", false);
+      error_ = Error(Code::misuse, "the watched keys must be in one slot; give them the same {tag}",
+                     false);
       return;
     }
     error_ = send(words.all()).error;
@@ -100,7 +100,7 @@ class Session {
       const std::array<banyan::Bytes, 2> exists = {"EXISTS", words.all()[1]};
       is_interrupted_ = !library::run_and_wait(engine_, exists, options_).error;
     } else {
-      is_interrupted_ = will_pass(*error_, false);
+      is_interrupted_ = is_retryable(*error_, false);
     }
     error_ = Error(error_->code(), error_->what(), false);  // at most WATCH has run
   }
@@ -120,14 +120,14 @@ class Session {
           ++conflicts_;
           return std::nullopt;
         case Batch::Committed::again:
-          is_interrupted_ = will_pass(batch.refusal(), false);
+          is_interrupted_ = is_retryable(batch.refusal(), false);
           if (is_interrupted_) learn_route(batch);
           return batch.refusal();
         case Batch::Committed::yes:
           break;
       }
       if (Cache* const cache = core_.find_cache()) cache->on_batch(batch);
-      // That of the first command is that of all, if the transaction did not run.
+      // If the transaction did not run, all commands have the same error, so the first is returned.
       if (const Found first = batch.find(0); first.error != nullptr) return *first.error;
     }
     reply_.kind = Kind::boolean;
@@ -143,7 +143,7 @@ class Session {
   }
 
   // Whether another server, or the same one later, can run the command.
-  bool will_pass(const Error& error, bool is_of_script) {
+  bool is_retryable(const Error& error, bool is_of_script) {
     if (error.code() != Code::server) return false;
     const Engine::Lock lock = engine_.enter();
     const client::Router& router = engine_.router();
@@ -158,7 +158,7 @@ class Session {
     if (!deadline_) deadline_ = now + options_.timeout;
     if (now >= *deadline_ || conflicts_ >= core_.settings().transaction_attempts) {
       const std::string reason =
-          is_interrupted_ ? fmt::format("no server could take it in {} ms; {}",
+          is_interrupted_ ? fmt::format("no server could accept it within {} ms; {}",
                                         options_.timeout / 1ms, error_->what())
                           : fmt::format("a watched key changed in each of {} attempts", conflicts_);
       return Error(Code::timeout, "the transaction was not run: " + reason, false);
@@ -193,7 +193,8 @@ class Session {
     return place.has_value();
   }
 
-  // All that the connection is told has its keys on one server. Under the lock.
+  // Checks that all commands of the session have their keys on one server. The caller holds the
+  // lock.
   std::optional<Error> go_to(client::Place place) {
     if (place_ == client::kAnywhere) place_ = place;
     if (place == place_ || place == client::kAnywhere) return std::nullopt;
@@ -201,7 +202,8 @@ class Session {
     const client::Group* const there = engine_.router().find_group(place);
     if (here == there || here == nullptr || there == nullptr) return std::nullopt;
     return Error(Code::misuse,
-                 "the keys of a transaction must be on one server: give them one {tag}", false);
+                 "the keys of a transaction must be on one server; give them the same {tag}",
+                 false);
   }
 
   Outcome send(std::span<const banyan::Bytes> words) {
@@ -215,7 +217,8 @@ class Session {
     return call.outcome();
   }
 
-  // Where the keys are, once one is known. What has watched a key is there already, and stays.
+  // Opens the session at the place of the keys, or reopens it once that place is known. A session
+  // that has watched a key is already at the right place, and stays open.
   void open() {
     if (id_ != client::SessionId::none && opened_at_ == place_) return;
     engine_.router().close_session(id_, true);

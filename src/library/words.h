@@ -1,6 +1,6 @@
-// The words of a command as the caller gave them, without taking memory for short commands.
+// LineWords: the words of a command as one array, which allocates no memory for short commands.
 //
-// Threads   A value, that refers to the words.
+// Threads   A value. It refers to the caller's words.
 #pragma once
 
 #include <memory>
@@ -33,7 +33,7 @@ class LineWords {
 
   const std::size_t count_;
   const Bytes* words_;
-  alignas(Bytes) char few_[kFew * sizeof(Bytes)];  // not cleared first
+  alignas(Bytes) char few_[kFew * sizeof(Bytes)];  // deliberately uninitialised
   std::vector<Bytes> many_;
 };
 

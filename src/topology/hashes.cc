@@ -12,7 +12,7 @@ namespace {
 using U32 = std::uint32_t;
 using U64 = std::uint64_t;
 
-// Twemproxy reads most keys as `char`, which has a sign: bytes from 0x80 on fill the upper bits.
+// Twemproxy reads most keys as signed `char`, so bytes from 0x80 upwards are sign-extended.
 U32 with_sign(char c) { return static_cast<U32>(static_cast<signed char>(c)); }
 U32 byte(char c) { return static_cast<unsigned char>(c); }
 
@@ -28,7 +28,7 @@ U32 one_at_a_time(Bytes text) {
   return value + (value << 15);
 }
 
-// Of CRC16 it keeps the carries above 16 bits.
+// Twemproxy's CRC16, which does not mask its result to 16 bits.
 U32 wide_crc16(Bytes text) {
   U32 crc = 0;
   for (const char c : text) {
@@ -122,7 +122,7 @@ U32 murmur(Bytes text) {
   return value ^ value >> 15;
 }
 
-// The first mix of lookup3, for each twelve bytes but the last ones; and its end.
+// The mixing step of lookup3, for every block of twelve bytes except the last, and its final step.
 void mix(U32& a, U32& b, U32& c) {
   a = (a - c) ^ std::rotl(c, 4), c += b;
   b = (b - a) ^ std::rotl(a, 6), a += c;
@@ -219,7 +219,7 @@ std::uint64_t hash(Hash function, Bytes text) {
       return md5(text)[0];
     case Hash::crc16:
       return wide_crc16(text);
-    case Hash::crc32:  // as libmemcached has it
+    case Hash::crc32:  // as in libmemcached
       return crc32(text) >> 16 & 0x7fff;
     case Hash::crc32a:
       return crc32(text);

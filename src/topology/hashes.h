@@ -1,6 +1,6 @@
-// The functions by which clients and proxies spread keys over servers, each with the results that
-// the program has from which it is known. Their oddities are kept: keys must be found where they
-// are.
+// The hash functions with which clients and proxies distribute keys over servers. Each returns
+// exactly the same results as the program from which it is taken, including its quirks, so that
+// existing keys are found.
 //
 // Threads   Pure functions.
 #pragma once
@@ -13,7 +13,7 @@
 namespace banyan::topology {
 
 enum class Hash : std::uint8_t {
-  // Those of Twemproxy, by the names that its file has for them. 32 bits.
+  // Twemproxy's 32-bit functions, under the names that its configuration file uses.
   one_at_a_time,
   md5,
   crc16,
@@ -26,9 +26,9 @@ enum class Hash : std::uint8_t {
   hsieh,
   murmur,
   jenkins,
-  slot,      // CRC16 as Redis Cluster has it: 16 bits
+  slot,      // the 16-bit CRC16 of Redis Cluster
   murmur64,  // MurmurHash64A with the seed of Jedis
-  xxhash64,  // of go-redis
+  xxhash64,  // as in go-redis
 };
 
 std::uint64_t hash(Hash function, Bytes text);

@@ -61,7 +61,7 @@ std::array<std::uint32_t, 4> md5(Bytes text) {
   State state = {0x67452301, 0xefcdab89, 0x98badcfe, 0x10325476};
   const std::uint64_t bits = std::uint64_t{text.size()} * 8;
   for (; text.size() >= 64; text.remove_prefix(64)) add_block(state, text.data());
-  std::array<char, 128> end{};  // the rest, a one, zeros, and the length in bits
+  std::array<char, 128> end{};  // the remaining bytes, a 1 bit, zeros, and the length in bits
   if (!text.empty()) std::memcpy(end.data(), text.data(), text.size());
   end[text.size()] = '\x80';
   const std::size_t size = text.size() < 56 ? 64 : 128;

@@ -1,4 +1,4 @@
-// MD5, for the places that others derive from it. It protects nothing.
+// MD5, for compatibility with the key placement of other programs. It is not used for security.
 //
 // Threads   A pure function.
 #pragma once

@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::uint64_t kSignBit = std::uint64_t{1} << 63;
 
-// The numbers of the members in the order in which Twemproxy has them.
+// Returns the numbers of the members in the order in which Twemproxy sorts them.
 std::vector<std::uint32_t> order_of_twemproxy(const Members& members) {
   std::vector<std::uint32_t> order(members.size());
   std::iota(order.begin(), order.end(), 0);
@@ -35,7 +35,8 @@ std::uint64_t weight_of(const Members& members) {
   return sum;
 }
 
-// In 32-bit floats, as there: with 25 equal servers each gets 156 points, not 160.
+// This uses 32-bit floats, as Twemproxy does. With 25 equal servers, each therefore gets 156 points
+// instead of 160.
 std::uint32_t digests_of(const Member& member, float total, float members) {
   const float share = static_cast<float>(member.weight) / total;
   const float exact = share * 160 / 4 * members;
@@ -103,7 +104,7 @@ Placement Placement::jedis(const Members& members, Tag tag) {
   CHECK(weight_of(members) > 0);
   Placement made(Way::ring, Hash::murmur64, tag);
   made.flipped_ = kSignBit;
-  std::map<std::uint64_t, std::uint32_t> points;  // of two at one place, the later one counts
+  std::map<std::uint64_t, std::uint32_t> points;  // if two collide, the later one wins
   for (std::uint32_t member = 0; member < members.size(); ++member) {
     const auto& [name, weight] = members[member];
     const std::string stem = name.empty() ? "SHARD-" + std::to_string(member) + "-NODE-"
@@ -192,7 +193,7 @@ std::uint32_t Placement::member_of(Bytes key, const std::vector<bool>& is_missin
   }
   const std::ptrdiff_t others = std::ranges::count_if(owners_, is_there);
   CHECK(others > 0);
-  // Not the remainder that all these keys have in common.
+  // This uses the quotient, because all keys of the missing member have the same remainder.
   std::uint64_t skip = value / owners_.size() % static_cast<std::uint64_t>(others);
   return *std::ranges::find_if(owners_,
                                [&](std::uint32_t m) { return is_there(m) && skip-- == 0; });
@@ -210,7 +211,7 @@ std::uint32_t Placement::find_highest(std::uint64_t hash) const {
   for (std::uint32_t member = 0; member < names_.size(); ++member) {
     const std::uint64_t value = mixed(hash ^ names_[member]);
     if (!weights_.empty()) {
-      // The chance to be the highest is then in proportion to the weight.
+      // This makes the probability of having the highest value proportional to the weight.
       const double unit = (static_cast<double>(value >> 11) + 0.5) * 0x1.0p-53;
       const double weighted = weights_[member] / -std::log(unit);
       if (weighted <= highest_weighted) continue;

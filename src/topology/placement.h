@@ -1,14 +1,15 @@
-// Placement: which of several servers has a key. For every scheme that is in use: modulo,
-// consistent hashing, rendezvous hashing, virtual slots.
+// Placement: determines which of several servers has a key. It supports all common schemes: modulo,
+// consistent hashing, rendezvous hashing and virtual slots.
 //
-// Vocabulary   A *member* is what keys are spread over: a server, or a group of them. Its number is
-//              its place in the list that the Placement was made of.
-//              A *tag* is the part of a key that decides alone, so that keys can be kept together.
-//              A *slot* is one of a fixed number of parts of all keys; each has an owner.
-// Invariants   An immutable value: what changes is another Placement, and moves() tells which keys
-//              that concerns.
+// Vocabulary   A *member* is a server, or a group of servers, over which keys are distributed. Its
+//              number is its index in the list from which the Placement was made.
+//              A *tag* is the part of a key that alone determines its placement, so that keys can
+//              be kept together.
+//              A *slot* is one of a fixed number of partitions of all keys. Each has an owner.
+// Invariants   A Placement is immutable. A change produces a new one, and moves() reports which
+//              share of the keys is affected.
 // Threads      Any.
-// Failure      None; at least one member is required, and weights from 1 on.
+// Failure      None. At least one member is required, and every weight must be at least 1.
 #pragma once
 
 #include <cstdint>
@@ -23,14 +24,14 @@ namespace banyan::topology {
 struct Tag {
   enum class Kind : std::uint8_t {
     none,
-    pair,          // between `open` and the next `close`, unless that is nothing
-    pair_or_none,  // also nothing: Codis
-    jedis,         // at least one character, which may be `close`; not across lines
+    pair,          // the text between `open` and the next `close`, unless it is empty
+    pair_or_none,  // the same, but an empty tag counts too, as in Codis
+    jedis,         // at least one character, which may be `close`; no line breaks
   };
   Kind kind = Kind::none;
   char open = '{', close = '}';
 
-  // What of `key` is hashed.
+  // Returns the part of `key` that is hashed.
   Bytes part_of(Bytes key) const;
 };
 
@@ -43,26 +44,28 @@ using Members = std::vector<Member>;
 
 class Placement {
  public:
-  // Twemproxy's distributions. It numbers its servers by the lengths of their names, then by their
-  // bytes; these functions do so, too, and give numbers of `members`.
+  // Twemproxy's distributions. Twemproxy orders its servers by the length of their names, and then
+  // by their bytes. These functions do the same internally, but member numbers refer to `members`.
   static Placement modula(Hash hash, const Members& members, Tag tag = {});
   static Placement ketama(Hash hash, const Members& members, Tag tag = {});
-  // A member by chance, whatever the key.
+  // Chooses a member at random, regardless of the key.
   static Placement random(const Members& members);
 
-  // ShardedJedis. Members without a name go by their numbers.
+  // The distribution of ShardedJedis. Members without a name are identified by their numbers.
   static Placement jedis(const Members& members, Tag tag = {.kind = Tag::Kind::jedis});
-  // The Ring of go-redis; with weights, each gets its share.
+  // The distribution of the go-redis Ring. If weights differ, each member gets a proportional
+  // share.
   static Placement rendezvous(const Members& members, Tag tag = {.kind = Tag::Kind::pair});
 
   static constexpr std::uint32_t kClusterSlots = 16384, kCodisSlots = 1024;
-  // `owners` has a member for each slot; as many as Redis Cluster or Codis has.
+  // `owners` has a member for each slot, and as many slots as Redis Cluster or Codis has.
   static Placement cluster(std::vector<std::uint32_t> owners);
   static Placement codis(std::vector<std::uint32_t> owners);
 
   Placement with_tag(Tag tag) const;
 
-  // Of the keys that begin with a prefix, the longest one decides; the others lie as before.
+  // A key that begins with a prefix goes to the member of the longest matching prefix. Other keys
+  // are placed as before.
   struct Prefix {
     std::string text;
     std::uint32_t member;
@@ -70,19 +73,20 @@ class Placement {
   Placement with_prefix(Prefix prefix) const;
   const std::vector<Prefix>& prefixes() const { return prefixes_; }
 
-  // `chance` is any number, for random().
+  // `chance` is an arbitrary number, which only a random() placement uses.
   std::uint32_t member_of(Bytes key, std::uint64_t chance = 0) const;
-  // The same without some members, but not without all: the others keep their keys, and get those
-  // of the missing ones. Requires: a ring, a table, or random().
+  // Places a key while some members, but not all, are missing. The remaining members keep their
+  // keys and share those of the missing ones. Requires a ring, a table, or random().
   std::uint32_t member_of(Bytes key, const std::vector<bool>& is_missing,
                           std::uint64_t chance = 0) const;
-  // Whether all keys that begin so have the member of `beginning`: its tag or prefix decides.
+  // Returns whether all keys that start with `beginning` go to the same member as `beginning`,
+  // because its tag or prefix determines the placement.
   bool decides(Bytes beginning) const;
 
  private:
   enum class Way : std::uint8_t { table, ring, rendezvous, random };
   struct Point {
-    std::uint64_t value;  // of the last hash that belongs to it
+    std::uint64_t value;  // the highest hash that belongs to this point
     std::uint32_t member;
     auto operator<=>(const Point&) const = default;
   };
@@ -94,25 +98,26 @@ class Placement {
   Way way_;
   Hash hash_;
   Tag tag_;
-  std::uint64_t flipped_ = 0;          // bits of the hash, so that signed numbers are in order
-  std::vector<std::uint32_t> owners_;  // table: by the rest of the division
-  std::vector<Point> points_;          // ring: ascending
-  std::vector<std::uint64_t> names_;   // rendezvous: hashed
-  std::vector<double> weights_;        // rendezvous; empty when all are equal
+  std::uint64_t flipped_ = 0;  // bits to flip in the hash, so that signed numbers sort correctly
+  std::vector<std::uint32_t> owners_;  // for a table; indexed by the hash modulo its size
+  std::vector<Point> points_;          // for a ring; in ascending order
+  std::vector<std::uint64_t> names_;   // for rendezvous; the hashes of the names
+  std::vector<double> weights_;        // for rendezvous; empty if all are equal
   std::vector<Prefix> prefixes_;       // the longest first
 };
 
 std::uint32_t cluster_slot(Bytes key);
 std::uint32_t codis_slot(Bytes key);
-// For a first division of slots: each member gets a run, in proportion to its weight.
+// Returns an initial assignment of slots, in which each member gets one contiguous range in
+// proportion to its weight.
 std::vector<std::uint32_t> divide_slots(std::uint32_t slots, const Members& members);
 
-// What a change of the servers means for their keys.
+// The keys that move between two members when the set of servers changes.
 struct Move {
   std::string from, to;  // names of members
-  double share;          // of all keys
+  double share;          // as a fraction of all keys
 };
-// Found with sample keys: exact to about a third of a percent of all keys.
+// Estimates the moves from sample keys, with an error of about a third of a percent of all keys.
 std::vector<Move> moves(const Placement& before, const Members& members_before,
                         const Placement& after, const Members& members_after);
 

@@ -30,7 +30,7 @@ std::string write_ranges(const std::vector<SlotMap::Range>& ranges) {
   return text;
 }
 
-// `set` gets each slot. False: the text is no list of ranges.
+// Calls `set` for each slot. Returns false if the text is not a valid list of ranges.
 bool read_ranges(Bytes text, std::uint32_t slots, const std::function<bool(std::uint32_t)>& set) {
   while (!text.empty()) {
     Bytes range = take_until(text, ',');
@@ -110,14 +110,15 @@ std::string SlotMap::text() const {
 
 Result<SlotMap> parse_slot_map(Bytes text) {
   SlotMap map;
-  if (!read_head(take_until(text, '\n'), map)) return fail("this is no map of slots");
+  if (!read_head(take_until(text, '\n'), map))
+    return fail("invalid slot map: the first line is not a valid header");
   while (!text.empty()) {
     const Bytes line = take_until(text, '\n');
     if (!read_line(line, map))
-      return fail("map of slots: this line is wrong: " + std::string(line));
+      return fail("invalid slot map: cannot parse this line: " + std::string(line));
   }
   if (std::ranges::find(map.owners, kNone) != map.owners.end())
-    return fail("map of slots: a slot has no group");
+    return fail("invalid slot map: a slot is not assigned to any group");
   return map;
 }
 

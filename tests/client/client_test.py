@@ -87,7 +87,7 @@ def check_commands(driver: Driver) -> None:
     assert driver.ask("object encoding c") == "int"
     assert driver.ask("incr nowhere") == "1"
     assert driver.ask("lpush c x").startswith("error WRONGTYPE")
-    assert "would change a connection" in driver.ask("select 1")
+    assert "would change the state of a connection" in driver.ask("select 1")
 
 
 def scan(driver: Driver) -> list[str]:
@@ -279,7 +279,7 @@ def test_reads_from_replicas_find_own_writes(nodes: Nodes):
         assert driver.ask("replica get k") == "new"
         assert reads(replica) == before
     with Driver(servers, "--own-writes", "ask") as driver:
-        assert "needs the greatest lag" in driver.process.stdout.readline()
+        assert "requires a maximum lag" in driver.process.stdout.readline()
 
 
 def reads(node: Node) -> int:

@@ -102,6 +102,6 @@ def test_a_transaction_gives_up_on_a_slot_that_stays_in_migration(nodes: Nodes):
     source, _ = begin_move(nodes)
     with Driver(f"redis+cluster://{source.address}", "--timeout", "500", "ask") as driver:
         # On a busy machine, a single command can miss the timeout first.
-        wait_until(lambda: "not run: no server could take it in 500 ms; ASK "
+        wait_until(lambda: "not run: no server could accept it within 500 ms; ASK "
                    in driver.ask("watching {b}n , incr {b}here"), "it names the reason", 30)
     assert source.call("GET", "{b}here") == b"1"

@@ -169,9 +169,10 @@ def test_commands_that_would_change_a_shared_connection(nodes: Nodes):
                         "client durability quorum", "client no-touch on", "client no-evict on",
                         "client reply off", "client tracking on", "client setname x",
                         "script debug yes", "monitor", "multi", "quit", "reset"):
-            assert "would change a connection" in driver.ask(command), command
+            assert "would change the state of a connection" in driver.ask(command), command
             assert driver.ask("set a 1") == "OK"
-            assert "would change a connection" in driver.ask(f"together set a 2 , {command}")
+            error = driver.ask(f"together set a 2 , {command}")
+            assert "would change the state of a connection" in error
             assert "cannot contain" in driver.ask(f"atomic set a 3 , {command}")
             assert driver.ask("get a") == "2"
         assert "cannot contain" in driver.ask("watching a , select 1")

@@ -157,4 +157,4 @@ def test_positions_that_would_promise_nothing_are_refused(nodes: Nodes):
         "CLIENT", "READ-AFTER", position)
     ring = start_proxy(nodes, url_of(primary), url_of(other))
     for words in (("POSITION",), ("READ-AFTER", position)):
-        assert "belongs to one group" in ring.error_of("CLIENT", *words)
+        assert "applies to one group" in ring.error_of("CLIENT", *words)

@@ -27,7 +27,7 @@ void ClientGroups::make_servers(bool refuses) {
   const std::size_t groups = kind_ == Kind::cluster ? 3 : 1;
   const double refusal = refuses && rng_.chance(0.5) ? rng_.unit() * 0.1 : 0;
   const auto add = [&](bool is_sentinel) {
-    const auto number = static_cast<std::uint32_t>(world_.nodes().size() + 2);  // behind ours
+    const auto number = static_cast<std::uint32_t>(world_.nodes().size() + 2);  // after ours
     const ClientServer::Habits habits{.id = NodeId{number},
                                       .is_sentinel = is_sentinel,
                                       .lag = draw_up_to(rng_, 300ms),

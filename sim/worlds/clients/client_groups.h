@@ -9,14 +9,14 @@
 
 namespace banyan::sim {
 
-// A network that clients notice, and disks that do not matter.
+// Draws network faults that clients notice. Disk faults are irrelevant here.
 Faults draw_client_network(Rng& rng);
 
 class ClientGroups {
  public:
   enum class Kind : std::uint8_t { cluster, sentinels, list };
 
-  // `refuses`: now and then a server cannot run a command at the moment, but the next one.
+  // With `refuses`, servers occasionally refuse a command with a temporary error.
   ClientGroups(World& world, Rng& rng, Kind kind, bool refuses = true);
 
   Truth& truth() { return truth_; }

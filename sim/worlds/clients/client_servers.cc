@@ -196,7 +196,7 @@ std::optional<std::string> ClientServer::redirect(const Session& session, const 
   if (leads && target != state.targets.end() && target->second == own && session.asks)
     return std::nullopt;
   if (leads && state.owners[slot] == own) {
-    // Every other key has been moved already.
+    // Every second key has already been moved.
     if (target == state.targets.end() || number % 2 == 0) return std::nullopt;
     return fmt::format("-ASK {} {}\r\n", slot, endpoint(state.groups[target->second].primary));
   }
@@ -204,7 +204,7 @@ std::optional<std::string> ClientServer::redirect(const Session& session, const 
     return std::nullopt;
   const Truth::State& known = heard();
   const NodeId owner = known.groups[known.owners[slot]].primary;
-  if (owner == habits_.id) return "-CLUSTERDOWN Hash slot not served\r\n";  // it has lost it
+  if (owner == habits_.id) return "-CLUSTERDOWN Hash slot not served\r\n";  // it has lost the slot
   return fmt::format("-MOVED {} {}\r\n", slot, endpoint(owner));
 }
 

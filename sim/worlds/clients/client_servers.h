@@ -1,8 +1,8 @@
-// Servers as a client meets them, without data: primaries, replicas, nodes of a cluster, Sentinels.
+// Simulated servers that store no data: primaries, replicas, cluster nodes and Sentinels.
 // They count how often each command has run.
 //
 // Vocabulary   The *truth* is which server leads a group, and which group has a slot. A server
-//              knows its own role at once, and hears of the rest a little later.
+//              knows its own role at once, and learns of other changes a little later.
 //              A data command has a key "{tag}:number"; its reply is the number, or "absent"
 //              where a replica does not have that write yet.
 // Threads      None. Must not outlive the Truth.
@@ -29,7 +29,7 @@ class Truth {
   };
   struct State {
     std::vector<Group> groups;
-    std::vector<std::size_t> owners;             // of the slots of a cluster; empty: there is none
+    std::vector<std::size_t> owners;             // by slot; empty unless it is a cluster
     std::map<std::size_t, std::size_t> targets;  // slots that move key by key, and where to
   };
 
@@ -40,12 +40,12 @@ class Truth {
   void change(State state);
   Instant changed_at() const { return states_.back().since; }
 
-  std::map<std::uint64_t, unsigned> runs;  // of writes, by number
-  std::vector<std::uint64_t> order;        // of their numbers, as they ran
-  std::vector<Instant> ran_at;             // each of them
-  // How many had run at that time.
+  std::map<std::uint64_t, unsigned> runs;  // how often each write has run, by number
+  std::vector<std::uint64_t> order;        // the numbers of the writes, in execution order
+  std::vector<Instant> ran_at;             // when each of those writes ran
+  // Returns how many writes had run at that time.
   std::size_t position_at(Instant when) const;
-  // When this node was last a primary; long ago if never.
+  // Returns when this node was last a primary, or a time long ago if it never was.
   Instant led_until(NodeId node) const;
   World& world() const { return world_; }
 
@@ -63,10 +63,10 @@ class ClientServer final : public Node {
   static constexpr std::uint16_t kPort = 6379;
 
   struct Habits {
-    NodeId id;  // as the truth names it
+    NodeId id;  // its id in the Truth
     bool is_sentinel = false;
-    Duration lag{};      // until it hears of a change, and as a replica of a write
-    double refusal = 0;  // of a command for now: TRYAGAIN, LOADING ...
+    Duration lag{};      // until it learns of a change or, as a replica, of a write
+    double refusal = 0;  // the probability of a temporary error such as TRYAGAIN or LOADING
   };
   ClientServer(Env& env, Truth& truth, const Habits& habits);
   ~ClientServer() override;
@@ -84,8 +84,8 @@ class ClientServer final : public Node {
   std::string slots() const;
   std::string role() const;
   const Truth::State& heard() const;
-  std::size_t position() const;   // of its data
-  std::size_t own_group() const;  // npos: of none
+  std::size_t position() const;   // how many writes it has
+  std::size_t own_group() const;  // npos if it is in no group
   void drop(Session& session);
 
   Env& env_;

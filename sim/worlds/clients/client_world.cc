@@ -13,9 +13,9 @@ namespace {
 using namespace client;
 
 constexpr Duration kTrouble = 20s, kHealing = 30s, kCalm = 3s;
-constexpr Duration kSlack = 20ms;  // a deadline is told by a timer
+constexpr Duration kSlack = 20ms;  // the timer for a deadline may fire late
 
-// One command, or several that travel together.
+// One command, or several that are sent together.
 struct Call final : Answer {
   void on_reply(Bytes bytes) override {
     ++told;
@@ -28,7 +28,7 @@ struct Call final : Answer {
 
   std::uint64_t first = 0, count = 1;  // numbers of its commands
   bool is_write = false, is_cancelled = false, is_over = false;
-  bool must_succeed = false;  // it began when nothing was wrong any more
+  bool must_succeed = false;  // it began after the world was healed
   Instant deadline{};
   Router::Ticket ticket;
   int told = 0;
@@ -56,7 +56,7 @@ class Scenario {
     must_succeed_ = true;
     go_on(kCalm, true);
     must_succeed_ = false;
-    go_on(12s, false);  // the last deadlines
+    go_on(12s, false);  // wait for the last deadlines
     for (Call& call : calls_) look_at_end(call);
     if (!failure_.empty()) return fail(fmt::format("{}\n{}", failure_, world_.logs()));
     report_.event_hash = world_.event_hash();
@@ -130,7 +130,7 @@ class Scenario {
         return complain(call, "has not ended by its deadline");
       if (call.told == 0) continue;
       call.is_over = true;
-      if (call.is_cancelled) return complain(call, "was told its end after it was cancelled");
+      if (call.is_cancelled) return complain(call, "got a result after it was cancelled");
       if (call.must_succeed && call.failure)
         return complain(call, "failed though nothing is wrong");
       look_at_reply(call);
@@ -147,7 +147,7 @@ class Scenario {
     for (std::uint64_t i = 0; i < call.count; ++i) {
       const std::string number = std::to_string(call.first + i);
       const std::string expected = fmt::format("${}\r\n{}\r\n", number.size(), number);
-      if (rest.starts_with('-')) {  // one of several: it has not run
+      if (rest.starts_with('-')) {  // this one of the commands has not run
         rest.remove_prefix(rest.find('\n') + 1);
         continue;
       }
@@ -168,7 +168,7 @@ class Scenario {
       const unsigned runs = found == groups_.truth().runs.end() ? 0 : found->second;
       if (runs > 1) complain(call, fmt::format("has run {} times", runs));
       if (call.failure && !call.failure->may_have_run && runs > 0)
-        complain(call, "has run, though it failed as not run");
+        complain(call, "has run, although it was reported as not run");
       if (call.told == 0 || call.failure) continue;
       const bool was_refused = rest.starts_with('-');
       rest.remove_prefix(std::min(rest.size(), rest.find('\n') + 1));

@@ -44,7 +44,7 @@ void Connection::send_raw(Bytes commands, std::size_t replies, RawRequest& reque
   CHECK(stream_ != nullptr && replies > 0);
   const std::uint64_t begin = bytes_sent_ + unsent_.size();
   unsent_.add_copy(commands);
-  // Of several commands, the first can run before the last has been sent.
+  // If there are several commands, the first can run before the last has been sent.
   requests_.push_back(
       {replies, nullptr, &request, replies > 1 ? begin + 1 : begin + commands.size()});
   awaited_ += replies;
@@ -59,14 +59,15 @@ std::vector<Connection::Unanswered> Connection::take_unanswered() {
   return found;
 }
 
-// The next read reports errors of the socket.
+// Socket errors are ignored here, because the next read reports them.
 void Connection::flush() {
   if (!is_open()) return;
   const std::size_t sent = unsent_.write(*stream_);
   bytes_sent_ += sent;
   if (sent > 0) {
     last_progress_ = loop_.now();
-    // The kernel takes bytes for a peer that has vanished, too, until its buffer is full.
+    // A successful write is not a sign of life, because the kernel accepts bytes for a dead peer
+    // until its buffer is full.
     if (!std::exchange(has_written_since_read_, true) || was_full_) silent_since_ = last_progress_;
   }
   was_full_ = !unsent_.empty();
@@ -83,7 +84,7 @@ void Connection::on_connected() {
 }
 
 void Connection::on_connect_failed(const Error& cause) {
-  const std::unique_ptr<Stream> ended = std::move(stream_);  // `cause` may be a part of it
+  const std::unique_ptr<Stream> ended = std::move(stream_);  // it may own `cause`
   handler_.on_failed(cause);
 }
 
@@ -99,7 +100,7 @@ void Connection::on_readable() {
     return close({Errc::io, std::system_category().message(got.error)});
   silent_since_ = last_progress_ = loop_.now();
   has_written_since_read_ = false;
-  // Callbacks are given views, and may destroy the connection: what they see is kept here.
+  // Callbacks receive views and may destroy the connection, so the bytes live in a local variable.
   std::string held;
   if (held_.empty()) return take(Bytes(room.data(), got.count), held);
   held.swap(held_);
@@ -107,10 +108,10 @@ void Connection::on_readable() {
   take(held, held);
 }
 
-// `held` is where `input` is, or empty.
+// `held` either owns the bytes of `input`, or is empty.
 void Connection::take(Bytes input, std::string& held) {
-  std::size_t first = 0;                        // what was delivered ends here
-  std::size_t next = std::exchange(whole_, 0);  // and the last whole reply here
+  std::size_t first = 0;                        // the end of what has been delivered
+  std::size_t next = std::exchange(whole_, 0);  // the end of the last complete reply
   while (next < input.size()) {
     if (is_skipping_) {
       if (!skip(input, next)) return;
@@ -152,7 +153,7 @@ void Connection::take(Bytes input, std::string& held) {
   }
 }
 
-// The reply is beyond the bound. False as for deliver_raw().
+// Discards a reply that exceeds the bound. Returns false in the same cases as deliver_raw().
 bool Connection::skip(Bytes input, std::size_t& next) {
   const Result<resp::ReplyCutter::Skipped> skipped = cutter_.skip(input.substr(next));
   if (!skipped) {

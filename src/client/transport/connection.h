@@ -1,15 +1,16 @@
-// Connection: a connection to a server that speaks RESP. Sends commands in a pipeline, and gives
-// each request its reply: as a value, or as the bytes that came (a *raw* request).
+// Connection: a connection to a server that speaks RESP. It pipelines commands, and gives each
+// request its reply, either as a parsed value or, for a *raw* request, as the received bytes.
 //
-// Vocabulary   A *push* is a value that answers no request: a message of a channel, or what a
-//              server says by itself in RESP3.
-// Invariants   Replies belong to the requests in the order in which these were sent. After
-//              on_failed() or on_closed() nothing more is reported, and requests that were not
-//              answered stay so.
-// Threads      The loop's.
-// Failure      on_failed(): the connection could not be opened. on_closed(): it has ended, because
-//              of the server, the network, or bytes that are no reply within the limits.
-// Callbacks    Never run inside a call of this class. Each of them may destroy the connection.
+// Vocabulary   A *push* is a value that answers no request: a message from a channel, or a
+//              notification that the server sends on its own in RESP3.
+// Invariants   Replies are matched to requests in the order in which the requests were sent. After
+//              on_failed() or on_closed(), nothing more is reported, and unanswered requests stay
+//              unanswered.
+// Threads      Only the event loop's thread.
+// Failure      on_failed() reports that the connection could not be opened. on_closed() reports
+//              that it has ended, because of the server, the network, or input that is not a valid
+//              reply within the limits.
+// Callbacks    They never run inside a call to this class. Each of them may destroy the connection.
 #pragma once
 
 #include <deque>
@@ -36,7 +37,7 @@ class ConnectionHandler {
   ~ConnectionHandler() = default;
 };
 
-// Of what is used soon, or null: asks for its first cache lines.
+// Prefetches the first cache lines of an object that will be used soon. `object` may be null.
 inline void fetch_lines(const void* object, std::size_t lines) {
   if (object == nullptr) return;
   for (std::size_t i = 0; i < lines; ++i) prefetch_line(static_cast<const char*>(object) + i * 64);
@@ -44,21 +45,22 @@ inline void fetch_lines(const void* object, std::size_t lines) {
 
 class RawRequest {
  public:
-  // All its replies, one behind the other. The bytes are valid until this returns.
+  // Receives all replies to the request, concatenated. The bytes are valid until this returns.
   virtual void on_replies(Bytes replies) = 0;
 
-  // What on_replies() will use beside its request; may be null, or gone. Both are fetched while
-  // earlier replies are delivered: thousands of requests under way are too many for near caches.
+  // An object that on_replies() will use besides the request. It may be null or already destroyed.
+  // Both are prefetched while earlier replies are delivered, because thousands of outstanding
+  // requests do not fit into the processor's nearer caches.
   const void* used_next = nullptr;
 
  protected:
   ~RawRequest() = default;
 };
 
-// For raw requests: what a reply in memory may grow to, and the error that takes its place.
+// The maximum size of a buffered reply to a raw request, and the error that replaces a larger one.
 struct ReplyBound {
   std::size_t bytes = SIZE_MAX;
-  std::string error = {};  // encoded
+  std::string error = {};  // an encoded error reply
 };
 
 struct ConnectionSettings {
@@ -78,33 +80,34 @@ class Connection final : private StreamHandler {
   Connection(const Connection&) = delete;
   Connection& operator=(const Connection&) = delete;
 
-  // What is sent leaves with flush(), and not before the connection is open.
+  // Queues a command. It is written by flush(), but not before the connection is open.
   void send(std::span<const Bytes> words, OnReply on_reply);
   void send(std::initializer_list<Bytes> words, OnReply on_reply) {
     send(std::span<const Bytes>(words.begin(), words.size()), std::move(on_reply));
   }
-  // Whole commands that are encoded already; `on_reply` runs for each of their `replies`. In RESP3,
-  // SUBSCRIBE and its like have none: what they bring are pushes.
+  // Queues complete, encoded commands. `on_reply` runs for each of their `replies`. In RESP3,
+  // SUBSCRIBE and similar commands have no replies, because they are answered with pushes.
   void send_encoded(std::string commands, std::size_t replies, OnReply on_reply);
-  // The same for one that wants the bytes, once all `replies` > 0 have come. It must live until
-  // then, or until the connection is destroyed.
+  // Queues encoded commands for a raw request, which receives the bytes when all `replies` (at
+  // least one) have arrived. The request must live until then, or until the connection is
+  // destroyed.
   void send_raw(Bytes commands, std::size_t replies, RawRequest& request);
   void flush();
 
   bool is_open() const { return is_connected_ && stream_ != nullptr; }
   std::size_t unsent() const { return unsent_.size(); }
-  std::size_t awaited() const { return awaited_; }  // replies
+  std::size_t awaited() const { return awaited_; }  // the number of outstanding replies
   std::uint64_t bytes_sent() const { return bytes_sent_; }
-  // When bytes were last sent or received, or the connection was begun.
+  // When bytes were last sent or received, or when the attempt to connect began.
   Instant last_progress() const { return last_progress_; }
-  // Since when the peer has given no sign of life: it has sent nothing, and has made no room in a
-  // full socket. The first write after a read starts this time anew; further writes do not.
+  // Returns since when the peer has shown no activity: it has sent nothing, and has made no room in
+  // a full socket. The first write after a read restarts this time; further writes do not.
   Instant silent_since() const { return silent_since_; }
   Address local() const { return stream_ ? stream_->local() : Address{}; }
-  Stream* stream() { return stream_.get(); }  // null when it has ended
+  Stream* stream() { return stream_.get(); }  // null if the connection has ended
 
-  // For the raw requests of a connection that has ended, or will not be used any more: those
-  // without an answer, in their order. What was not sent has not run, and never will.
+  // take_unanswered() returns the unanswered raw requests, in order, of a connection that has ended
+  // or will not be used any more. A request that was not sent has not run, and never will.
   struct Unanswered {
     RawRequest* request;
     bool was_sent;
@@ -113,10 +116,10 @@ class Connection final : private StreamHandler {
 
  private:
   struct Request {
-    std::size_t replies;  // that are still to come
+    std::size_t replies;  // replies still outstanding
     OnReply on_reply;
-    RawRequest* raw;             // or null
-    std::uint64_t may_run_from;  // when so many bytes of the connection are sent
+    RawRequest* raw;             // null unless it is a raw request
+    std::uint64_t may_run_from;  // it may run once bytes_sent_ reaches this value
   };
 
   void on_connected() override;
@@ -133,15 +136,17 @@ class Connection final : private StreamHandler {
   Loop& loop_;
   ConnectionHandler& handler_;
   const std::chrono::seconds keep_alive_;
-  std::unique_ptr<Stream> stream_;  // null: it has ended
+  std::unique_ptr<Stream> stream_;  // null if the connection has ended
   bool is_connected_ = false;
   resp::ReplyCutter cutter_;
   resp::ReplyParser parser_;
-  std::string held_;       // what has come of replies that are not whole
-  std::size_t whole_ = 0;  // bytes of it: replies of a raw request that waits for more of them
-  std::string set_aside_;  // such replies from before a push, or before one that is skipped
+  std::string held_;  // received bytes of incomplete replies
+  // The bytes of `held_` that are complete replies to a raw request that waits for more replies.
+  std::size_t whole_ = 0;
+  // Complete replies of that kind which came before a push or a skipped reply.
+  std::string set_aside_;
   const ReplyBound bound_;
-  bool is_skipping_ = false;  // a reply beyond it
+  bool is_skipping_ = false;  // a reply that exceeds `bound_` is being discarded
   SendQueue unsent_;
   std::deque<Request> requests_;
   std::size_t awaited_ = 0;
@@ -149,7 +154,7 @@ class Connection final : private StreamHandler {
   Instant last_progress_;
   Instant silent_since_;
   bool has_written_since_read_ = false, was_full_ = false;
-  bool* is_destroyed_ = nullptr;  // while a callback runs
+  bool* is_destroyed_ = nullptr;  // set while a callback runs
 };
 
 }  // namespace banyan::client

@@ -26,7 +26,7 @@ class SendQueue {
     if (piece.size() <= kCopiedMax) {
       room() += piece;
     } else {
-      if (size_ == piece.size()) pieces_.clear();  // of what is kept only for its memory
+      if (size_ == piece.size()) pieces_.clear();  // drop the empty piece kept for reuse
       pieces_.push_back(std::move(piece));
     }
   }
@@ -71,7 +71,7 @@ class SendQueue {
     size_ -= bytes;
     sent_ += bytes;
     if (size_ == 0 && pieces_.size() == 1 && pieces_[0].capacity() <= kKeptMax) {
-      pieces_[0].clear();  // its memory serves the next commands
+      pieces_[0].clear();  // keep its buffer for the next commands
       sent_ = 0;
       return;
     }
@@ -83,7 +83,7 @@ class SendQueue {
   }
 
   std::deque<std::string> pieces_;
-  std::size_t sent_ = 0;  // of the first
+  std::size_t sent_ = 0;  // bytes of the first piece that have been sent
   std::size_t size_ = 0;
 };
 

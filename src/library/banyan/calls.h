@@ -1,8 +1,8 @@
-// How calls are made: the typed commands, and the styles in which they can be called.
+// The typed commands, and the styles in which they can be called.
 //
-// Vocabulary   A *style* decides what a call gives: the value, a Result, a Slot of a Pipeline, a
-//              Future.
-// Threads      As client.h says.
+// Vocabulary   A *style* determines what a call returns: the value itself, a Result, a Slot of a
+//              Pipeline, or a Future.
+// Threads      See client.h.
 #pragma once
 
 #include <chrono>
@@ -24,12 +24,12 @@ enum class ReadFrom : unsigned char { primary, replica, nearest };
 
 namespace detail {
 
-class Core;     // what a Client has
-class Pending;  // a call under way
+class Core;     // the shared state of a Client
+class Pending;  // a call in progress
 class Batch;    // the commands of a Pipeline, and their replies
 
 struct How {
-  Duration within{0};  // 0: as the options say
+  Duration within{0};  // the timeout; 0 uses the one from the options
   ReadFrom from = ReadFrom::primary;
   bool is_cached = false;
 };
@@ -40,12 +40,12 @@ BANYAN_API std::shared_ptr<Pending> start(Core& core, const Line& line, const Ho
 BANYAN_API Outcome wait(Pending& pending);
 BANYAN_API bool is_ready(const Pending& pending);
 BANYAN_API void cancel(Pending& pending);
-// Runs `then` at once if the call has ended, else on the thread of the client.
+// Runs `then` at once if the call has ended, and otherwise later on the client's own thread.
 BANYAN_API void notify(const std::shared_ptr<Pending>& pending, std::function<void()> then);
 
 BANYAN_API std::shared_ptr<Batch> make_batch();
-BANYAN_API std::size_t add(Batch& batch, const Line& line);  // its number
-// The quick way to a reply; null: outcome_of() tells why there is none.
+BANYAN_API std::size_t add(Batch& batch, const Line& line);  // returns its index
+// The fast path to a reply. If `node` is null, outcome_of() returns the reason.
 struct Found {
   const Node* node;
   const Error* error;
@@ -72,7 +72,7 @@ T take(Outcome outcome) {
 
 }  // namespace detail
 
-// A value or an error.
+// Holds either a value or an error.
 template <class T>
 class [[nodiscard]] Result {
  public:
@@ -88,19 +88,20 @@ class [[nodiscard]] Result {
   std::optional<Error> error_;
 };
 
-// All typed commands; `Style` runs them and R<T> is what a call gives for a T.
+// Provides all typed commands. `Style` runs them, and a command whose value has the type T returns
+// R<T>.
 template <class Style, template <class> class R>
 class Commands {
  public:
 #include <banyan/commands.inc>
 #include <banyan/overloads.inc>
 
-  // Any command: call("OBJECT", "FREQ", key), call<std::int64_t>(...)
+  // Runs any command, for example call("OBJECT", "FREQ", key) or call<std::int64_t>(...).
   template <class T = Reply, class... Rest>
   R<T> call(const Rest&... words) {
     return go<T>({Word(words)...});
   }
-  // The same for words that are in a list.
+  // Runs any command whose words are given as a list.
   template <class T = Reply>
   R<T> command(const Words& words) {
     return go<T>({}, words);
@@ -116,7 +117,7 @@ class Commands {
 template <class T>
 using Plain = T;
 
-// Calls with other settings than the client's; it must outlive them.
+// Makes calls with settings that differ from the client's. The Client must outlive the View.
 class View : public Commands<View, Plain> {
  public:
   View(detail::Core& core, detail::How how) : core_(&core), how_(how) {}
@@ -146,7 +147,7 @@ class Results : public Commands<Results, Result> {
   detail::How how_;
 };
 
-// The reply to a command of a Pipeline, once that has run.
+// The reply to one command of a Pipeline. It is available after the Pipeline has run.
 template <class T>
 class Slot {
  public:
@@ -155,7 +156,7 @@ class Slot {
   T operator*() const {
     const detail::Node* const node = detail::find_reply(*batch_, number_).node;
     T value{};
-    if constexpr (!detail::kKeepsReply<T>)  // then nothing has to own it
+    if constexpr (!detail::kKeepsReply<T>)  // the value does not refer to the reply
       if (node != nullptr && node->kind != Kind::error && detail::Read<T>::read(*node, {}, value))
         return value;
     return detail::take<T>(detail::outcome_of(*batch_, number_));
@@ -172,7 +173,8 @@ class Slot {
   std::size_t number_;
 };
 
-// Commands that travel together. It runs once; what its slots hold stays when it has gone.
+// Collects commands that are sent together. A Pipeline runs once, and its Slots remain valid after
+// it has been destroyed.
 class Pipeline : public Commands<Pipeline, Slot> {
  public:
   Pipeline() : batch_(detail::make_batch()) {}

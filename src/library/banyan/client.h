@@ -1,13 +1,13 @@
-// The client of Banyan, Redis and Valkey: one server, Sentinel groups, clusters, rings of servers.
-// docs/client.md shows how to use it.
+// The client for Banyan, Redis and Valkey. It supports single servers, Sentinel groups, clusters
+// and rings of servers. docs/client.md shows how to use it.
 //
 //   banyan::Client redis("redis://127.0.0.1");
 //   redis.set("greeting", "hello");
 //
-// Threads   A Client serves any number of them at once. Pipelines, Transactions and Subscriptions
-//           belong to one thread at a time.
-// Failure   Calls throw banyan::Error; those of results() return it. Where the compiler has no
-//           exceptions, the program ends in their place.
+// Threads   Any number of threads may use a Client at once. A Pipeline, a Transaction or a
+//           Subscription may be used by only one thread at a time.
+// Failure   Calls throw banyan::Error, except that calls through results() return it. If exceptions
+//           are disabled, the program terminates instead of throwing.
 #pragma once
 
 #include <exception>
@@ -28,11 +28,11 @@ namespace banyan::v1 {
 struct Message {
   enum class Kind : unsigned char {
     message,
-    gap,  // the connection was lost, and is back: messages may be missing
+    gap,  // the connection was lost and has been restored, so messages may be missing
   };
   Kind kind = Kind::message;
   std::string channel, text;
-  std::string pattern;  // by which it came; empty: by the channel's name
+  std::string pattern;  // the pattern that matched, or empty if subscribed by name
 };
 
 enum class Channels : unsigned char { names, patterns, sharded };
@@ -61,19 +61,20 @@ BANYAN_API Outcome call(Session& session, const Line& line);
 BANYAN_API std::optional<Error> begin_attempt(Session& session, const Words& watched);
 // Whether a server has refused a command of this attempt that a later attempt may be able to run.
 BANYAN_API bool is_interrupted(const Session& session);
-// Nil when another attempt is needed.
+// Returns nil if another attempt is needed.
 BANYAN_API Outcome commit(Session& session, Batch& batch);
 
 }  // namespace detail
 
-// Stays subscribed over failures, and says where messages may be missing.
+// A subscription to channels. It resubscribes after failures, and delivers a message of the kind
+// `gap` where messages may be missing.
 class Subscription {
  public:
   explicit Subscription(std::shared_ptr<detail::Listener> listener)
       : listener_(std::move(listener)) {}
 
-  // The next message; nothing when none comes in time. If a server has refused a channel or the
-  // login, it throws that error once, and the subscription remains usable.
+  // Returns the next message, or nullopt if none arrives in time. If a server has refused a channel
+  // or the login, this throws that error once, and the subscription remains usable.
   std::optional<Message> next(Interval wait) {
     Message message;
     if (!detail::next(*listener_, wait.length(), message)) return std::nullopt;
@@ -95,7 +96,8 @@ class Subscription {
   std::shared_ptr<detail::Listener> listener_;
 };
 
-// Reads run at once; what then() collects runs together, if no watched key has changed.
+// Commands that are called on a Transaction run immediately. Commands that are added to then() run
+// atomically at the end, provided that no watched key has changed.
 class Transaction : public Commands<Transaction, Plain> {
  public:
   explicit Transaction(detail::Session& session) : session_(&session) {}
@@ -110,7 +112,7 @@ class Transaction : public Commands<Transaction, Plain> {
   Pipeline then_;
 };
 
-// Copies share the connections.
+// Copies of a Client share the same connections.
 class Client : public Commands<Client, Plain> {
  public:
   Client(const Options& options) {
@@ -127,22 +129,25 @@ class Client : public Commands<Client, Plain> {
     return detail::take<T>(detail::call(*core_, line, {}));
   }
 
-  // Zero or less stands for the timeout of the options.
+  // Returns a view whose calls have this timeout. Zero or less selects the timeout of the options.
   View within(Interval time) { return View(*core_, {time.length(), ReadFrom::primary, false}); }
   View replica() { return View(*core_, {Duration(0), ReadFrom::replica, false}); }
   View nearest() { return View(*core_, {Duration(0), ReadFrom::nearest, false}); }
-  // Reads come from this program's memory while the server vouches for them.
+  // Returns a view whose reads are served from a cache in this process, until the server
+  // invalidates them.
   View cached() { return View(*core_, {Duration(0), ReadFrom::primary, true}); }
   Results results() { return Results(*core_, {}); }
   Futures futures() { return Futures(*core_); }
 
-  // Runs all; errors are told by the slots.
+  // Runs all commands of the pipeline. Each Slot reports the error of its own command.
   void run(Pipeline& pipeline) { detail::run(*core_, pipeline.batch(), false, {}); }
-  // With no other command between them, and all or none: MULTI and EXEC.
+  // Runs the pipeline between MULTI and EXEC, so that either all its commands run, with no other
+  // command between them, or none does.
   void run_atomic(Pipeline& pipeline) { detail::run(*core_, pipeline.batch(), true, {}); }
 
-  // Calls `change` again when a watched key was changed meanwhile. False when it left then() empty.
-  // Fails with Code::timeout when Options::transaction_attempts() or the timeout is exhausted.
+  // Runs `change` as an optimistic transaction, and calls it again if a watched key has changed in
+  // the meantime. Returns false if `change` has added no command to then(). Fails with
+  // Code::timeout when Options::transaction_attempts() or the timeout is exhausted.
   bool transaction(const Words& watched, const std::function<void(Transaction&)>& change) {
     const std::shared_ptr<detail::Session> session = detail::open_session(*core_, {});
     while (true) {
@@ -168,7 +173,7 @@ class Client : public Commands<Client, Plain> {
     detail::add(*listener, kind, channels);
     return Subscription(listener);
   }
-  // `to` is called on a thread of the client, as long as the Subscription lives.
+  // `to` is called on a thread of the client for as long as the Subscription exists.
   Subscription subscribe(const Words& channels, std::function<void(const Message&)> to,
                          Channels kind = Channels::names) {
     const auto listener = detail::listen(core_);
@@ -177,8 +182,9 @@ class Client : public Commands<Client, Plain> {
     return Subscription(listener);
   }
 
-  // The value of a key; if it has none, that of `loader`, which is kept. Of many callers, in all
-  // programs, one loads. docs/client.md says what writers have to do.
+  // Returns the value of a key. If the key has no value, calls `loader` and stores its result. When
+  // many callers in any number of processes miss the same key, only one of them runs its loader.
+  // docs/client.md describes what writers have to do.
   std::optional<std::string> get_or_load(
       std::string_view key, const Load& how,
       const std::function<std::optional<std::string>()>& loader) {
@@ -205,7 +211,8 @@ class Client : public Commands<Client, Plain> {
       const std::function<std::optional<std::string>()>& loader) {
     return get_or_load(key, Load(ttl), loader);
   }
-  // For writers, after the database has the new row: no client keeps the old one.
+  // Invalidates a key of get_or_load(), so that no client keeps the old value. A writer calls this
+  // after it has stored the new row in the database.
   void forget(std::string_view key) {
     if (const auto error = detail::forget(*core_, key)) detail::raise(*error);
   }

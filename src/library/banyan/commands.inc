@@ -1,8 +1,9 @@
-// Every common command once, for all styles (client.h): included inside a class that has the
-// template R, for what a call gives, and go(). Other commands and rare options: call().
+// Defines each common command once for all styles (see client.h). This file is included inside a
+// class that provides go() and the template R, which is the return type of a call. Use call() for
+// other commands and for rare options.
 //
-// A Word is one text or number, Words are as many as there are: mget({"a", "b"}). `more` takes
-// options: set("key", "value", {"EX", 60}).
+// A Word is one string or number, and Words is a list of any length, as in mget({"a", "b"}). The
+// parameter `more` takes options, as in set("key", "value", {"EX", 60}).
 
 // ---- Strings and bitmaps.
 R<std::int64_t> append(Word key, Word value) { return go<std::int64_t>({"APPEND", key, value}); }
@@ -430,7 +431,7 @@ R<std::int64_t> spublish(Word channel, Word text) {
 }
 R<std::int64_t> wait(Word replicas, Word ms) { return go<std::int64_t>({"WAIT", replicas, ms}); }
 
-// ---- With what they are asked for beside the members.
+// ---- Variants that return additional data, such as scores, with each member.
 R<std::vector<std::string>> lpop(Word key, Word count) {
   return go<std::vector<std::string>>({"LPOP", key, count});
 }

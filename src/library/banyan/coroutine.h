@@ -1,5 +1,5 @@
-// Calls for coroutines, in C++20: co_await banyan::Awaiting(redis).incr("hits"). The coroutine goes
-// on on a thread of the client.
+// Calls for C++20 coroutines, as in `co_await banyan::Awaiting(redis).incr("hits")`. The coroutine
+// resumes on a thread of the client.
 //
 // Threads   Any.
 #pragma once

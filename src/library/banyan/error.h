@@ -1,6 +1,6 @@
-// Error: why a call gave no value.
+// Error: describes why a call has returned no value.
 //
-// Threads   Any; a copy shares the text.
+// Threads   Any thread may use an Error. Copies share the same text.
 #pragma once
 
 #include <exception>
@@ -14,13 +14,13 @@
 namespace banyan::v1 {
 
 enum class Code : int {
-  server,   // the server's answer is an error: prefix() is its first word
-  timeout,  // no reply in time
-  broken,   // the connection ended before the reply
+  server,   // the server replied with an error; prefix() returns its first word
+  timeout,  // no reply arrived in time
+  broken,   // the connection ended before the reply arrived
   refused,  // no server could be reached, or none accepts the login
-  closed,   // the call was cancelled, or the client closed
-  shape,    // the reply is not of the type that was asked for
-  misuse,   // the call cannot work: a wrong address, a command that needs another way
+  closed,   // the call was cancelled, or the client was closed
+  shape,    // the reply cannot be converted to the requested type
+  misuse,   // the call is invalid, for example a bad address or a command that needs another API
 };
 
 class BANYAN_API Error : public std::exception {
@@ -30,12 +30,12 @@ class BANYAN_API Error : public std::exception {
 
   const char* what() const noexcept override { return state_->text.c_str(); }
   Code code() const noexcept { return state_->code; }
-  // "WRONGTYPE", "ERR"
+  // Returns the error code of a server error, such as "WRONGTYPE" or "ERR". Empty for other errors.
   std::string_view prefix() const noexcept {
     const std::string_view text = state_->text;
     return code() == Code::server ? text.substr(0, text.find(' ')) : std::string_view();
   }
-  // False: the server has not run the command, and will not.
+  // If this returns false, the server has not run the command and never will.
   bool may_have_run() const noexcept { return state_->may_have_run; }
 
  private:

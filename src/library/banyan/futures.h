@@ -1,4 +1,4 @@
-// Future: a call that goes on while the program does something else.
+// Future: a call that continues while the program does other work.
 //
 // Threads   A Future belongs to one thread at a time.
 #pragma once
@@ -20,7 +20,7 @@ class [[nodiscard]] Future {
     std::swap(pending_, other.pending_);
     return *this;
   }
-  // Gives the call up, if nothing has asked for its end.
+  // Cancels the call, unless it has ended or then() has been called.
   ~Future() {
     if (pending_ != nullptr) detail::cancel(*pending_);
   }
@@ -28,11 +28,12 @@ class [[nodiscard]] Future {
   bool ready() const { return detail::is_ready(*pending_); }
   void cancel() { detail::cancel(*pending_); }
 
-  // These wait, and may be called again.
+  // These wait for the call to end. They may be called more than once.
   T get() { return detail::take<T>(detail::wait(*pending_)); }
   Result<T> result() { return read(*pending_); }
 
-  // `next` runs when the call has ended: at once, or on a thread of the client.
+  // Runs `next` when the call has ended: immediately if it has already ended, and otherwise on a
+  // thread of the client.
   void then(std::function<void(Result<T>)> next) {
     const std::shared_ptr<detail::Pending> pending = std::move(pending_);
     detail::notify(pending,
@@ -47,7 +48,7 @@ class [[nodiscard]] Future {
     return value;
   }
 
-  std::shared_ptr<detail::Pending> pending_;  // null: then() has taken it
+  std::shared_ptr<detail::Pending> pending_;  // null after then() has been called
 };
 
 class Futures : public Commands<Futures, Future> {

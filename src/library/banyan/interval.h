@@ -41,7 +41,8 @@ namespace detail {
 
 constexpr Duration::rep to_ms(Interval time) { return time.length().count(); }
 
-// The timeout of a blocking command. Servers refuse a negative one, and take zero as unlimited.
+// Converts the timeout of a blocking command. Servers refuse a negative timeout, and treat zero as
+// unlimited.
 constexpr Duration::rep to_wait_ms(Interval time) { return to_ms(time) < 0 ? 1 : to_ms(time); }
 constexpr double to_wait_seconds(Interval time) {
   return static_cast<double>(to_wait_ms(time)) / 1000;

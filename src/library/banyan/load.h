@@ -1,4 +1,4 @@
-// Load: how Client::get_or_load() keeps what it has loaded.
+// Load: the options of Client::get_or_load().
 //
 // Threads   A value.
 #pragma once
@@ -18,7 +18,7 @@ struct LoadPlan {
   Duration ttl{0}, stale{0}, absent{30000}, wait{10000};
   std::string_view filter = {};
 };
-// False when the loader has failed.
+// Returns false if the loader has failed.
 using Loader = std::function<bool(std::optional<std::string>&)>;
 struct Loaded {
   std::optional<std::string> value;
@@ -30,27 +30,28 @@ BANYAN_API std::optional<Error> forget(Core& core, std::string_view key);
 
 }  // namespace detail
 
-// How get_or_load() keeps what it loads.
+// Determines how get_or_load() caches the values that it loads.
 class Load {
  public:
   explicit Load(Interval ttl) { plan_.ttl = ttl.length(); }
-  // So long after its time, a value is still given while one caller loads the next.
+  // For this long after its time to live, the old value is still returned while one caller loads
+  // the new one.
   Load& stale(Interval time) {
     plan_.stale = time.length();
     return *this;
   }
-  // How long it is remembered that a key does not exist.
+  // How long the fact that a key does not exist is cached.
   Load& absent(Interval time) {
     plan_.absent = time.length();
     return *this;
   }
-  // How long callers wait for another one's loader.
+  // How long a caller waits for the loader of another caller.
   Load& wait(Interval time) {
     plan_.wait = time.length();
     return *this;
   }
-  // A Bloom filter of all keys that exist: others are not loaded. docs/client.md says how it is
-  // filled.
+  // Names a Bloom filter that contains all existing keys. The loader is not called for other keys.
+  // docs/client.md describes how to fill the filter.
   Load& filter(std::string_view key) {
     filter_ = key;
     return *this;

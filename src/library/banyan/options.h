@@ -1,7 +1,7 @@
 // Options: which servers a Client uses, and how.
 //
-// Threads   A value; not while it is changed.
-// Failure   A wrong address is told when a Client is made of it.
+// Threads   A value. It must not be read while another thread changes it.
+// Failure   An invalid address is reported when a Client is constructed from the options.
 #pragma once
 
 #include <cstddef>
@@ -13,11 +13,11 @@
 
 namespace banyan::v1 {
 
-// When a write is answered.
+// Determines when the server replies to a write.
 enum class Durability : int {
-  async,   // the primary has run it
-  quorum,  // a majority of the group has it
-  fsync,   // it is on the disk of the primary
+  async,   // when the primary has run it
+  quorum,  // when a majority of the group has it
+  fsync,   // when it is on the primary's disk
 };
 
 namespace detail {
@@ -64,60 +64,64 @@ class Options {
     detail::set_sentinel_login(*settings_, name, password);
     return *this;
   }
-  // As CLIENT LIST shows it.
+  // Sets the name that CLIENT LIST shows for the connections.
   Options& client_name(std::string_view name) {
     detail::set_name(*settings_, name);
     return *this;
   }
-  // Of each call, repeats and redirections included (10 s); and of each attempt to connect (2 s).
+  // Sets the timeout of each call, including retries and redirections (default: 10 s), and the
+  // timeout of each attempt to connect (default: 2 s).
   Options& timeout(Interval call, Interval connect = Duration(2000)) {
     detail::set_timeouts(*settings_, call.length(), connect.length());
     return *this;
   }
-  Options& protocol(int version) {  // 2 or 3; 2 unless it is said
+  Options& protocol(int version) {  // RESP 2 (the default) or 3
     detail::set_protocol(*settings_, version);
     return *this;
   }
-  // For nearest() and replica(): where this program is, and how old the data may be (0: any age).
+  // Sets the availability zone of this program and the maximum lag of a replica, for nearest() and
+  // replica(). A lag of 0 sets no limit.
   Options& zone(std::string_view name, Interval lag_max = Duration(0)) {
     detail::set_replica_reads(*settings_, name, lag_max.length());
     return *this;
   }
-  // nearest() and replica() find what this client has written: until a replica is known to have it,
-  // its primary answers. Needs the `lag_max` of zone().
+  // Makes nearest() and replica() see this client's own writes. Reads go to the primary until a
+  // replica is known to have those writes. This requires the `lag_max` of zone().
   Options& own_writes(bool on) {
     detail::set_own_writes(*settings_, on);
     return *this;
   }
-  // As CLIENT DURABILITY; the servers must be Banyan. A write that is not confirmed within
-  // `timeout` fails, and may have run. `nodes`: of the group, for quorum; 0: as many as the primary
-  // has seen.
+  // Sets CLIENT DURABILITY, which requires Banyan servers. A write that is not confirmed within
+  // `timeout` fails, although it may have run. For quorum, `nodes` is the size of the group; 0 uses
+  // the number of nodes that the primary has seen.
   Options& durability(Durability level, Interval timeout = Duration(1000), int nodes = 0) {
     detail::set_durability(*settings_, level, timeout.length(), nodes);
     return *this;
   }
-  // Also repeat writes that may have run. Only for programs whose writes do no harm twice.
+  // Retries writes even if they may have run. Use this only if all writes are idempotent.
   Options& repeat_writes(bool on) {
     detail::set_repeat_writes(*settings_, on);
     return *this;
   }
-  // transaction() gives up when a watched key has changed in so many attempts (1000).
+  // transaction() fails after this many attempts in which a watched key has changed (default:
+  // 1000).
   Options& transaction_attempts(int attempts) {
     detail::set_transaction_attempts(*settings_, attempts);
     return *this;
   }
-  Options& cache(std::size_t bytes) {  // the most that cached() keeps; 64 MiB
+  Options& cache(std::size_t bytes) {  // the size limit for cached(); default: 64 MiB
     detail::set_cache(*settings_, bytes);
     return *this;
   }
-  // Files in PEM. Without an authority, the system's count. `name` is what the server's certificate
-  // must say, if not the host of the address.
+  // Sets the TLS files, in PEM format. If `authority` is empty, the system's authorities are
+  // trusted. The server's certificate must contain `name`, which defaults to the host of the
+  // address.
   Options& tls(std::string_view authority, std::string_view certificate = {},
                std::string_view key = {}, std::string_view name = {}) {
     detail::set_tls(*settings_, {authority, certificate, key, name, true});
     return *this;
   }
-  // Any certificate of the authority is taken, whatever name it has.
+  // Accepts any certificate that the authority has signed, without checking the name in it.
   Options& tls_without_name(std::string_view authority, std::string_view certificate = {},
                             std::string_view key = {}) {
     detail::set_tls(*settings_, {authority, certificate, key, {}, false});
@@ -130,7 +134,8 @@ class Options {
   std::shared_ptr<detail::Settings> settings_;
 };
 
-// How the keys of a ring are spread; each finds them where the other programs have put them.
+// How the keys of a ring are distributed. Each scheme places keys exactly as the named program
+// does, so existing data is found.
 enum class Places : int {
   ketama,      // Twemproxy's defaults: fnv1a_64, ketama
   modula,      // Twemproxy's modula, with fnv1a_64
@@ -139,11 +144,13 @@ enum class Places : int {
   codis,       // 1024 slots, divided by weight in the order of the servers
 };
 
-// Independent servers that share the keys. Each may be a Sentinel group.
+// A set of independent servers over which the keys are distributed. Each member may be a Sentinel
+// group.
 class Ring {
  public:
   explicit Ring(Places places) : settings_(detail::make_ring(static_cast<int>(places))) {}
-  // Without a name, its place among the servers (jedis) or its host and port count.
+  // Adds a member. If `name` is empty, the member is identified by its position in the list for
+  // Places::jedis, and otherwise by its host and port.
   Ring& server(std::string_view url, int weight = 1, std::string_view name = {}) {
     detail::add_member(*settings_, url, weight, name);
     return *this;

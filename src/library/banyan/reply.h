@@ -1,9 +1,9 @@
-// Reply: what a server says, of any type; and the types into which replies are read.
+// Reply: a server's reply of any type. Replies can be converted to the following types:
 //
-//   std::string, integers, double, bool (false: nil or 0), std::optional (nil: none), std::vector,
-//   std::pair, std::map, and Reply itself.
+//   std::string, integers, double, bool (false for nil or 0), std::optional (empty for nil),
+//   std::vector, std::pair, std::map, and Reply itself.
 //
-// Threads   Any, after it was made.
+// Threads   Any thread may read a Reply once it has been constructed.
 #pragma once
 
 #include <cstddef>
@@ -25,13 +25,13 @@ enum class Kind : unsigned char { nil, text, integer, number, boolean, list, map
 
 namespace detail {
 
-using Owner = std::shared_ptr<const void>;  // of all that a Node refers to
+using Owner = std::shared_ptr<const void>;  // owns everything that a Node refers to
 
 struct Node {
   Kind kind = Kind::nil;
-  std::uint32_t count = 0;  // of items; keys and values of a map are counted singly
+  std::uint32_t count = 0;  // the number of items; a map's keys and values count separately
   const Node* items = nullptr;
-  const char* text = nullptr;  // of all but lists and maps, as it came
+  const char* text = nullptr;  // the text as received, for all kinds except lists and maps
   std::size_t size = 0;
   std::int64_t integer = 0;  // also 0 and 1 for a boolean
   std::string_view view() const { return {text, size}; }
@@ -48,14 +48,16 @@ class Reply {
 
   Kind kind() const { return node_.kind; }
   bool is_nil() const { return node_.kind == Kind::nil; }
-  std::string_view text() const { return node_.view(); }  // lives as long as any copy of the reply
+  // Returns the text, which stays valid for as long as any copy of the reply exists.
+  std::string_view text() const { return node_.view(); }
   std::int64_t integer() const { return node_.integer; }
-  std::size_t size() const { return node_.count; }  // of a list; of a map, twice its entries
-  // Nil beyond the end.
+  // Returns the number of elements of a list, or twice the number of entries of a map.
+  std::size_t size() const { return node_.count; }
+  // Returns nil if the index is out of range.
   Reply operator[](std::size_t index) const {
     return index < node_.count ? Reply(node_.items[index], owner_) : Reply();
   }
-  // The value of a key: in a map, or in the flat list that RESP2 has for one.
+  // Looks up a key in a map, or in the flat list that represents a map in RESP2.
   Reply operator[](std::string_view key) const {
     for (std::size_t i = 0; i + 1 < node_.count; i += 2)
       if (node_.items[i].view() == key) return Reply(node_.items[i + 1], owner_);
@@ -67,22 +69,22 @@ class Reply {
   detail::Owner owner_;
 };
 
-struct Entry {  // of a stream
+struct Entry {  // an entry of a stream
   std::string id;
   std::vector<std::pair<std::string, std::string>> fields;
 };
-struct Page {  // of SCAN and its like; the last one has the cursor 0
+struct Page {  // one reply of SCAN or a similar command; the last page has the cursor 0
   std::uint64_t cursor = 0;
   std::vector<std::string> items;
 };
 
 namespace detail {
 
-// read() is false when the reply is of another shape.
+// Converts a reply to a T. read() returns false if the reply has an incompatible type.
 template <class T, class = void>
 struct Read;
 
-// Plain values, which own what they have.
+// This is false for plain values, which own their data and so do not keep the reply alive.
 template <class T>
 inline constexpr bool kKeepsReply = !std::is_arithmetic_v<T> && !std::is_same_v<T, std::string>;
 template <class T>
@@ -139,7 +141,7 @@ struct Read<std::optional<T>> {
     return node.kind == Kind::nil || Read<T>::read(node, owner, out.emplace());
   }
 };
-// The most frequent one is made at once, not empty first.
+// This is the most frequent type, so the string is constructed in place instead of being assigned.
 template <>
 struct Read<std::optional<std::string>> {
   static bool read(const Node& node, const Owner&, std::optional<std::string>& out) {
@@ -170,7 +172,7 @@ struct Read<std::vector<T>> {
     return true;
   }
 };
-// Pairs come one by one, or, in RESP2 and in maps, as a flat list.
+// Pairs arrive either as nested lists of two elements or, in RESP2 and in maps, as one flat list.
 template <class A, class B>
 struct Read<std::vector<std::pair<A, B>>> {
   static bool read(const Node& node, const Owner& owner, std::vector<std::pair<A, B>>& out) {
@@ -211,7 +213,7 @@ struct Read<Page> {
   }
 };
 
-// What a call gives: a reply of the server that is no error, or an error.
+// The outcome of a call: either a successful reply from the server, or an error.
 struct Outcome {
   Owner owner;
   const Node* node = nullptr;
@@ -221,7 +223,7 @@ template <class T>
 std::optional<Error> read_outcome(Outcome& outcome, T& out) {
   if (outcome.error) return std::move(outcome.error);
   if (Read<T>::read(*outcome.node, outcome.owner, out)) return std::nullopt;
-  return Error(Code::shape, "the reply is not of the type that the program asks for", true);
+  return Error(Code::shape, "the reply cannot be converted to the requested type", true);
 }
 
 }  // namespace detail

@@ -1,5 +1,5 @@
-// Words: what commands are made of. Texts are referred to, not copied: they must live until the
-// call returns.
+// Words: the name and the arguments of a command. Strings are referenced, not copied, so they must
+// stay valid until the call returns.
 //
 // Threads   None; values.
 #pragma once
@@ -18,7 +18,7 @@
 namespace banyan::v1 {
 
 namespace detail {
-// Write at most 32 characters, return how many.
+// These write at most 32 characters, and return how many they have written.
 BANYAN_API std::size_t write_number(char* to, std::int64_t number);
 BANYAN_API std::size_t write_number(char* to, std::uint64_t number);
 BANYAN_API std::size_t write_number(char* to, double number);
@@ -44,12 +44,12 @@ class Word {
   std::string_view text() const { return {text_ != nullptr ? text_ : number_, size_}; }
 
  private:
-  const char* text_;  // null: it is in `number_`
+  const char* text_;  // null if the text is in `number_`
   std::size_t size_;
   char number_[32];
 };
 
-// A list of words: {"a", "b"}, one word, or any container of texts or numbers.
+// A list of words: {"a", "b"}, a single word, or any container of strings or numbers.
 class Words {
  public:
   Words() = default;
@@ -68,7 +68,7 @@ class Words {
 };
 
 namespace detail {
-// A command, in up to three parts. It refers to them.
+// A command that consists of up to three lists of words. It refers to them without copying.
 struct Line {
   std::initializer_list<Word> head;
   const Words& more;
