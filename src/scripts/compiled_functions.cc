@@ -25,8 +25,9 @@ const std::vector<Function>* CompiledFunctions::find(
   return found == compiled_.end() ? nullptr : &found->second;
 }
 
-// What a text registers can depend on memory and on addresses, which it finds in the texts of
-// tables. So it may not be what it was when the library came.
+// The functions that a library registers can depend on memory usage and on addresses, which its
+// code can read by converting tables to strings. They may therefore differ from those that it
+// registered when it was first loaded.
 Result<> CompiledFunctions::compile(Host& host, const std::shared_ptr<const Library>& library) {
   Interpreter& interpreter = interpreter_.for_host(host);
   TRY(auto functions,

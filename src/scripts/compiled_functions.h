@@ -1,9 +1,10 @@
 // CompiledFunctions: the interpreter in which all workers of a node run functions. There is only
-// one, because the local variables of a library live on from call to call.
+// one, because the local variables of a library persist from call to call.
 //
 // Invariants   A library is compiled before the first call of one of its functions. It keeps its
 //              variables until it is replaced or deleted.
-// Threads      Alone on the node, but for what LazyInterpreter allows to any thread.
+// Threads      Requires exclusive access to the node, except for the methods that LazyInterpreter
+//              allows on any thread.
 #pragma once
 
 #include <map>
@@ -19,19 +20,19 @@ class CompiledFunctions {
  public:
   LazyInterpreter& interpreter() { return interpreter_; }
 
-  // Frees the libraries that are no longer among these.
+  // Frees the compiled libraries that are no longer in `libraries`.
   void forget_old(Host& host, const FunctionLibraries& libraries);
-  // In the order of the library's own list. Null if it has not been compiled.
+  // Returns the functions in the order of the library's own list, or null if it is not compiled.
   const std::vector<Function>* find(const std::shared_ptr<const Library>& library) const;
-  // Runs the text of the library.
+  // Runs the library's code, which registers its functions.
   Result<> compile(Host& host, const std::shared_ptr<const Library>& library);
 
  private:
-  static constexpr unsigned kRandomSequence = ~0U;  // that of no worker
+  static constexpr unsigned kRandomSequence = ~0U;  // differs from that of every worker
 
   LazyInterpreter interpreter_{kRandomSequence};
   std::map<std::shared_ptr<const Library>, std::vector<Function>> compiled_;
-  std::uint64_t generation_ = 0;  // of the libraries
+  std::uint64_t generation_ = 0;  // the generation of FunctionLibraries that was last seen
 };
 
 }  // namespace banyan::scripts

@@ -9,15 +9,15 @@ namespace {
 
 constexpr const char* kHandlerFailed = "error in error handling";
 
-// Returns false and the error on the top of the stack.
+// Returns to Lua the values false and the error that is on the top of the stack.
 int return_caught(lua_State* lua) {
   lua_pushboolean(lua, 0);
   lua_insert(lua, -2);
   return 2;
 }
 
-// Lua makes room for the arguments before the coroutine can catch errors, and ends the process if
-// that fails. So the room is made here, where it may exceed the limit once.
+// Lua grows the stack for the arguments before the coroutine can catch errors, and terminates the
+// process if that fails. The stack is therefore grown here, where it may exceed the limit once.
 void reserve_arguments(lua_State* lua, lua_State* coroutine, int count) {
   RunState& state = state_of(lua);
   if (state.memory_bytes.load(std::memory_order_relaxed) > state.memory_limit)
@@ -36,7 +36,7 @@ int resume_coroutine(lua_State* lua) {
   return count;
 }
 
-// The original finds its coroutine in the first upvalue.
+// The original function expects its coroutine in the first upvalue.
 int resume_wrapped(lua_State* lua) {
   call_hook(lua);
   reserve_arguments(lua, lua_tothread(lua, lua_upvalueindex(1)), lua_gettop(lua));
@@ -53,8 +53,8 @@ int wrap_coroutine(lua_State* lua) {
 
 }  // namespace
 
-// As in Redis, the error of a command is its text here, not the table that redis.call() raises.
-// After any other table, Redis returns its field `err` as a third value.
+// As in Redis, pcall() returns the error of a command as a string, not as the table that
+// redis.call() raises. For any other table, Redis returns its field `err` as a third value.
 int protected_call(lua_State* lua) {
   luaL_checkany(lua, 1);
   lua_pushboolean(lua, 1);
@@ -71,7 +71,7 @@ int protected_call(lua_State* lua) {
 }
 
 // The handler runs after the error has unwound the function. Lua's own xpcall() would run it inside
-// the hook that ends a script, where nothing could end the handler.
+// the hook that kills a script, where nothing could interrupt the handler.
 int call_with_handler(lua_State* lua) {
   luaL_checkany(lua, 2);
   lua_settop(lua, 2);

@@ -11,9 +11,9 @@
 namespace banyan::scripts {
 namespace {
 
-class Reading {
+class KeyAnalysis {
  public:
-  Reading(const commands::Registry& registry, std::vector<Token> tokens)
+  KeyAnalysis(const commands::Registry& registry, std::vector<Token> tokens)
       : registry_(registry), tokens_(std::move(tokens)) {}
 
   bool is_plain() {
@@ -25,14 +25,14 @@ class Reading {
   }
 
  private:
-  // Beyond the end: a sign that is none.
+  // Returns an empty sign token if `i` is past the end.
   const Token& at(std::size_t i) const {
     static constexpr Token kEnd{Token::Kind::sign, ""};
     return i < tokens_.size() ? tokens_[i] : kEnd;
   }
   bool is_name(std::size_t i) const { return at(i).kind == Token::Kind::name; }
 
-  // Names separated by commas from `i` on. Returns where they end.
+  // Counts an assignment for each of the comma-separated names from `i` on, and returns their end.
   std::size_t assign_names(std::size_t i) {
     for (; is_name(i); i += 2) {
       ++assignments_[at(i).text];
@@ -41,7 +41,7 @@ class Reading {
     return i;
   }
 
-  // Counts for each name how often it gets a value, in any way that Lua has.
+  // Counts for each name how often it is assigned, by any construct of Lua.
   void find_assignments() {
     for (std::size_t i = 0; i < tokens_.size(); ++i) {
       if (at(i).is_name("local") && !at(i + 1).is_name("function")) {
@@ -62,7 +62,7 @@ class Reading {
     }
   }
 
-  // `local key = KEYS[1]` and `local call = redis.call`, where nothing follows in the expression.
+  // Finds `local key = KEYS[1]` and `local call = redis.call`, where the expression ends there.
   void find_variables() {
     for (std::size_t i = 0; i < tokens_.size(); ++i) {
       if (is_loop_over_keys(i) && assignments_[at(i + 3).text] == 1) keys_.insert(at(i + 3).text);
@@ -91,14 +91,14 @@ class Reading {
     return i >= tokens_.size() || at(i).is_sign(";");
   }
 
-  // KEYS[...], or a variable that holds a key: where it ends; 0 when it is something else.
+  // Returns the end of KEYS[...] or of a variable that holds a key, or 0 if neither is at `i`.
   std::size_t end_of_key(std::size_t i) const {
     if (is_name(i) && keys_.contains(at(i).text)) return i + 1;
     if (!at(i).is_name("KEYS") || !at(i + 1).is_sign("[")) return 0;
     return end_of_brackets(i + 1);
   }
 
-  // Behind the bracket that closes the one at `i`.
+  // Returns the position after the bracket that closes the one at `i`.
   std::size_t end_of_brackets(std::size_t i) const {
     int depth = 0;
     for (; i < tokens_.size(); ++i) {
@@ -112,7 +112,7 @@ class Reading {
   bool is_plain_name(std::size_t i) const {
     const Bytes name = at(i).text;
     const bool is_field = i > 0 && (at(i - 1).is_sign(".") || at(i - 1).is_sign(":"));
-    if (is_field) return true;  // `redis` and `KEYS` are looked at as wholes
+    if (is_field) return true;  // fields of `redis` and `KEYS` are checked with those names
     constexpr Bytes kOpaque[] = {"_G", "loadstring", "load", "rawset", "setmetatable"};
     if (std::ranges::find(kOpaque, name) != std::end(kOpaque)) return false;
     if (name == "KEYS") return is_plain_use_of_keys(i);
@@ -131,8 +131,8 @@ class Reading {
     return i > 1 && at(i - 1).is_sign("(") && at(i + 1).is_sign(")") &&
            (at(i - 2).is_name("unpack") || at(i - 2).is_name("ipairs"));
   }
-  // KEYS[1] = ..., or KEYS[1], x = ...: outside of brackets, a comma may stand in a list of
-  // targets.
+  // Detects `KEYS[1] = ...` and `KEYS[1], x = ...`. Outside of brackets, a comma may be part of a
+  // list of assignment targets.
   bool is_target(std::size_t begin, std::size_t end) const {
     if (at(end).is_sign("=")) return true;
     if (!at(end).is_sign(",")) return false;
@@ -166,14 +166,15 @@ class Reading {
   }
 
   bool is_key(const Argument& argument) const { return end_of_key(argument.begin) == argument.end; }
-  // Calls have many forms, so only what is certainly one value counts: a word, or name[...].
+  // A function call can return several values and has many forms. Only a single token or name[...]
+  // is therefore known to be one value.
   bool may_be_several(const Argument& argument) const {
     if (argument.end == argument.begin + 1) return at(argument.begin).is_sign("...");
     return !is_name(argument.begin) || !at(argument.begin + 1).is_sign("[") ||
            end_of_brackets(argument.begin + 1) != argument.end;
   }
 
-  // redis.call(...) with the bracket at `open`.
+  // Checks a redis.call(...) whose opening parenthesis is at `open`.
   bool is_plain_call(std::size_t open) const {
     const std::vector<Argument> arguments = arguments_of(open);
     std::vector<Bytes> words;
@@ -185,17 +186,17 @@ class Reading {
     }
     if (words.empty() || words[0].empty()) return false;
     const commands::Found found = registry_.resolve(words);
-    if (found.spec == nullptr) return true;  // it will be refused
+    if (found.spec == nullptr) return true;  // the server will refuse it
     if (found.spec->run == nullptr) return false;
     if (commands::runs_alone(*found.spec) || found.spec->reads_any_key != nullptr) return false;
-    // WAIT asks for what the main worker knows.
+    // WAIT needs state that only the main worker has.
     if (has(found.spec->flags, commands::Flag::blocking) &&
         found.spec->keys[0].begin == commands::KeySpec::Begin::none)
       return false;
     if (found.only_key != 0)
       return found.only_key < arguments.size() && is_key(arguments[found.only_key]);
     if (may_be_several(arguments.back())) return false;
-    // An unknown word may be the one behind which a key stands: STORE, STREAMS.
+    // A computed argument could be a keyword that is followed by a key, such as STORE or STREAMS.
     const bool has_keywords =
         found.spec->more_keys != nullptr ||
         std::ranges::any_of(found.spec->keys, [](const commands::KeySpec& key) {
@@ -220,10 +221,10 @@ class Reading {
 }  // namespace
 
 bool uses_only_declared_keys(const commands::Registry& registry, Bytes code) {
-  constexpr std::size_t kReadMax = 64 * 1024;  // the look at a long one would take long
+  constexpr std::size_t kReadMax = 64 * 1024;  // analysing a longer script would take too long
   if (code.size() > kReadMax) return false;
   auto tokens = read_tokens(code);
-  return tokens && Reading(registry, *std::move(tokens)).is_plain();
+  return tokens && KeyAnalysis(registry, *std::move(tokens)).is_plain();
 }
 
 }  // namespace banyan::scripts

@@ -1,9 +1,10 @@
-// Whether a script certainly uses no other keys than those that its caller names. Only then may it
-// run beside others, under the locks of these keys; any other script runs alone.
+// Determines whether a script is certain to use only the keys that its caller declares. Only such a
+// script may run concurrently with others, under the locks of those keys. Any other script runs
+// with exclusive access to the node.
 //
-// The text must name each command, and where a command takes a key, KEYS[...] or a local variable
-// that holds one and is never changed. What is less plain counts as "no". A text can be written so
-// that it deceives this reading: Scripts notices when it runs.
+// The code must name each command literally. Each key argument must be KEYS[...], or a local
+// variable that holds such a key and is never changed. For anything more complex, the answer is no.
+// A script can be written to deceive this analysis, but Scripts detects that when it runs.
 //
 // Threads   Pure functions.
 #pragma once

@@ -1,7 +1,7 @@
-// The payload of FUNCTION DUMP: the texts of the libraries as in RDB, and the footer of dump.h.
+// The payload of FUNCTION DUMP: the code of the libraries as in RDB, and the footer of dump.h.
 //
 // Threads   None; pure functions.
-// Failure   parse_function_dump() answers with the errors that FUNCTION RESTORE has.
+// Failure   parse_function_dump() returns the error replies of FUNCTION RESTORE.
 #pragma once
 
 #include <string>
@@ -12,7 +12,7 @@
 
 namespace banyan::scripts {
 
-void append_function(std::string& out, Bytes text);  // then end_dump()
+void append_function(std::string& out, Bytes text);  // finish with end_dump()
 
 Result<std::vector<std::string>> parse_function_dump(Bytes dump);
 

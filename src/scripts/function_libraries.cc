@@ -72,7 +72,7 @@ const Library* FunctionLibraries::owner_of(const std::string& function) const {
 
 namespace {
 
-// Libraries that register functions can ask for nothing else but the log.
+// While a library registers its functions, it can use nothing of the host except the log.
 class NoHost final : public Host {
  public:
   Result<> run_command(std::span<const Bytes>, resp::Protocol, resp::Output&) override {

@@ -1,11 +1,11 @@
-// FunctionLibraries: what FUNCTION LOAD has brought: the texts, and the functions in them. They
-// run in CompiledFunctions.
+// FunctionLibraries: the libraries that FUNCTION LOAD has loaded, with their code and the functions
+// that they register. The functions run in CompiledFunctions.
 //
 // Vocabulary   A *stored* library comes from a file or from another node, so some server has
 //              accepted it before. If its code fails here, it is *disabled*: it has no functions,
 //              but it is listed, saved and replicated until a client replaces or deletes it.
-// Invariants   A function's name is that of one library only; it is found in any case.
-// Threads      Changed alone on the node; read inside the gate.
+// Invariants   A function name belongs to only one library. Lookups ignore case.
+// Threads      Changes require exclusive access to the node. Readers must be inside the gate.
 #pragma once
 
 #include <map>
@@ -24,7 +24,7 @@ struct Library {
   std::string failure = {};  // why it is disabled
 
   bool is_disabled() const { return functions.empty(); }
-  // A sentence for the log and for errors, if it is disabled.
+  // Returns the message about a disabled library, for the log and for errors.
   std::string warning() const;
 };
 
@@ -32,17 +32,17 @@ class FunctionLibraries {
  public:
   using Libraries = std::map<std::string, std::shared_ptr<const Library>, std::less<>>;
 
-  // All or none. Without `replaces` a library of this name must not be there.
+  // Adds either all libraries or none. Unless `replaces` is set, none of them may exist yet.
   Result<> add(std::vector<Library> libraries, bool replaces);
   bool remove(Bytes name);
   void clear();
   void replace_by(const FunctionLibraries& other);
 
   const Libraries& all() const { return libraries_; }
-  // Of a function, whose name is in lower case; null when there is none.
+  // Returns the library of a function, whose name is given in lower case, or null if there is none.
   const Library* owner_of(const std::string& function) const;
   std::size_t function_count() const { return owners_.size(); }
-  // Changes with every change.
+  // Increases whenever the set of libraries changes.
   std::uint64_t generation() const { return generation_; }
 
  private:
@@ -51,9 +51,9 @@ class FunctionLibraries {
   std::uint64_t generation_ = 0;
 };
 
-// It is disabled if `functions` is an error.
+// The library is disabled if `functions` is an error.
 Library make_library(std::string name, Bytes text, Result<std::vector<Function>> functions);
-// Of a stored library, apart from any worker: only to see what is in it.
+// Loads a stored library in a temporary interpreter, only to find out which functions it has.
 Result<Library> read_library_alone(Bytes text);
 
 }  // namespace banyan::scripts

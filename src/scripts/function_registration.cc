@@ -1,4 +1,4 @@
-// redis.register_function(): what a library calls while it is loaded.
+// Implements redis.register_function(), which a library calls while it is being loaded.
 #include <algorithm>
 
 #include "scripts/run_state.h"
@@ -14,7 +14,7 @@ std::string string_at(lua_State* lua, int index) {
   return {text, size};
 }
 
-// Of the list on the top of the stack.
+// Reads the list of flags on the top of the stack.
 bool read_traits(lua_State* lua, Trait& traits) {
   for (int i = 1;; ++i) {
     lua_rawgeti(lua, -1, i);
@@ -29,7 +29,8 @@ bool read_traits(lua_State* lua, Trait& traits) {
   }
 }
 
-// One of the named arguments: its name is below its value on the stack. Returns what is wrong.
+// Reads one named argument, whose name is below its value on the stack. Returns an error message,
+// or null on success.
 const char* read_argument(lua_State* lua, Function& function) {
   if (lua_type(lua, -2) != LUA_TSTRING)
     return "named argument key given to redis.register_function is not a string";

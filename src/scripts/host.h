@@ -1,6 +1,6 @@
-// Host: what running scripts ask of the server.
+// Host: the interface through which running scripts use the server.
 //
-// Threads   As the interpreter.
+// Threads   The same as for Interpreter.
 #pragma once
 
 #include <span>
@@ -12,20 +12,21 @@
 
 namespace banyan::scripts {
 
-// What a running script asks of the server.
+// The services that the server provides to a running script.
 class Host {
  public:
-  // Runs a command, whose reply is then in `reply`. An error: it was refused, and counted.
+  // Runs a command and writes its reply to `reply`. An error means that the command was refused,
+  // and that the refusal has been counted in the statistics.
   virtual Result<> run_command(std::span<const Bytes> words, resp::Protocol protocol,
                                resp::Output& reply) = 0;
-  // Whether the user may run the command; an error if its name or its number of words is wrong.
+  // Returns whether the user may run the command, or an error if its name or arity is wrong.
   virtual Result<bool> may_run(std::span<const Bytes> words) = 0;
   virtual void log(LogLevel level, Bytes text) = 0;
-  // Whether what follows goes to the log, that is to files and replicas.
+  // Sets whether the following writes go to the replication log, and so to files and replicas.
   virtual void set_logging(bool on) = 0;
-  // From some moment on, for os.clock().
+  // Returns the seconds since an arbitrary moment, for os.clock().
   virtual double seconds() const = 0;
-  // The script was interrupted, and asks whether to go on. An error ends it.
+  // Called when the script has been interrupted. Returning an error ends the script.
   virtual Result<> on_interrupt() = 0;
 
  protected:

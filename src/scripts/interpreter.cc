@@ -16,12 +16,13 @@ namespace banyan::scripts {
 
 namespace {
 
-// Few, because one instruction may copy a string of many megabytes.
+// The interval is short, because one instruction may copy a string of many megabytes.
 constexpr int kInstructionsPerHook = 200;
 
-// Lua's collector does a fixed amount of work for each new object, so it falls behind when these
-// are long strings, and their garbage alone would reach the limit. A full collection comes when the
-// memory has doubled, or is halfway to the limit, but not for small amounts.
+// Lua's collector does a fixed amount of work for each new object. It cannot keep up when the
+// objects are long strings, and their garbage alone would reach the limit. A full collection is
+// therefore scheduled for when the memory has doubled or is halfway to the limit, but not for small
+// amounts.
 void plan_full_collection(RunState& state) {
   const std::size_t limit = state.memory_limit;
   const std::size_t used = std::min(state.memory_bytes.load(std::memory_order_relaxed), limit);
@@ -30,9 +31,9 @@ void plan_full_collection(RunState& state) {
 
 }  // namespace
 
-// Counts what the allocator sets aside, since `maxmemory` leaves exactly that out.
+// This counts the allocator's size classes, since `maxmemory` must exclude exactly that amount.
 void* Interpreter::allocate(void* state, void* block, std::size_t old_size, std::size_t new_size) {
-  if (block == nullptr && new_size == 0) return nullptr;  // the parts that a table does not have
+  if (block == nullptr && new_size == 0) return nullptr;  // Lua frees the absent parts of a table
   RunState& run = *static_cast<RunState*>(state);
   const auto taken = [](std::size_t size) {
     return size == 0 ? 0 : encodings::allocation_class(size);
@@ -118,7 +119,7 @@ void Interpreter::push_words(std::span<const Bytes> words) {
   }
 }
 
-// Calls what is on the stack, within the limits of scripts.
+// Calls the function on the stack under the memory limit for scripts.
 int Interpreter::call(int argument_count, int result_count) {
   state_.memory_limit = run_bytes_max_;
   plan_full_collection(state_);
@@ -128,7 +129,7 @@ int Interpreter::call(int argument_count, int result_count) {
   return status;
 }
 
-// What it loads or starts meanwhile gets the environment of functions, too.
+// Code that the function loads or starts gets the environment of functions too.
 int Interpreter::call_function(int argument_count, int result_count) {
   const auto use = [this](int environment) {
     lua_pushvalue(lua_, environment);
@@ -160,7 +161,7 @@ Interpreter::Outcome Interpreter::run(const Run& run, resp::ReplyWriter& reply) 
   }
   Outcome outcome;
   if (status == 0) {
-    // Without tables or strings that it holds many times, a value stays below that.
+    // A value stays below this limit unless it refers to the same tables or strings many times.
     const std::size_t effort_max = run_bytes_max_ + 8 * memory_bytes();
     Written written =
         write_value(lua_, reply, state_.protocol == resp::Protocol::resp3, effort_max);
@@ -177,7 +178,7 @@ Interpreter::Outcome Interpreter::run(const Run& run, resp::ReplyWriter& reply) 
   return outcome;
 }
 
-// What a script leaves behind goes at once if it is much.
+// Resets the state after a script. If the script has left much garbage, it is collected at once.
 void Interpreter::clean_up() {
   constexpr std::size_t kWordsKept = 256;
   lua_settop(lua_, kSandboxEnd);
@@ -191,7 +192,7 @@ void Interpreter::clean_up() {
     collect();
 }
 
-// Lua's own buffers shrink by half in each collection.
+// This collects repeatedly, because Lua's own buffers shrink only by half in each collection.
 void Interpreter::collect() {
   for (const char* const name : {"KEYS", "ARGV"}) {
     lua_pushboolean(lua_, 0);
@@ -225,11 +226,12 @@ std::string Interpreter::error_line(std::string_view name) {
   return fmt::format("{} script: {}, on {}:{}.", text, name, source, line);
 }
 
-// A script that is to end stays interrupted, so whatever catches the error raises it again
-// (control_flow.h).
+// A script that is being killed stays interrupted, so any function that catches the error raises it
+// again (see control_flow.h).
 void Interpreter::on_hook(lua_State* lua, lua_Debug* where) {
   RunState& state = state_of(lua);
-  // Not for call_hook(), whose caller may be walking through a table with weak references.
+  // Do not collect for call_hook(), whose caller may be iterating over a table with weak
+  // references.
   if (where != nullptr &&
       state.memory_bytes.load(std::memory_order_relaxed) > state.full_collection_at) {
     lua_gc(lua, LUA_GCCOLLECT, 0);
@@ -238,11 +240,11 @@ void Interpreter::on_hook(lua_State* lua, lua_Debug* where) {
   if (!state.is_interrupted.load(std::memory_order_relaxed) ||
       !state.is_interrupted.exchange(false))
     return;
-  const Result<> goes_on = state.host->on_interrupt();
-  if (goes_on) return;
+  const Result<> may_continue = state.host->on_interrupt();
+  if (may_continue) return;
   state.is_interrupted.store(true);
   luaL_checkstack(lua, 4, "the script is being ended");
-  push_error(lua, goes_on.error().reply_line(), false);
+  push_error(lua, may_continue.error().reply_line(), false);
   lua_error(lua);
 }
 

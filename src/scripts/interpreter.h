@@ -1,13 +1,13 @@
 // Interpreter: runs the Lua scripts and functions that it is given, each in a sandbox.
 //
-// Vocabulary   A *script* is a text that EVAL runs; a *library* is a text that registers functions,
-//              which FCALL runs. The *host* carries out what they ask of the server.
-// Invariants   A script sees no variables of another and cannot change what others see: what it
-//              can reach is protected (sandbox.h). It cannot load byte code. Its memory is limited,
-//              and given back after it. Strings and tables of Lua are never read after Lua could
-//              have freed them.
-// Threads      One at a time, but for interrupt() and memory_bytes().
-// Failure      What goes wrong in a script becomes the error of its reply.
+// Vocabulary   A *script* is code that EVAL runs. A *library* is code that registers functions,
+//              which FCALL runs. The *host* carries out their requests to the server.
+// Invariants   A script cannot see the variables of another script or change what other scripts
+//              see, because everything that it can reach is protected (see sandbox.h). It cannot
+//              load byte code. Its memory is limited, and is released after it ends. Lua's strings
+//              and tables are never read after Lua could have freed them.
+// Threads      One thread at a time, except for interrupt() and memory_bytes().
+// Failure      Any failure in a script becomes its error reply.
 #pragma once
 
 #include <atomic>
@@ -28,8 +28,8 @@ namespace banyan::scripts {
 class Interpreter {
  public:
   static constexpr std::size_t kBytesMax = 1024UL * 1024 * 1024;
-  // `bytes_max`: what a running script may hold of memory. Interpreters with the same
-  // `random_sequence` draw the same random numbers.
+  // `bytes_max` limits the memory of a running script. Interpreters with the same `random_sequence`
+  // generate the same random numbers.
   explicit Interpreter(Host& host, std::size_t bytes_max = kBytesMax, unsigned random_sequence = 0);
   ~Interpreter();
   Interpreter(const Interpreter&) = delete;
@@ -38,15 +38,15 @@ class Interpreter {
   // For an interpreter that serves several workers in turn.
   void set_host(Host& host) { state_.host = &host; }
 
-  using Reference = int;  // to a compiled script or a function
+  using Reference = int;  // refers to a compiled script or a function
 
-  // "ERR Error compiling script (new function): ..."
+  // A failure is reported as "ERR Error compiling script (new function): ...".
   Result<Reference> compile(Bytes code);
   void forget(Reference reference);
-  // Frees at once what is no longer used. Not while a script runs.
+  // Runs a full garbage collection. This must not be called while a script runs.
   void collect();
 
-  // Runs the text of a library, which registers its functions.
+  // Runs the code of a library, which registers its functions.
   Result<std::vector<Function>> load_library(Bytes code);
 
   struct Run {
@@ -59,15 +59,15 @@ class Interpreter {
   };
   struct Outcome {
     bool has_failed = false;
-    std::string new_error;  // that the statistics do not have yet
+    std::string new_error;  // an error that is not yet counted in the statistics
   };
   // Writes one reply.
   Outcome run(const Run& run, resp::ReplyWriter& reply);
 
-  // Any thread: a running script asks its host soon whether to go on.
+  // Makes a running script call Host::on_interrupt() soon. Any thread may call this.
   void interrupt() { state_.is_interrupted.store(true); }
 
-  // Any thread.
+  // Any thread may call this.
   std::size_t memory_bytes() const {
     return state_.memory_bytes.load(std::memory_order_relaxed) + state_.scratch.memory_bytes();
   }
@@ -88,7 +88,7 @@ class Interpreter {
   RunState state_;
   const std::size_t bytes_max_;
   std::size_t run_bytes_max_ = bytes_max_;
-  std::size_t collected_above_ = kCollectedMin;  // so much memory is collected at once
+  std::size_t collected_above_ = kCollectedMin;  // clean_up() collects above this size
   lua_State* lua_ = nullptr;
 };
 
@@ -105,7 +105,7 @@ class LazyInterpreter {
     interpreter_->set_host(host);
     return *interpreter_;
   }
-  // These two: any thread.
+  // Any thread may call these two methods.
   void interrupt() {
     if (exists_) interpreter_->interrupt();
   }

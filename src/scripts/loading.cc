@@ -8,7 +8,8 @@
 namespace banyan::scripts {
 namespace {
 
-// Lua recognises byte code by the first byte that it reads, so that is always a blank.
+// Lua recognises byte code by the first byte that it reads, so this reader always begins with a
+// blank.
 struct CodeReader {
   Bytes next = " ";
   Bytes rest;
@@ -21,7 +22,7 @@ struct CodeReader {
   }
 };
 
-// Returns nil and the error on the top of the stack.
+// Returns to Lua the values nil and the error that is on the top of the stack.
 int return_failure(lua_State* lua) {
   lua_pushnil(lua);
   lua_insert(lua, -2);
@@ -33,7 +34,7 @@ int load_text(lua_State* lua, Bytes text, const char* name) {
 }
 
 bool push_parsed(lua_State* lua, Bytes text, const char* name) {
-  // The lexer's count of the signs in a long bracket overflows at 2^30 (CVE-2025-46819).
+  // The lexer's count of the equals signs in a long bracket overflows at 2^30 (CVE-2025-46819).
   constexpr std::size_t kTextBytesMax = 512UL * 1024 * 1024;
   if (text.size() > kTextBytesMax) {
     lua_pushliteral(lua, "the text is too long");
@@ -64,7 +65,7 @@ int load_string(lua_State* lua) {
   return load_text(lua, {text, size}, luaL_optstring(lua, 2, text));
 }
 
-// The text comes in pieces, from a function. They are gathered first, so that no script runs while
+// A Lua function returns the text in pieces. They are gathered first, so that no script runs while
 // the parser does.
 int load_pieces(lua_State* lua) {
   const char* const name = luaL_optstring(lua, 2, "=(load)");

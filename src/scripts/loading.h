@@ -1,6 +1,7 @@
-// Compiles Lua code, for the server and for scripts. It must be text: byte code could do anything.
+// Compiles Lua code, for the server and for scripts. Only source text is accepted, because byte
+// code could escape the sandbox.
 //
-// Threads   As the interpreter.
+// Threads   The same as for Interpreter.
 #pragma once
 
 #include "base/bytes.h"
@@ -8,11 +9,11 @@
 
 namespace banyan::scripts {
 
-// Pushes the function, which has the environment of the running script. False: it has pushed the
-// text of an error instead.
+// Pushes the compiled function, which has the environment of the running script. On failure, pushes
+// an error message instead and returns false.
 bool push_compiled(lua_State* lua, Bytes text, const char* name);
 
-// What scripts get as loadstring() and load().
+// The versions of loadstring() and load() that scripts get.
 int load_string(lua_State* lua);
 int load_pieces(lua_State* lua);
 

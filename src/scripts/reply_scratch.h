@@ -2,7 +2,7 @@
 //
 // Invariants   A long reply is counted before its memory is taken, so that other workers do not
 //              mistake it for data and evict keys. After clear(), one small chunk is left at most.
-// Threads      As the interpreter; memory_bytes(): any.
+// Threads      The same as for Interpreter, except that any thread may call memory_bytes().
 #pragma once
 
 #include <atomic>
@@ -15,7 +15,7 @@ namespace banyan::scripts {
 class ReplyScratch final : private resp::OutputOwner {
  public:
   resp::Output& output() { return output_; }
-  // What the output holds, in one piece. It is valid until clear().
+  // Returns the contents of the output as one contiguous string, which is valid until clear().
   Bytes reply();
   void clear();
   // An estimate that is rounded up.

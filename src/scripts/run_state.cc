@@ -4,7 +4,7 @@
 
 namespace banyan::scripts {
 
-// Lua hands it to the allocator, which all coroutines share.
+// The RunState is the context of the allocator, which all coroutines share.
 RunState& state_of(lua_State* lua) {
   void* state = nullptr;
   (void)lua_getallocf(lua, &state);

@@ -1,6 +1,6 @@
-// RunState: what the functions that scripts call find of the interpreter that runs them.
+// RunState: the state of the interpreter that is available to the C++ functions that scripts call.
 //
-// Threads   As the interpreter.
+// Threads   The same as for Interpreter.
 #pragma once
 
 #include <array>
@@ -24,17 +24,17 @@ struct RunState {
   Host* host;
   const unsigned random_sequence;
   ReplyScratch scratch;
-  std::vector<Bytes> words;                   // of the command that is being called,
-  std::vector<std::array<char, 48>> numbers;  // and the texts of those that are numbers
+  std::vector<Bytes> words;                   // the words of the command that is being called
+  std::vector<std::array<char, 48>> numbers;  // the text of those words that are numbers
   resp::Protocol protocol = resp::Protocol::resp2;
-  std::vector<Function>* registered = nullptr;  // while a library is loaded
+  std::vector<Function>* registered = nullptr;  // set while a library is being loaded
   std::atomic<std::size_t> memory_bytes = 0;    // other threads read it
   std::size_t memory_limit = kUnlimited;
-  std::size_t full_collection_at = kUnlimited;  // bytes, while a script runs
+  std::size_t full_collection_at = kUnlimited;  // a size in bytes; set while a script runs
   std::atomic<bool> is_interrupted = false;     // other threads set it
 };
 
-// Of the interpreter that `lua` belongs to, also as a coroutine.
+// Returns the state of the interpreter to which `lua` belongs. `lua` may be a coroutine.
 RunState& state_of(lua_State* lua);
 
 }  // namespace banyan::scripts

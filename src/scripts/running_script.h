@@ -1,8 +1,8 @@
-// RunningScript: what other threads may know, and want, of the script that a worker runs.
+// RunningScript: lets other threads inspect and kill the script that a worker runs.
 //
-// Invariants   A script that has written is not ended from outside, unless the node is to end
+// Invariants   A script that has written is not killed, unless the node is about to shut down
 //              without saving its data.
-// Threads      Any, but for begin(), end() and may_write(): the script's worker.
+// Threads      Any, except that only the script's worker may call begin(), end() and may_write().
 #pragma once
 
 #include <atomic>
@@ -22,22 +22,23 @@ class RunningScript {
   }
   void end() { state_.store(0, std::memory_order_release); }
 
-  // The script is about to write. False: it is being ended instead.
+  // Called when the script is about to write. Returns false if it is being killed instead.
   bool may_write() { return (state_.fetch_or(kWrote, std::memory_order_acq_rel) & kEnds) == 0; }
   bool is_being_ended() const { return has(kEnds); }
   bool is_function() const { return has(kFunction); }
   bool is_library() const { return has(kLibrary); }
-  // Another one for each script; 0 while none runs.
+  // Returns a number that is different for each run of a script, or 0 while none runs.
   std::uint32_t number() const { return has(kRuns) ? number_.load(std::memory_order_relaxed) : 0; }
 
-  // The script of this number has run for too long; the next one may have begun meanwhile.
+  // Marks the script with this number as overdue. The next script may already have begun.
   void set_overdue(std::uint32_t number) { overdue_.store(number, std::memory_order_relaxed); }
   bool is_overdue() const {
     return number() != 0 && overdue_.load(std::memory_order_relaxed) == number();
   }
 
   enum class Ending : std::uint8_t { none_runs, other_kind, has_written, ends };
-  // SCRIPT KILL, FUNCTION KILL. `always`: whatever it has done.
+  // Implements SCRIPT KILL and FUNCTION KILL. With `always`, even a script that has written is
+  // killed.
   Ending ask_to_end(bool is_function, bool always = false) {
     std::uint32_t state = state_.load(std::memory_order_acquire);
     do {

@@ -17,8 +17,8 @@ constexpr const char* kReadOnly = "Attempt to modify a readonly table";
 
 int refuse_change(lua_State* lua) { return luaL_error(lua, kReadOnly); }
 
-// Every function here has the lock as its first upvalue: the protected table that getmetatable()
-// gives for all protected ones, which tells them.
+// Every function here has the *lock* as its first upvalue. The lock is the protected table that
+// getmetatable() returns for all protected tables, and it identifies them.
 bool is_protected(lua_State* lua, int index) {
   if (!lua_istable(lua, index) || lua_getmetatable(lua, index) == 0) return false;
   push_raw_field(lua, "__metatable");
@@ -31,7 +31,7 @@ void check_writable(lua_State* lua, int index) {
   if (is_protected(lua, index)) luaL_error(lua, kReadOnly);
 }
 
-// Pushes what stands behind the protected table at `index`.
+// Pushes the hidden table of the protected table at `index`.
 void push_hidden(lua_State* lua, int index) {
   lua_getmetatable(lua, index);
   lua_getfield(lua, -1, "__index");
@@ -72,7 +72,7 @@ int raw_get(lua_State* lua) {
   return 1;
 }
 
-// Of a protected table, the pairs of a copy. The second upvalue is Lua's next().
+// For a protected table, this iterates over a copy. The second upvalue is Lua's next().
 int pairs(lua_State* lua) {
   luaL_checktype(lua, 1, LUA_TTABLE);
   if (is_protected(lua, 1)) {
@@ -94,7 +94,7 @@ int pairs(lua_State* lua) {
   return 3;
 }
 
-// A script cannot end or slow down the collection for others.
+// A script cannot stop or slow down garbage collection, because that would affect other scripts.
 int collect_garbage(lua_State* lua) {
   constexpr const char* kOptions[] = {"collect", "count",    "step",       "stop",
                                       "restart", "setpause", "setstepmul", nullptr};
@@ -117,7 +117,7 @@ int sort_list(lua_State* lua) {
   return call_original(lua, 2);
 }
 
-// For a function that changes its first argument.
+// Wraps a function that changes its first argument, so that it refuses protected tables.
 template <lua_CFunction Change>
 int change_table(lua_State* lua) {
   check_writable(lua, 1);
@@ -148,7 +148,7 @@ int handle_error(lua_State* lua) {
   }
   lua_Debug where{};
   bool is_known = lua_getstack(lua, 1, &where) != 0 && lua_getinfo(lua, "Sl", &where) != 0;
-  if (is_known && where.currentline < 0)  // a function of ours: its caller has lines
+  if (is_known && where.currentline < 0)  // a C++ function has no lines, so use its caller
     is_known = lua_getstack(lua, 2, &where) != 0 && lua_getinfo(lua, "Sl", &where) != 0;
   if (!is_known) return 1;
   lua_pushstring(lua, where.source);
@@ -193,7 +193,7 @@ void Builder::make_lock() {
   lua_setmetatable(lua_, kLock);
 }
 
-// Puts a protected table in the place of the one on the top of the stack.
+// Replaces the table on the top of the stack with a protected one.
 void Builder::push_protected() {
   lua_newtable(lua_);
   lua_createtable(lua_, 0, 3);
@@ -213,7 +213,7 @@ void Builder::open_library(const char* name, lua_CFunction opener) {
   lua_call(lua_, 1, 0);
 }
 
-// `original`: a global function that it needs.
+// `original` names a global function that `function` receives as its second upvalue.
 void Builder::push_guarded(lua_CFunction function, const char* original) {
   lua_pushvalue(lua_, kLock);
   if (original != nullptr) lua_getglobal(lua_, original);
@@ -239,7 +239,8 @@ void Builder::set_functions() {
   lua_setfield(lua_, kGlobals, "pairs");
 }
 
-// Puts `by` in the place of a function of the library on the top of the stack, and gives it that.
+// Replaces a function of the library on the top of the stack with `by`, which receives the original
+// as its second upvalue.
 void Builder::replace(const char* name, lua_CFunction by) {
   lua_pushvalue(lua_, kLock);
   lua_getfield(lua_, -2, name);
@@ -354,7 +355,7 @@ void Builder::build() {
     push_protected();
     lua_pushvalue(lua_, -1);
     lua_setfield(lua_, -3, "_G");
-    lua_insert(lua_, -2);  // the environment, then what stands behind it
+    lua_insert(lua_, -2);  // the environment, then its hidden table
     if (environment == kFunctionEnvironment) {
       lua_getmetatable(lua_, -2);
       lua_insert(lua_, -2);

@@ -1,10 +1,10 @@
-// ScriptCache: the texts that EVALSHA can name, for all workers of a node. Each worker has them
-// compiled for itself (scripts.h).
+// ScriptCache: the scripts that EVALSHA can run, shared by all workers of a node. Each worker
+// compiles its own copy (see scripts.h).
 //
-// Vocabulary   A script's *digest* is the SHA-1 of its text. Clients forget to forget: of the
-//              scripts that came with EVAL at most kKeptMax stay, those that were run most
-//              recently; those of SCRIPT LOAD stay until SCRIPT FLUSH.
-// Threads      Any; clear() and drop_old() alone on the node.
+// Vocabulary   A script's *digest* is the SHA-1 of its text. Clients rarely flush scripts, so only
+//              the kKeptMax most recently run scripts from EVAL are kept. Scripts from SCRIPT LOAD
+//              are kept until SCRIPT FLUSH.
+// Threads      Any, except that clear() and drop_old() require exclusive access to the node.
 #pragma once
 
 #include <atomic>
@@ -23,25 +23,25 @@ struct Script {
   std::string digest;
   std::string text;
   Trait traits = Trait::undeclared;
-  bool declares_keys = false;  // certainly uses no others (declared_keys.h)
+  bool declares_keys = false;  // it uses only its declared keys (see declared_keys.h)
 };
 
 struct CachedScript : Script {
   explicit CachedScript(Script script) : Script(std::move(script)) {}
-  mutable std::atomic<std::uint64_t> last_use = 0;  // by the cache's count of uses
-  mutable bool is_dropped = false;                  // changed alone on the node
+  mutable std::atomic<std::uint64_t> last_use = 0;  // the cache's use counter at that time
+  mutable bool is_dropped = false;  // changed only with exclusive access to the node
 };
 
 class ScriptCache {
  public:
   static constexpr std::size_t kKeptMax = 500;
 
-  // Null when there is none.
+  // Returns null if there is no such script.
   std::shared_ptr<const CachedScript> find(Bytes digest) const;
-  // Returns the one that is there already, if there is.
+  // If the script is already cached, returns the existing entry.
   std::shared_ptr<const CachedScript> add(Script script, bool is_kept);
-  // The script is run. The most recent ones keep their order among themselves, so that workers
-  // which run the same few scripts write to no shared memory.
+  // Records that the script is being run. The most recently used scripts are not reordered, so that
+  // workers which run the same few scripts do not write to shared memory.
   void note_use(const CachedScript& script) {
     constexpr std::uint64_t kRecent = 32;
     if (script.last_use.load(std::memory_order_relaxed) + kRecent <
@@ -49,15 +49,16 @@ class ScriptCache {
       script.last_use.store(++uses_, std::memory_order_relaxed);
   }
   void clear();
-  bool has_too_many() const;  // of those that came with EVAL
-  void drop_old();            // until kKeptMax are left
+  bool has_too_many() const;  // counts only the scripts from EVAL
+  void drop_old();            // drops scripts from EVAL until kKeptMax are left
 
   struct Size {
     std::size_t scripts = 0, bytes = 0;
-    std::uint64_t dropped = 0;  // in all
+    std::uint64_t dropped = 0;  // the total since the start
   };
   Size size() const;
-  // Changes when scripts are gone. Alone on the node, or inside the gate.
+  // Changes whenever scripts are removed. The caller must have exclusive access to the node, or be
+  // inside the gate.
   std::uint64_t generation() const { return generation_; }
 
  private:
@@ -67,7 +68,7 @@ class ScriptCache {
   };
   mutable Yielding<std::mutex> mutex_;
   std::map<std::string, Entry, std::less<>> scripts_;
-  std::vector<const CachedScript*> of_eval_;  // those that are not kept
+  std::vector<const CachedScript*> of_eval_;  // the scripts that may be dropped
   std::atomic<std::uint64_t> uses_ = 0;
   std::size_t bytes_ = 0;
   std::uint64_t dropped_ = 0;

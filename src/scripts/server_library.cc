@@ -47,7 +47,7 @@ int sha1_hex(lua_State* lua) {
   return 1;
 }
 
-// Scripts have been logged by their effects since long ago.
+// Scripts are always replicated by their effects, so this only reports success.
 int replicate_commands(lua_State* lua) {
   lua_pushboolean(lua, 1);
   return 1;
@@ -58,7 +58,7 @@ int do_nothing(lua_State* lua) {
   return 1;
 }
 
-// The words of a command, from the arguments: they stay on the stack, and so in memory.
+// Collects the words of a command from the arguments, which stay on the stack and so stay alive.
 bool take_words(lua_State* lua, RunState& state) {
   std::vector<Bytes>& words = state.words;
   words.clear();
@@ -92,7 +92,7 @@ int call_command(lua_State* lua, bool raises) {
   state.scratch.clear();  // an error may have left the last reply there
   resp::Output& output = state.scratch.output();
   if (const Result<> ran = state.host->run_command(state.words, state.protocol, output); !ran) {
-    call_hook(lua);  // the reason may be that the script is to end
+    call_hook(lua);  // the command may have failed because the script is being killed
     push_error(lua, ran.error().reply_line(), true);
     return raises ? lua_error(lua) : 1;
   }
@@ -139,7 +139,8 @@ int set_protocol(lua_State* lua) {
   return 0;
 }
 
-// Files and replicas read one log, so a script can choose between both and neither.
+// The append-only file and the replicas read the same log, so a script can choose only between both
+// and neither.
 int set_logging(lua_State* lua) {
   if (lua_gettop(lua) != 1) return raise_error(lua, "redis.set_repl() requires one argument.");
   const auto targets = static_cast<int>(lua_tonumber(lua, 1));

@@ -1,7 +1,7 @@
-// What `redis` (and `server`, as newer clients write) offers to scripts: the commands of the
-// server, replies, the log.
+// The `redis` table that scripts use, which newer clients call `server`. It provides the server's
+// commands, helpers for replies, and logging.
 //
-// Threads   As the interpreter.
+// Threads   The same as for Interpreter.
 #pragma once
 
 #include "scripts/libraries/lua.h"

@@ -17,7 +17,7 @@ struct FirstLine {
   Bytes code;
 };
 
-// Nothing when its quotes are unbalanced, or it has no end.
+// Fails if the line has unbalanced quotes or no line break.
 Result<FirstLine> read_first_line(Bytes text, std::string_view what) {
   const std::size_t end = text.find('\n');
   std::vector<Bytes> words;

@@ -1,5 +1,5 @@
-// What the first line of a script's text says: `#!lua flags=no-writes,allow-oom`, and for a library
-// of functions `#!lua name=mylib`.
+// Parses the first line of a script, such as `#!lua flags=no-writes,allow-oom`, or of a function
+// library, such as `#!lua name=mylib`.
 //
 // Threads   Pure functions.
 #pragma once
@@ -21,7 +21,8 @@ enum class Trait : std::uint8_t {
   allow_stale = 4,
   no_cluster = 8,
   allow_cross_slot_keys = 16,
-  undeclared = 32,  // no first line that says so: what it does decides, as before Redis 7
+  // The script has no such first line, so its commands are checked as they run, as before Redis 7.
+  undeclared = 32,
 };
 constexpr Trait operator|(Trait a, Trait b) {
   return static_cast<Trait>(static_cast<std::uint8_t>(a) | static_cast<std::uint8_t>(b));
@@ -39,19 +40,19 @@ inline constexpr NamedTrait kTraits[] = {{"no-writes", Trait::no_writes},
                                          {"allow-stale", Trait::allow_stale},
                                          {"no-cluster", Trait::no_cluster},
                                          {"allow-cross-slot-keys", Trait::allow_cross_slot_keys}};
-// Trait::none when there is none of that name.
+// Returns Trait::none if no flag has this name.
 Trait find_trait(std::string_view name);
 
-// What a library has registered.
+// A function that a library has registered.
 struct Function {
   std::string name;
   std::optional<std::string> description;
   Trait traits = Trait::none;
-  int reference = 0;  // in the interpreter that has loaded the library
+  int reference = 0;  // valid in the interpreter that has loaded the library
 };
 
 struct Source {
-  Bytes code;  // without the first line, but with its end: line numbers stay
+  Bytes code;  // omits the first line but keeps its line break, so line numbers match
   Trait traits = Trait::undeclared;
 };
 Result<Source> read_script(Bytes text);
@@ -64,7 +65,7 @@ struct LibrarySource {
   Bytes code;
 };
 Result<LibrarySource> read_library(Bytes text);
-// Libraries and functions are called by letters, digits and underscores.
+// The names of libraries and functions consist of letters, digits and underscores.
 bool is_valid_name(std::string_view name);
 
 }  // namespace banyan::scripts

@@ -32,7 +32,8 @@ class Reader {
     rest_.remove_prefix(size);
   }
 
-  // The text between long brackets, [[ and ]] or [==[ and ]==]; nothing where there are none.
+  // Consumes and returns the text between long brackets, [[ and ]] or [==[ and ]==]. Returns
+  // nullopt if no long bracket begins here.
   std::optional<Bytes> take_long() {
     const std::size_t second = rest_.find_first_not_of('=', 1);
     if (rest_[0] != '[' || second == Bytes::npos || rest_[second] != '[') return std::nullopt;

@@ -41,7 +41,7 @@ Bytes take_bulk(Bytes& replies, std::int64_t size) {
 
 void push_text(lua_State* lua, Bytes text) { lua_pushlstring(lua, text.data(), text.size()); }
 
-// {name = value}, with the value on the top of the stack.
+// Replaces the value on the top of the stack with {name = value}.
 void wrap(lua_State* lua, const char* name) {
   lua_createtable(lua, 0, 1);
   lua_insert(lua, -2);
@@ -94,7 +94,7 @@ double to_double(Bytes text) {
 }  // namespace
 
 void push_list_for(lua_State* lua, std::size_t count) {
-  constexpr std::size_t kRoomMax = std::size_t{1} << 26;  // of Lua's arrays
+  constexpr std::size_t kRoomMax = std::size_t{1} << 26;  // Lua's limit for arrays
   lua_createtable(lua, count == 0 ? 0 : static_cast<int>(std::bit_ceil(std::min(count, kRoomMax))),
                   0);
 }
@@ -133,7 +133,7 @@ void push_reply(lua_State* lua, Bytes& replies) {
       return wrap(lua, "big_number");
     case '=':
       return push_verbatim(lua, take_bulk(replies, to_count(line)));
-    case '|':  // scripts do not see what describes a reply
+    case '|':  // scripts do not see the attributes of a reply
       for (std::int64_t i = 2 * to_count(line); i > 0; --i) {
         push_reply(lua, replies);
         lua_pop(lua, 1);
@@ -185,7 +185,7 @@ Bytes number_text(double number, std::span<char, 48> room) {
 
 namespace {
 
-// As a processor converts: what does not fit becomes the least number.
+// Converts as common processors do, so a value that does not fit becomes the smallest integer.
 std::int64_t to_integer(double number) {
   constexpr double kLimit = 9223372036854775808.0;  // 2^63
   if (!(number >= -kLimit && number < kLimit)) return std::numeric_limits<std::int64_t>::min();
@@ -250,7 +250,7 @@ class ValueWriter {
     if (!write_marked(depth)) write_array(depth);
   }
 
-  // Tables that stand for what Lua has no type for.
+  // Writes the special tables that represent reply types which Lua does not have.
   bool write_marked(int depth) {
     if (get("err", LUA_TSTRING)) {
       const std::string line(text(-1));

@@ -1,5 +1,5 @@
-// DenialLog: what users were refused lately, as ACL LOG shows it. Refusals that are alike and at
-// most a minute apart are one entry with a count.
+// DenialLog: the recent denials of access, as ACL LOG shows them. Similar denials that are at most
+// a minute apart are merged into one entry with a count.
 //
 // Threads   None; a value.
 #pragma once
@@ -22,7 +22,7 @@ struct DenialEntry {
   DenialContext context;
   std::string object;  // the command, key or channel
   std::string user;
-  std::string client;  // the last, as CLIENT LIST shows it
+  std::string client;  // the most recent client, as CLIENT LIST shows it
   std::uint64_t count = 1;
   std::uint64_t id = 0;
   UnixMs created = 0, updated = 0;
@@ -32,10 +32,10 @@ class DenialLog {
  public:
   void add(DenialEntry entry, UnixMs now);
   void clear() { entries_.clear(); }
-  void set_length_max(std::uint64_t length) { length_max_ = length; }  // holds from the next on
+  void set_length_max(std::uint64_t length) { length_max_ = length; }  // applies at the next add()
 
   const std::deque<DenialEntry>& entries() const { return entries_; }  // the newest first
-  // Since the start, of all that ever were.
+  // Returns the total number of denials for this reason since the server started.
   std::uint64_t count(DenialReason reason) const {
     return counts_[static_cast<std::size_t>(reason)];
   }

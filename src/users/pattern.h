@@ -1,7 +1,8 @@
-// Pattern: of keys or channels that a user may use: Redis's pattern language (base/glob.h).
+// Pattern: a pattern for the keys or channels that a user may access, in Redis's glob syntax (see
+// base/glob.h).
 //
-// Most patterns are a name, or the beginning of one and a star. They are compared eight bytes at a
-// time, since each command of a limited user is compared with them.
+// Most patterns are a literal name, or a prefix followed by a star. They are compared eight bytes
+// at a time, because every command of a limited user is checked against them.
 //
 // Invariants   No pattern has a NUL byte or white space in it (is_one_word()).
 // Threads      None; a value.
@@ -14,7 +15,8 @@
 
 namespace banyan::users {
 
-// Of names, patterns and everything that is written among other words.
+// Returns whether a name or pattern can be written among other words: it must not contain white
+// space or a NUL byte.
 bool is_one_word(Bytes text);
 
 class Pattern {
@@ -24,7 +26,7 @@ class Pattern {
   const std::string& text() const { return text_; }
   bool is_all() const { return text_ == "*"; }
 
-  // The first eight bytes of a name, zeros behind it: the same for all patterns.
+  // Returns the first eight bytes of a name, padded with zeros. One result serves all patterns.
   static std::uint64_t head_of(Bytes name) {
     if (name.size() >= 8) return load<std::uint64_t>(name.data());
     std::uint64_t head = 0;
@@ -44,10 +46,10 @@ class Pattern {
   bool matches_rest(Bytes name) const;
 
   std::string text_;
-  std::size_t plain_ = 0;  // so many bytes stand for themselves, before the first star or the like
-  std::uint64_t mask_ = 0, head_ = 0;  // of the plain ones among the first eight
+  std::size_t plain_ = 0;  // the number of literal bytes in front of the first special character
+  std::uint64_t mask_ = 0, head_ = 0;  // cover the literal bytes among the first eight
   Kind kind_ = Kind::any;
-  bool is_decided_ = false;  // by `head_` alone
+  bool is_decided_ = false;  // `head_` alone decides whether a name matches
 };
 
 }  // namespace banyan::users

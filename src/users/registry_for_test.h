@@ -1,4 +1,4 @@
-// Commands for tests of rights: those on data, and a few of each other kind.
+// Commands for tests of rights: the data commands, and a few of each other kind.
 #pragma once
 
 #include "commands/keys/families.h"

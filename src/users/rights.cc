@@ -57,7 +57,7 @@ Result<> Rights::change_one(Bytes rule, const Grammar& grammar) {
   return selectors_.front().change(rule, grammar);
 }
 
-// The rules without a value.
+// Applies the rules that have no value.
 bool Rights::change_switch(Bytes rule, const Grammar& grammar) {
   const auto is = [&](Bytes name) { return equals_ignoring_case(rule, name); };
   if (is("on") || is("off")) {
@@ -77,7 +77,7 @@ bool Rights::change_switch(Bytes rule, const Grammar& grammar) {
   return true;
 }
 
-// ">password" and "#hash" add one, "<password" and "!hash" remove it.
+// ">password" and "#hash" add a password. "<password" and "!hash" remove one.
 Result<> Rights::change_password(Bytes rule) {
   const char sign = rule.front();
   const Bytes value = rule.substr(1);
@@ -124,13 +124,14 @@ void Rights::set_password(Bytes password) {
 
 Denial Rights::check(const commands::Found& command, std::span<const Bytes> words,
                      std::span<const commands::KeyPosition> keys, unsigned database) const {
-  Denial told;
+  Denial reported;
   for (const Selector& selector : selectors_) {
     const Denial denial = selector.check(command, words, keys, database);
     if (!denial) return {};
-    if (std::pair(denial.what, denial.word) > std::pair(told.what, told.word)) told = denial;
+    if (std::pair(denial.what, denial.word) > std::pair(reported.what, reported.word))
+      reported = denial;
   }
-  return told;
+  return reported;
 }
 
 bool Rights::allows_channel(Bytes channel, bool is_pattern) const {

@@ -1,12 +1,12 @@
-// Rights: what a user may do, and how it proves to be that user: the rules of ACL SETUSER, of an
-// ACL file and of `user` lines.
+// Rights: what a user may do, and how the user authenticates. They are set by the rules of ACL
+// SETUSER, of an ACL file and of `user` lines.
 //
-// Vocabulary   The *root* selector has the permissions that stand outside of parentheses; each
-//              "(...)" is a further one.
-// Invariants   describe() gives rules that make new Rights equal to these, as does its text when it
-//              is split at blanks. Passwords are kept as their SHA-256 only.
+// Vocabulary   The *root* selector has the permissions that are written outside of parentheses.
+//              Each "(...)" adds another selector.
+// Invariants   describe() returns rules that recreate these Rights, even when its text is split at
+//              blanks. Passwords are stored only as their SHA-256.
 // Threads      None; a value.
-// Failure      change() changes all or nothing.
+// Failure      If change() fails, the rights are unchanged.
 #pragma once
 
 #include "users/selector.h"
@@ -15,27 +15,27 @@ namespace banyan::users {
 
 class Rights {
  public:
-  // Of a new user: off, without a password, allowed nothing.
+  // Creates the rights of a new user, who is disabled and has no password and no permissions.
   explicit Rights(const Grammar& grammar) : selectors_{Selector(grammar)} {}
-  // Of the default user when nothing is said of it: on, without a password, allowed everything.
+  // Returns the initial rights of the default user: enabled, with no password and all permissions.
   static Rights unlimited(const Grammar& grammar);
 
-  // The rules one after another. A selector may be spread over several words.
+  // Applies the rules in order. A selector may be spread over several words.
   Result<> change(std::span<const std::string> rules, const Grammar& grammar);
 
-  // Puts words that belong to one selector together: "(+get", "~a)" is "(+get ~a)".
+  // Joins the words that belong to one selector, so that "(+get", "~a)" becomes "(+get ~a)".
   static Result<std::vector<std::string>> merge(std::span<const std::string> rules);
-  // One of those; after an error, the rights are as they were.
+  // Applies one rule from merge(). After an error, the rights are unchanged.
   Result<> change_one(Bytes rule, const Grammar& grammar);
 
   bool is_on() const { return is_on_; }
   bool takes_any_password() const { return takes_any_password_; }
-  // Takes the same time whichever password is right.
+  // Takes the same time regardless of which password matches.
   bool is_password(Bytes password) const;
-  // The requirepass setting; empty: any password will do.
+  // Applies the requirepass setting. If `password` is empty, any password is accepted.
   void set_password(Bytes password);
 
-  // `keys` are those of the words (find_real_keys()).
+  // `keys` are the positions of the keys in `words`, from find_real_keys().
   Denial check(const commands::Found& command, std::span<const Bytes> words,
                std::span<const commands::KeyPosition> keys, unsigned database = 0) const;
   bool allows(const commands::Found& command, Bytes key) const {
@@ -43,7 +43,7 @@ class Rights {
       if (selector.allows(command, key)) return true;
     return false;
   }
-  // Without a database: in any.
+  // If no database is given, permission in any database is enough.
   bool may_read(Bytes key, std::optional<unsigned> database = {}) const {
     return std::ranges::any_of(selectors_, [&](const Selector& each) {
       return each.may_read(key) && (!database || each.has_database(*database));
@@ -54,7 +54,7 @@ class Rights {
   bool limits_databases() const {
     return !std::ranges::all_of(selectors_, &Selector::has_all_databases);
   }
-  // Whether these have a pattern for channels that `later` lacks.
+  // Returns whether these rights have a channel pattern that `later` lacks.
   bool loses_channels(const Rights& later) const;
   bool is_unlimited() const { return std::ranges::any_of(selectors_, &Selector::is_unlimited); }
 
@@ -72,7 +72,7 @@ class Rights {
 
   bool is_on_ = false;
   bool takes_any_password_ = false;
-  bool skips_sanitizing_ = false;  // only told: payloads are always checked
+  bool skips_sanitizing_ = false;  // only reported, since payloads are always checked
   std::vector<std::string> passwords_;
   std::vector<Selector> selectors_;
 };

@@ -29,7 +29,7 @@ std::unexpected<Error> fail_after_all(std::string_view flag, std::string_view li
                   flag, list));
 }
 
-// Under its original name, whatever rename-command calls it.
+// Finds a command by its original name, regardless of rename-command.
 std::optional<std::uint32_t> find_command(const Registry& registry, Bytes name) {
   for (std::uint32_t id = 0; id < registry.id_count(); ++id)
     if (equals_ignoring_case(registry.by_id(id).name, name)) return id;
@@ -48,7 +48,7 @@ void add_word(std::string& text, Bytes word) {
   text += word;
 }
 
-// What is in parentheses is split into words twice, the first time at blanks and at the closing
+// Text in parentheses is split into words twice. The first split is at blanks and at the closing
 // parenthesis.
 std::string in_parentheses(Bytes word) {
   return word.ends_with(')') ? config::in_quotes(word) : config::quote_if_needed(word);
@@ -69,7 +69,7 @@ Result<> Selector::change(Bytes rule, const Grammar& grammar) {
   return has_argument ? allow_argument(name, grammar) : change_command(name, allow, grammar);
 }
 
-// The rules for all or nothing of a kind.
+// Applies the rules that allow or forbid all keys, channels, commands or databases.
 bool Selector::change_whole(Bytes rule) {
   const auto is = [&](Bytes a, Bytes b) {
     return equals_ignoring_case(rule, a) || equals_ignoring_case(rule, b);
@@ -118,7 +118,7 @@ Result<> Selector::add_keys(Bytes rule) {
   return {};
 }
 
-// Replaces the list that there was.
+// Replaces the previous list of databases.
 Result<> Selector::set_databases(Bytes list) {
   std::set<std::int64_t> numbers;
   for (std::size_t at = 0; at <= list.size();) {
@@ -141,7 +141,7 @@ Result<> Selector::add_channels(Bytes pattern) {
   return {};
 }
 
-// A container's rule holds for its subcommands.
+// A rule for a command also applies to its subcommands.
 void Selector::set_command(const Registry& registry, std::uint32_t id, bool allow) {
   for (std::size_t i = 0; i <= registry.by_id(id).subcommands.size(); ++i)
     commands_.set(id + i, allow);
@@ -182,7 +182,7 @@ Result<> Selector::change_category(Bytes name, bool allow, const Grammar& gramma
   return {};
 }
 
-// Drops the rules that this one makes superfluous: of the same name, or of subcommands.
+// Records a rule, and drops the earlier rules for the same name or for its subcommands.
 void Selector::note(Bytes name, bool allow) {
   const std::string noted = lower(name);
   std::erase_if(command_rules_, [&](const std::string& rule) {
@@ -212,7 +212,7 @@ Denial Selector::check(const commands::Found& command, std::span<const Bytes> wo
   return check_channels(spec, words);
 }
 
-// A word that is no number is left to the command, which refuses it.
+// An argument that is not a number is left for the command to refuse.
 Denial Selector::check_databases(const CommandSpec& spec, std::span<const Bytes> words,
                                  unsigned database) const {
   std::vector<std::size_t> named;

@@ -1,10 +1,10 @@
-// Selector: one set of permissions of a user: some commands, on some keys, channels and databases.
-// A user may run a command if one of its selectors allows all of it.
+// Selector: one set of permissions of a user, which allows some commands on some keys, channels and
+// databases. A user may run a command if a single selector allows everything that it accesses.
 //
 // Vocabulary   A *rule* is a word that changes permissions: "+get", "-@admin", "%R~cache:*".
-// Invariants   describe() gives rules from which a new selector becomes equal to this one. Rules
-//              for commands keep their order, since "+@read -get" and "-get +@read" differ; one
-//              that a later rule makes superfluous is dropped.
+// Invariants   describe() returns rules that recreate this selector. Rules for commands keep their
+//              order, since "+@read -get" and "-get +@read" differ. A rule that a later one makes
+//              redundant is dropped.
 // Threads      None; a value.
 #pragma once
 
@@ -22,17 +22,20 @@
 
 namespace banyan::users {
 
-// What gives rules their meaning.
+// The context that is needed to interpret rules.
 struct Grammar {
   const commands::Registry& registry;
   bool all_channels = false;  // acl-pubsub-default: what a new selector allows
 };
 
-// Why a command is refused. With several selectors a user hears of the last that comes here.
+// Why a command is refused. If several selectors refuse it, the user gets the reason that comes
+// last in this list.
 enum class Denied : std::uint8_t { nothing, database, command, key, channel };
 struct Denial {
   Denied what = Denied::nothing;
-  std::size_t word = 0;  // of the command: the key, channel or database; 0: the selected one
+  // The index of the denied key, channel or database in the command, or 0 for the selected
+  // database.
+  std::size_t word = 0;
 
   explicit operator bool() const { return what != Denied::nothing; }
 };
@@ -46,15 +49,16 @@ class Selector {
 
   Result<> change(Bytes rule, const Grammar& grammar);
 
-  // `keys` are those of the words (find_real_keys()).
+  // `keys` are the positions of the keys in `words`, from find_real_keys().
   Denial check(const commands::Found& command, std::span<const Bytes> words,
                std::span<const commands::KeyPosition> keys, unsigned database = 0) const;
-  // For a command with one key and nothing else to check. It may say no where check() does not.
+  // A fast check for a command that has one key and nothing else to check. It may return false for
+  // a command that check() allows.
   bool allows(const commands::Found& command, Bytes key) const {
     return commands_[command.id] && command.key_use != commands::KeyUse::no_key && !databases_ &&
            allows_key(key, command.key_use);
   }
-  // A pattern of PSUBSCRIBE must be among those allowed, word for word.
+  // A pattern of PSUBSCRIBE must be identical to one of the allowed patterns.
   bool allows_channel(Bytes channel, bool is_pattern) const;
   bool may_read_all_keys() const;
   bool may_read(Bytes key) const { return allows_key(key, commands::KeyUse::reads); }
@@ -68,7 +72,7 @@ class Selector {
   std::string describe_keys() const;
   std::string describe_channels() const;
   std::string describe_databases() const;  // "alldbs", "db=0,1", or empty for none
-  // All of it. `is_nested`: it will stand in parentheses.
+  // Describes the whole selector. `is_nested` means that the text will be enclosed in parentheses.
   std::string describe(bool is_nested) const;
 
   friend bool operator==(const Selector&, const Selector&) = default;
@@ -79,7 +83,8 @@ class Selector {
     commands::KeyUse use;
     friend bool operator==(const KeyPattern&, const KeyPattern&) = default;
   };
-  // By command id. The last bit is no command's: it tells whether the rules begin with "+@all".
+  // Indexed by command id. The last bit belongs to no command, and records whether the rules begin
+  // with "+@all".
   using CommandSet = std::bitset<1024>;
 
   bool allows_key(Bytes key, commands::KeyUse use) const {
@@ -110,10 +115,10 @@ class Selector {
   CommandSet commands_;
   std::vector<KeyPattern> keys_;
   std::vector<Pattern> channels_;
-  std::optional<std::set<std::int64_t>> databases_;  // nullopt: all
-  // "+select|0": the first arguments with which a command is allowed that otherwise is not.
+  std::optional<std::set<std::int64_t>> databases_;  // nullopt allows all
+  // For rules such as "+select|0": the first arguments that are allowed for a forbidden command.
   std::map<std::uint32_t, std::set<std::string>> first_arguments_;  // in lower case
-  std::vector<std::string> command_rules_;                          // behind "+@all" or "-@all"
+  std::vector<std::string> command_rules_;  // the rules that follow "+@all" or "-@all"
 };
 
 }  // namespace banyan::users

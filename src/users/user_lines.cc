@@ -7,7 +7,7 @@
 namespace banyan::users {
 namespace {
 
-// Two blanks have an empty word between them: an empty name has its place.
+// Two consecutive blanks produce an empty word, so that an empty user name keeps its position.
 std::vector<std::string> split_at_blanks(Bytes line) {
   std::vector<std::string> words;
   for (std::size_t at = 0; at <= line.size(); at += words.back().size() + 1)
@@ -15,7 +15,7 @@ std::vector<std::string> split_at_blanks(Bytes line) {
   return words;
 }
 
-// Reads an ACL file line by line, and gathers what is wrong.
+// Reads an ACL file line by line, and collects the errors.
 class FileReader {
  public:
   FileReader(Bytes path, const Grammar& grammar) : path_(path), grammar_(grammar) {}
@@ -55,7 +55,8 @@ class FileReader {
  private:
   void fail_line(const std::string& text) { errors_ += fmt::format("{}:{}{}", path_, line_, text); }
 
-  // Unknown commands are all named. Other rules may be secrets, and a first error may cause others.
+  // Every unknown command is reported by name. For other rules, only the first error is reported
+  // and the rule is not quoted, because it may be a secret and one error may cause others.
   void read_rules(std::span<const std::string> words, Rights& rights) {
     const auto rules = Rights::merge(words);
     if (!rules) return fail_line(": Unmatched parenthesis in selector definition. ");

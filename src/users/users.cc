@@ -27,7 +27,7 @@ std::string describe(const Denial& denial, const User& user, const commands::Com
                      std::span<const Bytes> words, bool names_word) {
   if (denial.what == Denied::command)
     return fmt::format("User {} has no permissions to run the '{}' command", user.name, spec.name);
-  // No word names the selected database, or those of FLUSHALL.
+  // No argument names the selected database, or the databases that FLUSHALL affects.
   if (denial.what == Denied::database && names_word && denial.word == 0)
     return fmt::format("User {} has no permissions to access a database that '{}' uses", user.name,
                        spec.name);

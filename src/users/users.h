@@ -1,10 +1,11 @@
-// Users: the users of a node, by name. One is always there: `default`, which clients are until they
-// log in.
+// Users: the users of a node, by name. The user `default` always exists, and clients have that user
+// until they log in.
 //
 // Vocabulary   A user is *limited* if there is a command, key or channel that it may not use.
-// Invariants   Sessions share their User: changed rights hold for all its clients at once. A user
-//              that was removed lives on, unchanged, until its last client has gone.
-// Threads      Any, inside the gate; changes are made alone on the node.
+// Invariants   Sessions share their User, so changed rights apply to all its clients at once. A
+//              user that was removed stays unchanged in memory until its last client has
+//              disconnected.
+// Threads      Any thread may read inside the gate. Changes require exclusive access to the node.
 #pragma once
 
 #include <map>
@@ -28,7 +29,7 @@ class User final : public commands::UserBase {
                unsigned database = 0) const;
   bool may_run(const commands::Found& command, std::span<const Bytes> words, unsigned database,
                bool reads_all) const override;
-  // As a line of an ACL file or of a configuration.
+  // Returns the user as a line of an ACL file or a configuration file.
   std::string line() const { return "user " + name + ' ' + rights_.describe(); }
 
  private:
@@ -40,12 +41,13 @@ class User final : public commands::UserBase {
   Rights rights_;
 };
 
-// Of a session that has one.
+// The session must have a user.
 inline const User& user_of(const commands::Session& session) {
   return static_cast<const User&>(*session.user);
 }
 
-// "User bob has no permissions to run the 'get' command". `names_word`: the key or channel, too.
+// Returns a message such as "User bob has no permissions to run the 'get' command". With
+// `names_word`, the message also names the key or channel.
 std::string describe(const Denial& denial, const User& user, const commands::CommandSpec& spec,
                      std::span<const Bytes> words, bool names_word);
 
@@ -55,24 +57,24 @@ class Users {
 
   explicit Users(const commands::Registry& registry);
 
-  // acl-pubsub-default; users that exist stay as they are.
+  // Applies acl-pubsub-default. Existing users are not changed.
   void set_channels_default(bool all) { grammar_.all_channels = all; }
   const Grammar& grammar() const { return grammar_; }
 
   const std::shared_ptr<User>& default_user() const { return default_; }
-  // Clients must log in: the default user is off, or has a password.
+  // Returns whether clients must log in, because the default user is disabled or has a password.
   bool needs_password() const {
     return !default_->rights().is_on() || !default_->rights().takes_any_password();
   }
   const ByName& all() const { return users_; }
-  std::shared_ptr<User> find(Bytes name) const {  // null: there is none
+  std::shared_ptr<User> find(Bytes name) const {  // null if there is no such user
     const auto found = users_.find(name);
     return found == users_.end() ? nullptr : found->second;
   }
 
   // Changes the user, or makes a new one.
   void set(Bytes name, Rights rights);
-  // False when there is none. Not the default user.
+  // Returns false if there is no such user. The default user must not be removed.
   bool remove(Bytes name);
 
  private:

@@ -11,7 +11,7 @@
 namespace banyan::scripts {
 namespace {
 
-// As bit.tobit(): what does not fit into 32 bits wraps around.
+// Converts as bit.tobit() does, so a value that does not fit into 32 bits wraps around.
 std::int32_t whole_number(lua_State* lua, int index) {
   constexpr double kWithoutFraction = 6755399441055744;  // 2^52 + 2^51
   const double shifted = luaL_checknumber(lua, index) + kWithoutFraction;
@@ -37,7 +37,7 @@ int return_word(lua_State* lua, std::uint32_t word) {
   return 1;
 }
 
-// Of several wrong arguments after the first, Redis names the last.
+// This goes backwards because Redis reports the last of several invalid arguments after the first.
 template <class Operation>
 int combine_words(lua_State* lua) {
   std::uint32_t word = word_at(lua, 1);

@@ -8,13 +8,14 @@
 namespace banyan::scripts {
 namespace {
 
-// Of the first argument. With holes, a table of 31 elements can have a length of 2^30.
+// Returns the length of the first argument. With holes, a table of 31 elements can have a length of
+// 2^30.
 std::int64_t list_length(lua_State* lua) {
   luaL_checktype(lua, 1, LUA_TTABLE);
   return static_cast<int>(lua_objlen(lua, 1));
 }
 
-// Lua's functions cut such arguments to 32 bits.
+// Lua's own functions truncate such arguments to 32 bits.
 std::int64_t int_argument(lua_State* lua, int index) {
   return static_cast<int>(luaL_checkinteger(lua, index));
 }
@@ -32,8 +33,8 @@ void move_element(lua_State* lua, std::int64_t from, std::int64_t to) {
   if (to % 4096 == 0) call_hook(lua);
 }
 
-// Calls the second argument with the key and value on the top of the stack. True if it has a
-// result, which is then on the stack above the two.
+// Calls the second argument with the key and value on the top of the stack. Returns true if that
+// call has a non-nil result, which is then on the stack above the two.
 bool visit_has_result(lua_State* lua) {
   call_hook(lua);
   lua_pushvalue(lua, 2);
@@ -53,7 +54,7 @@ int is_less(lua_State* lua) {
 
 }  // namespace
 
-// In Lua's own, the count overflows (CVE-2025-46817).
+// In Lua's own unpack(), the count overflows (CVE-2025-46817).
 int unpack_list(lua_State* lua) {
   const std::int64_t length = list_length(lua);
   const std::int64_t first = int_argument_or(lua, 2, 1), last = int_argument_or(lua, 3, length);
@@ -120,9 +121,9 @@ int visit_pairs(lua_State* lua) {
   return 0;
 }
 
-// Lua's function reaches the hook only if a function compares the elements.
+// Lua's sort reaches the hook only if a function compares the elements, so large sorts get one.
 void prepare_sort(lua_State* lua) {
-  constexpr std::int64_t kMany = 1'000'000;  // fewer take about a second at most
+  constexpr std::int64_t kMany = 1'000'000;  // smaller lists take at most about a second
   if (list_length(lua) <= kMany || !lua_isnoneornil(lua, 2)) return;
   lua_settop(lua, 1);
   lua_pushcfunction(lua, is_less);

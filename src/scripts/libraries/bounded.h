@@ -1,7 +1,7 @@
-// Functions of Lua's own libraries whose originals cannot be interrupted, or overflow. These have
-// the same results and errors.
+// Replacements for those functions of Lua's own libraries that cannot be interrupted or that can
+// overflow. They have the same results and errors as the originals.
 //
-// Threads   As the interpreter.
+// Threads   The same as for Interpreter.
 #pragma once
 
 #include "scripts/libraries/lua.h"

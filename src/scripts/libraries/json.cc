@@ -35,7 +35,7 @@ int decode_json(lua_State* lua) {
   return 1;
 }
 
-// Options: each function sets what it is given, and returns what is then set.
+// Each option function sets the values that it is given, and returns the resulting settings.
 
 JsonOptions& options_for(lua_State* lua, int arguments) {
   luaL_argcheck(lua, lua_gettop(lua) <= arguments, arguments + 1, "found too many arguments");
@@ -108,7 +108,7 @@ int decode_array_with_array_mt(lua_State* lua) {
   return switch_option(lua, 1, options_for(lua, 1).decode_array_with_array_mt);
 }
 
-// Pushes a cjson with options of its own, and returns them.
+// Pushes a new cjson table with its own options, and returns those options.
 JsonOptions& push_json_with_options(lua_State* lua) {
   constexpr luaL_Reg kFunctions[] = {{"encode", encode_json},
                                      {"decode", decode_json},

@@ -13,7 +13,7 @@ bool is_digit(char c) { return c >= '0' && c <= '9'; }
 
 bool ends_plain_string(unsigned char c) { return (c == '"') | (c == '\\') | (c == '\0'); }
 
-// Writes at most four bytes, returns how many. Surrogates are not looked for.
+// Writes at most four bytes, and returns how many. It does not check for surrogates.
 std::size_t write_utf8(char* to, unsigned code) {
   const auto tail = [code](unsigned shift) {
     return static_cast<char>(0x80 | ((code >> shift) & 0x3f));
@@ -104,8 +104,8 @@ JsonDecoder::Token JsonDecoder::word_token() {
   return error("invalid token");
 }
 
-// What strtod() reads, but JSON does not have: a plus, hexadecimal digits, leading zeros, infinity
-// and NaN.
+// Detects numbers that strtod() accepts but JSON does not: a plus sign, hexadecimal digits, leading
+// zeros, infinity and NaN.
 bool JsonDecoder::is_invalid_number() const {
   if (at(position_) == '+') return true;
   const std::size_t digits = position_ + (at(position_) == '-' ? 1 : 0);
@@ -116,7 +116,7 @@ bool JsonDecoder::is_invalid_number() const {
 
 JsonDecoder::Token JsonDecoder::number_token() {
   if (options_.decode_invalid_numbers == 0 && is_invalid_number()) return error("invalid number");
-  // Most are integers that fit into a double.
+  // This is a fast path, since most numbers are integers that fit into a double.
   constexpr std::size_t kDigitsMax = 15;
   const bool is_negative = at(position_) == '-';
   const std::size_t first = position_ + (is_negative ? 1 : 0);
@@ -124,8 +124,9 @@ JsonDecoder::Token JsonDecoder::number_token() {
   std::int64_t integer = 0;
   for (; end - first < kDigitsMax && is_digit(at(end)); ++end)
     integer = integer * 10 + at(end) - '0';
-  const char behind = to_lower(at(end));
-  if (end > first && !is_digit(behind) && behind != '.' && behind != 'e' && behind != 'x') {
+  const char following = to_lower(at(end));
+  if (end > first && !is_digit(following) && following != '.' && following != 'e' &&
+      following != 'x') {
     number_ = is_negative ? -static_cast<double>(integer) : static_cast<double>(integer);
     position_ = end;
     return Token::number;
@@ -133,7 +134,7 @@ JsonDecoder::Token JsonDecoder::number_token() {
   const char* begin = text_.data() + position_;
   const auto read = std::from_chars(begin, text_.data() + text_.size(), number_);
   const char* stop = read.ptr;
-  if (read.ec != std::errc() || to_lower(*stop) == 'x') {  // too big, too small, or not JSON's
+  if (read.ec != std::errc() || to_lower(*stop) == 'x') {  // out of range, or not JSON syntax
     char* strtod_stop = nullptr;
     number_ = std::strtod(begin, &strtod_stop);
     stop = strtod_stop;
@@ -193,7 +194,7 @@ bool JsonDecoder::unicode_escape() {
   int code = hex_digits(position_ + 2);
   if (code < 0) return false;
   std::size_t size = kEscape;
-  if ((code & 0xf800) == 0xd800) {  // one half of a pair
+  if ((code & 0xf800) == 0xd800) {  // one half of a surrogate pair
     const int low = hex_digits(position_ + kEscape + 2);
     const bool is_pair = (code & 0x400) == 0 && at(position_ + kEscape) == '\\' &&
                          at(position_ + kEscape + 1) == 'u' && low >= 0 && (low & 0xfc00) == 0xdc00;

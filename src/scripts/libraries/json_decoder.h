@@ -11,8 +11,8 @@ namespace banyan::scripts {
 
 class JsonDecoder {
  public:
-  // `text` is an argument of the function, so that Lua keeps it, with a zero byte behind it.
-  // `unescaped` is where strings with escapes are put together.
+  // `text` must be an argument of the Lua function, so that Lua keeps it alive and a zero byte
+  // follows it. `unescaped` is the buffer in which strings with escapes are assembled.
   JsonDecoder(lua_State* lua, const JsonOptions& options, Bytes text, Text& unescaped)
       : lua_(lua), options_(options), text_(text), unescaped_(unescaped) {}
 
@@ -61,7 +61,7 @@ class JsonDecoder {
   Text& unescaped_;
   std::size_t position_ = 0;
   int depth_ = 0;
-  // Of the last token:
+  // These describe the last token.
   std::size_t token_begin_ = 0;
   Bytes string_;
   double number_ = 0;

@@ -14,7 +14,7 @@ bool needs_escape(unsigned char c) {
   return (c < 0x20) | (c == '"') | (c == '\\') | (c == '/') | (c == 0x7f);
 }
 
-// Writes at most kEscapeBytesMax, returns how many.
+// escape_json() writes at most kEscapeBytesMax bytes, and returns how many.
 constexpr std::size_t kEscapeBytesMax = 6;
 std::size_t escape_json(char* to, char c) {
   constexpr Bytes kRaw = "\"\\/\b\t\n\f\r", kLetters = "\"\\/btnfr", kDigits = "0123456789abcdef";
@@ -66,7 +66,7 @@ void JsonEncoder::table() {
   ++depth_;
   if (depth_ > options_.encode_max_depth || lua_checkstack(lua_, 3) == 0)
     luaL_error(lua_, "Cannot serialise, excessive nesting (%d)", depth_);
-  call_hook(lua_);  // tables that hold one another twice take time without end
+  call_hook(lua_);  // tables that refer to each other twice take exponential time
   if (is_marked_as_array(lua_)) {
     array(static_cast<int>(lua_objlen(lua_, -1)));
   } else if (const int length = array_length(); length > 0) {
@@ -135,7 +135,7 @@ void JsonEncoder::object() {
 void JsonEncoder::number(double value) {
   if (!std::isfinite(value)) return invalid_number(value);
   constexpr int kPrecisionMax = 14;
-  constexpr double kIntegersEnd = 1e14;  // from here on there is an exponent
+  constexpr double kIntegersEnd = 1e14;  // larger numbers are written with an exponent
   char* to = text_.space(kDoubleTextMax);
   if (options_.encode_number_precision == kPrecisionMax && std::abs(value) < kIntegersEnd) {
     const auto integer = static_cast<std::int64_t>(value);

@@ -17,7 +17,7 @@ class JsonEncoder {
 
  private:
   void table();
-  // 0: an object.
+  // Returns 0 if the table is to be encoded as an object.
   int array_length();
   void array(int length);
   void object();

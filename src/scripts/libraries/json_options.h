@@ -1,4 +1,4 @@
-// The options of cjson. Their values are as scripts read and set them: 0 is off, 1 on, 2 "null".
+// The options of cjson, with the values that scripts use: 0 is off, 1 is on, and 2 is "null".
 #pragma once
 
 namespace banyan::scripts {
@@ -10,7 +10,8 @@ struct JsonOptions {
   int encode_max_depth = 1000;
   int decode_max_depth = 1000;
   int encode_number_precision = 14;
-  int encode_keep_buffer = 1;  // changes nothing: a small buffer is always kept, a big one never
+  // This has no effect, because a small buffer is always kept and a large one never is.
+  int encode_keep_buffer = 1;
   int encode_invalid_numbers = 0;
   int decode_invalid_numbers = 1;
   int decode_array_with_array_mt = 0;

@@ -1,4 +1,4 @@
-// cmsgpack: values of Lua as MessagePack, and back.
+// cmsgpack: converts Lua values to and from MessagePack.
 #include <bit>
 #include <cmath>
 #include <limits>
@@ -9,9 +9,9 @@
 namespace banyan::scripts {
 namespace {
 
-constexpr int kNestingMax = 16;  // of tables that are packed; what is deeper becomes nil
+constexpr int kNestingMax = 16;  // for packing; tables that are nested deeper become nil
 
-// The first bytes of values. A short value has its size or itself in the low bits.
+// The first byte of each kind of value. A short value has its size or its value in the low bits.
 struct Tag {
   enum Value : std::uint8_t {
     short_map = 0x80,
@@ -45,7 +45,7 @@ class MessagePacker {
  public:
   MessagePacker(lua_State* lua, Text& text) : lua_(lua), text_(text) {}
 
-  // Of the top of the stack.
+  // Packs the value on the top of the stack.
   void value() {
     const int type = lua_type(lua_, -1);
     if (type == LUA_TSTRING) {
@@ -127,7 +127,7 @@ class MessagePacker {
     }
   }
 
-  // -1: no array, for its keys are not the numbers from 1 to their count.
+  // Returns -1 if the table is not an array, that is, if its keys are not exactly 1 to N.
   int array_length() {
     double last = 0, keys = 0;
     lua_pushnil(lua_);
@@ -180,7 +180,7 @@ class MessagePacker {
 
 class MessageUnpacker {
  public:
-  // `bytes` are of an argument of the function, so that Lua keeps them.
+  // `bytes` must belong to an argument of the Lua function, so that Lua keeps them alive.
   MessageUnpacker(lua_State* lua, Bytes bytes) : lua_(lua), left_(bytes) {}
 
   Bytes left() const { return left_; }
@@ -234,7 +234,7 @@ class MessageUnpacker {
         return number(take<std::uint16_t>());
       case Tag::uint32:
         return number(take<std::uint32_t>());
-      case Tag::uint64:  // from 2^63 on negative, as in Redis
+      case Tag::uint64:  // values from 2^63 upwards become negative, as in Redis
       case Tag::int64:
         return number(take<std::int64_t>());
       case Tag::int8:
@@ -271,7 +271,8 @@ class MessageUnpacker {
   void array(std::uint32_t size) {
     lua_newtable(lua_);
     luaL_checkstack(lua_, 1, "in function mp_decode_to_lua_array");
-    lua_pushnil(lua_);  // Redis has the index here: arrays can be nested as deeply as there
+    // Redis keeps the index in this stack slot, so using one too gives the same nesting limit.
+    lua_pushnil(lua_);
     for (std::uint32_t i = 1; size > 0; --size, ++i) {
       value();
       lua_rawseti(lua_, -3, static_cast<int>(i));
@@ -307,8 +308,8 @@ int pack_messages(lua_State* lua) {
   return text.result();
 }
 
-// Without limit and offset: all values. Otherwise the next offset, -1 at the end, and up to
-// `limit` values.
+// If `limit` and `offset` are 0, returns all values. Otherwise returns the next offset, which is -1
+// at the end, and up to `limit` values.
 int unpack_from(lua_State* lua, lua_Integer limit, lua_Integer offset) {
   std::size_t size = 0;
   const char* text = luaL_checklstring(lua, 1, &size);

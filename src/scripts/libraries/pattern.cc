@@ -42,7 +42,7 @@ constexpr auto kClassesOf = [] {
   return classes;
 }();
 
-// What %a, %d and so on stand for; 0: the character itself.
+// The classes that %a, %d and so on stand for. 0 means the character itself.
 constexpr auto kClassNamed = [] {
   std::array<std::uint16_t, 256> named{};
   const auto name = [&](char letter, int classes) {
@@ -64,14 +64,15 @@ constexpr auto kClassNamed = [] {
 
 std::uint8_t byte(char c) { return static_cast<std::uint8_t>(c); }
 
-// Whether %`letter` stands for c. A capital letter is the opposite of the small one.
+// Returns whether c matches %`letter`. An upper-case letter is the complement of the lower-case
+// one.
 bool is_in_class(char c, char letter) {
   const std::uint16_t classes = kClassNamed[byte(letter)];
   if (classes == 0) return c == letter;
   return ((kClassesOf[byte(c)] & classes) != 0) != ((kClassesOf[byte(letter)] & kUpper) != 0);
 }
 
-// Of the set [...] that ends before `end`.
+// Returns whether c is in the set [...] that ends in front of `end`.
 bool is_in_set(char c, const char* set, const char* end) {
   const bool is_complement = set[1] == '^';
   const char* const last = end - 1;
@@ -90,7 +91,7 @@ bool is_in_set(char c, const char* set, const char* end) {
   return is_complement;
 }
 
-// Whether what stands in a pattern, without what may follow it, stands for c.
+// Returns whether c matches the character class of an item, given without its quantifier.
 inline bool stand_for(Bytes characters, char c) {
   switch (characters.front()) {
     case '.':
@@ -127,14 +128,14 @@ Matcher::Matcher(lua_State* lua, Bytes text, Bytes pattern)
     : lua_(lua), begin_(text.data()), end_(text.data() + text.size()), pattern_(pattern.data()) {
   choices_ = own_choices_.data();
   if (pattern.size() <= kOwnChoices) return;
-  // Only behind ( ) * + - ? and, to be short, a comma.
+  // Only ( ) * + - ? can create a choice. The comma is counted too, to keep the test short.
   const auto most = static_cast<std::size_t>(std::count_if(
       pattern.begin(), pattern.end(), [](char c) { return ('(' <= c && c <= '-') || c == '?'; }));
   if (most > kOwnChoices)
     choices_ = static_cast<Choice*>(lua_newuserdata(lua, most * sizeof(Choice)));
 }
 
-// A bracket that comes first belongs to the set.
+// A closing bracket in the first position is a member of the set.
 const char* Matcher::end_of_set(const char* set) {
   const char* const first = set + (set[1] == '^' ? 2 : 1);
   const char* at = first;
@@ -153,7 +154,7 @@ const char* Matcher::end_of_set(const char* set) {
   return {item, 2};
 }
 
-// One of which every match begins with. Empty: not known.
+// Returns the class of characters with which every match begins, or an empty view if it is unknown.
 Bytes Matcher::first_characters() {
   const char* const item = pattern_ + (pattern_[0] == '(' ? 1 : 0);
   if (!are_characters(item)) return {};
@@ -162,7 +163,8 @@ Bytes Matcher::first_characters() {
   return next == '*' || next == '?' || next == '-' ? Bytes() : characters;
 }
 
-// Most searches end soon. In others, places where no match can begin are passed quickly.
+// Most searches succeed within a few positions. After that, positions at which no match can begin
+// are skipped quickly.
 Bytes Matcher::find(const char* from, const char* last) {
   constexpr std::ptrdiff_t kSoon = 3;
   Bytes first;
@@ -174,7 +176,7 @@ Bytes Matcher::find(const char* from, const char* last) {
   return {};
 }
 
-// The end of the characters from here on that are in the set, or are not.
+// Skips the characters that are in the set if `are_in` is true, and otherwise those that are not.
 const char* Matcher::skip(Bytes characters, const char* from, const char* limit, bool are_in) {
   const auto skip_until = [&](const char* stop, auto is_in) {
     while (from < stop && is_in(*from) == are_in) ++from;
@@ -200,7 +202,7 @@ const char* Matcher::skip(Bytes characters, const char* from, const char* limit,
   return from;
 }
 
-// Takes as many characters as there are, for a start.
+// Matches greedily, and records a choice so that fewer characters can be tried later.
 [[gnu::always_inline]] inline Matcher::Place Matcher::match_most(Place from, Bytes characters) {
   const char how = *characters.end();
   const char* const next = characters.end() + 1;
@@ -240,11 +242,11 @@ Matcher::Place Matcher::match_other(Place from) {
       break;
   }
   if (from.item[1] == 'b') return match_balanced(from);
-  return from.item[1] == 'f' ? match_frontier(from) : match_again(from);
+  return from.item[1] == 'f' ? match_frontier(from) : match_backreference(from);
 }
 
-// The last choice that has something left is made otherwise.
-[[gnu::always_inline]] inline Matcher::Place Matcher::choose_again() {
+// Backtracks to the most recent choice that has an alternative left.
+[[gnu::always_inline]] inline Matcher::Place Matcher::backtrack() {
   for (; choices_end_ != choices_; --choices_end_) {
     Choice& choice = choices_end_[-1];
     if (choice.kind == Kind::fewer) {
@@ -268,12 +270,12 @@ Matcher::Place Matcher::match_other(Place from) {
   return {};
 }
 
-// The end of what the pattern matches from here on; null: nothing.
+// Returns the end of the match that starts at `from`, or null if there is none.
 const char* Matcher::match(const char* from) {
   capture_count_ = 0;
   choices_end_ = choices_;
   Place place{from, pattern_};
-  const char* counted = pattern_;  // up to this item
+  const char* counted = pattern_;  // steps have been counted up to this item
   while (*place.item != '\0') {
     const Place next = are_characters(place.item) ? match_characters(place) : match_other(place);
     if (next.text != nullptr) {
@@ -281,7 +283,7 @@ const char* Matcher::match(const char* from) {
       continue;
     }
     count(place.item - counted + 1);
-    place = choose_again();
+    place = backtrack();
     if (place.text == nullptr) return nullptr;
     counted = place.item;
   }
@@ -289,7 +291,7 @@ const char* Matcher::match(const char* from) {
   return place.text;
 }
 
-// %bxy: from an x to the y that belongs to it.
+// %bxy matches from an x to the y that balances it.
 Matcher::Place Matcher::match_balanced(Place from) {
   const char open = from.item[2], close = open == '\0' ? '\0' : from.item[3];
   if (close == '\0') luaL_error(lua_, "unbalanced pattern");
@@ -311,7 +313,7 @@ Matcher::Place Matcher::match_balanced(Place from) {
   return {};
 }
 
-// %f[set]: where the set begins. Zero bytes stand around the text.
+// %f[set] matches where a run of the set begins. The text counts as surrounded by zero bytes.
 Matcher::Place Matcher::match_frontier(Place from) {
   const char* const set = from.item + 2;
   if (*set != '[') luaL_error(lua_, "missing '[' after '%%f' in pattern");
@@ -321,8 +323,8 @@ Matcher::Place Matcher::match_frontier(Place from) {
                                                                          : Place{};
 }
 
-// %1: what the first capture holds, once more.
-Matcher::Place Matcher::match_again(Place from) {
+// %1 matches the text of the first capture again, and likewise for the other digits.
+Matcher::Place Matcher::match_backreference(Place from) {
   const int index = from.item[1] - '1';
   if (index < 0 || index >= capture_count_ ||
       captures_[static_cast<std::size_t>(index)].size == Capture::kOpen)

@@ -1,13 +1,13 @@
 // Matcher: matches Lua's patterns, with the results and errors of Lua 5.1 (Reference
 // Manual, 5.4.1).
 //
-// Vocabulary   An *item* of a pattern is a set of characters with what may follow it (* + - ?), or
-//              what is no character: ( ) %b %f %1 $.
-//              A *choice* is a place of the text at which the pattern could have gone on otherwise.
-// Invariants   Matching takes none of the thread's stack, however long the pattern: an item has one
-//              choice at most. Some patterns take time without end, so the interpreter's hook is
-//              called as it is between Lua's instructions, every few thousand steps.
-// Failure      A Lua error where the text reaches what is wrong in the pattern, and not before.
+// Vocabulary   An *item* of a pattern is either a set of characters with an optional quantifier (*
+//              + - ?), or one of ( ) %b %f %1 $.
+//              A *choice* is a position in the text to which matching can backtrack.
+// Invariants   Matching does not recurse, however long the pattern is, and an item has at most one
+//              choice. Some patterns take practically unlimited time, so the interpreter's hook is
+//              called every few thousand steps, as it is between Lua's instructions.
+// Failure      A malformed pattern raises a Lua error, but only when matching reaches the bad part.
 #pragma once
 
 #include <array>
@@ -20,24 +20,25 @@ namespace banyan::scripts {
 
 class Matcher {
  public:
-  // Both are strings of Lua, so a zero byte follows them; a pattern ends at its first one. May
-  // leave a value on Lua's stack, which holds the choices.
+  // Both arguments are Lua strings, so a zero byte follows them. A pattern ends at its first zero
+  // byte. The constructor may leave a value on Lua's stack, which holds the choices.
   Matcher(lua_State* lua, Bytes text, Bytes pattern);
   Matcher(const Matcher&) = delete;
   Matcher& operator=(const Matcher&) = delete;
 
-  // The first match that begins in [from, last]; its data() is null when there is none.
+  // Returns the first match that begins in [from, last]. Its data() is null if there is none.
   Bytes find(const char* from, const char* last);
 
-  // Of the last match, which is `whole`. Without captures it counts as the first.
+  // Pushes a capture of the last match, which is `whole`. If the pattern has no captures, the whole
+  // match counts as the first.
   void push_capture(int index, Bytes whole);
-  // Returns how many it pushed.
+  // Returns how many values it has pushed.
   int push_captures(Bytes whole);
   int capture_count() const { return capture_count_; }
 
  private:
   struct Place {
-    const char* text;  // null: the pattern does not match this way
+    const char* text;  // null if the pattern does not match this way
     const char* item;
   };
   struct Capture {
@@ -48,10 +49,10 @@ class Matcher {
   enum class Kind : unsigned char { fewer, more, opened, closed };
   struct Choice {
     Kind kind;
-    int capture;  // that was closed
-    Place next;   // where the pattern goes on
+    int capture;  // for Kind::closed, the capture that was closed
+    Place next;   // where matching continues
     const char*
-        bound;  // fewer: where the repeated characters end at the earliest; more: their item
+        bound;  // for `fewer`, the earliest end of the repetition; for `more`, the repeated item
   };
 
   void count(std::ptrdiff_t steps) {
@@ -71,10 +72,10 @@ class Matcher {
   Place match_other(Place from);
   Place match_balanced(Place from);
   Place match_frontier(Place from);
-  Place match_again(Place from);
+  Place match_backreference(Place from);
   Place open_capture(Place from);
   Place close_capture(Place from);
-  Place choose_again();
+  Place backtrack();
 
   static constexpr std::ptrdiff_t kStepsPerHook = 4096;
   static constexpr std::size_t kOwnChoices = 32;
@@ -85,7 +86,7 @@ class Matcher {
   const char* pattern_;
   std::ptrdiff_t steps_left_ = kStepsPerHook;
   int capture_count_ = 0;
-  Choice* choices_ = nullptr;  // own_choices_, or a value of Lua
+  Choice* choices_ = nullptr;  // own_choices_, or Lua userdata
   Choice* choices_end_ = nullptr;
   std::array<Capture, LUA_MAXCAPTURES> captures_;
   std::array<Choice, kOwnChoices> own_choices_;

@@ -1,4 +1,4 @@
-// How much of a text needs no attention: the bytes before the first special one.
+// Returns the number of bytes in front of the first special byte.
 #pragma once
 
 #include "base/bytes.h"
@@ -7,7 +7,7 @@ namespace banyan::scripts {
 
 template <class IsSpecial>
 std::size_t count_plain_bytes(Bytes text, IsSpecial is_special) {
-  constexpr std::size_t kStep = 16;  // which the compiler makes one instruction of each kind
+  constexpr std::size_t kStep = 16;  // the compiler vectorises a loop of this size
   std::size_t at = 0;
   for (; text.size() - at >= kStep; at += kStep) {
     unsigned char found = 0;

@@ -25,7 +25,7 @@ struct ScriptsTest : testing::Test {
   ScriptsTest(const ScriptsTest&) = delete;
   ScriptsTest& operator=(const ScriptsTest&) = delete;
 
-  // The results, with a space between them; or the error.
+  // Returns the results separated by spaces, or the error.
   std::string run(const std::string& script) {
     lua_settop(lua, 0);
     if (luaL_loadbuffer(lua, script.data(), script.size(), "@test") == 0)
@@ -42,8 +42,8 @@ struct ScriptsTest : testing::Test {
     }
     return results;
   }
-  // The same with a hook that raises an error. Lua calls it far too late, so that only functions
-  // which call it themselves meet it.
+  // Works like run(), with a hook that raises an error. The hook's interval is so long that only
+  // functions which call the hook themselves trigger it.
   std::string run_interrupted(const std::string& script) {
     const lua_Hook hook = [](lua_State* state, lua_Debug*) { luaL_error(state, "interrupted"); };
     lua_sethook(lua, hook, LUA_MASKCOUNT, 100'000'000);

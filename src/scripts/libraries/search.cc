@@ -1,4 +1,4 @@
-// find, match, gmatch and gsub of Lua's `string`.
+// Implements find, match, gmatch and gsub of Lua's `string` library.
 #include <algorithm>
 #include <array>
 #include <cstdint>
@@ -17,7 +17,7 @@ Bytes string_argument(lua_State* lua, int index) {
   return {text, size};
 }
 
-// A pattern that is anchored matches at the first place or not at all.
+// An anchored pattern can match only at the first position.
 bool take_anchor(Bytes& pattern) {
   const bool is_anchored = pattern.starts_with('^');
   pattern.remove_prefix(is_anchored ? 1 : 0);
@@ -30,21 +30,21 @@ constexpr auto kIsSpecial = [] {
   return is_special;
 }();
 
-// Whether nothing in it, up to a zero byte, makes it more than a text.
+// Returns whether the pattern has no special characters before its first zero byte.
 bool is_plain(Bytes pattern) {
   const char* at = pattern.data();
   while (*at != '\0' && !kIsSpecial[static_cast<std::uint8_t>(*at)]) ++at;
   return *at == '\0';
 }
 
-// Where a search begins: positions count from 1, and below 0 from the end.
+// Returns the offset at which a search begins. Lua counts from 1, and negative values from the end.
 std::size_t start_of(lua_Integer position, Bytes text) {
   const auto size = static_cast<lua_Integer>(text.size());
   if (position < 0) position += size + 1;
   return static_cast<std::size_t>(std::clamp<lua_Integer>(position, 1, size + 1) - 1);
 }
 
-// Of a match: where it begins and ends.
+// Pushes the start and end positions of a match.
 void push_range(lua_State* lua, std::size_t begin, std::size_t size) {
   lua_pushinteger(lua, static_cast<lua_Integer>(begin + 1));
   lua_pushinteger(lua, static_cast<lua_Integer>(begin + size));
@@ -55,7 +55,8 @@ int push_nothing(lua_State* lua) {
   return 1;
 }
 
-// Long ones could take time without end, but for memmem(), which prepares itself.
+// A naive search for a long string could take very long, so memmem() is used, which preprocesses
+// it.
 std::size_t find_plain(Bytes text, Bytes wanted, std::size_t start) {
   constexpr std::size_t kLong = 64;
   if (wanted.size() < kLong) return text.find(wanted, start);
@@ -65,7 +66,7 @@ std::size_t find_plain(Bytes text, Bytes wanted, std::size_t start) {
                           : static_cast<std::size_t>(static_cast<const char*>(found) - text.data());
 }
 
-// The first match from there on.
+// Pushes the first match from `start` on.
 int search(lua_State* lua, Bytes text, Bytes pattern, std::size_t start, bool is_find) {
   const bool is_anchored = take_anchor(pattern);
   Matcher matcher(lua, text, pattern);
@@ -93,7 +94,7 @@ int match(lua_State* lua) {
   return search(lua, text, pattern, start_of(luaL_optinteger(lua, 3, 1), text), false);
 }
 
-// What gmatch() has still to search. Its iterator holds the strings, too.
+// The text that gmatch() has not searched yet. Its iterator also keeps the strings alive.
 struct Rest {
   Bytes text, pattern;
   const char* from;
@@ -117,12 +118,12 @@ int match_all(lua_State* lua) {
   return 1;
 }
 
-// The third argument of gsub(): what comes in the place of a match.
+// The third argument of gsub(), which determines what replaces a match.
 class Replacement {
  public:
   explicit Replacement(lua_State* lua) : lua_(lua), type_(lua_type(lua, kIndex)) {}
 
-  // Behind the other arguments, as Lua's own function checks them.
+  // This runs after the other arguments are checked, in the same order as in Lua's own function.
   void check() {
     if (type_ == LUA_TSTRING || type_ == LUA_TNUMBER) {
       text_ = string_argument(lua_, kIndex);
@@ -161,14 +162,14 @@ class Replacement {
     lua_pop(lua_, 1);
   }
 
-  // %1 stands for a capture, %0 for the match; before anything else the sign has no meaning.
+  // %1 stands for a capture and %0 for the match. In front of any other character, % is dropped.
   void add_text(Text& result, Matcher& matcher, Bytes match) const {
     Bytes rest = text_;
     while (true) {
       const std::size_t plain = std::min(rest.find('%'), rest.size());
       result.add(rest.substr(0, plain));
       if (plain == rest.size()) return;
-      const char which = rest.data()[plain + 1];  // behind the last one, a zero byte
+      const char which = rest.data()[plain + 1];  // a zero byte if % is the last character
       if (which == '0') {
         result.add(match);
       } else if (which >= '1' && which <= '9') {
@@ -184,7 +185,7 @@ class Replacement {
   lua_State* lua_;
   int type_;
   Bytes text_;
-  bool is_plain_ = false;  // nothing in it stands for something else
+  bool is_plain_ = false;  // the replacement text contains no %
 };
 
 int replace_matches(lua_State* lua) {

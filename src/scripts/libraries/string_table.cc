@@ -19,9 +19,9 @@ namespace banyan::scripts {
 
 static_assert(Bytes(LUA_RELEASE) == "Lua 5.1.5");
 
-// Its bytes and a zero byte follow it.
+// The bytes of the string and a zero byte follow this header.
 struct InternedString {
-  InternedString* next;  // in its bucket
+  InternedString* next;  // the next string in its bucket
   std::uint8_t type, colour, keyword;
   std::uint32_t hash;
   std::size_t size;
@@ -40,7 +40,7 @@ InternedString* intern(lua_State* lua, const char* data,
 
 namespace {
 
-// The beginning of what all coroutines of a state share.
+// The first fields of the global state that all coroutines of a lua_State share.
 struct SharedState {
   InternedString** buckets;
   std::uint32_t string_count;
@@ -59,8 +59,8 @@ SharedState& shared_state(lua_State* lua) {
   return *static_cast<SharedState*>(load<void*>(reinterpret_cast<const char*>(lua) + kOffset));
 }
 
-// Redis's function takes a nanosecond for each byte. Longer strings are hardly ever the keys of a
-// table, so they get a faster one.
+// Redis's hash function takes a nanosecond for each byte. Strings above 1024 bytes are hardly ever
+// table keys, so they get a faster function.
 std::uint32_t hash_of_string(Bytes text) {
   constexpr std::size_t kAsInRedisMax = 1024;
   if (text.size() > kAsInRedisMax)
@@ -82,8 +82,8 @@ InternedString* intern(lua_State* lua, const char* data, std::size_t size) {
   InternedString*& bucket = state.buckets[hash & (buckets - 1)];
   for (InternedString* known = bucket; known != nullptr; known = known->next) {
     if (known->hash != hash || Bytes(known->data(), known->size) != text) continue;
-    const bool is_condemned = (known->colour & (white ^ kWhites)) != 0;
-    if (is_condemned) known->colour ^= kWhites;
+    const bool is_dead = (known->colour & (white ^ kWhites)) != 0;
+    if (is_dead) known->colour ^= kWhites;
     return known;
   }
   void* const block = reallocate_in_lua(lua, nullptr, 0, sizeof(InternedString) + size + 1);

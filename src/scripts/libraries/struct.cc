@@ -1,10 +1,12 @@
 // struct: numbers and strings in the layouts of C, as a format describes them.
 //
 //   > <        big-endian, little-endian (the default) from here on
-//   !8         align what follows to its size, at most to this
-//   b h l i4   signed integers: of 1, 2, 8 and any number of bytes; in capitals unsigned; T as L
+//   !8         align each following item to its size, but to at most 8 bytes
+//   b h l i4   signed integers of 1, 2, 8 and 4 (or any number of) bytes; upper-case letters
+//              are unsigned, and T is the same as L
 //   f d        float, double
-//   s c4 c0    a string and a zero byte; of this size; of all its bytes, or of the number before
+//   s c4 c0    a zero-terminated string; a string of 4 bytes; the whole string when packing,
+//              or as many bytes as the previous number gives when unpacking
 //   x          a zero byte
 #include <algorithm>
 #include <cmath>
@@ -43,7 +45,7 @@ class Format {
     return (size - (position & (size - 1))) & (size - 1);
   }
 
-  // For what describes no value.
+  // Applies a format option that describes no value.
   void apply(Item item) {
     if (item.option == ' ') return;
     if (item.option == '>' || item.option == '<') {
@@ -59,7 +61,7 @@ class Format {
     }
   }
 
-  // Bytes in the machine's order into the format's, or back.
+  // Converts bytes between the machine's byte order and that of the format.
   void order(char* bytes, std::size_t size) const {
     if (is_big_endian_) std::reverse(bytes, bytes + size);
   }
@@ -112,8 +114,8 @@ class Format {
   bool is_big_endian_ = false;
 };
 
-// The bits that Redis stores, on common processors, for any number: 2^63 for NaN and what is below
-// the range, 0 for what is above.
+// Returns the bits that Redis stores for a number on common processors: 2^63 for NaN and for values
+// below the range, and 0 for values above it.
 std::uint64_t integer_bits(double value) {
   if (value >= 0x1p63) return value < 0x1p64 ? static_cast<std::uint64_t>(value) : 0;
   if (value >= -0x1p63) return static_cast<std::uint64_t>(static_cast<std::int64_t>(value));
@@ -213,7 +215,7 @@ class StructUnpacker {
   int unpack() {
     while (!format_.is_at_end()) {
       const Item item = format_.next();
-      check_has(0);  // so that no padding leads from a huge offset to the beginning
+      check_has(0);  // keeps padding from wrapping a huge offset around to the beginning
       position_ += format_.padding(position_, item);
       check_has(item.size);
       luaL_checkstack(lua_, 2, "too many results");
@@ -273,7 +275,7 @@ class StructUnpacker {
     return load<T>(bytes);
   }
 
-  // Of a longer one the lowest 8 bytes.
+  // Of an integer that is longer than 8 bytes, only the lowest 8 are used.
   std::uint64_t integer(std::size_t size) const {
     char bytes[kIntegerBytesMax] = {};
     std::copy_n(data_.data() + position_, size, bytes);
@@ -328,7 +330,7 @@ int struct_size(lua_State* lua) {
       luaL_argerror(lua, 1, "option 'c0' has no fixed size");
     const char letter = to_lower(item.option);
     const bool is_word = (letter >= 'a' && letter <= 'z') || is_digit_of_format(letter);
-    if (!is_word) format.apply(item);  // a letter that means nothing has no size
+    if (!is_word) format.apply(item);  // an unknown letter has no size
     size += item.size;
   }
   lua_pushinteger(lua, static_cast<lua_Integer>(size));

@@ -1,8 +1,8 @@
-// Text: what a library writes before Lua gets it as one string.
+// Text: a buffer in which a library function builds a string before passing it to Lua.
 //
-// Invariants   A long text is in memory of Lua's allocator, so it counts for the limit of the
-//              interpreter and not as data. Unlike luaL_Buffer, it takes little of the thread's
-//              stack and nothing of Lua's.
+// Invariants   A long text uses memory from Lua's allocator, so it counts towards the interpreter's
+//              limit and not as data. Unlike luaL_Buffer, it uses little of the thread's stack and
+//              none of Lua's.
 // Failure      A Lua error if the text is too long, or if the interpreter has no more memory.
 #pragma once
 
@@ -23,14 +23,15 @@ class Text {
   Text(const Text&) = delete;
   Text& operator=(const Text&) = delete;
 
-  // Space for `size` more bytes: write there, then say with added() how many it were.
+  // Returns space for `size` more bytes. After writing there, report the number of bytes to
+  // added().
   char* space(std::size_t size) {
     if (capacity_ - size_ < size) [[unlikely]]
       grow(size);
     return data_ + size_;
   }
   void added(std::size_t size) { size_ += size; }
-  // For what takes long to write: fails now if `size` more bytes are more than a string can hold.
+  // Fails now if `size` more bytes would not fit into a string. Call this before a slow write.
   void check_fits(std::size_t size) const {
     if (size > kStringBytesMax - size_) luaL_error(lua_, "string length overflow");
   }
@@ -46,14 +47,14 @@ class Text {
   void clear() { size_ = 0; }
 
   Bytes bytes() const { return {data_, size_}; }
-  // Ends a function of Lua: its result is the text.
+  // Pushes the text as the result of a Lua function, and returns the number of results.
   int result() {
     lua_pushlstring(lua_, data_, size_);
     return 1;
   }
 
  private:
-  static constexpr std::size_t kStringBytesMax = 0x7fff'ff00;  // Lua counts in an int in places
+  static constexpr std::size_t kStringBytesMax = 0x7fff'ff00;  // parts of Lua count in an int
 
   void grow(std::size_t size);
   char* reallocate(std::size_t capacity);
