@@ -22,14 +22,13 @@ Result<Limit> parse_limit(const std::string& text) {
   const std::size_t colon = std::min(subject.find(':'), subject.size());
   const auto kind = std::ranges::find(kSubjects, subject.substr(0, colon));
   if (equals == std::string::npos || kind == kSubjects.end() || colon + 1 == subject.size())
-    return fail(
-        fmt::format("'{}': expected user, user:NAME, address, address:IP or key:PREFIX, "
-                    "and =AMOUNT/s",
-                    text));
+    return fail(fmt::format(
+        "'{}': expected user, user:NAME, address, address:IP or key:PREFIX, followed by =AMOUNT/s",
+        text));
   limit.subject = static_cast<Limit::Subject>(kind - kSubjects.begin());
   limit.name = subject.substr(std::min(colon + 1, subject.size()));
   if (limit.subject == Limit::Subject::key && limit.name.empty())
-    return fail(fmt::format("'{}': a limit for keys needs their beginning: key:PREFIX", text));
+    return fail(fmt::format("'{}': a limit for keys needs a prefix, as in key:PREFIX", text));
 
   Bytes amount = Bytes(text).substr(equals + 1);
   if (!amount.ends_with("/s"))

@@ -1,13 +1,14 @@
-// Limits: how much users, client addresses and keys may ask for, as operators write it.
+// Limits: the rate limits for users, client addresses and keys, in the syntax that operators write.
 //
 //     user:app=1000/s       1,000 requests a second of the user `app`
 //     user=1000/s           the same of every user that no other limit names
 //     address=5mb/s         5 MiB a second, requests and replies together, of every client address
 //     key:session:=500/s    500 requests a second for all keys that begin with `session:`
 //
-// Vocabulary   The *subject* is what a limit is for: before '=', which may also be in its name.
-// Threads      Pure functions.
-// Failure      What is wrong, for the user.
+// Vocabulary   The *subject* is what a limit applies to. It is the text before the last '=',
+//              because its name may contain that character too.
+// Threads      These are pure functions.
+// Failure      An error tells the user what is wrong with the limit.
 #pragma once
 
 #include <cstdint>
@@ -22,8 +23,8 @@ struct Limit {
   enum class Subject : std::uint8_t { user, address, key };
 
   Subject subject = Subject::user;
-  std::string name = {};    // empty: each one has as much
-  std::int64_t amount = 1;  // a second
+  std::string name = {};    // if empty, the limit applies to each subject separately
+  std::int64_t amount = 1;  // per second
   bool is_in_bytes = false;
   std::string text = {};  // as it was written
 };

@@ -17,7 +17,7 @@ bool comes_before(const std::string& a, const std::string& b) {
   return a.size() != b.size() ? a.size() < b.size() : a < b;
 }
 
-// In the order of Twemproxy, by their names, which differ.
+// Sorts the servers by name in Twemproxy's order, and checks that the names are distinct.
 Result<> sort_members(PoolDraft& draft) {
   topology::Members& members = draft.pool.members;
   std::vector<std::size_t> order(members.size());
@@ -27,7 +27,7 @@ Result<> sort_members(PoolDraft& draft) {
   std::vector<client::Origin> origins;
   for (const std::size_t at : order) {
     if (!sorted.empty() && sorted.back().name == members[at].name)
-      return fail(fmt::format("servers: two have the name '{}'", members[at].name));
+      return fail(fmt::format("servers: two servers have the name '{}'", members[at].name));
     sorted.push_back(std::move(members[at]));
     origins.push_back(std::move(draft.origins[at]));
   }
@@ -46,7 +46,7 @@ Result<> place_keys(PoolDraft& draft) {
   for (const topology::Member& member : members) weight += member.weight;
   const bool is_modula = draft.distribution == Distribution::modula;
   if (const std::uint64_t most = is_modula ? kModulaWeightMax : kWeightMax; weight > most)
-    return fail(fmt::format("servers: their weights are more than {} together", most));
+    return fail(fmt::format("servers: the weights add up to more than {}", most));
 
   Placement placement = Placement::random(members);
   std::string scheme = "random";
@@ -64,7 +64,7 @@ Result<> place_keys(PoolDraft& draft) {
 Result<> complete_cluster(PoolDraft& draft) {
   for (const Bytes key : {"servers", "sentinels", "hash", "hash_tag", "distribution",
                           "auto_eject_hosts", "redis_db", "database"})
-    if (draft.has(key)) return fail(fmt::format("{}: a cluster has no use for it", key));
+    if (draft.has(key)) return fail(fmt::format("{}: this key cannot be used with a cluster", key));
   draft.pool.servers.is_cluster = true;
   draft.pool.servers.origins = {{.servers = std::move(draft.cluster)}};
   return {};
@@ -80,13 +80,14 @@ Result<> complete_ring(PoolDraft& draft) {
   return {};
 }
 
-// Twemproxy selects `redis_db` before it logs in, so that servers with a password refuse that; and
-// over Unix sockets never. Its data are then in database 0.
+// Twemproxy selects `redis_db` before it logs in, so servers with a password refuse the SELECT.
+// Over Unix sockets it never selects a database. In both cases the data are in database 0.
 Result<> choose_database(PoolDraft& draft, std::vector<std::string>& warnings) {
   std::int64_t& database = draft.pool.servers.login.database;
   database = draft.redis_db;
   if (draft.has("database")) {
-    if (draft.has("redis_db")) return fail("database: it cannot stand beside redis_db");
+    if (draft.has("redis_db"))
+      return fail("database: this key cannot be used together with redis_db");
     database = draft.database;
     return {};
   }
@@ -97,33 +98,36 @@ Result<> choose_database(PoolDraft& draft, std::vector<std::string>& warnings) {
   if (draft.pool.password.empty() && local == 0) return {};
   if (draft.pool.password.empty() && local != std::ssize(origins))
     return fail(
-        "redis_db: Twemproxy uses it for servers at host:port only, and 0 for those at Unix "
-        "sockets; make two pools of them, or say which one is meant with database:");
+        "redis_db: Twemproxy uses this database only for servers at host:port, and database 0 for "
+        "those at Unix sockets; split them into two pools, or choose one database with the key "
+        "`database`");
   warnings.push_back(fmt::format(
-      "pool '{}': redis_db is ignored {}, as Twemproxy does, so its data are in database 0. "
-      "`database: {}` would be obeyed.",
-      draft.pool.name, draft.pool.password.empty() ? "at Unix sockets" : "beside redis_auth",
-      database));
+      "pool '{}': redis_db is ignored {}, as in Twemproxy, so the data are in database 0. Use "
+      "`database: {}` to select that database.",
+      draft.pool.name,
+      draft.pool.password.empty() ? "for Unix sockets" : "together with redis_auth", database));
   database = 0;
   return {};
 }
 
 Result<Pool> complete(PoolDraft draft, std::vector<std::string>& warnings) {
-  if (!draft.has("listen")) return fail("listen: it is missing");
+  if (!draft.has("listen")) return fail("listen: this key is required");
   if (!draft.speaks_redis)
-    return fail("redis: it has to be true; pools for memcached are not supported");
+    return fail("redis: this key must be true; pools for memcached are not supported");
   if (draft.has("sentinel_auth") && !draft.has("sentinels"))
-    return fail("sentinel_auth: there are no sentinels");
+    return fail("sentinel_auth: this key needs `sentinels`");
   if (draft.has("reads") && !draft.has("sentinels") && !draft.has("cluster"))
-    return fail("reads: only sentinels and clusters tell which replicas there are");
+    return fail(
+        "reads: this key needs `sentinels` or `cluster`, from which the proxy learns the replicas");
   const bool reads_replicas = draft.pool.reads != client::ReadFrom::primary;
   if (draft.has("max_lag") && !reads_replicas)
-    return fail("max_lag: it belongs to reads: replica, prefer-replica or nearest");
+    return fail("max_lag: this key needs `reads` set to replica, prefer-replica or nearest");
   if (!draft.has("max_lag") && reads_replicas) draft.pool.servers.lag_max = kDefaultLagMax;
   if (!draft.ejects) draft.pool.servers.ejection = {};
   if (draft.ejects && draft.has("sentinels"))
     return fail(
-        "auto_eject_hosts: Sentinels replace a failed server; leaving it out loses its keys");
+        "auto_eject_hosts: this key cannot be used with `sentinels`; the Sentinels replace a "
+        "failed server, whereas ejecting it would lose its keys");
   TRY_DO(draft.has("cluster") ? complete_cluster(draft) : complete_ring(draft));
   client::Login& login = draft.pool.servers.login;
   login.password = draft.pool.password;
@@ -135,8 +139,9 @@ Result<Pool> complete(PoolDraft draft, std::vector<std::string>& warnings) {
 Result<> set_workers(Settings& settings, const Section& section) {
   const auto count = parse_count(section.value);
   if (section.name.text != "workers")
-    return fail_at(section.name.line,
-                   section.name.text + ": this is a pool, whose keys have to follow");
+    return fail_at(
+        section.name.line,
+        section.name.text + ": expected the keys of a pool on the following lines, not a value");
   if (!count || *count == 0 || *count > static_cast<std::int64_t>(kWorkersMax))
     return fail_at(section.name.line,
                    fmt::format("workers: a number from 1 to {} is needed", kWorkersMax));
@@ -148,7 +153,7 @@ Result<> check_differences(const std::vector<Pool>& pools, const Pool& added) {
   for (const Pool& pool : pools) {
     if (pool.name == added.name) return fail("there are two pools of this name");
     if (pool.listen == added.listen)
-      return fail(fmt::format("listen: pool '{}' has this address", pool.name));
+      return fail(fmt::format("listen: pool '{}' already uses this address", pool.name));
   }
   return {};
 }

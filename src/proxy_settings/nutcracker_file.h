@@ -1,12 +1,13 @@
-// Reads the file of Twemproxy (nutcracker.yml), with some keys more. docs/proxy/twemproxy.md has
-// them all.
+// Reads Twemproxy's configuration file (nutcracker.yml), with some additional keys.
+// docs/proxy/twemproxy.md lists all keys.
 //
-// Invariants   Pools, and the servers of each, are in Twemproxy's order: by the length of their
-//              names, then by their bytes.
-//              What Twemproxy accepts means the same, or is refused: memcached, and slips that it
-//              overlooks. Where the meaning may surprise, Settings::warnings says so.
+// Invariants   The pools, and the servers of each pool, are in Twemproxy's order: by the length of
+//              their names, and then by their bytes.
+//              A file that Twemproxy accepts either has the same meaning here or is refused. Pools
+//              for memcached are refused, and so are mistakes that Twemproxy overlooks. Where the
+//              meaning may be surprising, Settings::warnings says so.
 // Threads      A pure function.
-// Failure      A text that says the line and the key, never a password.
+// Failure      An error names the line and the key, and never contains a password.
 #pragma once
 
 #include "proxy_settings/settings.h"

@@ -116,7 +116,7 @@ TEST(NutcrackerFile, ignores_redis_db_where_twemproxy_does) {
   EXPECT_EQ(database(parsed(file("  database: 3\n  redis_auth: x\n"))), 3);
   EXPECT_EQ(database(parsed(file("  database: 3\n", "   - /s:1\n   - h:1:1\n"))), 3);
   EXPECT_EQ(refusal(file("  database: 3\n  redis_db: 3\n")),
-            "line 1: pool 'alpha': database: it cannot stand beside redis_db");
+            "line 1: pool 'alpha': database: this key cannot be used together with redis_db");
 }
 
 TEST(NutcrackerFile, bounds_the_lag_of_replicas_as_it_says) {
@@ -127,9 +127,9 @@ TEST(NutcrackerFile, bounds_the_lag_of_replicas_as_it_says) {
   EXPECT_EQ(lag_of(""), 0ms);
   EXPECT_EQ(lag_of("  max_lag: 300\n  reads: replica\n"), 300ms);
   EXPECT_EQ(lag_of("  reads: replica\n  max_lag: 0\n"), 0ms);
-  EXPECT_EQ(
-      refusal(file(group + "  max_lag: 300\n", servers)),
-      "line 1: pool 'alpha': max_lag: it belongs to reads: replica, prefer-replica or nearest");
+  EXPECT_EQ(refusal(file(group + "  max_lag: 300\n", servers)),
+            "line 1: pool 'alpha': max_lag: this key needs `reads` set to replica, prefer-replica "
+            "or nearest");
 }
 
 TEST(NutcrackerFile, may_name_groups_of_sentinels) {
@@ -147,7 +147,7 @@ TEST(NutcrackerFile, may_name_groups_of_sentinels) {
   EXPECT_TRUE(pool.servers.login.asks_for_zone);
   EXPECT_EQ(
       refusal(file("  sentinels:\n   - s1:26379\n")),
-      "line 7: servers: '10.0.0.1:6379:1' is not group:weight [name], as `sentinels` demands");
+      "line 7: servers: '10.0.0.1:6379:1' is not group:weight [name], which `sentinels` requires");
 }
 
 TEST(NutcrackerFile, may_name_a_cluster) {
@@ -157,59 +157,67 @@ TEST(NutcrackerFile, may_name_a_cluster) {
   EXPECT_EQ(settings.workers, 4);
   EXPECT_TRUE(settings.pools[0].servers.is_cluster);
   EXPECT_EQ(settings.pools[0].servers.origins[0].servers.size(), 2);
-  EXPECT_EQ(refusal(text + "  hash: md5\n"), "line 2: pool 'c': hash: a cluster has no use for it");
+  EXPECT_EQ(refusal(text + "  hash: md5\n"),
+            "line 2: pool 'c': hash: this key cannot be used with a cluster");
 }
 
 TEST(NutcrackerFile, refuses_with_line_and_key) {
   const std::pair<std::string, Bytes> cases[] = {
-      {"", "there is nothing in it"},
-      {"# only this\n", "there is nothing in it"},
+      {"", "the file is empty"},
+      {"# only this\n", "the file is empty"},
       {"workers: 2\n", "there are no pools"},
       {"workers: 0\n", "line 1: workers: a number from 1 to 1024 is needed"},
-      {"x: 2\n", "line 1: x: this is a pool, whose keys have to follow"},
-      {"- a\n", "line 1: a list has no place here"},
+      {"x: 2\n", "line 1: x: expected the keys of a pool on the following lines, not a value"},
+      {"- a\n", "line 1: a list is not allowed here"},
       {",", "line 1: a value is missing; the texts ~ and null need quotes"},
-      {"---\n" + file(""), "line 1: '---' and '...' have no place here: the file is one document"},
-      {file("") + "...\n", "line 6: '---' and '...' have no place here: the file is one document"},
-      {"%YAML 1.1\n", "line 1: directives have no place here"},
-      {file("  hash: m\x04\n"), "line 4: there is a control character"},
+      {"---\n" + file(""),
+       "line 1: '---' and '...' are not allowed; the file must be a single document"},
+      {file("") + "...\n",
+       "line 6: '---' and '...' are not allowed; the file must be a single document"},
+      {"%YAML 1.1\n", "line 1: YAML directives are not allowed"},
+      {file("  hash: m\x04\n"), "line 4: the line contains a control character"},
       {file("  hash: []\n"),
-       "line 4: '[' and '{' have no place here; quote the text if it begins so"},
+       "line 4: lists and maps in brackets are not allowed; quote a text that begins with '[' or "
+       "'{'"},
       {file("  hash_tag: {}\n"),
-       "line 4: '[' and '{' have no place here; quote the text if it begins so"},
-      {file("  hash: &a md5\n"), "line 4: '&' has no place here; quote the text if it begins so"},
+       "line 4: lists and maps in brackets are not allowed; quote a text that begins with '[' or "
+       "'{'"},
+      {file("  hash: &a md5\n"),
+       "line 4: YAML anchors are not allowed; quote a text that begins with '&'"},
       {file("  hash: !!str md5\n"),
-       "line 4: tags have no place here; quote the text if it begins so"},
+       "line 4: YAML tags are not allowed; quote a text that begins with '!'"},
       {file("  hash:\n"), "line 4: hash: a value is missing; the texts ~ and null need quotes"},
       {file("  hash: ''\n"), "line 4: a value is empty"},
-      {file("  hash:\n    a: b\n"), "line 5: a text is expected, not names with values"},
-      {file("  hash:\n   - md5\n"), "line 4: hash: one value is needed, not a list"},
-      {file("  hash: md5\n  hash: md5\n"), "line 5: hash: it is there twice"},
-      {file("  hash: slot\n"), "line 4: hash: there is no hash 'slot'"},
+      {file("  hash:\n    a: b\n"), "line 5: expected a text, not further keys"},
+      {file("  hash:\n   - md5\n"), "line 4: hash: expected a single value, not a list"},
+      {file("  hash: md5\n  hash: md5\n"), "line 5: hash: this key is given twice"},
+      {file("  hash: slot\n"), "line 4: hash: unknown hash function 'slot'"},
       {file("  hush: md5\n"), "line 4: hush: no such key"},
       {file("  distribution: Ketama\n"),
-       "line 4: distribution: 'Ketama' is none of ketama, modula and random"},
+       "line 4: distribution: 'Ketama' is not ketama, modula or random"},
       {file("  hash_tag: a\n"), "line 4: hash_tag: two characters are needed, for example \"{}\""},
-      {file("  timeout: -1\n"), "line 4: timeout: '-1' is no number from 0 to 2147483647"},
+      {file("  timeout: -1\n"), "line 4: timeout: '-1' is not a number from 0 to 2147483647"},
       {file("  preconnect: yes\n"), "line 4: preconnect: 'yes' is neither true nor false"},
-      {file("  server_connections: 0\n"), "line 4: server_connections: it cannot be 0"},
+      {file("  server_connections: 0\n"), "line 4: server_connections: the value cannot be 0"},
       {file("  reads: replica\n"),
-       "line 1: pool 'alpha': reads: only sentinels and clusters tell which replicas there are"},
+       "line 1: pool 'alpha': reads: this key needs `sentinels` or `cluster`, from which the proxy "
+       "learns the replicas"},
       {file("", "   - a:1\n"),
-       "line 5: servers: 'a:1' is not host:port:weight [name], nor /path:weight [name]"},
+       "line 5: servers: 'a:1' is not host:port:weight [name] or /path:weight [name]"},
       {file("", "   - a:0:1\n"), "line 5: servers: a port is a number from 1 to 65535"},
-      {file("", "   - a:1:0\n"), "line 5: servers: a weight is a number from 1 on"},
+      {file("", "   - a:1:0\n"), "line 5: servers: a weight must be a number of at least 1"},
       {file("", "   - a:1:1  b\n"),
-       "line 5: servers: 'a:1:1  b' is not host:port:weight [name], nor /path:weight [name]"},
+       "line 5: servers: 'a:1:1  b' is not host:port:weight [name] or /path:weight [name]"},
       {file("", "   - a:1:1 x\n   - b:1:1 x\n"),
-       "line 1: pool 'alpha': servers: two have the name 'x'"},
+       "line 1: pool 'alpha': servers: two servers have the name 'x'"},
       {file("") + file(""), "line 6: pool 'alpha': there are two pools of this name"},
-      {file("") + "b" + file(""), "line 6: pool 'balpha': listen: pool 'alpha' has this address"},
-      {"a:\n  redis: true\n", "line 1: pool 'a': listen: it is missing"},
+      {file("") + "b" + file(""),
+       "line 6: pool 'balpha': listen: pool 'alpha' already uses this address"},
+      {"a:\n  redis: true\n", "line 1: pool 'a': listen: this key is required"},
       {"a:\n  listen: h:1\n  redis: true\n", "line 1: pool 'a': there are no servers"},
       {"a:\n  listen: h:1\n  servers:\n  - h:1:1\n",
-       "line 1: pool 'a': redis: it has to be true; pools for memcached are not supported"},
-      {"a:\n  listen: /s 0800\n", "line 2: listen: '0800' is no file mode from 0 to 0777"},
+       "line 1: pool 'a': redis: this key must be true; pools for memcached are not supported"},
+      {"a:\n  listen: /s 0800\n", "line 2: listen: '0800' is not a file mode from 0 to 0777"},
       {"a:\n  listen: 22121\n", "line 2: listen: '22121' is not host:port"},
   };
   for (const auto& [text, why] : cases) EXPECT_EQ(refusal(text), why) << text;

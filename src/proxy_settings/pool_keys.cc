@@ -10,7 +10,7 @@ namespace {
 constexpr std::uint16_t kPortOfMemcached = 11211;
 constexpr unsigned kFailuresOfTwemproxy = 2;
 
-// Cuts off what stands behind the last `mark`, which is dropped too.
+// Removes the last `mark` and the text after it, and returns that text.
 std::optional<Bytes> take_last(Bytes& text, char mark) {
   const std::size_t at = text.rfind(mark);
   if (at == Bytes::npos) return std::nullopt;
@@ -45,7 +45,7 @@ Result<> set_listen(PoolDraft& draft, Bytes text) {
     unsigned permissions = 0;
     for (const char c : *mode) {
       if (c < '0' || c > '7' || permissions > 077)
-        return fail(fmt::format("'{}' is no file mode from 0 to 0777", *mode));
+        return fail(fmt::format("'{}' is not a file mode from 0 to 0777", *mode));
       permissions = permissions * 8 + static_cast<unsigned>(c - '0');
     }
     draft.pool.unix_permissions = permissions;
@@ -54,7 +54,8 @@ Result<> set_listen(PoolDraft& draft, Bytes text) {
   return {};
 }
 
-// What stands before the weight and names the server itself; it is also the default of its name.
+// Parses the part of a server line that precedes the weight, and turns `name` into the default name
+// of the server.
 Result<client::Origin> parse_origin(std::string& name, bool is_group) {
   client::Origin origin;
   if (is_group) {
@@ -83,12 +84,12 @@ Result<> set_servers(PoolDraft& draft, Bytes text) {
   Result<client::Origin> origin = parse_origin(name, is_group);
   if (!weight || (!origin && origin.error().code() == Errc::syntax))
     return fail(fmt::format("'{}' is not {}", text,
-                            is_group ? "group:weight [name], as `sentinels` demands"
-                                     : "host:port:weight [name], nor /path:weight [name]"));
+                            is_group ? "group:weight [name], which `sentinels` requires"
+                                     : "host:port:weight [name] or /path:weight [name]"));
   TRY(client::Origin found, std::move(origin));
-  if (*weight == 0 || *weight > INT32_MAX) return fail("a weight is a number from 1 on");
+  if (*weight == 0 || *weight > INT32_MAX) return fail("a weight must be a number of at least 1");
   if (given_name) name = *given_name;
-  if (name.empty()) return fail("there is no name behind the space");
+  if (name.empty()) return fail("expected a name after the space");
   draft.origins.push_back(std::move(found));
   draft.pool.members.push_back({std::move(name), static_cast<std::uint32_t>(*weight)});
   return {};
@@ -97,7 +98,7 @@ Result<> set_servers(PoolDraft& draft, Bytes text) {
 Result<> set_hash(PoolDraft& draft, Bytes text) {
   const auto found = topology::find_hash(text);
   if (!found || *found > topology::Hash::jenkins)
-    return fail(fmt::format("there is no hash '{}'", text));
+    return fail(fmt::format("unknown hash function '{}'", text));
   draft.hash = *found;
   draft.hash_name = text;
   return {};
@@ -111,7 +112,7 @@ Result<> set_distribution(PoolDraft& draft, Bytes text) {
   } else if (text == "random") {
     draft.distribution = Distribution::random;
   } else {
-    return fail(fmt::format("'{}' is none of ketama, modula and random", text));
+    return fail(fmt::format("'{}' is not ketama, modula or random", text));
   }
   return {};
 }
@@ -129,7 +130,7 @@ Result<> set_reads(PoolDraft& draft, Bytes text) {
 
 Result<> set_server_connections(PoolDraft&, Bytes text) {
   TRY(const auto count, parse_count(text));
-  if (count == 0) return fail("it cannot be 0");
+  if (count == 0) return fail("the value cannot be 0");
   return {};
 }
 
@@ -170,7 +171,7 @@ Result<Duration> parse_ms(Bytes text) {
 
 struct Key {
   Bytes name;
-  Result<> (*set)(PoolDraft&, Bytes);  // for each value of a list
+  Result<> (*set)(PoolDraft&, Bytes);  // called for each value of a list
   bool is_list = false;
 };
 
@@ -214,7 +215,7 @@ constexpr Key kKeys[] = {
        TRY(draft.pool.servers.ejection.pause, parse_ms(text));
        return {};
      }},
-    // Beyond Twemproxy.
+    // Keys that Twemproxy does not have.
     {"sentinels", add_address<&PoolDraft::sentinels>, true},
     {"sentinel_auth",
      [](PoolDraft& draft, Bytes text) -> Result<> {
@@ -240,9 +241,10 @@ Result<> read_entry(PoolDraft& draft, const Entry& entry) {
   const auto* key = std::ranges::find(kKeys, entry.key.text, &Key::name);
   if (key == std::end(kKeys)) return fail_at(entry.key.line, entry.key.text + ": no such key");
   if (key->is_list != entry.is_list)
-    return fail_at(entry.key.line,
-                   entry.key.text + (key->is_list ? ": a list is needed: lines that begin with '-'"
-                                                  : ": one value is needed, not a list"));
+    return fail_at(
+        entry.key.line,
+        entry.key.text + (key->is_list ? ": expected a list, with lines that begin with '-'"
+                                       : ": expected a single value, not a list"));
   for (const Text& value : entry.values)
     if (const Result<> set = key->set(draft, value.text); !set)
       return fail_at(value.line, entry.key.text + ": " + set.error().describe());
@@ -254,16 +256,17 @@ Result<> read_entry(PoolDraft& draft, const Entry& entry) {
 Result<std::int64_t> parse_count(Bytes text) {
   const auto number = parse_unsigned(text);
   if (!number || *number > INT32_MAX)
-    return fail(fmt::format("'{}' is no number from 0 to {}", text, INT32_MAX));
+    return fail(fmt::format("'{}' is not a number from 0 to {}", text, INT32_MAX));
   return static_cast<std::int64_t>(*number);
 }
 
 Result<PoolDraft> read_keys(const Section& section) {
   PoolDraft draft{.pool = {.name = section.name.text}};
   draft.pool.servers.ejection.failures = kFailuresOfTwemproxy;
-  for (const Entry& entry : section.entries)  // first: `servers` may stand before `sentinels`
+  // A first pass, because `servers` may precede `sentinels`.
+  for (const Entry& entry : section.entries)
     if (!draft.keys.insert(entry.key.text).second)
-      return fail_at(entry.key.line, entry.key.text + ": it is there twice");
+      return fail_at(entry.key.line, entry.key.text + ": this key is given twice");
   for (const Entry& entry : section.entries) TRY_DO(read_entry(draft, entry));
   return draft;
 }

@@ -1,7 +1,7 @@
 // The keys of a pool in Twemproxy's file, read one by one into a draft of the pool.
 //
 // Threads   Pure functions.
-// Failure   A text that says the line and the key, never a password.
+// Failure   An error names the line and the key, and never contains a password.
 #pragma once
 
 #include <cstdint>
@@ -17,7 +17,7 @@ namespace banyan::proxy {
 
 enum class Distribution : std::uint8_t { ketama, modula, random };
 
-// What a pool's keys say, before it is clear what they mean together.
+// The values of a pool's keys, before they have been checked against each other.
 struct PoolDraft {
   Pool pool;  // its servers are still missing
   std::vector<client::Origin> origins = {};
@@ -27,14 +27,14 @@ struct PoolDraft {
   Distribution distribution = Distribution::ketama;
   bool speaks_redis = false, ejects = false;
   std::int64_t redis_db = 0, database = 0;
-  std::set<std::string, std::less<>> keys = {};  // that were given
+  std::set<std::string, std::less<>> keys = {};  // the keys that were given
 
   bool has(Bytes key) const { return keys.contains(key); }
 };
 
 Result<PoolDraft> read_keys(const Section& section);
 
-// A number that says how many, or how long: in digits alone.
+// Parses a count or a duration, which must consist of digits only.
 Result<std::int64_t> parse_count(Bytes text);
 
 }  // namespace banyan::proxy

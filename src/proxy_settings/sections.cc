@@ -11,18 +11,18 @@
 namespace banyan::proxy {
 namespace {
 
-// What the parser does not tell apart, or takes for the end of the text.
+// Refuses what the YAML parser would not report, or would take for the end of the text.
 Result<> check_lines(Bytes yaml) {
   int number = 1;
   for (std::size_t at = 0; at < yaml.size(); ++number) {
     const std::size_t end = std::min(yaml.find('\n', at), yaml.size());
     const Bytes line = yaml.substr(at, end - at);
     if (line.starts_with("---") || line.starts_with("..."))
-      return fail_at(number, "'---' and '...' have no place here: the file is one document");
-    if (line.starts_with('%')) return fail_at(number, "directives have no place here");
+      return fail_at(number, "'---' and '...' are not allowed; the file must be a single document");
+    if (line.starts_with('%')) return fail_at(number, "YAML directives are not allowed");
     for (const char c : line)
       if ((c >= 0 && c < ' ' && c != '\t' && c != '\r') || c == 0x7f)
-        return fail_at(number, "there is a control character");
+        return fail_at(number, "the line contains a control character");
     at = end + 1;
   }
   return {};
@@ -32,7 +32,7 @@ class Reader final : public YAML::EventHandler {
  public:
   Result<std::vector<Section>> take() {
     if (error_) return std::unexpected(*std::move(error_));
-    if (sections_.empty()) return fail("there is nothing in it");
+    if (sections_.empty()) return fail("the file is empty");
     return std::move(sections_);
   }
 
@@ -42,12 +42,12 @@ class Reader final : public YAML::EventHandler {
   void OnDocumentStart(const YAML::Mark&) override {}
   void OnDocumentEnd() override {}
   void OnAlias(const YAML::Mark& mark, YAML::anchor_t) override {
-    refuse(mark, "'*' refers to nothing; quote the text if it begins so");
+    refuse(mark, "YAML aliases are not allowed; quote a text that begins with '*'");
   }
   void OnNull(const YAML::Mark& mark, YAML::anchor_t) override {
     constexpr Bytes kWhy = "a value is missing; the texts ~ and null need quotes";
     if (next_ != Next::value) return refuse(mark, kWhy);
-    const Text& key = sections_.back().entries.back().key;  // the mark is behind what is missing
+    const Text& key = sections_.back().entries.back().key;  // `mark` points past the missing value
     if (!error_) error_ = fail_at(key.line, fmt::format("{}: {}", key.text, kWhy)).error();
   }
   void OnScalar(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t anchor,
@@ -77,7 +77,7 @@ class Reader final : public YAML::EventHandler {
         return;
       case Next::sections:
       case Next::end:
-        return refuse(mark, "a name is expected, and ':' behind it");
+        return refuse(mark, "expected a name followed by ':'");
     }
   }
 
@@ -89,7 +89,7 @@ class Reader final : public YAML::EventHandler {
     } else if (next_ == Next::section) {
       next_ = Next::key;
     } else {
-      refuse(mark, "a text is expected, not names with values");
+      refuse(mark, "expected a text, not further keys");
     }
   }
   void OnMapEnd() override { next_ = next_ == Next::key ? Next::name : Next::end; }
@@ -97,16 +97,21 @@ class Reader final : public YAML::EventHandler {
   void OnSequenceStart(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t anchor,
                        YAML::EmitterStyle::value style) override {
     check(mark, tag, anchor, style == YAML::EmitterStyle::Flow);
-    if (next_ != Next::value) return refuse(mark, "a list has no place here");
+    if (next_ != Next::value) return refuse(mark, "a list is not allowed here");
     sections_.back().entries.back().is_list = true;
     next_ = Next::item;
   }
   void OnSequenceEnd() override { next_ = Next::key; }
 
   void check(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t anchor, bool is_flow) {
-    if (is_flow) refuse(mark, "'[' and '{' have no place here; quote the text if it begins so");
-    if (anchor != 0) refuse(mark, "'&' has no place here; quote the text if it begins so");
-    if (tag.size() > 1) refuse(mark, "tags have no place here; quote the text if it begins so");
+    if (is_flow)
+      refuse(
+          mark,
+          "lists and maps in brackets are not allowed; quote a text that begins with '[' or '{'");
+    if (anchor != 0)
+      refuse(mark, "YAML anchors are not allowed; quote a text that begins with '&'");
+    if (tag.size() > 1)
+      refuse(mark, "YAML tags are not allowed; quote a text that begins with '!'");
   }
   void refuse(const YAML::Mark& mark, Bytes why) {
     if (!error_) error_ = fail_at(mark.line + 1, why).error();
@@ -114,7 +119,7 @@ class Reader final : public YAML::EventHandler {
 
   std::vector<Section> sections_;
   Next next_ = Next::sections;
-  std::optional<Error> error_;  // the first; all that follows is of no interest
+  std::optional<Error> error_;  // the first error; later ones are ignored
 };
 
 }  // namespace
@@ -129,8 +134,8 @@ Result<std::vector<Section>> read_sections(Bytes yaml) {
   Reader reader;
   try {
     YAML::Parser parser(stream);
-    // What is left behind the first document is an error. No more than one look at it: the parser
-    // takes a stray ',' for an endless number of documents.
+    // Any text after the first document is an error. The parser is asked for only one more
+    // document, because it takes a stray ',' for an endless number of them.
     if (parser.HandleNextDocument(reader)) (void)parser.HandleNextDocument(reader);
   } catch (const YAML::Exception& error) {
     return fail_at(error.mark.line + 1, error.msg);

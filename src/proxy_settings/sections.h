@@ -7,10 +7,10 @@
 //      - value
 //
 // Vocabulary   A section may also be a single value: `workers: 4`.
-// Invariants   No value is empty. Names and keys may come twice: that is the caller's business.
+// Invariants   No value is empty. Names and keys may be repeated, and the caller has to check that.
 // Threads      A pure function.
-// Failure      A text that says the line. Refused is all else that YAML has: documents, directives,
-//              lists and maps in brackets, tags, anchors, and what lies deeper.
+// Failure      An error names the line. All other YAML is refused: several documents, directives,
+//              lists and maps in brackets, tags, anchors, and deeper nesting.
 #pragma once
 
 #include <string>
@@ -35,12 +35,12 @@ struct Entry {
 struct Section {
   Text name;
   std::vector<Entry> entries = {};
-  std::string value = {};  // set: there are no entries
+  std::string value = {};  // if this is set, there are no entries
 };
 
 Result<std::vector<Section>> read_sections(Bytes yaml);
 
-// "line 7: no such thing"
+// Returns an error such as "line 7: no such key".
 std::unexpected<Error> fail_at(int line, Bytes why);
 
 }  // namespace banyan::proxy

@@ -14,7 +14,7 @@ Result<client::ReadFrom> parse_reads(Bytes way) {
                                                   {"nearest", ReadFrom::nearest}};
   const auto* const found = std::ranges::find(kWays, way, &std::pair<Bytes, ReadFrom>::first);
   if (found == std::end(kWays))
-    return fail(fmt::format("'{}' is none of primary, replica, prefer-replica and nearest", way));
+    return fail(fmt::format("'{}' is not primary, replica, prefer-replica or nearest", way));
   return found->second;
 }
 

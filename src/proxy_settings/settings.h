@@ -1,8 +1,8 @@
-// What a proxy is told to do: its pools, and what holds for all of them. Whatever file or command
-// line it comes from ends here.
+// The settings of a proxy: its pools, and what applies to all of them. Every kind of configuration
+// file and command line is converted to this form.
 //
-// Vocabulary   A *pool* is an address for clients with the servers behind it.
-// Threads      Immutable once made; shared by all workers.
+// Vocabulary   A *pool* is an address for clients together with the servers that serve it.
+// Threads      It is immutable once created, and shared by all workers.
 #pragma once
 
 #include <map>
@@ -14,42 +14,43 @@
 
 namespace banyan::proxy {
 
-// Where reads go, in the words of users.
+// Parses the value of --reads or of the key `reads`.
 Result<client::ReadFrom> parse_reads(Bytes way);
 
-// How old the data of a replica may be, unless the operator says otherwise.
+// How far a replica may lag and still answer reads, unless the operator sets another limit.
 inline constexpr Duration kDefaultLagMax = 1s;
 
 struct HotLimits {
-  std::size_t keys = 0, bytes = 0;  // 0: nothing is kept
+  std::size_t keys = 0, bytes = 0;  // 0 if nothing is cached
 };
 
 struct Pool {
   std::string name;
   Address listen = {};
-  std::optional<Address> tls_listen = {};  // for encrypted connections, beside it
-  unsigned unix_permissions = 0;           // of a Unix socket; 0: the process's umask decides
+  std::optional<Address> tls_listen = {};  // a further address, for TLS connections
+  unsigned unix_permissions = 0;           // of a Unix socket; with 0, the umask decides
   int backlog = 512;
   bool keeps_alive = false;  // TCP keepalive towards clients
 
   client::Deployment servers = {};
-  // Of a ring, beside servers.origins: the names that keys are spread by. And how they are:
-  // "ketama:fnv1a_64", "modula:murmur:{}" with a tag. servers.placement follows from both.
+  // For a ring, `members` has the names by which keys are distributed, in the order of
+  // servers.origins. `scheme` names the method, such as "ketama:fnv1a_64", or "modula:murmur:{}"
+  // with a tag. servers.placement is derived from both.
   topology::Members members = {};
   std::string scheme = {};
   std::optional<topology::Tag> tag = {};  // of --hash-tag
-  Duration timeout = 0us;                 // of a request; 0: none
-  std::string password = {};              // that clients have to give; empty: none
+  Duration timeout = 0us;                 // for each request; 0 for none
+  std::string password = {};              // that clients must send; empty for none
   std::string password_file = {};         // that `password` is read from at the start
-  bool connects_early = false;            // before the first request
+  bool connects_early = false;            // connect before the first request
   client::ReadFrom reads = client::ReadFrom::primary;
-  std::vector<std::string> readers = {};  // the users that `reads` is for; empty: all
-  bool reads_own_writes = false;          // also from replicas; needs servers.lag_max
-  HotLimits hot = {};                     // of values that the proxy answers itself
+  std::vector<std::string> readers = {};  // the users to which `reads` applies; empty for all
+  bool reads_own_writes = false;          // even with reads from replicas; needs servers.lag_max
+  HotLimits hot = {};                     // the limits of the cache of hot values
 
   // The keys of a *pinned* client are all on the shard that its tag selects.
-  std::string pin = {};                                            // the tag; empty: none
-  std::map<std::string, std::string, std::less<>> user_pins = {};  // in its place, by user
+  std::string pin = {};                                            // the tag, or empty
+  std::map<std::string, std::string, std::less<>> user_pins = {};  // override `pin` for these users
   const std::string& pin_of(Bytes user) const {
     const auto found = user_pins.find(user);
     return found == user_pins.end() ? pin : found->second;
@@ -59,7 +60,7 @@ struct Pool {
 struct Settings {
   std::vector<Pool> pools;
   unsigned workers = 1;
-  std::vector<std::string> warnings = {};  // for the log: what may surprise
+  std::vector<std::string> warnings = {};  // for the log, about settings that may be surprising
   Operation operation = {};
 };
 

@@ -30,7 +30,7 @@ def test_all_clients_follow_the_heir_of_a_frozen_cluster_node(nodes: Nodes):
     wait_blocked(primary, 1)
     primary.pause()
     reader.send("GET", "k")
-    wait_logged(proxy, primary, "is lost")
+    wait_logged(proxy, primary, "is unreachable")
     writer.send("RPUSH", "jobs", "x")  # it is held back, so its outcome is never in doubt
     replica.call("CLUSTER", "FAILOVER", "TAKEOVER")
     assert [reader.answer(), writer.answer(), waiter.answer()] == [None, 1, [b"jobs", b"x"]]
@@ -46,10 +46,10 @@ def test_a_lost_server_is_logged_and_counted_once(nodes: Nodes):
     server.kill()
     for _ in range(4):
         assert server.address in proxy.error_of("GET", "k")
-    assert proxy.log().count("is lost") == 1 and proxy.info("stats")["servers_lost"] == "1"
+    assert proxy.log().count("is unreachable") == 1 and proxy.info("stats")["servers_lost"] == "1"
     server.start()
     wait_until(lambda: proxy.call("SET", "k", 1), "it is used again")
-    wait_logged(proxy, server, "answers again")
+    wait_logged(proxy, server, "is reachable again")
 
 
 def test_sentinels_that_the_url_does_not_name_are_learned(nodes: Nodes):

@@ -1,4 +1,5 @@
 """banyan-proxy: what one client does costs the others nothing."""
+import re
 from contextlib import suppress
 
 from lib.nodes import Node, Nodes
@@ -63,7 +64,7 @@ def test_clients_that_hold_too_much_together_are_disconnected(nodes: Nodes):
         proxy.client().send_raw(b"*2\r\n$3\r\nGET\r\n$99999999\r\n" + b"x" * (30 * MIB))
     wait_until(lambda: proxy.info("stats")["evicted_clients"] == "5", "the sender is gone", 30)
     assert len(modest.call("GET", "large")) == MIB
-    assert proxy.log().count("is disconnected: --max-memory") == 5
+    assert len(re.findall(r"disconnecting client \S*: --max-memory", proxy.log())) == 5
 
 
 def test_watches_share_their_connections_without_a_trace(nodes: Nodes):

@@ -32,7 +32,7 @@ def test_a_request_that_was_held_back_overtakes_none_that_is_repeated(nodes: Nod
     primary.pause()
     reader.send("GET", "k")
     writer.send("RPUSH", "list", "first")
-    wait_logged(proxy, primary, "is lost")
+    wait_logged(proxy, primary, "is unreachable")
     reader.send("SET", "k", "new")
     writer.send("RPUSH", "list", "second")
     take_over(replica)
@@ -191,7 +191,7 @@ def test_commands_that_change_nothing_are_repeated(nodes: Nodes):
     reader.send("EXEC")
     for client, command in zip(clients, commands):
         client.send(*command.split())
-    wait_logged(proxy, primary, "is lost")
+    wait_logged(proxy, primary, "is unreachable")
     take_over(replica)
     assert reader.answer() == [b"old"]
     for client in clients:
@@ -214,7 +214,8 @@ def test_subscribing_at_a_frozen_server_ends_with_the_timeout(nodes: Nodes):
     servers, proxy = ring(nodes, "--timeout", "200")
     servers[1].pause()
     with proxy.client(timeout_s=8) as client:
-        assert "no subscription in time" in str(client.pipeline([("PSUBSCRIBE", "*")])[0])
+        assert "timed out waiting for the server to confirm the subscription" in str(
+        client.pipeline([("PSUBSCRIBE", "*")])[0])
 
 
 def test_all_clients_follow_an_ejection_and_a_return(nodes: Nodes):

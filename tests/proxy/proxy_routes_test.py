@@ -129,13 +129,13 @@ def test_a_cursor_stays_with_its_server(nodes: Nodes):
 
 def test_options_that_do_not_fit_are_refused(_: Nodes):
     group, before_it = "redis://127.0.0.1:1,127.0.0.1:2", ("--listen", "1")
-    assert "'all' is none of primary, replica" in refusal(*before_it, group, "--reads", "all")
+    assert "'all' is not primary, replica" in refusal(*before_it, group, "--reads", "all")
     assert "have no replicas" in refusal(*before_it, "redis://127.0.0.1", "--reads", "replica")
-    assert "belongs behind --reads" in refusal(*before_it, group, "--max-lag", "10")
-    assert "belongs behind a --listen" in refusal("--reads", "replica", *before_it, group)
+    assert "must follow --reads" in refusal(*before_it, group, "--max-lag", "10")
+    assert "must follow --listen" in refusal("--reads", "replica", *before_it, group)
     assert "--reads needs a value" in refusal(*before_it, group, "--reads")
     own = ("--read-own-writes", "--reads")
-    assert "belongs to --reads prefer-replica" in refusal(*before_it, group, *own, "replica")
+    assert "needs --reads prefer-replica" in refusal(*before_it, group, *own, "replica")
     assert "needs a --max-lag" in refusal(*before_it, group, *own, "nearest", "--max-lag", "0")
 
 
@@ -161,7 +161,7 @@ def test_prefixes_that_cannot_work_are_refused(_: Nodes):
     assert "cannot share a --listen" in refusal(*one, "redis+cluster://127.0.0.1")
     assert "must be those of --listen" in refusal(*one, "redis://127.0.0.1/1")
     twice = (*one, "redis://127.0.0.1:2", "--prefix", "a", "redis://127.0.0.1:3")
-    assert "it is there twice" in refusal(*twice)
+    assert "is given twice" in refusal(*twice)
 
 
 def test_replicas_are_read_from_in_their_order(nodes: Nodes):
@@ -212,4 +212,4 @@ def test_only_some_users_read_from_replicas(nodes: Nodes):
         assert (reads(primary), reads(replica)) == (1, 0)
         client.call("AUTH", "reports", "x")
         wait_until(lambda: client.call("GET", "k") is None and reads(replica), "it reads there")
-    assert "belongs behind --reads" in refusal("--listen", "1", url_of(primary), "--reads-for", "a")
+    assert "must follow --reads" in refusal("--listen", "1", url_of(primary), "--reads-for", "a")

@@ -147,11 +147,11 @@ def test_a_successor_that_does_not_start_changes_nothing(nodes: Nodes):
     with proxy.client() as client:
         program.unlink()
         os.kill(proxy.pid, signal.SIGUSR1)
-        wait_until(lambda: "no successor" in proxy.log(), "it says so")
+        wait_until(lambda: "cannot start a successor" in proxy.log(), "it says so")
         program.write_text("#!/bin/sh\nexit 1\n")
         program.chmod(0o755)
         os.kill(proxy.pid, signal.SIGUSR1)
-        wait_until(lambda: "did not start; this process goes on" in proxy.log(), "it says so")
+        wait_until(lambda: "did not start; this process continues" in proxy.log(), "it says so")
         assert client.call("SET", "k", "v") == "OK" and proxy.call("GET", "k") == b"v"
 
 

@@ -112,7 +112,7 @@ def test_the_option_is_refused_where_it_cannot_work(nodes: Nodes):
     site = ("--site", "fra", "redis://127.0.0.1:2")
     for words, error in (
             (("redis+cluster://127.0.0.1:1", *site), "cannot be clusters"),
-            (("redis://127.0.0.1:1", *site, *site), "it is there twice"),
+            (("redis://127.0.0.1:1", *site, *site), "is given twice"),
             (("redis://:secret@127.0.0.1:1", *site), "password and database must be those"),
             (("redis://127.0.0.1:1", *site, "--prefix", "a", "redis://127.0.0.1:3"), "--prefix")):
         done = subprocess.run([proxy_path(), "--listen", "1", *words], capture_output=True,

@@ -58,7 +58,8 @@ class ProxyScenario {
   using Kind = ClientGroups::Kind;
 
   static constexpr Duration kTrouble = 20s, kHealing = 30s, kCalm = 3s, kTimeout = 2s;
-  // A slot that returns at once may refuse one write and run the next.
+  // The pause between changes. If a slot moved back at once, its server could refuse one write and
+  // run the next.
   static constexpr Duration kRest = 1s;
   static constexpr Duration kLagMax = 400ms;
   static constexpr std::uint16_t kProxyPort = 7000;
@@ -68,7 +69,7 @@ class ProxyScenario {
   struct Sent {
     std::uint64_t number;
     bool is_write;
-    std::size_t keys = 1;  // of the request, at its first key
+    std::size_t keys = 1;  // the request's number of keys; set for its first key
   };
 
   // A client with the requests that it still waits for.
@@ -77,7 +78,7 @@ class ProxyScenario {
     Client client;
     std::deque<Sent> awaited;
     std::uint64_t connection = 0;
-    std::map<std::string, std::uint64_t> written = {};  // by this connection: the last one by tag
+    std::map<std::string, std::uint64_t> written = {};  // this connection's last write by tag
   };
 
   struct Known {
@@ -86,7 +87,8 @@ class ProxyScenario {
     Instant since;
   };
 
-  // Where the order of writes is judged, no server may refuse one for a moment and run the next.
+  // The order of writes is checked in a cluster, so its servers must not crash. After a crash, a
+  // server could refuse one write and run the next.
   Faults draw_network() {
     Faults faults = draw_client_network(rng_);
     if (kind_ == Kind::cluster) faults.crashes_per_s = 0;
@@ -113,7 +115,7 @@ class ProxyScenario {
     if (user.client.state() == Client::State::connecting) return;
     if (!user.client.is_connected()) {
       for (const Sent& sent : user.awaited)
-        if (sent.is_write) writes_.erase(sent.number);  // as those that failed
+        if (sent.is_write) writes_.erase(sent.number);  // treated like a failed write
       user.awaited.clear();
       user.written.clear();
       user.client.connect({.host = ip_of(machine_), .port = kProxyPort, .path = {}});
@@ -140,7 +142,7 @@ class ProxyScenario {
   }
 
   void add_key(User& user, const std::string& tag, bool is_write, std::vector<std::string>& words) {
-    // Odd ones are moved earlier than the others, while a slot migrates key by key.
+    // Only even numbers are used, because odd keys move first when a slot migrates key by key.
     last_number_ += 2;
     if (is_write) {
       words.insert(words.end(), {fmt::format("{}:{}", tag, last_number_), "x"});
@@ -154,7 +156,8 @@ class ProxyScenario {
     }
   }
 
-  // What was never written; what this client has written; or what replicas must have by now.
+  // Chooses a key that was never written, that this client has written, or that the replicas must
+  // have by now.
   std::pair<std::string, std::uint64_t> choose_read(const User& user, const std::string& tag) {
     if (const auto own = user.written.find(tag);
         reads_own_writes_ && own != user.written.end() && rng_.chance(0.3))
@@ -183,7 +186,7 @@ class ProxyScenario {
           complain(fmt::format("request {} got the reply '{}'", first.number, *line));
         continue;
       }
-      // An error, and the OK of MSET, are for all keys; MGET has a value for each.
+      // An error, or the OK of MSET, applies to all keys. MGET returns a value for each key.
       const bool is_for_all = line->starts_with('-') || first.is_write;
       for (std::size_t keys = is_for_all ? first.keys : 1; keys > 0; --keys) {
         const Sent sent = user.awaited.front();

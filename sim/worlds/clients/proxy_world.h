@@ -3,9 +3,9 @@
 //
 // Goal      Each request of a client has one reply, its own, in the order of the requests. No write
 //           runs twice. In a cluster, the writes of a connection to a slot run in their order,
-//           though the slot moves. Where reads go to replicas, a client finds its own writes, and
-//           those that others had acknowledged longer ago than the bound. When the world is
-//           healed, every request succeeds.
+//           even if the slot moves. If reads go to replicas, a client sees its own writes, and
+//           all writes that were acknowledged longer ago than the maximum lag. After the faults
+//           have ended, every request succeeds.
 // Threads   None.
 #pragma once
 
@@ -18,7 +18,7 @@ struct ProxyReport {
   std::uint64_t answered = 0, refused = 0, changes = 0;
 };
 
-// By its number, a seed decides for a cluster, a Sentinel group or a primary with its replicas.
+// The number of the seed selects a cluster, a Sentinel group or a primary with its replicas.
 Result<ProxyReport> run_proxy_world(std::uint64_t seed, bool trace = false);
 
 }  // namespace banyan::sim

@@ -25,7 +25,7 @@ options::Program describe_program() {
   table.push_back(nutcracker_options(nutcracker));
   return options::without_setters(
       {.name = "banyan-proxy",
-       .summary = "one Redis server in front of many",
+       .summary = "a proxy that makes many Redis servers look like one",
        .version = options::version_of("proxy"),
        .forms = {"banyan-proxy --listen ADDRESS URL... [OPTION...]",
                  "banyan-proxy FILE [OPTION...]", "banyan-proxy -c NUTCRACKER.YML [OPTION...]"},
@@ -57,12 +57,12 @@ bool are_for_nutcracker(const std::vector<std::string>& arguments) {
 }
 
 Result<CommandLine> parse_command_line(const std::vector<std::string>& arguments) {
-  CommandLine told;
+  CommandLine parsed;
   Listeners listeners;
-  TRY_DO(options::parse(own_options(listeners, told.request), arguments));
-  if (told.request != options::Request::run) return told;
-  TRY(told.settings, complete_listeners(std::move(listeners)));
-  return told;
+  TRY_DO(options::parse(own_options(listeners, parsed.request), arguments));
+  if (parsed.request != options::Request::run) return parsed;
+  TRY(parsed.settings, complete_listeners(std::move(listeners)));
+  return parsed;
 }
 
 }  // namespace banyan::proxy

@@ -1,7 +1,7 @@
 // The command line of banyan-proxy.
 //
-// Threads   A pure function.
-// Failure   What is wrong, for the user.
+// Threads   These are pure functions.
+// Failure   An error tells the user what is wrong with the arguments.
 #pragma once
 
 #include <string>
@@ -26,7 +26,7 @@ options::Program describe_program();
 // parse_command_line(). Both take the arguments that take_operation() has left.
 bool are_for_nutcracker(const std::vector<std::string>& arguments);
 
-// Without the program's name.
+// `arguments` does not include the name of the program.
 Result<CommandLine> parse_command_line(const std::vector<std::string>& arguments);
 
 }  // namespace banyan::proxy

@@ -20,7 +20,8 @@ using options::Given;
 
 constexpr std::int64_t kWorkersMax = 256, kMillisecondsMax = 86'400'000;
 
-// A Twemproxy without names for its servers finds the keys in the same places.
+// Names a server as Twemproxy names one that has no explicit name, so that both put each key on the
+// same server.
 std::string name_of(const client::Origin& origin) {
   if (!origin.sentinel_group.empty()) return origin.sentinel_group;
   const Address& address = origin.servers[0];
@@ -43,7 +44,7 @@ Result<topology::Placement> parse_ring(const std::string& text,
   if (colon == std::string::npos && way == "rendezvous")
     return topology::Placement::rendezvous(members);
   if (colon == std::string::npos && way == "jedis") return topology::Placement::jedis(members);
-  return fail(fmt::format("--ring {}: no such way or hash", text));
+  return fail(fmt::format("--ring {}: unknown distribution or hash function", text));
 }
 
 Result<> place_on_ring(client::Deployment& servers, const std::string& ring) {
@@ -63,7 +64,7 @@ Result<> add_pool(std::vector<Pool>& pools, const Given& given) {
       return fail("a cluster cannot be part of a ring: " + name_of(more.origins[0]));
     if (!client::have_same_login(more, pool.servers))
       return fail(fmt::format(
-          "{}: all URLs of a ring need the same user, password and database, and TLS or none",
+          "{}: all URLs of a ring need the same user, password, database and use of TLS",
           name_of(more.origins[0])));
     pool.servers.origins.push_back(std::move(more.origins[0]));
   }
@@ -73,15 +74,15 @@ Result<> add_pool(std::vector<Pool>& pools, const Given& given) {
 // Returns the setter of an option that belongs to the --listen before it.
 options::Setter for_last_pool(std::vector<Pool>& pools, Result<> (*set)(Pool&, const Given&)) {
   return [&pools, set](const Given& given) -> Result<> {
-    if (pools.empty()) return fail(fmt::format("{} belongs behind a --listen", given.name));
+    if (pools.empty()) return fail(fmt::format("{} must follow --listen", given.name));
     return set(pools.back(), given);
   };
 }
 
 Result<> set_ring(Pool& pool, const Given& given) {
   if (pool.servers.origins.size() < 2)
-    return fail("--ring belongs behind a --listen with several URLs");
-  if (pool.servers.has_prefixes()) return fail("--ring belongs before --prefix");
+    return fail("--ring must follow a --listen with several URLs");
+  if (pool.servers.has_prefixes()) return fail("--ring must come before --prefix");
   return place_on_ring(pool.servers, given.value());
 }
 
@@ -150,11 +151,11 @@ Result<> set_reads(Pool& pool, const Given& given) {
 Result<> set_readers(Pool& pool, const Given& given) {
   const std::string& text = given.value();
   if (pool.reads == client::ReadFrom::primary)
-    return fail("--reads-for belongs behind --reads replica, prefer-replica or nearest");
+    return fail("--reads-for must follow --reads replica, prefer-replica or nearest");
   for (const auto name : std::views::split(text, ','))
     pool.readers.emplace_back(name.begin(), name.end());
   if (text.empty() || std::ranges::count(pool.readers, "") > 0)
-    return fail("--reads-for: a name is empty");
+    return fail("--reads-for: a user name is empty");
   return {};
 }
 
@@ -167,9 +168,10 @@ Result<> set_slots(Pool& pool, const Given& given) {
   client::Deployment& servers = pool.servers;
   const auto slots = parse_unsigned(given.value());
   if (slots != topology::Placement::kCodisSlots && slots != topology::Placement::kClusterSlots)
-    return given.refuse("expected 1024, as Codis has them, or 16384");
+    return given.refuse("expected 1024 (as in Codis) or 16384");
   if (servers.is_cluster || servers.has_prefixes() || servers.login.database != 0)
-    return fail("--slots: not with a cluster, with --prefix, or with a database other than 0");
+    return fail(
+        "--slots cannot be used with a cluster, with --prefix, or with a database other than 0");
   servers.slots = static_cast<std::uint32_t>(*slots);
   servers.placement = nullptr;
   return {};
@@ -178,7 +180,7 @@ Result<> set_slots(Pool& pool, const Given& given) {
 Result<> set_lag(Pool& pool, const Given& given) {
   TRY(const std::int64_t ms, given.number(0, kMillisecondsMax));
   if (pool.reads == client::ReadFrom::primary)
-    return fail("--max-lag belongs behind --reads replica, prefer-replica or nearest");
+    return fail("--max-lag must follow --reads replica, prefer-replica or nearest");
   pool.servers.lag_max = ms * 1ms;
   return {};
 }
@@ -203,14 +205,16 @@ Result<> set_hot(Pool& pool, const Given& given) {
   return {};
 }
 
-// The servers of a pool share what a connection begins with.
+// All servers of a pool must accept the same login.
 Result<> add_prefix(Pool& pool, const Given& given) {
   const std::string &prefix = given.values[0], &url = given.values[1];
   client::Deployment& servers = pool.servers;
   TRY_IN(client::Deployment more, client::parse_url(url), "--prefix " + prefix);
-  if (prefix.empty()) return fail("--prefix: it is empty; the URL of --listen has the other keys");
+  if (prefix.empty())
+    return fail("--prefix must not be empty; keys without a prefix go to the URL of --listen");
   if (more.is_cluster || servers.is_cluster)
-    return fail(fmt::format("--prefix {}: a cluster cannot share a --listen with others", prefix));
+    return fail(
+        fmt::format("--prefix {}: a cluster cannot share a --listen with other servers", prefix));
   if (!client::have_same_login(more, servers))
     return fail(
         fmt::format("--prefix {}: user, password and database must be those of --listen", prefix));
@@ -218,7 +222,7 @@ Result<> add_prefix(Pool& pool, const Given& given) {
     servers.placement = std::make_shared<const topology::Placement>(
         topology::Placement::modula(topology::Hash::crc16, {{.name = "all"}}));
   for (const auto& each : servers.placement->prefixes())
-    if (each.text == prefix) return fail(fmt::format("--prefix {}: it is there twice", prefix));
+    if (each.text == prefix) return fail(fmt::format("--prefix {} is given twice", prefix));
   servers.placement = std::make_shared<const topology::Placement>(servers.placement->with_prefix(
       {.text = prefix, .member = static_cast<std::uint32_t>(servers.origins.size())}));
   servers.origins.push_back(std::move(more.origins[0]));
@@ -236,7 +240,7 @@ Result<> add_site(Pool& pool, const Given& given) {
     return fail(
         fmt::format("--site {}: user, password and database must be those of --listen", name));
   if (std::ranges::count(servers.origins, name, &client::Origin::site) > 0)
-    return fail(fmt::format("--site {}: it is there twice", name));
+    return fail(fmt::format("--site {} is given twice", name));
   servers.origins.emplace_back(std::move(more.origins[0])).site = name;
   return {};
 }
@@ -255,13 +259,13 @@ Result<> complete_listener(Pool& pool) {
   TRY_DO(check_sites(pool));
   servers.login.asks_for_zone = !servers.zone.empty();
   if (!pool.password.empty() && !pool.password_file.empty())
-    return fail("--password and --password-file exclude each other");
+    return fail("--password and --password-file cannot be used together");
   if (!servers.sentinel_login.user.empty() && servers.sentinel_login.password.empty() &&
       servers.sentinel_password_file.empty())
     return fail("--sentinel-user needs --sentinel-password");
   if (pool.tag) {
     if (servers.placement == nullptr)
-      return fail("--hash-tag belongs to a ring; slots always use the tag {}");
+      return fail("--hash-tag applies only to a ring; slots always use the tag {}");
     servers.placement =
         std::make_shared<const topology::Placement>(servers.placement->with_tag(*pool.tag));
   }
@@ -273,9 +277,11 @@ Result<> complete_listener(Pool& pool) {
     return fail(fmt::format("--reads: the servers of {} have no replicas", pool.name));
   if (!pool.reads_own_writes) return {};
   if (pool.reads != client::ReadFrom::replica && pool.reads != client::ReadFrom::nearest)
-    return fail("--read-own-writes belongs to --reads prefer-replica or nearest");
+    return fail("--read-own-writes needs --reads prefer-replica or nearest");
   if (servers.lag_max == 0us)
-    return fail("--read-own-writes needs a --max-lag: only then the replicas are watched");
+    return fail(
+        "--read-own-writes needs a --max-lag above 0, because the proxy monitors the replicas only "
+        "then");
   return {};
 }
 
@@ -318,7 +324,7 @@ options::Section basic_options(Listeners& listeners) {
            .is_secret = true},
           {.name = "--password-file",
            .value = "FILE",
-           .help = "A file whose first line is that password.",
+           .help = "Read that password from the first line of this file.",
            .set = for_last_pool(pools, set_password_file)},
           {.name = "--workers",
            .value = "N",
@@ -341,8 +347,8 @@ options::Section pool_options(std::vector<Pool>& pools) {
                .set = for_last_pool(pools, set_tls_listen)},
               {.name = "--slots",
                .value = "N",
-               .help = "The groups share the keys by 1024 or 16384 slots, which banyan-dashboard "
-                       "assigns. The URL of any one group is enough.",
+               .help = "Distribute the keys over the groups by 1024 or 16384 slots, which "
+                       "banyan-dashboard assigns. The URL of any one group is enough.",
                .set = for_last_pool(pools, set_slots)},
               {.name = "--prefix",
                .value = "TEXT URL",
@@ -379,43 +385,43 @@ options::Section pool_options(std::vector<Pool>& pools) {
 }
 
 options::Section read_options(std::vector<Pool>& pools) {
-  return {.title = "Where the reads of the preceding --listen go",
-          .options = {
-              {.name = "--reads",
-               .value = "WAY",
-               .help = "Which servers answer reads: primary, replica, prefer-replica or nearest. "
-                       "With prefer-replica, the primary answers while no replica is suitable. "
-                       "With nearest, any server may answer, and those in the zone of the proxy "
-                       "come first.",
-               .set = for_last_pool(pools, set_reads)},
-              {.name = "--reads-for",
-               .value = "USER,...",
-               .help = "Apply --reads only to these users. All others read from the primary.",
-               .set = for_last_pool(pools, set_readers)},
-              {.name = "--max-lag",
-               .value = "MS",
-               .help = "How many milliseconds old the data of a replica may be. The default is "
-                       "1000, and 0 allows any age.",
-               .set = for_last_pool(pools, set_lag)},
-              {.name = "--read-own-writes",
-               .help = "Let each client see its own writes: it reads from the primary until a "
-                       "replica has them.",
-               .set = for_last_pool(pools, set_own_writes)},
-              {.name = "--zone",
-               .value = "NAME",
-               .help = "The zone of this proxy, which is the availability-zone of the servers near "
-                       "it.",
-               .set = for_last_pool(pools, set_zone)},
-              {.name = "--prefer",
-               .value = "ADDRESS,...",
-               .help = "Replicas, in the order in which the proxy prefers them for reads.",
-               .set = for_last_pool(pools, set_order)},
-              {.name = "--hot-keys",
-               .value = "KEYS:BYTES",
-               .help = "Answer GET for up to this many hot keys from the memory of the proxy, for "
-                       "example 100:10mb.",
-               .set = for_last_pool(pools, set_hot)},
-          }};
+  return {
+      .title = "Where the reads of the preceding --listen go",
+      .options = {
+          {.name = "--reads",
+           .value = "WAY",
+           .help = "Which servers answer reads: primary, replica, prefer-replica or nearest. "
+                   "With prefer-replica, the primary answers while no replica is suitable. "
+                   "With nearest, any server may answer, and those in the zone of the proxy "
+                   "come first.",
+           .set = for_last_pool(pools, set_reads)},
+          {.name = "--reads-for",
+           .value = "USER,...",
+           .help = "Apply --reads only to these users. All others read from the primary.",
+           .set = for_last_pool(pools, set_readers)},
+          {.name = "--max-lag",
+           .value = "MS",
+           .help = "How many milliseconds a replica may lag and still answer reads. The default is "
+                   "1000, and 0 allows any lag.",
+           .set = for_last_pool(pools, set_lag)},
+          {.name = "--read-own-writes",
+           .help = "Let each client see its own writes: it reads from the primary until a "
+                   "replica has them.",
+           .set = for_last_pool(pools, set_own_writes)},
+          {.name = "--zone",
+           .value = "NAME",
+           .help = "The zone of this proxy. Servers with the same availability-zone count as near.",
+           .set = for_last_pool(pools, set_zone)},
+          {.name = "--prefer",
+           .value = "ADDRESS,...",
+           .help = "Replicas, in the order in which the proxy prefers them for reads.",
+           .set = for_last_pool(pools, set_order)},
+          {.name = "--hot-keys",
+           .value = "KEYS:BYTES",
+           .help = "Answer GET for up to this many hot keys from the memory of the proxy, for "
+                   "example 100:10mb.",
+           .set = for_last_pool(pools, set_hot)},
+      }};
 }
 
 Result<Settings> complete_listeners(Listeners listeners) {

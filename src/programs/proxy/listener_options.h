@@ -2,8 +2,8 @@
 // --listen adds a pool to the settings, and most other options here belong to the --listen before
 // them.
 //
-// Threads   Pure functions.
-// Failure   What is wrong, for the user.
+// Threads   These are pure functions.
+// Failure   An error tells the user what is wrong with the options.
 #pragma once
 
 #include <vector>
@@ -16,7 +16,7 @@ namespace banyan::proxy {
 // What the options set.
 struct Listeners {
   Settings settings;
-  Duration timeout = 10s;  // for all pools, wherever the option stands
+  Duration timeout = 10s;  // for all pools, wherever the option appears
 };
 
 // A command line with one of these options is not meant for nutcracker.

@@ -1,4 +1,4 @@
-// banyan-proxy: reads what it is told, then serves clients until a signal ends it.
+// banyan-proxy: reads its options, and then serves clients until a signal ends it.
 #include <fmt/core.h>
 
 #include <cstdio>
@@ -31,7 +31,7 @@ static banyan::Result<> read_pool_passwords(banyan::Files& files,
 
 int main(int argc, char** argv) {
   using namespace banyan;
-  constexpr std::uint64_t kDescriptors = 1'000'000;  // or as many as it may have
+  constexpr std::uint64_t kDescriptors = 1'000'000;  // or as many as the system allows
   constexpr std::uint64_t kDescriptorsReserved = 32'768;
   (void)os::raise_descriptor_limit(kDescriptors);
   os::reserve_descriptors(kDescriptorsReserved);
@@ -42,25 +42,25 @@ int main(int argc, char** argv) {
       words ? proxy::take_operation(*words) : std::unexpected(words.error());
   if (operation && proxy::are_for_nutcracker(*words))
     return proxy::run_as_nutcracker(arguments, *words, *operation);
-  Result<proxy::CommandLine> told =
+  Result<proxy::CommandLine> parsed =
       operation ? proxy::parse_command_line(*words) : std::unexpected(operation.error());
-  if (!told) {
+  if (!parsed) {
     fmt::print(stderr, "{}",
-               options::refusal("banyan-proxy", told.error(), words.value_or(arguments)));
+               options::refusal("banyan-proxy", parsed.error(), words.value_or(arguments)));
     return 2;
   }
-  if (told->request != options::Request::run) {
-    fmt::print("{}", options::answer(proxy::describe_program(), told->request));
+  if (parsed->request != options::Request::run) {
+    fmt::print("{}", options::answer(proxy::describe_program(), parsed->request));
     return 0;
   }
-  if (const Result<> read = read_pool_passwords(files, told->settings); !read) {
+  if (const Result<> read = read_pool_passwords(files, parsed->settings); !read) {
     fmt::print(stderr, "banyan-proxy: {}\n", read.error().describe());
     return 2;
   }
-  told->settings.operation = *operation;
+  parsed->settings.operation = *operation;
   proxy::Succession::Link predecessor = proxy::Succession::find_predecessor();
   net::KernelEnv env;
-  proxy::Proxy proxy(env, told->settings);
+  proxy::Proxy proxy(env, parsed->settings);
   proxy::StatusPages pages(env, proxy);
   proxy::Succession succession(
       env, proxy, arguments, std::move(predecessor),
@@ -68,11 +68,12 @@ int main(int argc, char** argv) {
   succession.inherit();
   for (const Signal signal : {Signal::terminate, Signal::interrupt})
     env.on_signal(signal, [&] { succession.end(operation->drain); });
-  env.on_signal(Signal::hang_up, [&env, &settings = told->settings] {
+  env.on_signal(Signal::hang_up, [&env, &settings = parsed->settings] {
     if (const Result<> read = proxy::configure_tls(env, settings); !read)
-      fmt::print(stderr, "banyan-proxy: the certificates stay: {}\n", read.error().describe());
+      fmt::print(stderr, "banyan-proxy: cannot reload the certificates; keeping the old ones: {}\n",
+                 read.error().describe());
   });
-  Result<> started = proxy::configure_tls(env, told->settings);
+  Result<> started = proxy::configure_tls(env, parsed->settings);
   if (started) started = proxy.start();
   if (started && operation->metrics) started = pages.start(*operation->metrics);
   if (!started) {

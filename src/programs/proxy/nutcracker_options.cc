@@ -31,7 +31,7 @@ options::Option nutcracker_version_option(Mode& mode) {
 }  // namespace
 
 options::Section nutcracker_options(NutcrackerOptions& into) {
-  return {.title = "In the place of nutcracker (Twemproxy)",
+  return {.title = "As a replacement for nutcracker (Twemproxy)",
           .options = {
               {.name = "--conf-file",
                .short_name = "-c",
@@ -93,9 +93,9 @@ options::Section nutcracker_options(NutcrackerOptions& into) {
 }
 
 Result<NutcrackerOptions> parse_nutcracker_options(const std::vector<std::string>& arguments) {
-  NutcrackerOptions told;
-  TRY_DO(options::parse_like_getopt({nutcracker_options(told)}, arguments));
-  return told;
+  NutcrackerOptions parsed;
+  TRY_DO(options::parse_like_getopt({nutcracker_options(parsed)}, arguments));
+  return parsed;
 }
 
 }  // namespace banyan::proxy

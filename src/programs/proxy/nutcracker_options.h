@@ -1,7 +1,7 @@
-// The options of nutcracker (Twemproxy), for calls that were written for it.
+// The options of nutcracker (Twemproxy), so that existing command lines keep working.
 //
-// Threads   Pure functions.
-// Failure   What is wrong, for the user.
+// Threads   These are pure functions.
+// Failure   An error tells the user what is wrong with the options.
 #pragma once
 
 #include <string>
@@ -16,11 +16,11 @@ struct NutcrackerOptions {
   enum class Mode : std::uint8_t { serve, test, describe, help, version };
   Mode mode = Mode::serve;
   std::string file = "/etc/nutcracker/nutcracker.yml";
-  std::string log_file = {};  // empty: standard output
+  std::string log_file = {};  // empty for standard output
   int log_level = 5;
   Address statistics = {.host = "0.0.0.0", .port = 22222, .path = {}};
   bool is_daemon = false;
-  std::string pid_file = "/run/nutcracker/nutcracker.pid";  // only of a daemon
+  std::string pid_file = "/run/nutcracker/nutcracker.pid";  // written only by a daemon
 };
 
 constexpr int kLogLevelMax = 11;

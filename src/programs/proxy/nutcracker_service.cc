@@ -21,7 +21,7 @@
 namespace banyan::proxy {
 namespace {
 
-// As Twemproxy numbers them.
+// The log levels have Twemproxy's numbers.
 constexpr int kError = 3, kWarning = 4, kNotice = 5, kInfo = 6;
 
 std::string name_of_host(Files& files) {
@@ -83,16 +83,17 @@ class Service {
     log(kNotice, fmt::format("banyan-proxy {} serves {}; statistics on {}", kBanyanVersion,
                              options_.file, options_.statistics.to_string()));
     succession_.begin();
-    look_later();
+    schedule_file_check();
     return {};
   }
 
-  void look_later() {
+  void schedule_file_check() {
     env_.main_loop().call_after(1s, [this] {
-      // What is still being written may be whole by chance, and lack pools.
+      // A file that is still being written may happen to be valid although pools are missing, so it
+      // is read only after it has stopped changing.
       const UnixMs now = last_written(), before = std::exchange(seen_, now);
       if (now != read_ && now == before && now != 0) reload();
-      look_later();
+      schedule_file_check();
     });
   }
 
@@ -107,12 +108,14 @@ class Service {
     if (!plan) return refuse(plan.error());
     if (plan->changes_nothing()) return log(kInfo, options_.file + ": nothing has changed");
     for (const std::string& text : warnings) log(kWarning, text);
-    if (plan->needs_restart) log(kWarning, "workers: a new number takes a restart");
+    if (plan->needs_restart)
+      log(kWarning, "workers: the new number takes effect only after a restart");
     log(kNotice, options_.file + ": the new settings are in force");
   }
 
   void refuse(const Error& why) {
-    log(kError, fmt::format("the settings stay as they are: {}", why.describe()));
+    log(kError, fmt::format("cannot reload the configuration; keeping the current settings: {}",
+                            why.describe()));
   }
 
   void log(int level, const std::string& text) {
@@ -130,7 +133,8 @@ class Service {
   StatisticsPort port_;
   StatusPages pages_;
   Succession succession_;
-  UnixMs seen_ = 0, read_ = 0;  // when the file was written: as last looked at, as last read
+  // The file's modification time at the last check and at the last read.
+  UnixMs seen_ = 0, read_ = 0;
 };
 
 int test_file(const NutcrackerOptions& options, const Result<Settings>& settings) {
@@ -149,15 +153,16 @@ int test_file(const NutcrackerOptions& options, const Result<Settings>& settings
 
 int run_as_nutcracker(const std::vector<std::string>& command,
                       const std::vector<std::string>& arguments, const Operation& operation) {
-  const Result<NutcrackerOptions> told =
-      operation.tls == TlsOptions()
-          ? parse_nutcracker_options(arguments)
-          : fail("TLS needs --listen: Twemproxy's file has no place for it");
-  if (!told) {
-    fmt::print(stderr, "{}", options::refusal("banyan-proxy", told.error(), arguments));
+  const Result<NutcrackerOptions> parsed =
+      operation.tls == TlsOptions() ? parse_nutcracker_options(arguments)
+                                    : fail(
+                                          "the TLS options need --listen, because Twemproxy's "
+                                          "configuration file cannot describe TLS");
+  if (!parsed) {
+    fmt::print(stderr, "{}", options::refusal("banyan-proxy", parsed.error(), arguments));
     return 1;
   }
-  switch (told->mode) {
+  switch (parsed->mode) {
     case NutcrackerOptions::Mode::help:
       fmt::print("{}", options::render_help(describe_program()));
       return 0;
@@ -172,17 +177,19 @@ int run_as_nutcracker(const std::vector<std::string>& command,
       break;
   }
   os::KernelFiles files;
-  Result<Settings> settings = read_settings(files, told->file);
-  if (!settings || told->mode == NutcrackerOptions::Mode::test) return test_file(*told, settings);
-  // Before there are threads. A successor begins where its predecessor is.
+  Result<Settings> settings = read_settings(files, parsed->file);
+  if (!settings || parsed->mode == NutcrackerOptions::Mode::test)
+    return test_file(*parsed, settings);
+  // This must happen before any thread starts. A successor does not detach, because its predecessor
+  // already has.
   Succession::Link predecessor = Succession::find_predecessor();
-  const bool detaches = told->is_daemon && !predecessor;
+  const bool detaches = parsed->is_daemon && !predecessor;
   if (const Result<> detached = detaches ? os::detach() : Result<>(); !detached) {
     fmt::print(stderr, "banyan-proxy: {}\n", detached.error().describe());
     return 1;
   }
   settings->operation = operation;
-  return Service(*told, *settings, command, std::move(predecessor)).run();
+  return Service(*parsed, *settings, command, std::move(predecessor)).run();
 }
 
 }  // namespace banyan::proxy

@@ -16,7 +16,7 @@ using options::Given;
 options::Setter store_amount(std::size_t& amount) {
   return [&amount](const Given& given) -> Result<> {
     const auto number = parse_memory(given.value());
-    if (!number || *number <= 0) return given.refuse("expected a number, as 1000 or 16mb");
+    if (!number || *number <= 0) return given.refuse("expected a number such as 1000 or 16mb");
     amount = static_cast<std::size_t>(*number);
     return {};
   };
@@ -33,8 +33,8 @@ options::Setter append_limit(std::vector<Limit>& limits) {
 options::Setter store_threshold(std::optional<Duration>& threshold) {
   return [&threshold](const Given& given) -> Result<> {
     const auto us = parse_int(given.value());
-    if (!us) return given.refuse("expected microseconds");
-    if (*us >= 0) threshold = Duration(*us);  // negative: off, as for Redis
+    if (!us) return given.refuse("expected a number of microseconds");
+    if (*us >= 0) threshold = Duration(*us);  // a negative value turns it off, as in Redis
     return {};
   };
 }

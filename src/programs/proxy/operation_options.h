@@ -1,7 +1,7 @@
-// The options of operators, which are the same for every kind of command line.
+// The options for operating the proxy, which are the same for every form of the command line.
 //
-// Threads   Pure functions.
-// Failure   What is wrong, for the user.
+// Threads   These are pure functions.
+// Failure   An error tells the user what is wrong with the options.
 #pragma once
 
 #include <string>

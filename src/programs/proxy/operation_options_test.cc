@@ -44,7 +44,8 @@ TEST(OperationOptions, leave_the_others_in_their_order) {
 TEST(OperationOptions, are_refused_by_name) {
   EXPECT_EQ(why_not({"--metrics"}), "--metrics needs a value");
   EXPECT_EQ(why_not({"--metrics", "x"}), "--metrics x: expected PORT, HOST:PORT or /path");
-  EXPECT_EQ(why_not({"--max-clients", "0"}), "--max-clients 0: expected a number, as 1000 or 16mb");
+  EXPECT_EQ(why_not({"--max-clients", "0"}),
+            "--max-clients 0: expected a number such as 1000 or 16mb");
   EXPECT_EQ(why_not({"--tls-auth-clients", "maybe"}),
             "--tls-auth-clients maybe: expected yes, optional or no");
   EXPECT_TRUE(why_not({"--limit", "user=5"}).ends_with("the amount has to end with /s"));

@@ -14,19 +14,20 @@ namespace {
 using Status = os::MessageSocket::Status;
 
 constexpr const char* kVariable = "BANYAN_PREDECESSOR";
-constexpr int kPatienceMs = 10'000;
+constexpr int kPredecessorTimeoutMs = 10'000;
 constexpr Duration kTimeToLeave = 60s;
 constexpr std::size_t kClientsPerTurn = 256;
-constexpr std::uint64_t kClientsMeanwhile = 1'000'000;  // at most, until the successor serves
-// What a message begins with.
+// The most new clients until the successor serves.
+constexpr std::uint64_t kClientsMeanwhile = 1'000'000;
+// The first byte of a message gives its kind.
 constexpr char kSocket = 'S', kLastSocket = 'L', kServes = 'R', kClient = 'C';
 constexpr char kScriptPart = 'P', kScriptEnd = 'E', kClientPart = 'Q';
-// Earlier versions know no parts of a client, and take one of up to this size.
+// Earlier versions cannot receive a client's state in parts, and accept one of up to this size.
 constexpr std::size_t kPartBytes = 176UL * 1024;
 static_assert(kPartBytes < os::MessageSocket::kBytesMax);
 
 std::vector<std::string> command_of(net::KernelEnv& env, std::vector<std::string> arguments) {
-  // As it is now: an upgrade replaces the file.
+  // The path is determined now, because an upgrade replaces the file.
   arguments.insert(arguments.begin(), env.system_facts().executable);
   return arguments;
 }
@@ -60,13 +61,13 @@ void Succession::watch(std::uint32_t events) {
   (void)poller.watch(id_, link_->descriptor(), std::exchange(watched_, events), events);
 }
 
-// ---- Behind a predecessor.
+// ---- In the successor.
 
 void Succession::inherit() {
   env_.on_signal(Signal::user1, [this] { start_successor(); });
   if (!link_) return;
   os::MessageSocket::Message message;
-  while (link_->wait(kPatienceMs) && link_->receive(message) == Status::ok) {
+  while (link_->wait(kPredecessorTimeoutMs) && link_->receive(message) == Status::ok) {
     if (message.text[0] == kLastSocket)
       return proxy_.count_clients_from(parse_unsigned(Bytes(message.text).substr(1)).value_or(0));
     env_.main_loop().listening().inherited[message.text.substr(1)] = std::move(message.descriptor);
@@ -75,7 +76,8 @@ void Succession::inherit() {
 }
 
 void Succession::begin() {
-  env_.main_loop().listening().inherited.clear();  // of addresses that are no more
+  // Closes those of addresses that are no longer configured.
+  env_.main_loop().listening().inherited.clear();
   if (link_) {
     (void)link_->send(std::string(1, kServes));
     watch(EPOLLIN);
@@ -83,7 +85,7 @@ void Succession::begin() {
   (void)os::notify_supervisor(fmt::format("READY=1\nMAINPID={}", env_.process_id()));
 }
 
-void Succession::take_parcels() {
+void Succession::receive_messages() {
   os::MessageSocket::Message message;
   for (std::size_t i = 0; i < kClientsPerTurn; ++i) {
     const Status status = link_->receive(message);
@@ -99,22 +101,26 @@ void Succession::take_parcels() {
   }
 }
 
-// ---- Before a successor.
+// ---- In the predecessor.
 
 void Succession::start_successor() {
-  if (link_ || has_successor_) return log_("SIGUSR1: the last replacement is still under way");
+  if (link_ || has_successor_)
+    return log_(
+        "ignoring SIGUSR1, because the previous replacement of this process is still in progress");
   auto ends = os::MessageSocket::make_pair();
-  if (!ends) return log_("no successor: " + std::string(ends.error().describe()));
+  if (!ends)
+    return log_("cannot start a successor process: " + std::string(ends.error().describe()));
   os::forget_program_ends();  // we may outlive the successor
   const Result<std::int64_t> process =
       os::start_program(command_, {.descriptor = ends->second.descriptor(), .variable = kVariable});
-  if (!process) return log_("no successor: " + std::string(process.error().describe()));
+  if (!process)
+    return log_("cannot start a successor process: " + std::string(process.error().describe()));
   successor_ = *process;
   link_ = std::move(ends->first);
   give_sockets();
   scripts_packed_ = 0;
   pack_new_scripts();
-  send_parcels();
+  send_messages();
 }
 
 // Clients go on sending the digests of scripts that they have loaded through this process.
@@ -140,45 +146,46 @@ void Succession::give_sockets() {
 
 void Succession::hand_over() {
   has_successor_ = true;
-  log_(fmt::format("process {} serves from now on; clients go there", successor_));
+  log_(fmt::format("process {} serves from now on; handing the clients over to it", successor_));
   for (const auto& [address, listener] : env_.main_loop().listening().open) listener->retire();
   env_.main_loop().call_after(kTimeToLeave, [this] { stay_with_encrypted(); });
   proxy_.hand_over(
       [this](const std::string& state, std::unique_ptr<Stream> stream) {
         pack_new_scripts();
         pack(state, std::move(stream));
-        send_parcels();
+        send_messages();
       },
       [this] {
         has_left_ = true;
         pack_new_scripts();
-        send_parcels();
+        send_messages();
       });
 }
 
 // The clients leave as they would for a successor, but their connections are closed.
 void Succession::end(Duration drain) {
   if (drain == 0us || has_successor_) return env_.stop(0);
-  has_successor_ = true;  // no other one may be started, and a second signal ends the wait
+  // Prevents the start of a successor, and makes a second signal end the wait.
+  has_successor_ = true;
   end_link();
   env_.main_loop().call_after(drain, [this] { env_.stop(0); });
   proxy_.hand_over([](const std::string&, std::unique_ptr<Stream>) {}, [this] { env_.stop(0); });
 }
 
 void Succession::stay_with_encrypted() {
-  end_link();  // the successor may be replaced in its turn
+  end_link();  // the successor can now be replaced itself
   leaving_.clear();
   proxy_.end_hand_over();
 }
 
-void Succession::send_parcels() {
+void Succession::send_messages() {
   if (!link_) leaving_.clear();
   while (!leaving_.empty()) {
-    const Parcel& parcel = leaving_.front();
+    const OutgoingMessage& outgoing = leaving_.front();
     const Status status =
-        link_->send(parcel.text, parcel.stream ? parcel.stream->descriptor() : -1);
+        link_->send(outgoing.text, outgoing.stream ? outgoing.stream->descriptor() : -1);
     if (status == Status::again) return watch(EPOLLIN | EPOLLOUT);
-    if (status == Status::ended && !has_successor_) break;  // on_ready() will find that, too
+    if (status == Status::ended && !has_successor_) break;  // on_ready() will notice this too
     if (status == Status::ended) return env_.stop(1);
     leaving_.pop_front();
   }
@@ -187,17 +194,18 @@ void Succession::send_parcels() {
 }
 
 void Succession::on_ready(std::uint32_t events) {
-  if (successor_ == 0) return take_parcels();
+  if (successor_ == 0) return receive_messages();
   if ((events & EPOLLOUT) != 0) {
-    send_parcels();
+    send_messages();
     if (has_successor_) return;
   }
   os::MessageSocket::Message message;
   const Status status = link_->receive(message);
   if (status == Status::ok && message.text[0] == kServes) return hand_over();
   if (status != Status::ended) return;
-  if (has_successor_) return env_.stop(1);  // with it, what it had
-  log_("the successor did not start; this process goes on");
+  // The successor has died with the sockets and clients that it had.
+  if (has_successor_) return env_.stop(1);
+  log_("the successor did not start; this process continues to serve");
   successor_ = 0;
   leaving_.clear();
   end_link();

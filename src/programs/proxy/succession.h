@@ -1,15 +1,16 @@
-// Succession: another process of this program takes the place of this one, with its listening
-// sockets and its clients, which notice nothing.
+// Succession: replaces this process with a new process of the same program. The new process takes
+// over the listening sockets and the clients, which do not notice the change.
 //
 //     serving -> a successor is started -> it serves: clients leave -> none is left, or time is up
 //
-// How it works  SIGUSR1 starts the program anew, from its file and with the same arguments. The two
-//               share a MessageSocket. First the listening sockets and the known scripts go, then,
-//               when the successor serves, each client at a moment without a request under way.
-// Threads       The main loop's.
-//               Only this process can decrypt its connections: those stay, and it ends with them.
-// Failure       A successor that does not start changes nothing. Clients that cannot leave
-//               within a minute are disconnected.
+// How it works  SIGUSR1 starts the program again from its file, with the same arguments. The two
+//               processes share a MessageSocket. The listening sockets and the known scripts are
+//               sent first. Once the successor serves, each client is sent at a moment when it has
+//               no request in progress. Only this process can decrypt its TLS connections, so those
+//               stay here, and the process exits when they have ended.
+// Threads       Only the main loop's thread uses it.
+// Failure       If the successor does not start, nothing changes. Clients without TLS that cannot
+//               leave within a minute are disconnected.
 #pragma once
 
 #include <deque>
@@ -29,18 +30,18 @@ class Succession final : private net::Source {
  public:
   using Log = std::function<void(const std::string& text)>;
 
-  using Link = std::optional<os::MessageSocket>;  // to the process before or behind this one
+  using Link = std::optional<os::MessageSocket>;  // to the predecessor or the successor
 
-  // Of this process, once; before there are threads.
+  // Returns the link to this process's predecessor, if any. Call it once, before any thread starts.
   static Link find_predecessor();
-  // `arguments`: of this process, without its name.
+  // `arguments` are those of this process, without the program's name.
   Succession(net::KernelEnv& env, Proxy& proxy, std::vector<std::string> arguments,
              Link predecessor, Log log);
   ~Succession();
 
-  // Before anything listens: gets the sockets of the predecessor, if there is one.
+  // Receives the sockets of the predecessor, if there is one. Call it before anything listens.
   void inherit();
-  // This process serves: a predecessor's clients may come.
+  // Announces that this process serves, so that a predecessor can send its clients.
   void begin();
   // Ends the process. Until `drain` has passed, clients may finish the requests that they have
   // sent.
@@ -48,9 +49,9 @@ class Succession final : private net::Source {
   bool has_successor() const { return has_successor_; }
 
  private:
-  struct Parcel {
+  struct OutgoingMessage {
     std::string text;
-    std::unique_ptr<Stream> stream;  // of a client; null for a script
+    std::unique_ptr<Stream> stream;  // the client's connection; null for a script
   };
 
   void on_ready(std::uint32_t events) override;
@@ -60,9 +61,9 @@ class Succession final : private net::Source {
   void hand_over();
   void pack_new_scripts();
   void pack(Bytes text, std::unique_ptr<Stream> stream);
-  void send_parcels();
+  void send_messages();
   void stay_with_encrypted();
-  void take_parcels();
+  void receive_messages();
   void end_link();
 
   net::KernelEnv& env_;
@@ -72,12 +73,12 @@ class Succession final : private net::Source {
   Link link_;
   net::SourceId id_ = net::SourceId::none;
   std::uint32_t watched_ = 0;
-  std::int64_t successor_ = 0;  // its process
-  bool has_successor_ = false;  // which serves
-  bool has_left_ = false;       // the last client
-  std::deque<Parcel> leaving_;
+  std::int64_t successor_ = 0;  // the process id of the successor
+  bool has_successor_ = false;  // the successor has begun to serve
+  bool has_left_ = false;       // the last client has left
+  std::deque<OutgoingMessage> leaving_;
   std::uint64_t scripts_packed_ = 0;  // see Scripts::since()
-  std::string arriving_;              // the parts of a script or a client
+  std::string arriving_;              // the parts of a script or client received so far
 };
 
 }  // namespace banyan::proxy

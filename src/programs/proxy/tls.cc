@@ -14,15 +14,15 @@ Result<> configure_tls(net::KernelEnv& env, const Settings& settings) {
     if (tls.certificate_file.empty() || tls.key_file.empty())
       return fail("--tls-listen needs --tls-cert-file and --tls-key-file");
     if (tls.clients != PeerCertificate::ignored && tls.ca_certificate_file.empty())
-      return fail("--tls-auth-clients needs --tls-ca-cert-file, or else `no`");
+      return fail("--tls-auth-clients needs --tls-ca-cert-file unless it is set to no");
     TRY_DO(env.set_tls(tls));
   }
   if (!has_servers) return {};
   TlsOptions as_client = tls;
   as_client.client_certificate_file = tls.certificate_file;
   as_client.client_key_file = tls.key_file;
-  // An authority of one's own vouches for one's own servers. Those of the system vouch for anybody,
-  // so there the name in the URL must be that of the certificate.
+  // A private authority signs only the operator's own servers. The system's authorities sign for
+  // anybody, so with them the certificate must match the host name in the URL.
   return env.set_client_tls(as_client, {.is_checked = tls.ca_certificate_file.empty()});
 }
 

@@ -1,7 +1,8 @@
-// TLS of a proxy: towards clients of --tls-listen, and towards servers whose URLs ask for it.
+// The proxy's TLS configuration, for clients of --tls-listen and for servers whose URLs require
+// TLS.
 //
-// Threads   The main one.
-// Failure   Errors name the option or the file. What was in use stays in use.
+// Threads   Only the main thread calls it.
+// Failure   An error names the option or the file. The previous configuration stays in use.
 #pragma once
 
 #include "net/kernel_env.h"
@@ -9,7 +10,7 @@
 
 namespace banyan::proxy {
 
-// Reads the certificates and keys, again if it did so before; for new connections.
+// Reads or reloads the certificates and keys. They apply to new connections.
 Result<> configure_tls(net::KernelEnv& env, const Settings& settings);
 
 }  // namespace banyan::proxy

@@ -13,10 +13,11 @@
 namespace banyan::proxy {
 namespace {
 
-constexpr Duration kEntranceTime = 10s;
+constexpr Duration kLoginTimeout = 10s;
 constexpr Bytes kWrongPassword = "WRONGPASS invalid username-password pair or user is disabled.";
 
-// What the server has said to the login, of "10.0.0.7:6379: AUTH: WRONGPASS invalid ...".
+// Extracts the server's own error from a failed login, such as "10.0.0.7:6379: AUTH: WRONGPASS
+// invalid ...".
 std::string reason_of(const Error& refusal) {
   const std::string text = refusal.describe();
   for (const Bytes verb : {"HELLO: ", "AUTH: ", "SELECT: ", "CLIENT: "})
@@ -25,10 +26,11 @@ std::string reason_of(const Error& refusal) {
   return "ERR " + text;
 }
 
-// A command with another access: only a server knows whether it is allowed.
-class Entrance final : public client::Answer {
+// Tries a new access at a server, because only a server knows whether it is allowed. The client
+// moves to that access if the server accepts it.
+class LoginRequest final : public client::Answer {
  public:
-  Entrance(Client& client, PendingReply& pending, Backend& backend, Access access, Bytes text)
+  LoginRequest(Client& client, PendingReply& pending, Backend& backend, Access access, Bytes text)
       : client_(client),
         pool_(client.login().pool()),
         pending_(pending),
@@ -36,9 +38,9 @@ class Entrance final : public client::Answer {
         access_(std::move(access)),
         text_(text) {}
 
-  // A connection whose user gives a wrong password stays his.
+  // A failed AUTH keeps the current user.
   void start() {
-    client::Command command{.is_readonly = true, .timeout = kEntranceTime};
+    client::Command command{.is_readonly = true, .timeout = kLoginTimeout};
     if (!access_.has_own_login())
       resp::append_command(command.bytes, {"PING"});
     else
@@ -48,14 +50,14 @@ class Entrance final : public client::Answer {
   }
 
   void on_reply(Bytes reply) override {
-    const std::unique_ptr<Entrance> self(this);
+    const std::unique_ptr<LoginRequest> self(this);
     if (access_.has_own_login() && reply[0] == '-') return refuse(reply);
-    backend_.is_proven = true;
+    backend_.is_accepted = true;
     if (pending_.is_awaited()) client_.enter(access_);
     pending_.on_reply(text_);
   }
   void on_failure(const client::Failure& failure) override {
-    const std::unique_ptr<Entrance> self(this);
+    const std::unique_ptr<LoginRequest> self(this);
     refuse(encode_error(reason_of(failure.error)));
   }
 
@@ -73,7 +75,8 @@ class Entrance final : public client::Answer {
   const std::string text_;
 };
 
-// A user whom the proxy has checked itself is in effect at once, and so must the user's pin be.
+// If the proxy checks the password itself, the new user takes effect at once, and so must that
+// user's pin.
 bool log_in(Client& client, Bytes user, Bytes password, Access& access) {
   Login& login = client.login();
   if (!login.log_in(user, password, access)) return false;
@@ -101,13 +104,14 @@ void change_access(Client& client, const Access& access, Bytes encoded, bool is_
   ReplyQueue& replies = client.replies();
   CHECK(replies.is_empty());
   Backend& backend = client.login().pool().begin(access);
-  if (!is_login && (backend.is_proven || access == client.login().access())) {
+  if (!is_login && (backend.is_accepted || access == client.login().access())) {
     client.enter(access);
     return replies.add(encoded);
   }
-  auto entrance = std::make_unique<Entrance>(client, replies.begin(), backend, access, encoded);
+  auto login_request =
+      std::make_unique<LoginRequest>(client, replies.begin(), backend, access, encoded);
   replies.hold_up_later_requests();
-  entrance.release()->start();
+  login_request.release()->start();
 }
 
 void run_select(const Call& call) {
@@ -143,7 +147,7 @@ void run_hello(const Call& call) {
     if (*protocol < 2 || *protocol > 3)
       return call.reply_error("NOPROTO unsupported protocol version");
     access.protocol = static_cast<int>(*protocol);
-    if (access.protocol == 2) access.stop_tracking();  // which has no place for invalidations
+    if (access.protocol == 2) access.stop_tracking();  // RESP2 cannot carry invalidations
   }
   std::optional<std::string> name;
   bool is_login = false;

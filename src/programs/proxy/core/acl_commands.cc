@@ -10,9 +10,9 @@
 namespace banyan::proxy {
 namespace {
 
-// For a command that shows or ends what other clients do: one that takes the same rights at a
-// server, and does nothing there. Empty for all others.
-std::vector<Bytes> harmless_form(Bytes name, Bytes verb) {
+// If a command shows or affects other clients, returns a command that needs the same permissions on
+// a server but has no effect there. Returns no words for any other command.
+std::vector<Bytes> probe_command(Bytes name, Bytes verb) {
   constexpr Bytes kNoClient = "9223372036854775807";
   const auto is = [&](Bytes a, Bytes b) {
     return equals_ignoring_case(name, a) && equals_ignoring_case(verb, b);
@@ -27,11 +27,11 @@ std::vector<Bytes> harmless_form(Bytes name, Bytes verb) {
   return {};
 }
 
-// Runs a command of the proxy when a server has accepted its harmless form. Any error refuses it: a
-// server says that it lacks a command before it asks for a password.
-class Permit final : public client::Answer {
+// Runs a command of the proxy after a server has accepted its probe command. Any error counts as a
+// refusal, because a server reports an unknown command before it asks for a password.
+class PermissionCheck final : public client::Answer {
  public:
-  Permit(PendingReply& pending, Handler handler, const Call& call)
+  PermissionCheck(PendingReply& pending, Handler handler, const Call& call)
       : client_(call.client),
         pending_(pending),
         handler_(handler),
@@ -39,17 +39,18 @@ class Permit final : public client::Answer {
         facts_(call.request.facts) {}
 
   void on_reply(Bytes reply) override {
-    const std::unique_ptr<Permit> self(this);
+    const std::unique_ptr<PermissionCheck> self(this);
     if (!release()) return;
     if (reply.starts_with('-')) return client_.replies().add(reply);
     const std::vector<Bytes> words(words_.begin(), words_.end());
     handler_({client_, {.words = words, .raw = {}, .facts = facts_}});
   }
   void on_failure(const client::Failure& failure) override {
-    const std::unique_ptr<Permit> self(this);
+    const std::unique_ptr<PermissionCheck> self(this);
     if (!release()) return;
-    client_.replies().add(encode_error("ERR no server has confirmed the right to this command: " +
-                                       failure.error.describe()));
+    client_.replies().add(
+        encode_error("ERR cannot check the permission for this command with a server: " +
+                     failure.error.describe()));
   }
 
  private:
@@ -77,7 +78,7 @@ void change_users(WorkerContext& worker, const SharedUsers& users, std::uint64_t
   });
 }
 
-// The disk may be slow: clients go on meanwhile.
+// The file is read on another thread, so that a slow disk does not delay the clients.
 void load_users(Client& client) {
   PendingReply& pending = client.replies().begin();
   const auto read = std::make_shared<Result<SharedUsers>>();
@@ -102,15 +103,15 @@ void run_if_permitted(Handler handler, const Call& call) {
   const Login& login = call.client.login();
   const Words words = call.words();
   const std::vector<Bytes> question = login.is_checked_by_servers() && words.size() >= 2
-                                          ? harmless_form(words[0], words[1])
+                                          ? probe_command(words[0], words[1])
                                           : std::vector<Bytes>();
   if (question.empty()) return handler(call);
   client::Command command{.is_readonly = true, .timeout = request_timeout(login)};
   resp::append_command(command.bytes, question);
   PendingReply& pending = call.client.replies().begin_internal();
   call.client.replies().hold_up_later_requests();
-  auto permit = std::make_unique<Permit>(pending, handler, call);
-  login.router().start(std::move(command), *permit.release());
+  auto permission_check = std::make_unique<PermissionCheck>(pending, handler, call);
+  login.router().start(std::move(command), *permission_check.release());
 }
 
 void run_acl(const Call& call) {
@@ -119,9 +120,10 @@ void run_acl(const Call& call) {
   if (users == nullptr || verb == "cat" || verb == "genpass")
     return forward(call.client, call.request);
   if (verb != "whoami" && verb != "list" && verb != "users" && verb != "load")
-    return call.reply_error(fmt::format(
-        "ERR ACL {} is not possible here: the users are those of {}, which ACL LOAD reads again",
-        upper(verb), call.client.worker().common().user_file->path()));
+    return call.reply_error(
+        fmt::format("ERR ACL {} is not supported by this proxy. Its users come from {}; edit that "
+                    "file and run ACL LOAD",
+                    upper(verb), call.client.worker().common().user_file->path()));
   if (call.words().size() != 2) return call.reply_arity("acl|" + verb);
   if (verb == "whoami") return call.reply_bulk(call.client.login().user());
   if (verb == "load") return load_users(call.client);

@@ -1,4 +1,5 @@
-// ACL for the users of --acl-file, and the check of what the servers' users may do with the proxy.
+// The ACL command for the users of --acl-file, and the check of whether a user of the servers may
+// run a command that the proxy answers itself.
 //
 // Invariants   After ACL LOAD, no client of a changed or removed user stays connected.
 // Threads      Only the worker's thread calls these functions.

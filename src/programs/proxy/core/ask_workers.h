@@ -1,6 +1,7 @@
-// Asks every worker for a value of its own.
+// Collects one value from each worker.
 //
-// Threads   `ask` runs on each worker's thread, `on_answers` on that of the asking one.
+// Threads   `ask` runs on each worker's thread, and `on_answers` on the thread of the calling
+//           worker.
 #pragma once
 
 #include <utility>
@@ -10,7 +11,7 @@
 
 namespace banyan::proxy {
 
-// Their answers come in the order of Common::workers.
+// The answers are in the order of Common::workers.
 template <class T, class Ask, class OnAnswers>
 void ask_workers(WorkerContext& asking, Ask ask, OnAnswers on_answers) {
   const auto& workers = asking.common().workers;

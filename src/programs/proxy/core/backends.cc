@@ -7,7 +7,7 @@ namespace {
 
 constexpr Duration kKept = 60s;
 constexpr const char* kPing = "*1\r\n$4\r\nPING\r\n";
-// What the Router asks for itself has to pass, whatever clients may get.
+// The replies to the Router's own requests must fit, however low the limit for clients is.
 constexpr std::size_t kLargeReply = 4UL * 1024 * 1024;
 
 }  // namespace
@@ -50,7 +50,8 @@ std::unique_ptr<Backend> Backends::make_backend(const Access& access) {
     first_origin = std::exchange(deployment.placement, nullptr)->member_of(access.pin);
     deployment.origins = {pool_->servers.origins[first_origin]};
   }
-  // Sharded groups pass no messages on, and a transaction or a script may publish.
+  // Sharded groups do not forward messages to each other, and a transaction or a script may
+  // publish. The channels of a pinned client must therefore be on the shard of its keys.
   if (!access.pin.empty() && deployment.slots != 0)
     deployment.channel_slot = topology::slot_of(access.pin, deployment.slots);
   auto backend = std::make_unique<Backend>(loop_, deployment, rng_.next());
@@ -81,19 +82,20 @@ void Backends::on_event(const client::Router& from, const client::ServerEvent& e
   }
 }
 
-// Only requests get a server ejected, and a worker may have nothing but subscribers.
+// Only failed requests get a server ejected. A worker whose clients are all subscribers sends none,
+// so it sends a PING to the servers that have not confirmed their channels.
 void Backends::test_servers_of_channels(Backend& backend) {
   if (pool_->servers.ejection.failures == 0) return;
   for (const client::Place place : backend.channels.incomplete_places()) {
     client::Command ping{.bytes = kPing, .place = place, .is_readonly = true};
     if (pool_->timeout > 0us) ping.timeout = pool_->timeout;
-    backend.router.start(std::move(ping), unheard_);
+    backend.router.start(std::move(ping), ignored_answer_);
   }
 }
 
 Backend& Backends::begin(const Access& access) {
   const auto found = backends_.find(access);
-  if (found != backends_.end() && !found->second->is_proven && found->second->sessions == 0 &&
+  if (found != backends_.end() && !found->second->is_accepted && found->second->sessions == 0 &&
       found->second->router.is_idle() && found->second->channels.is_idle())
     backends_.erase(found);
   return find(access);
@@ -110,7 +112,7 @@ Channels& Backends::channels(const Access& access) {
 void Backends::connect() {
   client::Router& router = find(first_access()).router;
   for (const client::Place place : router.all_places())
-    router.start({.bytes = kPing, .place = place, .is_readonly = true}, unheard_);
+    router.start({.bytes = kPing, .place = place, .is_readonly = true}, ignored_answer_);
   router.flush();
 }
 
@@ -157,7 +159,7 @@ void Backends::keep_traffic_of(const Backend& backend) {
   std::vector<client::Traffic> traffic(counters.servers.size());
   backend.router.add_traffic(std::span(traffic).subspan(backend.first_origin));
   for (std::size_t i = 0; i < traffic.size(); ++i) {
-    traffic[i].connections = 0;  // they end here
+    traffic[i].connections = 0;  // they close with the backend
     counters.servers[i] += traffic[i];
   }
 }

@@ -1,15 +1,16 @@
-// Backends: the servers of a pool, as one worker reaches them.
+// Backends: one worker's connections to the servers of a pool.
 //
-// Vocabulary   An *access* is what a server connection must agree in to serve a client: protocol,
-//              database, user. Each access has a Router of its own, since replies of one protocol
-//              cannot be turned into those of another. A client that tracks keys has an access for
-//              itself: what the servers say on its connections concerns what it has read.
-//              So has one that wants certain writes: each of them holds up its connection.
-//              A backend is *replaced* when the pool gets other servers. Sessions go on with it
+// Vocabulary   An *access* is what a server connection must match in order to serve a client: the
+//              protocol, the database and the user. Each access has its own Router, because replies
+//              cannot be converted from one protocol to the other. A client that tracks keys has an
+//              access of its own, because the invalidations on its connections concern only the
+//              keys that it has read. So does a client that has set CLIENT DURABILITY, because each
+//              of its writes blocks the connection until it is confirmed.
+//              A backend is *replaced* when the pool gets other servers. Sessions keep using it
 //              until their requests are answered and their transactions have ended.
-// Invariants   All backends that are not replaced leave the same servers out of the ring.
-// Threads      The loop's.
-// Failure      What a server refuses to an access is found by the first command.
+// Invariants   All backends that are not replaced have ejected the same servers from the ring.
+// Threads      Only the worker's thread uses it.
+// Failure      If a server refuses an access, the first command sent with that access fails.
 #pragma once
 
 #include <compare>
@@ -32,12 +33,13 @@ namespace banyan::proxy {
 struct Access {
   int protocol = 2;
   std::int64_t database = 0;
-  std::string user = {}, password = {};      // of the client itself; both empty: the pool's
-  std::uint64_t tracker = 0;                 // the client that tracks; 0: none
-  std::vector<client::Words> tracking = {};  // its CLIENT TRACKING, in their order
-  std::uint64_t writer = 0;                  // the client that wants certain writes; 0: none
-  client::Words durability = {};             // its CLIENT DURABILITY
-  std::string pin = {};                      // see Pool::pin
+  // The client's own login; both are empty for the pool's login.
+  std::string user = {}, password = {};
+  std::uint64_t tracker = 0;                 // the id of the tracking client, or 0
+  std::vector<client::Words> tracking = {};  // that client's CLIENT TRACKING commands, in order
+  std::uint64_t writer = 0;       // the id of the client that has set CLIENT DURABILITY, or 0
+  client::Words durability = {};  // that client's CLIENT DURABILITY command
+  std::string pin = {};           // see Pool::pin
   bool has_own_login() const { return !user.empty() || !password.empty(); }
   bool is_tracking() const { return tracker != 0; }
   bool is_shared() const { return tracker == 0 && writer == 0; }
@@ -54,12 +56,14 @@ struct Backend {
 
   client::Router router;
   Channels channels;
-  std::unique_ptr<HotValues> hot;     // null: all replies come from servers
+  std::unique_ptr<HotValues> hot;     // null if all replies come from servers
   std::unique_ptr<KeyPrefix> prefix;  // null unless its clients are pinned to a slot
-  std::size_t first_origin = 0;       // of the pool's ring; its only one if its clients are pinned
-  std::size_t sessions = 0;           // that use it
-  bool is_proven = false;             // a server has let it in
-  bool is_replaced = false;           // by one for other servers: sessions leave when they can
+  // The index of its first origin in the pool's ring; a pinned backend has only that one.
+  std::size_t first_origin = 0;
+  std::size_t sessions = 0;  // the number of sessions that use it
+  bool is_accepted = false;  // a server has accepted its access
+  // The pool has other servers now, so sessions leave as soon as they can.
+  bool is_replaced = false;
   Instant unused_since{};
 };
 
@@ -69,13 +73,13 @@ class Backends {
            const Operation& operation, ServerLog& log);
 
   const Pool& pool() const { return *pool_; }
-  // Before the first request.
+  // Connects to the servers without waiting for the first request.
   void connect();
-  // What clients get in the place of a reply beyond --max-reply.
+  // Returns the error that clients get instead of a reply that exceeds --max-reply.
   const std::string& too_large() const { return reply_bound_.error; }
-  // What the pool is from now on.
+  // Adopts new settings for the pool.
   void change(std::shared_ptr<const Pool> pool, bool keeps_servers);
-  // Sessions pause as soon as they have nothing under way.
+  // While this is on, each session pauses as soon as it has no request in progress.
   void hold_up(bool on) {
     for (auto& [access, backend] : backends_) backend->is_replaced = on;
   }
@@ -83,27 +87,29 @@ class Backends {
   bool is_idle() const;
   void add_counters(PoolCounters& sum) const;
   Access first_access() const;
-  // Stays until it has been without sessions for a while.
+  // Returns the backend for `access`. It is kept until it has had no sessions for a while.
   Backend& find(const Access& access);
-  // For a login: what an earlier one has met there does not count.
+  // Like find(), for a login. An idle backend that no server has accepted is created anew, so that
+  // the failure of an earlier login does not affect this one.
   Backend& begin(const Access& access);
-  // For messages, protocol and database make no difference.
+  // Returns the subscriptions for `access`. The protocol and database do not matter for messages.
   Channels& channels(const Access& access);
-  // A server has refused this access. Its backend ends with the turn, unless it is in use.
+  // Records that a server has refused this access. Its backend is destroyed at the end of the turn,
+  // unless it is in use.
   void on_refused(const Access& access) { refused_.push_back(access); }
-  // At the end of a turn.
+  // Sends the requests of this turn. The worker calls it at the end of each turn.
   void flush() {
     unflushed_.flush();
     if (!refused_.empty()) [[unlikely]]
       forget_refused();
   }
-  // Not inside a callback of a Router.
+  // Destroys the backends that are no longer used. It must not be called from a Router's callback.
   void forget_unused();
 
-  PoolCounters counters;  // what its sessions count, and backends that are no more have counted
+  PoolCounters counters;  // counted by the sessions, plus the traffic of destroyed backends
 
  private:
-  // Whether nothing of it is in use.
+  // Returns true if no session, request or subscription uses the backend.
   static bool is_free(const Backend& backend) {
     return backend.sessions == 0 && backend.router.is_idle() && backend.channels.is_idle();
   }
@@ -113,7 +119,7 @@ class Backends {
   void test_servers_of_channels(Backend& backend);
   void forget_refused();
   void keep_traffic_of(const Backend& backend);
-  struct Unheard final : client::Answer {
+  struct IgnoredAnswer final : client::Answer {
     void on_reply(Bytes) override {}
     void on_failure(const client::Failure&) override {}
   };
@@ -123,7 +129,7 @@ class Backends {
   client::FlushList unflushed_;
   std::vector<Access> refused_;
   std::vector<Address> ejected_;
-  Unheard unheard_;
+  IgnoredAnswer ignored_answer_;
   std::shared_ptr<const Pool> pool_;
   Rng rng_;
   client::ReplyBound reply_bound_;

@@ -14,14 +14,15 @@
 namespace banyan::proxy {
 namespace {
 
-// A server may round a shorter time down to 0, which means for ever.
+// A server may round a shorter timeout down to 0, which means no timeout.
 constexpr Duration kShortestWait = 10ms;
-// However short its timeout is, a command has so long to reach a server and look at its keys.
+// However short its timeout is, a command gets this much time to reach a server and check its keys.
 constexpr Duration kShortestSearch = 1s;
 constexpr Duration kFirstRecallPause = 10ms;
 
-// Is equal for commands that can be given each other's reply. The timeout does not matter, and
-// neither does the order of the keys of a pop, which job queues change from one call to the next.
+// Returns a hash that is equal for commands that can be given each other's reply. The timeout does
+// not matter, and neither does the order of the keys of a pop, which job queues change from one
+// call to the next.
 std::uint64_t fingerprint(const client::CommandFacts& facts, Words words, const Access& access) {
   std::vector<Bytes> parts(words.begin(), words.end());
   parts[0] = facts.name;
@@ -187,15 +188,15 @@ class BlockingCall final : public Client::Wait, private client::Answer {
   PendingReply& pending_;
   const client::CommandFacts& facts_;
   std::vector<std::string> words_;
-  const std::size_t timeout_at_;  // the word
+  const std::size_t timeout_at_;  // the index of the timeout in `words_`
   const client::Place place_;
-  const std::uint64_t ring_changes_;  // when `place_` was found
+  const std::uint64_t ring_changes_;  // Router::ring_changes() when `place_` was found
   const client::CallOptions options_;
   const Instant began_;
   Instant deadline_ = Instant::max();
-  std::vector<std::size_t> unknown_ids_;  // the words that are being looked up
+  std::vector<std::size_t> unknown_ids_;  // the indexes of the ids being looked up
   Client::Unanswered identity_;
-  std::string receipt_;  // the command that asks for it; empty for a read
+  std::string receipt_;  // the CLIENT RECEIPT command; empty for a read
   bool is_recalled_ = false;
   Instant next_recall_{};
   Duration recall_pause_ = kFirstRecallPause;

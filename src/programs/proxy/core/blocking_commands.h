@@ -2,9 +2,10 @@
 // client ends them.
 //
 // Invariants   A blocking command has a server connection of its own, and is its client's only
-//              request under way. It is cancelled when the client leaves (ReplyQueue::abandon).
-//              It waits again after a failover, for the time that is left. All attempts of a write
-//              name one receipt (dispatch/receipts.h), so that together they take one element.
+//              request in progress. It is cancelled when the client leaves (ReplyQueue::abandon).
+//              After a failover it waits again, for the time that is left. All attempts of a write
+//              use the same receipt (dispatch/receipts.h), so that together they take only one
+//              element.
 // Threads      Only the worker's thread calls these functions.
 // Failure      A command whose time ends while no server can take it returns null. If a server
 //              that keeps no receipts takes an element and fails before it replies, the element is

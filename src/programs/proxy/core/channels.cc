@@ -72,20 +72,20 @@ void Channels::confirm(ChannelClient& client, PendingReply& pending, std::string
                        std::vector<Channel> added, Duration timeout) {
   Waiting waiting{&client, &pending, std::move(reply), std::move(added), loop_.now() + timeout};
   if (is_confirmed(waiting)) return pending.on_reply(waiting.reply);
-  set_hearing(client, waiting.added, false);
+  set_receiving(client, waiting.added, false);
   deadline_.ring_by(waiting.deadline);
   waiting_.push_back(std::move(waiting));
 }
 
-void Channels::set_hearing(ChannelClient& client, const std::vector<Channel>& channels,
-                           bool hears) {
+void Channels::set_receiving(ChannelClient& client, const std::vector<Channel>& channels,
+                             bool is_receiving) {
   for (const Channel& channel : channels)
     if (const auto found = clients_.find(channel);
         found != clients_.end() && found->second.contains(&client))
-      found->second[&client] = hears;
+      found->second[&client] = is_receiving;
 }
 
-// Servers that have none of them do not matter.
+// Only the servers that hold one of the added channels are waited for.
 bool Channels::is_confirmed(Waiting& waiting) const {
   for (; waiting.confirmed < waiting.added.size(); ++waiting.confirmed)
     for (const client::Place place : places_for(waiting.added[waiting.confirmed]))
@@ -109,7 +109,7 @@ void Channels::on_complete() {
     return true;
   });
   for (const Waiting& waiting : confirmed) {
-    if (waiting.pending->is_awaited()) set_hearing(*waiting.client, waiting.added, true);
+    if (waiting.pending->is_awaited()) set_receiving(*waiting.client, waiting.added, true);
     waiting.pending->on_reply(waiting.reply);
   }
 }
@@ -123,7 +123,7 @@ void Channels::on_refused(const Channel& channel, const std::string& error) {
     const auto waiting = std::ranges::find_if(waiting_, [client](const Waiting& each) {
       return each.client == client && each.pending->is_awaited();
     });
-    if (waiting == waiting_.end()) {  // it had the channel, and lost the right to it
+    if (waiting == waiting_.end()) {  // the client was subscribed, and has lost the permission
       client->end_later();
       continue;
     }
@@ -154,7 +154,9 @@ void Channels::expire() {
     if (!subscriber->error().empty()) reason = ": " + subscriber->error();
   for (const Waiting& waiting : late) {
     if (waiting.pending->is_awaited()) waiting.client->end_later();
-    waiting.pending->on_failure({Error(Errc::err, "no subscription in time" + reason), false});
+    waiting.pending->on_failure(
+        {Error(Errc::err, "timed out waiting for the server to confirm the subscription" + reason),
+         false});
   }
 }
 
@@ -165,8 +167,8 @@ void Channels::on_message(const client::Message& message) {
                                            : Way::channel;
   const auto found = clients_.find({way, way == Way::pattern ? message.pattern : message.channel});
   if (found == clients_.end()) return;
-  for (const auto& [client, hears] : found->second)
-    if (hears) client->deliver(message);
+  for (const auto& [client, is_receiving] : found->second)
+    if (is_receiving) client->deliver(message);
 }
 
 }  // namespace banyan::proxy

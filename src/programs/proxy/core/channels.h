@@ -1,13 +1,14 @@
-// Channels: what the clients of one worker are subscribed to. One connection to each server brings
-// every message once, for all of them.
+// Channels: the subscriptions of all clients of one worker. The worker has one connection to each
+// server, which receives each message once for all of these clients.
 //
-// Vocabulary   A channel is subscribed by its name, by a pattern, or sharded: `Way`.
-// Invariants   A client hears that it is subscribed when the server has confirmed it, and gets no
-//              message of the channel before that. A server of a ring that is down and has no
-//              replicas is not waited for: it has no messages, and is subscribed when it returns.
-// Threads      The loop's.
-// Failure      A client whose channels are not confirmed in time gets an error, and is closed. What
-//              is sent while a connection is made anew is missed, as without a proxy.
+// Vocabulary   The `Way` of a subscription says whether it is by name, by pattern, or sharded.
+// Invariants   A client gets the reply to SUBSCRIBE after the server has confirmed the
+//              subscription, and gets no message of the channel before that. The reply does not
+//              wait for a server of a ring that is down and has no replicas: that server has no
+//              messages, and the subscription is made when it returns.
+// Threads      Only the worker's thread uses it.
+// Failure      A client whose channels are not confirmed in time gets an error and is disconnected.
+//              Messages published during a reconnection are lost, as they are without a proxy.
 #pragma once
 
 #include <map>
@@ -28,9 +29,9 @@ class ChannelClient {
   using Channel = std::pair<client::Subscriber::Way, std::string>;
 
   virtual void deliver(const client::Message& message) = 0;
-  // These were refused.
+  // Drops the channels that a server has refused.
   virtual void forget_channels(std::span<const Channel> forgotten) = 0;
-  // When all is answered and sent.
+  // Closes the connection after all replies have been sent.
   virtual void end_later() = 0;
 
  protected:
@@ -50,11 +51,11 @@ class Channels {
 
   void add(ChannelClient& client, const Channel& channel);
   void remove(ChannelClient& client, const Channel& channel);
-  // Is told `reply` when those that were `added` for it are confirmed. If the server refuses one of
-  // them, it gets the error and none of them.
+  // Answers `pending` with `reply` when the servers have confirmed the channels in `added`. If a
+  // server refuses one of them, the client gets the error and none of these channels.
   void confirm(ChannelClient& client, PendingReply& pending, std::string reply,
                std::vector<Channel> added, Duration timeout);
-  // Now and then: ends connections without channels.
+  // Closes the connections if no channel is left. It is called periodically.
   void tidy_up();
   // A server has been ejected or put back. The channels move on the next turn of the loop.
   void follow_ring_soon() { ring_changed_.ring_by(loop_.now()); }
@@ -63,20 +64,22 @@ class Channels {
   bool is_idle() const { return subscribers_.empty(); }
 
  private:
-  using Clients = std::map<ChannelClient*, bool>;  // false: it waits for the confirmation
+  // False while the client waits for the confirmation.
+  using Clients = std::map<ChannelClient*, bool>;
   struct Waiting {
-    ChannelClient* client;  // unless `pending` says that it has gone
+    ChannelClient* client;  // valid only while `pending` is awaited
     PendingReply* pending;
     std::string reply;
     std::vector<Channel> added;
     Instant deadline;
-    std::size_t confirmed = 0;  // the first so many of `added`
+    std::size_t confirmed = 0;  // how many channels at the start of `added` are confirmed
   };
 
   std::vector<client::Place> places_for(const Channel& channel) const;
   client::Subscriber& subscriber_at(client::Place place);
   void on_message(const client::Message& message);
-  void set_hearing(ChannelClient& client, const std::vector<Channel>& channels, bool hears);
+  void set_receiving(ChannelClient& client, const std::vector<Channel>& channels,
+                     bool is_receiving);
   bool is_confirmed(Waiting& waiting) const;
   bool is_awaited(client::Place place) const;
   void on_complete();

@@ -69,8 +69,9 @@ class Client {
   // Leaves a replaced backend, unless requests, a transaction or a watch still need it.
   void follow_pool();
 
-  // ---- The end. The worker destroys the client at the end of the turn.
-  // Does nothing if the connection has already ended.
+  // ---- Ending.
+  // Closes the connection, unless it has already ended. The worker destroys the client at the end
+  // of the turn.
   void close();
   // Returns the open stream, for another process. Requires may_leave() of session_handover.h.
   std::unique_ptr<Stream> leave();
@@ -92,7 +93,7 @@ class Client {
   // element, which the client gets if its next blocking write is the same.
   struct Unanswered {
     std::uint64_t fingerprint = 0;
-    std::uint64_t receipt_number = 0;  // 0: there is no such command
+    std::uint64_t receipt_number = 0;  // 0 if there is no such command
   } unanswered;
 
  private:

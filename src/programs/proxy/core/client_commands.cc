@@ -40,7 +40,7 @@ void set_client_fact(const Call& call) {
   call.reply_ok();
 }
 
-// The servers check the words.
+// The servers validate the arguments.
 void set_durability(const Call& call) {
   const Words words = call.words();
   const bool is_async = words.size() == 3 && equals_ignoring_case(words[2], "async");
@@ -50,12 +50,12 @@ void set_durability(const Call& call) {
   change_access(call.client, access, kOkReply, false);
 }
 
-// It counts as a write of the client: see client/position.h.
+// CLIENT READ-AFTER counts as a write of the client (see client/position.h).
 void read_after(const Call& call) {
   if (call_options(call.client, call.request).from != client::ReadFrom::primary &&
       !call.client.login().pool().pool().reads_own_writes)
     return call.reply_error(
-        "ERR CLIENT READ-AFTER needs --read-own-writes where replicas are read");
+        "ERR CLIENT READ-AFTER needs --read-own-writes when the proxy reads from replicas");
   forward(call.client, call.request);
 }
 

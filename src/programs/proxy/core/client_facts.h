@@ -1,6 +1,6 @@
-// ClientFacts: what CLIENT and the slow log tell of a client.
+// ClientFacts: the information about a client that CLIENT and the slow log report.
 //
-// Threads   None; a value.
+// Threads   It is a value.
 #pragma once
 
 #include <algorithm>
@@ -15,7 +15,7 @@ struct ClientFacts {
   std::uint64_t id = 0;
   std::string name = {}, library = {}, library_version = {};
   Instant since{}, last_request{};
-  std::string timed_address = {};  // set where requests are timed
+  std::string timed_address = {};  // the client's address; set only if requests are timed
 };
 
 inline bool is_client_name(Bytes name) {

@@ -29,7 +29,7 @@ struct Filter {
   }
 };
 
-// Ids in a row, as LIST has them; KILL has one. Returns how many words they are.
+// Reads consecutive ids, of which LIST takes several and KILL one. Returns how many it has read.
 std::size_t read_ids(std::span<const Bytes> words, std::vector<std::int64_t>& ids) {
   std::size_t count = 0;
   for (; count < words.size(); ++count) {
@@ -40,7 +40,7 @@ std::size_t read_ids(std::span<const Bytes> words, std::vector<std::int64_t>& id
   return count;
 }
 
-// An option of LIST or KILL. Returns an error's text.
+// Reads one option of LIST or KILL. Returns the text of an error, or an empty text.
 std::string read_option(Bytes option, Bytes value, std::uint64_t own_id, Instant now,
                         Filter& filter) {
   if (equals_ignoring_case(option, "addr")) {

@@ -18,13 +18,13 @@ void limit_client_memory(WorkerContext& worker) {
   for (const auto& pool : worker.contents().pools()) pool->counters.usage.held_bytes = 0;
   worker.contents().for_each_client([&](Client& client) {
     const std::size_t bytes = client.held_bytes();
-    if (bytes == 0 || !client.connection().is_open() || client.connection().is_overdue()) return;
+    if (bytes == 0 || !client.connection().is_open() || client.connection().is_evicted()) return;
     holders.emplace_back(bytes, &client);
     total += bytes;
     client.login().pool().counters.usage.held_bytes += static_cast<std::int64_t>(bytes);
   });
   std::size_t total_elsewhere = 0, largest_elsewhere = 0;
-  WorkerContext* other = nullptr;  // that has the largest client elsewhere
+  WorkerContext* other = nullptr;  // the other worker with the largest client
   for (WorkerContext* const each : worker.common().workers) {
     if (each == &worker) continue;
     total_elsewhere += each->memory().total;
@@ -37,8 +37,9 @@ void limit_client_memory(WorkerContext& worker) {
   while (!holders.empty() && total + total_elsewhere > limit &&
          (holders.front().first >= largest_elsewhere || total > limit)) {
     const auto [bytes, client] = holders.front();
-    client->connection().mark_overdue(fmt::format(
-        "--max-memory {} is exceeded, and with {} bytes it holds the most", limit, bytes));
+    client->connection().evict(
+        fmt::format("--max-memory {} is exceeded, and this client uses the most memory ({} bytes)",
+                    limit, bytes));
     total -= bytes;
     std::ranges::pop_heap(holders, {}, &Holder::first);
     holders.pop_back();

@@ -75,10 +75,10 @@ void Connection::end_later() {
   expect_to_send();
 }
 
-void Connection::mark_overdue(Bytes reason) {
-  if (std::exchange(is_overdue_, true)) return;
+void Connection::evict(Bytes reason) {
+  if (std::exchange(is_evicted_, true)) return;
   worker_.common().env.write_log_line(
-      fmt::format("banyan-proxy: client {} is disconnected: {}\n", address(), reason));
+      fmt::format("banyan-proxy: disconnecting client {}: {}\n", address(), reason));
   std::string().swap(output_);
   sent_ = 0;
   is_ending_ = true;

@@ -2,8 +2,8 @@
 // session's entry in the worker's agenda.
 //
 // Vocabulary   A connection is *ending* when it accepts no more requests and is to be closed after
-//              its last reply. It is *overdue* when too much is held for a client that does not
-//              read; it is then closed at the end of the turn, without its remaining output.
+//              its last reply. It is *evicted* when the proxy holds too much memory for its client;
+//              it is then closed at the end of the turn, without its remaining output.
 // Invariants   A connection without output holds no buffer. It is closed or detached at most once,
 //              and either of the two retires its session.
 // Threads      Only the worker's thread uses it.
@@ -24,8 +24,9 @@ class Connection {
  public:
   enum class Written : std::uint8_t { all, partly, failed };
 
-  // The most that a client that does not read may make the proxy hold, in requests or in replies.
-  static constexpr std::size_t kUntakenMax = 256UL * 1024 * 1024;
+  // The most bytes of requests, or of replies, that the proxy holds for a client that does not
+  // read.
+  static constexpr std::size_t kUnreadMax = 256UL * 1024 * 1024;
 
   Connection(WorkerContext& worker, Session& session, std::unique_ptr<Stream> stream,
              std::uint64_t id);
@@ -48,18 +49,18 @@ class Connection {
 
   // ---- Input.
   IoResult read(std::span<char> room) { return stream_->read(room.data(), room.size()); }
-  // Determines whether the handler is told about new input.
+  // Determines whether the handler is notified of new input.
   void listen(bool on);
   bool is_listening() const { return is_listening_; }
-  // Has the session process its held input at the end of the turn.
+  // Makes the session process its held input at the end of the turn.
   void schedule() { worker_.agenda().schedule(entry_); }
 
   // ---- Output.
-  // Has the session write its output at the end of the turn.
+  // Makes the session write its output at the end of the turn.
   void expect_to_send() { worker_.agenda().expect_to_send(entry_); }
   void append(Bytes bytes) {
     expect_to_send();
-    if (is_overdue_) return;
+    if (is_evicted_) return;
     if (output_.capacity() < kSmallestBuffer) output_ = worker_.take_buffer();
     output_ += bytes;
     worker_.note_memory(bytes.size());
@@ -77,15 +78,15 @@ class Connection {
   // Returns true while the client does not read fast enough.
   bool is_output_full() const { return is_output_full_; }
 
-  // ---- The end.
+  // ---- Ending.
   // The connection is closed when a later write leaves no reply outstanding.
   void end_after_replies() { is_ending_ = true; }
   // The same, but the connection is also closed in this turn if no reply is outstanding.
   void end_later();
   bool is_ending() const { return is_ending_; }
-  // Drops the output, and logs `reason` unless the connection is overdue already.
-  void mark_overdue(Bytes reason);
-  bool is_overdue() const { return is_overdue_; }
+  // Drops the output, and logs `reason` unless the connection is already evicted.
+  void evict(Bytes reason);
+  bool is_evicted() const { return is_evicted_; }
 
  private:
   // A string with a smaller capacity has no memory of its own.
@@ -99,7 +100,7 @@ class Connection {
   bool is_listening_ = true;
   bool is_output_full_ = false;
   bool is_ending_ = false;
-  bool is_overdue_ = false;
+  bool is_evicted_ = false;
   ClientFacts facts_;
 };
 

@@ -33,8 +33,8 @@ bool admit(const Call& call) {
 }
 
 // Returns the text of an error if the client's state forbids the command, or an empty text.
-std::string find_obstacle(const Call& call, const OwnCommand* own) {
-  if (!call.client.login().is_logged_in() && (own == nullptr || !own->is_for_all))
+std::string find_state_error(const Call& call, const OwnCommand* own) {
+  if (!call.client.login().is_logged_in() && (own == nullptr || !own->skips_auth))
     return "NOAUTH Authentication required.";
   if (call.client.is_in_subscriber_mode() && (own == nullptr || !own->is_for_subscribers))
     return fmt::format(
@@ -76,7 +76,7 @@ bool dispatch_admitted(const Call& call) {
   Client& client = call.client;
   const Request& request = call.request;
   const OwnCommand* const own = find_own_command(request.words[0]);
-  if (const std::string obstacle = find_obstacle(call, own); !obstacle.empty()) {
+  if (const std::string obstacle = find_state_error(call, own); !obstacle.empty()) {
     call.reply_error(obstacle);
     return true;
   }
@@ -87,7 +87,7 @@ bool dispatch_admitted(const Call& call) {
   const std::size_t bytes = client.transaction().is_in_multi()
                                 ? client.transaction().queued().bytes()
                                 : request.raw.size();
-  if (travels_alone(client, bytes) && !client.replies().is_empty()) return false;
+  if (needs_own_connection(client, bytes) && !client.replies().is_empty()) return false;
   if (own != nullptr) return dispatch_own(call, *own);
   if (request.facts == nullptr || !client::will_block(*request.facts, request.words)) {
     forward(client, request);

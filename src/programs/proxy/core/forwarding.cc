@@ -80,7 +80,7 @@ client::CallOptions call_options(Client& client, const Request& request) {
           .write_began = replies.write_began(),
           .caching = client.tracking().caching(),
           .sender = client.id(),
-          .is_alone = travels_alone(client, request.raw.size()),
+          .is_alone = needs_own_connection(client, request.raw.size()),
           .encoded = request.raw};
 }
 

@@ -1,4 +1,5 @@
-// Functions that send a client's request to the servers, and that other commands use to do so.
+// Functions that send a client's request to the servers. The handlers of other commands use them
+// too.
 //
 // Invariants   Where the pool reads its own writes or keeps hot values, a client never reads a
 //              value that is older than its own last write.
@@ -12,11 +13,12 @@
 
 namespace banyan::proxy {
 
-// The timeout of a request that has none.
+// The timeout for a request that may take any time.
 constexpr Duration kForever = std::chrono::hours(24 * 365);
 
-// Such a request waits for the client's earlier ones, and gets a connection of its own.
-inline bool travels_alone(Client& client, std::size_t request_bytes) {
+// Returns true for a request that is too large for a shared connection. It waits for the client's
+// earlier requests, and gets a connection of its own.
+inline bool needs_own_connection(Client& client, std::size_t request_bytes) {
   return request_bytes >= kLargeRequest && client.login().access().is_shared();
 }
 

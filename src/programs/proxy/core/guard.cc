@@ -16,11 +16,11 @@ void Guard::set_user_name(Bytes name, Instant now) {
 
 std::string Guard::check(std::span<const Bytes> words, const client::CommandFacts* facts,
                          std::size_t bytes, Instant now) {
-  payer_ = nullptr;
+  key_meter_ = nullptr;
   if (user_ != nullptr)
     if (std::string denial = find_denial(*user_, user_file_->registry(), words); !denial.empty())
       return denial;
-  // What logs in, or ends a transaction, is let through.
+  // The limits do not apply to commands that log in or end a transaction.
   if (facts != nullptr && facts->changes_connection) return {};
   all_.clear();
   for (const Meters::Found* const found : {&of_address_, &of_user_})
@@ -34,7 +34,8 @@ std::string Guard::check(std::span<const Bytes> words, const client::CommandFact
   return {};
 }
 
-// A request for several keys counts once for each beginning; its reply, for that of the first key.
+// A request for several keys counts once for each prefix. Its reply counts toward the byte limit of
+// the first key that has one.
 void Guard::find_key_meters(std::span<const Bytes> words, const client::CommandFacts& facts) {
   keys_.clear();
   find_keys(facts, words, keys_);
@@ -45,15 +46,15 @@ void Guard::find_key_meters(std::span<const Bytes> words, const client::CommandF
                             meter.get()) != all_.end())
         continue;
       all_.push_back(meter.get());
-      if (meter->is_in_bytes() && payer_ == nullptr) payer_ = meter.get();
+      if (meter->is_in_bytes() && key_meter_ == nullptr) key_meter_ = meter.get();
     }
 }
 
-bool Guard::allows_reply(std::size_t bytes, Meter* payer, Instant now) {
+bool Guard::allows_reply(std::size_t bytes, Meter* key_meter, Instant now) {
   for (const Meters::Found* const found : {&of_address_, &of_user_})
     for (const auto& meter : *found)
       if (meter->is_in_bytes()) meter->add(now, bytes);
-  if (payer != nullptr) payer->add(now, bytes);
+  if (key_meter != nullptr) key_meter->add(now, bytes);
   return operation_.reply_max == 0 || bytes <= operation_.reply_max;
 }
 

@@ -1,4 +1,5 @@
-// A Proxy and its Workers give their clients to a successor, or get those of a predecessor.
+// The functions with which a Proxy and its Workers hand their clients over to a successor process,
+// or receive the clients of a predecessor.
 #include <algorithm>
 
 #include "base/number.h"
@@ -10,8 +11,9 @@
 namespace banyan::proxy {
 namespace {
 
-constexpr Duration kNextLook = 1ms, kNextLookAtKept = 1s;
-constexpr int kIdlePerLook = 50;  // the others are still served here, so they need not hurry
+constexpr Duration kPollInterval = 1ms, kSlowPollInterval = 1s;
+constexpr int kIdleClientsPerPoll =
+    50;  // the other idle clients are still served here, so they can wait
 
 }  // namespace
 
@@ -20,7 +22,7 @@ void Proxy::hand_over(OnLeaving on_leaving, Task on_end) {
   struct Ending {
     OnLeaving on_leaving;
     Task on_end;
-    std::size_t left;  // workers with clients
+    std::size_t left;  // the workers that still have clients
   };
   const auto ending =
       std::make_shared<Ending>(Ending{std::move(on_leaving), std::move(on_end), workers_.size()});
@@ -62,15 +64,15 @@ void Proxy::resume(Bytes state, std::unique_ptr<Stream> stream) {
   });
 }
 
-// Clients that are never without a request pause for the moment that they need to leave.
+// A client that always has a request in progress is paused briefly, so that it can be moved.
 void Worker::hand_over(const Leaving& leaving) {
   if (sessions_.empty()) return leaving.end();
   if (keeps_clients_) {
-    loop().call_after(kNextLookAtKept, [this, leaving] { hand_over(leaving); });
+    loop().call_after(kSlowPollInterval, [this, leaving] { hand_over(leaving); });
     return;
   }
   for (const auto& pool : pools_) pool->hold_up(true);
-  int idle = kIdlePerLook;
+  int idle = kIdleClientsPerPoll;
   for (const auto& session : sessions_) {
     Client& client = session->client();
     if (client.replies().is_blocked() && may_move(client)) recall_blocking(client);
@@ -79,7 +81,7 @@ void Worker::hand_over(const Leaving& leaving) {
       leaving.client(std::move(state), client.leave());
     }
   }
-  loop().call_after(kNextLook, [this, leaving] { hand_over(leaving); });
+  loop().call_after(kPollInterval, [this, leaving] { hand_over(leaving); });
 }
 
 void Proxy::end_hand_over() {
@@ -101,7 +103,7 @@ void Worker::resume(std::size_t pool, std::unique_ptr<Stream> stream, std::uint6
   accept(pool, std::move(stream), id);
   std::vector<Bytes> words;
   resp::RequestParser parser;
-  (void)parser.parse(state, {.authenticated = true}, words);  // Proxy::resume() has tried it
+  (void)parser.parse(state, {.authenticated = true}, words);  // Proxy::resume() has validated it
   resume_from_predecessor(sessions_.back()->client(), words);
 }
 

@@ -7,10 +7,10 @@
 namespace banyan::proxy {
 namespace {
 
-// One look at everything. Destroys itself when all its questions have ended.
-class Examination {
+// One check of all workers and pools. It destroys itself when all its requests have ended.
+class HealthCheck {
  public:
-  Examination(WorkerContext& main, std::function<void(const Health&)> on_known)
+  HealthCheck(WorkerContext& main, std::function<void(const Health&)> on_known)
       : main_(main), on_known_(std::move(on_known)) {}
 
   void begin() {
@@ -23,7 +23,7 @@ class Examination {
     };
     main_.ask_all([](WorkerContext&) { return std::string(); },
                   [finish](std::span<const std::string>) { finish(true); });
-    main_.loop().call_after(Health::kPatience, [finish] { finish(false); });
+    main_.loop().call_after(Health::kTimeout, [finish] { finish(false); });
   }
 
  private:
@@ -34,7 +34,7 @@ class Examination {
   };
 
   struct Question final : client::Answer {
-    Question(Examination& of, Pool& in) : whole(of), pool(in) {}
+    Question(HealthCheck& of, Pool& in) : whole(of), pool(in) {}
     void on_reply(Bytes) override {
       ++pool.answered;
       whole.conclude();
@@ -44,7 +44,7 @@ class Examination {
       whole.conclude();
     }
 
-    Examination& whole;
+    HealthCheck& whole;
     Pool& pool;
   };
 
@@ -59,21 +59,21 @@ class Examination {
       router.start({.bytes = "*1\r\n$4\r\nPING\r\n",
                     .place = place,
                     .is_readonly = true,
-                    .timeout = Health::kPatience},
+                    .timeout = Health::kTimeout},
                    questions_.emplace_back(*this, pool));
   }
 
   void conclude() {
     if (--missing_ > 0) return;
-    const std::unique_ptr<Examination> self(this);
-    Health health{.is_well = do_workers_answer_};
-    if (!do_workers_answer_) health.report = "a worker does not answer\n";
+    const std::unique_ptr<HealthCheck> self(this);
+    Health health{.is_healthy = do_workers_answer_};
+    if (!do_workers_answer_) health.report = "a worker does not respond\n";
     if (main_.is_draining()) {
-      health.is_well = false;
-      health.report += "the proxy is draining; PROXY RESUME ends that\n";
+      health.is_healthy = false;
+      health.report += "the proxy is draining; send PROXY RESUME to end that\n";
     }
     for (const Pool& pool : pools_) {
-      health.is_well = health.is_well && pool.answered > 0;
+      health.is_healthy = health.is_healthy && pool.answered > 0;
       health.report += fmt::format("{}: {} of {} servers answer{}{}\n", pool.name, pool.answered,
                                    pool.asked, pool.error.empty() ? "" : "; ", pool.error);
     }
@@ -84,14 +84,14 @@ class Examination {
   const std::function<void(const Health&)> on_known_;
   std::list<Pool> pools_;
   std::list<Question> questions_;
-  std::size_t missing_ = 1;  // answers; the workers are one
+  std::size_t missing_ = 1;  // outstanding answers; all workers together count as one
   bool do_workers_answer_ = false;
 };
 
 }  // namespace
 
 void check_health(WorkerContext& main, std::function<void(const Health&)> on_known) {
-  (new Examination(main, std::move(on_known)))->begin();
+  (new HealthCheck(main, std::move(on_known)))->begin();
 }
 
 }  // namespace banyan::proxy

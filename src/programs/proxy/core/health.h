@@ -1,11 +1,12 @@
 // Health: whether a proxy can serve its clients now.
 //
-// How it works  Every worker has to answer, and the main one asks a server of each group for a
-//               PING. What a server answers does not matter: it is there.
-// Invariants    A pool is well as long as one of its servers answers: another proxy would not reach
-//               the others either, so a load balancer must not move all clients for one of them.
-// Threads       The main loop's.
-// Failure       What is silent for kPatience counts as gone.
+// How it works  Every worker has to respond, and the main worker sends PING to a server of each
+//               group. Any reply, even an error, shows that the server is reachable.
+// Invariants    A pool is healthy as long as one of its servers replies. Another proxy would not
+//               reach the other servers either, so their failure must not make a load balancer move
+//               all clients.
+// Threads       Only the main loop's thread uses it.
+// Failure       A worker or server that does not respond within kTimeout counts as failed.
 #pragma once
 
 #include <functional>
@@ -17,13 +18,13 @@
 namespace banyan::proxy {
 
 struct Health {
-  static constexpr Duration kPatience = 2s;
+  static constexpr Duration kTimeout = 2s;
 
-  bool is_well = true;
-  std::string report = {};  // a line for each pool, and for workers that hang
+  bool is_healthy = true;
+  std::string report = {};  // a line for each pool, and one if a worker hangs
 };
 
-// `on_known` is called once. Requires: `main` is the worker of the main loop.
+// `on_known` is called once. `main` must be the worker of the main loop.
 void check_health(WorkerContext& main, std::function<void(const Health&)> on_known);
 
 }  // namespace banyan::proxy

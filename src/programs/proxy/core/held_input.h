@@ -1,9 +1,9 @@
-// HeldInput: what a client has sent and its session has not run yet.
+// HeldInput: the bytes that a client has sent and that its session has not run yet.
 //
-// Vocabulary   The *front* is the first part of it, in one piece, for the parser.
-// Invariants   A long pipeline lies in small pieces: adding and removing cost the same, however
-//              much is held. When it is empty, it has no memory.
-// Threads      None.
+// Vocabulary   The *front* is the first part of the input. It is contiguous, for the parser.
+// Invariants   A long pipeline is stored in small pieces, so the cost of adding and removing does
+//              not depend on how much is held. An empty HeldInput has no allocated memory.
+// Threads      It does not use threads.
 #pragma once
 
 #include <list>
@@ -26,7 +26,7 @@ class HeldInput {
     return bytes;
   }
 
-  // `is_awaited`: the front lacks these bytes for a whole request.
+  // `is_awaited` means that the front ends in an incomplete request, which needs these bytes.
   void append(Bytes bytes, bool is_awaited = false) {
     size_ += bytes.size();
     if (pieces_.empty() && (is_awaited || front_.size() < kPieceBytes))
@@ -40,7 +40,7 @@ class HeldInput {
     size_ += bytes.size();
     front_.insert(0, bytes);
   }
-  // Of the front.
+  // Removes bytes from the beginning of the front.
   void remove(std::size_t count) {
     size_ -= count;
     if (count == front_.size())
@@ -48,7 +48,8 @@ class HeldInput {
     else
       front_.erase(0, count);
   }
-  // For a front without a whole request. False: nothing more is held.
+  // Appends the next piece to a front that has no complete request. Returns false if nothing more
+  // is held.
   bool extend_front() {
     if (pieces_.empty()) return false;
     front_ += pieces_.front();

@@ -1,10 +1,10 @@
-// HotKeys: the keys that the clients of one worker use most, now.
+// HotKeys: the keys that the clients of one worker currently use most.
 //
-// How it works  Of about 64 requests one is *sampled*: its keys are written down, over the oldest.
-//               They are counted when they are asked for.
-// Invariants    A key is found by its share of all requests; what comes in a regular order is not
-//               missed, since the distance from sample to sample varies.
-// Threads       The loop's.
+// How it works  About one request in 64 is *sampled*: its keys are recorded, and overwrite the
+//               oldest samples. The samples are counted only when the rates are requested.
+// Invariants    The chance that a key is sampled depends only on its share of the requests. The
+//               distance between samples varies, so keys in a regular pattern are not missed.
+// Threads       Only the worker's thread uses it.
 #pragma once
 
 #include <map>
@@ -20,16 +20,16 @@ namespace banyan::proxy {
 
 class HotKeys {
  public:
-  static constexpr Duration kWindow = 10s;  // what is older is not now
+  static constexpr Duration kWindow = 10s;  // older samples are ignored
   using Rates = std::map<std::string, double>;
 
   explicit HotKeys(std::uint64_t seed) : rng_(seed) {}
 
-  // Hot: once for each request.
+  // Returns true if this request is to be sampled. It is called for each request and must be fast.
   bool is_due() { return --until_next_ == 0; }
-  // For those for which it was.
+  // Records the keys of a request for which is_due() returned true.
   void sample(std::span<const Bytes> words, Instant now);
-  // Requests a second, by key.
+  // Returns the estimated requests per second for each key.
   Rates rates(Instant now) const;
 
  private:
@@ -43,8 +43,8 @@ class HotKeys {
 
   Rng rng_;
   std::uint32_t until_next_ = 1;
-  std::vector<Sample> samples_;  // a ring once it is full
-  std::size_t next_ = 0;         // the oldest one then
+  std::vector<Sample> samples_;  // a ring buffer once it is full
+  std::size_t next_ = 0;         // the sample that is written next
   std::vector<std::size_t> keys_;
 };
 

@@ -8,8 +8,8 @@
 namespace banyan::proxy {
 namespace {
 
-// Between reads of a key that has not changed. Clients that write and read in turn would otherwise
-// have it read for each of their reads.
+// The shortest time between two reads of a key that has not changed. Without it, a client that
+// alternates writes and reads would cause an extra read for each of its own.
 constexpr Duration kPause = 10ms;
 constexpr Duration kRenewedAfter = 500ms, kAgeMax = 1s;
 
@@ -19,9 +19,10 @@ client::Deployment tracked(client::Deployment servers) {
   return servers;
 }
 
-// Of "+OK +QUEUED +QUEUED *2 :life $5 hello", each with its line's end.
+// The result of the transaction that read() sends. Its replies have the form "+OK +QUEUED +QUEUED
+// *2 :ttl $5 hello", with line ends in place of the spaces.
 struct Found {
-  std::int64_t life_ms;  // negative: it has no end
+  std::int64_t ttl_ms;  // negative if the key does not expire
   Bytes reply;
 };
 std::optional<Found> parse(Bytes replies) {
@@ -35,7 +36,7 @@ std::optional<Found> parse(Bytes replies) {
   return Found{*life, replies};
 }
 
-// No other reply is the same in both protocols, and for all of them.
+// Only GET is cached, because its reply is the same in both protocols and for all clients.
 bool is_get(std::span<const Bytes> words) {
   return words.size() == 2 && equals_ignoring_case(words[0], "get");
 }
@@ -64,8 +65,8 @@ Bytes HotValues::find(std::span<const Bytes> words, Instant since) {
   Entry& entry = *found->second;
   entry.was_used = true;
   const Instant now = loop_.now();
-  const bool is_known = (entry.is_unfit || !entry.reply.empty()) && entry.ends > now;
-  if (is_known && entry.is_unfit) return {};
+  const bool is_known = (entry.is_uncacheable || !entry.reply.empty()) && entry.ends > now;
+  if (is_known && entry.is_uncacheable) return {};
   if (is_known && entry.read_at >= since && entry.read_at + kAgeMax > now) {
     if (entry.asked_at + kRenewedAfter <= now) read(entry);
     return entry.reply;
@@ -74,7 +75,7 @@ Bytes HotValues::find(std::span<const Bytes> words, Instant since) {
   return {};
 }
 
-// The two in one piece: then the life belongs to the value.
+// PTTL and GET run in one transaction, so that the time to live belongs to the value.
 void HotValues::read(Entry& entry) {
   if (std::exchange(entry.is_asked, true)) return;
   entry.has_changed = false;
@@ -95,9 +96,9 @@ void HotValues::on_read(Entry& entry, Bytes replies) {
   forget(entry);
   entry.has_changed = false;
   entry.read_at = entry.asked_at;
-  entry.ends = found->life_ms < 0 ? Instant::max() : entry.read_at + found->life_ms * 1ms;
-  entry.is_unfit = !found->reply.starts_with('$') || found->reply.size() > limits_.bytes / 4;
-  if (entry.is_unfit) return;
+  entry.ends = found->ttl_ms < 0 ? Instant::max() : entry.read_at + found->ttl_ms * 1ms;
+  entry.is_uncacheable = !found->reply.starts_with('$') || found->reply.size() > limits_.bytes / 4;
+  if (entry.is_uncacheable) return;
   entry.reply = found->reply;
   bytes_ += entry.reply.size();
   make_room(limits_.keys);
@@ -106,11 +107,11 @@ void HotValues::on_read(Entry& entry, Bytes replies) {
 void HotValues::forget(Entry& entry) {
   bytes_ -= entry.reply.size();
   std::string().swap(entry.reply);
-  entry.is_unfit = false;
-  entry.has_changed = true;  // what is on its way may be older
+  entry.is_uncacheable = false;
+  entry.has_changed = true;  // a read in progress may return an older value
 }
 
-// Those go first that were not used since the last time.
+// Entries that have not been used since the previous pass are removed first.
 void HotValues::make_room(std::size_t keys_max) {
   while (entries_.size() > keys_max || bytes_ > limits_.bytes) {
     Entry& first = entries_.front();

@@ -1,16 +1,16 @@
-// HotValues: replies to GET for the keys that clients use most, in the memory of one worker, for
-// the clients of one access.
+// HotValues: one worker's cache of the replies to GET for the keys that clients use most. Each
+// access has its own cache.
 //
-// How it works  A key that is wanted is read over connections that track it (CLIENT TRACKING), and
-//               kept until a server says that it has changed, its time to live ends, or a
-//               connection is gone. No server says that a user has lost a right, so a key in use
-//               is also read again twice a second, and is never served after a whole second.
-//               One that is only too old for a client that has written since is read again, and
-//               serves the others meanwhile.
-// Invariants    find() gives nothing that was read before `since`. Never more keys and bytes than
-//               the limits allow.
-// Threads       The loop's.
-// Failure       What cannot be read is not there: the client's own request goes to a server.
+// How it works  A hot key is read over connections that track it (CLIENT TRACKING). Its value is
+//               kept until a server invalidates it, its time to live ends, or a connection is lost.
+//               Servers do not report that a user has lost a permission, so a key in use is also
+//               read again twice a second, and a value older than a second is never served. If a
+//               value is too old only for a client that has written since, it is read again, and
+//               other clients still get it in the meantime.
+// Invariants    find() returns no value that was read before `since`. The cache never holds more
+//               keys or bytes than the limits allow.
+// Threads       Only the worker's thread uses it.
+// Failure       A key that cannot be read is not cached, so the client's request goes to a server.
 #pragma once
 
 #include <list>
@@ -29,9 +29,10 @@ class HotValues final : private client::Tracker {
   HotValues(const HotValues&) = delete;
   HotValues& operator=(const HotValues&) = delete;
 
-  // A request for what is used much.
+  // Starts to cache the key of a sampled request, if that request is a GET.
   void want(std::span<const Bytes> words);
-  // Its reply, valid until the next call; empty: a server has to say it.
+  // Returns the cached reply, which is valid until the next call. Returns an empty text if the
+  // request has to go to a server.
   Bytes find(std::span<const Bytes> words, Instant since);
   void flush_with(client::FlushList& list) { router_.flush_with(list); }
 
@@ -43,13 +44,14 @@ class HotValues final : private client::Tracker {
 
     HotValues& owner;
     const std::string key;
-    std::string reply = {};  // empty: not known
-    Instant asked_at{};      // the last time
-    Instant read_at{};       // when `reply` was asked for
+    std::string reply = {};  // empty if the value is not cached
+    Instant asked_at{};      // when the last read was started
+    Instant read_at{};       // when the read that gave `reply` was started
     Instant ends = Instant::max();
     bool is_asked = false, has_changed = false;
-    bool is_unfit = false;  // it does not exist, is no string, or is too large: until it changes
-    bool was_used = true;   // since it was last looked at for removal
+    // The key is missing, is not a string, or is too large; reset when it changes.
+    bool is_uncacheable = false;
+    bool was_used = true;  // since make_room() last considered it
     client::Router::Ticket ticket = {};
   };
   using Entries = std::list<Entry>;
@@ -64,9 +66,9 @@ class HotValues final : private client::Tracker {
   Loop& loop_;
   const HotLimits limits_;
   client::Router router_;
-  Entries entries_;  // the next one to be removed first
+  Entries entries_;  // the first is the next candidate for removal
   std::map<Bytes, Entries::iterator> by_key_;
-  std::size_t bytes_ = 0;  // of replies
+  std::size_t bytes_ = 0;  // the total size of the cached replies
 };
 
 }  // namespace banyan::proxy

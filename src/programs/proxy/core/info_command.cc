@@ -11,7 +11,8 @@
 namespace banyan::proxy {
 namespace {
 
-// What a worker counts while a changed file comes to it may be left out.
+// During a reload, a worker's pool may have other servers than `pool`. Its counters are then left
+// out.
 PoolCounters traffic_of(WorkerContext& worker, const Pool& pool) {
   const std::size_t servers = server_names(pool).size();
   PoolCounters sum{.servers = std::vector<client::Traffic>(servers)};
@@ -23,8 +24,8 @@ PoolCounters traffic_of(WorkerContext& worker, const Pool& pool) {
 
 }  // namespace
 
-// Sections that are not asked for, or not known, are left out. Clients look for `loading:0` and the
-// version.
+// Sections that are unknown or were not requested are left out. Client libraries look for
+// `loading:0` and the version.
 void run_info(const Call& call) {
   const Common& common = call.client.worker().common();
   std::set<std::string> wanted;

@@ -5,7 +5,7 @@
 namespace banyan::proxy {
 namespace {
 
-// Takes as long for every wrong password of one length.
+// Compares in constant time: every wrong password of the right length takes equally long.
 bool is_same_secret(Bytes a, Bytes b) {
   if (a.size() != b.size()) return false;
   unsigned difference = 0;
@@ -72,7 +72,8 @@ bool Login::log_in(Bytes user, Bytes password, Access& access) {
   access.pin = pool_.pool().pin_of(is_default ? "default" : user);
   if (worker_.users() != nullptr) return log_in_from_file(user, password);
   if (is_checked_by_servers()) {
-    // An Access with neither stands for the pool's own login, which every client starts with.
+    // An Access without a user and a password stands for the pool's own login, which every client
+    // starts with.
     access.user = is_default && password.empty() ? "default" : user;
     access.password = password;
     return true;
@@ -97,7 +98,7 @@ bool Login::follow_users(const users::Users& users) {
 
 bool Login::restore(bool is_logged_in, Bytes user) {
   is_logged_in_ = is_logged_in;
-  // A client that has not logged in keeps the user of a new connection, who may well be disabled.
+  // A client that has not logged in keeps the user of a new connection, even if that is disabled.
   if (const SharedUsers& users = worker_.users(); users != nullptr && is_logged_in) {
     const auto found = users->find(user);
     if (found == nullptr || !found->rights().is_on()) return false;

@@ -12,7 +12,7 @@ namespace banyan::proxy {
 struct MemoryAccount {
   MemoryAccount(std::size_t limit, unsigned workers) : step(limit / 16 / workers) {}
 
-  const std::size_t step;      // the clients are measured after so many bytes
+  const std::size_t step;      // the clients are measured after this many bytes
   std::size_t unmeasured = 0;  // bytes that have passed since then
   std::atomic<std::size_t> total = 0, largest = 0;
 };

@@ -15,21 +15,21 @@ std::int64_t ns_of(Instant now) { return std::chrono::nanoseconds(now.time_since
 }  // namespace
 
 Duration Meter::wait(Instant now) const {
-  const std::int64_t excess = paid_until_ns_.load(std::memory_order_relaxed) - ns_of(now) - kSecond;
+  const std::int64_t excess = used_until_ns_.load(std::memory_order_relaxed) - ns_of(now) - kSecond;
   return excess < 0 ? Duration() : Duration(excess / 1000 + 1);
 }
 
 void Meter::add(Instant now, std::size_t amount) {
   const double cost = static_cast<double>(kSecond) / static_cast<double>(limit_.amount);
   const auto whole = static_cast<std::int64_t>(std::ceil(cost * static_cast<double>(amount)));
-  std::int64_t before = paid_until_ns_.load(std::memory_order_relaxed);
-  while (!paid_until_ns_.compare_exchange_weak(before, std::max(before, ns_of(now)) + whole,
+  std::int64_t before = used_until_ns_.load(std::memory_order_relaxed);
+  while (!used_until_ns_.compare_exchange_weak(before, std::max(before, ns_of(now)) + whole,
                                                std::memory_order_relaxed)) {
   }
 }
 
 bool Meter::is_unused(Instant now) const {
-  return paid_until_ns_.load(std::memory_order_relaxed) <= ns_of(now);
+  return used_until_ns_.load(std::memory_order_relaxed) <= ns_of(now);
 }
 
 std::string Meter::describe() const {
@@ -42,13 +42,13 @@ Meters::Meters(std::vector<Limit> limits, std::size_t clients_max)
     : limits_(std::move(limits)), clients_max_(static_cast<std::int64_t>(clients_max)) {
   for (const Limit& limit : limits_) {
     if (limit.subject != Limit::Subject::key) continue;
-    auto found = std::ranges::find(by_beginning_, limit.name, &Beginning::text);
-    if (found == by_beginning_.end())
-      found = by_beginning_.insert(found, {.text = limit.name, .meters = {}});
+    auto found = std::ranges::find(by_prefix_, limit.name, &PrefixMeters::text);
+    if (found == by_prefix_.end())
+      found = by_prefix_.insert(found, {.text = limit.name, .meters = {}});
     found->meters.push_back(std::make_shared<Meter>(limit, limit.name));
   }
-  std::ranges::sort(by_beginning_, std::ranges::greater(),
-                    [](const Beginning& each) { return each.text.size(); });
+  std::ranges::sort(by_prefix_, std::ranges::greater(),
+                    [](const PrefixMeters& each) { return each.text.size(); });
 }
 
 Meters::Found Meters::find(Limit::Subject subject, Bytes name, Instant now) {
@@ -76,12 +76,12 @@ Meters::Found Meters::find(Limit::Subject subject, Bytes name, Instant now) {
 }
 
 std::span<const std::shared_ptr<Meter>> Meters::find_for_key(Bytes key) const {
-  for (const Beginning& each : by_beginning_)
+  for (const PrefixMeters& each : by_prefix_)
     if (key.starts_with(each.text)) return each.meters;
   return {};
 }
 
-bool Meters::let_client_in() {
+bool Meters::admit_client() {
   if (clients_.fetch_add(1, std::memory_order_relaxed) < clients_max_ || clients_max_ == 0)
     return true;
   on_client_gone();

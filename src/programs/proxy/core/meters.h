@@ -1,13 +1,16 @@
-// Meters: what clients have used of their limits, on all workers together.
+// Meters: how much of their rate limits the clients have used, summed over all workers.
 //
-// How it works  A Meter knows the moment up to which all that was used is *paid for*: each request
-//               moves it on by what it costs, 1 ms where 1,000 a second are allowed. It may lie a
-//               second ahead, so that a second's worth can come at once; beyond that, clients wait.
-// Vocabulary    The *reply* to a request is paid for when it has come, so a large one may bar its
-//               client for longer than a second.
-// Invariants    A subject keeps its Meter as long as there is something to pay for, also without
-//               clients: nothing is won by connecting again.
-// Threads       Any. Workers that ask at the same moment may exceed a limit by a request each.
+// How it works  A Meter stores the time up to which its allowance has been used. Each request
+//               advances that time by its cost, for example by 1 ms if 1,000 requests per second
+//               are allowed. The time may be up to a second in the future, which permits a burst of
+//               one second's allowance. Beyond that, clients have to wait.
+//               A reply is counted when it arrives, so a large one may block its client for longer
+//               than a second.
+// Vocabulary    A *subject* is the user, address or key prefix that a Meter counts for.
+// Invariants    A subject keeps its Meter until that time has passed, even if it has no clients, so
+//               reconnecting does not reset a limit.
+// Threads       Any thread may use it. Workers that check a limit at the same moment may each
+//               exceed it by one request.
 #pragma once
 
 #include <atomic>
@@ -26,41 +29,41 @@ class Meter {
  public:
   Meter(const Limit& limit, std::string name) : limit_(limit), name_(std::move(name)) {}
 
-  // How long it takes until it is of use to ask again; zero: the request may go on.
+  // Returns how long the client has to wait before it retries, or zero if the request may proceed.
   Duration wait(Instant now) const;
   void add(Instant now, std::size_t amount);
   bool is_unused(Instant now) const;
   bool is_in_bytes() const { return limit_.is_in_bytes; }
-  // "address=500/s is reached by 10.0.0.7"
+  // Returns a text such as "address=500/s is reached by 10.0.0.7".
   std::string describe() const;
 
  private:
   const Limit& limit_;
-  const std::string name_;  // of the subject
-  std::atomic<std::int64_t> paid_until_ns_ = 0;
+  const std::string name_;  // the name of the subject
+  std::atomic<std::int64_t> used_until_ns_ = 0;
 };
 
 class Meters {
  public:
   using Found = std::vector<std::shared_ptr<Meter>>;
 
-  // `clients_max`: how many there may be at once; 0: any number.
+  // `clients_max` is the most clients that may be connected at once, or 0 for no limit.
   Meters(std::vector<Limit> limits, std::size_t clients_max);
 
-  // Those of a user or an address. Limits that name it count in the place of general ones.
+  // Returns the meters of a user or an address. Limits that name it override the general ones.
   Found find(Limit::Subject subject, Bytes name, Instant now);
-  // Of the limits with the longest beginning that the key has.
+  // Returns the meters of the longest prefix that matches the key.
   std::span<const std::shared_ptr<Meter>> find_for_key(Bytes key) const;
-  bool has_for_keys() const { return !by_beginning_.empty(); }
+  bool has_for_keys() const { return !by_prefix_.empty(); }
   bool is_any() const { return !limits_.empty(); }
 
-  // False: there are as many as there may be.
-  bool let_client_in();
-  void count_client();  // which had its place before: it came from another process
+  // Counts a new client. Returns false if the maximum number of clients is already connected.
+  bool admit_client();
+  void count_client();  // for a client that a predecessor process has already admitted
   void on_client_gone();
 
  private:
-  struct Beginning {
+  struct PrefixMeters {
     std::string text;
     Found meters;
   };
@@ -68,12 +71,12 @@ class Meters {
 
   const std::vector<Limit> limits_;
   const std::int64_t clients_max_;
-  std::vector<Beginning> by_beginning_;  // the longest first
+  std::vector<PrefixMeters> by_prefix_;  // the longest prefix first
   std::atomic<std::int64_t> clients_ = 0;
 
-  std::mutex mutex_;  // of what follows
+  std::mutex mutex_;  // protects the members below
   std::map<Key, std::shared_ptr<Meter>> meters_;
-  std::size_t tidy_at_ = 1024;  // meters
+  std::size_t tidy_at_ = 1024;  // unused meters are removed at this count
 };
 
 }  // namespace banyan::proxy

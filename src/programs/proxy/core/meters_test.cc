@@ -85,11 +85,11 @@ TEST_F(MetersTest, take_the_longest_beginning_of_a_key) {
 
 TEST_F(MetersTest, count_clients) {
   Meters meters({}, 2);
-  EXPECT_TRUE(meters.let_client_in());
-  EXPECT_TRUE(meters.let_client_in());
-  EXPECT_FALSE(meters.let_client_in());
+  EXPECT_TRUE(meters.admit_client());
+  EXPECT_TRUE(meters.admit_client());
+  EXPECT_FALSE(meters.admit_client());
   meters.on_client_gone();
-  EXPECT_TRUE(meters.let_client_in());
+  EXPECT_TRUE(meters.admit_client());
 }
 
 }  // namespace

@@ -14,8 +14,8 @@ using Type = http::MetricType;
 
 template <class T>
 struct Metric {
-  Bytes metric;  // behind "banyan_proxy_"
-  Bytes field;   // of INFO
+  Bytes metric;  // the name after "banyan_proxy_"
+  Bytes field;   // the name in INFO
   Type type;
   Bytes help;
   std::int64_t (*value)(const T&);
@@ -24,11 +24,11 @@ struct Metric {
 constexpr Metric<PoolCounters> kPoolMetrics[] = {
     {"clients", "proxy_clients", Type::gauge, "Clients that are connected.",
      [](const PoolCounters& pool) { return pool.client_connections; }},
-    {"clients_total", "total_connections_received", Type::counter, "Clients that have connected.",
+    {"clients_total", "total_connections_received", Type::counter, "Client connections accepted.",
      [](const PoolCounters& pool) { return pool.usage.clients; }},
-    {"requests_total", "total_commands_processed", Type::counter, "Requests of clients.",
+    {"requests_total", "total_commands_processed", Type::counter, "Client requests received.",
      [](const PoolCounters& pool) { return pool.usage.requests; }},
-    {"errors_total", "total_error_replies", Type::counter, "Replies that were errors.",
+    {"errors_total", "total_error_replies", Type::counter, "Error replies to clients.",
      [](const PoolCounters& pool) { return pool.usage.errors; }},
     {"client_memory_bytes", "client_memory", Type::gauge, "Memory that counts toward --max-memory.",
      [](const PoolCounters& pool) { return pool.usage.held_bytes; }},
@@ -38,34 +38,34 @@ constexpr Metric<PoolCounters> kPoolMetrics[] = {
     {"servers_lost_total", "servers_lost", Type::counter, "How often a server stopped answering.",
      [](const PoolCounters& pool) { return pool.usage.servers_lost; }},
     {"servers_ejected_total", "servers_ejected", Type::counter,
-     "How often a server was left out of the ring.",
+     "How often a server was ejected from the ring.",
      [](const PoolCounters& pool) { return pool.usage.servers_ejected; }},
     {"primaries_replaced_total", "primaries_replaced", Type::counter,
-     "How often another server took the place of a primary.",
+     "How often another server replaced a primary.",
      [](const PoolCounters& pool) { return pool.usage.primaries_replaced; }},
 };
 
 constexpr Metric<Traffic> kServerMetrics[] = {
-    {"server_connections", "connections", Type::gauge, "Connections to the server.",
+    {"server_connections", "connections", Type::gauge, "Open connections to the server.",
      [](const Traffic& server) { return server.connections; }},
-    {"server_connects_total", "connects", Type::counter, "Connections that were made.",
+    {"server_connects_total", "connects", Type::counter, "Connections opened to the server.",
      [](const Traffic& server) { return server.connects; }},
     {"server_lost_connections_total", "lost", Type::counter,
-     "Connections that the server closed, that broke, or that failed.",
+     "Connections to the server that it closed, that broke, or that could not be opened.",
      [](const Traffic& server) { return server.eof + server.errors; }},
     {"server_requests_total", "requests", Type::counter, "Requests for the server.",
      [](const Traffic& server) { return server.requests; }},
-    {"server_replies_total", "replies", Type::counter, "Replies of the server.",
+    {"server_replies_total", "replies", Type::counter, "Replies from the server.",
      [](const Traffic& server) { return server.responses; }},
-    {"server_timeouts_total", "timeouts", Type::counter, "Requests without a reply in time.",
+    {"server_timeouts_total", "timeouts", Type::counter, "Requests that timed out.",
      [](const Traffic& server) { return server.timeouts; }},
-    {"server_unsent_total", "unsent", Type::counter, "Requests that reached no server.",
+    {"server_unsent_total", "unsent", Type::counter, "Requests that could not be sent.",
      [](const Traffic& server) { return server.unsent; }},
     {"server_sent_bytes_total", "sent_bytes", Type::counter, "Bytes of the requests.",
      [](const Traffic& server) { return server.request_bytes; }},
     {"server_received_bytes_total", "received_bytes", Type::counter, "Bytes of the replies.",
      [](const Traffic& server) { return server.response_bytes; }},
-    {"server_pending_requests", "pending", Type::gauge, "Requests that have no reply yet.",
+    {"server_pending_requests", "pending", Type::gauge, "Requests that wait for a reply.",
      [](const Traffic& server) { return server.in_queue + server.out_queue; }},
 };
 
@@ -87,13 +87,14 @@ void add_histogram(Exposition& page, Bytes pool, Bytes part, const Histogram& ti
 }
 
 void add_process(Exposition& page, const ProcessStats& process, std::chrono::seconds uptime) {
-  page.begin("banyan_proxy_info", Type::gauge, "Always 1; its label is the version.");
+  page.begin("banyan_proxy_info", Type::gauge, "Always 1. The label has the version of the proxy.");
   page.add({{"version", kBanyanVersion}}, 1);
-  page.one("banyan_proxy_uptime_seconds", Type::gauge, "Since the proxy was started.",
+  page.one("banyan_proxy_uptime_seconds", Type::gauge, "The time since the proxy was started.",
            static_cast<double>(uptime.count()));
-  page.one("process_cpu_seconds_total", Type::counter, "Processor time, of user and system.",
+  page.one("process_cpu_seconds_total", Type::counter,
+           "The user and system CPU time of the process.",
            process.cpu_user_seconds + process.cpu_system_seconds);
-  page.one("process_resident_memory_bytes", Type::gauge, "Memory that the process has.",
+  page.one("process_resident_memory_bytes", Type::gauge, "The resident memory of the process.",
            static_cast<double>(process.resident_bytes));
 }
 
@@ -123,8 +124,9 @@ std::string metrics_page(const Settings& settings, const Counters& sum, const Pr
                  static_cast<double>(figure.value(sum.pools[i].servers[j])));
     }
   }
-  page.begin("banyan_proxy_request_seconds", Type::histogram,
-             "How long requests took: the proxy's own part, and that of the servers.");
+  page.begin(
+      "banyan_proxy_request_seconds", Type::histogram,
+      "The duration of requests, split into the time in the proxy and the time at the servers.");
   for (std::size_t i = 0; i < settings.pools.size(); ++i) {
     add_histogram(page, settings.pools[i].name, "proxy", sum.pools[i].usage.own);
     add_histogram(page, settings.pools[i].name, "server", sum.pools[i].usage.server);

@@ -13,7 +13,7 @@ namespace banyan::proxy {
 std::string metrics_page(const Settings& settings, const Counters& sum, const ProcessStats& process,
                          std::chrono::seconds uptime);
 
-// Of one pool: "Stats", "Servers" and "Latency".
+// Returns the sections "Stats", "Servers" and "Latency" for one pool.
 struct InfoSection {
   const char* name;
   std::string lines;

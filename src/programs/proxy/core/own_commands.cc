@@ -30,11 +30,11 @@ void run_quit(const Call& call) {
   call.client.connection().end_after_replies();
 }
 
-// A server would close the connection that all clients share. The body of the request, which a web
-// page may have chosen, must not run.
+// Refuses an HTTP request. If it were forwarded, the server would close the connection that all
+// clients share. The body of the request, which a web page may have chosen, must not run.
 void refuse_http(const Call& call) {
   ++call.client.login().pool().counters.client_errors;
-  call.reply_error("ERR this port does not speak HTTP; the proxy's --metrics address does");
+  call.reply_error("ERR this port does not serve HTTP; use the proxy's --metrics address");
   call.client.connection().end_after_replies();
 }
 
@@ -55,7 +55,7 @@ constexpr OwnCommand closing(std::string_view name, Handler run) {
   return {.name = name,
           .run = run,
           .least = 1,
-          .is_for_all = true,
+          .skips_auth = true,
           .is_for_subscribers = true,
           .ends_transaction = true};
 }
@@ -63,7 +63,7 @@ constexpr OwnCommand closing(std::string_view name, Handler run) {
 constexpr OwnCommand kTable[] = {
     {.name = "acl", .run = run_acl, .least = 2},
     {.name = "asking", .run = refuse_cluster, .least = 1},
-    {.name = "auth", .run = run_auth, .least = 2, .is_alone = true, .is_for_all = true},
+    {.name = "auth", .run = run_auth, .least = 2, .is_alone = true, .skips_auth = true},
     {.name = "client", .run = run_client, .least = 2},
     {.name = "cluster", .run = refuse_cluster, .least = 2},
     {.name = "discard", .run = run_discard, .least = 1, .most = 1, .ends_transaction = true},
@@ -74,7 +74,7 @@ constexpr OwnCommand kTable[] = {
     {.name = "evalsha_ro", .run = run_evalsha, .least = 1},
     {.name = "exec", .run = run_exec, .least = 1, .most = 1, .ends_transaction = true},
     {.name = "failover", .run = refuse_here, .least = 1},
-    {.name = "hello", .run = run_hello, .least = 1, .is_alone = true, .is_for_all = true},
+    {.name = "hello", .run = run_hello, .least = 1, .is_alone = true, .skips_auth = true},
     closing("host:", refuse_http),
     {.name = "info", .run = run_info, .least = 1},
     {.name = "monitor", .run = refuse_here, .least = 1},
@@ -94,7 +94,7 @@ constexpr OwnCommand kTable[] = {
      .run = run_reset,
      .least = 1,
      .is_alone = true,
-     .is_for_all = true,
+     .skips_auth = true,
      .is_for_subscribers = true,
      .ends_transaction = true},
     {.name = "script", .run = run_script, .least = 2},

@@ -18,7 +18,7 @@ struct OwnCommand {
   Handler run;
   std::size_t least, most = SIZE_MAX;  // the number of words, including the name
   bool is_alone = false;               // it starts only after all earlier requests are answered
-  bool is_for_all = false;             // it is allowed before the client has logged in
+  bool skips_auth = false;             // it is allowed before the client has logged in
   bool is_for_subscribers = false;     // it is allowed for subscribers in RESP2
   bool ends_transaction = false;       // it runs at once inside MULTI, and is not queued
 };

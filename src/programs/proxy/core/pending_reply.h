@@ -1,9 +1,10 @@
-// PendingReply: a reply that is owed to a client, from its request until it can leave in its turn.
+// PendingReply: a reply that is owed to a client, from the start of its request until all earlier
+// replies have been passed on.
 //
 //   free -> owed -> settled: its bytes are known, earlier replies are not -> free
 //
-// Invariants   It outlives its session: what comes then is dropped.
-// Threads      The loop's.
+// Invariants   It may outlive its session. A reply that arrives after that is dropped.
+// Threads      Only the worker's thread uses it.
 #pragma once
 
 #include <deque>
@@ -20,13 +21,13 @@ namespace banyan::proxy {
 class PendingReplies;
 class ReplyQueue;
 
-// Where requests are timed, or limits are set.
-struct Watched {
+// What is recorded about a request if requests are timed or limits are set.
+struct Observation {
   Timed timed = {};
-  Meter* payer = nullptr;  // for the reply, beside the client
+  Meter* key_meter = nullptr;  // the key limit that the reply counts toward, or null
 };
 
-// Its first cache line has what a reply needs that comes in its turn.
+// The first cache line holds all members that are needed for a reply that arrives in order.
 class alignas(64) PendingReply final : public client::Answer {
  public:
   explicit PendingReply(PendingReplies& of) : owner(of) {}
@@ -42,19 +43,20 @@ class alignas(64) PendingReply final : public client::Answer {
   std::size_t request_bytes = 0;
   client::Router::Ticket ticket;
   bool is_settled = false;
-  bool is_silent = false;            // the client wants none
-  bool is_write = false;             // see ReplyQueue::mark_as_write()
-  bool is_watched = false;           // `watched` is in use
-  std::string bytes;                 // when it is settled
-  std::unique_ptr<Watched> watched;  // made when it is needed, and kept
+  bool is_silent = false;                    // the client does not get this reply
+  bool is_write = false;                     // see ReplyQueue::mark_as_write()
+  bool is_observed = false;                  // `observation` is in use
+  std::string bytes;                         // the reply, once it is settled
+  std::unique_ptr<Observation> observation;  // allocated on first use, and then kept
 };
 
-// Those of one worker, for using them again.
+// The PendingReply objects of one worker, which are reused.
 class PendingReplies {
  public:
   explicit PendingReplies(std::size_t request_bytes_max) : request_bytes_max_(request_bytes_max) {}
 
-  // No request may start while so many are under way, including those of clients that have gone.
+  // Returns true if the requests in progress are so large that no other may start. This includes
+  // the requests of clients that have gone.
   bool is_full() const { return request_bytes_ > request_bytes_max_; }
   // Returns true once after each time that it was full.
   bool has_room_again() { return was_full_ && !is_full() && std::exchange(was_full_, false); }
@@ -76,8 +78,8 @@ class PendingReplies {
       if (reply.bytes.capacity() > kKeptBytes) std::string().swap(reply.bytes);
       reply.bytes.clear();
     }
-    if (std::exchange(reply.is_watched, false)) [[unlikely]]
-      *reply.watched = {};
+    if (std::exchange(reply.is_observed, false)) [[unlikely]]
+      *reply.observation = {};
     request_bytes_ -= reply.request_bytes;
     reply.queue = nullptr;
     reply.is_settled = reply.is_silent = reply.is_write = false;

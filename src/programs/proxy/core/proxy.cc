@@ -21,7 +21,7 @@ Proxy::Proxy(Env& env, Settings settings)
               .server_log = std::make_unique<ServerLog>(env)} {}
 
 Proxy::~Proxy() {
-  workers_.clear();  // their clients use the rest of it until they have gone
+  workers_.clear();  // their clients use the other members until they are destroyed
 }
 
 Result<> Proxy::start() {
@@ -39,41 +39,42 @@ Result<> Proxy::start() {
   }
   for (const auto& worker : workers_) worker->loop().post([&worker = *worker] { worker.start(); });
   for (std::size_t i = 0; i < settings_->pools.size(); ++i) {
-    TRY(std::unique_ptr<Door> door, open_door(settings_->pools[i]));
-    door->pool = i;
-    doors_.push_back(std::move(door));
+    TRY(std::unique_ptr<PoolSockets> sockets, open_sockets(settings_->pools[i]));
+    sockets->pool = i;
+    sockets_.push_back(std::move(sockets));
   }
   return {};
 }
 
-Result<std::unique_ptr<Proxy::Door>> Proxy::open_door(const Pool& pool) {
+Result<std::unique_ptr<Proxy::PoolSockets>> Proxy::open_sockets(const Pool& pool) {
   Loop::ListenOptions options{.backlog = pool.backlog, .unix_permissions = pool.unix_permissions};
-  auto door = std::make_unique<Door>();
-  door->keeps_alive = pool.keeps_alive;
+  auto sockets = std::make_unique<PoolSockets>();
+  sockets->keeps_alive = pool.keeps_alive;
   const auto listen = [&](const Address& at) {
     return common_.env.main_loop().listen(
-        at, options,
-        [this, &door = *door](std::unique_ptr<Stream> stream) { accept(door, std::move(stream)); });
+        at, options, [this, &sockets = *sockets](std::unique_ptr<Stream> stream) {
+          accept(sockets, std::move(stream));
+        });
   };
-  TRY_IN(door->listener, listen(pool.listen), "listen on " + pool.listen.to_string());
-  if (!pool.tls_listen) return door;
+  TRY_IN(sockets->listener, listen(pool.listen), "listen on " + pool.listen.to_string());
+  if (!pool.tls_listen) return sockets;
   options.is_encrypted = true;
-  TRY_IN(door->tls_listener, listen(*pool.tls_listen),
+  TRY_IN(sockets->tls_listener, listen(*pool.tls_listen),
          "listen with TLS on " + pool.tls_listen->to_string());
-  return door;
+  return sockets;
 }
 
-void Proxy::accept(const Door& door, std::unique_ptr<Stream> stream) {
-  if (!common_.meters->let_client_in()) {
+void Proxy::accept(const PoolSockets& sockets, std::unique_ptr<Stream> stream) {
+  if (!common_.meters->admit_client()) {
     (void)stream->write(fmt::format("-ERR max number of clients reached (--max-clients {})\r\n",
                                     common_.operation.clients_max));
     return;
   }
   stream->set_no_delay(true);
-  if (door.keeps_alive) stream->set_keep_alive(kKeepAlive);
+  if (sockets.keeps_alive) stream->set_keep_alive(kKeepAlive);
   const std::uint64_t id = ++last_client_;
   Worker& worker = *workers_[id % workers_.size()];
-  worker.loop().post([&worker, pool = door.pool, id, stream = std::move(stream)]() mutable {
+  worker.loop().post([&worker, pool = sockets.pool, id, stream = std::move(stream)]() mutable {
     worker.accept(pool, std::move(stream), id);
   });
 }
@@ -82,17 +83,17 @@ Result<Reload> Proxy::change(Settings settings) {
   const auto next = std::make_shared<const Settings>(std::move(settings));
   Reload plan = plan_reload(*settings_, *next);
   if (plan.changes_nothing()) return plan;
-  Doors opened(next->pools.size());
+  SocketsByPool opened(next->pools.size());
   for (std::size_t i = 0; i < opened.size(); ++i) {
     if (plan.steps[i].listener) continue;
-    TRY(opened[i], open_door(next->pools[i]));
+    TRY(opened[i], open_sockets(next->pools[i]));
   }
   for (std::size_t i = 0; i < opened.size(); ++i) {
-    if (plan.steps[i].listener) opened[i] = std::move(doors_[*plan.steps[i].listener]);
+    if (plan.steps[i].listener) opened[i] = std::move(sockets_[*plan.steps[i].listener]);
     opened[i]->pool = i;
     opened[i]->keeps_alive = next->pools[i].keeps_alive;
   }
-  doors_ = std::move(opened);
+  sockets_ = std::move(opened);
   settings_ = next;
   for (const auto& worker : workers_)
     worker->loop().post([&worker = *worker, next, plan] { worker.change(next, plan); });
@@ -109,7 +110,8 @@ void Proxy::count(OnCounters on_counters) {
   auto sum = std::make_shared<Sum>(
       Sum{settings_, Counters(*settings_), workers_.size(), std::move(on_counters)});
   sum->counters.clients_ever = static_cast<std::int64_t>(last_client_);
-  // Changes come to a worker in the order of this thread: its pools are those of `settings`.
+  // Reloads and this task are posted from the same thread, so a worker runs them in order. Its
+  // pools are therefore those of `settings` when it counts.
   for (const auto& worker : workers_)
     worker->loop().post([this, &worker = *worker, sum]() mutable {
       Counters counters(*sum->settings);

@@ -1,4 +1,4 @@
-// Proxy: clients of the Redis protocol on one side, servers on the other.
+// Proxy: accepts clients that use the Redis protocol, and passes their requests to the servers.
 //
 //     Proxy proxy(env, settings);
 //     TRY_DO(proxy.start());
@@ -6,8 +6,9 @@
 //
 // How it works  The main loop accepts clients and gives them to the workers in turn. A client stays
 //               on its worker, which has server connections of its own.
-// Threads       Made, started and destroyed on the main loop's thread; destroyed after Env::run().
-// Failure       start() says which address cannot be had.
+// Threads       It is created, started and destroyed on the main loop's thread. It is destroyed
+//               after Env::run() has returned.
+// Failure       start() reports the address on which it cannot listen.
 #pragma once
 
 #include <chrono>
@@ -26,45 +27,45 @@ class Proxy {
   Proxy& operator=(const Proxy&) = delete;
 
   Result<> start();
-  // Takes other settings without losing a client, but for those whose pool has gone. After an error
-  // all is as before.
+  // Adopts new settings. Only the clients of a removed pool are disconnected. After an error,
+  // nothing has changed.
   Result<Reload> change(Settings settings);
-  // The figures of all workers, on a later turn.
+  // Calls `on_counters` on a later turn, with the sum of the counters of all workers.
   using OnCounters = std::move_only_function<void(const Settings&, const Counters&)>;
   void count(OnCounters on_counters);
   std::chrono::seconds uptime() const;
-  WorkerContext& main_worker() { return *common_.workers[0]; }  // after start()
+  WorkerContext& main_worker() { return *common_.workers[0]; }  // valid after start()
 
-  // ---- To and from another process (handover.cc).
-  // Each client leaves when it has nothing under way; `on_end`: the last one has.
+  // ---- Handing clients to and from another process (handover.cc).
+  // Each client leaves when it has no request in progress. `on_end` runs after the last has left.
   using OnLeaving = std::function<void(std::string state, std::unique_ptr<Stream> stream)>;
   void hand_over(OnLeaving on_leaving, Task on_end);
-  // Those that cannot leave stay here if they are encrypted, and are disconnected otherwise.
+  // Of the clients that could not leave, those that use TLS stay, and the others are disconnected.
   void end_hand_over();
   void resume(Bytes state, std::unique_ptr<Stream> stream);
-  // So that the ids of clients from there differ from ours.
+  // A successor continues after its predecessor's ids, so that all client ids are distinct.
   std::uint64_t last_client() const { return last_client_; }
   void count_clients_from(std::uint64_t id) { last_client_ = id; }
 
-  // No new clients; those that are here stay.
-  void stop_listening() { doors_.clear(); }
+  // Accepts no new clients. The connected ones stay.
+  void stop_listening() { sockets_.clear(); }
 
  private:
-  // Where the clients of a pool come in.
-  struct Door {
+  // The listening sockets of one pool.
+  struct PoolSockets {
     std::size_t pool = 0;
     bool keeps_alive = false;
     std::unique_ptr<Listener> listener = {}, tls_listener = {};
   };
-  using Doors = std::vector<std::unique_ptr<Door>>;
+  using SocketsByPool = std::vector<std::unique_ptr<PoolSockets>>;
 
-  Result<std::unique_ptr<Door>> open_door(const Pool& pool);
-  void accept(const Door& door, std::unique_ptr<Stream> stream);
+  Result<std::unique_ptr<PoolSockets>> open_sockets(const Pool& pool);
+  void accept(const PoolSockets& sockets, std::unique_ptr<Stream> stream);
 
   Worker::SharedSettings settings_;
   Common common_;
   std::vector<std::unique_ptr<Worker>> workers_;  // in the order of Common::workers
-  Doors doors_;                                   // one for each pool
+  SocketsByPool sockets_;                         // one for each pool
   std::uint64_t last_client_ = 0;
 };
 

@@ -17,7 +17,7 @@ constexpr const char* kProxyHelp[] = {
     "    Show the <count> keys (default 10) that clients use most now, each with its",
     "    requests per second, estimated from a sample of the last 10 seconds.",
     "DRAIN",
-    "    Report this proxy as unhealthy, so that new clients go elsewhere. It still serves.",
+    "    Report this proxy as unhealthy, so that new clients go elsewhere. It keeps serving.",
     "RESUME",
     "    Undo DRAIN.",
     "HELP",

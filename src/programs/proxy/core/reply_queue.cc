@@ -62,9 +62,9 @@ void ReplyQueue::unblock(Bytes encoded) {
 
 void ReplyQueue::settle(PendingReply& reply, Bytes bytes) {
   DCHECK(reply.queue == this && !reply.is_settled);
-  // A known reply waits only behind one that is still owed.
+  // A settled reply stays in the queue only while an earlier reply is still pending.
   DCHECK(first_ != nullptr && !first_->is_settled && last_->next == nullptr);
-  prefetch_line(reply.next);  // it is looked at below
+  prefetch_line(reply.next);  // it is accessed below
   if (reply.is_write) [[unlikely]] {
     CHECK(pending_writes_ > 0);
     --pending_writes_;
@@ -101,8 +101,8 @@ void ReplyQueue::abandon() {
   CHECK(!connection_.is_open());
   WorkerContext& worker = connection_.worker();
   while (PendingReply* const reply = first_) {
-    if (reply->watched != nullptr && reply->watched->timed.turn != nullptr)
-      worker.timing()->on_abandoned(reply->watched->timed, connection_.facts());
+    if (reply->observation != nullptr && reply->observation->timed.turn != nullptr)
+      worker.timing()->on_abandoned(reply->observation->timed, connection_.facts());
     first_ = reply->next;
     reply->next = nullptr;
     reply->queue = nullptr;
@@ -132,28 +132,28 @@ void ReplyQueue::release_first() {
 }
 
 void ReplyQueue::limit_unsent() {
-  if (unsent() > Connection::kUntakenMax && !connection_.is_overdue()) [[unlikely]]
-    connection_.mark_overdue("it has not read 256 MiB of replies");
+  if (unsent() > Connection::kUnreadMax && !connection_.is_evicted()) [[unlikely]]
+    connection_.evict("it has more than 256 MiB of unread replies");
 }
 
 void ReplyQueue::observe(PendingReply& reply, const Request& request) {
-  if (reply.watched == nullptr) reply.watched = std::make_unique<Watched>();
-  reply.is_watched = true;
+  if (reply.observation == nullptr) reply.observation = std::make_unique<Observation>();
+  reply.is_observed = true;
   if (Timing* const timing = connection_.worker().timing())
-    reply.watched->timed = timing->begin(request.words, request.raw);
-  if (const Guard* const guard = login_.guard()) reply.watched->payer = guard->payer();
+    reply.observation->timed = timing->begin(request.words, request.raw);
+  if (const Guard* const guard = login_.guard()) reply.observation->key_meter = guard->key_meter();
 }
 
 // Records the time and size of a reply. Returns false if the reply is too large for a client.
 bool ReplyQueue::account_for(PendingReply& reply, std::size_t bytes) {
   WorkerContext& worker = connection_.worker();
-  Watched none;
-  Watched& watched = reply.watched == nullptr ? none : *reply.watched;
-  if (watched.timed.turn != nullptr)
-    worker.timing()->on_reply(std::move(watched.timed), connection_.facts(),
+  Observation none;
+  Observation& observation = reply.observation == nullptr ? none : *reply.observation;
+  if (observation.timed.turn != nullptr)
+    worker.timing()->on_reply(std::move(observation.timed), connection_.facts(),
                               login_.pool().counters.usage);
   Guard* const guard = login_.guard();
-  return guard == nullptr || guard->allows_reply(bytes, watched.payer, worker.loop().now());
+  return guard == nullptr || guard->allows_reply(bytes, observation.key_meter, worker.loop().now());
 }
 
 }  // namespace banyan::proxy

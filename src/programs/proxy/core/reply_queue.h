@@ -12,7 +12,7 @@
 //              not read 256 KiB of replies.
 // Threads      Only the worker's thread uses it.
 // Failure      A failure to reach a server becomes an error reply. If more than
-//              Connection::kUntakenMax bytes pile up, the connection becomes overdue.
+//              Connection::kUnreadMax bytes pile up, the client is evicted.
 #pragma once
 
 #include <cstdint>
@@ -73,7 +73,7 @@ class ReplyQueue {
       observe(reply, request);
     return reply;
   }
-  // The same for a question that the proxy asks for itself. The client does not see the reply.
+  // The same for a request that the proxy sends for itself. The client does not see the reply.
   PendingReply& begin_internal();
   // Answers a request whose reply is already known.
   void add(Bytes encoded) { settle(begin(), encoded); }
@@ -86,7 +86,8 @@ class ReplyQueue {
   // The client's last write was answered before this moment.
   Instant written_at() const { return written_at_; }
   void note_write_answered();
-  Instant write_began() const { return write_began_; }  // the last one, for CLIENT POSITION
+  // When the last write began, for CLIENT POSITION.
+  Instant write_began() const { return write_began_; }
   void note_write_began(Instant now) { write_began_ = now; }
 
   // ---- Blocking.
@@ -109,7 +110,7 @@ class ReplyQueue {
  private:
   static constexpr std::size_t kPendingMax = 1024;
   static constexpr std::size_t kRequestBytesMax =
-      kLargeRequest;  // so none overtakes such a request
+      kLargeRequest;  // so that no request overtakes a large one
   static constexpr std::size_t kUnsentMax = 256UL * 1024;
 
   PendingReply& enqueue(std::size_t request_bytes) {

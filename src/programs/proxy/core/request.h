@@ -14,8 +14,8 @@ namespace banyan::proxy {
 
 using Words = std::span<const Bytes>;
 
-// A server closes the connection of a request that exceeds one of its limits, which are at least
-// so high.
+// A server closes the connection if a request exceeds one of its size limits. None of those limits
+// is lower than this.
 constexpr std::size_t kLargeRequest = 1024UL * 1024;
 
 struct Request {

@@ -9,7 +9,7 @@
 namespace banyan::proxy {
 namespace {
 
-// EVALSHA, which gives a server the script if it lacks it.
+// An EVALSHA that sends the script to the server if the server lacks it.
 class ScriptCall final : public client::Answer {
  public:
   ScriptCall(PendingReply& pending, client::Router& router, client::Command command,
@@ -23,7 +23,7 @@ class ScriptCall final : public client::Answer {
 
   const client::Script* script() const override { return script_.get(); }
   void on_reply(Bytes reply) override {
-    // A script that has run may answer NOSCRIPT, too, with words of its own.
+    // A script that has run may itself return a NOSCRIPT error, with a different text.
     const bool is_missing =
         script_ != nullptr && reply.starts_with("-NOSCRIPT No matching script.");
     if (is_missing && pending_.is_awaited() && pending_.queue->is_last(pending_))
@@ -109,9 +109,9 @@ class ExistsCall final : public client::Answer {
   PendingReply& pending_;
   client::Router& router_;
   const Scripts& scripts_;
-  const client::CallOptions options_;  // of SCRIPT LOAD
+  const client::CallOptions options_;  // for SCRIPT LOAD
   std::vector<std::string> digests_;   // empty where the proxy does not know the script
-  std::size_t next_ = 0;               // of `digests_`
+  std::size_t next_ = 0;               // an index into `digests_`
   std::string reply_;
 };
 

@@ -1,8 +1,8 @@
-// Scripts: the texts of scripts that clients have sent, so that a server that lacks one can get it:
-// after a restart, a failover, or because another server was told.
+// Scripts: the texts of the scripts that clients have sent. The proxy needs them for a server that
+// lacks a script after a restart or a failover, or because it was loaded on another server.
 //
-// Invariants   At most 16 MiB; the oldest go first.
-// Threads      None.
+// Invariants   At most 16 MiB are kept. The oldest scripts are dropped first.
+// Threads      It does not use threads.
 #pragma once
 
 #include <deque>
@@ -25,18 +25,19 @@ class Scripts {
  public:
   static constexpr std::size_t kBytesMax = 16UL * 1024 * 1024;
 
-  // False: it is known, or too large.
+  // Returns false if the script is already known or is too large.
   bool remember(Bytes text);
   void forget();
-  // By its digest; null: not known.
+  // Returns null for an unknown digest.
   SharedScript find(Bytes digest) const;
-  // How many have ever been remembered, and those still known that came after the first `count`.
+  // count_ever() returns how many scripts have ever been remembered. since() returns those after
+  // the first `count` that are still known.
   std::uint64_t count_ever() const { return count_ever_; }
   std::vector<Bytes> since(std::uint64_t count) const;
 
  private:
   std::unordered_map<std::string, SharedScript> texts_;
-  std::unordered_set<std::size_t> hashes_;  // of the texts: a digest takes longer
+  std::unordered_set<std::size_t> hashes_;  // of the texts; faster to compute than digests
   std::deque<std::string> digests_;         // the oldest first
   std::size_t bytes_ = 0;
   std::uint64_t count_ever_ = 0;

@@ -19,13 +19,13 @@ std::string ServerLog::apply(const std::string& pool, const client::ServerEvent&
     case Kind::lost:
       if (std::exchange(state.is_lost, true)) break;
       ++usage.servers_lost;
-      return "is lost: " + event.detail;
+      return "is unreachable: " + event.detail;
     case Kind::answers:
-      return std::exchange(state.is_lost, false) ? "answers again" : "";
+      return std::exchange(state.is_lost, false) ? "is reachable again" : "";
     case Kind::ejected:
       if (std::exchange(state.is_ejected, true)) break;
       ++usage.servers_ejected;
-      return "is ejected, and other servers of the ring take its keys";
+      return "is ejected from the ring; other servers take its keys";
     case Kind::put_back:
       return std::exchange(state.is_ejected, false) ? "is back in the ring" : "";
     case Kind::replaced:

@@ -1,7 +1,8 @@
-// ServerLog: logs and counts that a server is lost, ejected or replaced, and that it is back.
+// ServerLog: logs and counts each time that a server becomes unreachable, is ejected or replaced,
+// or comes back.
 //
 // Invariants   Every Router of a pool reports the same change, but it is logged and counted once.
-// Threads      Any.
+// Threads      Any thread may use it.
 // Failure      None.
 #pragma once
 
@@ -26,7 +27,7 @@ class ServerLog {
   struct State {
     bool is_lost = false, is_ejected = false, is_replaced = false;
   };
-  // Returns what is new about the server, or an empty text.
+  // Updates the state of the server. Returns the change for the log, or an empty text.
   std::string apply(const std::string& pool, const client::ServerEvent& event, Usage& usage);
 
   Env& env_;

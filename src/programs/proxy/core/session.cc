@@ -13,7 +13,8 @@ namespace banyan::proxy {
 namespace {
 
 constexpr std::size_t kRequestsPerTurn = 64, kBytesPerTurn = 64 * 1024;
-constexpr std::size_t kHeldMax = 64 * 1024;  // of input that waits for servers
+// The most input that is read while it waits for servers.
+constexpr std::size_t kHeldMax = 64 * 1024;
 
 }  // namespace
 
@@ -24,7 +25,7 @@ Session::Session(WorkerContext& worker, Backends& pool, std::unique_ptr<Stream> 
 }
 
 // A client may write a whole pipeline before it reads any reply. If the proxy stopped reading then,
-// each side would wait for the other. A blocked client is read so that its end is noticed.
+// each side would wait for the other. A blocked client is read so that a disconnection is noticed.
 bool Session::may_read() {
   const RequestInput& input = client_.input();
   return !input.has_ended() &&
@@ -57,14 +58,14 @@ void Session::on_readable() {
   input.hold(bytes);
   if (!input.is_paused()) return run_held_input();
   if (connection.is_output_full() &&
-      input.held().size() - input.held().front().size() > Connection::kUntakenMax)
+      input.held().size() - input.held().front().size() > Connection::kUnreadMax)
     disconnect_flooding_client();
 }
 
 void Session::disconnect_flooding_client() {
-  client_.connection().mark_overdue(
+  client_.connection().evict(
       fmt::format("it has sent more than {} MiB of requests without reading its replies",
-                  Connection::kUntakenMax >> 20));
+                  Connection::kUnreadMax >> 20));
   ++client_.login().pool().counters.client_errors;
 }
 
@@ -144,7 +145,7 @@ void Session::pause_until_next_turn() {
 bool Session::waits_to_send() {
   const Connection& connection = client_.connection();
   const bool is_partial = !client_.replies().is_empty() && !client_.replies().is_blocked() &&
-                          connection.is_open() && !connection.is_overdue();
+                          connection.is_open() && !connection.is_evicted();
   WorkerContext& worker = client_.worker();
   return worker.coalescing().holds(is_partial, connection.unsent(), worker.loop().now(),
                                    held_since_);
@@ -153,7 +154,7 @@ bool Session::waits_to_send() {
 void Session::send() {
   Connection& connection = client_.connection();
   if (!connection.is_open()) return;
-  if (connection.is_overdue()) {
+  if (connection.is_evicted()) {
     ++client_.login().pool().counters.usage.evicted_clients;
     return client_.close();
   }

@@ -26,9 +26,9 @@ class Session final : private StreamHandler {
   Session& operator=(const Session&) = delete;
 
   Client& client() { return client_; }
-  // The worker calls these two at the end of a turn, as its Agenda says.
+  // The worker calls these at the end of a turn, as its Agenda says.
   void run_held_input();
-  bool waits_to_send();  // for the rest of the replies to a pipeline
+  bool waits_to_send();  // true if the output waits for the remaining replies of a pipeline
   void send();
 
   // The session's position in the worker's list of sessions.

@@ -6,9 +6,9 @@
 namespace banyan::proxy {
 namespace {
 
-constexpr std::size_t kMovableBytes = 128 * 1024;  // as much as a session holds that waits
-constexpr std::size_t kFactWords = 13;  // words before the channels, and its CLIENT commands
-constexpr char kTracking = 't', kDurability = 'd';  // a channel begins with its way, a digit
+constexpr std::size_t kMovableBytes = 128 * 1024;  // the most input that a waiting session holds
+constexpr std::size_t kFactWords = 13;  // the words that precede the channels and CLIENT commands
+constexpr char kTracking = 't', kDurability = 'd';  // a channel begins with a digit for its Way
 
 std::int64_t read_number(Bytes word) { return parse_int(word).value_or(0); }
 
@@ -42,7 +42,7 @@ Access read_access(Words words, std::uint64_t id) {
 }
 
 // This process may have read another file of users than its predecessor.
-bool may_hear(const Login& login, Channels::Way way, Bytes name) {
+bool may_subscribe(const Login& login, Channels::Way way, Bytes name) {
   const users::User* const user = login.guard() != nullptr ? login.guard()->user() : nullptr;
   return user == nullptr || user->rights().allows_channel(name, way == Channels::Way::pattern);
 }
@@ -53,7 +53,7 @@ bool may_hear(const Login& login, Channels::Way way, Bytes name) {
 // TLS connections.
 bool may_move(Client& client) {
   const Connection& connection = client.connection();
-  return client.transaction().is_idle() && !connection.is_ending() && !connection.is_overdue() &&
+  return client.transaction().is_idle() && !connection.is_ending() && !connection.is_evicted() &&
          client.input().held().size() <= kMovableBytes && !connection.stream().is_encrypted();
 }
 
@@ -109,7 +109,7 @@ void resume_from_predecessor(Client& client, Words words) {
   for (const Bytes word : words.subspan(kFactWords)) {
     if (word[0] == kTracking || word[0] == kDurability) continue;
     const auto way = static_cast<Channels::Way>(read_number(word.substr(0, 1)));
-    if (!may_hear(client.login(), way, word.substr(1))) return client.close();
+    if (!may_subscribe(client.login(), way, word.substr(1))) return client.close();
     client.subscriptions().add({way, std::string(word.substr(1))});
   }
   if (!client.input().held().empty()) client.connection().schedule();

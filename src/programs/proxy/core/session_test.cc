@@ -80,7 +80,7 @@ struct SessionTest : testing::Test {
     world.run_for(20ms);
     return client.take();
   }
-  std::string told(std::size_t number, Bytes text) {
+  std::string parsed(std::size_t number, Bytes text) {
     server(number).say(0, text);
     world.run_for(20ms);
     return client.take();
@@ -97,8 +97,8 @@ struct SessionTest : testing::Test {
 
 TEST_F(SessionTest, replies_leave_in_the_order_of_the_requests) {
   EXPECT_EQ(ask("GET " + keys[0] + "\r\nGET " + keys[1] + "\r\nPING\r\n"), "");
-  EXPECT_EQ(told(1, "$6\r\nsecond\r\n"), "");
-  EXPECT_EQ(told(0, "$5\r\nfirst\r\n"), "$5\r\nfirst\r\n$6\r\nsecond\r\n+PONG\r\n");
+  EXPECT_EQ(parsed(1, "$6\r\nsecond\r\n"), "");
+  EXPECT_EQ(parsed(0, "$5\r\nfirst\r\n"), "$5\r\nfirst\r\n$6\r\nsecond\r\n+PONG\r\n");
 }
 
 TEST_F(SessionTest, a_late_reply_is_dropped_and_shifts_nothing) {
@@ -106,14 +106,14 @@ TEST_F(SessionTest, a_late_reply_is_dropped_and_shifts_nothing) {
   world.run_for(1s);
   EXPECT_TRUE(client.take().starts_with("-ERR no reply from ")) << client.received();
   ask("GET " + keys[0] + "\r\n");
-  EXPECT_EQ(told(0, "$4\r\nlate\r\n"), "");
-  EXPECT_EQ(told(0, "$3\r\nnew\r\n"), "$3\r\nnew\r\n");
+  EXPECT_EQ(parsed(0, "$4\r\nlate\r\n"), "");
+  EXPECT_EQ(parsed(0, "$3\r\nnew\r\n"), "$3\r\nnew\r\n");
 }
 
 TEST_F(SessionTest, mget_gathers_in_the_order_of_its_keys) {
   ask("MGET " + keys[1] + " " + keys[0] + " " + keys[1] + "\r\n");
-  told(0, "*1\r\n$1\r\n0\r\n");
-  EXPECT_EQ(told(1, "*2\r\n$1\r\n1\r\n$-1\r\n"), "*3\r\n$1\r\n1\r\n$1\r\n0\r\n$-1\r\n");
+  parsed(0, "*1\r\n$1\r\n0\r\n");
+  EXPECT_EQ(parsed(1, "*2\r\n$1\r\n1\r\n$-1\r\n"), "*3\r\n$1\r\n1\r\n$1\r\n0\r\n$-1\r\n");
 }
 
 TEST_F(SessionTest, a_transaction_leaves_in_one_piece) {
@@ -122,7 +122,7 @@ TEST_F(SessionTest, a_transaction_leaves_in_one_piece) {
   ask("EXEC\r\n");
   EXPECT_EQ(server(0).heard(0), "*1\r\n$5\r\nMULTI\r\n*2\r\n$4\r\nINCR\r\n$1\r\n" + keys[0] +
                                     "\r\n*1\r\n$4\r\nEXEC\r\n");
-  EXPECT_EQ(told(0, "+OK\r\n+QUEUED\r\n*1\r\n:1\r\n"), "*1\r\n:1\r\n");
+  EXPECT_EQ(parsed(0, "+OK\r\n+QUEUED\r\n*1\r\n:1\r\n"), "*1\r\n:1\r\n");
 }
 
 TEST_F(SessionTest, what_waits_at_a_server_holds_up_nobody_else) {
@@ -161,12 +161,12 @@ TEST_F(SessionTest, other_servers_get_what_follows_the_replies_of_those_before) 
   EXPECT_TRUE(proxy.change({.pools = {pool}}));
   world.run_for(20ms);
   EXPECT_EQ(server(1).heard(0), "*1\r\n$4\r\nPING\r\n");
-  EXPECT_EQ(told(1, "+PONG\r\n"), "");
+  EXPECT_EQ(parsed(1, "+PONG\r\n"), "");
   EXPECT_EQ(ask("GET " + keys[0] + "\r\n"), "");
   EXPECT_EQ(server(1).heard(0), "");
-  EXPECT_EQ(told(0, "$3\r\nold\r\n"), "$3\r\nold\r\n");
+  EXPECT_EQ(parsed(0, "$3\r\nold\r\n"), "$3\r\nold\r\n");
   EXPECT_EQ(server(1).heard(0), "*2\r\n$3\r\nGET\r\n$1\r\n" + keys[0] + "\r\n");
-  EXPECT_EQ(told(1, "$3\r\nnew\r\n"), "$3\r\nnew\r\n");
+  EXPECT_EQ(parsed(1, "$3\r\nnew\r\n"), "$3\r\nnew\r\n");
   // And nothing more is owed to the one that has gone.
   world.run_for(3s);
   EXPECT_TRUE(server(0).wires.front().is_closed);

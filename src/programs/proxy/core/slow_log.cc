@@ -15,7 +15,7 @@ namespace {
 
 constexpr std::size_t kNoteBytesMax = 256;
 
-// "*3\r\n" as 3. Nothing: it is cut off.
+// Reads 3 from "*3\r\n". Returns nothing if the line is truncated.
 std::optional<std::size_t> take_number(Bytes& text) {
   const std::size_t end = text.find("\r\n");
   if (end == Bytes::npos) return std::nullopt;
@@ -48,7 +48,7 @@ std::vector<std::string> read_note(Bytes note) {
   Bytes text = note.substr(1, static_cast<unsigned char>(note[0]) + 1U);
   const std::size_t count = take_number(text).value_or(0);
   std::vector<Bytes> words;
-  std::size_t left_out = 0;  // bytes of the last word
+  std::size_t left_out = 0;  // the bytes missing from the last word
   while (words.size() < count && left_out == 0) {
     const auto size = take_number(text);
     if (!size) break;

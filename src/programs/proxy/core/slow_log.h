@@ -1,7 +1,7 @@
 // SlowLog: the requests of one worker that took longer than --slowlog-slower-than.
 //
-// Invariants   Secrets among the words are replaced. Of a long request the beginning is shown.
-// Threads      The loop's.
+// Invariants   Secret arguments are redacted. Only the beginning of a long request is shown.
+// Threads      Only the worker's thread uses it.
 #pragma once
 
 #include <deque>
@@ -24,9 +24,10 @@ struct SlowEntry {
 
 class SlowLog {
  public:
-  static constexpr std::size_t kLengthMax = 128;  // of all workers together, as it is shown
+  // The most entries shown, for all workers together.
+  static constexpr std::size_t kLengthMax = 128;
 
-  // Ids differ among `workers`, and grow on each of them.
+  // The ids are unique across all `workers`, and increase on each worker.
   SlowLog(std::size_t worker, std::size_t workers) : next_id_(worker), workers_(workers) {}
 
   void add(SlowEntry entry);
@@ -39,10 +40,10 @@ class SlowLog {
   std::deque<SlowEntry> entries_;
 };
 
-// The beginnings of requests that may turn out to be slow, one behind the other. `raw`: how it
-// came, or empty.
+// Appends the beginning of a request to `notes`, in case the request turns out to be slow. `raw` is
+// the request as it arrived, or empty.
 void append_note(std::string& notes, std::span<const Bytes> words, Bytes raw);
-// The words, as the slow log shows them. `note`: from where append_note() has begun.
+// Returns the words as the slow log shows them. `note` starts where append_note() began to write.
 std::vector<std::string> read_note(Bytes note);
 
 }  // namespace banyan::proxy

@@ -16,12 +16,13 @@ constexpr const char* kSlowlogHelp[] = {
     "SLOWLOG <subcommand> [<arg> ...]. Subcommands are:",
     "GET [<count>]",
     "    Show the last <count> entries (default 10, -1 = all), newest first. The last",
-    "    argument of each tells the time of the server from that of the proxy.",
+    "    argument of each entry shows the time spent at the server and in the proxy.",
     "LEN, RESET, HELP",
-    "    Count the entries, drop them, print this help.",
+    "    Count the entries, delete them, or print this help.",
 };
 
-// Clients know entries of six elements, and no others: so the split is a word more.
+// Client libraries expect entries of exactly six elements, so the split of the time is added as a
+// further argument of the command.
 void append_entry(std::string& out, const SlowEntry& entry) {
   const Duration total = entry.own + entry.server;
   out += fmt::format("*6\r\n:{}\r\n:{}\r\n:{}\r\n*{}\r\n", entry.id, entry.time / 1000, total / 1us,
@@ -61,7 +62,7 @@ void run_slowlog(const Call& call) {
     const auto given = parse_int(words[2]);
     if (!given || *given < -1)
       return call.reply_error("ERR count should be greater than or equal to -1");
-    count = *given;  // -1: as many as there are
+    count = *given;  // -1 means all entries
   }
   PendingReply& pending = call.client.replies().begin();
   ask_workers<Entries>(

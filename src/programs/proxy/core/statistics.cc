@@ -21,32 +21,33 @@ struct Figure {
 
 constexpr Figure<PoolCounters> kPoolFigures[] = {
     {"client_eof", &PoolCounters::client_eof, "connections that clients have closed"},
-    {"client_err", &PoolCounters::client_errors, "connections of clients that broke"},
+    {"client_err", &PoolCounters::client_errors, "client connections that broke"},
     {"client_connections", &PoolCounters::client_connections, "clients that are connected"},
 };
 
 // Summed over the servers of a pool.
 constexpr Figure<Traffic> kSummedFigures[] = {
-    {"server_ejects", &Traffic::ejections, "times that a server was left out of the ring"},
-    {"forward_error", &Traffic::unsent, "requests that reached no server"},
+    {"server_ejects", &Traffic::ejections, "times that a server was ejected from the ring"},
+    {"forward_error", &Traffic::unsent, "requests that could not be sent to a server"},
     {"fragments", &Traffic::fragments, "parts of requests that went to several servers"},
 };
 
 constexpr Figure<Traffic> kServerFigures[] = {
     {"server_eof", &Traffic::eof, "connections that the server has closed"},
     {"server_err", &Traffic::errors, "connections to the server that broke or failed"},
-    {"server_timedout", &Traffic::timeouts, "requests without a reply in time"},
+    {"server_timedout", &Traffic::timeouts, "requests that timed out"},
     {"server_connections", &Traffic::connections, "connections to the server"},
     {"server_ejected_at", &Traffic::ejected_at_us,
-     "when it was last left out of the ring, in microseconds since 1970"},
+     "when the server was last ejected from the ring, in microseconds since 1970"},
     {"requests", &Traffic::requests, "requests"},
-    {"request_bytes", &Traffic::request_bytes, "their bytes"},
+    {"request_bytes", &Traffic::request_bytes, "bytes of the requests"},
     {"responses", &Traffic::responses, "replies"},
-    {"response_bytes", &Traffic::response_bytes, "their bytes"},
+    {"response_bytes", &Traffic::response_bytes, "bytes of the replies"},
     {"in_queue", &Traffic::in_queue, "requests that wait to be sent"},
-    {"in_queue_bytes", &Traffic::in_queue_bytes, "their bytes"},
+    {"in_queue_bytes", &Traffic::in_queue_bytes, "bytes of the requests that wait to be sent"},
     {"out_queue", &Traffic::out_queue, "requests that wait for their replies"},
-    {"out_queue_bytes", &Traffic::out_queue_bytes, "their bytes"},
+    {"out_queue_bytes", &Traffic::out_queue_bytes,
+     "bytes of the requests that wait for their replies"},
 };
 
 Traffic sum_of(const std::vector<Traffic>& servers) {
@@ -123,7 +124,7 @@ std::string write_statistics(const Settings& settings, const Counters& sum,
   std::string text;
   json::Writer out(text, json::Layout::twemproxy);
   out.begin_object();
-  out.members({{"service", "nutcracker"},  // for which tools look
+  out.members({{"service", "nutcracker"},  // monitoring tools look for this name
                {"source", facts.host},
                {"version", kBanyanVersion},
                {"uptime", facts.uptime_s},
@@ -139,10 +140,10 @@ std::string write_statistics(const Settings& settings, const Counters& sum,
 }
 
 std::string describe_statistics() {
-  std::string out = "Of a pool:\n";
+  std::string out = "Statistics of each pool:\n";
   append_meanings(out, kPoolFigures);
   append_meanings(out, kSummedFigures);
-  out += "\nOf each server:\n";
+  out += "\nStatistics of each server:\n";
   append_meanings(out, kServerFigures);
   return out;
 }

@@ -1,11 +1,13 @@
-// The figures of Twemproxy's statistics port, under its names.
+// The statistics that Twemproxy's statistics port reports, under the same names.
 //
 // How it works  Each worker counts for itself, in plain numbers that only its thread touches. When
 //               they are asked for, every worker copies its Counters on its own loop, and the
 //               copies are added up.
-// Vocabulary    A *gauge* is a number that also falls; summed over workers, like the others.
-// Invariants    Counters of one Settings have the same pools and servers, in the order of Settings.
-// Threads       None; values and pure functions.
+// Vocabulary    A *gauge* is a number that can also decrease. It is summed over the workers like
+//               the other numbers.
+// Invariants    All Counters for the same Settings have the same pools and servers, in the order of
+//               the Settings.
+// Threads       These are values and pure functions.
 // Failure       None.
 #pragma once
 
@@ -26,13 +28,13 @@ struct PoolCounters {
   Usage usage = {};
   std::vector<client::Traffic> servers = {};
 
-  // Requires: as many servers.
+  // Both must have the same number of servers.
   PoolCounters& operator+=(const PoolCounters& other);
 };
 
 struct Counters {
   explicit Counters(const Settings& settings);
-  // Requires: both are of the same Settings.
+  // Both must belong to the same Settings.
   Counters& operator+=(const Counters& other);
 
   std::int64_t clients_ever = 0;
@@ -45,13 +47,14 @@ struct ProcessFacts {
   UnixMs now = 0;
 };
 
-// A JSON object and a line end.
+// Returns a JSON object followed by a line end.
 std::string write_statistics(const Settings& settings, const Counters& sum,
                              const ProcessFacts& facts);
 // What each figure means, for --describe-stats.
 std::string describe_statistics();
 
-// Of a pool's servers, in their order: a ring's members; otherwise one, by its first address.
+// Returns the names of a pool's servers in order. These are the member names of a ring, or else the
+// first address of each origin.
 std::vector<std::string> server_names(const Pool& pool);
 
 }  // namespace banyan::proxy

@@ -3,32 +3,33 @@
 namespace banyan::proxy {
 namespace {
 
-constexpr Duration kVisit = 10s;
-constexpr std::size_t kVisitorsMax = 64;
+constexpr Duration kPeerTimeout = 10s;
+constexpr std::size_t kPeersMax = 64;
 
 }  // namespace
 
-class StatisticsPort::Visitor final : private StreamHandler {
+class StatisticsPort::Peer final : private StreamHandler {
  public:
-  Visitor(StatisticsPort& port, std::uint64_t number, std::unique_ptr<Stream> stream)
+  Peer(StatisticsPort& port, std::uint64_t number, std::unique_ptr<Stream> stream)
       : port_(port),
         number_(number),
         stream_(std::move(stream)),
-        deadline_(loop().call_after(kVisit, [this] { leave(); })) {
+        deadline_(loop().call_after(kPeerTimeout, [this] { leave(); })) {
     stream_->attach(loop(), *this);
   }
-  ~Visitor() { loop().cancel(deadline_); }
-  Visitor(const Visitor&) = delete;
-  Visitor& operator=(const Visitor&) = delete;
+  ~Peer() { loop().cancel(deadline_); }
+  Peer(const Peer&) = delete;
+  Peer& operator=(const Peer&) = delete;
 
-  void tell(std::string text) {
+  void respond(std::string text) {
     text_ = std::move(text);
     on_writable();
   }
 
  private:
   Loop& loop() { return port_.env_.main_loop(); }
-  // What it says is of no interest, but unread bytes would cut off the answer.
+  // The input is discarded. It must be read, because closing a socket with unread input resets the
+  // connection and could truncate the response.
   void on_readable() override {
     std::array<char, 1024> room;
     const IoResult got = stream_->read(room.data(), room.size());
@@ -43,7 +44,7 @@ class StatisticsPort::Visitor final : private StreamHandler {
     }
     leave();
   }
-  void leave() { port_.visitors_.erase(number_); }
+  void leave() { port_.peers_.erase(number_); }
 
   StatisticsPort& port_;
   const std::uint64_t number_;
@@ -67,12 +68,12 @@ Result<> StatisticsPort::start(const Address& at) {
 }
 
 void StatisticsPort::accept(std::unique_ptr<Stream> stream) {
-  if (visitors_.size() == kVisitorsMax) visitors_.erase(visitors_.begin());
-  const std::uint64_t number = ++last_visitor_;
-  visitors_[number] = std::make_unique<Visitor>(*this, number, std::move(stream));
+  if (peers_.size() == kPeersMax) peers_.erase(peers_.begin());
+  const std::uint64_t number = ++last_peer_;
+  peers_[number] = std::make_unique<Peer>(*this, number, std::move(stream));
   proxy_.count([this, number](const Settings& settings, const Counters& sum) {
-    if (const auto visitor = visitors_.find(number); visitor != visitors_.end())
-      visitor->second->tell(write_statistics(
+    if (const auto peer = peers_.find(number); peer != peers_.end())
+      peer->second->respond(write_statistics(
           settings, sum,
           {.host = host_name_, .uptime_s = proxy_.uptime().count(), .now = env_.unix_ms()}));
   });

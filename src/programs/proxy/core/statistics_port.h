@@ -1,10 +1,10 @@
-// StatisticsPort: tells all that connect the figures of a Proxy, as Twemproxy does: a JSON object,
-// without HTTP, and then the end.
+// StatisticsPort: sends the statistics of a Proxy to every peer that connects, as Twemproxy does.
+// It writes a JSON object, without HTTP, and closes the connection.
 //
-// Invariants   An answer means that every worker has answered, within the last moments: health
-//              checks rely on it.
-// Threads      The main loop's. Destroyed after Env::run(), before the Proxy.
-// Failure      start() says why it cannot listen. Visitors that take too long are disconnected.
+// Invariants   A response means that every worker has just responded. Health checks rely on that.
+// Threads      Only the main loop's thread uses it. It is destroyed after Env::run() has returned,
+//              and before the Proxy.
+// Failure      start() reports why it cannot listen. Peers that take too long are disconnected.
 #pragma once
 
 #include <map>
@@ -25,7 +25,7 @@ class StatisticsPort {
   Result<> start(const Address& at);
 
  private:
-  class Visitor;
+  class Peer;
 
   void accept(std::unique_ptr<Stream> stream);
 
@@ -33,8 +33,8 @@ class StatisticsPort {
   Proxy& proxy_;
   const std::string host_name_;
   std::unique_ptr<Listener> listener_;
-  std::map<std::uint64_t, std::unique_ptr<Visitor>> visitors_;
-  std::uint64_t last_visitor_ = 0;
+  std::map<std::uint64_t, std::unique_ptr<Peer>> peers_;
+  std::uint64_t last_peer_ = 0;
 };
 
 }  // namespace banyan::proxy

@@ -30,8 +30,8 @@ void StatusPages::answer(const http::Request& request, http::Server::Answer answ
         });
   if (request.path == "/health")
     return check_health(proxy_.main_worker(), [answer = std::move(answer)](const Health& health) {
-      answer({.status = health.is_well ? http::Status::ok : http::Status::unavailable,
-              .body = (health.is_well ? "OK\n" : "") + health.report});
+      answer({.status = health.is_healthy ? http::Status::ok : http::Status::unavailable,
+              .body = (health.is_healthy ? "OK\n" : "") + health.report});
     });
   if (request.path == "/alive")
     return proxy_.main_worker().ask_all(

@@ -1,8 +1,10 @@
-// StatusPages: what a proxy tells monitoring over HTTP: /metrics for Prometheus, /health for load
-// balancers, and /alive, which asks the workers and no server, for a virtual address.
+// StatusPages: the proxy's HTTP pages for monitoring. /metrics is for Prometheus, and /health is
+// for load balancers. /alive checks only the workers and no server, and is meant for a virtual IP
+// address.
 //
-// Threads   The main loop's. Destroyed after Env::run(), before the Proxy.
-// Failure   start() says why it cannot listen.
+// Threads   Only the main loop's thread uses it. It is destroyed after Env::run() has returned, and
+//           before the Proxy.
+// Failure   start() reports why it cannot listen.
 #pragma once
 
 #include "http/server.h"

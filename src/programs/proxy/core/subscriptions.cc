@@ -8,7 +8,7 @@
 namespace banyan::proxy {
 namespace {
 
-constexpr std::size_t kUntakenMessagesMax = 32UL * 1024 * 1024;
+constexpr std::size_t kUnreadMessagesMax = 32UL * 1024 * 1024;
 
 // The client, its worker and the connection to the server each have the name in a tree.
 std::size_t bytes_of(const Channels::Channel& channel) { return 3 * (channel.second.size() + 112); }
@@ -41,8 +41,8 @@ void Subscriptions::forget_channels(std::span<const Channel> forgotten) {
 
 void Subscriptions::deliver(const client::Message& message) {
   if (!replies_.accepts_pushes()) return;
-  if (replies_.unsent() > kUntakenMessagesMax)
-    return connection_.mark_overdue("it has not read 32 MiB of messages");
+  if (replies_.unsent() > kUnreadMessagesMax)
+    return connection_.evict("it has more than 32 MiB of unread messages");
   const bool has_pattern = !message.pattern.empty();
   std::string text =
       fmt::format("{}{}\r\n", login_.protocol() == 3 ? '>' : '*', has_pattern ? 4 : 3);

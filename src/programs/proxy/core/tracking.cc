@@ -10,7 +10,8 @@ namespace banyan::proxy {
 void Tracking::on_changed(const resp::Value& invalidation) {
   const resp::Value& keys = invalidation.items[1];
   if (keys.is_null()) return on_forgotten();
-  // The servers do not know the proxy's own users, who must not learn the names of others' keys.
+  // The servers do not know the proxy's own users, so the proxy must itself hide the names of keys
+  // that the user may not read.
   const users::User* const user = login_.guard() != nullptr ? login_.guard()->user() : nullptr;
   const bool is_sharded = login_.router().deployment().slots != 0;
   std::string names;

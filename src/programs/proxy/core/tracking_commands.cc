@@ -9,7 +9,7 @@ namespace {
 
 using client::Caching;
 
-// Among those of CLIENT TRACKING ON.
+// Returns true if a CLIENT TRACKING ON command has this option.
 template <class Word>
 bool has_option(std::span<const Word> words, Bytes option) {
   for (std::size_t i = 3; i < words.size(); ++i) {
@@ -21,8 +21,8 @@ bool has_option(std::span<const Word> words, Bytes option) {
 
 }  // namespace
 
-// The servers check the options, with those of earlier commands: prefixes add up, all else must
-// agree with the last one.
+// The servers check the options together with those of earlier commands. Prefixes accumulate, and
+// all other options must agree with the previous command.
 void run_client_tracking(const Call& call) {
   const Words words = call.words();
   Access access = call.client.login().access();
@@ -33,7 +33,7 @@ void run_client_tracking(const Call& call) {
   if (!equals_ignoring_case(words[2], "on")) return call.reply_error("ERR syntax error");
   if (access.protocol == 2 || has_option(words, "redirect"))
     return call.reply_error(
-        "ERR CLIENT TRACKING through a proxy needs RESP3 (HELLO 3), and has no REDIRECT");
+        "ERR CLIENT TRACKING through a proxy needs RESP3 (HELLO 3) and does not support REDIRECT");
   if (call.client.login().backend().prefix != nullptr)
     return call.reply_error(KeyPrefix::refusal("client tracking"));
   const client::Words command(words.begin(), words.end());

@@ -18,8 +18,8 @@ std::string Transaction::add(const client::Router& router, std::span<const Bytes
   } else if (!is_for_servers || (facts != nullptr && facts->changes_connection)) {
     wrong = fmt::format("ERR {} cannot be part of a transaction through a proxy", upper(words[0]));
   } else if (facts != nullptr && client::concerns_all_servers(*facts) && !router.has_one_group()) {
-    wrong =
-        fmt::format("ERR {} concerns all servers, and a transaction runs on one", upper(words[0]));
+    wrong = fmt::format("ERR {} concerns all servers, but a transaction runs on only one",
+                        upper(words[0]));
   } else {
     const Result<client::Place> place =
         facts != nullptr ? find_place(router, *facts, words) : find_place_of_unknown(router, words);

@@ -1,8 +1,9 @@
-// Transaction: the commands between MULTI and EXEC. The proxy answers them, and sends them in one
-// piece, so that nothing of other clients can come between them on the shared connection.
+// Transaction: the commands between MULTI and EXEC. The proxy queues them itself and sends them in
+// one piece, so that no request of another client comes between them on the shared connection.
 //
-// Threads   None.
-// Failure   A command that cannot be part of it is an error at once, and ends it at EXEC.
+// Threads   It does not use threads.
+// Failure   A command that cannot be part of the transaction gets an error at once, and makes EXEC
+//           fail.
 #pragma once
 
 #include <string>
@@ -14,7 +15,8 @@ namespace banyan::proxy {
 
 class Transaction {
  public:
-  // Returns the text of an error, or an empty one. `is_for_servers`: a server may get the command.
+  // Returns the text of an error, or an empty text. `is_for_servers` is false for a command that
+  // must not reach a server.
   std::string add(const client::Router& router, std::span<const Bytes> words, bool is_for_servers);
   // The server gets the script ahead of MULTI. It is too late for that once EXEC has answered
   // NOSCRIPT, because the other commands have run by then.
@@ -25,10 +27,10 @@ class Transaction {
   std::size_t count() const { return count_; }
   std::size_t bytes() const { return preface_.size() + bytes_.size(); }
   client::Place place() const { return place_; }
-  // With MULTI and EXEC around it. Its reply is the last one.
+  // Returns the commands with MULTI and EXEC around them. The reply to EXEC is the last one.
   client::Command take_command();
 
-  std::vector<KeyNames> key_names;  // of each command, if the client is pinned to a slot
+  std::vector<KeyNames> key_names;  // one for each command, if the client is pinned to a slot
 
  private:
   std::string bytes_ = "*1\r\n$5\r\nMULTI\r\n";

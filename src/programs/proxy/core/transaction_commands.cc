@@ -12,14 +12,14 @@ namespace {
 
 constexpr std::size_t kTransactionBytesMax = 64UL * 1024 * 1024;
 
-// The watched keys have another server now, or are on their way to one.
+// Returns true if the watched keys have moved to another server, or are being moved.
 bool is_redirected(Bytes replies) {
   while (replies.starts_with('+')) replies.remove_prefix(replies.find('\n') + 1);
   return replies.starts_with('-') && client::is_refusal(client::reason_in(replies), true, false);
 }
 
-// EXEC. With watched keys it has a connection of its own, and fails if that or the slot is lost:
-// the keys may have changed.
+// Runs EXEC. With watched keys it uses a connection of its own. It fails if that connection is lost
+// or the slot has moved, because the keys may then have changed.
 class ExecCall final : public client::Answer {
  public:
   ExecCall(PendingReply& pending, Backend& backend, client::SessionId watch, int protocol,
@@ -56,8 +56,9 @@ class ExecCall final : public client::Answer {
   const std::vector<KeyNames> key_names_;
 };
 
-// WATCH, again if its server is replaced. Keys that cannot be watched on one connection, because
-// their slot is moving, count as changed: EXEC fails in the way that clients expect and repeat.
+// Runs WATCH, and retries it if its server is replaced. Keys that cannot be watched on one
+// connection, because their slot is moving, count as changed. EXEC then fails in the way that
+// clients expect and retry.
 class WatchCall final : public client::Answer {
  public:
   WatchCall(TransactionState& state, PendingReply& pending, Backend& backend,
@@ -121,7 +122,7 @@ void send_transaction(const Call& call, Transaction& transaction) {
   TransactionState& state = client.transaction();
   Backend& backend = client.login().backend();
   const bool is_watching = state.is_watching();
-  const bool is_alone = travels_alone(client, transaction.bytes());
+  const bool is_alone = needs_own_connection(client, transaction.bytes());
   client::Command command = transaction.take_command();
   command.blocks = is_alone;
   command.timeout = request_timeout(client.login());

@@ -1,9 +1,9 @@
 // Usage: what the clients of a pool have done, and how long their requests took.
 //
-// Vocabulary   The *own* time of a request is what the proxy spent on it, from the turn that read
-//              it until the reply was written. The *server* time is what lies between: from the
-//              moment the request was sent until its last reply was read.
-// Threads      None; values.
+// Vocabulary   The *server* time of a request lasts from when it was sent until its last reply was
+//              read. Its *own* time is the rest of the time between the turn that read the request
+//              and the writing of the reply.
+// Threads      These are values.
 #pragma once
 
 #include <array>
@@ -15,7 +15,7 @@ namespace banyan::proxy {
 
 class Histogram {
  public:
-  // Upper bounds; what is longer than the last has a place behind them.
+  // The upper bounds of the buckets. A further bucket counts the durations above the last bound.
   static constexpr std::array<Duration, 16> kBounds = {50us,  100us, 250us,  500us, 1ms,   2500us,
                                                        5ms,   10ms,  25ms,   50ms,  100ms, 250ms,
                                                        500ms, 1s,    2500ms, 10s};
@@ -33,9 +33,9 @@ class Histogram {
 };
 
 struct Usage {
-  std::int64_t clients = 0;  // that have ever connected
+  std::int64_t clients = 0;  // all that have ever connected
   std::int64_t requests = 0;
-  std::int64_t errors = 0;  // replies that are errors, of servers or the proxy
+  std::int64_t errors = 0;                           // error replies, from servers or the proxy
   std::int64_t held_bytes = 0, evicted_clients = 0;  // see client_memory.h
   std::int64_t servers_lost = 0, servers_ejected = 0, primaries_replaced = 0;  // see server_log.h
   Histogram own = {}, server = {};  // only with Operation::is_timed()

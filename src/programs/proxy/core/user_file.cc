@@ -43,7 +43,7 @@ std::string find_denial(const users::User& user, const Registry& registry,
                         std::span<const Bytes> words) {
   if (!user.is_limited) return {};
   const commands::Found found = registry.resolve(words);
-  // Of a module's command, nothing is known.
+  // The command is unknown, as those of modules are, so its permissions cannot be checked.
   if (found.spec == nullptr)
     return fmt::format("NOPERM User {} has no permissions to run the '{}' command", user.name,
                        words[0]);
@@ -52,10 +52,11 @@ std::string find_denial(const users::User& user, const Registry& registry,
     return {};
   if (const users::Denial denial = user.check(found, words))
     return "NOPERM " + users::describe(denial, user, *found.spec, words, false);
-  // The server would run all that is in them, with the rights of the pool.
+  // The server would run the commands in a script with the permissions of the pool's login.
   if (runs_script(*found.spec))
     return fmt::format(
-        "NOPERM User {} may not run scripts through this proxy: that takes rights to everything",
+        "NOPERM User {} may not run scripts through this proxy, because that requires all "
+        "permissions",
         user.name);
   if (found.spec->reads_any_key != nullptr && found.spec->reads_any_key(words) &&
       !user.may_run(found, words, 0, true))

@@ -1,8 +1,8 @@
-// UserFile: the users of a proxy, in a file as Redis 7.2 has them (--acl-file). Servers behind do
-// not know of them: there, all requests come from the login of the pool.
+// UserFile: the users of a proxy, in a file with the ACL format of Redis 7.2 (--acl-file). The
+// servers do not know these users, and see all requests as coming from the pool's login.
 //
-// Threads   Any.
-// Failure   A file with an error gives no users at all; the text names its lines.
+// Threads   Any thread may use it.
+// Failure   A file with an error yields no users at all. The error names the lines.
 #pragma once
 
 #include <memory>
@@ -13,7 +13,7 @@
 
 namespace banyan::proxy {
 
-// Never changes: another reading makes others.
+// The users are immutable. Reading the file again creates a new object.
 using SharedUsers = std::shared_ptr<const users::Users>;
 
 class UserFile {
@@ -30,7 +30,7 @@ class UserFile {
   const commands::Registry registry_;  // without handlers
 };
 
-// What a user may not do: the text of an error, or an empty one.
+// Returns the text of an error if the user may not run the command, or an empty text.
 std::string find_denial(const users::User& user, const commands::Registry& registry,
                         std::span<const Bytes> words);
 

@@ -66,7 +66,7 @@ void Worker::accept(std::size_t pool, std::unique_ptr<Stream> stream, std::uint6
   sessions_.back()->set_index(static_cast<std::uint32_t>(sessions_.size() - 1));
 }
 
-// Sessions of a pool that goes on stay where they are: with the same Backends.
+// The sessions of a pool that is continued keep their Backends object.
 void Worker::change(const SharedSettings& settings, const Reload& plan) {
   std::vector<std::unique_ptr<Backends>> before = std::exchange(pools_, {});
   for (const std::size_t ended : plan.ended) {

@@ -1,7 +1,9 @@
 // Worker: the sessions of one event loop, with server connections of their own.
 //
-// Invariants   What sessions have started in a turn leaves at its end: one write for each socket.
-// Threads      Made and destroyed while no loop runs; otherwise the loop's.
+// Invariants   The requests and replies of a turn are sent at its end, with one write for each
+//              socket.
+// Threads      It is created and destroyed while no loop runs. Otherwise only its loop's thread
+//              uses it.
 #pragma once
 
 #include <functional>
@@ -29,14 +31,14 @@ class Worker final : private WorkerContents {
 
   void start();
   void accept(std::size_t pool, std::unique_ptr<Stream> stream, std::uint64_t id);
-  // Its pools are those of `settings` from now on.
+  // Adopts the pools of `settings`.
   void change(const SharedSettings& settings, const Reload& plan);
   void add_counters(Counters& sum) const;
 
-  // ---- To and from another process (handover.cc).
+  // ---- Handing clients to and from another process (handover.cc).
   struct Leaving {
     std::function<void(std::string state, std::unique_ptr<Stream> stream)> client;
-    std::function<void()> end;  // there are no more
+    std::function<void()> end;  // called after the last client has left
   };
   void hand_over(const Leaving& leaving);
   void end_hand_over();
@@ -56,10 +58,10 @@ class Worker final : private WorkerContents {
   void tidy_up();
   void change(Backends& backends, std::shared_ptr<const Pool> pool, bool keeps_servers);
 
-  bool keeps_clients_ = false;  // though another process serves
+  bool keeps_clients_ = false;  // the remaining clients stay, although a successor serves
   Rng rng_;
   std::vector<std::unique_ptr<Backends>> pools_;
-  std::vector<std::unique_ptr<Backends>> ended_pools_;  // whose sessions are about to leave
+  std::vector<std::unique_ptr<Backends>> ended_pools_;  // removed pools that still have sessions
   std::vector<std::unique_ptr<Session>> sessions_;
   WorkerContext context_;
 };

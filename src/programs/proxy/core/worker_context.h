@@ -41,8 +41,8 @@ struct Common {
   Operation operation = {};
   std::unique_ptr<Meters> meters = {};
   std::unique_ptr<ServerLog> server_log = {};
-  std::unique_ptr<UserFile> user_file = {};  // null: the servers know the users
-  SharedUsers users = {};                    // as the file had them at the start
+  std::unique_ptr<UserFile> user_file = {};  // null if the servers check the users
+  SharedUsers users = {};                    // as read from the file at the start
 };
 
 // The clients and pools of a worker. Clients that were closed in this turn are still included.
@@ -74,7 +74,7 @@ class WorkerContext final : public ScriptStore {
   PendingReplies& pending() { return pending_; }
   HotKeys& hot_keys() { return hot_keys_; }
   MemoryAccount& memory() { return memory_; }
-  // So many more bytes may be held for a client. This may make any connection overdue.
+  // Records that this many more bytes may be held for a client. This may evict any client.
   void note_memory(std::size_t bytes) {
     memory_.unmeasured += bytes;
     if (memory_.unmeasured >= memory_.step) [[unlikely]]
@@ -109,7 +109,7 @@ class WorkerContext final : public ScriptStore {
   using OnAnswers = std::function<void(std::span<const std::string>)>;
   void ask_all(const Ask& ask, OnAnswers on_answers);
 
-  // After PROXY DRAIN, which reaches all workers.
+  // Returns true after PROXY DRAIN, which applies to all workers.
   bool is_draining() const { return is_draining_; }
   void set_draining(bool is_draining) { is_draining_ = is_draining; }
 

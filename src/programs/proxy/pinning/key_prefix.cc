@@ -89,9 +89,9 @@ void KeyPrefix::add_to_script(const client::CommandFacts& facts, client::Words& 
     scripts.remember_script(words[1]);
     words[1] = with_preamble(words[1]);
   }
-  // Two keys that do not exist lead the script to its slot, and the preamble hides them. While the
-  // slot is on two nodes, they make both refuse the script, which may use keys that it has not
-  // named.
+  // Two keys that do not exist route the script to its slot, and the preamble hides them. While the
+  // slot is split between two nodes, these keys make both nodes refuse the script. That is
+  // necessary because a script may use keys that it has not declared.
   const auto count = parse_int(words[2]);
   if (!count || *count < 0 || *count > std::ssize(words) - 3) return;
   words[2] = std::to_string(*count + 2);

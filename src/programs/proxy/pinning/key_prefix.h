@@ -16,7 +16,8 @@
 
 namespace banyan::proxy {
 
-// The scripts that the proxy knows. It gets those of pinned clients with and without the preamble.
+// The scripts that the proxy knows. Those of pinned clients are stored with and without the
+// preamble.
 class ScriptStore {
  public:
   // Returns null for an unknown script. The result is valid until the next remember_script().
@@ -41,7 +42,7 @@ class KeyPrefix {
   Result<client::Words> add_to(std::span<const Bytes> request, const client::CommandFacts* known,
                                ScriptStore& scripts);
   std::string remove_from(Bytes reply, KeyNames names) const;
-  // For the reply to EXEC.
+  // The same for the reply to EXEC, with one entry of `names` for each command.
   std::string remove_from_each(Bytes reply, std::span<const KeyNames> names) const;
 
  private:
@@ -52,7 +53,8 @@ class KeyPrefix {
   void append_name(std::string& out, Bytes bulk) const;
 
   const std::string text_, preamble_;
-  std::unordered_map<std::uint64_t, std::string> digests_;  // with the preamble, by Script::id
+  // Digests of the scripts with the preamble, by Script::id.
+  std::unordered_map<std::uint64_t, std::string> digests_;
 };
 
 }  // namespace banyan::proxy

@@ -1,4 +1,5 @@
-// How commands are treated when their client is pinned to a slot, beyond the places of their keys.
+// The special cases among the commands of a client that is pinned to a slot: replies that contain
+// key names, commands that are refused, and commands that name channels.
 //
 // Threads   Pure functions.
 #pragma once
@@ -17,9 +18,9 @@ enum class KeyNames : std::uint8_t {
 };
 KeyNames find_key_names(const client::CommandFacts* facts);
 
-// Such a command is refused, because it would concern the keys of other clients.
+// Returns true for a command that is refused because it would affect the keys of other clients.
 bool ignores_prefixes(const client::CommandFacts& facts);
-// It has channels where other commands have keys.
+// Returns true for a command that has channels where other commands have keys.
 bool names_channels(const client::CommandFacts& facts);
 
 }  // namespace banyan::proxy

@@ -1,5 +1,5 @@
-// The Lua code that stands before each script of a pinned client (key_prefix.h). The script sees
-// the client's own names in KEYS and in replies, and its commands get the prefix.
+// The Lua code that is put in front of each script of a pinned client (key_prefix.h). The script
+// sees the client's own names in KEYS and in replies, and its commands get the prefix.
 //
 // Invariants   The preamble has no line end, so that errors name the script's own lines.
 // Threads      A pure function.

@@ -42,8 +42,8 @@ class Agenda {
     }
     visited_.clear();
   }
-  // A session that is added during this call is visited by this call, unless it `waits`. Returns
-  // whether any does.
+  // Visits each session that expects to send, including those added during this call, unless
+  // `waits` returns true for it. Returns true if any session waits.
   template <class Waits, class Visit>
   bool take_sending(Waits waits, Visit visit) {
     std::size_t kept = 0;

@@ -7,7 +7,7 @@
 //              that the sleeps would slow this client down noticeably.
 // Invariants   The worker sleeps only if the previous period had many reads and few hurried ones,
 //              and never after a long turn, during which work has accumulated by itself.
-// Threads      The worker's.
+// Threads      Only the worker's thread uses it.
 #pragma once
 
 #include <cstddef>
@@ -32,8 +32,8 @@ class Coalescing {
   // To be called once in each turn.
   bool is_worthwhile(Instant now);
 
-  // Whether `bytes` of output wait for the replies that are still owed. `since` belongs to a
-  // client.
+  // Returns true if `bytes` of output should wait for the replies that are still owed. The caller
+  // keeps `since` for each client.
   bool holds(bool is_more_owed, std::size_t bytes, Instant now, Instant& since) const {
     if (since == Instant{}) since = now;
     const bool waits =
@@ -41,7 +41,7 @@ class Coalescing {
     if (!waits) since = {};
     return waits;
   }
-  // Whether the worker must arrange to be woken after kHoldMax.
+  // Returns true if the worker must arrange to be woken after kHoldMax.
   bool needs_alarm(Instant now) {
     if (now < alarm_at_) return false;
     alarm_at_ = now + kHoldMax;
@@ -51,7 +51,7 @@ class Coalescing {
  private:
   static constexpr std::size_t kHeldBytesMax = 16UL * 1024;
   static constexpr Duration kPeriod = 10ms, kTimePerReadMax = 125us, kHurriedGap = 500us;
-  static constexpr std::int64_t kHurriedShare = 8;  // one in so many reads
+  static constexpr std::int64_t kHurriedShare = 8;  // at most one in this many reads may be hurried
 
   Instant period_began_{}, alarm_at_{};
   std::int64_t reads_ = 0, hurried_reads_ = 0;
