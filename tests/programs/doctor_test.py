@@ -36,7 +36,7 @@ def test_the_front_door_finds_the_programs_beside_it(nodes: Nodes):
     assert done.stdout == "later a b\n"
     done = subprocess.run([copy, "check", "rdb"], capture_output=True, text=True)
     assert done.returncode == 2, done
-    assert f"banyan-check is not installed: there is none in {copy.parent}\n" in done.stderr, done
+    assert f"banyan-check is not installed in {copy.parent}\n" in done.stderr, done
 
 
 def test_doctor_names_what_is_wrong_and_the_line_that_mends_it(nodes: Nodes):
@@ -73,7 +73,7 @@ def test_doctor_reads_the_file_of_a_server(nodes: Nodes):
     file.write_text("port many\n")
     said = banyan("doctor", file, node.port, status=2, REDISCLI_AUTH="a b")
     assert "port many" in said and "primary with 0 replicas" in said, said
-    assert "is no address" in banyan("doctor", "here", status=2)
+    assert "is not a valid server" in banyan("doctor", "here", status=2)
 
 
 def test_doctor_tells_that_a_quorum_cannot_be_reached(nodes: Nodes):
@@ -112,10 +112,11 @@ def test_doctor_tells_what_voters_lack(nodes: Nodes):
     last.settings["repl-voters"] = [node.address for node in group.nodes[1:]]
     last.start()
     said = banyan("doctor", leader.port, status=1)
-    assert f"that of {last.address} lacks {leader.address}." in said, said
+    assert f"the list of {last.address} lacks {leader.address}." in said, said
     last.kill()
     said = banyan("doctor", leader.port, status=1)
-    assert "2 of 3 voters answer, and 2 must: when one more fails, writes are" in said, said
+    assert ("2 of 3 voters answer and 2 are required, so writes will be refused if one more fails"
+            in said), said
     assert f"systemctl restart banyan     # on the machine of {last.address}" in said, said
 
 

@@ -109,8 +109,9 @@ def test_users_settings_and_renamed_commands_pass_in_both_directions(nodes: Node
              ("ACL", "SETUSER", "admin", "resetpass", ">other"))
         said = old.take_over("--back", "--user", "admin", "--yes", REDISCLI_AUTH="other")
         assert [line for line in said.splitlines() if line.startswith("Note")] == [
-            "Note: Redis has Banyan's value of maxmemory"]
-        assert "Banyan follows it" in said and "banyan_version" not in old.redis.info("server")
+            "Note: maxmemory was changed in Redis to Banyan's value"]
+        assert "Banyan is now its replica" in said
+        assert "banyan_version" not in old.redis.info("server")
         assert [told(*login) for login in (("app", "new"), ("app", "old"), ("gone", "old"))] == [
             ["OK"], ["WRONGPASS"], ["WRONGPASS"]]
         assert "gone" not in users.read_text() and "maxmemory 300mb" in old.file.read_text()
@@ -161,7 +162,7 @@ def test_what_cannot_be_taken_over_is_named_before_anything_changes(nodes: Nodes
     subscriber.close()
     old.file.write_text(old.file.read_text() + "loadmodule /none.so\n")
     assert "loadmodule" in old.take_over("--yes", status=1)
-    assert "Which Redis?" in banyan("takeover", "--yes", status=2)
+    assert "The configuration file of Redis is required" in banyan("takeover", "--yes", status=2)
     assert not old.ours.exists() and not old.data.exists()
     shutil.rmtree(old.data, ignore_errors=True)
 

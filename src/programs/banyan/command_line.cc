@@ -12,15 +12,15 @@ namespace {
 
 using Command = CommandLine::Command;
 
-options::Setter choose(CommandLine& told, Command command) {
-  return [&told, command](const options::Given& given) -> Result<> {
-    told.command = command;
-    told.arguments.assign(given.values.begin(), given.values.end());
+options::Setter choose(CommandLine& parsed, Command command) {
+  return [&parsed, command](const options::Given& given) -> Result<> {
+    parsed.command = command;
+    parsed.arguments.assign(given.values.begin(), given.values.end());
     return {};
   };
 }
 
-options::Program declare_front(CommandLine& told) {
+options::Program declare_front(CommandLine& parsed) {
   return {
       .name = "banyan",
       .summary = "run and examine servers of the Banyan data store",
@@ -34,25 +34,25 @@ options::Program declare_front(CommandLine& told) {
                      {
                          {.name = "doctor",
                           .help = doctor::describe_program().summary,
-                          .set = choose(told, Command::doctor),
+                          .set = choose(parsed, Command::doctor),
                           .takes_rest = true},
                          {.name = "takeover",
                           .help = takeover::describe_program().summary,
-                          .set = choose(told, Command::takeover),
+                          .set = choose(parsed, Command::takeover),
                           .takes_rest = true},
                          {.name = "help",
                           .help = "list the commands and the installed programs, as banyan does "
                                   "without a command",
-                          .set = choose(told, Command::help),
+                          .set = choose(parsed, Command::help),
                           .takes_rest = true},
                          {.value = "PROGRAM",
                           .help = "run the program banyan-PROGRAM with the arguments",
-                          .set = choose(told, Command::program),
+                          .set = choose(parsed, Command::program),
                           .takes_rest = true},
                      }},
                 {.title = "Options",
-                 .options = {options::help_option(choose(told, Command::help)),
-                             options::version_option(choose(told, Command::version))}}}};
+                 .options = {options::help_option(choose(parsed, Command::help)),
+                             options::version_option(choose(parsed, Command::version))}}}};
 }
 
 }  // namespace
@@ -64,9 +64,9 @@ std::vector<options::Program> describe_commands() {
 }
 
 Result<CommandLine> parse_command_line(options::Words words) {
-  CommandLine told;
-  TRY_DO(options::parse(declare_front(told).table, words));
-  return told;
+  CommandLine parsed;
+  TRY_DO(options::parse(declare_front(parsed).table, words));
+  return parsed;
 }
 
 }  // namespace banyan::front

@@ -1,5 +1,5 @@
-// banyan: the command that people type. It runs the other programs by their short names, and has
-// two of its own: doctor and takeover.
+// banyan: the main command for users. It runs the other programs by their short names, and has two
+// commands of its own: doctor and takeover.
 #include <fmt/core.h>
 #include <unistd.h>
 #include <cerrno>
@@ -43,14 +43,14 @@ int run_program(Files& files, const std::string& folder, std::vector<std::string
 int main(int argc, char** argv) {
   using Command = front::CommandLine::Command;
   const std::vector<std::string> words(argv + std::min(argc, 1), argv + argc);
-  const Result<front::CommandLine> told = front::parse_command_line(words);
-  if (!told) {
-    fmt::print(stderr, "{}", options::refusal("banyan", told.error(), words));
+  const Result<front::CommandLine> parsed = front::parse_command_line(words);
+  if (!parsed) {
+    fmt::print(stderr, "{}", options::refusal("banyan", parsed.error(), words));
     return 2;
   }
   const std::string folder = directory_of(os::system_facts().executable);
   os::KernelFiles files;
-  switch (told->command) {
+  switch (parsed->command) {
     case Command::help: {
       const std::string overview = front::overview(files, folder);
       fmt::print("{}", overview);
@@ -63,14 +63,14 @@ int main(int argc, char** argv) {
     }
     case Command::doctor: {
       net::KernelEnv env;
-      return doctor::run_doctor(env, told->arguments);
+      return doctor::run_doctor(env, parsed->arguments);
     }
     case Command::takeover: {
       net::KernelEnv env;
-      return takeover::run_takeover(env, told->arguments);
+      return takeover::run_takeover(env, parsed->arguments);
     }
     case Command::program:
-      return run_program(files, folder, told->arguments);
+      return run_program(files, folder, parsed->arguments);
   }
   return 1;
 }

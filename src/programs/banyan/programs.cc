@@ -20,11 +20,11 @@ constexpr Known kKnown[] = {
     {"server", "run a server: banyan server /etc/banyan/banyan.conf"},
     {"sentinel", "run a Sentinel, which replaces a primary that fails"},
     {"deploy", "set up and change a group or a cluster from one file"},
-    {"operator", "do the same on Kubernetes"},
+    {"operator", "set up and change groups and clusters on Kubernetes"},
     {"check", "verify and repair data files"},
     {"proxy", "run a proxy in front of many servers"},
-    {"dashboard", "run a web page about servers"},
-    {"relay", "pass every change on, to a file, another Redis or Kafka"},
+    {"dashboard", "run a web dashboard for the servers"},
+    {"relay", "stream every change to a file, another Redis or Kafka"},
     {"backup", "take, list and verify backups, in a folder or in S3"},
     {"restore", "restore a backup to any second, into a directory or into running servers"},
 };
@@ -40,8 +40,8 @@ std::optional<std::string> find_program(Files& files, const std::string& folder,
 
 std::string explain_absence(const std::string& folder, Bytes name) {
   if (std::ranges::find(kKnown, name, &Known::name) != std::end(kKnown))
-    return fmt::format("{}{} is not installed: there is none in {}", kPrefix, name, folder);
-  return fmt::format("there is no command '{}'; `banyan` lists them", name);
+    return fmt::format("{}{} is not installed in {}", kPrefix, name, folder);
+  return fmt::format("there is no command '{}'; run `banyan` to list the commands", name);
 }
 
 std::string overview(Files& files, const std::string& folder) {

@@ -1,5 +1,5 @@
-// The programs that `banyan NAME` runs: each banyan-NAME in the folder of `banyan` itself. One that
-// is installed later is found without a change here.
+// The programs that `banyan NAME` runs. Each is a file banyan-NAME in the same folder as `banyan`,
+// so a program that is installed later is found without a change here.
 //
 // Threads   None.
 #pragma once
@@ -11,9 +11,9 @@
 
 namespace banyan::front {
 
-// The path of banyan-NAME; nullopt: there is none.
+// Returns the path of banyan-NAME, or nullopt if it does not exist.
 std::optional<std::string> find_program(Files& files, const std::string& folder, Bytes name);
-// Why `banyan NAME` cannot run: a program that exists is not installed, or there is none.
+// Returns why `banyan NAME` cannot run: the program is not installed, or the name is unknown.
 std::string explain_absence(const std::string& folder, Bytes name);
 // What `banyan` prints without arguments.
 std::string overview(Files& files, const std::string& folder);

@@ -8,9 +8,9 @@ namespace banyan::doctor {
 
 namespace {
 
-// A write that waits for the disk (appendfsync always) should take no longer.
+// With `appendfsync always`, a sync should take no longer than this.
 constexpr Duration kSyncMax = 5ms;
-// The same where the disk is waited for once a second: beyond it, clients wait too.
+// The same for `appendfsync everysec`. If a sync takes longer, clients have to wait for it too.
 constexpr Duration kLateSyncMax = 200ms;
 
 std::string sysctl(Bytes name, std::int64_t value) {
@@ -31,27 +31,26 @@ bool is(const Fields& fields, const std::string& name, Bytes value) {
   return field(fields, name) == value;
 }
 
-// Redis copies its process to save; this server does not, so some settings of the kernel matter
-// less to it.
+// Redis forks to save a snapshot. Banyan does not, so some kernel settings matter less to it.
 bool forks(const Node& node) { return !node.info.empty() && !node.info.contains("banyan_version"); }
 
 void advise_on_kernel(const Machine& machine, const Node& node, Advices& to) {
   const std::int64_t backlog =
       node.settings.contains("tcp-backlog") ? number(node.settings, "tcp-backlog") : 511;
   if (machine.connections_waiting_max > 0 && machine.connections_waiting_max < backlog)
-    to.push_back({fmt::format("When many clients connect at once, the kernel turns away all but {} "
-                              "(net.core.somaxconn), though tcp-backlog is {}.",
+    to.push_back({fmt::format("When many clients connect at once, the kernel queues only {} of "
+                              "them (net.core.somaxconn), although tcp-backlog is {}.",
                               machine.connections_waiting_max, backlog),
                   sysctl("net.core.somaxconn", backlog)});
   if (machine.overcommit == 2 || (machine.overcommit == 0 && forks(node)))
-    to.push_back({fmt::format("The kernel may refuse memory that is free (vm.overcommit_memory is "
-                              "{}): writes or snapshots can fail.",
+    to.push_back({fmt::format("The kernel may refuse to allocate memory although enough is free "
+                              "(vm.overcommit_memory is {}), so writes or snapshots can fail.",
                               machine.overcommit),
                   sysctl("vm.overcommit_memory", 1)});
   if (machine.huge_pages == "always" && (forks(node) || is(node.settings, "disable-thp", "no")))
     to.push_back(
-        {"The server takes its memory in huge pages: clients wait while the kernel clears "
-         "or copies one.",
+        {"The server uses transparent huge pages, so clients have to wait whenever the kernel "
+         "clears or copies one.",
          forks(node) ? "echo madvise >/sys/kernel/mm/transparent_hugepage/enabled"
                      : "disable-thp yes     # in " + node.file + ", then restart it"});
 }
@@ -60,15 +59,15 @@ void advise_on_memory(const Machine& machine, const Node& node, Advices& to) {
   const auto limit = static_cast<std::uint64_t>(number(node.settings, "maxmemory"));
   if (machine.memory_bytes > 0 && limit > machine.memory_bytes)
     to.push_back(
-        {fmt::format("maxmemory allows {}, but only {} are there: before the limit is "
-                     "reached, the kernel ends the server.",
+        {fmt::format("maxmemory allows {}, but only {} are available, so the kernel would kill the "
+                     "server before it reaches the limit.",
                      megabytes(limit), megabytes(machine.memory_bytes)),
          set(node, "maxmemory", fmt::format("{}mb", (machine.memory_bytes >> 20) / 8 * 3))});
   if (node.process.swapped_bytes > 0)
-    to.push_back({fmt::format("{} of the server's memory are in the swap area: clients wait for "
-                              "the disk when they need it.",
+    to.push_back({fmt::format("{} of the server's memory are swapped out. Clients that need this "
+                              "memory have to wait for the disk.",
                               megabytes(node.process.swapped_bytes + (1 << 20) - 1)),
-                  "swapoff -a     # needs as much free memory; keep it off in /etc/fstab"});
+                  "swapoff -a     # needs that much free memory; also disable swap in /etc/fstab"});
 }
 
 void advise_on_descriptors(const Node& node, Advices& to) {
@@ -76,7 +75,7 @@ void advise_on_descriptors(const Node& node, Advices& to) {
   if (!node.is_local || clients == 0 || clients >= node.clients_wanted) return;
   const std::int64_t files = node.clients_wanted + 64;
   to.push_back(
-      {fmt::format("Only {} clients can connect, not {}: the server may open no more than "
+      {fmt::format("Only {} clients can connect, not {}, because the server may open no more than "
                    "{} files.",
                    clients, node.clients_wanted, node.process.files_max),
        node.service.empty()
@@ -92,12 +91,12 @@ void advise_on_disk(const Node& node, Advices& to) {
         {fmt::format("With `appendfsync always` each write waits {:.1f} ms for the disk of "
                      "{}.",
                      milliseconds(*node.sync), directory),
-         is(node.settings, "repl-ack-mode", "quorum")  // which needs it
+         is(node.settings, "repl-ack-mode", "quorum")  // which needs `always`
              ? set(node, "dir", "...") + "     # on a faster disk"
              : set(node, "appendfsync", "everysec") + "     # or a faster disk for `dir`"});
   if (is(node.settings, "appendfsync", "everysec") && *node.sync > kLateSyncMax)
-    to.push_back({fmt::format("The disk of {} needs {:.0f} ms for a small write: clients wait when "
-                              "it falls behind.",
+    to.push_back({fmt::format("The disk of {} needs {:.0f} ms for a small write. Clients have to "
+                              "wait when the disk falls behind.",
                               directory, milliseconds(*node.sync)),
                   set(node, "dir", "...") + "     # on a faster disk"});
 }
@@ -119,8 +118,8 @@ void advise_on_access(const Node& node, Advices& to) {
   if (node.needs_login || !is(node.settings, "protected-mode", "no") || !is_public(node.settings))
     return;
   to.push_back(
-      {"Everybody who reaches this machine over the network can read and delete all data: "
-       "there is no password.",
+      {"The server has no password, so anyone who can reach this machine over the network can read "
+       "and delete all data.",
        set(node, "requirepass", "...")});
 }
 
@@ -130,15 +129,16 @@ std::string log_command(const Node& node) {
                      : "tail " + log;
 }
 
-// The log explains what has no remedy of its own here.
+// For a refusal without a specific remedy, the user is referred to the log.
 std::string remedy_for_refusal(const Node& node, Bytes refusal) {
   const Bytes code = refusal.substr(0, refusal.find(' '));
   if (code == "OOM")
     return set(node, "maxmemory", "...") + "     # or delete keys, or set a maxmemory-policy";
   if (code == "MISCONF") return "df -h " + field(node.settings, "dir") + "; " + log_command(node);
   if (code == "CLUSTERDOWN") return "redis-cli --cluster check " + node.address.to_string();
-  if (code == "PAUSED") return node.cli() + " INFO clients     # paused_reason says who paused it";
-  if (code == "SITELAG") return node.cli() + " ACTIVE STATUS     # which site lags";
+  if (code == "PAUSED")
+    return node.cli() + " INFO clients     # paused_reason shows why it is paused";
+  if (code == "SITELAG") return node.cli() + " ACTIVE STATUS     # shows which site lags";
   if (code == "NOREPLICAS" && is(node.info, "primary_lease_left_ms", "0"))
     return "banyan doctor SENTINEL:PORT     # a majority of the Sentinels must reach this server";
   if (code == "NOREPLICAS" || code == "BEHIND")
@@ -146,10 +146,10 @@ std::string remedy_for_refusal(const Node& node, Bytes refusal) {
   return log_command(node);
 }
 
-// The server's own answer. Redis, Valkey and earlier versions of Banyan give none, but
-// the latter report their lease and their majority.
+// Reports the refusals that the server shows in INFO. Redis, Valkey and earlier versions of Banyan
+// show none, but earlier versions do report their lease and their majority.
 void advise_on_service(const Node& node, Advices& to) {
-  const auto tell = [&](Bytes problem, const std::string& refusal) {
+  const auto report = [&](Bytes problem, const std::string& refusal) {
     to.push_back({fmt::format("{}: {}{}", problem, refusal, refusal.ends_with('.') ? "" : "."),
                   remedy_for_refusal(node, refusal)});
   };
@@ -157,18 +157,18 @@ void advise_on_service(const Node& node, Advices& to) {
   const std::string& of_writes = field(node.info, "writes_refusal");
   const bool refuses_writes = is(node.info, "role", "master") && !of_writes.empty();
   if (refuses_writes && of_reads == of_writes)
-    return tell("Reads and writes are refused", of_writes);
-  if (!of_reads.empty()) tell("This server does not serve reads", of_reads);
-  if (refuses_writes) tell("Writes are refused", of_writes);
+    return report("Reads and writes are refused", of_writes);
+  if (!of_reads.empty()) report("This server does not serve reads", of_reads);
+  if (refuses_writes) report("Writes are refused", of_writes);
   if (node.info.contains("serves_writes") || !is(node.info, "role", "master")) return;
   if (is(node.info, "primary_lease_left_ms", "0"))
-    tell("Writes are refused", "NOREPLICAS This primary holds no lease");
+    report("Writes are refused", "NOREPLICAS This primary holds no lease");
   else if (is(node.info, "quorum_majority", "0"))
-    tell("Writes are refused", "NOREPLICAS No majority of the voters follows this primary");
+    report("Writes are refused", "NOREPLICAS No majority of the voters follows this primary");
 }
 
-// What it reports itself.
-void advise_on_complaints(const Node& node, Advices& to) {
+// Reports the failures that the server shows in INFO.
+void advise_on_failures(const Node& node, Advices& to) {
   const Fields& info = node.info;
   const std::string read_log = log_command(node);
   if (is(info, "rdb_last_bgsave_status", "err"))
@@ -192,8 +192,8 @@ void advise_on_complaints(const Node& node, Advices& to) {
                               field(info, "master_sync_error")),
                   read_log});
   if (info.contains("refused_replica0"))
-    to.push_back({fmt::format("The replica at {} cannot hold the data of this server. It gets no "
-                              "writes, and is no copy.",
+    to.push_back({fmt::format("The replica at {} cannot hold the data of this server. It receives "
+                              "no writes and does not count as a copy.",
                               field(info, "refused_replica0")),
                   read_log});
   if (!field(info, "dropped_writes_file").empty())
@@ -208,10 +208,11 @@ void advise_on_complaints(const Node& node, Advices& to) {
          "REPLICAOF.",
          read_log});
   else if (is(info, "master_link_status", "down"))
-    to.push_back({fmt::format("This replica has no connection to its primary {}:{}, and its data "
-                              "grow old.",
-                              field(info, "master_host"), field(info, "master_port")),
-                  read_log});
+    to.push_back(
+        {fmt::format(
+             "This replica has no connection to its primary {}:{}, so its data are becoming stale.",
+             field(info, "master_host"), field(info, "master_port")),
+         read_log});
   if (number(info, "rejected_connections") > 0)
     to.push_back(
         {fmt::format("{} connections were refused because there were {} clients already.",
@@ -227,17 +228,19 @@ std::string Node::cli() const {
   return fmt::format("redis-cli {}-p {}", host, address.port);
 }
 
-void advise_on_place(const Node& node, Advices& to) {
+void advise_on_address_conflict(const Node& node, Advices& to) {
   const std::string& other = field(node.info, "config_file");
   if (node.service.empty() || other == node.file) return;
   const bool can_take_over = !other.empty() && !node.info.contains("banyan_version") &&
                              is(node.info, "redis_mode", "standalone");
   to.push_back(
-      {fmt::format("This is another server; that of {} cannot start beside it.", node.file),
-       can_take_over ? "banyan takeover " + other
-                     : fmt::format("port ...     # another one, in {}; then: systemctl "
-                                   "restart {}",
-                                   node.file, node.service)});
+      {fmt::format("A different server is running at this address, so the server configured in {} "
+                   "cannot start.",
+                   node.file),
+       can_take_over
+           ? "banyan takeover " + other
+           : fmt::format("port ...     # choose another port in {}, then run: systemctl restart {}",
+                         node.file, node.service)});
 }
 
 void advise_on_machine(const Machine& machine, const Node& node, Advices& to) {
@@ -250,7 +253,7 @@ void advise_on_machine(const Machine& machine, const Node& node, Advices& to) {
 void advise_on_node(const Machine& machine, const Node& node, Advices& to) {
   advise_on_service(node, to);
   advise_on_access(node, to);
-  advise_on_complaints(node, to);
+  advise_on_failures(node, to);
   advise_on_copies(machine, node, to);
 }
 

@@ -66,13 +66,15 @@ TEST_F(AdviceTest, a_primary_of_an_earlier_version_is_judged_by_its_lease) {
 }
 
 TEST_F(AdviceTest, another_server_in_the_place_of_a_service_is_taken_over_or_avoided) {
-  const auto of_place = [&] { return remedies([&](Advices& to) { advise_on_place(node, to); }); };
+  const auto of_place = [&] {
+    return remedies([&](Advices& to) { advise_on_address_conflict(node, to); });
+  };
   node.info["config_file"] = node.file;
   EXPECT_EQ(of_place(), "");
   node.info["config_file"] = "/tmp/banyan.conf";
-  EXPECT_EQ(
-      of_place(),
-      "port ...     # another one, in /etc/banyan/banyan.conf; then: systemctl restart banyan\n");
+  EXPECT_EQ(of_place(),
+            "port ...     # choose another port in /etc/banyan/banyan.conf, then run: systemctl "
+            "restart banyan\n");
   node.info = {{"redis_mode", "standalone"}, {"config_file", "/etc/redis/redis.conf"}};
   EXPECT_EQ(of_place(), "banyan takeover /etc/redis/redis.conf\n");
   node.service.clear();  // a person asked for this one
@@ -104,7 +106,7 @@ TEST_F(AdviceTest, means_that_are_too_small_are_named) {
   node.sync = 12ms;
   EXPECT_EQ(of_machine(),
             "redis-cli -p 6379 CONFIG SET maxmemory 3072mb\n"
-            "swapoff -a     # needs as much free memory; keep it off in /etc/fstab\n"
+            "swapoff -a     # needs that much free memory; also disable swap in /etc/fstab\n"
             "systemctl edit banyan     # [Service] LimitNOFILE=10064\n"
             "redis-cli -p 6379 CONFIG SET appendfsync everysec     # or a faster disk for `dir`\n");
 }
@@ -202,46 +204,46 @@ struct QuorumAdvice : testing::Test {
     advise_on_quorum(node, voters, all_found);
     return all_found;
   }
-  std::string mended() const {
+  std::string corrected() const {
     return remedies([&](Advices& to) { advise_on_quorum(node, voters, to); });
   }
 };
 
 TEST_F(QuorumAdvice, three_voters_that_agree_need_nothing) {
   voters[1].settings["repl-voters"] = "10.0.0.3:6379 10.0.0.2:6379 10.0.0.1:6379";
-  EXPECT_EQ(mended(), "");
+  EXPECT_EQ(corrected(), "");
 }
 
 TEST_F(QuorumAdvice, tells_what_a_silent_voter_means) {
-  voters[1].silence = "10.0.0.2:6379: Connection refused";
+  voters[1].failure = "10.0.0.2:6379: Connection refused";
   ASSERT_EQ(found().size(), 1);
   EXPECT_EQ(found()[0].problem,
-            "10.0.0.2:6379: Connection refused. 2 of 3 voters answer, and 2 must: when one more "
-            "fails, writes are refused.");
-  EXPECT_EQ(mended(), "systemctl restart banyan     # on the machine of 10.0.0.2:6379\n");
-  voters[2].silence = "10.0.0.3:6379: NOAUTH Authentication required.";
+            "10.0.0.2:6379: Connection refused. 2 of 3 voters answer and 2 are required, so "
+            "writes will be refused if one more fails.");
+  EXPECT_EQ(corrected(), "systemctl restart banyan     # on the machine of 10.0.0.2:6379\n");
+  voters[2].failure = "10.0.0.3:6379: NOAUTH Authentication required.";
   ASSERT_EQ(found().size(), 2);
-  EXPECT_TRUE(
-      found()[1].problem.ends_with("1 of 3 voters answer, and 2 must: writes are refused."));
+  EXPECT_TRUE(found()[1].problem.ends_with(
+      "1 of 3 voters answer and 2 are required, so writes are refused."));
   EXPECT_EQ(found()[1].remedy, "masterauth ...     # the password of 10.0.0.3:6379, on all voters");
 }
 
 TEST_F(QuorumAdvice, the_list_that_differs_is_corrected) {
   voters[2].settings["repl-voters"] = "10.0.0.2:6379 10.0.0.3:6379 10.0.0.4:6379";
   ASSERT_EQ(found().size(), 1);
-  EXPECT_NE(
-      found()[0].problem.find("that of 10.0.0.3:6379 lacks 10.0.0.1:6379, and has 10.0.0.4:6379."),
-      std::string::npos)
+  EXPECT_NE(found()[0].problem.find(
+                "the list of 10.0.0.3:6379 lacks 10.0.0.1:6379, and has 10.0.0.4:6379."),
+            std::string::npos)
       << found()[0].problem;
-  EXPECT_EQ(mended(), "repl-voters " + all +
-                          "     # in the configuration of 10.0.0.3:6379, then restart it\n");
+  EXPECT_EQ(corrected(), "repl-voters " + all +
+                             "     # in the configuration of 10.0.0.3:6379, then restart it\n");
 }
 
 TEST_F(QuorumAdvice, a_voter_has_its_data_and_keeps_them) {
   voters[0].info["quorum_complete"] = "0";
   voters[1].settings["appendfsync"] = "everysec";
   voters[2].settings["repl-ack-mode"] = "async";
-  EXPECT_EQ(mended(),
+  EXPECT_EQ(corrected(),
             "redis-cli -h 10.0.0.1 -p 6379 INFO replication     # master_link_status must be up; "
             "if no voter leads, start all of them\n"
             "redis-cli -h 10.0.0.2 -p 6379 CONFIG SET appendonly yes appendfsync always\n"
@@ -252,19 +254,20 @@ TEST_F(QuorumAdvice, a_voter_has_its_data_and_keeps_them) {
 TEST_F(QuorumAdvice, fewer_than_three_voters_survive_nothing) {
   voters.pop_back();
   for (Voter& voter : voters) voter.settings["repl-voters"] = "10.0.0.1:6379 10.0.0.2:6379";
-  EXPECT_EQ(mended(),
+  EXPECT_EQ(corrected(),
             "CONFIG SET repl-voters \"10.0.0.1:6379 10.0.0.2:6379 NEW:PORT\"     # on all voters, "
             "then CONFIG REWRITE\n");
   node.info["run_id"] = "another";
   ASSERT_EQ(found().size(), 2);
-  EXPECT_EQ(found()[0].problem, "This server is not in its own repl-voters: it confirms nothing.");
+  EXPECT_EQ(found()[0].problem,
+            "This server is not in its own repl-voters, so it does not confirm writes.");
 }
 
 TEST_F(QuorumAdvice, a_shard_with_two_voters_is_told_to_add_a_replica) {
   voters.pop_back();
   node.settings["repl-voters"] = "";
   for (Voter& voter : voters) voter.settings["repl-voters"] = "";
-  EXPECT_EQ(mended(), "CLUSTER REPLICATE ...     # on a new node, with the id of the primary\n");
+  EXPECT_EQ(corrected(), "CLUSTER REPLICATE ...     # on a new node, with the id of the primary\n");
 }
 
 TEST_F(AdviceTest, a_voter_is_not_told_to_sync_less) {

@@ -1,4 +1,5 @@
-// Whether the data outlive a machine: where replicas, Sentinels and the primaries of a cluster run.
+// Checks whether the data survive the loss of a machine, by looking at where the replicas, the
+// Sentinels and the primaries of a cluster run.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -23,7 +24,7 @@ std::vector<std::string> split(Bytes text, char at) {
   return parts;
 }
 
-// "ip=10.0.0.2,port=6379,state=online,...".
+// `line` has the form "ip=10.0.0.2,port=6379,state=online,...".
 std::string ip_of_replica(Bytes line) {
   for (const std::string& part : split(line, ','))
     if (part.starts_with("ip=")) return part.substr(3);
@@ -31,7 +32,7 @@ std::string ip_of_replica(Bytes line) {
 }
 
 struct ClusterNode {
-  std::string id, address, host, primary;  // no primary: it is one itself
+  std::string id, address, host, primary;  // `primary` is empty for a primary
   bool has_slots = false;
 };
 
@@ -56,7 +57,7 @@ void advise_on_cluster(const Node& node, Advices& to) {
       field(node.info, "master_link_status") == "down")
     to.push_back(
         {"The cluster does not serve all slots, and this replica has not replaced its primary. If "
-         "that is gone for good, promote the replica with the most data.",
+         "the primary is permanently lost, promote the replica with the most data.",
          node.cli() + " CLUSTER FAILOVER FORCE"});
   else if (field(node.info, "cluster_state") == "fail")
     to.push_back({"The cluster does not serve all slots.",
@@ -68,11 +69,10 @@ void advise_on_cluster(const Node& node, Advices& to) {
     if (each.has_slots) ++voters[each.host], ++all;
   for (const auto& [host, count] : voters)
     if (all > 1 && 2 * count >= all)
-      to.push_back(
-          {fmt::format("{} of {} primaries run on {}: when that machine fails, no majority "
-                       "is left to replace them.",
-                       count, all, host),
-           "redis-cli -h ... CLUSTER FAILOVER     # to a replica on another machine"});
+      to.push_back({fmt::format("{} of {} primaries run on {}. If that machine fails, no majority "
+                                "is left to replace them.",
+                                count, all, host),
+                    "redis-cli -h ... CLUSTER FAILOVER     # to a replica on another machine"});
   for (const ClusterNode& primary : nodes) {
     if (!primary.has_slots) continue;
     const bool is_safe = std::ranges::any_of(nodes, [&](const ClusterNode& replica) {
@@ -88,11 +88,12 @@ void advise_on_cluster(const Node& node, Advices& to) {
 // A relay is listed with port 0, and is always down.
 void advise_on_watched_replica(const std::string& group, const Fields& replica, Advices& to) {
   if (!field(replica, "flags").contains("_down") || number(replica, "port") == 0) return;
-  to.push_back({fmt::format("The replica {} of {} counts as down. If it answers, its data are not "
-                            "those of the primary: check which of them has the right data.",
-                            field(replica, "name"), group),
-                fmt::format("redis-cli -h {} -p {} INFO keyspace", field(replica, "ip"),
-                            field(replica, "port"))});
+  to.push_back(
+      {fmt::format("The replica {} of {} counts as down. If it still answers, its data differ from "
+                   "those of the primary. Check which of the two has the right data.",
+                   field(replica, "name"), group),
+       fmt::format("redis-cli -h {} -p {} INFO keyspace", field(replica, "ip"),
+                   field(replica, "port"))});
 }
 
 void advise_on_rights(const std::string& group, const Fields& server, Advices& to) {
@@ -110,8 +111,8 @@ void advise_on_backups(const Node& node, Advices& to) {
   for (const auto& [name, value] : node.info) ages.take_info_field(name, value);
   for (const std::string& warning : ages.warnings())
     to.push_back(
-        {fmt::format("The backups are behind: {}. The log of `banyan backup run` says why. "
-                     "If they were ended on purpose, {} REPLCONF BACKUP NONE ends this warning.",
+        {fmt::format("The backups are overdue: {}. The log of `banyan backup run` shows why. If "
+                     "they were stopped on purpose, {} REPLCONF BACKUP NONE clears this warning.",
                      warning, node.cli()),
          "systemctl status banyan-backup     # on the machine that takes the backups"});
 }
@@ -131,14 +132,14 @@ void advise_on_copies(const Machine& machine, const Node& node, Advices& to) {
   }
   if (replicas > 0 && here == replicas && field(node.info, "role") == "master")
     to.push_back(
-        {"All replicas run on the machine of their primary: when it fails, no copy of the "
-         "data is within reach.",
+        {"All replicas run on the machine of their primary. If that machine fails, no copy of the "
+         "data is reachable.",
          fmt::format("redis-cli -h OTHER REPLICAOF {} {}     # on another machine",
                      node.is_local ? "THIS" : node.address.host, node.address.port)});
   const std::int64_t wanted = number(node.settings, "min-replicas-to-write");
   if (wanted > 0 && number(node.info, "min_slaves_good_slaves") < wanted)
-    to.push_back({fmt::format("Writes are refused: min-replicas-to-write wants {} replicas, and {} "
-                              "are in step.",
+    to.push_back({fmt::format("Writes are refused, because min-replicas-to-write requires {} "
+                              "replicas and only {} are up to date.",
                               wanted, number(node.info, "min_slaves_good_slaves")),
                   node.cli() + " INFO replication"});
 }
@@ -153,19 +154,19 @@ void advise_on_sentinel(const Node& sentinel, const Watched& watched, Advices& t
   const std::string one_more = monitor + "     # in the sentinel.conf of one more machine";
   if (quorum > all) {
     to.push_back({fmt::format("{} Sentinels must agree before {} is replaced, but there are only "
-                              "{}: it never will be.",
+                              "{}, so a failover can never happen.",
                               quorum, name, all),
                   all < 3 ? one_more
                           : fmt::format("{} SENTINEL SET {} quorum {}     # on each Sentinel",
                                         sentinel.cli(), name, all / 2 + 1)});
   } else if (all < 3) {
-    to.push_back({fmt::format("There are only {} Sentinels for {}: when one fails, the others are "
-                              "no majority, and nothing replaces a failed primary.",
+    to.push_back({fmt::format("There are only {} Sentinels for {}. If one fails, the rest are not "
+                              "a majority and cannot replace a failed primary.",
                               all, name),
                   one_more});
   } else if (!watched.quorum_error.empty()) {
     to.push_back(
-        {"Too few Sentinels are within reach to replace " + name + ": " + watched.quorum_error,
+        {"Too few Sentinels are reachable to replace " + name + ": " + watched.quorum_error,
          fmt::format("{} SENTINEL SENTINELS {}", sentinel.cli(), name)});
   }
   std::set<std::string> hosts;
@@ -173,8 +174,8 @@ void advise_on_sentinel(const Node& sentinel, const Watched& watched, Advices& t
   if (all >= 3 && hosts.size() == 1 &&
       (*hosts.begin() == sentinel.address.host || is_loopback(*hosts.begin())))
     to.push_back({"All Sentinels for " + name +
-                      " run on one machine: when it fails, nothing "
-                      "replaces the primary.",
+                      " run on one machine. If that machine fails, no Sentinel is left to replace "
+                      "the primary.",
                   one_more});
   if (number(primary, "num-slaves") == 0)
     to.push_back({name + " has no replica that could take its place.",

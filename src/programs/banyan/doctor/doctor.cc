@@ -19,40 +19,42 @@ namespace {
 
 constexpr const char* kFilesOfPackage = "/etc/banyan/*.conf";
 constexpr std::size_t kFilesMax = 1000;
-constexpr Bytes kNoServers[] = {"proxy", "relay", "dashboard", "backup"};  // with options there
+// Their files hold options, not server settings.
+constexpr Bytes kNoServers[] = {"proxy", "relay", "dashboard", "backup"};
 
-class Visit {
+class Examination {
  public:
-  Visit(Env& env, Loop& loop, options::Words words)
-      : env_(env), loop_(loop), words_(words), machine_(look_at_machine(env.files())) {}
+  Examination(Env& env, Loop& loop, options::Words words)
+      : env_(env), loop_(loop), words_(words), machine_(inspect_machine(env.files())) {}
 
-  void look_at(const Target& target);
-  void look_at_machine_alone() {
-    tell([&](Advices& to) { advise_on_machine(machine_, {}, to); });
+  void examine(const Target& target);
+  void examine_machine() {
+    report([&](Advices& to) { advise_on_machine(machine_, {}, to); });
   }
-  bool has_found() const { return !told_.empty(); }
+  bool has_found() const { return !reported_.empty(); }
 
  private:
-  // A URL with a password may have been given in the place of an address.
+  // Passwords are removed, because the user may have given a URL with one instead of an address.
   void print(Bytes text) const { fmt::print("{}", options::without_passwords(text, words_)); }
   template <class Advise>
-  void tell(Advise advise) {
+  void report(Advise advise) {
     Advices found;
     advise(found);
     for (const Advice& each : found)
-      if (told_.insert(each.problem).second)
+      if (reported_.insert(each.problem).second)
         print(fmt::format("  {}\n      {}\n", each.problem, each.remedy));
   }
-  void tell_of_silence(const Target& target, const Error& why);
-  void look_at_server(const Target& target, RemoteServer& server, Node node);
+  void report_unreachable(const Target& target, const Error& why);
+  void examine_server(const Target& target, RemoteServer& server, Node node);
   std::vector<Voter> ask_voters(const Target& target, const Node& node);
-  void look_at_sentinel(RemoteServer& server, const Node& node);
+  void examine_sentinel(RemoteServer& server, const Node& node);
 
   Env& env_;
   Loop& loop_;
   const options::Words words_;  // of the command line
   const Machine machine_;
-  std::set<std::string> told_;  // several servers may suffer from the same
+  std::set<std::string>
+      reported_;  // problems already printed; several servers may have the same one
 };
 
 // Whether clients without a user name need a password.
@@ -74,7 +76,7 @@ std::string summary(const Fields& info) {
                      replicas == "1" ? "" : "s");
 }
 
-void Visit::tell_of_silence(const Target& target, const Error& why) {
+void Examination::report_unreachable(const Target& target, const Error& why) {
   const std::string file = target.loaded.config_file;
   std::string remedy = file.empty()
                            ? "banyan server --port " + std::to_string(target.access.address.port)
@@ -84,13 +86,13 @@ void Visit::tell_of_silence(const Target& target, const Error& why) {
   if (why.text().find("NOAUTH") != Bytes::npos || why.text().find("WRONGPASS") != Bytes::npos)
     remedy = "REDISCLI_AUTH=... banyan doctor " + target.access.address.to_string();
   const Bytes end = why.text().ends_with('.') ? "" : ".";
-  tell([&](Advices& to) {
+  report([&](Advices& to) {
     to.push_back({fmt::format("No answer from {}{}", why.text(), end), remedy});
   });
 }
 
-void Visit::look_at(const Target& target) {
-  const bool waits_for_use =  // a Sentinel that was never given a primary
+void Examination::examine(const Target& target) {
+  const bool waits_for_use =  // a Sentinel that has no primary configured yet
       !target.loaded.config_file.empty() && target.loaded.sentinel &&
       target.loaded.settings.sentinel.empty();
   const Result<> prepared = prepare_tls(env_, target);
@@ -99,19 +101,19 @@ void Visit::look_at(const Target& target) {
       prepared ? server.info() : Result<Fields>(std::unexpected(prepared.error()));
   if (!info && waits_for_use) return;
   print(fmt::format("{}{}\n", server.name(), info ? ": " + summary(*info) : ""));
-  if (!info) return tell_of_silence(target, info.error());
+  if (!info) return report_unreachable(target, info.error());
   Node node{.address = target.access.address,
             .file = target.loaded.config_file,
             .service = target.service,
             .is_local =
                 !target.access.address.path.empty() || machine_.is_own(target.access.address.host),
             .info = *info};
-  tell([&](Advices& to) { advise_on_place(node, to); });
-  if (field(*info, "redis_mode") == "sentinel") return look_at_sentinel(server, node);
-  look_at_server(target, server, std::move(node));
+  report([&](Advices& to) { advise_on_address_conflict(node, to); });
+  if (field(*info, "redis_mode") == "sentinel") return examine_sentinel(server, node);
+  examine_server(target, server, std::move(node));
 }
 
-void Visit::look_at_server(const Target& target, RemoteServer& server, Node node) {
+void Examination::examine_server(const Target& target, RemoteServer& server, Node node) {
   node.settings = server.config("*").value_or(Fields{});
   node.needs_login = needs_login(server, node.settings);
   if (!node.file.empty()) node.clients_wanted = target.loaded.settings.network.clients_max;
@@ -120,22 +122,22 @@ void Visit::look_at_server(const Target& target, RemoteServer& server, Node node
     if (const auto nodes = server.ask({"CLUSTER", "NODES"})) node.cluster_nodes = nodes->text;
   }
   if (node.is_local) {
-    node.process = look_at_process(env_.files(), number(node.info, "process_id"));
+    node.process = inspect_process(env_.files(), number(node.info, "process_id"));
     const auto sync = measure_sync(env_.files(), field(node.settings, "dir"));
     if (sync) node.sync = *sync;
   }
   std::vector<Voter> voters;
   const bool has_quorum = field(node.settings, "repl-ack-mode") == "quorum";
   if (has_quorum) voters = ask_voters(target, node);
-  tell([&](Advices& to) {
+  report([&](Advices& to) {
     if (node.is_local) advise_on_machine(machine_, node, to);
     advise_on_node(machine_, node, to);
     if (has_quorum) advise_on_quorum(node, voters, to);
   });
 }
 
-// As the node itself reaches them.
-std::vector<Voter> Visit::ask_voters(const Target& target, const Node& node) {
+// Connects to the voters with the login and TLS settings that the node itself uses for them.
+std::vector<Voter> Examination::ask_voters(const Target& target, const Node& node) {
   std::vector<Voter> voters;
   for (const std::string& name : voter_addresses(node)) {
     Target other{.access = target.access, .loaded = target.loaded};
@@ -145,7 +147,8 @@ std::vector<Voter> Visit::ask_voters(const Target& target, const Node& node) {
       other.access.user = field(node.settings, "masteruser");
       other.access.password = password;
     }
-    // CLUSTER NODES shows ports of the kind that it was asked on.
+    // CLUSTER NODES shows TLS ports if it was asked over TLS, and plain ports otherwise, so only
+    // the addresses in repl-voters depend on tls-replication.
     if (!field(node.settings, "repl-voters").empty())
       other.access.is_encrypted = field(node.settings, "tls-replication") == "yes";
     const Result<> prepared = prepare_tls(env_, other);
@@ -157,14 +160,14 @@ std::vector<Voter> Visit::ask_voters(const Target& target, const Node& node) {
       voter.info = *info;
       voter.settings = server.config("*").value_or(Fields{});
     } else {
-      voter.silence = info.error().text();
+      voter.failure = info.error().text();
     }
     voters.push_back(std::move(voter));
   }
   return voters;
 }
 
-void Visit::look_at_sentinel(RemoteServer& server, const Node& node) {
+void Examination::examine_sentinel(RemoteServer& server, const Node& node) {
   const Result<resp::Value> primaries = server.ask({"SENTINEL", "MASTERS"});
   if (!primaries) return;
   for (const resp::Value& primary : primaries->items) {
@@ -176,11 +179,11 @@ void Visit::look_at_sentinel(RemoteServer& server, const Node& node) {
       for (const resp::Value& each : replicas->items) watched.replicas.push_back(fields_of(each));
     if (const auto quorum = server.ask({"SENTINEL", "CKQUORUM", name}); !quorum)
       watched.quorum_error = quorum.error().text();
-    tell([&](Advices& to) { advise_on_sentinel(node, watched, to); });
+    report([&](Advices& to) { advise_on_sentinel(node, watched, to); });
   }
 }
 
-// HOST PORT as HOST:PORT.
+// Joins the two words HOST PORT into HOST:PORT.
 void join_addresses(std::vector<std::string>& words) {
   for (std::size_t i = 0; i + 1 < words.size(); ++i) {
     const std::string& host = words[i];
@@ -200,7 +203,7 @@ struct Arguments {
 options::Program declare_doctor(Arguments& into) {
   return {
       .name = "banyan doctor",
-      .summary = "say what is wrong with this machine and its servers, and what mends it",
+      .summary = "find problems of this machine and its servers, and show how to fix them",
       .forms = {"banyan doctor [SERVER...]"},
       .description =
           "This command examines this machine and running servers and Sentinels. It reports each "
@@ -246,8 +249,8 @@ int run_doctor(Env& env, std::span<const std::string> words) {
     });
   }
   if (wanted.empty()) wanted = {"127.0.0.1:6379"};
-  Visit visit(env, env.start_worker("connections"), words);
-  bool is_misused = false;  // the others may have troubles all the same
+  Examination examination(env, env.start_worker("connections"), words);
+  bool is_misused = false;  // the remaining servers are still examined
   for (const std::string& word : wanted) {
     const Result<Target> target = target_of(env.files(), word);
     if (!target) {
@@ -255,12 +258,12 @@ int run_doctor(Env& env, std::span<const std::string> words) {
       is_misused = true;
       continue;
     }
-    visit.look_at(*target);
+    examination.examine(*target);
   }
-  visit.look_at_machine_alone();
+  examination.examine_machine();
   if (is_misused) return kMisused;
-  if (!visit.has_found()) fmt::print("Nothing is wrong.\n");
-  return visit.has_found() ? kFound : kNothingWrong;
+  if (!examination.has_found()) fmt::print("Nothing is wrong.\n");
+  return examination.has_found() ? kFound : kNothingWrong;
 }
 
 }  // namespace banyan::doctor

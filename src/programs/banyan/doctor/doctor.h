@@ -1,6 +1,7 @@
-// `banyan doctor`: looks at this machine and at running servers, and prints what is wrong.
+// `banyan doctor`: examines this machine and running servers, and prints the problems that it
+// finds.
 //
-// Threads   The main one, and a loop for connections.
+// Threads   It runs on the main thread, and starts a loop for the connections.
 #pragma once
 
 #include <span>
@@ -16,7 +17,8 @@ inline constexpr int kNothingWrong = 0, kFound = 1, kMisused = 2;  // exit statu
 // Returns the declaration from which the help text and the man page are made.
 options::Program describe_program();
 
-// `words` name the servers, as target_of() reads them; none stand for those of the package.
+// `words` name the servers in the forms that target_of() accepts. If there are none, the servers
+// that are configured in /etc/banyan are examined.
 int run_doctor(Env& env, std::span<const std::string> words);
 
 }  // namespace banyan::doctor

@@ -25,7 +25,7 @@ std::int64_t number_in(Files& files, const std::string& path) {
   return parse_int(text_of(files, path)).value_or(0);
 }
 
-// The first number behind `name` in a table of /proc.
+// Returns the first number after `name` in a table from /proc.
 std::uint64_t number_after(Bytes text, Bytes name) {
   const std::size_t at = text.find(name);
   if (at == Bytes::npos) return 0;
@@ -65,7 +65,7 @@ bool Machine::is_own(const std::string& address) const {
   return is_loopback(address) || std::ranges::find(addresses, address) != addresses.end();
 }
 
-Machine look_at_machine(Files& files) {
+Machine inspect_machine(Files& files) {
   const std::string pages = text_of(files, "/sys/kernel/mm/transparent_hugepage/enabled");
   const std::size_t chosen = pages.find('[');  // "always [madvise] never"
   return {
@@ -78,7 +78,7 @@ Machine look_at_machine(Files& files) {
       .addresses = own_addresses()};
 }
 
-Process look_at_process(Files& files, std::int64_t id) {
+Process inspect_process(Files& files, std::int64_t id) {
   const std::string folder = "/proc/" + std::to_string(id);
   return {.files_max = number_after(text_of(files, folder + "/limits"), "Max open files"),
           .swapped_bytes = number_after(text_of(files, folder + "/status"), "VmSwap:") * 1024};

@@ -1,4 +1,4 @@
-// What a group with `repl-ack-mode quorum` lacks to confirm writes, and to keep them.
+// Checks whether a group with `repl-ack-mode quorum` can confirm writes and keep them safe.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -27,7 +27,7 @@ std::string in_configuration_of(const std::string& name) {
 
 std::string cli(const Voter& voter) { return Node{.address = voter.address}.cli(); }
 
-// The list that most voters have.
+// Returns the value of repl-voters that most voters have.
 Names common_list(const std::vector<Voter>& voters) {
   Names found;
   std::ptrdiff_t most = 0;
@@ -41,38 +41,39 @@ Names common_list(const std::vector<Voter>& voters) {
   return found;
 }
 
-void advise_on_silent(const std::vector<Voter>& voters, Advices& to) {
+void advise_on_unreachable(const std::vector<Voter>& voters, Advices& to) {
   const auto answering = static_cast<std::size_t>(
-      std::ranges::count_if(voters, [](const Voter& voter) { return voter.silence.empty(); }));
+      std::ranges::count_if(voters, [](const Voter& voter) { return voter.failure.empty(); }));
   const std::size_t majority = voters.size() / 2 + 1;
   for (const Voter& voter : voters) {
-    if (voter.silence.empty()) continue;
+    if (voter.failure.empty()) continue;
     const std::string effect =
         answering < majority ? "writes are refused"
         : answering == majority
-            ? "when one more fails, writes are refused"
+            ? "writes will be refused if one more fails"
             : fmt::format("{} more may fail before writes are refused", answering - majority);
-    const bool wants_login = voter.silence.find("NOAUTH") != std::string::npos ||
-                             voter.silence.find("WRONGPASS") != std::string::npos;
-    to.push_back({fmt::format("{}. {} of {} voters answer, and {} must: {}.", voter.silence,
-                              answering, voters.size(), majority, effect),
+    const bool wants_login = voter.failure.find("NOAUTH") != std::string::npos ||
+                             voter.failure.find("WRONGPASS") != std::string::npos;
+    to.push_back({fmt::format("{}. {} of {} voters answer and {} are required, so {}.",
+                              voter.failure, answering, voters.size(), majority, effect),
                   wants_login
                       ? "masterauth ...     # the password of " + voter.name + ", on all voters"
                       : "systemctl restart banyan     # on the machine of " + voter.name});
   }
 }
 
-// Whether its voice counts. False: what else is said of voters does not apply.
+// Returns false if the server cannot act as a voter, in which case the other checks do not apply.
 bool advise_on_role(const Voter& voter, const Names& all, Advices& to) {
   if (!voter.info.contains("banyan_version")) {
     to.push_back(
-        {fmt::format("{} is in repl-voters, but a Redis: it confirms nothing.", voter.name),
-         "banyan takeover ...     # its redis.conf, on the machine of " + voter.name});
+        {fmt::format("{} is in repl-voters, but it runs Redis and cannot confirm writes.",
+                     voter.name),
+         "banyan takeover ...     # with its redis.conf, on the machine of " + voter.name});
     return false;
   }
   if (field(voter.settings, "repl-ack-mode") != "quorum") {
-    to.push_back({fmt::format("{} is in repl-voters, but confirms nothing: its repl-ack-mode is "
-                              "not quorum.",
+    to.push_back({fmt::format("{} is in repl-voters, but does not confirm writes, because its "
+                              "repl-ack-mode is not quorum.",
                               voter.name),
                   fmt::format("repl-ack-mode quorum, repl-voters {}{}", joined(all),
                               in_configuration_of(voter.name))});
@@ -89,8 +90,8 @@ void advise_on_list(const Voter& voter, const Names& all, Advices& to) {
   std::ranges::set_difference(own, all, std::inserter(more, more.end()));
   std::string difference = missing.empty() ? "" : " lacks " + joined(missing);
   if (!more.empty()) difference += (missing.empty() ? " also has " : ", and has ") + joined(more);
-  to.push_back({fmt::format("The voters do not agree on repl-voters: that of {}{}. Two majorities "
-                            "may then share no voter, and confirmed writes can be lost.",
+  to.push_back({fmt::format("The voters do not agree on repl-voters: the list of {}{}. Two "
+                            "majorities may then share no voter, and confirmed writes can be lost.",
                             voter.name, difference),
                 "repl-voters " + joined(all) + in_configuration_of(voter.name)});
 }
@@ -104,11 +105,12 @@ void advise_on_data(const Voter& voter, Advices& to) {
                                "leads, start all of them"});
   if (field(voter.settings, "appendonly") != "yes" ||
       field(voter.settings, "appendfsync") != "always")
-    to.push_back({fmt::format("{} confirms writes before they are on its disk: if all voters lose "
-                              "power at once, the last ones are lost, and writes go on only when "
-                              "all voters are back.",
-                              voter.name),
-                  cli(voter) + " CONFIG SET appendonly yes appendfsync always"});
+    to.push_back(
+        {fmt::format(
+             "{} confirms writes before they are on its disk. If all voters lose power at once, "
+             "the last writes are lost, and writes resume only when all voters are back.",
+             voter.name),
+         cli(voter) + " CONFIG SET appendonly yes appendfsync always"});
 }
 
 std::string set_on_all(const Names& all, const std::string& more) {
@@ -122,20 +124,20 @@ void advise_on_quorum(const Node& node, const std::vector<Voter>& voters, Advice
   if (voters.empty()) return;
   const bool is_named_by_cluster = field(node.settings, "repl-voters").empty();
   const Names all = common_list(voters);
-  advise_on_silent(voters, to);
+  advise_on_unreachable(voters, to);
   for (const Voter& voter : voters) {
-    if (!voter.silence.empty() || !advise_on_role(voter, all, to)) continue;
+    if (!voter.failure.empty() || !advise_on_role(voter, all, to)) continue;
     advise_on_list(voter, all, to);
     advise_on_data(voter, to);
   }
   const std::string& own_id = field(node.info, "run_id");
   if (!is_named_by_cluster && std::ranges::none_of(voters, [&](const Voter& voter) {
-        return !voter.silence.empty() || field(voter.info, "run_id") == own_id;
+        return !voter.failure.empty() || field(voter.info, "run_id") == own_id;
       }))
-    to.push_back({"This server is not in its own repl-voters: it confirms nothing.",
+    to.push_back({"This server is not in its own repl-voters, so it does not confirm writes.",
                   set_on_all(all, node.address.to_string())});
   if (voters.size() < 3)
-    to.push_back({fmt::format("There {} only {} voter{}: when one fails, writes are refused.",
+    to.push_back({fmt::format("There {} only {} voter{}, so writes are refused if one fails.",
                               voters.size() == 1 ? "is" : "are", voters.size(),
                               voters.size() == 1 ? "" : "s"),
                   is_named_by_cluster

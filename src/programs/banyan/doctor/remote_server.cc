@@ -12,8 +12,8 @@ namespace {
 using Answer = std::promise<Result<resp::Value>>;
 }
 
-// On the loop's thread. One question waits at a time; the answer to one that was given up is
-// dropped.
+// It is used only on the loop's thread. One request is outstanding at a time, and the reply to a
+// request that has timed out is dropped.
 class RemoteServer::Link final : client::ConnectionHandler {
  public:
   Link(Loop& loop, const Access& access) : loop_(loop), access_(access) {}
@@ -37,7 +37,8 @@ class RemoteServer::Link final : client::ConnectionHandler {
     if (!access_.user.empty()) login.insert(login.begin() + 1, access_.user);
     const std::vector<Bytes> words(login.begin(), login.end());
     connection_->send(words, [this](const resp::Value& reply) {
-      // A server that wants no password refuses to be told one; it answers all the same.
+      // A server without a password returns an error for AUTH but still runs commands, so only
+      // WRONGPASS counts as a failure.
       if (reply.text.starts_with("WRONGPASS")) give(fail(Errc::custom, reply.text));
     });
   }

@@ -1,9 +1,9 @@
-// RemoteServer: a running server that is asked one command after the other. For programs that
-// people type, which have nothing else to do until the reply is there.
+// RemoteServer: a blocking connection to a running server, which sends one command at a time. It is
+// meant for command-line tools, which have nothing else to do until the reply arrives.
 //
-// Threads   The caller's, which waits; the connection lives on the loop of another one.
-// Failure   Result: no connection, no reply in time, or an error as reply. The next question opens
-//           a new connection if the old one has ended.
+// Threads   The calling thread waits. The connection runs on the loop of another thread.
+// Failure   A failure to connect, a timeout and an error reply are all returned as errors. The next
+//           command opens a new connection if the old one has ended.
 #pragma once
 
 #include <initializer_list>
@@ -21,22 +21,22 @@ using Fields = std::map<std::string, std::string>;
 
 struct Access {
   Address address{};
-  std::string user{}, password{};  // no password: the server is not told any
+  std::string user{}, password{};  // without a password, no AUTH is sent
   bool is_encrypted = false;       // with TLS, as Env::set_tls() has configured it
 };
 
 class RemoteServer {
  public:
-  // `loop` is one of Env::start_worker.
+  // `loop` must come from Env::start_worker().
   RemoteServer(Loop& loop, Access access);
   ~RemoteServer();
   RemoteServer(const RemoteServer&) = delete;
   RemoteServer& operator=(const RemoteServer&) = delete;
 
   Result<resp::Value> ask(std::vector<std::string> words, Duration within = 5s);
-  // INFO: its fields by name.
+  // Returns the fields of INFO by name.
   Result<Fields> info(const std::string& section = "all");
-  // CONFIG GET: settings and their values.
+  // Returns the settings and values that CONFIG GET reports.
   Result<Fields> config(const std::string& pattern);
 
   const Access& access() const { return access_; }
@@ -52,15 +52,17 @@ class RemoteServer {
   std::shared_ptr<Link> link_;  // used on the loop only
 };
 
-// The names and values of a flat array or a map: a reply of CONFIG GET, SENTINEL MASTER.
+// Returns the names and values of a flat array or a map, such as the reply to CONFIG GET or
+// SENTINEL MASTER.
 Fields fields_of(const resp::Value& reply);
-// The lines "name:value" of INFO, CLUSTER INFO.
+// Parses the "name:value" lines of INFO or CLUSTER INFO.
 Fields fields_in(Bytes text);
-// "" when there is none.
+// Returns an empty text if the field is missing.
 const std::string& field(const Fields& fields, const std::string& name);
-std::int64_t number(const Fields& fields, const std::string& name);  // 0 when it is none
+// 0 if it is missing or not a number.
+std::int64_t number(const Fields& fields, const std::string& name);
 
-// "Valkey 9.1.0", from the section Server of INFO.
+// Returns a text such as "Valkey 9.1.0", from the Server section of INFO.
 inline std::string product_of(const Fields& info) {
   if (info.contains("banyan_version")) return "Banyan " + field(info, "banyan_version");
   return info.contains("valkey_version") ? "Valkey " + field(info, "valkey_version")

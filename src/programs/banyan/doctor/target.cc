@@ -9,7 +9,7 @@ namespace banyan::doctor {
 
 namespace {
 
-std::string password_for_all() {
+std::string password_from_environment() {
   const char* given = std::getenv("REDISCLI_AUTH");
   return given == nullptr ? "" : given;
 }
@@ -21,7 +21,7 @@ std::string service_of(const std::string& path) {
   return name.starts_with("sentinel") ? "banyan-" + name : name;
 }
 
-// Where a server that listens as `bind` says can be reached from its own machine.
+// Returns the address at which a server with this `bind` setting is reached from its own machine.
 std::string host_of(const config::Network& network) {
   if (network.bind.empty()) return "127.0.0.1";
   std::string first = network.bind.front();
@@ -41,7 +41,7 @@ Result<Target> target_of_file(Files& files, const std::string& path) {
   Access access{
       .address = {.host = host_of(settings.network), .port = settings.network.port, .path = {}},
       .password = settings.security.password};
-  if (access.password.empty()) access.password = password_for_all();
+  if (access.password.empty()) access.password = password_from_environment();
   if (settings.network.port == 0) {
     access.is_encrypted = settings.tls.port != 0;
     access.address.port = settings.tls.port;
@@ -55,7 +55,7 @@ Result<Target> target_of_file(Files& files, const std::string& path) {
 
 Result<Target> target_of(Files& files, const std::string& word) {
   if (word.ends_with(".conf")) return target_of_file(files, word);
-  Target target{.access = {.password = password_for_all()}};
+  Target target{.access = {.password = password_from_environment()}};
   if (word.starts_with('/')) {
     target.access.address.path = word;
     return target;
@@ -64,7 +64,8 @@ Result<Target> target_of(Files& files, const std::string& word) {
   const Bytes port_word = colon == std::string::npos ? word : Bytes(word).substr(colon + 1);
   const auto port = parse_int(port_word);
   if (!port || *port < 1 || *port > 65535)
-    return fail("'" + word + "' is no address: HOST:PORT, PORT, or a file that ends in .conf");
+    return fail("'" + word +
+                "' is not a valid server: expected HOST:PORT, PORT, or a file that ends in .conf");
   std::string host = colon == std::string::npos ? "127.0.0.1" : word.substr(0, colon);
   if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
   target.access.address = {.host = host, .port = static_cast<std::uint16_t>(*port), .path = {}};

@@ -1,8 +1,8 @@
-// Which server a person means: by its address, or by its configuration file, which also tells the
-// password and the certificates.
+// The server that the user means, given by its address or by its configuration file. The file also
+// supplies the password and the certificates.
 //
-// Threads   None.
-// Failure   Result: the file cannot be read or is no configuration; the address is none.
+// Threads   It does not use threads.
+// Failure   An error is returned if the file cannot be read or parsed, or the address is invalid.
 #pragma once
 
 #include "config/command_line.h"
@@ -12,15 +12,15 @@ namespace banyan::doctor {
 
 struct Target {
   Access access{};
-  std::string service{};    // its unit of systemd, if it is one of the package's
-  config::Loaded loaded{};  // empty `config_file`: only the address is known
+  std::string service{};    // its systemd unit, if it is a service of the package
+  config::Loaded loaded{};  // `config_file` is empty if only the address is known
 };
 
-// `word`: FILE.conf, HOST:PORT, PORT, or the path of a socket. Where the server's own password is
-// not known, $REDISCLI_AUTH is, as redis-cli does it.
+// `word` is FILE.conf, HOST:PORT, PORT, or the path of a socket. If the server's own password is
+// not known, $REDISCLI_AUTH is used, as redis-cli does.
 Result<Target> target_of(Files& files, const std::string& word);
 Result<Target> target_of_file(Files& files, const std::string& path);
-// For connections to this server, if it wants them encrypted.
+// Configures TLS for connections to this server, if it requires TLS.
 Result<> prepare_tls(Env& env, const Target& target);
 
 }  // namespace banyan::doctor

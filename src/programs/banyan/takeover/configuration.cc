@@ -12,7 +12,7 @@ namespace banyan::takeover {
 
 namespace {
 
-// They belong to the old server's places, or to its supervisor.
+// These settings concern the old server's own files, addresses or supervisor, and are not copied.
 constexpr Bytes kOwn[] = {"dir",       "port",       "tls-port",  "logfile",   "pidfile",
                           "replicaof", "unixsocket", "daemonize", "supervised"};
 
@@ -25,7 +25,8 @@ const config::Setting* movable(const std::string& name) {
   return stays ? nullptr : setting;
 }
 
-// What was changed while it ran. Settings that only a start can change are as the file has them.
+// Applies the settings that were changed while Redis ran. Immutable settings keep the values from
+// the file.
 void add_running(config::Config& config, const doctor::Fields& running, Configuration& to) {
   for (const auto& [name, value] : running) {
     const config::Setting* setting = movable(name);
@@ -33,18 +34,20 @@ void add_running(config::Config& config, const doctor::Fields& running, Configur
     const config::NameAndValue change{name, value};
     const bool is_set = config.set({&change, 1}).has_value();
     to.notes.push_back(fmt::format(
-        "{} is not what the file says: {}", name,
+        "{} differs from the value in the file; {}", name,
         is_set ? "the running value is taken over" : "its running value cannot be taken over"));
   }
 }
 
-// The defaults of Debian's package, or a place beside the data.
+// Returns the log file of the Debian package for the default directory, or else one next to the
+// data.
 std::string log_of(const Options& options) {
   return options.directory == Options{}.directory ? "/var/log/banyan/banyan.log"
                                                   : options.directory + "/banyan.log";
 }
 
-// How the servers log in to each other. The password in the file may have been changed since.
+// Returns the login that the servers use for each other. The password may have been changed since
+// the file was read.
 doctor::Access login_of(doctor::Access access, const config::Security& running,
                         std::span<const std::string> users) {
   const bool is_open = std::ranges::any_of(users, [](const std::string& line) {
@@ -55,8 +58,8 @@ doctor::Access login_of(doctor::Access access, const config::Security& running,
   return access;
 }
 
-void settle_in(config::Settings& settings, const doctor::Access& login, const Options& options,
-               Configuration& to) {
+void adapt_to_new_server(config::Settings& settings, const doctor::Access& login,
+                         const Options& options, Configuration& to) {
   to.socket = options.directory + "/banyan.sock";
   if (!settings.network.unix_socket.empty())
     to.notes.push_back(fmt::format(
@@ -79,7 +82,7 @@ void settle_in(config::Settings& settings, const doctor::Access& login, const Op
   settings.security.acl_file = to.users_to;
 }
 
-// What requirepass alone makes of the default user.
+// Returns true if the default user has only the rules that requirepass alone would give it.
 bool is_plain_default(std::vector<std::string> words, bool has_password) {
   std::erase_if(words, [](const std::string& word) {
     return word == "sanitize-payload" || word == "alldbs";
@@ -122,8 +125,8 @@ Result<Configuration> make_configuration(Files& files, const doctor::Target& red
   add_running(config, running, made);
   for (std::string& warning : config.take_warnings()) made.notes.push_back(std::move(warning));
   config.edit().replication.primary_host = redis.access.address.host;
-  settle_in(config.edit(), login_of(redis.access, config.settings().security, users), options,
-            made);
+  adapt_to_new_server(config.edit(), login_of(redis.access, config.settings().security, users),
+                      options, made);
   add_users(users, config.edit().security, made);
   TRY(const std::string text, config::rewrite_text(files, options.file, "", config.settings()));
   made.text = fmt::format("# Taken over from {}; `man banyan.conf` describes the settings.\n{}",
@@ -140,7 +143,7 @@ doctor::Fields changed_settings(const doctor::Target& redis, const doctor::Field
                                   "replica-read-only"};
   config::Config config(config::Loaded(redis.loaded));
   Configuration unused;
-  add_running(config, running, unused);  // so that both are spelt in our way
+  add_running(config, running, unused);  // so that both values are formatted as Banyan does
   doctor::Fields changed;
   for (const auto& [name, value] : ours) {
     const config::Setting* setting = movable(name);

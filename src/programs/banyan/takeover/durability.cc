@@ -17,9 +17,9 @@ using doctor::RemoteServer;
 
 namespace {
 
-constexpr Duration kFilesLook = 10ms;
+constexpr Duration kFilesPollInterval = 10ms;
 
-// INFO tells that a file could not be written, but only the log tells why.
+// INFO reports that a file could not be written, but only the log gives the reason.
 std::string last_warnings(RemoteServer& server) {
   constexpr std::streamoff kTailBytes = 16384;
   constexpr std::size_t kWarnings = 3;
@@ -57,23 +57,24 @@ Result<> wait_until_rewritten(RemoteServer& server) {
         field(state, "aof_last_bgrewrite_status") != "ok")
       return cannot_write(server, "append-only file");
     if (!is_rewriting(state)) return {};
-    std::this_thread::sleep_for(kFilesLook);
+    std::this_thread::sleep_for(kFilesPollInterval);
   }
 }
 
-// Until no snapshot is being written, and at least `saves` have been begun. Returns the last INFO.
+// Waits until no snapshot is being written and at least `saves` have been begun. Returns the last
+// INFO.
 Result<Fields> wait_for_saves(RemoteServer& server, std::int64_t saves) {
   while (true) {
     TRY(Fields state, server.info("persistence"));
     if (field(state, "rdb_bgsave_in_progress") != "1" &&
         (number(state, "rdb_saves") >= saves || field(state, "rdb_last_bgsave_status") != "ok"))
       return state;
-    std::this_thread::sleep_for(kFilesLook);
+    std::this_thread::sleep_for(kFilesPollInterval);
   }
 }
 
-// Banyan saves a new copy by itself. Redis keeps the file that it has received, if it loads from
-// the disk at all, so it is told to save.
+// Banyan saves a new copy by itself. Redis keeps the file that it has received only if it loads it
+// from the disk, so it is sent BGSAVE.
 Result<> wait_until_saved(RemoteServer& server, bool is_ours, const Fields& settings) {
   if (!is_ours) {
     TRY_DO(wait_for_saves(server, 0));
@@ -105,7 +106,8 @@ Result<> check_still_durable(RemoteServer& primary, RemoteServer& replica, const
     return cannot_write(replica, "append-only file");
   if (field(stats, "sync_full") != field(before, "sync_full") &&
       (is_rewriting(state) || field(state, "rdb_bgsave_in_progress") == "1"))
-    return fail(replica.name() + " may have copied the data anew, and is saving them. Try again.");
+    return fail(replica.name() +
+                " may have copied the data again, and is still saving them. Try again.");
   return {};
 }
 

@@ -15,26 +15,26 @@ using doctor::RemoteServer;
 
 namespace {
 
-constexpr Duration kLook = 5ms;                     // between two looks at how far a replica is
-constexpr Duration kCatchUpMax = 10s;               // with writes held back
-constexpr std::chrono::seconds kStandstillMax{60};  // of a replica that copies the data
+constexpr Duration kPollInterval = 5ms;            // between two checks of a replica's progress
+constexpr Duration kCatchUpMax = 10s;              // while writes are paused
+constexpr std::chrono::seconds kStallTimeout{60};  // without progress in a full synchronisation
 constexpr std::int64_t kCopiesMax = 3;  // attempts of one replica at a full synchronisation
 
-Result<> tell(RemoteServer& server, std::vector<std::string> words) {
+Result<> send_command(RemoteServer& server, std::vector<std::string> words) {
   TRY_DO(server.ask(std::move(words)));
   return {};
 }
 
 Result<> set_port(RemoteServer& server, std::uint16_t port) {
-  return tell(server, {"CONFIG", "SET", "port", std::to_string(port)});
+  return send_command(server, {"CONFIG", "SET", "port", std::to_string(port)});
 }
 
-Result<> hold_writes(RemoteServer& server) {
+Result<> pause_writes(RemoteServer& server) {
   const auto pause = std::chrono::milliseconds(kPause).count();
-  return tell(server, {"CLIENT", "PAUSE", std::to_string(pause), "WRITE"});
+  return send_command(server, {"CLIENT", "PAUSE", std::to_string(pause), "WRITE"});
 }
 
-Result<> wait_until_in_step(RemoteServer& primary, RemoteServer& replica) {
+Result<> wait_until_caught_up(RemoteServer& primary, RemoteServer& replica) {
   TRY(const Fields end, primary.info("replication"));
   const std::int64_t offset = number(end, "master_repl_offset");
   const Instant until = os::monotonic_now() + kCatchUpMax;
@@ -45,7 +45,7 @@ Result<> wait_until_in_step(RemoteServer& primary, RemoteServer& replica) {
     if (os::monotonic_now() > until)
       return fail(fmt::format("{} has not caught up within {} s", replica.name(),
                               kCatchUpMax / Duration(1s)));
-    std::this_thread::sleep_for(kLook);
+    std::this_thread::sleep_for(kPollInterval);
   }
 }
 
@@ -59,47 +59,48 @@ Result<std::uint16_t> leave_port(const Side& side) {
   return std::unexpected(why);
 }
 
-// The old primary leads again; clients that waited go on.
-Result<std::uint16_t> take_back(RemoteServer& primary, std::uint16_t port, Error why) {
-  const Result<> leads = tell(primary, {"REPLICAOF", "NO", "ONE"});
+// Makes the old primary the primary again, and resumes the clients that were paused.
+Result<std::uint16_t> roll_back(RemoteServer& primary, std::uint16_t port, Error why) {
+  const Result<> leads = send_command(primary, {"REPLICAOF", "NO", "ONE"});
   const Result<> listens = set_port(primary, port);
-  const Result<> goes_on = tell(primary, {"CLIENT", "UNPAUSE"});
+  const Result<> goes_on = send_command(primary, {"CLIENT", "UNPAUSE"});
   for (const Result<>& step : {leads, listens, goes_on})
     if (!step)
-      return fail(fmt::format("{}; and {} could not be put back: {}", why.text(), primary.name(),
-                              step.error().text()));
+      return fail(fmt::format("{}; in addition, {} could not be restored as the primary: {}",
+                              why.text(), primary.name(), step.error().text()));
   return std::unexpected(std::move(why));
 }
 
-// Each gets its connection closed, and finds the new primary where it connects again.
-void send_clients_away(RemoteServer& server) {
+// Disconnects the clients. They reconnect to the same port, and so reach the new primary.
+void disconnect_clients(RemoteServer& server) {
   for (const char* type : {"normal", "pubsub"})
     (void)server.ask({"CLIENT", "KILL", "TYPE", type, "SKIPME", "yes"});
   (void)server.ask({"CLIENT", "UNPAUSE"});
 }
 
 Result<> set_read_only(RemoteServer& server, const std::string& value) {
-  return tell(server, {"CONFIG", "SET", "replica-read-only", value});
+  return send_command(server, {"CONFIG", "SET", "replica-read-only", value});
 }
 
-Result<std::uint16_t> change_places(const Side& primary, const Side& replica, std::uint16_t port,
-                                    const std::function<Result<>()>& verify) {
-  const std::string host = primary.server.access().address.host;  // the other one will have it
-  TRY_DO(hold_writes(primary.server));
-  Result<> done = wait_until_in_step(primary.server, replica.server);
+Result<std::uint16_t> swap_roles(const Side& primary, const Side& replica, std::uint16_t port,
+                                 const std::function<Result<>()>& verify) {
+  // The new primary will be at this host.
+  const std::string host = primary.server.access().address.host;
+  TRY_DO(pause_writes(primary.server));
+  Result<> done = wait_until_caught_up(primary.server, replica.server);
   if (done && verify) done = verify();
-  if (done) done = tell(replica.server, {"REPLICAOF", "NO", "ONE"});
+  if (done) done = send_command(replica.server, {"REPLICAOF", "NO", "ONE"});
   if (!done) {
     (void)primary.server.ask({"CLIENT", "UNPAUSE"});
     return std::unexpected(done.error());
   }
-  done = hold_writes(primary.server);  // anew: catching up took some of the time
+  done = pause_writes(primary.server);  // renews the pause, part of which catching up has used
   const Result<std::uint16_t> other = done ? leave_port(primary) : std::unexpected(done.error());
-  if (!other) return take_back(primary.server, port, other.error());
-  done = tell(primary.server, {"REPLICAOF", host, std::to_string(port)});
+  if (!other) return roll_back(primary.server, port, other.error());
+  done = send_command(primary.server, {"REPLICAOF", host, std::to_string(port)});
   if (done) done = set_port(replica.server, port);
-  if (!done) return take_back(primary.server, port, done.error());
-  send_clients_away(primary.server);
+  if (!done) return roll_back(primary.server, port, done.error());
+  disconnect_clients(primary.server);
   return *other;
 }
 
@@ -111,8 +112,9 @@ Result<std::uint16_t> exchange(Side primary, Side replica, std::uint16_t port,
   TRY(const Fields settings, primary.server.config("replica-read-only"));
   const bool is_writable = field(settings, "replica-read-only") == "no";
   if (is_writable) TRY_DO(set_read_only(primary.server, "yes"));
-  Result<std::uint16_t> other = change_places(primary, replica, port, verify);
-  // The one that leads keeps the operator's choice. It has no effect there, so it may fail.
+  Result<std::uint16_t> other = swap_roles(primary, replica, port, verify);
+  // The primary keeps the operator's setting. It has no effect on a primary, so a failure is
+  // ignored.
   if (is_writable) (void)set_read_only(other ? replica.server : primary.server, "no");
   return other;
 }
@@ -126,14 +128,15 @@ Result<> wait_until_it_follows(RemoteServer& server, const std::function<Result<
       return fail(fmt::format("{} cannot load the data of the primary: {}", server.name(), why));
     if (may_go_on) TRY_DO(may_go_on());
     const Instant now = os::monotonic_now();
-    if (field(state, "loading") == "1") last_progress = now;  // it reads nothing from the primary
-    // The primary gives signs of life while it makes a snapshot, which may take long.
+    // While loading, it reads nothing from the primary.
+    if (field(state, "loading") == "1") last_progress = now;
+    // Making a snapshot may take long, but the primary sends keepalives in the meantime.
     if (field(state, "master_sync_in_progress") == "1" &&
-        number(state, "master_sync_last_io_seconds_ago") * 1s < kStandstillMax)
+        number(state, "master_sync_last_io_seconds_ago") * 1s < kStallTimeout)
       last_progress = now;
-    if (now - last_progress > kStandstillMax)
+    if (now - last_progress > kStallTimeout)
       return fail(server.name() + " gets no data from the primary; its log says why");
-    std::this_thread::sleep_for(kLook);
+    std::this_thread::sleep_for(kPollInterval);
   }
 }
 
@@ -142,12 +145,14 @@ Result<Fields> copy_afresh(RemoteServer& primary, RemoteServer& replica) {
   TRY(const Fields leader, primary.info());
   TRY(Fields before, replica.info());
   // The password may have changed since the present link was opened.
-  TRY_DO(
-      tell(replica, {"CONFIG", "SET", "masteruser", access.user, "masterauth", access.password}));
-  // It begins a history of its own, which the primary cannot continue.
-  TRY_DO(tell(replica, {"REPLICAOF", "NO", "ONE"}));
-  TRY_DO(tell(replica, {"REPLICAOF", access.address.host, std::to_string(access.address.port)}));
-  // A Redis that cannot load a snapshot asks for the next one without end.
+  TRY_DO(send_command(replica,
+                      {"CONFIG", "SET", "masteruser", access.user, "masterauth", access.password}));
+  // Promoting the replica starts a new replication history, which forces a full synchronisation.
+  TRY_DO(send_command(replica, {"REPLICAOF", "NO", "ONE"}));
+  TRY_DO(send_command(replica,
+                      {"REPLICAOF", access.address.host, std::to_string(access.address.port)}));
+  // A Redis that cannot load a snapshot requests another one indefinitely, so the attempts are
+  // counted.
   const std::int64_t syncs_max =
       number(leader, "sync_full") + number(leader, "connected_slaves") + kCopiesMax;
   const auto may_go_on = [&]() -> Result<> {

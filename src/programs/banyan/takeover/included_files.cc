@@ -13,8 +13,8 @@ namespace {
 
 struct FileLine {
   std::string text;
-  std::string name;   // of the directive; of a setting, its first name
-  std::string first;  // word after the name
+  std::string name;   // of the directive; for a setting, its main name
+  std::string first;  // the first word after the name
 };
 
 std::vector<FileLine> lines_in(Bytes text) {
@@ -38,7 +38,7 @@ std::string text_of(const std::vector<FileLine>& lines) {
   return text;
 }
 
-// At the end of the file a setting overrules every included one, also after later rewrites.
+// At the end of the file a setting overrides every included one, even after later rewrites.
 void put_last(std::vector<FileLine>& lines, const config::Setting& setting,
               const std::string& value) {
   const std::string name(setting.name);
@@ -47,20 +47,20 @@ void put_last(std::vector<FileLine>& lines, const config::Setting& setting,
   };
   std::erase_if(lines, [&](const FileLine& line) { return line.name == name; });
   if (name == "replicaof") return add(value.empty() ? "no one" : value);
-  if (name == "save" && !value.empty()) add("\"\"");  // its lines add up
+  if (name == "save" && !value.empty()) add("\"\"");  // `save` lines accumulate
   const bool is_bare = setting.has(config::Flag::several_words) && !value.empty();
   add(is_bare ? value : config::quote_if_needed(value));
 }
 
 }  // namespace
 
-Result<std::vector<std::string>> mend_rewritten_file(Files& files, const std::string& path,
-                                                     const doctor::Fields& running) {
+Result<std::vector<std::string>> correct_rewritten_file(Files& files, const std::string& path,
+                                                        const doctor::Fields& running) {
   TRY(const std::string text, read_whole_file(files, path));
   std::vector<FileLine> lines = lines_in(text);
   std::vector<std::string> users;
   if (std::ranges::count(lines, "include", &FileLine::name) == 0) return users;
-  std::vector<FileLine> includes = lines;  // with `dir`, from which their names may count
+  std::vector<FileLine> includes = lines;  // also `dir`, to which their paths may be relative
   std::erase_if(includes,
                 [](const FileLine& line) { return line.name != "include" && line.name != "dir"; });
   config::Settings included = config::default_settings(false);
@@ -79,8 +79,8 @@ Result<std::vector<std::string>> mend_rewritten_file(Files& files, const std::st
   std::erase_if(lines, [&](const FileLine& line) {
     return line.name == "user" && std::ranges::count(users, line.first) > 0;
   });
-  if (const std::string mended = text_of(lines); mended != text)
-    TRY_DO(write_whole_file(files, path, mended));
+  if (const std::string corrected = text_of(lines); corrected != text)
+    TRY_DO(write_whole_file(files, path, corrected));
   return users;
 }
 

@@ -1,9 +1,10 @@
-// Included files: CONFIG REWRITE of Redis takes no notice of them. A line that it changes may be
-// overruled by a later `include`, and it repeats the users that an included file defines.
+// Corrects a configuration file with `include` lines after CONFIG REWRITE, which in Redis ignores
+// the included files. A line that it changes may be overridden by a later `include`, and it repeats
+// the users that an included file defines.
 //
 // Invariants   Only the main file is written; other servers may share the included ones.
-// Threads      None.
-// Failure      Result: a file cannot be read or written.
+// Threads      It does not use threads.
+// Failure      An error is returned if a file cannot be read or written.
 #pragma once
 
 #include "programs/banyan/doctor/remote_server.h"
@@ -12,7 +13,7 @@ namespace banyan::takeover {
 
 // Corrects the file that Redis has just rewritten, so that it starts with the settings `running`.
 // Returns the names of the users that are left to included files.
-Result<std::vector<std::string>> mend_rewritten_file(Files& files, const std::string& path,
-                                                     const doctor::Fields& running);
+Result<std::vector<std::string>> correct_rewritten_file(Files& files, const std::string& path,
+                                                        const doctor::Fields& running);
 
 }  // namespace banyan::takeover

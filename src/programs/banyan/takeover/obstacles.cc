@@ -17,9 +17,9 @@ namespace {
 
 constexpr Bytes kGuide = "docs/migration.md (in /usr/share/doc/banyan) shows the steps.";
 constexpr Bytes kCopyAgain =
-    "Banyan goes on serving. Remove what that version cannot hold (fields that expire need Redis "
-    "7.4), and try again.";
-constexpr std::int64_t kVersionMin = 7;  // the first that can change its port while it runs
+    "Banyan continues to serve. Remove the data that this version of Redis cannot hold (fields "
+    "that expire need Redis 7.4), and try again.";
+constexpr std::int64_t kVersionMin = 7;  // the first version that can change its port while it runs
 
 bool is_watched(RemoteServer& redis) {
   const auto count = redis.ask({"PUBSUB", "NUMSUB", "__sentinel__:hello"});
@@ -37,7 +37,7 @@ std::string loaded_module(RemoteServer& redis) {
   return "";
 }
 
-// A figure of a line such as "keys=1,expires=0".
+// Returns one number from a line such as "keys=1,expires=0".
 std::int64_t figure_in(const std::string& line, const std::string& name) {
   const std::size_t at = line.find(name + "=");
   if (at == std::string::npos) return 0;
@@ -51,14 +51,14 @@ bool has_keys(const Fields& info) {
   return false;
 }
 
-// Redis goes on after a write that it cannot run, and counts it.
+// A Redis replica skips a write that it cannot run, and counts it.
 Result<> check_skipped_writes(RemoteServer& redis, const Fields& before, const Fields& info) {
   const std::int64_t skipped =
       number(info, "unexpected_error_replies") - number(before, "unexpected_error_replies");
   if (skipped < 0 || field(info, "run_id") != field(before, "run_id"))
     return fail(
         fmt::format("Redis on {} was restarted or its statistics were reset, so it may lack data. "
-                    "Banyan goes on serving. Try again.",
+                    "Banyan continues to serve. Try again.",
                     redis.name()));
   if (skipped == 0) return {};
   return fail(
@@ -67,7 +67,7 @@ Result<> check_skipped_writes(RemoteServer& redis, const Fields& before, const F
                   redis.name(), skipped, kCopyAgain));
 }
 
-// Redis deletes its data before it finds that it cannot read a snapshot, so this is asked first.
+// Redis deletes its data before it finds that it cannot read a snapshot, so this is checked first.
 Result<> check_expiring_fields(RemoteServer& redis, const Fields& leader, const Fields& follower) {
   if (follower.contains("expired_subkeys") || follower.contains("expired_fields")) return {};
   for (const auto& [name, line] : leader)
@@ -120,7 +120,7 @@ Result<Fields> examine_redis(RemoteServer& redis, const doctor::Machine& machine
   TRY(Fields info, redis.info());
   const std::string& version = field(info, "redis_version");
   const std::string name = redis.name();
-  if (info.contains("banyan_version")) return fail("Banyan serves " + name + " already.");
+  if (info.contains("banyan_version")) return fail("Banyan already serves " + name + ".");
   if (field(info, "cluster_enabled") == "1")
     return fail(fmt::format("{} belongs to a cluster, whose nodes are replaced one by one. {}",
                             name, kGuide));
@@ -128,18 +128,19 @@ Result<Fields> examine_redis(RemoteServer& redis, const doctor::Machine& machine
     return fail(fmt::format("Sentinels watch {} and would take the change for a failure. {}", name,
                             kGuide));
   if (field(info, "role") != "master")
-    return fail(
-        fmt::format("{} is a replica of {}:{}. If Banyan is there, it has taken over already. "
-                    "If not, take over that one first, or replace this one by a replica: {}",
-                    name, field(info, "master_host"), field(info, "master_port"), kGuide));
+    return fail(fmt::format(
+        "{} is a replica of {}:{}. If that primary is Banyan, the takeover is already done. "
+        "Otherwise take over the primary first, or replace this server with a Banyan replica. {}",
+        name, field(info, "master_host"), field(info, "master_port"), kGuide));
   if (parse_int(Bytes(version).substr(0, version.find('.'))).value_or(0) < kVersionMin)
     return fail(fmt::format("Redis {} cannot give up its port while it runs. {}", version, kGuide));
   if (const std::string module = loaded_module(redis); !module.empty())
     return fail(fmt::format("{} uses modules ({}), which Banyan does not load.", name, module));
   const auto needed = static_cast<std::uint64_t>(number(info, "used_memory"));
   if (machine.memory_free_bytes > 0 && needed > machine.memory_free_bytes)
-    return fail(fmt::format("The data take {} MB a second time while both run, and {} MB are free.",
-                            needed >> 20, machine.memory_free_bytes >> 20));
+    return fail(fmt::format(
+        "The second copy of the data needs {} MB while both servers run, but only {} MB are free.",
+        needed >> 20, machine.memory_free_bytes >> 20));
   return info;
 }
 
@@ -148,8 +149,8 @@ Result<bool> is_ours_running(RemoteServer& server) {
   if (!info || !info->contains("banyan_version")) return false;
   if (field(*info, "role") == "master" && has_keys(*info))
     return fail(
-        fmt::format("Banyan runs on {} already, with data of its own. Take them away first, "
-                    "or name another place with --to and --data.",
+        fmt::format("Banyan already runs on {} and has data of its own. Remove those data first, "
+                    "or choose other locations with --to and --data.",
                     server.name()));
   return true;
 }
@@ -157,11 +158,14 @@ Result<bool> is_ours_running(RemoteServer& server) {
 Result<> examine_pair(RemoteServer& ours, RemoteServer& redis) {
   TRY(const Fields leader, ours.info());
   if (!leader.contains("banyan_version") || field(leader, "role") != "master")
-    return fail("Banyan does not lead on " + ours.name() + ": there is nothing to go back from.");
+    return fail("Banyan is not the primary on " + ours.name() +
+                ", so there is no takeover to undo.");
   const Result<Fields> follower = redis.info();
   if (!follower)
-    return fail(fmt::format("{}\nStart Redis first: it copies the data, and can then lead again.",
-                            follower.error().text()));
+    return fail(fmt::format(
+        "{}\n"
+        "Start Redis first. It will copy the data, and can then become the primary again.",
+        follower.error().text()));
   if (field(*follower, "master_link_status") != "up")
     return fail(
         fmt::format("Redis on {} does not follow Banyan, so it lacks data. Make it follow "

@@ -1,7 +1,7 @@
-// What stands in the way of a takeover: found before anything is changed.
+// The checks for conditions that prevent a takeover. They run before the port is moved.
 //
-// Threads   The caller's.
-// Failure   Result: the obstacle, and what to do about it.
+// Threads   The calling thread waits.
+// Failure   An error describes the obstacle, and what to do about it.
 #pragma once
 
 #include "programs/banyan/doctor/machine.h"
@@ -9,23 +9,23 @@
 
 namespace banyan::takeover {
 
-// A Redis that can be taken over: a primary on its own, which can change its port while it runs.
-// Returns its INFO.
+// Checks that Redis can be taken over: it must be a standalone primary that can change its port
+// while it runs. Returns its INFO.
 Result<doctor::Fields> examine_redis(doctor::RemoteServer& redis, const doctor::Machine& machine);
 
-// Whether one of ours runs there already; an error if it has data of its own.
+// Returns true if Banyan is already running there. It is an error if that server has its own data.
 Result<bool> is_ours_running(doctor::RemoteServer& server);
 
-// Whether the copy in `replica` fits its maxmemory, which it enforces once it leads.
+// Checks that the data in `replica` fit its maxmemory, which it enforces once it is the primary.
 Result<> examine_memory(doctor::RemoteServer& replica, bool allows_eviction);
-// Whether a server with this INFO has evicted keys since its INFO `before`, or is about to.
+// Returns true if a server with this INFO has evicted keys since its INFO `before`, or is about to.
 bool loses_keys(const doctor::Fields& info, const doctor::Fields& before);
 
-// For the way back: `ours` leads and `redis` follows it.
+// For --back: checks that `ours` is the primary and `redis` is its replica.
 Result<> examine_pair(doctor::RemoteServer& ours, doctor::RemoteServer& redis);
 
-// While writes are held back and `redis` is in step: whether it really has our data. `before` is
-// its INFO from before its last full synchronisation.
+// Checks that `redis` really has Banyan's data, while writes are paused and it has caught up.
+// `before` is its INFO from before its last full synchronisation.
 Result<> examine_copy(doctor::RemoteServer& ours, doctor::RemoteServer& redis,
                       const doctor::Fields& before);
 

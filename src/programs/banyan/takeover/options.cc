@@ -14,16 +14,16 @@ options::Program declare_takeover(Options& into) {
     return {};
   };
   options::Option help = options::help_option(options::assign(into.wants_help, true));
-  help.takes_rest = false;  // wrong arguments after it are refused all the same
+  help.takes_rest = false;  // invalid arguments after --help are still refused
   return {
       .name = "banyan takeover",
-      .summary = "put Banyan in the place of a running Redis, with its data",
+      .summary = "replace a running Redis with Banyan, keeping its data",
       .forms = {"banyan takeover [--back] REDIS.conf [--to FILE.conf] [--data FOLDER] "
                 "[--user NAME] [--allow-eviction] [--yes]"},
       .description =
-          "This command puts Banyan in the place of a Redis that runs on this machine, with the "
-          "same settings, data and port. Redis continues as a replica, so that it can take its "
-          "place again without losing a write. If any step fails, Redis serves as before.",
+          "This command replaces a Redis that runs on this machine with Banyan, keeping the same "
+          "settings, data and port. Redis continues as a replica, so that you can switch back "
+          "without losing a write. If any step fails, Redis serves as before.",
       .table = {{.title = "Options",
                  .options = {
                      {.value = "REDIS.conf",
@@ -32,9 +32,9 @@ options::Program declare_takeover(Options& into) {
                      {.name = "--yes",
                       .help = "Carry the plan out. Without this option, the plan is printed and "
                               "nothing is changed.",
-                      .set = options::assign(into.is_certain, true)},
+                      .set = options::assign(into.is_confirmed, true)},
                      {.name = "--back",
-                      .help = "Put Redis in its place again.",
+                      .help = "Switch back, so that Redis serves the port again.",
                       .set = options::assign(into.goes_back, true)},
                      {.name = "--to",
                       .value = "FILE.conf",
@@ -52,8 +52,8 @@ options::Program declare_takeover(Options& into) {
                               "user if REDIS.conf has no requirepass.",
                       .set = options::store(into.user)},
                      {.name = "--allow-eviction",
-                      .help = "Go on even if the data exceed maxmemory in the server that gets the "
-                              "port, which then evicts keys. This is meant for a full cache.",
+                      .help = "Continue even if the data exceed maxmemory in the server that gets "
+                              "the port, which then evicts keys. This is meant for a full cache.",
                       .set = options::assign(into.allows_eviction, true)},
                      help,
                  }}}};
@@ -64,11 +64,11 @@ options::Program declare_takeover(Options& into) {
 options::Program describe_program() { return options::describe(declare_takeover); }
 
 Result<Options> parse_options(std::span<const std::string> words) {
-  Options told;
-  TRY_DO(options::parse(declare_takeover(told).table, words));
-  if (told.redis_file.empty() && !told.wants_help)
-    return fail("Which Redis? Name its configuration file.");
-  return told;
+  Options parsed;
+  TRY_DO(options::parse(declare_takeover(parsed).table, words));
+  if (parsed.redis_file.empty() && !parsed.wants_help)
+    return fail("The configuration file of Redis is required.");
+  return parsed;
 }
 
 }  // namespace banyan::takeover

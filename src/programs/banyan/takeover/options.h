@@ -13,10 +13,10 @@ namespace banyan::takeover {
 
 struct Options {
   std::string redis_file;
-  std::string user;  // that logs in on both servers; empty: the default user
-  std::string file = "/etc/banyan/banyan.conf";  // of our server
-  std::string directory = "/var/lib/banyan";     // for its data
-  bool is_certain = false;                       // --yes; without it nothing is changed
+  std::string user;  // the user for both servers; empty for the default user
+  std::string file = "/etc/banyan/banyan.conf";  // Banyan's configuration file
+  std::string directory = "/var/lib/banyan";     // Banyan's data directory
+  bool is_confirmed = false;                     // --yes; without it nothing is changed
   bool allows_eviction = false;
   bool goes_back = false;
   bool wants_help = false;

@@ -37,8 +37,8 @@ bool is_run_by_systemd(const Options& options) {
 
 Result<> start_server(const Options& options) {
   if (is_run_by_systemd(options)) {
-    // It may have tried in vain too often, while Redis had the port. If systemd has forgotten it
-    // since, that is an error, which does not matter.
+    // The unit may have reached systemd's start limit while Redis had the port. If systemd has
+    // unloaded the unit since, reset-failed returns an error, which does not matter.
     (void)run({"/bin/sh", "-c", "systemctl reset-failed banyan.service 2>/dev/null"});
     return run({kSystemctl, "start", "banyan.service"});
   }
@@ -51,7 +51,7 @@ Result<> start_at_boot(const Options& options) {
   return run({kSystemctl, "enable", "--quiet", "banyan.service"});
 }
 
-std::string line_that_ends_redis(std::int64_t process, std::uint16_t port) {
+std::string command_to_stop_redis(std::int64_t process, std::uint16_t port) {
   os::KernelFiles files;
   const std::string groups =
       read_whole_file(files, fmt::format("/proc/{}/cgroup", process)).value_or("");
@@ -68,8 +68,7 @@ Result<> wait_until_it_answers(doctor::RemoteServer& server) {
     const Result<resp::Value> answer = server.ask({"PING"});
     if (answer || answer.error().code() == Errc::custom) return {};
     if (os::monotonic_now() > until)
-      return fail("the server does not start; its log says why: " +
-                  std::string(answer.error().text()));
+      return fail("Banyan did not start (its log says why): " + std::string(answer.error().text()));
     std::this_thread::sleep_for(kPoll);
   }
 }
@@ -78,9 +77,9 @@ Result<> stop_server(const Options& options, doctor::RemoteServer& server) {
   if (is_run_by_systemd(options)) return run({kSystemctl, "stop", "banyan.service"});
   os::KernelFiles files;
   const Result<doctor::Fields> info = server.info("server");
-  if (!info) return {};  // none runs
+  if (!info) return {};  // no server is running
   const std::string process = "/proc/" + doctor::field(*info, "process_id");
-  (void)server.ask({"SHUTDOWN"}, 60s);  // its answer is that it closes the connection
+  (void)server.ask({"SHUTDOWN"}, 60s);  // the server closes the connection instead of replying
   while (files.exists(process)) std::this_thread::sleep_for(kPoll);
   return {};
 }

@@ -43,16 +43,16 @@ class Takeover {
   Result<> go_back();
 
  private:
-  void tell_plan(const Fields& redis, const Configuration& configuration) const;
+  void print_plan(const Fields& redis, const Configuration& configuration) const;
   Result<> carry_out(const Target& redis, RemoteServer& old, const Configuration& configuration);
   Result<> write_files(const Configuration& configuration);
   Result<> move_data_aside(const config::Persistence& names);
   Result<std::uint16_t> follow_and_exchange(RemoteServer& old, RemoteServer& ours,
                                             std::uint16_t port);
   void restore(RemoteServer& ours);
-  // So that a restart finds the roles and ports as they are now.
-  bool note_roles(RemoteServer& server, const std::string& file);
-  void note_roles_of_redis(RemoteServer& redis, const std::string& file);
+  // Writes the current roles and ports to the configuration file, so that they survive a restart.
+  bool persist_roles(RemoteServer& server, const std::string& file);
+  void persist_roles_of_redis(RemoteServer& redis, const std::string& file);
   Result<> keep(const std::string& path);
   Result<Target> target_of(const std::string& file);
 
@@ -60,18 +60,18 @@ class Takeover {
   Files& files_;
   Loop& loop_;
   const Options options_;
-  bool was_running_ = false;  // our server
+  bool was_running_ = false;  // Banyan was running before the takeover
   bool has_written_ = false;
-  std::optional<std::string> before_{};  // its configuration, if there was one
+  std::optional<std::string> before_{};  // Banyan's previous configuration, if any
 };
 
-// Only then is the way back open.
-void tell_whether_it_follows(RemoteServer& old, Bytes name, std::uint16_t port) {
+// Switching back is possible only if the old primary follows the new one.
+void report_replication(RemoteServer& old, Bytes name, std::uint16_t port) {
   const std::string where = port == 0 ? "" : fmt::format(" on port {}", port);
   if (const Result<> follows = wait_until_it_follows(old); follows) {
-    fmt::print("{} follows it{}.\n", name, where);
+    fmt::print("{} is now its replica{}.\n", name, where);
   } else {
-    fmt::print("{}{} does not follow it: {}\n", name, where, follows.error().text());
+    fmt::print("{}{} is not replicating from it: {}\n", name, where, follows.error().text());
   }
 }
 
@@ -82,12 +82,12 @@ Bytes with_which_data(RemoteServer& server, const Fields& before) {
              : "with all data";
 }
 
-// What both servers cannot have at the same time.
+// Checks for resources that the two servers cannot use at the same time.
 Result<> check_conflicts(const Fields& running, const Options& options) {
   if (number(running, "tls-port") != 0)
     return fail(
-        "This Redis has a TLS port, which cannot be handed over. docs/migration.md shows the steps "
-        "by hand.");
+        "This Redis has a TLS port, which cannot be handed over. docs/migration.md shows the "
+        "manual steps.");
   std::error_code is_missing;
   if (std::filesystem::equivalent(field(running, "dir"), options.directory, is_missing))
     return fail(fmt::format("Redis keeps its data in {}. Name another folder with --data.",
@@ -130,7 +130,7 @@ Result<Target> Takeover::target_of(const std::string& file) {
   return target;
 }
 
-// A copy beside the file; the first one stays, which is the original.
+// Saves a copy next to the file. An existing copy is not replaced, because it is the original.
 Result<> Takeover::keep(const std::string& path) {
   const std::string copy = path + kKept;
   if (!files_.exists(path) || files_.exists(copy)) return {};
@@ -140,14 +140,14 @@ Result<> Takeover::keep(const std::string& path) {
   return {};
 }
 
-void Takeover::tell_plan(const Fields& redis, const Configuration& configuration) const {
-  fmt::print("Banyan can take the place of {} on port {}. It would\n", doctor::product_of(redis),
+void Takeover::print_plan(const Fields& redis, const Configuration& configuration) const {
+  fmt::print("Banyan can replace {} on port {}. The takeover would\n", doctor::product_of(redis),
              field(redis, "tcp_port"));
   fmt::print(
-      "- write {0} (the present one is kept as {0}{1}):\n{2}"
-      "- start Banyan, which copies the data ({3}) into {4} while Redis serves\n"
-      "- hold back writes for a moment, and give the port to Banyan; clients connect again\n"
-      "- let Redis go on as a replica on another port, for the way back\n",
+      "- write {0} (the present one is kept as {0}{1}):\n"
+      "{2}- start Banyan, which copies the data ({3}) into {4} while Redis serves\n"
+      "- pause writes for a moment and move the port to Banyan; clients then reconnect\n"
+      "- keep Redis running as a replica on another port, so that you can switch back\n",
       options_.file, kKept, without_secrets(configuration.text), field(redis, "used_memory_human"),
       options_.directory);
   if (number(redis, "maxmemory") > 0 && !options_.allows_eviction)
@@ -158,9 +158,9 @@ void Takeover::tell_plan(const Fields& redis, const Configuration& configuration
 Result<> Takeover::go() {
   TRY(const Target redis, target_of(options_.redis_file));
   if (redis.access.is_encrypted || redis.access.address.port == 0)
-    return fail("This Redis has no port without TLS. docs/migration.md shows the steps by hand.");
+    return fail("This Redis has no port without TLS. docs/migration.md shows the manual steps.");
   RemoteServer old(loop_, redis.access);
-  TRY(const Fields info, examine_redis(old, doctor::look_at_machine(files_)));
+  TRY(const Fields info, examine_redis(old, doctor::inspect_machine(files_)));
   TRY(const Fields running, old.config("*"));
   TRY_DO(check_conflicts(running, options_));
   TRY(const std::vector<std::string> users, users_of(old));
@@ -170,11 +170,11 @@ Result<> Takeover::go() {
     TRY(const Target present, target_of(options_.file));
     RemoteServer server(loop_, present.access);
     TRY(was_running_, is_ours_running(server));
-    if (was_running_ && options_.is_certain) TRY_DO(stop_server(options_, server));
+    if (was_running_ && options_.is_confirmed) TRY_DO(stop_server(options_, server));
   }
-  if (!options_.is_certain) {
-    tell_plan(info, configuration);
-    fmt::print("\nNothing has been changed. With --yes it does this.\n");
+  if (!options_.is_confirmed) {
+    print_plan(info, configuration);
+    fmt::print("\nNothing has been changed. Add --yes to carry out this plan.\n");
     return {};
   }
   return carry_out(redis, old, configuration);
@@ -195,7 +195,8 @@ Result<> Takeover::write_files(const Configuration& configuration) {
   return {};
 }
 
-// A server that follows another one replaces its data; what lies there may still be wanted.
+// A replica replaces its data with those of its primary. Existing files are moved aside first,
+// because they may still be needed.
 Result<> Takeover::move_data_aside(const config::Persistence& names) {
   const std::string aside =
       fmt::format("{}/before-takeover-{}", options_.directory, env_.unix_ms());
@@ -204,7 +205,7 @@ Result<> Takeover::move_data_aside(const config::Persistence& names) {
     if (!files_.exists(path)) continue;
     TRY_DO(files_.make_directories(aside));
     TRY_DO(files_.rename(path, aside + "/" + name));
-    fmt::print("{} was there already: it is now in {}\n", path, aside);
+    fmt::print("{} already existed and was moved to {}\n", path, aside);
   }
   return {};
 }
@@ -213,7 +214,7 @@ Result<std::uint16_t> Takeover::follow_and_exchange(RemoteServer& old, RemoteSer
                                                     std::uint16_t port) {
   TRY_DO(start_server(options_));
   TRY_DO(wait_until_it_answers(ours));
-  fmt::print("Banyan runs and copies the data.\n");
+  fmt::print("Banyan has started and is copying the data.\n");
   TRY_DO(wait_until_it_follows(ours));
   TRY(const Fields stats, old.info("stats"));
   TRY_DO(wait_until_durable(ours));
@@ -236,24 +237,24 @@ void Takeover::restore(RemoteServer& ours) {
   if (was_running_) (void)start_server(options_);
 }
 
-bool Takeover::note_roles(RemoteServer& server, const std::string& file) {
+bool Takeover::persist_roles(RemoteServer& server, const std::string& file) {
   Result<> noted = keep(file);
   if (noted)
     if (const auto written = server.ask({"CONFIG", "REWRITE"}); !written)
       noted = std::unexpected(written.error());
   if (!noted)
     fmt::print(
-        "Note: {} is as it was ({}). Change port and replicaof there before the next start "
+        "Note: {} could not be updated ({}). Change port and replicaof in it before the next start "
         "of that server.\n",
         file, noted.error().text());
   return noted.has_value();
 }
 
-void Takeover::note_roles_of_redis(RemoteServer& redis, const std::string& file) {
-  if (!note_roles(redis, file)) return;
+void Takeover::persist_roles_of_redis(RemoteServer& redis, const std::string& file) {
+  if (!persist_roles(redis, file)) return;
   const auto users = [&]() -> Result<std::vector<std::string>> {
     TRY(const Fields running, redis.config("*"));
-    return mend_rewritten_file(files_, file, running);
+    return correct_rewritten_file(files_, file, running);
   }();
   if (!users)
     fmt::print(
@@ -274,7 +275,8 @@ Result<> Takeover::carry_out(const Target& redis, RemoteServer& old,
   access.address = {.host = "", .port = 0, .path = configuration.socket};
   access.password = configuration.password;
   RemoteServer ours(loop_, access);
-  // Also one that does not run: systemd may be about to try again, with the old configuration.
+  // This also stops a unit that is not running, because systemd may be about to restart it with the
+  // old configuration.
   Result<> prepared = stop_server(options_, ours);
   if (prepared) prepared = write_files(configuration);
   if (prepared) prepared = move_data_aside(redis.loaded.settings.persistence);
@@ -284,22 +286,23 @@ Result<> Takeover::carry_out(const Target& redis, RemoteServer& old,
     restore(ours);
     return fail(fmt::format("{}\nRedis serves port {} as before.", other.error().text(), port));
   }
-  note_roles(ours, options_.file);
-  note_roles_of_redis(old, redis.loaded.config_file);
+  persist_roles(ours, options_.file);
+  persist_roles_of_redis(old, redis.loaded.config_file);
   if (const Result<> lasts = start_at_boot(options_); !lasts)
     fmt::print(stderr, "{}\n", lasts.error().text());
   fmt::print("Banyan serves port {} {}.\n", port, with_which_data(ours, {}));
-  tell_whether_it_follows(old, "Redis", *other);
+  report_replication(old, "Redis", *other);
   for (const std::string& note : configuration.notes) fmt::print("Note: {}\n", note);
   fmt::print(
-      "\nThe way back:        banyan takeover --back {}{} --yes\n"
-      "When you are sure:   {}\n",
+      "\nTo switch back:                   banyan takeover --back {}{} --yes\n"
+      "To stop Redis once you are sure:  {}\n",
       shell_word(options_.redis_file), places_of(options_),
-      line_that_ends_redis(number(old.info("server").value_or(Fields{}), "process_id"), *other));
+      command_to_stop_redis(number(old.info("server").value_or(Fields{}), "process_id"), *other));
   return {};
 }
 
-// Banyan's password may have changed since. Redis then still has the one with which it follows.
+// Banyan's password may have changed since the takeover. Redis then still accepts the one that it
+// uses for replication.
 doctor::Access access_of_replica(const Target& redis) {
   const config::Settings& settings = redis.loaded.settings;
   doctor::Access access = redis.access;
@@ -317,21 +320,22 @@ Result<> Takeover::go_back() {
   RemoteServer old(loop_, access_of_replica(redis));
   TRY_DO(examine_pair(ours, old));
   const std::uint16_t port = present.access.address.port;
-  if (!options_.is_certain) {
+  if (!options_.is_confirmed) {
     fmt::print(
-        "Redis on port {} would copy all data afresh. It would get port {} again, with the "
-        "settings and users that Banyan has now, and Banyan would follow it.\n"
-        "Nothing has been changed. With --yes it does this.\n",
+        "Redis on port {} would copy all data again. It would get port {} back, with the settings "
+        "and users that Banyan has now, and Banyan would become its replica.\n"
+        "Nothing has been changed. Add --yes to carry out this plan.\n",
         redis.access.address.port, port);
     return {};
   }
-  fmt::print("Redis copies the data afresh, while Banyan goes on serving.\n");
+  fmt::print("Redis is copying the data again while Banyan continues to serve.\n");
   TRY(const Fields before, copy_afresh(ours, old));
   if (const std::string& users = redis.loaded.settings.security.acl_file; !users.empty())
     TRY_DO(keep(users));
   TRY(const std::vector<std::string> notes, carry_back(ours, old, redis));
   TRY(const Fields stats, ours.info("stats"));
-  TRY_DO(wait_until_durable(old));  // only now: it may just have got `appendonly` or `save`
+  // Not earlier, because Redis may just have got `appendonly` or `save`.
+  TRY_DO(wait_until_durable(old));
   TRY_DO(examine_memory(old, options_.allows_eviction));
   const auto verify = [&]() -> Result<> {
     TRY_DO(examine_copy(ours, old, before));
@@ -339,17 +343,17 @@ Result<> Takeover::go_back() {
   };
   TRY_DO(exchange({.server = ours, .other_ports = {0}}, {.server = old, .other_ports = {}}, port,
                   verify));
-  note_roles(ours, options_.file);
-  note_roles_of_redis(old, redis.loaded.config_file);
+  persist_roles(ours, options_.file);
+  persist_roles_of_redis(old, redis.loaded.config_file);
   fmt::print("Redis serves port {} again, {}.\n", port, with_which_data(old, before));
-  tell_whether_it_follows(ours, "Banyan", 0);
+  report_replication(ours, "Banyan", 0);
   for (const std::string& note : notes) fmt::print("Note: {}\n", note);
   if (const std::string& socket = redis.loaded.settings.network.unix_socket; !socket.empty())
     fmt::print(
         "Note: the socket {} stays with Banyan, which refuses writes as a replica. Its clients "
         "must connect to {} again\n",
         present.loaded.settings.network.unix_socket, socket);
-  fmt::print("To end Banyan: {}\n",
+  fmt::print("To stop Banyan: {}\n",
              is_run_by_systemd(options_)
                  ? "systemctl disable --now banyan"
                  : "redis-cli -s " + options_.directory + "/banyan.sock SHUTDOWN");
@@ -359,18 +363,18 @@ Result<> Takeover::go_back() {
 }  // namespace
 
 int run_takeover(Env& env, std::span<const std::string> words) {
-  Result<Options> told = parse_options(words);
-  if (!told) {
-    fmt::print(stderr, "{}\n\n{}", options::without_passwords(told.error().text(), words),
+  Result<Options> parsed = parse_options(words);
+  if (!parsed) {
+    fmt::print(stderr, "{}\n\n{}", options::without_passwords(parsed.error().text(), words),
                options::render_help(describe_program()));
     return 2;
   }
-  if (told->wants_help) {
+  if (parsed->wants_help) {
     fmt::print("{}", options::render_help(describe_program()));
     return 0;
   }
-  const bool goes_back = told->goes_back;
-  Takeover takeover(env, env.start_worker("connections"), *std::move(told));
+  const bool goes_back = parsed->goes_back;
+  Takeover takeover(env, env.start_worker("connections"), *std::move(parsed));
   const Result<> done = goes_back ? takeover.go_back() : takeover.go();
   if (done) return 0;
   fmt::print(stderr, "{}\n", done.error().text());

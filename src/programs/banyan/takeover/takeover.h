@@ -1,9 +1,9 @@
-// `banyan takeover`: puts our server in the place of a running Redis, or Redis in its place again.
+// `banyan takeover`: replaces a running Redis with Banyan's server, or switches back to Redis.
 //
 // Invariants   Without --yes nothing is changed. With it, Redis serves until the moment of the
-//              exchange, and goes on if anything fails before; files that are replaced are kept
-//              beside the new ones.
-// Threads      The main one, and a loop for connections.
+//              exchange, and continues to serve if anything fails before that. Files that are
+//              replaced are kept next to the new ones.
+// Threads      It runs on the main thread, and starts a loop for the connections.
 #pragma once
 
 #include <span>
@@ -13,6 +13,6 @@
 
 namespace banyan::takeover {
 
-int run_takeover(Env& env, std::span<const std::string> words);  // the exit status
+int run_takeover(Env& env, std::span<const std::string> words);  // returns the exit status
 
 }  // namespace banyan::takeover

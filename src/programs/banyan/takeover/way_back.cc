@@ -57,7 +57,7 @@ Result<std::vector<std::string>> carry_back(RemoteServer& ours, RemoteServer& re
   for (const auto& [name, value] : changed_settings(redis_file, running, own)) {
     const auto set = redis.ask({"CONFIG", "SET", name, value});
     notes.push_back(
-        set ? fmt::format("Redis has Banyan's value of {}", name)
+        set ? fmt::format("{} was changed in Redis to Banyan's value", name)
             : fmt::format("Redis keeps its own value of {}: {}", name, set.error().text()));
   }
   TRY_DO(carry_users(ours, redis, !redis_file.loaded.settings.security.acl_file.empty()));

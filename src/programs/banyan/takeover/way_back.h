@@ -1,7 +1,7 @@
-// What Redis must get on the way back besides the data: the settings and users that Banyan has now.
+// Copies Banyan's current settings and users to Redis when the takeover is undone.
 //
-// Threads   The caller's, which waits.
-// Failure   Result.
+// Threads   The calling thread waits.
+// Failure   Errors are returned to the caller.
 #pragma once
 
 #include <string>
@@ -14,8 +14,8 @@ namespace banyan::takeover {
 // The lines of ACL LIST.
 Result<std::vector<std::string>> users_of(doctor::RemoteServer& server);
 
-// Returns notes for the operator. A setting that Redis refuses is one of them, but a user that it
-// refuses is an error: its clients would be locked out, or keep rights that were withdrawn.
+// Returns notes for the operator. A setting that Redis refuses only gives a note. A user that it
+// refuses is an error, because that user's clients would be locked out or keep withdrawn rights.
 Result<std::vector<std::string>> carry_back(doctor::RemoteServer& ours, doctor::RemoteServer& redis,
                                             const doctor::Target& redis_file);
 
