@@ -1,4 +1,4 @@
-# Three shards with a replica each, behind proxies that make them look like one server.
+# Three shards with a replica each, and proxies that make them look like one server.
 name: catalog
 mode: cluster
 shards: 3

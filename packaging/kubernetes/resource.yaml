@@ -55,10 +55,10 @@ spec:
                 default: async
                 x-kubernetes-validations: [{rule: self == oldSelf, message: the durability cannot be changed}]
               shards: {description: The number of shards of a cluster. The default is 3., type: integer, minimum: 1, maximum: 100}
-              copies: {description: "The servers of each shard, with its primary.", type: integer, minimum: 1, maximum: 9, default: 3}
+              copies: {description: "The number of servers in each shard, including its primary.", type: integer, minimum: 1, maximum: 9, default: 3}
               proxies: {description: The number of proxies., type: integer, minimum: 0, maximum: 100}
               memory: {description: "The most data that each server may hold, such as 2Gi.", x-kubernetes-int-or-string: true}
-              image: {description: The default is the image of the operator., type: string}
+              image: {description: The container image. The default is that of the operator., type: string}
               groupName: {description: The name by which clients ask the Sentinels. The default is NAME.NAMESPACE., type: string}
               paused: {description: The operator reports on a paused resource but changes nothing., type: boolean}
               settings:
@@ -85,7 +85,7 @@ spec:
                   size: {description: The size of the volume of each server. The default is 1Gi., type: string, pattern: '^[0-9]+([.][0-9]+)?[MGT]i?$'}
                   className: {description: The storage class of new StatefulSets., type: string}
               resources:
-                description: The resources of each server. The default follows from memory.
+                description: The resources of each server. The default is derived from memory.
                 type: object
                 x-kubernetes-preserve-unknown-fields: true
               pods:
@@ -116,7 +116,7 @@ spec:
                   secret: {description: A Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY., type: string}
                   keySecret: {description: A Secret whose key named key encrypts the backups., type: string}
               start:
-                description: Where the first data come from.
+                description: Where the initial data come from.
                 type: object
                 properties:
                   restore:
@@ -141,7 +141,7 @@ spec:
             properties:
               observedGeneration: {type: integer}
               message: {type: string}
-              started: {description: What start asks for has been done or begun., type: boolean}
+              started: {description: Whether the action in spec.start has been carried out or begun., type: boolean}
               conditions:
                 type: array
                 items:

@@ -37,7 +37,7 @@ Result<> check_rules(const std::vector<std::string>& rules) {
   for (const std::string& rule : rules)
     if (Bytes("><#!").contains(rule[0]) || equals_ignoring_case(rule, "nopass") ||
         equals_ignoring_case(rule, "resetpass") || equals_ignoring_case(rule, "reset"))
-      return fail("the rules may not set or remove passwords. Each user gets one of its own.");
+      return fail("the rules may not set or remove passwords. Each user gets a separate password.");
   const commands::Registry registry(users::catalog());
   const users::Grammar grammar{.registry = registry};
   return users::Rights(grammar).change(rules, grammar);

@@ -88,7 +88,7 @@ NextStep forget_cluster_ghosts(const View& view) {
       if (node.is_joining || member_by_id(view, node.id) != nullptr) continue;
       if (node.is_connected && !node.has_failed)
         return make_step(Step::Kind::wait,
-                         "Waiting for the node at {} to end. It is in the cluster, but not in the "
+                         "Waiting for the node at {} to stop. It is in the cluster but not in the "
                          "description, and it does not answer as a member.",
                          node.address);
       std::vector<Wire::Call> calls;
@@ -121,7 +121,8 @@ NextStep hand_over_shard(const View& view, const Seen& primary) {
   const Result<dashboard::Plan> plan =
       dashboard::plan_promotion(survey_of(view), surveyed_address(view, *successor));
   if (!plan)
-    return make_step(Step::Kind::wait, "Waiting to hand over: {}.", plan.error().describe());
+    return make_step(Step::Kind::wait, "Waiting to hand over the primary role: {}.",
+                     plan.error().describe());
   return sending(fmt::format("Handing the role of {} over to {}.", primary.name, successor->name),
                  {{successor->reach, {plan->steps[0].orders[0].words}}});
 }

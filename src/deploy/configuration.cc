@@ -125,7 +125,7 @@ Result<> prepare_own_file(Files& files, const std::string& described_path,
   TRY(const std::string own, read_text_file(files, own_path));
   if (own.contains(stamp)) return {};
   if (!own.contains(kMadeFrom))
-    return fail(own_path + " was not made from a description, so it is not replaced");
+    return fail(own_path + " was not generated from a description, so it is not replaced");
   return write_whole_file(files, own_path,
                           stamp + lines_of(described, false) + lines_of(own, true));
 }

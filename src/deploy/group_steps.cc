@@ -43,7 +43,7 @@ const Seen* agreed_primary(const View& view) {
 }
 
 Step watching_of(const View& view, const Seen& sentinel, const Seen& primary) {
-  return sending(fmt::format("Telling {} to watch {}.", sentinel.name, primary.name),
+  return sending(fmt::format("Making {} monitor {}.", sentinel.name, primary.name),
                  {{sentinel.reach,
                    {{"SENTINEL", "MONITOR", view.description.group_name, primary.host,
                      std::to_string(primary.port), std::to_string(kSentinels / 2 + 1)}}}});
@@ -66,8 +66,8 @@ Step name_first_primary(const View& view) {
   });
   if (candidates.size() > 1 && !has_quorum)
     return make_step(Step::Kind::blocked,
-                     "Both {} and {} are primaries with data, and no Sentinel knows which one "
-                     "counts. Send REPLICAOF to the one whose data may be replaced.",
+                     "Both {} and {} are primaries with data, and no Sentinel knows which is the "
+                     "right one. Send REPLICAOF to the one whose data may be replaced.",
                      candidates[0]->name, candidates[1]->name);
   const Seen* const copy = first_where(view, [](const Seen& its) { return its.facts.keys > 0; });
   if (candidates.empty() && !has_quorum && copy != nullptr)
@@ -172,7 +172,8 @@ NextStep hand_over_group(const View& view, const Seen& primary) {
       *first_where(view, [](const Seen& its) { return its.is_wanted && its.facts.is_replica; });
   const Result<dashboard::Plan> plan = dashboard::plan_promotion(survey, replica.address());
   if (!plan)
-    return make_step(Step::Kind::wait, "Waiting to hand over: {}.", plan.error().describe());
+    return make_step(Step::Kind::wait, "Waiting to hand over the primary role: {}.",
+                     plan.error().describe());
   return sending(fmt::format("Handing the role of {} over to a replica.", primary.name),
                  {{sentinel.reach, {plan->steps[0].orders[0].words}}});
 }
@@ -203,7 +204,7 @@ NextStep change_voters(const View& view, const Seen& primary) {
     const Seen* const member = member_by_address(view, voter);
     if (member != nullptr && (member->is_wanted || member == &primary)) continue;
     std::erase(voters, voter);
-    return voters_of(view, primary, voters, fmt::format("Taking {} from the voters.", voter));
+    return voters_of(view, primary, voters, fmt::format("Removing {} from the voters.", voter));
   }
   return std::nullopt;
 }

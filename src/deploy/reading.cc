@@ -234,7 +234,8 @@ void read_start(const Keys& keys, Description& out) {
       client::parse_url(follow.url + (follow.secret.empty() ? "" : "?password-file=/-"));
   if (!source) section->refuse("url", source.error().text());
   if (source && !source->login.password.empty())
-    section->refuse("url", "put the password into a Secret, and name that in 'secret'.");
+    section->refuse(
+        "url", "put the password into a Secret, and give the name of that Secret in 'secret'.");
   if (out.restore) start->refuse("follow", "a deployment cannot both restore and follow.");
   if (out.is_cluster) start->refuse("follow", "only a group can follow another Redis.");
 }

@@ -127,8 +127,8 @@ std::optional<Keys> Keys::section(Bytes key, const Names& known) const {
   const Tree* const value = find(key);
   if (value == nullptr) return std::nullopt;
   if (value->kind == Tree::Kind::map) return Keys(*value, known, error_, prefix_ + value->key);
-  refuse(key,
-         fmt::format("keys are expected below it, indented further: {}.", fmt::join(known, ", ")));
+  refuse(key, fmt::format("expected these keys on the following lines, indented further: {}.",
+                          fmt::join(known, ", ")));
   return std::nullopt;
 }
 
@@ -137,7 +137,7 @@ std::vector<const Tree*> Keys::entries(Bytes key) const {
   const Tree* const value = find(key);
   if (value == nullptr || value->kind == Tree::Kind::nothing) return all;
   if (value->kind != Tree::Kind::map) {
-    refuse(key, "lines of the form 'name: value' are expected below it, indented further.");
+    refuse(key, "expected lines of the form 'name: value' below this key, indented further.");
     return all;
   }
   for (const Tree& item : value->items)

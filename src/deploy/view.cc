@@ -103,7 +103,7 @@ std::vector<Seen> ask_members(Wire& wire, const Description& description,
   for (const Member& member : members) {
     Seen& seen = all.emplace_back(Seen{member});
     const Result<> read = member.reach.empty()
-                              ? fail("it does not run")
+                              ? fail("it is not running")
                               : read_replies(seen, description, std::move(*next++));
     if (read) continue;
     Bytes why = read.error().text();

@@ -15,7 +15,7 @@ void Wire::log_in(std::string password, bool is_encrypted) {
 }
 
 std::vector<Wire::Replies> Wire::call(const std::vector<Call>& calls) {
-  std::vector<Replies> replies(calls.size(), fail(Errc::closed, "it was not asked"));
+  std::vector<Replies> replies(calls.size(), fail(Errc::closed, "the request was not sent"));
   if (calls.empty()) return replies;
   std::unique_ptr<dashboard::Caller> caller;
   std::size_t left = calls.size();

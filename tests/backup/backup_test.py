@@ -262,7 +262,7 @@ def test_mistakes_are_named(nodes: Nodes):
             (["create", absent, "--to", "gs://bucket"], 2, "s3://"),
             (["create", absent, "--to", folder, "--keep", "14"], 2, "14d"),
             (["create", absent, "--to", folder, "--schedule", "@daily"], 2, "--schedule"),
-            (["run", absent, "--to", folder, "--schedule", "0 25 * * *"], 2, "no valid hour"),
+            (["run", absent, "--to", folder, "--schedule", "0 25 * * *"], 2, "not a valid hour"),
             (["restore", folder], 2, "--dir or --into"),
             (["restore", folder, "--dir", "x", "--until", "yesterday"], 2, "expected a time"),
             (["list", folder], 1, "No such file"),

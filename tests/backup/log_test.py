@@ -96,7 +96,7 @@ def test_a_source_that_has_lost_its_data_leaves_the_earlier_times_restorable(nod
     source.kill()
     source.start().call("SET", "other", "after")
     recorder.wait_stored()
-    assert "new base" in recorder.log() and len(destination.states()) == 2
+    assert "new snapshot" in recorder.log() and len(destination.states()) == 2
     assert destination.restored().call("KEYS", "*") == [b"other"]
     assert destination.restored("--until", f"{before:.3f}").call("KEYS", "*") == [b"k"]
 

@@ -50,12 +50,13 @@ std::string page_named(std::string_view name) {
                                         "CONFIG SET changes them while it runs. Files of Redis "
                                         "can be used as they are."});
   if (name == "man-commands")
-    return to_man_page(all_commands(),
-                       {.name = "banyan-commands",
-                        .section = '7',
-                        .what = "commands that clients send to Banyan",
-                        .introduction = "[] is optional, | separates alternatives, <> keeps them "
-                                        "together, ... repeats."});
+    return to_man_page(
+        all_commands(),
+        {.name = "banyan-commands",
+         .section = '7',
+         .what = "commands that clients send to Banyan",
+         .introduction = "Square brackets mark optional arguments, | separates alternatives, angle "
+                         "brackets group them, and ... marks repetition."});
   return "";
 }
 

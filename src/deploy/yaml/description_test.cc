@@ -78,7 +78,7 @@ TEST(Description, names_the_line_and_the_cause_of_a_mistake) {
       {"durability: quorum\ncopies: 2", "line 4: copies: 'durability: quorum' needs an odd"},
       {"memory: 512", "line 3: memory: '512' is not an amount"},
       {"memory:", "line 3: memory: the value is missing"},
-      {"name: again", "line 3: name: line 1 has this key already"},
+      {"name: again", "line 3: name: this key already appears in line 1"},
       {"settings:\n\ttimeout: 5", "line 4: the line is indented with a tab"},
       {"settings:\n  timeout 5", "line 3: settings: lines of the form 'name: value'"},
       {"settings:\n  timeout: soon", "line 4: settings.timeout: argument couldn't be parsed"},
@@ -89,12 +89,12 @@ TEST(Description, names_the_line_and_the_cause_of_a_mistake) {
       {"users:\n  app: ~* >secret", "line 4: users.app: the rules may not set or remove passwords"},
       {"users:\n  app: &news +@all", "line 4: a value that begins with & needs quotes"},
       {"users:\n  banyan: +get", "line 4: users.banyan: this name is reserved"},
-      {"backup:\n  to: /b\n  schedule: “0 3 * * *”", "line 5: the line has a curly quote"},
+      {"backup:\n  to: /b\n  schedule: “0 3 * * *”", "line 5: the line contains a curly quote"},
       {"backup:\n  to: b", "line 4: backup.to: s3://bucket/prefix or the absolute path"},
       {"backup:\nto: /b", "line 4: to: there is no such key"},
       {"tls: {cert: /c, key: /k}", "line 3: tls.ca: this key is required"},
       {"proxies: 1\nproxyPort: 6999", "line 4: proxyPort: port 7000 is also needed for 'port'"},
-      {"mode:\xc2\xa0group", "line 3: the line has a no-break space"},
+      {"mode:\xc2\xa0group", "line 3: the line contains a no-break space"},
       {"mode: group\n  copies: 3", "line 4: this is not YAML"},
       {"---\nname: other", "line 4: a second document begins here"}};
   for (const auto& [more, start] : cases) {
@@ -105,7 +105,7 @@ TEST(Description, names_the_line_and_the_cause_of_a_mistake) {
   }
   EXPECT_TRUE(described("name: a\nmachines: [a:7000]\n").error().text().contains("key 'port'"));
   EXPECT_TRUE(described("name: a\nmachines: [a, b, A]\n").error().text().contains("listed twice"));
-  EXPECT_EQ(described("# nothing\n").error().text(), "the file describes nothing.");
+  EXPECT_EQ(described("# nothing\n").error().text(), "the file is empty.");
 }
 
 TEST(Placement, spreads_copies_over_zones_and_moves_none_for_a_new_shard) {

@@ -33,7 +33,9 @@ Result<> check_characters(Bytes text) {
       return fail_in_line(number, "the line is indented with a tab. YAML allows only spaces.");
     for (const auto& [character, name] : kPasted)
       if (line.contains(character))
-        return fail_in_line(number, fmt::format("the line has {}. Type a plain one.", name));
+        return fail_in_line(
+            number,
+            fmt::format("the line contains {}. Replace it with the plain ASCII character.", name));
     for (const char c : line)
       if (static_cast<unsigned char>(c) < ' ' && c != '\t' && c != '\r')
         return fail_in_line(number, "the line has a control character.");
@@ -45,7 +47,7 @@ class TreeBuilder final : public YAML::EventHandler {
  public:
   Result<Tree> take() {
     if (error_) return std::unexpected(*std::move(error_));
-    if (root_.kind == Tree::Kind::nothing) return fail("the file describes nothing.");
+    if (root_.kind == Tree::Kind::nothing) return fail("the file is empty.");
     if (root_.kind != Tree::Kind::map)
       return fail_in_line(root_.line, "'key: value' is expected, with a space after the colon.");
     return std::move(root_);
@@ -111,7 +113,8 @@ class TreeBuilder final : public YAML::EventHandler {
     tree.line = std::exchange(open.key, std::nullopt)->line;
     const auto earlier = std::ranges::find(open.tree.items, tree.key, &Tree::key);
     if (earlier != open.tree.items.end())
-      refuse(tree.line, fmt::format("{}: line {} has this key already.", tree.key, earlier->line));
+      refuse(tree.line,
+             fmt::format("{}: this key already appears in line {}.", tree.key, earlier->line));
     open.tree.items.push_back(std::move(tree));
   }
   void refuse(int line, Bytes why) {

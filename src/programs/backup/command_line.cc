@@ -38,29 +38,28 @@ options::Option operand(Bytes name, Bytes help, std::string& variable) {
 }
 
 options::Section recording_options(Variables& into) {
-  return {
-      .title = "For create and run",
-      .options = {
-          operand("URL", "The source, as described above.", into.url),
-          {.name = "--source",
-           .value = "URL",
-           .help = "The source, as an option for use in a settings file.",
-           .set = options::store(into.url)},
-          {.name = "--to",
-           .value = "DEST",
-           .help = "The destination.",
-           .set = options::store(into.told.destination)},
-          {.name = "--keep",
-           .value = "PERIOD",
-           .help = "Remove the backups that are not needed to restore the last PERIOD, such as "
-                   "36h or 14d. The last verified backup is never removed. With this option, "
-                   "create verifies its backup. Without it, all backups are kept.",
-           .set = store_parsed(into.told.keep_ms, parse_period)},
-          {.name = "--new-source",
-           .help = "Accept that the last backup in DEST was taken from another URL. Its backups "
-                   "then expire as if they were of this source.",
-           .set = options::assign(into.told.is_new_source, true)},
-      }};
+  return {.title = "For create and run",
+          .options = {
+              operand("URL", "The source, as described above.", into.url),
+              {.name = "--source",
+               .value = "URL",
+               .help = "The source, as an option for use in a settings file.",
+               .set = options::store(into.url)},
+              {.name = "--to",
+               .value = "DEST",
+               .help = "The destination.",
+               .set = options::store(into.told.destination)},
+              {.name = "--keep",
+               .value = "PERIOD",
+               .help = "Remove the backups that are not needed to restore the last PERIOD, such as "
+                       "36h or 14d. The last verified backup is never removed. With this option, "
+                       "create verifies its backup. Without it, all backups are kept.",
+               .set = store_parsed(into.told.keep_ms, parse_period)},
+              {.name = "--new-source",
+               .help = "Accept that the last backup in DEST was taken from another URL. The "
+                       "existing backups then expire as if they came from this source.",
+               .set = options::assign(into.told.is_new_source, true)},
+          }};
 }
 
 options::Section running_options(CommandLine& told) {
@@ -74,9 +73,9 @@ options::Section running_options(CommandLine& told) {
                .set = store_parsed(told.schedule, Schedule::parse)},
               {.name = "--segment-seconds",
                .value = "N",
-               .help = "How often the log is stored, from 1 to 30. The default is 2. The writes of "
-                       "about one more second than this are lost if the source and this program "
-                       "fail together.",
+               .help = "The number of seconds between two uploads of the log, from 1 to 30. The "
+                       "default is 2. If the source and this program fail together, the writes of "
+                       "this period and about one more second are lost.",
                .set = options::store_number(told.segment_seconds, 1, 30)},
               {.name = "--metrics",
                .value = "ADDRESS",
@@ -194,7 +193,7 @@ options::Section destination_options(CommandLine& told) {
 
 options::Section server_options(Variables& into) {
   TlsOptions& tls = into.told.tls;
-  return {.title = "Reaching the servers",
+  return {.title = "Connections to the servers",
           .options = {
               {.name = "--tls-ca-cert-file",
                .value = "FILE",
@@ -272,22 +271,21 @@ options::Program declare_backup(Variables& into) {
 }
 
 options::Program declare_restore(Variables& into) {
-  return {
-      .name = "banyan-restore",
-      .summary = "restore a backup to any second",
-      .version = options::version_of("restore"),
-      .forms = {"banyan-restore DEST --dir DIR [OPTION...]",
-                "banyan-restore DEST --into URL [OPTION...]"},
-      .description =
-          "The program restores what banyan-backup has stored in DEST, which is a folder or "
-          "s3://bucket/prefix. It overwrites nothing unless it is told to, and it refuses a time "
-          "that `banyan-backup list` does not show. It needs as much memory as the largest shard "
-          "of the source. /usr/share/doc/banyan/backup.md describes the guarantees.",
-      .table = {restoring_options(into), destination_options(into.told), server_options(into),
-                options::general_options(into.told.request)},
-      .examples = {"banyan-restore /mnt/backups/shop --dir /var/lib/banyan/6380",
-                   "banyan-restore s3://backups/shop --into redis://10.0.0.1 --until '10m ago' "
-                   "--key 'cart:*'"}};
+  return {.name = "banyan-restore",
+          .summary = "restore a backup to any second",
+          .version = options::version_of("restore"),
+          .forms = {"banyan-restore DEST --dir DIR [OPTION...]",
+                    "banyan-restore DEST --into URL [OPTION...]"},
+          .description =
+              "The program restores what banyan-backup has stored in DEST, which is a folder or "
+              "s3://bucket/prefix. It overwrites nothing without --replace, and it refuses a time "
+              "that `banyan-backup list` does not show. It needs as much memory as the largest "
+              "shard of the source. /usr/share/doc/banyan/backup.md describes the guarantees.",
+          .table = {restoring_options(into), destination_options(into.told), server_options(into),
+                    options::general_options(into.told.request)},
+          .examples = {"banyan-restore /mnt/backups/shop --dir /var/lib/banyan/6380",
+                       "banyan-restore s3://backups/shop --into redis://10.0.0.1 --until '10m ago' "
+                       "--key 'cart:*'"}};
 }
 
 options::Table table_for(Action action, Variables& into) {
@@ -315,7 +313,7 @@ Result<> take_servers(Variables& given) {
   if (told.action != Action::restore && !servers.origins[0].servers[0].path.empty())
     return fail("the source must be reached over TCP");
   if (told.tls.client_certificate_file.empty() != told.tls.client_key_file.empty())
-    return fail("--tls-cert-file and --tls-key-file need each other");
+    return fail("--tls-cert-file and --tls-key-file must be given together");
   // Anybody can get a certificate for some name from the authorities of the system.
   if (!told.checks_tls_names && told.tls.ca_certificate_file.empty())
     return fail("--tls-skip-name-check needs --tls-ca-cert-file");
@@ -370,7 +368,7 @@ Result<CommandLine> parse_command_line(Action action, options::Words words, Unix
   if (action == Action::restore && told.directory.empty() == given.url.empty())
     return fail("expected either --dir or --into");
   if (told.keeps_existing && (told.replaces || given.url.empty()))
-    return fail("--keep-existing needs --into, and excludes --replace");
+    return fail("--keep-existing needs --into and cannot be used with --replace");
   if (action == Action::restore && (told.is_dry || told.prints_json) && given.url.empty())
     return fail("--dry-run and --json need --into");
   if (action == Action::run && !told.schedule) told.schedule = *Schedule::parse("0 3 * * *");

@@ -124,12 +124,14 @@ Result<> verify_backups(const Repository& repository, const CommandLine& told) {
     if (const Result<> restored =
             rehearse_restore(repository, catalog, backup, temporary_directory());
         !restored)
-      verdict.damage.insert(fmt::format("the backup of {} cannot be restored to its end: {}",
-                                        time_text(backup.id), restored.error().describe()));
+      verdict.damage.insert(
+          fmt::format("the backup of {} cannot be restored to its latest time: {}",
+                      time_text(backup.id), restored.error().describe()));
   }
   if (!catalog.backups.empty()) text += fmt::format("The log has {} segments.\n", verdict.segments);
   for (const std::string& what : verdict.foreign)
-    text += fmt::format("Warning: a restore cannot bring back {}, which Banyan lacks.\n", what);
+    text += fmt::format("Warning: {} cannot be restored, because Banyan lacks support for that.\n",
+                        what);
   for (const std::string& damage : verdict.damage) text += "Problem: " + damage + "\n";
   TRY_DO(print_result(text));
   if (!verdict.damage.empty()) return fail("the verification has found problems");

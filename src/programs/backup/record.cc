@@ -20,8 +20,8 @@ Result<Start> find_start(const Repository& repository, const CommandLine& told, 
   if (!catalog.backups.empty() && catalog.backups.back().source != told.servers_name &&
       !told.is_new_source)
     return fail(
-        fmt::format("the backups in this destination are of {}; use another destination, "
-                    "or --new-source if {} stands for the same data",
+        fmt::format("the backups in this destination were taken from {}; use another destination, "
+                    "or --new-source if {} has the same data",
                     catalog.backups.back().source, told.servers_name));
   if (const Result<> removed = repository.destination.remove_unfinished(); !removed)
     repository.console.say("unfinished uploads cannot be removed: " + removed.error().describe());
@@ -38,7 +38,7 @@ Result<Start> find_start(const Repository& repository, const CommandLine& told, 
     TRY(Segment segment, read_segment(repository.destination, repository.keys, last));
     if (segment.backup == 0) return {};
     TRY(const Backup* const backup, catalog.find_backup(segment.backup));
-    if (backup->source != told.servers_name) return fail("it is of another URL");
+    if (backup->source != told.servers_name) return fail("it was recorded from another URL");
     TRY_DO(catalog.check_continuable(*backup));
     start.backup = *backup;
     start.stretches = std::move(segment.stretches);
@@ -102,7 +102,9 @@ Result<> record(const Repository& repository, const CommandLine& told) {
     std::uint64_t last_segment = 0;
     Result<> result = serve(repository, told, *source, claim, last_segment);
     if (const Result<> released = claim.release(last_segment); !released && result)
-      repository.console.say("the next writer may have to wait: " + released.error().describe());
+      repository.console.say(
+          "cannot release the destination, so the next backup program may have to wait: " +
+          released.error().describe());
     if (result || result.error().code() != Errc::need_more) return result;
     repository.console.say(result.error().describe());
   }

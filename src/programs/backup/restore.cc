@@ -25,7 +25,7 @@ std::string result_as_text(const CommandLine& told, const Plan& plan, const Extr
                            std::uint64_t keys, Bytes place) {
   std::string text = fmt::format(
       "{} {} keys{} as of {} into {}.\n", told.is_dry ? "Would restore" : "Restored", keys,
-      totals.functions == 0 ? "" : fmt::format(" and {} libraries of functions", totals.functions),
+      totals.functions == 0 ? "" : fmt::format(" and {} function libraries", totals.functions),
       time_text(plan.point.latest), place);
   if (totals.expired > 0)
     text += fmt::format("{} keys have expired since then; --shift-expiry would restore them.\n",
@@ -81,8 +81,8 @@ Result<> restore_to_servers(const Repository& repository, const CommandLine& tol
   const Result<Extracted> totals = extract(repository, plan, options, target);
   if (!totals && target.has_begun())
     repository.console.say(fmt::format(
-        "the target may have some of the keys; once the following cause is removed, repeat the "
-        "command with {}--keep-existing or --replace",
+        "the target may already have some of the keys; after you have fixed the following error, "
+        "repeat the command with {}--keep-existing or --replace",
         plan.point.is_exact() ? "--until " + time_text(plan.point.latest) + " and " : ""));
   TRY_DO(totals);
   const std::uint64_t keys = told.is_dry && told.replaces ? totals->keys : target.keys_written();

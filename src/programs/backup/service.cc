@@ -22,7 +22,8 @@ Result<Verdict> keep_up(const Repository& repository, const Backup& backup,
   if (mark != Mark::verified) return verdict;
   repository.console.say(fmt::format("the backup of {} is verified", time_text(backup.id)));
   for (const std::string& what : verdict.foreign)
-    repository.console.say(fmt::format("a restore cannot bring back {}, which Banyan lacks", what));
+    repository.console.say(
+        fmt::format("{} cannot be restored, because Banyan lacks support for that", what));
   // Some buckets forbid deletions, and that must not make the backup count as bad.
   if (const Result<> kept = apply_retention(repository, catalog, rule); !kept) {
     if (rule.keeps_from) return std::unexpected(Error(kept.error()).in("remove old backups"));
@@ -112,9 +113,10 @@ void Service::begin_upkeep() {
 }
 
 void Service::on_upkeep(const Backup& backup, const Result<Verdict>& verdict) {
-  upkeep_trouble_ = !verdict                   ? verdict.error().describe()
-                    : !verdict->damage.empty() ? "verify the backup: " + *verdict->damage.begin()
-                                               : "";
+  upkeep_trouble_ = !verdict ? verdict.error().describe()
+                    : !verdict->damage.empty()
+                        ? "the verification of the backup has failed: " + *verdict->damage.begin()
+                        : "";
   if (is_single()) return end(upkeep_trouble_.empty() ? Result<>() : fail(upkeep_trouble_));
   if (verdict && verdict->damage.empty()) verified_base_time_ = backup.oldest_base_time();
   if (backup.id != newest_->id) return;
@@ -137,7 +139,8 @@ void Service::check_destination() {
         is_in_upkeep_ = false;
         if (id != newest_->id) return;
         upkeep_at_ = loop_.now() + kUpkeepPause;
-        upkeep_trouble_ = checked ? "" : "check the destination: " + checked.error().describe();
+        upkeep_trouble_ =
+            checked ? "" : "the check of the destination has failed: " + checked.error().describe();
         if (checked || !is_damage(checked.error())) return;
         newest_mark_ = Mark::damaged;
         renews_at_ = 0;
@@ -167,7 +170,7 @@ void Service::tick() {
   }
   if (is_single() && !newest_ &&
       recorder_.count_snapshots() > kSnapshotsPerShardMax * (recorder_.count_shards() + 1))
-    return end(fail("the source keeps breaking its snapshots off; its log may say why"));
+    return end(fail("the source has repeatedly aborted its snapshot; its log may say why"));
   if (!is_single()) {
     if (const UnixMs time = loop_.unix_ms(); time >= renews_at_) {
       // A backup that is still under way must not be begun anew, or it might never end.
@@ -205,7 +208,7 @@ void Service::watch_troubles(const std::vector<std::string>& troubles) {
     if (is_single() && !newest_ && now - *troubled_since_ > kSinglePatience)
       end(fail("giving up: " + troubles.front()));
   } else if (std::exchange(troubled_since_, std::nullopt)) {
-    repository_.console.say("going on");
+    repository_.console.say("the problem is resolved; continuing");
     logged_.clear();
   }
 }

@@ -25,13 +25,15 @@ std::string metrics_of(const Status& status) {
   gauge("banyan_backup_age_max_seconds", "The age at which the next backup is overdue.",
         status.report.base_age_max_s);
   gauge("banyan_backup_log_age_seconds",
-        "The age of the last time that is stored. If there is none, the time since the start.",
+        "The age of the latest time that can be restored. If there is none, the time since the "
+        "start.",
         status.report.log_age_s);
   gauge("banyan_backup_verified_timestamp_seconds",
         "When the last verified backup was begun, or 0.", status.verified_base_time / 1000);
-  gauge("banyan_backup_waiting_bytes", "The writes that wait to be stored.", status.waiting_bytes);
+  gauge("banyan_backup_waiting_bytes", "The size of the writes that are waiting to be stored.",
+        status.waiting_bytes);
   page.one("banyan_backup_snapshots_total", http::MetricType::counter,
-           "The snapshots that the source has begun to send.",
+           "The number of snapshots that the source has begun to send.",
            static_cast<double>(status.snapshots));
   return page.text();
 }
@@ -58,7 +60,8 @@ http::Response StatusPages::answer(const http::Request& request) const {
     return {.body = metrics_of(status_()), .type = "text/plain; version=0.0.4; charset=utf-8"};
   if (request.path == "/alive") return {.body = "OK\n"};
   if (request.path != "/health")
-    return {.status = http::Status::not_found, .body = "There are /metrics, /health and /alive.\n"};
+    return {.status = http::Status::not_found,
+            .body = "The pages are /metrics, /health and /alive.\n"};
   const std::string complaints = complaints_of(status_());
   if (complaints.empty()) return {.body = "OK\n"};
   return {.status = http::Status::unavailable, .body = complaints};

@@ -65,12 +65,12 @@ Result<> AofCheck::analyze(const std::string& name, const std::string& path, con
 Result<> AofCheck::cut_end(const std::string& name, const std::string& path, const AofScan& scan) {
   const std::uint64_t whole = scan.verdict.whole_bytes;
   if (scan.verdict.end == persist::AofVerdict::End::damaged)
-    console_.say("Behind the bad place are commands that may have been acknowledged.");
+    console_.say("The commands after the damaged part may have been acknowledged to clients.");
   console_.say("This will shrink the AOF {} from {} bytes, with {} bytes, to {} bytes", name,
                scan.size, scan.size - whole, whole);
   if (!console_.may_continue()) return fail("Aborting...");
   TRY(const std::string kept, cut_off(console_.files, path, whole));
-  console_.say("Successfully truncated AOF {}; what was cut off lies in {}", name, kept);
+  console_.say("Successfully truncated AOF {}; the removed part is saved in {}", name, kept);
   return {};
 }
 
@@ -81,14 +81,13 @@ Result<> AofCheck::cut_at_time(const std::string& name, const std::string& path,
     return fail(
         fmt::format("AOF {} has nothing before timestamp {}, aborting...", name, *repair_.until));
   if (!is_last)
-    return fail(
-        fmt::format("Failed to truncate AOF {} to timestamp {} to offset {} because it is "
-                    "not the last file. With --until and --to the data of that second "
-                    "become a new directory.",
-                    name, *repair_.until, whole));
+    return fail(fmt::format(
+        "Failed to truncate AOF {} to timestamp {} to offset {} because it is not the last file. "
+        "Use --until and --to to copy the data as of that time to a new directory.",
+        name, *repair_.until, whole));
   TRY(const std::string kept, cut_off(console_.files, path, whole));
-  console_.say("Successfully truncated AOF {} to timestamp {}; what was cut off lies in {}", name,
-               *repair_.until, kept);
+  console_.say("Successfully truncated AOF {} to timestamp {}; the removed part is saved in {}",
+               name, *repair_.until, kept);
   return {};
 }
 

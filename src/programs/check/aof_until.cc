@@ -17,15 +17,15 @@ Result<> check_times(const std::vector<AofScan>& scans, std::int64_t second) {
   bool has_commands = false, has_times = false;
   for (const AofScan& scan : scans) {
     if (scan.created && *scan.created > second)
-      return fail(
-          fmt::format("The snapshot is of second {}: what was before it is not in these "
-                      "files",
-                      *scan.created));
+      return fail(fmt::format(
+          "The snapshot was taken at timestamp {}, so these files cannot restore an earlier time",
+          *scan.created));
     has_commands = has_commands || scan.has_commands;
     has_times = has_times || scan.first_time;
   }
   if (!has_commands || has_times) return {};
-  return fail("The commands have no times: they are written with aof-timestamp-enabled yes");
+  return fail(
+      "The commands have no timestamps, which are written only with aof-timestamp-enabled yes");
 }
 
 Result<std::vector<Part>> find_parts(const Console& console, const std::string& folder,
@@ -39,10 +39,10 @@ Result<std::vector<Part>> find_parts(const Console& console, const std::string& 
     position = scan.position;
     if (!scan.is_snapshot_sane ||
         (!scan.is_over && scan.verdict.end == persist::AofVerdict::End::damaged))
-      return fail(fmt::format("{} is damaged before the end of second {}: check it first",
+      return fail(fmt::format("{} is damaged at or before timestamp {}; check and repair it first",
                               file.name, second));
     if (parts.empty() && scan.is_over && !scan.has_commands && !scan.has_snapshot)
-      return fail(fmt::format("{} is of a later second: what was before it is not in these files",
+      return fail(fmt::format("{} begins after that timestamp, so these files cannot restore it",
                               file.name));
     parts.push_back({file, scan.has_commands ? scan.verdict.whole_bytes : scan.begin});
     scans.push_back(std::move(scan));
@@ -57,13 +57,14 @@ Result<std::vector<Part>> find_parts(const Console& console, const std::string& 
 Result<> copy_aof_until(const Console& console, const std::string& path, std::int64_t second,
                         const std::string& to) {
   TRY(const auto manifest, read_manifest(console.files, path));
-  if (!manifest) return fail(path + " is no manifest");
+  if (!manifest) return fail(path + " is not a manifest");
   std::vector<persist::AofFile> files = manifest->increments;
   if (manifest->base) files.insert(files.begin(), *manifest->base);
   const std::string folder = directory_of(path);
   TRY(const std::vector<Part> parts, find_parts(console, folder, files, second));
   const std::string name = path.substr(path.rfind('/') + 1);
-  if (console.files.exists(to + "/" + name)) return fail(to + " has an append-only file already");
+  if (console.files.exists(to + "/" + name))
+    return fail(to + " already contains an append-only file");
   TRY_DO(console.files.make_directories(to));
   persist::AofManifest copy;
   for (const Part& part : parts) {
@@ -76,7 +77,7 @@ Result<> copy_aof_until(const Console& console, const std::string& path, std::in
     }
   }
   TRY_DO(write_whole_file(console.files, to + "/" + name, copy.to_text()));
-  console.say("The data as they were at the end of second {} lie in {}", second, to);
+  console.say("The data as of the end of second {} were written to {}", second, to);
   return {};
 }
 

@@ -65,11 +65,11 @@ options::Section aof_options(Arguments& into) {
   return {.title = "Options for an append-only file",
           .options = {
               {.name = "--fix",
-               .help = "Ask for confirmation, and then cut the file off where it is damaged.",
+               .help = "Ask for confirmation, and then truncate the file where it is damaged.",
                .set = options::assign(into.fix, true)},
               {.name = "--truncate-to-timestamp",
                .value = "SECONDS",
-               .help = "Cut off everything after this time, in seconds since 1970.",
+               .help = "Remove everything after this time, in seconds since 1970.",
                .set = store_second(into.truncate_to)},
               {.name = "--until",
                .value = "SECONDS",

@@ -186,11 +186,11 @@ TEST_F(CheckTest, the_data_of_a_second_become_a_directory) {
   EXPECT_EQ(check("then/a.manifest"), "");
   EXPECT_EQ(copy(2002, "now"), "");
   EXPECT_EQ(read("now/a.1.incr.aof"), whole);
-  EXPECT_EQ(copy(2002, "now"), path("now") + " has an append-only file already");
-  EXPECT_TRUE(copy(999, "before").starts_with("The snapshot is of second 1000"));
+  EXPECT_EQ(copy(2002, "now"), path("now") + " already contains an append-only file");
+  EXPECT_TRUE(copy(999, "before").starts_with("The snapshot was taken at timestamp 1000"));
   write("b.aof", "#TS:1000\r\n" + resp::encode_command({"SET", "k", "v"}));
   write("a.manifest", "file b.aof seq 1 type b\n");
-  EXPECT_TRUE(copy(999, "before").starts_with("b.aof is of a later second"));
+  EXPECT_TRUE(copy(999, "before").starts_with("b.aof begins after that timestamp"));
 }
 
 TEST_F(CheckTest, a_value_that_looks_like_a_manifest_is_none) {

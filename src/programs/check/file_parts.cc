@@ -32,7 +32,7 @@ Result<> copy_part(Files& files, const std::string& path, std::uint64_t begin, s
     return left > 0;
   });
   if (!copied) return copied;
-  if (left > 0) return fail(Errc::io, path + " is shorter than it was");
+  if (left > 0) return fail(Errc::io, path + " became shorter while it was being copied");
   TRY_DO(copy->sync());
   return files.sync_directory(directory_of(to));
 }

@@ -62,7 +62,7 @@ Result<> RdbCheck::on_function(Bytes) {
 }
 
 Result<> RdbCheck::on_module(Bytes name) {
-  console_.say("[offset {}] MODULE AUX for: {}: only a server with that module loads the file",
+  console_.say("[offset {}] MODULE AUX for: {}: only a server with that module can load the file",
                loader_.offset(), name);
   return {};
 }
@@ -80,8 +80,8 @@ Result<> RdbCheck::on_key(const persist::RdbKey& key) {
                           {.limits = limits, .keep_expired = true, .remark = &remark}));
   if (entry != nullptr) store::Entry::destroy(entry);
   if (!remark.empty())
-    console_.say("[offset {}] Key '{}': {}; a server corrects that", loader_.offset(), key_,
-                 remark);
+    console_.say("[offset {}] Key '{}': {}; a server corrects this when it loads the file",
+                 loader_.offset(), key_, remark);
   type_.reset();
   if (!key.meta.expires_at) return {};
   ++expires_;

@@ -69,7 +69,7 @@ class Salvage final : public persist::RdbSink {
     return {};
   }
   Result<> on_module(Bytes name) override {
-    console_.say("Left out: the data that module '{}' keeps beside keys", name);
+    console_.say("Left out: the auxiliary data of module '{}'", name);
     return {};
   }
   Result<> on_end() override { return {}; }
@@ -95,7 +95,7 @@ Result<int> version_of(Files& files, const std::string& path) {
   persist::RdbParser parser;
   Bytes input = Bytes(head).substr(0, count);
   TRY_IN([[maybe_unused]] const persist::RdbItem* const item, parser.next(input),
-         path + " does not begin as an RDB file does");
+         path + " does not begin with an RDB header");
   return parser.version();
 }
 
@@ -118,14 +118,17 @@ Result<> fix_rdb(const Console& console, const std::string& path) {
     console.say("Left out: the {} bytes from offset {} on: {}", size - loader.offset(),
                 loader.offset(), read ? "the file ends too early" : read.error().describe());
   else if (salvage.lost() == 0)
-    console.say("All can be read, but not all is as it was saved: the checksum does not say what.");
+    console.say(
+        "Checksum mismatch: every key loads, but some data is corrupt, and the checksum cannot "
+        "show which.");
   TRY_DO(salvage.end());
-  console.say("{} keys can be kept, {} that were found cannot.", salvage.kept(), salvage.lost());
+  console.say("{} keys can be kept; {} more were found but cannot be read.", salvage.kept(),
+              salvage.lost());
   if (!console.may_continue()) return fail("Aborting...");
   const std::string kept = free_name(console.files, path, "damaged");
   TRY_DO(copy_part(console.files, path, 0, size, kept));
   TRY_DO(file->commit());
-  console.say("Successfully fixed RDB {}; as it was, it lies in {}", path, kept);
+  console.say("Successfully fixed RDB {}; the original file is saved as {}", path, kept);
   return {};
 }
 

@@ -13,21 +13,23 @@ using Action = CommandLine::Action;
 constexpr std::array<Bytes, 4> kActions = {"render", "apply", "restart", "prepare"};
 
 options::Section command_section() {
-  return {.title = "Commands",
-          .options = {
-              {.name = "render",
-               .help = "Write a folder for each machine, with its configuration files, the list of "
-                       "its systemd units, and the script that installs both."},
-              {.name = "apply",
-               .help = "Show what differs from the description, and then change the running "
-                       "servers until nothing does. It may be interrupted and run again."},
-              {.name = "restart",
-               .help = "Restart all programs one after the other, replicas first, so that clients "
-                       "are served throughout."},
-              {.name = "prepare",
-               .help = "Make the file that a server or Sentinel starts with from its described "
-                       "file, and keep its state. The services run this before each start."},
-          }};
+  return {
+      .title = "Commands",
+      .options = {
+          {.name = "render",
+           .help = "Write a folder for each machine, with its configuration files, the list of "
+                   "its systemd units, and the script that installs both."},
+          {.name = "apply",
+           .help = "Show what differs from the description, and then change the running "
+                   "servers until nothing does. It may be interrupted and run again."},
+          {.name = "restart",
+           .help = "Restart all programs one after the other, replicas first, so that clients "
+                   "are served throughout."},
+          {.name = "prepare",
+           .help =
+               "Generate the configuration file of a server or Sentinel from its .described file, "
+               "keeping the state that it has saved. The services run this before each start."},
+      }};
 }
 
 options::Section description_options(CommandLine& told) {
@@ -65,7 +67,7 @@ options::Section rollout_options(CommandLine& told) {
                .set = options::assign(told.is_confirmed, true)},
               {.name = "--timeout",
                .value = "SECONDS",
-               .help = "Give up after so long without progress. The default is 600.",
+               .help = "Give up after this many seconds without progress. The default is 600.",
                .set = options::store_number(told.timeout_s, 1, 1'000'000)},
               {.name = "--tls-ca-cert-file",
                .value = "FILE",
@@ -79,7 +81,7 @@ options::Section restart_options(CommandLine& told) {
   return {.title = "For restart",
           .options = {{.name = "--with",
                        .value = "COMMAND",
-                       .help = "The shell command that restarts one program, which it finds in the "
+                       .help = "The shell command that restarts one program, which is named by the "
                                "variables HOST and UNIT. Without this option, you are asked to "
                                "restart each program when its turn has come.",
                        .set = options::store(told.with)}}};
@@ -139,9 +141,10 @@ Result<CommandLine> parse_command_line(options::Words words) {
   TRY_DO(options::parse(table_for(told.action, told), words.subspan(1)));
   if (told.request != options::Request::run) return told;
   if (told.action == Action::prepare && told.files.size() != 2)
-    return fail("prepare needs the described file and the own file");
+    return fail(
+        "prepare needs two files: the .described file and the server's own configuration file");
   if (told.action != Action::prepare && told.files.size() != 1)
-    return fail("one description is needed");
+    return fail("expected exactly one description file");
   if (told.action == Action::render && told.out.empty()) return fail("render needs --out DIR");
   return told;
 }

@@ -89,8 +89,8 @@ class Rollout {
             absent.contains("WRONGPASS")
                 ? fmt::format("The first line of {}/{} must be a password that the servers know.",
                               sources_.folder, kInternalUser)
-                : "Install the rendered files on their machines. Take a machine that is lost out "
-                  "of the description."));
+                : "Install the rendered files on their machines. If a machine is lost, remove it "
+                  "from the description."));
     }
   }
 
@@ -105,7 +105,7 @@ class Rollout {
   static Result<> ask_for_consent() {
     if (::isatty(STDIN_FILENO) == 0)
       return fail("nothing was changed. The plan removes servers, so it needs --yes");
-    say("The plan removes servers. Type yes to go on.");
+    say("The plan removes servers. Type yes to continue.");
     char answer[8] = {};
     if (std::fgets(answer, sizeof answer, stdin) == nullptr || trim(answer) != "yes")
       return fail("nothing was changed");
@@ -167,7 +167,7 @@ class Rollout {
       wire_.pause(kPass);
     if (end && end->exit_code == 0 && end->signal == 0) return {};
     return fail(fmt::format("the command of --with has {} for {} on {}",
-                            end ? "failed" : "not ended in time", service.unit(), service.host));
+                            end ? "failed" : "timed out", service.unit(), service.host));
   }
 
   void conclude(const View& view) const {

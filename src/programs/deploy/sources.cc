@@ -53,7 +53,9 @@ Result<> read_users(Env& env, const CommandLine& told, Sources& sources) {
                                ? !sources.record.empty()
                                : sources.record.contains(fmt::format("user: {}\n", user));
     if (is_in_use && !env.files().exists(path))
-      return fail(path + " is missing, and its password is in use. Write it or a new one there");
+      return fail(
+          path +
+          " is missing, but its password is in use. Write that password or a new one to the file");
     TRY(const std::vector<std::string> passwords,
         read_or_generate(env.files(), told, path, random_hex(env, kPasswordDigits)));
     sources.hashes[user] = hashes_of(passwords);
@@ -76,8 +78,9 @@ Result<Sources> read_sources(Env& env, const CommandLine& told) {
   if (sources.folder.empty())
     sources.folder = fmt::format("{}/{}.passwords", directory_of(told.files[0]), description.name);
   if (told.action != CommandLine::Action::render && !files.exists(sources.folder))
-    return fail(fmt::format("there is no {}. Run render first, or name the folder with --passwords",
-                            sources.folder));
+    return fail(fmt::format(
+        "the folder {} does not exist. Run render first, or name the folder with --passwords",
+        sources.folder));
   TRY_DO(files.make_directories(sources.folder));
   if (files.exists(sources.record_path())) {
     TRY(sources.record, read_text_file(files, sources.record_path()));

@@ -10,7 +10,7 @@ options::Section resource_options(CommandLine& told) {
           .options = {
               {.name = "--image",
                .value = "NAME",
-               .help = "The image for the resources that name none.",
+               .help = "The container image for resources that do not specify one.",
                .set = options::store(told.image)},
               {.name = "--cluster-domain",
                .value = "NAME",
@@ -33,7 +33,7 @@ options::Section api_options(CommandLine& told) {
           .options = {
               {.name = "--server",
                .value = "URL",
-               .help = "Its address.",
+               .help = "The URL of the API server.",
                .set = options::store(told.server)},
               {.name = "--token-file",
                .value = "FILE",
@@ -41,7 +41,7 @@ options::Section api_options(CommandLine& told) {
                .set = options::store(told.token_file)},
               {.name = "--ca-cert-file",
                .value = "FILE",
-               .help = "The authority that has signed its certificate.",
+               .help = "The certificate authority that has signed the API server's certificate.",
                .set = options::store(told.ca_file)},
           }};
 }

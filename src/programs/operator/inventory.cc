@@ -56,7 +56,7 @@ std::vector<deploy::Member> Inventory::members(const std::vector<Set>& sets, Byt
       deploy::Member& member = members.emplace_back(std::move(each));
       const Object* const pod = find(kPod, member.name);
       if (pod == nullptr || !at(*pod, "metadata.deletionTimestamp").is_null()) {
-        member.trouble = pod == nullptr ? "it has no pod yet." : "its pod is ending.";
+        member.trouble = pod == nullptr ? "it has no pod yet." : "its pod is terminating.";
         continue;
       }
       member.machine = at(*pod, "spec.nodeName").text;

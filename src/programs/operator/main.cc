@@ -44,7 +44,7 @@ class Operator {
                       [this](const std::string& authority) { return trust(authority); }};
     while (const std::optional<Duration> pause = run_pass(tools, told_.resource))
       wire_.pause(*pause);
-    print_line(about, "The resource is gone.");
+    print_line(about, "The resource has been deleted.");
   }
 
   [[noreturn]] void supervise(const std::vector<std::string>& arguments) {
@@ -67,7 +67,7 @@ class Operator {
     std::erase_if(processes_, [](const auto& entry) {
       const std::optional<ProgramEnd> end = os::take_program_end(entry.second);
       if (end && (end->exit_code != 0 || end->signal != 0))
-        print_line(entry.first, "Its process has failed, and is started again.");
+        print_line(entry.first, "The process for this resource has failed and is being restarted.");
       return end.has_value();
     });
     TRY(const std::vector<Object> resources, api_.list(kBanyan));

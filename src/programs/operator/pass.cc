@@ -64,7 +64,7 @@ class Pass {
     TRY_DO(keep_objects());
     // A pod that is deleted before its set has seen the new template returns with the old one.
     if (inventory_.has_written() || !std::ranges::all_of(inventory_.all(kStatefulSet), is_observed))
-      return Step{Step::Kind::wait, "Waiting for Kubernetes to take over the changed objects."};
+      return Step{Step::Kind::wait, "Waiting for Kubernetes to apply the changed objects."};
     const Step step = deploy::next_step(view_);
     if (step.kind != Step::Kind::done) return take(step);
     TRY(const NextStep last, finish());
@@ -161,7 +161,7 @@ class Pass {
       if (at(object, "status.replicas").integer == 0)
         TRY_DO(inventory_.remove(kStatefulSet, object));
       return NextStep(
-          make_step(Step::Kind::wait, "Waiting for the pods of shard {} to end.", set.shard));
+          make_step(Step::Kind::wait, "Waiting for the pods of shard {} to terminate.", set.shard));
     }
     return NextStep();
   }
@@ -202,7 +202,7 @@ class Pass {
   Result<NextStep> update_programs() {
     for (const Wanted& each : client_objects()) TRY_DO(inventory_.ensure(each));
     if (inventory_.has_written())
-      return NextStep(Step{Step::Kind::send, "Updating the programs beside the servers."});
+      return NextStep(Step{Step::Kind::send, "Updating the programs that accompany the servers."});
     for (const Object& each : inventory_.all(kDeployment)) {
       const std::int64_t count = at(each, "spec.replicas").integer;
       if (!is_observed(each) || at(each, "status.updatedReplicas").integer != count ||
@@ -240,7 +240,7 @@ class Pass {
 };
 
 Result<> fill_report(const Tools& tools, const Object& object, Report& report) {
-  TRY_IN(const Resource resource, read_resource(object, tools.defaults), "The spec is wrong");
+  TRY_IN(const Resource resource, read_resource(object, tools.defaults), "The spec is invalid");
   TRY(const Step step, Pass(tools, resource, report).run());
   report.kind = step.kind;
   report.text = step.text;

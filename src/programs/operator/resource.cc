@@ -23,7 +23,8 @@ Result<Resource> read_resource(Object object, const Defaults& defaults) {
   const std::string space = at(object, "metadata.namespace").text;
   description.name = kubernetes::name_of(object);
   if (description.image.empty()) description.image = defaults.image;
-  if (description.image.empty()) return fail("image: the operator has no default, so name one.");
+  if (description.image.empty())
+    return fail("image: this key is required, because the operator has no default image.");
   if (description.group_name.empty()) description.group_name = description.name + "." + space;
   if (std::optional<deploy::Tls>& tls = description.tls) {
     tls->certificate_file = fmt::format("{}/tls.crt", kTlsFolder);

@@ -52,7 +52,8 @@ Result<SlotView> view_in_cluster(Bytes text) {
     for (const auto& [first, last] : node.slots)
       std::fill(view.assigned.begin() + first, view.assigned.begin() + last + 1, true);
   }
-  if (view.claim.owned.empty()) return fail("CLUSTER NODES lacks the node itself");
+  if (view.claim.owned.empty())
+    return fail("the reply to CLUSTER NODES does not list the node itself");
   return view;
 }
 
@@ -91,7 +92,8 @@ void Lookout::ask(const Address& primary, const std::optional<BackupAges>& repor
         }
         const Result<> taken =
             replies ? take(*replies, sighting) : std::unexpected(replies.error());
-        trouble_ = taken ? "" : "ask the primary for its offset: " + taken.error().describe();
+        trouble_ =
+            taken ? "" : "cannot get the primary's replication offset: " + taken.error().describe();
         done();
       });
 }

@@ -48,7 +48,7 @@ void Merger::store_merged() {
       [this, parts = std::move(parts)](const Result<>& stored) {
         is_storing_ = false;
         if (!stored)
-          return repository_.console.say("segments stay unmerged: " + stored.error().describe());
+          return repository_.console.say("cannot merge log segments: " + stored.error().describe());
         for (const std::string& name : parts)
           replaced_.emplace_back(repository_.env.main_loop().now() + kRemovalDelay, name);
       });

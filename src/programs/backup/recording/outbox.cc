@@ -35,7 +35,7 @@ void Outbox::tick() {
 std::string Outbox::trouble() const {
   if (!trouble_.empty()) return trouble_;
   if (is_storing_ && loop_.now() - stores_since_ > 10s)
-    return "the destination has taken more than 10 seconds for a segment";
+    return "storing a log segment in the destination is taking more than 10 seconds";
   return claim_trouble_;
 }
 
@@ -55,7 +55,7 @@ void Outbox::store_next() {
   storing_.add([this, parcel = &parcels_.front()] { return store(*parcel); },
                [this](const Result<>& stored) {
                  is_storing_ = false;
-                 trouble_ = stored ? "" : "store the log: " + stored.error().describe();
+                 trouble_ = stored ? "" : "cannot store the log: " + stored.error().describe();
                  if (!stored) {
                    retries_at_ = loop_.now() + 1s;
                    return listener_.on_failure(stored.error());

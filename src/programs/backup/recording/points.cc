@@ -38,7 +38,7 @@ Result<> add_late_offsets(const Round& round, const Round& later, Point& point) 
       for (const auto& [first, last] : point.shards[owner].moving)
         for (std::uint32_t slot = first; slot <= last; ++slot)
           if (owner != i && late.slots->claim.moving[slot])
-            return fail(fmt::format("two shards are giving away keys of slot {}", slot));
+            return fail(fmt::format("two shards are both moving keys out of slot {}", slot));
     point.shards[i].late_offset = late.position.offset;
     point.latest = std::max(point.latest, late.answered_at);
   }

@@ -76,7 +76,7 @@ void Recorder::follow(const std::string& shard, const Address& primary) {
 void Recorder::drop(const std::string& shard) {
   const auto gone = shards_.find(shard);
   if (gone == shards_.end()) return;
-  say("shard " + shard + " is gone");
+  say("shard " + shard + " no longer exists");
   gone->second.take_stretches(open_.segment.stretches);
   shards_.erase(gone);
 }

@@ -62,12 +62,13 @@ Result<Schedule> Schedule::parse(Bytes text) {
   Schedule schedule;
   for (std::size_t i = 0; i < words.size(); ++i) {
     const auto allowed = parse_cron_field(words[i], kCronFields.at(i));
-    if (!allowed) return fail(fmt::format("'{}' is no valid {}", words[i], kCronFields.at(i).name));
+    if (!allowed)
+      return fail(fmt::format("'{}' is not a valid {}", words[i], kCronFields.at(i).name));
     schedule.allowed_.at(i) = *allowed;
   }
   if (schedule.allowed_[4][7]) schedule.allowed_[4].set(0);
   schedule.takes_either_day_ = !words[2].starts_with('*') && !words[4].starts_with('*');
-  if (!schedule.search(0)) return fail("there is no such day");
+  if (!schedule.search(0)) return fail("the schedule matches no date");
   return schedule;
 }
 

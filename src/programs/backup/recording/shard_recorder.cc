@@ -39,7 +39,7 @@ Feed::Listener ShardRecorder::log_listener() {
 void ShardRecorder::end_timeline() {
   if (!stretch_.timeline.empty()) {
     owner_.say((name_.empty() ? "the source" : "shard " + name_) +
-               " cannot continue its log, so a new base is taken; the log will have a gap");
+               " cannot continue its log, so a new snapshot is taken; the log will have a gap");
     stretch_.time = env_.unix_ms();
     ended_.push_back(std::exchange(stretch_, {}));
   }
@@ -142,7 +142,8 @@ void ShardRecorder::take_candidate() {
   if (base->timeline.empty()) {
     const auto after = segments_.upper_bound(position.offset);
     if (position.replid != stretch_.to.at.replid || after == segments_.begin())
-      return give_up_base({Errc::closed, "the snapshot does not fit the log, as after a failover"});
+      return give_up_base(
+          {Errc::closed, "the snapshot does not match the log, which can happen after a failover"});
     if (!contains(position)) return;
     base->timeline = stretch_.timeline;
     base->first_segment = std::prev(after)->second;
@@ -191,10 +192,10 @@ std::uint64_t ShardRecorder::snapshot_keys() const {
 std::string ShardRecorder::trouble() const {
   if (!primary_) return "its primary is not known";
   if (!lookout_.trouble().empty()) return lookout_.trouble();
-  if (!log_.trouble().empty()) return "follow the log: " + log_.trouble();
+  if (!log_.trouble().empty()) return "cannot follow the log: " + log_.trouble();
   if (second_link_ && !second_link_->trouble().empty())
-    return "take a base: " + second_link_->trouble();
-  return base_trouble_.empty() ? "" : "store a base: " + base_trouble_;
+    return "cannot take a snapshot: " + second_link_->trouble();
+  return base_trouble_.empty() ? "" : "cannot store a snapshot: " + base_trouble_;
 }
 
 }  // namespace banyan::backup

@@ -50,9 +50,9 @@ Result<> await_end_of(const Repository& repository, const WriterRecord& last, By
     if (identify_process(repository.env.files(), id) != last.process) return {};
     return held_by(last, "is writing to");
   }
-  repository.console.say(
-      fmt::format("waiting up to {} s to see whether the last writer, on {}, is still at work",
-                  kSilenceMax / 1s, last.host));
+  repository.console.say(fmt::format(
+      "waiting up to {} s to see whether the previous backup program, on {}, is still running",
+      kSilenceMax / 1s, last.host));
   for (Duration waited = 0s; waited < kSilenceMax; waited += 500ms) {
     std::this_thread::sleep_for(500ms);
     if (repository.console.is_stopping) return fail(Errc::closed, "interrupted");

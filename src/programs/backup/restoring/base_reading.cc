@@ -88,7 +88,7 @@ Result<> load_base(const Repository& repository, const Base& base, Progress& pro
     return damaged(base.object, whole.error().describe());
   if (sink.keys != base.keys || sink.functions != base.functions)
     return damaged(base.object,
-                   fmt::format("it has {} keys and {} libraries of functions instead of {} and {}",
+                   fmt::format("it has {} keys and {} function libraries instead of {} and {}",
                                sink.keys, sink.functions, base.keys, base.functions));
   return {};
 }

@@ -152,7 +152,8 @@ Result<> Extraction::take_own(Replay& replay) {
   for (const auto& [name, code] : replay.functions())
     if (has_slots && functions_.try_emplace(name, code).first->second != code)
       repository_.console.say(fmt::format(
-          "the shards had different libraries named {}; that of the first one is restored", name));
+          "the shards had different libraries named {}; the library of the first shard is restored",
+          name));
   return replay.for_each(
       [this](unsigned database, store::Entry& entry) { return take_if_own(database, entry); });
 }

@@ -22,7 +22,8 @@ Result<> LogSpool::fill(const std::string& directory) {
   TRY_DO(read_segments(repository_.destination, repository_.keys, plan_.segments, take));
   for (std::size_t shard = 0; shard < bases.size(); ++shard)
     if (parts_[shard].reached < plan_.point.shards[shard].late_offset)
-      return damaged(plan_.segments.back().object.name, "it has a point beyond the end of the log");
+      return damaged(plan_.segments.back().object.name,
+                     "it has a restore point beyond the end of the log");
   return {};
 }
 

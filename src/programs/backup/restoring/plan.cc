@@ -66,7 +66,7 @@ Result<Plan> make_plan_in(const Repository& repository, const Catalog& catalog,
     if (!until || (point.latest <= *until && *until <= point.serves_until())) plan.point = point;
   if (plan.point.shards.empty() && until) return refuse_time(catalog, *until);
   if (plan.point.shards.size() != plan.backup->bases.size())
-    return damaged(entry.object.name, "its points do not fit its backup");
+    return damaged(entry.object.name, "its restore points do not match its backup");
   return plan;
 }
 

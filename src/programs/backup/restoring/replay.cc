@@ -134,7 +134,7 @@ Result<> Replay::swap_databases(std::span<const Bytes> words) {
 Result<> Replay::flush_slots(Bytes first, Bytes last) {
   const auto from = parse_unsigned(first), to = parse_unsigned(last);
   if (!keyspace_.is_by_slot() || !from || !to || *to >= keyspace_.table_count())
-    return fail("it names no slots of a cluster");
+    return fail("its arguments are not slots of a cluster");
   for (unsigned number = 0; number < kDatabases; ++number) {
     if (keyspace_.database(number).size() == 0) continue;
     std::vector<std::string> names;

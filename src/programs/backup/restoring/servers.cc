@@ -79,7 +79,8 @@ Result<client::Deployment> find_shape(Env& env, client::Deployment deployment) {
   // A proxy refuses this key, and stands for all of its groups.
   TRY(const resp::Value map, servers.ask({"HGET", topology::SlotMap::kKey, "map"}));
   if (map.is_error() || map.is_null()) return deployment;
-  TRY_IN(const topology::SlotMap slots, topology::parse_slot_map(map.text), "its slot map");
+  TRY_IN(const topology::SlotMap slots, topology::parse_slot_map(map.text),
+         "read the target's slot map");
   deployment.slots = slots.slots();
   return deployment;
 }

@@ -119,7 +119,8 @@ Result<> rehearse_restore(const Repository& repository, const Catalog& catalog,
   } nowhere;
   const auto last = std::ranges::find(catalog.segments.rbegin(), catalog.segments.rend(), backup.id,
                                       &SegmentEntry::backup);
-  if (last == catalog.segments.rend()) return fail(Errc::no_such_key, "no segment has its points");
+  if (last == catalog.segments.rend())
+    return fail(Errc::no_such_key, "no log segment has restore points for it");
   TRY(const Plan plan, make_plan_in(repository, catalog, *last, std::nullopt));
   TRY_DO(extract(repository, plan, {.temporary_directory = temporary_directory}, nowhere));
   return {};

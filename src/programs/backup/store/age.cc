@@ -146,7 +146,8 @@ std::string decode_identity(Bytes line) {
 }
 
 Result<std::string> unwrap_file_key(Bytes header, const Identities& identities) {
-  if (take_until(header, '\n') != kAgeVersion) return fail(Errc::corrupt, "it is no file of age");
+  if (take_until(header, '\n') != kAgeVersion)
+    return fail(Errc::corrupt, "it is not in the age format");
   while (!header.empty()) {
     const Bytes line = take_until(header, '\n');
     if (!line.starts_with(kAgeStanza)) continue;
@@ -159,7 +160,7 @@ Result<std::string> unwrap_file_key(Bytes header, const Identities& identities) 
         return file_key;
     }
   }
-  return fail(Errc::no_auth, "no key in the key file opens it, or its header is damaged");
+  return fail(Errc::no_auth, "no key in the key file can decrypt it, or its header is damaged");
 }
 
 std::string header_mac(Bytes file_key, Bytes header) {
@@ -176,7 +177,7 @@ Result<Identities> parse_identities(Bytes text) {
     if (identities.emplace_back(decode_identity(line)).empty())
       return fail(fmt::format("line {} is not a secret key as age-keygen writes it", number));
   }
-  if (identities.empty()) return fail("it contains no key; age-keygen makes one");
+  if (identities.empty()) return fail("it contains no key; create one with age-keygen");
   return identities;
 }
 
@@ -218,7 +219,7 @@ Result<> AgeDecryptor::read_header(Bytes& bytes) {
   chunk_ += bytes.substr(0, kAgeChunkBytes - before);
   const std::size_t end = chunk_.find(kAgeHeaderEnd);
   if (end == Bytes::npos || chunk_.size() < end + kTailBytes) {
-    if (chunk_.size() == kAgeChunkBytes) return fail(Errc::corrupt, "it is no file of age");
+    if (chunk_.size() == kAgeChunkBytes) return fail(Errc::corrupt, "it is not in the age format");
     bytes = {};
     return {};
   }

@@ -27,7 +27,7 @@ Result<HttpResponse> BlockingHttp::send_once(HttpRequest request) {
   while (response.wait_for(100ms) != std::future_status::ready) {
     if (!console_.is_overdue) continue;
     on_loop(loop_, [&] { client_->cancel(id); });
-    return fail(Errc::timed_out, "the server did not answer before the program had to end");
+    return fail(Errc::timed_out, "the server did not respond before the program had to exit");
   }
   return response.get();
 }

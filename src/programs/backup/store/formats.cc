@@ -87,10 +87,11 @@ class MemberReader {
 Result<resp::Value> read_document(Bytes text) {
   Result<resp::Value> document = json::read(text);
   if (!document) return fail(Errc::corrupt, document.error().describe());
-  if (document->kind != resp::Value::Kind::map) return fail(Errc::corrupt, "it is no JSON object");
+  if (document->kind != resp::Value::Kind::map)
+    return fail(Errc::corrupt, "it is not a JSON object");
   const std::int64_t version = json::member(*document, "format").integer;
   if (version == kFormatVersion) return document;
-  if (version < kFormatVersion) return fail(Errc::corrupt, "it names no format");
+  if (version < kFormatVersion) return fail(Errc::corrupt, "it has no format version");
   return fail(fmt::format("it has format {}, and this version of Banyan reads format {}", version,
                           kFormatVersion));
 }

@@ -57,7 +57,7 @@ Result<> Unpacker::named(Result<> result) const {
 Result<> Unpacker::decompress(Bytes bytes) {
   ZSTD_inBuffer in{bytes.data(), bytes.size(), 0};
   for (bool has_more = !bytes.empty(); has_more;) {
-    if (is_complete_) return fail(Errc::corrupt, "more bytes follow its end");
+    if (is_complete_) return fail(Errc::corrupt, "it has extra bytes after its end");
     ZSTD_outBuffer out{room_.data(), room_.size(), 0};
     const std::size_t left = ZSTD_decompressStream(zstd_, &out, &in);
     if (ZSTD_isError(left) != 0) return fail(Errc::corrupt, ZSTD_getErrorName(left));

@@ -170,7 +170,9 @@ Result<std::vector<StoredObject>> Bucket::list(Bytes folder) {
     if (xml_text(response.body, "IsTruncated") != "true") break;
     const std::string token = xml_text(response.body, "NextContinuationToken");
     if (std::exchange(query["continuation-token"], token) == token)
-      return fail(Errc::io, origin_ + " does not say where its list of objects continues");
+      return fail(
+          Errc::io,
+          origin_ + " returned a truncated list of objects without a new continuation token");
   }
   std::ranges::sort(objects, {}, &StoredObject::name);
   return objects;
@@ -198,7 +200,9 @@ Result<bool> Bucket::put_if_absent(const std::string& name, Bytes content) {
 Result<std::unique_ptr<Upload>> Bucket::begin_upload(const std::string& name) {
   TRY(const HttpResponse response, send(name, {.method = "POST", .query = {{"uploads", ""}}}));
   std::string id = xml_text(response.body, "UploadId");
-  if (id.empty()) return fail(Errc::io, "the server gives the upload of " + name + " no ID");
+  if (id.empty())
+    return fail(Errc::io,
+                "the S3 server started the upload of " + name + " without returning an ID");
   return std::make_unique<MultipartUpload>(*this, name, std::move(id));
 }
 
@@ -235,7 +239,7 @@ Result<std::unique_ptr<Destination>> open_s3(Env& env, Loop& loop, const Console
   url.remove_prefix(kS3Scheme.size());
   const std::string bucket(take_until(url, '/'));
   if (bucket.empty() || percent_encoded(bucket) != bucket)
-    return fail("expected s3://BUCKET or s3://BUCKET/PREFIX, with a valid name of a bucket");
+    return fail("expected s3://BUCKET or s3://BUCKET/PREFIX, with a valid bucket name");
   std::string prefix;
   while (!url.empty())
     if (const Bytes part = take_until(url, '/'); !part.empty()) prefix += fmt::format("{}/", part);

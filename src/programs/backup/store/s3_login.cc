@@ -33,7 +33,7 @@ Result<S3Credentials> S3Login::fetch() {
                       from_environment({"AWS_SECRET_ACCESS_KEY"}),
                       from_environment({"AWS_SESSION_TOKEN"})};
   if (given.key_id.empty() != given.secret.empty())
-    return fail("AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY need each other");
+    return fail("AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY must be set together");
   if (!given.key_id.empty()) return given;
   if (const std::string token = from_environment({"AWS_WEB_IDENTITY_TOKEN_FILE"}); !token.empty())
     return assume_role(token);
