@@ -78,8 +78,9 @@ class Transfer {
     return request_.unix_socket.empty() && !server_.host.starts_with('[') &&
            !net::is_numeric(server_.host);
   }
-  // `patience` limits the time for connecting; zero: only the request's own deadline does.
-  Result<> set_ip(const std::string& ip, Duration patience);
+  // `timeout` limits the time for connecting. If it is zero, only the request's own deadline
+  // applies.
+  Result<> set_ip(const std::string& ip, Duration timeout);
   // Returns the outcome of a transfer that libcurl has ended with `code`.
   Result<HttpResponse> take_outcome(CURLcode code);
 
@@ -195,8 +196,8 @@ void Transfer::set_callbacks() {
 // The address replaces the entry for this host in libcurl's DNS cache, so that libcurl does not
 // start its own resolver. Removing a handle would have to wait for that resolver's thread. The plus
 // sign lets the entry expire.
-Result<> Transfer::set_ip(const std::string& ip, Duration patience) {
-  set(CURLOPT_CONNECTTIMEOUT_MS, static_cast<long>(patience / 1ms));
+Result<> Transfer::set_ip(const std::string& ip, Duration timeout) {
+  set(CURLOPT_CONNECTTIMEOUT_MS, static_cast<long>(timeout / 1ms));
   ips_ = make_string_list({fmt::format("+{}:{}:{}", server_.host, server_.port, ip)});
   set(CURLOPT_RESOLVE, ips_.get());
   return check_options();
@@ -390,8 +391,8 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
   void try_next_address() {
     ip_ = std::move(untried_.front());
     untried_.pop_front();
-    const Duration patience = untried_.empty() ? Duration{} : (deadline_ - loop_.now()) / 2;
-    if (const Result<> set = transfer_.set_ip(ip_, std::max(patience, Duration{})); !set)
+    const Duration timeout = untried_.empty() ? Duration{} : (deadline_ - loop_.now()) / 2;
+    if (const Result<> set = transfer_.set_ip(ip_, std::max(timeout, Duration{})); !set)
       return end(std::unexpected(set.error()));
     run_transfer();
   }
@@ -429,7 +430,7 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
   HttpClient::OnResponse on_response_;
   TimerId timer_ = TimerId::none;  // for the deadline, and after end() for the callback
   Instant deadline_{};
-  std::string ip_;  // that is being tried, if the server has a name
+  std::string ip_;  // the address being tried, if the server has a name
   std::deque<std::string> untried_;
   bool has_ended_ = false;
 };

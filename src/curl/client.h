@@ -9,7 +9,7 @@
 // Invariants   libcurl never waits and starts no thread. The loop watches its sockets, and the
 //              loop's Resolver looks up host names for it. The only blocking calls are the reads of
 //              certificate and key files for an HTTPS request.
-// Threads      The loop's.
+// Threads      The event loop's thread.
 // Failure      make_client() fails if libcurl cannot be initialised. For requests, see HttpClient.
 #pragma once
 

@@ -1,10 +1,10 @@
 // ChunkedBody: decodes the body of a request that has "Transfer-Encoding: chunked".
 //
-// Invariants   The result does not depend on how the network cut the bytes, errors included. Each
-//              byte is looked at once. Extensions of chunks and trailers are skipped; together they
-//              have at most kHeadBytesMax bytes.
+// Invariants   The result does not depend on how the input is split into pieces, errors included.
+//              Each byte is looked at once. Extensions of chunks and trailers are skipped; together
+//              they have at most kHeadBytesMax bytes.
 // Threads      None.
-// Failure      error() is the status to answer with. The rest of the input has no meaning then.
+// Failure      error() is the status to answer with. The rest of the input must then be ignored.
 #pragma once
 
 #include <optional>
@@ -37,7 +37,7 @@ class ChunkedBody {
   State state_ = State::size;
   std::optional<Status> error_;
   std::string line_, body_;
-  std::size_t missing_ = 0;  // of the present chunk
+  std::size_t missing_ = 0;  // bytes left in the current chunk
   std::size_t skipped_ = 0;
 };
 

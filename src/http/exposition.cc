@@ -45,7 +45,7 @@ void Exposition::add(std::string_view suffix, Labels labels, double value) {
     before = ',';
   }
   if (labels.size() != 0) text_ += '}';
-  // (fmt writes 1e+16 for what is better read in full.)
+  // Integers are written in full, because fmt would write a large one as 1e+16.
   const bool is_whole = std::abs(value) < 0x1p63 && value == std::floor(value);
   text_ += is_whole ? fmt::format(" {}\n", static_cast<std::int64_t>(value))
                     : fmt::format(" {}\n", value);

@@ -1,10 +1,10 @@
-// Exposition: a page of figures in Prometheus's text format.
+// Exposition: a page of metrics in Prometheus's text format.
 //
 //   page.begin("redis_db_keys", MetricType::gauge, "The number of keys of a database.");
 //   page.add({{"db", "db0"}}, 17);
 //
-// Invariants   Each name is begun once; its figures follow it. Whatever bytes a label gets, the
-//              page can be read.
+// Invariants   begin() is called once for each metric, before its samples are added. The page stays
+//              valid whatever bytes a label contains.
 // Threads      None; a value.
 #pragma once
 
@@ -30,7 +30,7 @@ class Exposition {
   void add(Labels labels, double value) { add("", labels, value); }
   // `suffix` is for the parts of summaries and histograms: "_sum", "_count", "_bucket".
   void add(std::string_view suffix, Labels labels, double value);
-  // A name with one figure.
+  // Writes a metric that has a single sample.
   void one(std::string_view name, MetricType type, std::string_view help, double value) {
     begin(name, type, help);
     add({}, value);

@@ -12,7 +12,7 @@ constexpr Bytes kBlanks = " \t";
 
 Parsed refuse(Status why) { return {.outcome = Parsed::Outcome::error, .error = why}; }
 
-// What the headers say that matters here.
+// The information from the headers that the parser needs.
 struct Facts {
   unsigned hosts = 0;
   bool closes = false, keeps_alive = false;
@@ -77,7 +77,7 @@ bool read_framing(Bytes name, Bytes value, Facts& facts, Request& request) {
   return !(facts.has_length && request.is_chunked);
 }
 
-// "/path?query", or the same behind "http://host", as a proxy may send it.
+// Accepts "/path?query", and also "http://host/path?query", which a proxy may send.
 bool read_target(Bytes target, Request& request) {
   if (!is_visible(target)) return false;
   if (const std::size_t scheme = target.find("://"); !target.starts_with('/') && scheme < 6) {
@@ -125,8 +125,8 @@ bool read_header(Bytes line, Facts& facts, Request& request) {
 
 }  // namespace
 
-// Line by line, so that a mistake is found in the same place however much has come behind it. Lines
-// may end in LF alone, as people type them.
+// The input is parsed line by line, so that an error is found at the same place however much input
+// follows it. Lines may end in LF alone, as they do when typed by hand.
 Parsed parse_request(Bytes input) {
   const Bytes window = input.substr(0, kHeadBytesMax);
   Parsed parsed;
@@ -142,7 +142,7 @@ Parsed parse_request(Bytes input) {
     if (line.ends_with('\r')) line.remove_suffix(1);
     at = end + 1;
     if (parsed.request.method.empty()) {
-      if (line.empty()) continue;  // behind the body of an earlier request
+      if (line.empty()) continue;  // may follow the body of an earlier request
       if (const auto error = read_request_line(line, parsed.request)) return refuse(*error);
     } else if (!line.empty()) {
       if (!read_header(line, facts, parsed.request)) return refuse(Status::bad_request);

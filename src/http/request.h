@@ -1,11 +1,12 @@
-// Request: one request of HTTP/1.1, cut out of what a client has sent.
+// Request: one HTTP/1.1 request, parsed from the bytes that a client has sent.
 //
 // Vocabulary   The *head* is the request line and the headers, up to the blank line.
-// Invariants   What is parsed does not depend on how the network cut the bytes, errors included.
-//              A head has at most kHeadBytesMax bytes. The connection of a request that announces a
-//              body ends with the answer.
+// Invariants   The result, including any error, does not depend on how the input is split into
+//              pieces. A head has at most kHeadBytesMax bytes. If a request announces a body, its
+//              connection is closed after the response.
 // Threads      None; pure functions.
-// Failure      The status to answer with; the rest of the input has no meaning then.
+// Failure      The result has the status to respond with. The rest of the input must then be
+//              ignored.
 #pragma once
 
 #include <cstddef>
@@ -23,12 +24,12 @@ inline constexpr std::size_t kHeadBytesMax = 8 * 1024;
 struct Request {
   Bytes method = {};
   Bytes path = {};   // "/metrics", as it was sent; "*" for OPTIONS
-  Bytes query = {};  // what stands behind the first '?'
-  // These headers; empty: not sent.
+  Bytes query = {};  // the part after the first '?'
+  // The values of these headers; empty if they were not sent.
   Bytes host = {}, authorization = {}, content_type = {}, if_none_match = {};
   std::size_t body_size = 0;  // as Content-Length announces it
   bool is_chunked = false;    // a body of unknown size follows; see chunked.h
-  Bytes body = {};            // of a POST; the Server puts it here
+  Bytes body = {};            // the body of a POST, which the Server fills in
   bool keeps_alive = true;
   bool accepts_gzip = false;
 };
@@ -51,7 +52,7 @@ struct Parsed {
   enum class Outcome : std::uint8_t { need_more, request, error };
   Outcome outcome = Outcome::need_more;
   Request request = {};
-  std::size_t consumed = 0;            // by the request
+  std::size_t consumed = 0;            // the length of the request in the input
   Status error = Status::bad_request;  // if that is the outcome
 };
 

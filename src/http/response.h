@@ -1,4 +1,4 @@
-// Response: an answer of HTTP/1.1.
+// Response: an HTTP/1.1 response.
 //
 // Threads   None; values and pure functions.
 #pragma once
@@ -33,8 +33,8 @@ struct Response {
   Status status = Status::ok;
   std::string body = {};
   std::string type = "text/plain; charset=utf-8";
-  std::string headers = {};  // more of them, each with its CR LF
-  bool is_stream = false;    // the body goes on with what Server::stream() sends
+  std::string headers = {};  // additional headers, each with its CR LF
+  bool is_stream = false;    // the body continues with what Server::stream() sends
   // Whether a browser may keep the body. It must still ask before each use, with the ETag.
   bool may_be_kept = false;
 };

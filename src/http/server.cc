@@ -14,23 +14,23 @@ class Server::Connection final : private StreamHandler {
   Connection(Server& server, std::unique_ptr<Stream> stream, std::uint64_t id)
       : number(id), server_(server), stream_(std::move(stream)), peer_(stream_->peer()) {
     stream_->attach(server_.loop_, *this);
-    allow(kRequestTime);
+    set_timeout(kRequestTime);
   }
   ~Connection() { server_.loop_.cancel(timer_); }
   Connection(const Connection&) = delete;
   Connection& operator=(const Connection&) = delete;
 
   void set_place(Connections::iterator place) { place_ = place; }
-  // What the handler says to the request that waits for it.
+  // Sends the handler's response to the pending request.
   void answer(const Response& response);
   bool is_stream() const { return is_stream_; }
-  // It may end, and this object with it.
+  // Appends to a stream. This may close the connection and destroy this object.
   void extend(Bytes more);
 
   const std::uint64_t number;
 
  private:
-  // Each of these may end the connection, and this object with it: then it returns false.
+  // Each of these may close the connection and destroy this object, and then returns false.
   bool read();
   bool serve();
   bool send();
@@ -53,8 +53,8 @@ class Server::Connection final : private StreamHandler {
   void listen(bool on) {
     if (std::exchange(is_listening_, on) != on) stream_->watch_readable(on);
   }
-  // It is closed unless this is called again within that time.
-  void allow(Duration time) {
+  // The connection is closed unless this is called again within `time`.
+  void set_timeout(Duration time) {
     server_.loop_.cancel(timer_);
     timer_ = server_.loop_.call_after(time, [this] { (void)end(); });
   }
@@ -66,15 +66,15 @@ class Server::Connection final : private StreamHandler {
   TimerId timer_ = TimerId::none;
   std::string input_, output_;
   std::optional<ChunkedBody> chunks_;  // their bytes are removed from input_ as they arrive
-  std::size_t sent_ = 0;               // of output_
-  // Of a request that the handler has, and has not answered.
+  std::size_t sent_ = 0;               // the bytes of output_ that have been sent
+  // A request that the handler has received but not yet answered.
   struct Question {
     bool is_head, keeps_alive;
   };
   std::optional<Question> question_;
   bool is_asking_ = false;  // inside the handler
   bool is_listening_ = true;
-  bool is_waiting_ = false;  // for room to send
+  bool is_waiting_ = false;  // waiting until the socket is writable
   bool is_last_ = false;     // the connection ends with what is in output_
   bool is_stream_ = false;
 };
@@ -84,13 +84,13 @@ bool Server::Connection::read() {
   const IoResult got = stream_->read(chunk.data(), chunk.size());
   if (got.status == IoResult::Status::would_block) return false;
   if (got.status != IoResult::Status::ok) return end();
-  if (is_stream_) return false;  // nothing more is answered here
-  if (input_.empty()) allow(kRequestTime);
+  if (is_stream_) return false;  // a stream takes no further requests
+  if (input_.empty()) set_timeout(kRequestTime);
   input_.append(chunk.data(), got.count);
   return true;
 }
 
-// Answers what has come, one request after the other.
+// Answers the requests that have arrived, one after the other.
 bool Server::Connection::serve() {
   while (output_.empty() && !question_ && !is_stream_) {
     Parsed parsed = parse_request(input_);
@@ -145,8 +145,8 @@ void Server::Connection::ask(const Request& request) {
   const bool is_post = request.method == "POST" && server_.body_bytes_max_ > 0;
   if (!is_head && !is_post && request.method != "GET")
     return write(
-        {.status = Status::method_not_allowed, .body = "This method is not answered here.\n"},
-        false, request.keeps_alive);
+        {.status = Status::method_not_allowed, .body = "This method is not allowed here.\n"}, false,
+        request.keeps_alive);
   question_ = {.is_head = is_head, .keeps_alive = request.keeps_alive};
   is_asking_ = true;
   server_.handler_(request, peer_, [&server = server_, id = number](const Response& response) {
@@ -159,7 +159,7 @@ void Server::Connection::answer(const Response& response) {
   if (!question_) return;
   const Question question = *std::exchange(question_, std::nullopt);
   write(response, question.is_head, question.keeps_alive);
-  if (!is_asking_ && send()) (void)serve();  // or else serve() goes on by itself
+  if (!is_asking_ && send()) (void)serve();  // inside the handler, serve() continues by itself
 }
 
 void Server::Connection::write(const Response& response, bool is_head, bool keeps_alive) {
@@ -169,11 +169,11 @@ void Server::Connection::write(const Response& response, bool is_head, bool keep
   is_last_ = !is_stream_ && (!keeps_alive || response.is_stream);
   auto& all = server_.connections_;
   all.splice(all.end(), all, place_);
-  allow(kRequestTime);
+  set_timeout(kRequestTime);
 }
 
 void Server::Connection::extend(Bytes more) {
-  if (output_.empty()) allow(kRequestTime);
+  if (output_.empty()) set_timeout(kRequestTime);
   output_ += more;
   if (!is_waiting_) (void)send();
 }
@@ -202,13 +202,13 @@ bool Server::Connection::send() {
   if (is_stream_) {
     server_.loop_.cancel(timer_);
   } else if (input_.empty()) {
-    allow(kIdleTime);
+    set_timeout(kIdleTime);
   }
   return true;
 }
 
-// Unread bytes, as of a body, would make the kernel reset the connection, and the client might lose
-// the answer.
+// Closing a socket with unread bytes, such as a body, would make the kernel reset the connection,
+// and the client might lose the response.
 void Server::Connection::drain() {
   std::array<char, 4096> chunk;
   for (int i = 0; i < 256; ++i)

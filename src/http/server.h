@@ -2,15 +2,18 @@
 //
 //     http::Server pages(loop, [](const Request& request, const Address&) -> Response { ... });
 //
-// Vocabulary   The *handler* makes the answer to a GET; HEAD gets the same without its body. It
-//              gets a POST only if bodies are allowed; any other method is an error. One that has
-//              to ask others first is given an Answer, and calls it when it knows. A *stream* is
-//              an answer that has no end: stream() adds to all of them.
-// Invariants   At most `connections_max` connections; one more closes the one that has been unused
-//              for longest, a stream only if all are streams. A connection holds one request and
-//              one answer, and reads nothing while its answer is being made or sent.
-// Threads      The loop's.
-// Failure      A client that sends no request in time, or takes no answer, is disconnected.
+// Vocabulary   The *handler* produces the response to a GET; HEAD gets the same response without
+//              its body. The handler receives a POST only if bodies are allowed, and any other
+//              method is an error. A handler that cannot respond at once is given an Answer, which
+//              it calls later. A *stream* is a response without an end; stream() appends to all
+//              streams.
+// Invariants   There are at most `connections_max` connections. A further one closes the least
+//              recently used connection, which is a stream only if all are streams. A connection
+//              holds one request and one response, and reads nothing while its response is being
+//              produced or sent.
+// Threads      The event loop's thread.
+// Failure      A client that does not send its request or read its response in time is
+//              disconnected.
 #pragma once
 
 #include <functional>
@@ -26,7 +29,7 @@ namespace banyan::http {
 class Server {
  public:
   static constexpr std::size_t kConnectionsMax = 16;
-  static constexpr Duration kRequestTime = 10s;  // for a whole head, and for taking the answer
+  static constexpr Duration kRequestTime = 10s;  // to send a head, or to read the response
   static constexpr Duration kIdleTime = 5min;    // between two requests
 
   using Handler = std::function<Response(const Request& request, const Address& peer)>;
@@ -35,7 +38,7 @@ class Server {
   using LaterHandler =
       std::function<void(const Request& request, const Address& peer, Answer answer)>;
   Server(Loop& loop, Handler handler, std::size_t connections_max = kConnectionsMax);
-  // `body_bytes_max`: of a POST; 0: there is none.
+  // `body_bytes_max` limits the body of a POST. If it is 0, POST is not allowed.
   Server(Loop& loop, LaterHandler handler, std::size_t connections_max = kConnectionsMax,
          std::size_t body_bytes_max = 0);
   ~Server();
@@ -48,7 +51,7 @@ class Server {
 
  private:
   class Connection;
-  using Connections = std::list<std::unique_ptr<Connection>>;  // the one used last is last
+  using Connections = std::list<std::unique_ptr<Connection>>;  // least recently used first
 
   void answer(std::uint64_t connection, const Response& response);
 

@@ -1,4 +1,4 @@
-// Tells valid UTF-8 from other bytes.
+// Checks whether bytes are valid UTF-8.
 //
 // Vocabulary   A *character* is one code point in its shortest encoding. Surrogates and code points
 //              above U+10FFFF are not characters.
