@@ -9,7 +9,7 @@
 namespace banyan::dashboard {
 namespace {
 
-// Of "ip=10.0.0.1,port=6379,state=online".
+// Returns one field of a list such as "ip=10.0.0.1,port=6379,state=online".
 Bytes field_of(Bytes list, Bytes name) {
   while (!list.empty()) {
     Bytes value = take_until(list, ',');
@@ -49,7 +49,7 @@ class RefusalSigns {
     // INFO does not show stop-writes-on-bgsave-error, but a refused write shows that it is on.
     if (has_save_failed_ && has_sent_misconf_) return "MISCONF The last snapshot was not saved";
     if (facts.is_replica) return {};
-    if (lacks_replicas_) return "NOREPLICAS No replica is in step";
+    if (lacks_replicas_) return "NOREPLICAS No replica is in sync";
     if (never_evicts_ && facts.memory_max > 0 &&
         facts.memory - uncounted_memory_ > facts.memory_max)
       return "OOM The memory is full, and no key may be evicted";
@@ -62,7 +62,7 @@ class RefusalSigns {
   std::int64_t uncounted_memory_ = 0;
 };
 
-// Takes the fields that describe its replicas, its voters and its sites.
+// Reads the fields that describe the server's replicas, voters and sites.
 void take_partner_field(Facts& facts, Bytes name, Bytes value) {
   facts.needs_replica |= name == "min_slaves_good_slaves";
   facts.needs_lease |= name == "primary_lease_state";
@@ -149,7 +149,7 @@ ClusterNode read_node(Bytes line) {
     node.has_failed |= flag == "fail";
     node.is_self |= flag == "myself";
     node.is_joining |= flag == "handshake";
-    node.never_stands |= flag == "nofailover";
+    node.has_no_failover |= flag == "nofailover";
   }
   if (const Bytes primary = take_until(line, ' '); primary != "-") node.primary_id = primary;
   for (int skipped = 0; skipped < 2; ++skipped) take_until(line, ' ');
@@ -157,7 +157,7 @@ ClusterNode read_node(Bytes line) {
   node.is_connected = take_until(line, ' ') == "connected";
   while (!line.empty()) {
     Bytes range = take_until(line, ' ');
-    if (range.starts_with('[')) continue;  // on its way to another node
+    if (range.starts_with('[')) continue;  // the slot is being migrated
     const auto from = parse_unsigned(take_until(range, '-'));
     const auto to = range.empty() ? from : parse_unsigned(range);
     if (from && to && *from <= *to && *to < 16384)

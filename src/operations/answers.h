@@ -1,7 +1,7 @@
-// Answers: what servers say of themselves and of others, read from their replies.
+// Parses what servers report about themselves and about other nodes.
 //
-// Invariants   What is absent or cannot be read keeps its default: servers of several makes and
-//              versions are asked.
+// Invariants   A field that is missing or cannot be parsed keeps its default, because the servers
+//              may be different products and versions.
 // Threads      None; pure functions.
 #pragma once
 
@@ -17,13 +17,13 @@
 
 namespace banyan::dashboard {
 
-// INFO of one server.
+// The parsed INFO reply of one server.
 struct Facts {
   struct Replica {  // as its primary sees it
     std::string address;
     std::int64_t offset = 0;
-    // How old the oldest missing write was at its last acknowledgement, and any delay of the next
-    // one. Redis reports only that delay, in whole seconds.
+    // The age of the oldest write that the replica lacked at its last acknowledgement, plus any
+    // delay of the next acknowledgement. Redis reports only that delay, in whole seconds.
     std::int64_t lag_ms = 0;
   };
   struct Site {  // another active site
@@ -32,14 +32,14 @@ struct Facts {
   };
   std::string run_id = {}, version = {}, zone = {};
   std::string mode = {};                  // "standalone", "sentinel", "cluster"
-  std::vector<std::string> watched = {};  // of a Sentinel: names of groups
+  std::vector<std::string> watched = {};  // the names of the groups that a Sentinel monitors
   bool is_replica = false, is_linked = false, is_loading = false;
-  std::string copy_error{};       // why a replica is no copy, as in "cannot apply ..."
-  std::string dropped_file = {};  // with writes that a new primary did not have
-  std::string primary = {};       // address, of a replica
+  std::string copy_error{};       // why a replica cannot stay in sync, as in "cannot apply ..."
+  std::string dropped_file = {};  // the file that holds writes that a new primary lacked
+  std::string primary = {};       // the address of a replica's primary
   BackupAges backup = {};
   std::vector<Replica> replicas = {};
-  std::vector<Replica> relays = {};  // programs that follow it without keeping a copy
+  std::vector<Replica> relays = {};  // programs that replicate from it but keep no copy
   std::string site = {};             // its name as an active site
   std::vector<Site> sites = {};
   std::int64_t priority = 100;  // 0: as a replica, it is never promoted automatically
@@ -50,42 +50,44 @@ struct Facts {
   std::int64_t requests = 0;                // per second
   std::int64_t clients = 0, keys = 0, uptime_s = 0, channels = 0;
   std::map<std::int64_t, std::int64_t> keys_by_database = {};
-  std::int64_t commands = 0, cpu_ms = 0, hits = 0, misses = 0, evictions = 0;  // since its start
-  // Why it does not serve them. Empty: it does, or it is a server that does not say.
+  // Since the server started.
+  std::int64_t commands = 0, cpu_ms = 0, hits = 0, misses = 0, evictions = 0;
+  // Why the server refuses reads or writes. Empty if it serves them, or does not report this.
   std::string reads_refusal = {}, writes_refusal = {};
-  // In quorum mode: its name as a voter, all voters, and whether it has all that it confirmed.
+  // In quorum mode: the server's name as a voter, the names of all voters, and whether the server
+  // still has every write that it acknowledged.
   std::string voter = {}, voters = {};
   bool is_complete = false;
   bool is_in_quorum_mode = false;
 };
 Facts read_info(Bytes text);
 
-// Of INFO commandstats latencystats.
+// One command in the reply to INFO commandstats latencystats.
 struct CommandStats {
   std::string name;
   std::int64_t calls = 0, us = 0, p99_us = 0;
 };
 std::vector<CommandStats> read_command_stats(Bytes text);
 
-// CLUSTER NODES.
+// One line of the reply to CLUSTER NODES.
 struct ClusterNode {
-  std::string id, address, primary_id;  // the last is empty for a primary
+  std::string id, address, primary_id;  // `primary_id` is empty for a primary
   std::string bus_port = {};
   bool has_failed = false, is_self = false;
   bool is_connected = false, is_joining = false;
-  bool never_stands = false;  // cluster-replica-no-failover is set
+  bool has_no_failover = false;  // cluster-replica-no-failover is set
   std::int64_t epoch = 0;
-  std::vector<std::pair<int, int>> slots = {};  // from, to
+  std::vector<std::pair<int, int>> slots = {};  // the first and the last slot of each range
 };
 std::vector<ClusterNode> read_cluster_nodes(Bytes text);
 
-// SENTINEL MASTER, REPLICAS and SENTINELS.
+// One node in the reply to SENTINEL MASTER, REPLICAS or SENTINELS.
 struct Watched {
   std::string address;
   bool is_down = false;
   std::int64_t quorum = 0;
   std::string flags = {}, run_id = {};
-  bool is_linked = false;  // of a replica
+  bool is_linked = false;  // a replica is connected to its primary
 };
 std::vector<Watched> read_watched(const resp::Value& reply);
 

@@ -34,7 +34,7 @@ class Caller::Line final : private client::Link::Owner, private client::RawReque
     for (const client::Words& words : commands)
       resp::append_command(unsent_, std::vector<Bytes>(words.begin(), words.end()));
     if (link_.is_open()) send();
-    limit(kPatience);
+    limit(kReplyTimeout);
   }
 
   const std::string address;
@@ -49,7 +49,7 @@ class Caller::Line final : private client::Link::Owner, private client::RawReque
   void limit(Duration time) {
     caller_.loop_.cancel(timer_);
     timer_ = caller_.loop_.call_after(
-        time, [this] { end(Error(Errc::timed_out, address + " has not answered in time")); });
+        time, [this] { end(Error(Errc::timed_out, address + " did not reply in time")); });
   }
 
   void on_open(client::Link&) override {
@@ -59,7 +59,7 @@ class Caller::Line final : private client::Link::Owner, private client::RawReque
   void on_replies(Bytes bytes) override {
     std::vector<Value> replies;
     if (!resp::ReplyParser().feed(bytes, replies) || replies.size() != count_)
-      return end(Error(Errc::corrupt, address + ": its reply cannot be read"));
+      return end(Error(Errc::corrupt, address + ": cannot parse the reply"));
     limit(kIdleTime);
     std::exchange(on_replies_, nullptr)(std::move(replies));
   }
@@ -143,7 +143,7 @@ void Caller::call_sentinel(const std::string& address, const std::vector<client:
 void Caller::open(const std::string& address, const client::Login& login,
                   const std::vector<client::Words>& commands, OnReplies on_replies) {
   const std::optional<Address> to = parse_address(address);
-  if (!to) return fail_soon(address + " is no address", std::move(on_replies));
+  if (!to) return fail_soon(address + " is not a valid address", std::move(on_replies));
   lines_.push_back(std::make_unique<Line>(*this, address, *to, login));
   lines_.back()->ask(commands, std::move(on_replies));
 }

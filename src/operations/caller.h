@@ -1,12 +1,15 @@
-// Caller: sends commands to nodes of a deployment, and gives their replies.
+// Caller: sends commands to the nodes of a deployment and returns their replies.
 //
-// How it works  A connection stays open for a moment, for the next call to its node.
+// How it works  A connection stays open for a short time, so that the next call to its node can
+//               reuse it.
 // Invariants    Commands that change the state of a connection (WATCH, MULTI) may be sent only in a
 //               session, and SELECT never. A reply of more than `reply_bytes_max` becomes an error.
-// Threads       The loop's.
-// Failure       No reply within kPatience, or none at all: the error says so; the command may have
-//               run. Errors of the server are replies.
-// Callbacks     Run once, never inside a call of this class, unless there is nothing to ask.
+// Threads       The event loop's thread.
+// Failure       If the connection fails or no reply arrives within kReplyTimeout, the result is an
+//               error, and the command may have run. An error reply of the server is returned as a
+//               normal reply.
+// Callbacks     Each runs once, and never inside a call of this class, unless there is no command
+//               to send.
 #pragma once
 
 #include <functional>
@@ -27,12 +30,12 @@ struct Order {
 struct Destination {
   std::string address;
   std::int64_t database = 0;
-  std::uint64_t session = 0;  // 0: any connection will do
+  std::uint64_t session = 0;  // 0: any connection may be used
 };
 
 class Caller {
  public:
-  static constexpr Duration kPatience = 5s, kIdleTime = 2s;
+  static constexpr Duration kReplyTimeout = 5s, kIdleTime = 2s;
   static constexpr std::size_t kReplyBytesMax = std::size_t{8} << 20U;
   using OnReplies = std::move_only_function<void(Result<std::vector<resp::Value>> replies)>;
   using IsSentinel = std::function<bool(const std::string& address)>;
@@ -41,10 +44,10 @@ class Caller {
          std::size_t reply_bytes_max = kReplyBytesMax);
   ~Caller();
 
-  // All at once, to one node.
+  // Sends the commands to one node, in one pipeline.
   void call(const std::string& address, const std::vector<client::Words>& commands,
             OnReplies on_replies);
-  // The same, in a chosen database or session.
+  // Like call(), but in a chosen database or session.
   void call_at(const Destination& to, const std::vector<client::Words>& commands,
                OnReplies on_replies);
   // Opens a connection that only calls to the returned destination use, one at a time. It closes
@@ -52,14 +55,14 @@ class Caller {
   Destination open_session(Destination to, std::size_t reply_bytes_max = kReplyBytesMax);
   // Returns the database that the deployment's URL names, which call() uses.
   std::int64_t database() const { return login_.database; }
-  // The same as call(), to a Sentinel that may not be known as one.
+  // Like call(), but logs in as to a Sentinel, even if the node is not yet known to be one.
   void call_sentinel(const std::string& address, const std::vector<client::Words>& commands,
                      OnReplies on_replies);
-  // Set: answers commands that begin with MAP, in the place of the node.
+  // If this is set, it handles the commands that begin with MAP, and they are not sent to the node.
   std::function<resp::Value(const std::string& address, const client::Words& words)> map_answerer =
       nullptr;
 
-  // One after the other; what fails has an error as its reply.
+  // Sends the orders one after the other. An order that fails gets an error as its reply.
   void call_each(std::vector<Order> orders, bool stops_at_error,
                  std::move_only_function<void(std::vector<resp::Value>)> on_replies);
 

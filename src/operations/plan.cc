@@ -16,7 +16,8 @@ std::vector<std::string> Plan::commands() const {
   return lines;
 }
 
-// The command line of a program does not tell what the program will find to do.
+// The command line of a program does not show which changes the program will make, so the ID
+// includes the effects.
 std::string Plan::id() const {
   std::vector<std::string> lines = commands();
   if (!program.empty()) lines.insert(lines.end(), effects.begin(), effects.end());

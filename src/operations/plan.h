@@ -1,11 +1,12 @@
-// Plan: an operation that is worked out, but not begun: what it will do, what clients will notice,
-// the commands that do it, and how its progress is seen.
+// Plan: an operation that has been prepared but not started. It says what the operation will do,
+// what clients will notice, which commands are sent, and how progress is measured.
 //
-// Vocabulary   A plan has *steps*, one after the other; it can pause between them.
-//              A *chore* adds a server, removes one, or backs up.
-//              A plan with a *program* has no steps: banyan-restore or banyan-deploy does the work.
-// Invariants   A plan is plain data. id() is the same as long as the plan is. A plan that a user
-//              has seen is carried out only while it is still what would be planned.
+// Vocabulary   A plan consists of *steps* that run in sequence, and it can pause between them. An
+//              *order* is a command together with the address to which it is sent. A *chore* is a
+//              plan that adds a server, removes one, or makes a backup. A plan with a *program* has
+//              no steps, because banyan-restore or banyan-deploy does the work.
+// Invariants   A plan is plain data, and equal plans have the same id(). A plan that a user has
+//              confirmed is executed only if planning again would give the same plan.
 // Threads      None; values.
 #pragma once
 
@@ -19,9 +20,9 @@
 
 namespace banyan::dashboard {
 
-// How far the slots of a plan are on their way from one primary to another.
+// The progress of the slots that a plan moves from one primary to another.
 struct RouteProgress {
-  std::string phase = {};  // as GETSLOTMIGRATIONS names the state of its latest migration
+  std::string phase = {};  // the state of the latest migration in GETSLOTMIGRATIONS
   int percent = 0;
   std::int64_t bytes_sent = 0;
 
@@ -32,16 +33,16 @@ struct Progress {
   enum class State : std::uint8_t { running, paused, done, failed, cancelled };
   State state = State::running;
   std::string text = {};
-  int percent = -1;                        // unknown
-  std::int64_t seconds_left = -1;          // unknown
-  bool is_advancing = false;               // so the time limit of the plan does not apply
+  int percent = -1;                        // -1: unknown
+  std::int64_t seconds_left = -1;          // -1: unknown
+  bool is_advancing = false;               // if set, the plan's timeout does not apply
   std::vector<RouteProgress> routes = {};  // in the order of Plan::routes()
   std::vector<std::string> output = {};    // the last lines that a program has printed
 
   bool operator==(const Progress&) const = default;
 };
 
-// Between two primaries, by their addresses.
+// The addresses of the old and the new primary.
 struct Promotion {
   std::string from, to;
 };
@@ -51,8 +52,8 @@ struct SlotMove {
 };
 
 struct Step {
-  std::vector<Order> orders;         // in this order; none after one that fails
-  std::vector<SlotMove> moves = {};  // of a plan that moves slots: what each order is to reach
+  std::vector<Order> orders;         // sent in sequence, until one fails
+  std::vector<SlotMove> moves = {};  // in a slot move, the goal of each order
 };
 
 // What a balance does to the load of one group.
@@ -64,7 +65,7 @@ struct LoadChange {
 // What a plan destroys. The user confirms it by typing the count.
 struct Destruction {
   std::int64_t count;
-  std::string what;  // "keys that are overwritten"
+  std::string what;  // such as "keys that are overwritten"
 };
 
 struct Plan {
@@ -73,16 +74,17 @@ struct Plan {
   std::vector<Step> steps = {};
   std::optional<Promotion> promotion = {};
   std::string newcomer = {};  // the server that joins
-  std::string leaver = {};    // the one that is removed
+  std::string leaver = {};    // the server that is removed
   bool is_backup = false;
-  std::vector<Order> questions = {};   // asked again and again, for look()
-  std::vector<Order> withdrawal = {};  // what cancels a step; empty: nothing does
-  Duration patience = 0s;              // for a plan that is to be done by then; 0: without end
+  std::vector<Order> questions = {};   // sent repeatedly; look() gets the replies
+  std::vector<Order> withdrawal = {};  // the commands that cancel a step, if any
+  Duration timeout = 0s;               // the time in which the plan must finish; 0: no limit
   std::string program = {};            // "restore", "apply" or "restart"
-  // These, like the effects, are not stored, so no record in a store can make a program run.
+  // The following members are not stored, nor are the effects, so a record in a store can never
+  // cause a program to run.
   std::vector<std::string> arguments = {};  // of the program, beginning with its path
   std::optional<Destruction> loss = {};
-  std::string measure = {};  // of `loads`
+  std::string measure = {};  // the quantity that `loads` measures
   std::vector<LoadChange> loads = {};
 
   bool is_chore() const { return is_backup || !newcomer.empty() || !leaver.empty(); }
@@ -92,28 +94,30 @@ struct Plan {
   std::vector<Order> questions_at(std::size_t step) const;
   std::vector<std::string> commands() const;  // "10.0.0.1:6379> FAILOVER"
   std::string id() const;
-  // Of the step that has begun; `done` if it has reached its end.
+  // Returns the progress of the current step. The state is `done` when the step has finished.
   Progress look(std::size_t step, const Survey& survey,
                 const std::vector<resp::Value>& replies) const;
 };
 
-// Makes a replica the primary of its group, the way its deployment does that.
+// Makes a replica the primary of its group, by the method that suits the kind of deployment.
 Result<Plan> plan_promotion(const Survey& survey, const std::string& address);
 Progress look_at_promotion(const Survey& survey, const Promotion& promotion);
 
-// Makes an empty server, of which these are the facts, a replica of a primary.
+// Makes an empty server a replica of `primary`. `facts` is the INFO of the empty server.
 Result<Plan> plan_replica(const Survey& survey, const std::string& address, const Facts& facts,
                           const std::string& primary);
 Result<> check_unused(const Survey& survey, const std::string& address, const Facts& facts);
-// Lets an empty node join the cluster: as a replica, or without `primary` as a group of its own.
+// An empty node that joins the cluster. plan_member() makes it a replica of `primary`, or a group
+// of its own if `primary` is empty.
 struct Applicant {
   std::string address;
   Facts facts;
-  std::vector<ClusterNode> known;  // to it
+  std::vector<ClusterNode> known;  // the nodes that it knows
 };
 Result<Plan> plan_member(const Survey& survey, const Applicant& applicant,
                          const std::string& primary);
-// Ends a replica, or a node of a cluster that has nothing, and lets the others forget it.
+// Shuts down a replica, or a cluster node without slots and replicas, and makes the other nodes
+// forget it.
 Result<Plan> plan_removal(const Survey& survey, const std::string& address);
 Result<Plan> plan_backup(const Survey& survey);
 std::vector<Order> chore_questions(const Plan& plan, std::size_t step);
@@ -123,14 +127,15 @@ Progress look_at_chore(const Plan& plan, std::size_t step, const Survey& survey,
 // are none for other plans, or if the server has received data.
 std::vector<Order> rollback_of(const Plan& plan, std::size_t step, const Survey& survey,
                                const std::vector<resp::Value>& replies);
-// False also for an error that says that the order has what it wanted.
+// Returns whether the reply is an error, other than one that shows that the order's goal has
+// already been reached.
 bool is_refusal(const Order& order, const resp::Value& reply);
 
-// Moves slots with their keys to the group of a primary, from wherever they are.
+// Moves slots and their keys from their current owners to the group of the primary `to`.
 Result<Plan> plan_slot_move(const Survey& survey, const SlotRanges& slots, const std::string& to);
-// Moves as few as it takes for all groups to have the same number.
-// The groups of the `leaving` primaries give up all their slots. With `is_one_step`, each source
-// sends all that it has for a target in one migration.
+// Moves the fewest slots needed to give all groups the same number. The groups of the `leaving`
+// primaries give up all their slots. With `is_one_step`, each source sends all that it has for a
+// target in one migration.
 Result<Plan> plan_balance(const Survey& survey, const std::set<std::string>& leaving = {},
                           bool is_one_step = false);
 // The figures are indexed by slot.
@@ -138,9 +143,10 @@ struct SlotCosts {
   std::string measure;  // "keys", "memory", "cpu" or "network"
   std::vector<std::int64_t> costs, keys;
 };
-// Moves as little as it takes for all groups to carry about the same load (slot_balance.h).
+// Moves as little as is needed to give all groups about the same load (slot_balance.h).
 Result<Plan> plan_balance_by(const Survey& survey, const SlotCosts& costs);
-// Whether the primaries of a plan that moves slots still lead, and the slots are at their sources.
+// Returns whether the servers in a slot move are still primaries, and the sources still own the
+// slots.
 bool can_still_move(const Survey& survey, const Plan& plan);
 Progress look_at_slots(const Plan& plan, std::size_t step, const Survey& survey,
                        const std::vector<resp::Value>& replies);
@@ -148,8 +154,8 @@ Progress look_at_slots(const Plan& plan, std::size_t step, const Survey& survey,
 // Whether the order for a move has had any effect.
 bool has_begun(const Survey& survey, const SlotMove& move, const resp::Value& migrations);
 
-// The way back from a plan that was carried out, in whole or in part: the old primary leads again;
-// the slots that it has moved, and that are still there, return.
+// Plans the reversal of a plan that was executed completely or in part. After a promotion, the old
+// primary is promoted again. After a slot move, the slots that are still at their target move back.
 Result<Plan> plan_undo(const Survey& survey, const Plan& ended);
 
 }  // namespace banyan::dashboard

@@ -129,7 +129,7 @@ TEST_F(DashboardPlan, a_balance_by_load_is_valid_until_its_slots_change_their_ow
   EXPECT_EQ(plan.commands(),
             std::vector<std::string>{"a:1> CLUSTER MIGRATESLOTS SLOTSRANGE 2 2 NODE B"});
   EXPECT_TRUE(plan.effects.at(0).starts_with("Slot 1 alone has 90 %"));
-  EXPECT_EQ(plan.effects.at(1), "1 of them leave a:1 for b:1, with about 3 keys.");
+  EXPECT_EQ(plan.effects.at(1), "1 of the slots move from a:1 to b:1, with about 3 keys.");
   EXPECT_TRUE(can_still_move(survey, plan));
   slots_of_a = "3-9999";
   slots_of_b = "0-2 10000-16383";

@@ -11,7 +11,7 @@ constexpr Duration kPromotionTime = 20s;
 
 bool is_banyan(const Node& node) { return node.facts.version.starts_with("Banyan"); }
 
-// The replica, its group, and the primary that is to go.
+// The replica to be promoted, its group, and the state of the primary that it replaces.
 struct Change {
   const Survey& survey;
   const std::string& address;
@@ -43,9 +43,10 @@ Result<> use_sentinels(const Change& change, Plan& plan) {
   plan.steps = {{.orders = {{sentinel->first, words}}}};
   plan.effects.emplace_back("Clients that ask the Sentinels find the new primary by themselves.");
   if (change.group.nodes.size() > 2)
-    plan.effects.emplace_back("The Sentinels choose the replica; it may be another one.");
+    plan.effects.emplace_back(
+        "The Sentinels choose which replica to promote, and may choose a different one.");
   if (!is_coordinated && change.is_primary_up)
-    plan.effects.emplace_back("Writes of the last moment may be lost.");
+    plan.effects.emplace_back("The most recent writes may be lost.");
   return {};
 }
 
@@ -61,8 +62,8 @@ void use_servers(const Change& change, Plan& plan) {
       if (other != change.address && change.survey.nodes().at(other).is_up())
         orders.push_back({other, {"REPLICAOF", to.host, port}});
     plan.effects.push_back(
-        fmt::format("If {0} comes back, it is a second primary: do not start it before its "
-                    "configuration says `replicaof {1} {2}`.",
+        fmt::format("If {0} comes back, it will be a second primary. Do not start it until its "
+                    "configuration contains `replicaof {1} {2}`.",
                     change.group.primary, to.host, port));
   }
   std::vector<Order>& rewrites = plan.steps.emplace_back().orders;
@@ -71,11 +72,11 @@ void use_servers(const Change& change, Plan& plan) {
   plan.effects.emplace_back(
       "The servers write their new roles to their configuration files, so that a restart keeps "
       "them.");
-  plan.effects.push_back(
-      change.survey.listed().contains(change.group.name)
-          ? "The proxies find the new primary by themselves."
-          : fmt::format("Clients must be told the new address: {} refuses their writes.",
-                        change.group.primary));
+  plan.effects.push_back(change.survey.listed().contains(change.group.name)
+                             ? "The proxies find the new primary by themselves."
+                             : fmt::format("Clients must be configured with the new address, "
+                                           "because {} will refuse their writes.",
+                                           change.group.primary));
 }
 
 }  // namespace
@@ -94,22 +95,23 @@ Result<Plan> plan_promotion(const Survey& survey, const std::string& address) {
   if (node == survey.nodes().end()) return fail("there is no node " + address);
   const auto group = survey.groups().find(node->second.group);
   if (group == survey.groups().end() || !node->second.facts.is_replica)
-    return fail(address + " is no replica");
+    return fail(address + " is not a replica");
   if (!node->second.is_up()) return fail(address + " cannot be reached");
   const std::string& primary = group->second.primary;
-  if (primary.empty()) return fail(group->second.name + " has no primary that is known");
+  if (primary.empty()) return fail(group->second.name + " has no known primary");
   const Change change{.survey = survey,
                       .address = address,
                       .group = group->second,
                       .is_primary_up = survey.nodes().at(primary).is_up()};
-  Plan plan{.title = fmt::format("Promote {} in the place of {}", address, primary),
+  Plan plan{.title = fmt::format("Promote {} to replace {}", address, primary),
             .promotion = Promotion{.from = primary, .to = address},
-            .patience = kPromotionTime};
+            .timeout = kPromotionTime};
   if (change.is_primary_up) {
-    plan.effects.push_back(primary + " becomes its replica. Writes wait for a moment.");
+    plan.effects.push_back(primary +
+                           " becomes a replica of the new primary. Writes are paused briefly.");
   } else {
-    plan.effects.push_back(
-        fmt::format("{} does not answer: writes that {} has not got are lost.", primary, address));
+    plan.effects.push_back(fmt::format(
+        "{} does not answer, so any writes that {} has not received are lost.", primary, address));
   }
   if (survey.kind() == Survey::Kind::cluster) {
     use_cluster(change, plan);

@@ -9,11 +9,12 @@
 namespace banyan::dashboard {
 namespace {
 
-// Of one move. More of them would let it pause sooner, and take longer: each has its own handover,
-// and without cluster mode a snapshot of its own.
+// The maximum number of steps of one move. With more steps a move could pause sooner but would take
+// longer, because each step has its own handover and, without cluster mode, its own snapshot.
 constexpr int kStepsMax = 10, kStepsMaxWithMap = 4;
 
-// CLUSTER: the servers move slots themselves. MAP: this process does, in their place.
+// In a cluster, the servers move slots themselves (CLUSTER). With a SlotMap, the dashboard moves
+// them, and handles the MAP commands itself.
 std::string mover(const Survey& survey) {
   return survey.kind() == Survey::Kind::cluster ? "CLUSTER" : "MAP";
 }
@@ -31,15 +32,16 @@ Result<> check_version(const Survey& survey, const std::string& address) {
   if (survey.kind() != Survey::Kind::cluster) return {};
   if (node.facts.version.starts_with("Banyan")) return {};
   return fail(fmt::format(
-      "{} is a server of Redis {}, which moves slots key by key: redis-cli --cluster reshard {}",
-      address, node.facts.version, address));
+      "{} runs Redis {}, which moves slots key by key; use redis-cli --cluster reshard {}", address,
+      node.facts.version, address));
 }
 
 Result<std::vector<SlotMove>> find_moves(const Survey& survey, const Wish& wish) {
   const auto target = std::ranges::find_if(
       survey.groups(), [&](const auto& entry) { return entry.second.primary == wish.to; });
   if (survey.slots() == 0) return fail("these servers have no slots");
-  if (target == survey.groups().end()) return fail(wish.to + " is no primary here");
+  if (target == survey.groups().end())
+    return fail(wish.to + " is not a primary of this deployment");
   if (!common_slots(wish.slots, survey.slots_without_owner()).empty())
     return fail("some of these slots have no owner");
   TRY_DO(check_version(survey, wish.to));
@@ -89,13 +91,14 @@ Result<Plan> plan_moves(const Survey& survey, const std::vector<Wish>& wishes,
   std::vector<std::string> targets;
   for (const Wish& wish : wishes) {
     TRY(const std::vector<SlotMove> moves, find_moves(survey, wish));
-    if (moves.empty()) return fail(wish.to + " has these slots already");
+    if (moves.empty()) return fail(wish.to + " already owns these slots");
     targets.push_back(wish.to);
     for (const SlotMove& move : moves) {
       const int leaving = count_slots(move.slots);
       moved += leaving;
-      plan.effects.push_back(fmt::format("{} of them leave {} for {}, with about {} keys.", leaving,
-                                         move.from, move.to, keys_of(survey, move, keys_by_slot)));
+      plan.effects.push_back(fmt::format("{} of the slots move from {} to {}, with about {} keys.",
+                                         leaving, move.from, move.to,
+                                         keys_of(survey, move, keys_by_slot)));
       if (std::ranges::find(plan.questions, move.from, &Order::address) == plan.questions.end()) {
         plan.questions.push_back({move.from, {mover(survey), "GETSLOTMIGRATIONS"}});
         plan.withdrawal.push_back({move.from, {mover(survey), "CANCELSLOTMIGRATIONS"}});
@@ -111,8 +114,8 @@ Result<Plan> plan_moves(const Survey& survey, const std::vector<Wish>& wishes,
             "changes."
           : "Requests for these slots wait for a moment when their owner changes.");
   plan.effects.push_back(fmt::format(
-      "It takes {} steps and can pause between them. If it is cancelled, the slots of the steps "
-      "that have ended stay there, and all others where they are.",
+      "The move takes {} steps and can be paused between them. If it is cancelled, the slots of "
+      "completed steps stay with their new owner, and the other slots do not move.",
       plan.steps.size()));
   return plan;
 }
@@ -136,7 +139,8 @@ Result<Plan> plan_balance(const Survey& survey, const std::set<std::string>& lea
       groups.push_back(&group);
     all += count_slots(group.slots);
   }
-  // Those with the most keep what does not come out even. Each dashboard has this order.
+  // The groups with the most slots keep the remainder of the division. Ties are broken by address,
+  // so that every dashboard makes the same plan.
   std::ranges::sort(groups, std::ranges::greater(), [](const Group* group) {
     return std::pair(count_slots(group->slots), group->primary);
   });
@@ -153,7 +157,7 @@ Result<Plan> plan_balance(const Survey& survey, const std::set<std::string>& lea
       wishes.push_back({.slots = join_slots(take_slots(spare, share - has)), .to = group.primary});
     }
   }
-  if (wishes.empty()) return fail("all groups have their share of the slots");
+  if (wishes.empty()) return fail("the slots are already divided evenly among the groups");
   TRY(Plan plan, plan_moves(survey, wishes, is_one_step));
   plan.measure = "slots";
   const std::vector<SlotMove> routes = plan.routes();
@@ -174,7 +178,7 @@ Result<Plan> plan_balance_by(const Survey& survey, const SlotCosts& costs) {
   std::vector<const Group*> groups;
   std::vector<SlotRanges> owned;
   for (const auto& [number, group] : survey.groups()) {
-    TRY_DO(check_version(survey, group.primary));  // else its load would count as zero
+    TRY_DO(check_version(survey, group.primary));  // otherwise its load would count as zero
     groups.push_back(&group);
     owned.push_back(group.slots);
   }
@@ -219,14 +223,15 @@ Result<Plan> plan_undo(const Survey& survey, const Plan& ended) {
   for (const Step& step : ended.steps)
     for (const SlotMove& move : step.moves) {
       const Group *home = survey.find_group(move.from), *now = survey.find_group(move.to);
-      if (home == nullptr || now == nullptr) return fail("its servers are not known any more");
+      if (home == nullptr || now == nullptr)
+        return fail("the servers of this operation are no longer known");
       const SlotRanges there = common_slots(move.slots, now->slots);
       if (there.empty()) continue;
       auto wish = std::ranges::find(wishes, home->primary, &Wish::to);
       if (wish == wishes.end()) wish = wishes.insert(wish, Wish{.slots = {}, .to = home->primary});
       wish->slots.insert(wish->slots.end(), there.begin(), there.end());
     }
-  if (wishes.empty()) return fail("none of its slots are where it has moved them");
+  if (wishes.empty()) return fail("none of the slots of this operation are with its targets");
   for (Wish& wish : wishes) wish.slots = join_slots(std::move(wish.slots));
   return plan_moves(survey, wishes);
 }

@@ -1,4 +1,5 @@
-// How far a move of slots is, as the sources of its migrations and the map of the cluster say.
+// Computes the progress of a slot move from the migrations that the sources report and from the
+// slot map of the cluster.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -11,9 +12,9 @@ namespace {
 
 using resp::Value;
 
-// What one source says of its migration.
+// What one source reports about its migration.
 struct Migration {
-  std::string state = {}, message = {};  // without a state: it knows of none
+  std::string state = {}, message = {};  // `state` is empty if the source has no such migration
   std::int64_t created = -1, keys = 0, keys_sent = 0, seconds_left = -1, pause_us = 0;
   std::int64_t bytes_sent = 0;
 };
@@ -53,13 +54,13 @@ bool has_arrived(const Survey& survey, const SlotMove& move) {
 Migration find_migration(const Survey& survey, const SlotMove& move, const Value& all) {
   const auto target = survey.nodes().find(move.to);
   const std::string id = target == survey.nodes().end() ? "" : target->second.id;
-  std::vector<std::string> ranges;  // as GETSLOTMIGRATIONS has them
+  std::vector<std::string> ranges;  // in the format of GETSLOTMIGRATIONS
   for (const auto& [first, last] : move.slots) ranges.push_back(fmt::format("{}-{}", first, last));
   return find_migration(all, fmt::format("{}", fmt::join(ranges, " ")), id);
 }
 
-// A source forgets its migrations when it restarts, and does not take them up again; nor does a
-// replica that has taken its place.
+// A source that restarts forgets its migrations and does not resume them. Neither does a replica
+// that has replaced the source.
 Migration look_at_move(const Survey& survey, const SlotMove& move, const Value& all) {
   Migration its = find_migration(survey, move, all);
   if (!its.state.empty()) return its;
@@ -69,14 +70,16 @@ Migration look_at_move(const Survey& survey, const SlotMove& move, const Value& 
     its.state = "success";
   } else if (!all.is_error() || is_replaced) {
     its.state = "failed";
-    its.message = "it has restarted or lost its role, and these slots are where they were";
+    its.message =
+        "the source has restarted or is no longer a primary, so these slots have not moved";
   } else {
     its.state = all.text;
   }
   return its;
 }
 
-// As if the keys were spread evenly. The number of keys is an estimate that can be exceeded.
+// Assumes that the keys are spread evenly over the slots. The total number of keys is an estimate,
+// so the number sent can exceed it.
 double slots_sent(const SlotMove& move, const Migration& its) {
   if (its.state == "success") return count_slots(move.slots);
   if (its.keys <= 0) return 0;
@@ -84,7 +87,7 @@ double slots_sent(const SlotMove& move, const Migration& its) {
          static_cast<double>(its.keys);
 }
 
-// The same moves, for each route of the plan.
+// Adds up the progress of the moves for each route of the plan.
 class RouteSums {
  public:
   explicit RouteSums(const Plan& plan)
@@ -107,7 +110,7 @@ class RouteSums {
   std::vector<RouteProgress> progress_;
 };
 
-// All moves up to a step.
+// Adds up the progress of all moves up to the current step.
 struct Sum {
   std::size_t running = 0, failed = 0, cancelled = 0;
   int slots = 0;
@@ -134,7 +137,8 @@ struct Sum {
 
 }  // namespace
 
-// One that is over may be an earlier move of the same slots: only the map tells.
+// A finished migration may belong to an earlier move of the same slots, so only the slot map shows
+// whether this move has completed.
 bool has_begun(const Survey& survey, const SlotMove& move, const Value& migrations) {
   if (migrations.is_error() || has_arrived(survey, move)) return true;
   const std::string state = find_migration(survey, move, migrations).state;
@@ -171,7 +175,7 @@ Progress look_at_slots(const Plan& plan, std::size_t step, const Survey& survey,
   if (sum.running == 0)
     progress.state = sum.failed > 0 ? Progress::State::failed : Progress::State::cancelled;
   else if (sum.seconds > 0)
-    progress.text += fmt::format(" This step takes about {} s more.", sum.seconds);
+    progress.text += fmt::format(" This step will take about {} s more.", sum.seconds);
   return progress;
 }
 

@@ -22,7 +22,7 @@ Result<SlotRanges> read_slots(Bytes text) {
           fmt::format("'{}': expected slots from 0 to {}, as in 0-99, 200", word, kLastSlot));
     ranges.emplace_back(static_cast<int>(*first), static_cast<int>(*last));
   }
-  if (ranges.empty()) return fail("no slots are named");
+  if (ranges.empty()) return fail("no slots were given");
   return join_slots(std::move(ranges));
 }
 

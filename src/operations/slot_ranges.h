@@ -1,6 +1,6 @@
-// SlotRanges: some slots of a cluster, as pairs of the first and the last one.
+// SlotRanges: a set of slots, stored as pairs of the first and the last slot of each range.
 //
-// Invariants   What these functions return is sorted and without overlaps.
+// Invariants   The ranges that these functions return are sorted and do not overlap.
 // Threads      None; pure functions.
 #pragma once
 
@@ -13,19 +13,19 @@
 
 namespace banyan::dashboard {
 
-// At the target of a SlotCopy, which stops when it is changed.
+// A key at the target of a SlotCopy. The copy stops when the value of this key changes.
 inline constexpr Bytes kCopyKey = topology::SlotMap::kCopyKey;
-// Each group of a SlotMap has these for itself: they are in no slot.
+// Each group of a SlotMap has its own copy of these keys, so they belong to no slot.
 inline bool is_own_key(Bytes key) { return topology::is_control_key(key); }
 
 using SlotRanges = std::vector<std::pair<int, int>>;
 
 Result<SlotRanges> read_slots(Bytes text);  // "0-99, 200"
-SlotRanges join_slots(SlotRanges ranges);   // neighbours become one
+SlotRanges join_slots(SlotRanges ranges);   // merges adjacent ranges
 SlotRanges common_slots(const SlotRanges& a, const SlotRanges& b);
 bool has_slot(const SlotRanges& slots, int slot);
 int count_slots(const SlotRanges& slots);
-// Takes the first ones away.
+// Removes the first `count` slots from `slots` and returns them.
 SlotRanges take_slots(SlotRanges& slots, int count);
 
 }  // namespace banyan::dashboard

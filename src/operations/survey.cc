@@ -13,7 +13,7 @@ constexpr int kSlots = 16384;
 constexpr UnixMs kForgetUnnamed = 60'000, kForgetSilent = 86'400'000, kMapStale = 5'000;
 constexpr UnixMs kForgetDeparted = 4'000;
 
-// For the middle of a sentence.
+// Removes the final period, so that the error can be quoted inside a sentence.
 Bytes without_stop(Bytes error) {
   if (error.ends_with('.')) error.remove_suffix(1);
   return error;
@@ -103,7 +103,7 @@ void Survey::forget_group(const std::string& name) {
   });
 }
 
-// What was given as a server may turn out to be a Sentinel, or a node of a cluster.
+// An address that the user gave as a server may turn out to be a Sentinel or a cluster node.
 void Survey::learn_kind(Node& node) {
   if (slot_count_ != 0) return;
   if (node.facts.mode == "cluster" && kind_ == Kind::servers) {
@@ -130,7 +130,7 @@ std::int64_t Survey::quorum_of(const std::string& watched_as) const {
   return found == quorums_.end() ? 0 : found->second;
 }
 
-bool Survey::has_replica_in_step(const std::string& primary) const {
+bool Survey::has_replica_in_sync(const std::string& primary) const {
   const Group* const group = find_group(primary);
   return group != nullptr && std::ranges::any_of(group->nodes, [this](const std::string& address) {
            const Node& node = nodes_.at(address);
@@ -212,8 +212,8 @@ const std::string& Survey::mapped_replica(const std::string& primary,
   return found == nullptr ? listed : *found;
 }
 
-// A server with two addresses keeps the one by which others name it: the user may have given
-// another one, and the address of a node may change.
+// If one server is known under two addresses, the address that other nodes report is kept. This
+// happens when the user gave a different address, or when the address of a node has changed.
 void Survey::merge_twins(const std::string& address, UnixMs now) {
   const Node& node = nodes_.at(address);
   const auto twin = std::ranges::find_if(nodes_, [&](const auto& entry) {
@@ -245,14 +245,14 @@ void Survey::merge_twins(const std::string& address, UnixMs now) {
   } else if (node.named + kUnnamed < twin->second.named) {
     drop(nodes_.find(address), twin->first);
   }
-  build_groups();  // they name only nodes that are known
+  build_groups();  // groups must not refer to a removed node
 }
 
 void Survey::on_cluster_nodes(const std::string& from, Bytes text, UnixMs now) {
   const std::vector<ClusterNode> all = read_cluster_nodes(text);
   std::int64_t epoch = 0;
   for (const ClusterNode& each : all) epoch = std::max(epoch, each.epoch);
-  if (epoch < map_epoch_ && now < map_time_ + kMapStale) return;  // of a node that lags behind
+  if (epoch < map_epoch_ && now < map_time_ + kMapStale) return;  // this node's view is stale
   map_epoch_ = epoch;
   map_time_ = now;
   slots_.clear();
@@ -266,7 +266,7 @@ void Survey::on_cluster_nodes(const std::string& from, Bytes text, UnixMs now) {
     Node& node = name(address, now);
     node.id = each.id;
     node.is_called_down = each.has_failed;
-    node.never_stands = each.never_stands;
+    node.has_no_failover = each.has_no_failover;
     if (!each.slots.empty()) slots_[address] = each.slots;
     owned.insert(owned.end(), each.slots.begin(), each.slots.end());
     const auto primary = std::ranges::find(all, each.primary_id, &ClusterNode::id);
@@ -280,7 +280,7 @@ void Survey::on_cluster_nodes(const std::string& from, Bytes text, UnixMs now) {
 void Survey::on_watched(const std::string& group, const resp::Value& reply, bool are_sentinels,
                         UnixMs now) {
   const auto watches = [&](const auto& entry) { return entry.second.watches.contains(group); };
-  if (std::ranges::none_of(nodes_, watches)) return;  // it was forgotten meanwhile
+  if (std::ranges::none_of(nodes_, watches)) return;  // the group was forgotten meanwhile
   map_time_ = now;
   for (const Watched& each : read_watched(reply)) {
     if (!parse_address(each.address)) continue;
@@ -301,7 +301,7 @@ void Survey::on_watched(const std::string& group, const resp::Value& reply, bool
   }
 }
 
-// "10.0.0.1,26379,id,epoch,group,..."
+// The message has the form "10.0.0.1,26379,id,epoch,group,...".
 void Survey::on_hello(Bytes message, UnixMs now) {
   const Bytes host = take_until(message, ','), port = take_until(message, ',');
   for (int skipped = 0; skipped < 2; ++skipped) take_until(message, ',');
@@ -314,7 +314,7 @@ void Survey::on_hello(Bytes message, UnixMs now) {
   node.watches.insert(group);
 }
 
-// The map knows all groups, also those that another dashboard was told.
+// The map has all groups, including those that were given only to another dashboard.
 void Survey::on_slot_map(const topology::SlotMap& map) {
   const auto before = std::exchange(mapped_slots_, {});
   for (std::uint32_t i = 0; i < map.groups.size(); ++i) {
@@ -358,9 +358,10 @@ void Survey::on_removed(const std::string& address, UnixMs when) {
 void Survey::conclude(UnixMs now) {
   forget(now);
   recall_given_names(now);
-  judge_silent();
+  classify_silent_nodes();
   for (auto& [address, node] : nodes_) {
-    if (kind_ == Kind::cluster && node.named == 0) continue;  // it has another name, too
+    // The cluster uses another address for it.
+    if (kind_ == Kind::cluster && node.named == 0) continue;
     const bool has_role = node.heard != 0 || node.facts.is_replica || slots_.contains(address) ||
                           is_named_primary(address);
     if (has_role && !node.is_sentinel) (void)group_of(node, 0);
@@ -390,9 +391,9 @@ void Survey::forget(UnixMs now) {
   });
 }
 
-// The given names are tried for as long as no node answers.
+// The addresses that the user gave are tried again for as long as no node answers.
 void Survey::recall_given_names(UnixMs now) {
-  std::erase_if(given_names_, [&](const auto& entry) {  // of nodes that have left
+  std::erase_if(given_names_, [&](const auto& entry) {  // drop nodes that have left
     const std::string& id = entry.second.id;
     return !id.empty() &&
            std::ranges::none_of(nodes_, [&](const auto& each) { return each.second.id == id; });
@@ -412,8 +413,8 @@ void Survey::recall_given_names(UnixMs now) {
   }
 }
 
-// A silent node is down if its partners miss it, too.
-void Survey::judge_silent() {
+// A node that does not answer is down if other nodes have lost contact with it too.
+void Survey::classify_silent_nodes() {
   for (auto& [address, node] : nodes_) {
     if (node.is_up() || node.state == Node::State::waiting) continue;
     bool is_missed = node.is_called_down;

@@ -1,13 +1,15 @@
-// Survey: what is known of a deployment: its nodes, their groups, and which of them lead.
+// Survey: what is known about a deployment: its nodes, their groups, and the primary of each group.
 //
-// Vocabulary   A *group* is a primary with its replicas; a *place* in it stays a node's own when
-//              roles change. *Down*: others say so, too; else a node is *unreachable* from here.
-//              A *machine* is what a host name or address names. A group is *listed* if a SlotMap
-//              names its servers instead of its Sentinels.
-// Invariants   A replica is in the group of its primary, and a primary stays where it was. Nodes
-//              are found by what others tell, and forgotten once those that know do not name them.
-// Threads      None. The time comes with each event.
-// Failure      None; what servers say may be wrong, and is shown.
+// Vocabulary   A *group* is a primary with its replicas; a node keeps its *place* in the group when
+//              roles change. A node that does not answer is *down* if other nodes confirm that, and
+//              otherwise *unreachable* from here. A *machine* is identified by a host name or an IP
+//              address. A group is *listed* if a SlotMap names its servers instead of its
+//              Sentinels.
+// Invariants   A replica is in the group of its primary, and a primary stays in the group in which
+//              it was. Nodes are discovered from the reports of other nodes, and are forgotten when
+//              the nodes that should know them no longer report them.
+// Threads      None. Each event carries the current time.
+// Failure      None. What servers report is shown even if it is wrong.
 #pragma once
 
 #include <map>
@@ -26,32 +28,32 @@ struct Node {
   enum class State : std::uint8_t { waiting, up, unreachable, down };
   State state = State::waiting;
   std::string error = {};    // why it is not up
-  std::string refusal = {};  // its last error reply to what was asked beside INFO
-  UnixMs since = 0;          // it is in this state
+  std::string refusal = {};  // its last error reply to a command other than INFO
+  UnixMs since = 0;          // when it entered this state
   UnixMs heard = 0, named = 0;
-  bool is_sentinel = false, is_given = false;  // by the user
+  bool is_sentinel = false, is_given = false;  // `is_given`: the user named it
   bool is_called_down = false;
-  bool shows_all = false;  // of a Sentinel that was given without the name of a group
+  bool shows_all = false;  // a Sentinel that the user named without a group
   // A SlotMap lists it, or it was a replica since it was last dropped from that list. Another
   // server that claims to be the primary of a listed group has been replaced, and has old data.
   bool is_member = false;
   Facts facts = {};
-  std::string id = {};  // in a cluster; where a SlotMap gives slots to groups, the group's name
-  std::set<std::string> watches = {};  // of a Sentinel: names of groups
-  std::string label = {};              // of a server: the name of its group, for others
+  std::string id = {};                 // its cluster ID or, with a SlotMap, the name of its group
+  std::set<std::string> watches = {};  // the groups that a Sentinel monitors
+  std::string label = {};              // the name under which a server's group is shown
   std::string watched_as = {};         // of a server: the name that Sentinels give its group
-  std::string mapped_primary = {};     // of a replica in a cluster, as the map names it
-  UnixMs primary_since = 0;            // 0: it is none
+  std::string mapped_primary = {};     // a replica's primary according to CLUSTER NODES
+  UnixMs primary_since = 0;            // 0: it is not a primary
   std::size_t group = 0;               // 0: not known yet
-  // How far a replica is behind, in bytes and in time, as its primary last said.
+  // The lag of a replica in bytes and in time, as its primary last reported it.
   std::optional<std::int64_t> behind = {}, lag_ms = {};
-  bool never_stands = false;  // for election in its cluster
+  bool has_no_failover = false;  // cluster-replica-no-failover is set
 
   bool is_up() const { return state == State::up; }
 };
 
 struct Group {
-  std::string name, primary;  // an address; empty: not known
+  std::string name, primary;  // `primary` is an address, or empty if unknown
   std::vector<std::string> nodes = {};
   std::vector<std::pair<int, int>> slots = {};
   std::string watched_as = {};  // its name for Sentinels; empty for a listed group without any
@@ -65,36 +67,37 @@ class Survey {
   Kind kind() const { return kind_; }
   const std::map<std::string, Node>& nodes() const { return nodes_; }  // by address
   const std::map<std::size_t, Group>& groups() const { return groups_; }
-  const Group* find_group(const std::string& address) const;  // of a node; null: none
-  // Returns the address under which a server that has several is among the nodes.
+  const Group* find_group(const std::string& address) const;  // null if the node is in no group
+  // A server can have several addresses. Returns the one under which nodes() has it.
   const std::string& known_as(const std::string& address) const;
   // The addresses that the SlotMap has for each listed group, by the name of the group.
   const std::map<std::string, std::vector<std::string>>& listed() const { return listed_; }
-  // Of a group by its name: the one that answers, and that its Sentinels name. Empty: none.
+  // Returns the primary of the named group if it answers and the Sentinels, if any, agree.
+  // Otherwise returns an empty string.
   std::string primary_of(const std::string& group) const;
-  bool has_replica_in_step(const std::string& primary) const;
-  // For what takes long: a replica that is in step, or else the primary.
+  bool has_replica_in_sync(const std::string& primary) const;
+  // Returns the node for long-running reads: a replica that is in sync, or else the primary.
   std::string reader_of(const Group& group) const;
   const std::vector<std::pair<int, int>>& slots_without_owner() const { return unowned_; }
-  // Of a cluster, or of a SlotMap; 0: keys are not spread by slots.
+  // The number of slots of the cluster or the SlotMap; 0 if keys are not distributed by slots.
   std::uint32_t slots() const { return slot_count_; }
   bool has_map() const { return map_time_ != 0; }
   // Returns how many Sentinels must agree that the primary of this group is down; 0: not known.
   std::int64_t quorum_of(const std::string& watched_as) const;
 
-  // Events: a node has answered, or has not.
+  // These are called when a node has replied or failed to reply.
   void on_info(const std::string& address, Bytes info, UnixMs now);
   void on_cluster_nodes(const std::string& from, Bytes text, UnixMs now);
-  // `group`: that the Sentinel was asked for.
+  // `group` is the group about which the Sentinel was asked.
   void on_watched(const std::string& group, const resp::Value& reply, bool are_sentinels,
                   UnixMs now);
-  void on_hello(Bytes message, UnixMs now);  // that a Sentinel has published
+  void on_hello(Bytes message, UnixMs now);  // a message that a Sentinel has published
   void on_slot_map(const topology::SlotMap& map);
   void on_refusal(const std::string& address, const std::string& error);
   void on_failure(const std::string& address, const std::string& why, UnixMs now);
   // Forgets the node, unless it has answered since.
   void on_removed(const std::string& address, UnixMs when);
-  // Draws the conclusions; nodes may be gone after it.
+  // Derives states and groups from the events so far. This may remove nodes.
   void conclude(UnixMs now);
 
  private:
@@ -110,7 +113,7 @@ class Survey {
   std::size_t group_of(Node& node, int depth);
   void forget(UnixMs now);
   void recall_given_names(UnixMs now);
-  void judge_silent();
+  void classify_silent_nodes();
   void build_groups();
   bool is_named_primary(const std::string& address) const;
   std::string name_of(std::size_t number, const Group& group) const;
@@ -120,9 +123,9 @@ class Survey {
   Kind kind_ = Kind::servers;
   std::uint32_t slot_count_ = 0;
   std::map<std::string, Node> nodes_;
-  // Addresses that the user gave, of nodes that are known by another one. A host name still leads
-  // to its node after all addresses have changed, when no node is left that could tell the new
-  // ones.
+  // Addresses that the user gave for nodes that are known under a different address. If the IP
+  // addresses of all nodes change, no node is left to report the new ones, but a host name still
+  // works.
   std::map<std::string, Node> given_names_;
   std::map<std::string, std::string> aliases_;  // for known_as()
   std::map<std::string, std::vector<std::string>> listed_;
@@ -131,15 +134,15 @@ class Survey {
   std::map<std::string, std::vector<std::pair<int, int>>> slots_;  // by the owner's address
   std::vector<std::pair<int, int>> unowned_;
   std::int64_t map_epoch_ = 0;
-  UnixMs map_time_ = 0;          // when nodes were last named by those that know all
-  std::set<std::string> given_;  // names of groups
-  std::map<std::string, std::string> named_primaries_;  // by Sentinels, of their groups
-  std::map<std::string, std::int64_t> quorums_;         // likewise
+  UnixMs map_time_ = 0;          // when a complete list of nodes was last received
+  std::set<std::string> given_;  // the names of the groups that the user gave
+  std::map<std::string, std::string> named_primaries_;  // by group, according to the Sentinels
+  std::map<std::string, std::int64_t> quorums_;         // by group, according to the Sentinels
   std::map<std::string, std::vector<std::pair<int, int>>> mapped_slots_;  // by a group's name
 };
 
 std::string machine_of(const std::string& address);
-// The name of a group that a user has given.
+// Returns the name of a group that the user has given as a URL.
 std::string name_of(const client::Origin& group);
 
 }  // namespace banyan::dashboard

@@ -77,8 +77,9 @@ std::string Survey::watched_name_of(const Group& group) const {
   return "";
 }
 
-// Of several that say they are: one that answers, that the Sentinels name, or that came last. In
-// a listed group it is the member that came first, because proxies go on using that one.
+// Several nodes may claim to be the primary. A node that answers is preferred, then one that the
+// Sentinels name, then the one that became a primary last. In a listed group the member that became
+// a primary first is preferred, because the proxies keep using that one.
 void Survey::choose_primary(Group& group) const {
   std::tuple<bool, bool, bool, UnixMs> best{};
   const bool is_listed = listed_.contains(group.name);
@@ -87,7 +88,8 @@ void Survey::choose_primary(Group& group) const {
   for (const std::string& address : group.nodes) {
     const Node& node = nodes_.at(address);
     if (node.facts.is_replica) continue;
-    // What answers where the cluster misses a member, or no longer has one, may be any server.
+    // If the cluster considers the node at this address failed or has removed it, the server that
+    // answers there may be an unrelated one.
     const bool is_disowned = node.is_up() && (node.is_called_down || node.named < map_time_);
     if (is_disowned && has_owner && !has_slots(address)) continue;
     const bool is_named =

@@ -40,7 +40,8 @@ def check_backup_and_removal(nodes: Nodes, primary: Node, replica: Node) -> None
     assert replica.address in wait_job(page, carry_out(page, "/api/backup"))["text"]
     assert b"in the backup" in (replica.folder / "dump.rdb").read_bytes()
     assert refusal(page, "/api/nodes/remove", node=primary.address).endswith("is a primary")
-    assert refusal(page, "/api/nodes/add", node=replica.address) == "these servers are no cluster"
+    why = refusal(page, "/api/nodes/add", node=replica.address)
+    assert why == "these servers are not a cluster"
     remove(page, replica)
     log = (nodes.folder / "audit").read_text()
     assert '"back up"' in log and '"remove node"' in log
@@ -64,8 +65,8 @@ def test_a_backup_that_fails_says_so_and_the_last_copy_stays(nodes: Nodes):
     assert replica.address in wait_job(page, carry_out(page, "/api/backup"), "failed")["text"]
     shutil.rmtree(replica.folder / "dump.rdb")
     primary.kill()
-    page.wait_headline("Group 1: no primary serves.")
-    assert "its last copy" in refusal(page, "/api/nodes/remove", node=replica.address)
+    page.wait_headline("Group 1: no primary is available.")
+    assert "the last copy" in refusal(page, "/api/nodes/remove", node=replica.address)
 
 
 def test_sentinels_forget_a_replica_that_is_removed(nodes: Nodes):
@@ -109,7 +110,7 @@ def test_a_replica_joins_a_cluster_and_leaves(nodes: Nodes):
     assert "cluster-enabled" in refusal(page, "/api/nodes/add", node=nodes.banyan().address)
     assert "already" in refusal(page, "/api/nodes/add", node=primaries[1].address)
     new.call("CLUSTER", "ADDSLOTS", 1)
-    assert "has slots" in refusal(page, "/api/nodes/add", node=new.address)
+    assert "owns slots" in refusal(page, "/api/nodes/add", node=new.address)
     new.call("CLUSTER", "DELSLOTS", 1)
     new.call("CONFIG", "SET", "masterauth", "wrong")
     fields = {"node": new.address, "primary": primaries[1].address}

@@ -139,7 +139,7 @@ def test_a_deletion_in_sharded_groups_follows_the_slot_map(nodes: Nodes):
     first.call("HSET", MAP, "version", version + 1)  # as if another dashboard had closed a slot
     before = first.call("DBSIZE")
     confirm(page, counted)
-    wait_until(lambda: "moves" in status(page)["error"], "it waits for the move")
+    wait_until(lambda: "is being moved" in status(page)["error"], "it waits for the move")
     new = next(key for key in map(str, range(999)) if slot_of(key) < slot_of(moved))
     long = {"key": new, "type": "string", "value": "v" * 200_000}  # is saved without a script
     assert page.fetch("/api/data/edit", body=long)[0] == 409

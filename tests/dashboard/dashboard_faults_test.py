@@ -126,7 +126,7 @@ def test_a_leader_that_was_replaced_writes_nothing(nodes: Nodes):
         wait_until(lambda: has_unread(leader.port), "the order waits for the frozen process")
         leader.resume()
         status, why = answer.result()
-    assert status == 503 and b"another dashboard leads" in why, why
+    assert status == 503 and b"another dashboard is the leader" in why, why
     wait_until(lambda: store(leader)["leader"] == etcd.closed_address, "it knows the new leader")
     assert jobs(leader) == [] and replica.call("ROLE")[0] == b"slave"
 

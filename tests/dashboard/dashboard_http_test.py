@@ -102,6 +102,6 @@ def test_the_audit_log_continues_after_rotation(nodes: Nodes):
 
     folder.rename(nodes.folder / "gone")
     status, body = change("unlogged")
-    assert status == 503 and b"the audit log cannot be written" in body
+    assert status == 503 and b"cannot write the audit log" in body
     with server.client() as client:
         assert client.call("EXISTS", "unlogged") == 0

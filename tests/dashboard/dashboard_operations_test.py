@@ -92,7 +92,7 @@ def test_a_replica_takes_the_place_of_a_dead_primary(nodes: Nodes):
     page = start_dashboard(nodes, url_of(primary))
     wait_roles(page, primary, replica, other)
     primary.kill()
-    page.wait_headline("Group 1: no primary serves.")
+    page.wait_headline("Group 1: no primary is available.")
     plan = page.post("/api/promote", node=replica.address)
     assert "are lost" in plan["effects"][0]
     wait_job(page, carry_out(page, "/api/promote", node=replica.address))
@@ -136,7 +136,8 @@ def test_slots_move_between_groups(nodes: Nodes):
     assert error[0] == 400 and b"0-16384" in error[1]
     fields = {"slots": "0-99, 16000 50-120", "to": primaries[1].address}
     effects = page.post("/api/slots/move", **fields)["effects"]
-    assert sorted(effect.partition(" of them leave ")[0] for effect in effects[:2]) == ["1", "121"]
+    counts = [effect.partition(" of the slots move from ")[0] for effect in effects[:2]]
+    assert sorted(counts) == ["1", "121"]
     job = wait_job(page, carry_out(page, "/api/slots/move", **fields))
     assert job["text"].startswith("122 of 122 slots have moved")
     assert all(owns(primaries[1], slot) for slot in (0, 120, 16000))
@@ -178,7 +179,7 @@ def test_a_move_of_slots_pauses_goes_on_and_is_undone(nodes: Nodes):
     paused = wait_job(page, number, "paused")
     assert paused["actions"] == ["continue", "cancel"] and 0 < paused["percent"] < 100
     assert owns(primaries[1], 0) and owns(primaries[0], 4999)
-    assert b"must end" in page.fetch("/api/nodes/remove", body={"node": replicas[0].address})[1]
+    assert b"must finish" in page.fetch("/api/nodes/remove", body={"node": replicas[0].address})[1]
     page.post("/api/jobs/continue", job=number)
     wait_job(page, number)
     assert owns(primaries[1], 4999)

@@ -146,11 +146,12 @@ def test_a_restore_that_fails_or_loses_its_dashboard_says_so(nodes: Nodes):
     os.kill(process, signal.SIGKILL)
     assert "signal 9" in wait_job(page, number, "failed")["text"]
     number, process = hang_restore()
-    assert "must end" in ask(page, RESTORE, {"plan": preview(page, RESTORE)["plan"]})[1]["error"]
+    refused = ask(page, RESTORE, {"plan": preview(page, RESTORE)["plan"]})[1]
+    assert "must finish" in refused["error"]
     page.kill()
     wait_until(lambda: has_ended(process), "the program ends with its dashboard")
     page.start()
-    assert "has ended or lost the lead" in wait_job(page, number, "failed")["text"]
+    assert "has stopped or is no longer the leader" in wait_job(page, number, "failed")["text"]
     assert children(page) == []
 
 

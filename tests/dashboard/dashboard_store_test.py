@@ -73,7 +73,7 @@ def test_a_broken_file_is_named_and_stays(nodes: Nodes):
     for text in ("banyan-dashboard 1\njobs/1 {\"a\nend\n", "banyan-dashboard 1\n", "rubbish\n"):
         page.state_file.write_text(text)
         said = " ".join(page.start_in_vain())
-        assert page.state_file.name in said and ("line" in said or "end is missing" in said), said
+        assert page.state_file.name in said and ("line" in said or "is truncated" in said), said
         assert page.state_file.read_text() == text
 
 
@@ -81,7 +81,7 @@ def test_two_dashboards_do_not_share_a_file(nodes: Nodes):
     url = url_of(nodes.banyan())
     first = start_dashboard(nodes, url)
     second = Dashboard(nodes.folder / "second", [url, "--store", str(first.state_file)])
-    assert "another dashboard uses it" in " ".join(second.start_in_vain())
+    assert "another dashboard is using this file" in " ".join(second.start_in_vain())
 
 
 def test_any_dashboard_takes_orders_and_shows_them(nodes: Nodes):

@@ -38,7 +38,7 @@ def check_replicas(primary: Node, replica: Node, nodes: Nodes) -> None:
     assert roles == {primary.address: "primary", replica.address: "replica"}
     primary.kill()
     wait_until(lambda: f"{primary.address} is silent" in page.activity(), "the failure is told")
-    page.wait_headline("Group 1: no primary serves.")
+    page.wait_headline("Group 1: no primary is available.")
     primary.start()
     wait_until(lambda: f"{primary.address} is back" in page.activity(), "the return is told")
     page.wait_headline("Serving, but 127.0.0.1 must not fail.")
@@ -187,9 +187,10 @@ def refusal(*words: str) -> str:
 def test_wrong_arguments_are_refused(nodes: Nodes):
     if not dashboard_path().exists():
         raise Skip("banyan-dashboard is not built")
-    assert "--password-file is needed" in refusal("--listen", "0.0.0.0:8080", "redis://127.0.0.1")
-    assert "the URL of a server is needed" in refusal()
-    assert "exclude each other" in refusal("--password-file", "a", "--users-file", "b", "redis://a")
+    assert "add --password-file" in refusal("--listen", "0.0.0.0:8080", "redis://127.0.0.1")
+    assert "the URL of a server is required" in refusal()
+    assert "cannot be used together" in refusal("--password-file", "a", "--users-file", "b",
+                                                "redis://a")
     assert "different kinds" in refusal("redis://a", "redis+cluster://b")
     assert "expected HOST:PORT" in refusal("--listen", "x", "redis://a")
 

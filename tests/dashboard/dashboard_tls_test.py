@@ -66,7 +66,7 @@ def test_the_page_is_served_with_https_and_takes_up_a_new_certificate(nodes: Nod
     wait_until(lambda: is_presented(renewed), "the new certificate is presented")
     Path(tls.path("server.key")).write_text("damaged")
     page.process.send_signal(signal.SIGHUP)
-    wait_until(lambda: "certificates stay in use: Failed to load private key" in page.log(),
+    wait_until(lambda: "old ones stay in use: Failed to load private key" in page.log(),
                page.log)
     assert is_presented(renewed)
 
@@ -173,10 +173,10 @@ def test_wrong_tls_options_are_refused(nodes: Nodes):
     https = ["--tls-listen", f"127.0.0.1:{free_port()}", "redis://127.0.0.1:1"]
     for error, words in {
         "--tls-listen needs --tls-cert-file": https,
-        "need each other": [*https, *presenting(tls)[:2]],
+        "must be used together": [*https, *presenting(tls)[:2]],
         "Failed to load private key": [*https, *presenting(tls)[:2], *presenting(other)[2:]],
         "Failed to load certificate: no": [*https, *presenting(tls), "--tls-cert-file", "no"],
-        "--password-file is needed": [*https, *presenting(tls), "--tls-listen", "0.0.0.0:1"],
+        "add --password-file": [*https, *presenting(tls), "--tls-listen", "0.0.0.0:1"],
         "would not be used": ["redis://127.0.0.1:1", *trusting(tls)],
         "needs --tls-ca-cert-file": ["rediss://127.0.0.1:1", "--tls-skip-name-check"],
         "all URLs or none": ["rediss://127.0.0.1:1", "redis://127.0.0.1:2"],

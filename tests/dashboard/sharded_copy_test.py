@@ -87,7 +87,8 @@ def test_a_target_that_evicts_gets_no_slots(nodes: Nodes):
         for key in keys:
             client.call("EXPIRE", key, 1000)
     number = carry_out(page, "/api/slots/move", slots=SLOT, to=second.address)
-    wait_until(lambda: "evicts keys" in jobs(page)[0]["text"] or jobs(page)[0]["ended"], "told", 30)
+    wait_until(lambda: "evicting keys" in jobs(page)[0]["text"] or jobs(page)[0]["ended"],
+               "told", 30)
     assert proxy.call("EXISTS", *keys) == len(keys)
     second.call("CONFIG", "SET", "maxmemory", 0)
     wait_job(page, number)
@@ -113,7 +114,7 @@ def test_the_dashboard_writes_nothing_that_a_move_would_lose(nodes: Nodes):
     laggard = Laggard(first)
     number = carry_out(page, "/api/slots/move", slots=SLOT, to=second.address)
     wait_until(lambda: "hurried" in told(first, "map"), "all is copied", 20)
-    assert b"moves" in console(first.address, "SET", TAG, "v")
+    assert b"is being moved" in console(first.address, "SET", TAG, "v")
     page.post("/api/data/edit", **edit)
     page.post("/api/data/count")
     wait_until(lambda: not page.post("/api/data/tree")["is_running"], "it has counted")
@@ -153,7 +154,7 @@ def test_a_group_joins_gets_its_share_and_leaves(nodes: Nodes):
     assert f"{url_of(second)} 512-1023" in slot_map(page)
     assert proxy.call("MGET", *keys) == [key.encode() for key in keys]
     assert page.fetch("/api/slots/balance", body={})[0] == 409
-    assert b"has slots" in page.fetch("/api/groups/remove", body={"group": second.address})[1]
+    assert b"owns slots" in page.fetch("/api/groups/remove", body={"group": second.address})[1]
     wait_job(page, carry_out(page, "/api/jobs/undo", job=1))
     wait_until(lambda: page.fetch("/api/groups/remove", body={"group": second.address})[0] == 200,
                "it is removed")

@@ -18,11 +18,11 @@ await browse(async (open, shot) => {
     await page.getByRole("link", { name: "Nodes" }).click();
   };
   await page.getByRole("textbox", { name: "Empty node" }).fill(address);
-  await carryOut("Add as a primary", /done\. .* is a node of the cluster/);
+  await carryOut("Add as a primary", /done\. .* has joined the cluster/);
   await carryOut("Back up", /done\. Saved by/);
   const link = page.getByRole("table").getByRole("link", { name: address });
   await link.click();
-  await carryOut("Remove", /done\. .* has ended/);
+  await carryOut("Remove", /done\. .* has shut down/);
   await link.waitFor({ state: "detached" });
   await checkSmall(open, shot, "/nodes", "chores-small");
 });

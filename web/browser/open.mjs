@@ -54,7 +54,8 @@ export async function browse(use) {
     page.on("pageerror", (error) => assert.fail(`${error}`));
     page.on("console", (message) => message.type() === "error" && assert.fail(message.text()));
     await page.goto(url + path);
-    await page.getByRole("heading", { level: 1 }).filter({ hasText: /Serving|Slots|reaches/ }).waitFor();
+    const headline = page.getByRole("heading", { level: 1 });
+    await headline.filter({ hasText: /Serving|Slots|can reach/ }).waitFor();
     return page;
   };
   const shot = async (page, name) => {

@@ -19,7 +19,8 @@ using topology::SlotMap;
 
 constexpr std::uint32_t kSlots = 1024;
 constexpr std::size_t kKeys = 40;  // many, so that most are not written during a given move
-// A target that hears of this late lets the key expire: only the comparison brings it back.
+// If the target receives these writes late, the key expires there, and only the comparison restores
+// it.
 constexpr Bytes kCount =
     "local n = redis.call('INCR', KEYS[1]) redis.call('PEXPIRE', KEYS[1], 1) "
     "redis.call('PERSIST', KEYS[1]) return n";
@@ -34,21 +35,21 @@ struct Truth {
   std::array<Counter, kKeys> counters;
   std::uint64_t answers = 0;
   bool has_lost_proxy = false;
-  std::set<const void*> answered;  // proxies
-  Instant busy_until{};            // clients rest otherwise, which saves time
-  // Of the store:
+  std::set<const void*> answered;  // the proxies that have received a reply
+  Instant busy_until{};            // afterwards clients send little, which saves time
+  // The state of the store.
   Records records;
   bool is_lost = false;
   std::uint64_t leader = 0, last_session = 0;
   Instant renewed{};
 
-  std::string failure;  // the first
+  std::string failure;  // the first violation
   void expect(bool holds, Bytes otherwise) {
     if (!holds && failure.empty()) failure = otherwise;
   }
 };
 
-// As etcd: a lease makes the leader, and a write may be done without an answer.
+// Models etcd: a lease determines the leader, and a write may take effect without a reply.
 class ModelStore final : public Store {
  public:
   ModelStore(Loop& loop, sim::World& world, Truth& truth)
@@ -267,7 +268,8 @@ class Scenario {
                                              "NODE", address_of(1 - from)});
   }
 
-  // As an operator would, after they have made a move fail.
+  // Deletes keys that late writes have left at the old owner, as an operator would after those keys
+  // have made a move fail.
   void delete_late_writes() {
     DashboardNode* const node = find(leader());
     if (node == nullptr || node->maps.is_moving || node->maps.is_changing()) return;
@@ -289,7 +291,7 @@ class Scenario {
                                     : map.closed[slot_];
     };
     (void)world_.run_until(is_reached, 8s);
-    // Or until just after the verdict.
+    // In this case, wait further until just after the new owner has been decided.
     if (step == 2) (void)world_.run_until([&] { return !is_reached(); }, 3s);
     const std::int64_t late_us = step == 0 ? 200'000 : step == 2 ? 500 : step == 6 ? 4'000 : 15'000;
     watch(Duration(rng_.between(0, late_us)));

@@ -10,17 +10,17 @@ namespace {
 
 using http::Status;
 
-// "localhost:8080", "127.0.0.1", "[::1]:8080"
+// `host` has a form such as "localhost:8080", "127.0.0.1" or "[::1]:8080".
 bool names_this_machine(Bytes host) {
   const std::size_t colon = host.rfind(':');
   if (colon != Bytes::npos && host.find(']', colon) == Bytes::npos) host = host.substr(0, colon);
   if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
-  // Not "127.example.com", which is a name.
+  // "127.example.com" is a host name, and must not match.
   return equals_ignoring_case(host, "localhost") || host == "::1" ||
          (host.starts_with("127.") && host.find_first_not_of("0123456789.") == Bytes::npos);
 }
 
-// "name:password" of a header Authorization; empty if it has none.
+// Returns "name:password" from an Authorization header, or an empty string if it has no login.
 std::string login_of(Bytes authorization) {
   constexpr Bytes kScheme = "Basic ";
   if (!equals_ignoring_case(authorization.substr(0, kScheme.size()), kScheme)) return {};

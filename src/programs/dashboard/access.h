@@ -3,16 +3,15 @@
 // Vocabulary   A *login* is the name and the password that a browser sends with each request. To
 //              *verify* a login is slow, so it is done in the background, one login at a time, and
 //              a right one is remembered.
-// Invariants   Without accounts, only requests that name this machine as their host are answered: a
-//              page of another site, whose name was made to lead here, reads nothing. A request
-//              that may change something has a body that is declared as JSON, which a page of
-//              another site cannot send.
-//              After kWrongMax wrong logins, an address gets no answer for kLockTime, not even for
-//              a right one. A login counts as wrong while it waits to be verified, and when it is
-//              turned away because too many wait. Otherwise the quick answer to a remembered login
-//              would let an address test any number of passwords.
-//              No password is kept after it has been verified.
-// Threads      The loop's.
+// Invariants   Without accounts, only requests whose Host header names this machine are answered,
+//              so a page of another site cannot read anything by DNS rebinding. A request that may
+//              change something must declare its body as JSON, which a page of another site cannot
+//              do. After kWrongMax wrong logins, all requests from an address are refused for
+//              kLockTime, even with a correct login. A login counts as wrong while it waits to be
+//              verified, and when it is rejected because too many are waiting. Otherwise the quick
+//              answer to a remembered login would let an address test any number of passwords. No
+//              password is kept after it has been verified.
+// Threads      The event loop's thread.
 // Failure      The response says what is wrong.
 #pragma once
 
@@ -39,7 +38,7 @@ class Access {
 
   struct Settings {
     Accounts accounts;
-    Role local = Role::look;  // of everybody on this machine, if there are no accounts
+    Role local = Role::look;  // the role of local users if there are no accounts
     std::string secret;       // random; logins are remembered as digests with this key
     // Runs `work` on another thread, and then `done` on the loop.
     std::function<void(Task work, Task done)> offload;
@@ -59,7 +58,7 @@ class Access {
   struct Attempt {
     std::string from;  // an address without its port
     std::string name, password;
-    std::string digest;  // of both
+    std::string digest;  // of the name and the password
     Instant time;
   };
   struct Verification {
@@ -68,9 +67,9 @@ class Access {
     Result<const User*> user = nullptr;  // written in the background
   };
   struct Wrong {
-    int count = 0;          // of different logins, because browsers repeat theirs
+    int count = 0;          // counts distinct logins, because browsers repeat theirs
     std::string last = {};  // the digest of the last login that was found wrong
-    Instant until{};        // it is locked, or these are forgotten
+    Instant until{};        // when the lock ends, or the count is reset
   };
 
   Attempt read_attempt(const http::Request& request, const Address& from, Instant now) const;

@@ -58,7 +58,7 @@ Result<Accounts> Accounts::read(Bytes file) {
     if (const Result<> added = accounts.add(std::move(user), line); !added)
       return std::unexpected(Error(added.error()).in(place));
   }
-  if (accounts.empty()) return fail("it names no user");
+  if (accounts.empty()) return fail("the file defines no users");
   return accounts;
 }
 

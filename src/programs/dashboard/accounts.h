@@ -4,7 +4,7 @@
 //     bob look    #<SHA-256 of the password, in hex>
 //     cy  read    the password itself
 //
-// Vocabulary   A *role* includes those before it.
+// Vocabulary   Each *role* includes the rights of the roles listed above it.
 // Invariants   verify() does the same work whatever name it is given, so that its duration does not
 //              show which users exist.
 // Threads      Any; the accounts never change. verify() is too slow for an event loop.
@@ -20,10 +20,10 @@
 namespace banyan::dashboard {
 
 enum class Role : std::uint8_t {
-  look,     // how the servers are
-  read,     // also keys and values
-  edit,     // also change them
-  operate,  // also change the servers
+  look,     // may see the state of the servers
+  read,     // may also read keys and values
+  edit,     // may also change keys and values
+  operate,  // may also change the servers
 };
 const char* name_of(Role role);
 
@@ -34,7 +34,7 @@ struct User {
 
 // Fails unless a line of the file can hold this name and this role.
 Result<User> parse_user(Bytes name, Bytes role);
-// Returns a line for the file, without its end.
+// Returns a line for the file, without a line break.
 Result<std::string> make_account_line(const User& user, Bytes password, std::string salt);
 
 class Accounts {
@@ -58,7 +58,7 @@ class Accounts {
   };
 
   std::vector<Account> accounts_;
-  std::vector<ScryptCost> costs_;  // each that occurs, once
+  std::vector<ScryptCost> costs_;  // each distinct cost of the accounts' hashes
 };
 
 }  // namespace banyan::dashboard

@@ -37,20 +37,21 @@ bool has_type(const Value& value, Field::Type type) {
 Result<Value> read_body(Bytes text, std::span<const Field> fields) {
   Value body = Value::of_items(Value::Kind::map, {});
   if (!text.empty()) {
-    TRY_IN(body, json::read(text), "the body");
+    TRY_IN(body, json::read(text), "the request body");
   }
-  if (body.kind != Value::Kind::map) return fail("the body must be an object");
+  if (body.kind != Value::Kind::map) return fail("the request body must be a JSON object");
   for (std::size_t i = 0; i < body.items.size(); i += 2) {
     const auto field = std::ranges::find_if(
         fields, [&](const Field& each) { return body.items[i].text == each.name; });
     if (field == fields.end()) return fail(fmt::format("unknown field '{}'", body.items[i].text));
     if (!has_type(body.items[i + 1], field->type))
-      return fail(fmt::format("'{}' has a wrong type", field->name));
+      return fail(fmt::format("the field '{}' has the wrong type", field->name));
   }
   for (const Field& field : fields) {
     const bool is_given =
         std::ranges::any_of(body.items, [&](const Value& each) { return each.text == field.name; });
-    if (field.is_needed && !is_given) return fail(fmt::format("'{}' is needed", field.name));
+    if (field.is_needed && !is_given)
+      return fail(fmt::format("the field '{}' is required", field.name));
   }
   return body;
 }
@@ -99,34 +100,35 @@ void Call::refuse(Status status, Bytes why, json::Members more) const {
 void Call::finish(const Result<>& kept) const {
   if (kept) return reply({});
   const bool is_known = kept.error().code() != Errc::timed_out;
-  const std::string outcome = is_known ? "this cannot be recorded: "
-                                       : "It is not known whether this was recorded; it may still "
-                                         "begin: see Activity. The cause: ";
+  const std::string outcome = is_known ? "cannot record the change in the store: "
+                                       : "The store did not confirm the change, so the operation "
+                                         "may still start; check the Activity page. Cause: ";
   refuse(Status::unavailable, outcome + kept.error().describe());
 }
 
 bool Call::record(Bytes action, json::Members more) const {
-  const Result<> written = desk.audit.write(user.name, from, action, more);
+  const Result<> written = context.audit.write(user.name, from, action, more);
   if (!written)
-    refuse(Status::unavailable, "the audit log cannot be written: " + written.error().describe());
+    refuse(Status::unavailable, "cannot write the audit log: " + written.error().describe());
   return written.has_value();
 }
 
-bool run_api(Desk& desk, const User& user, const http::Request& request, const Address& from,
-             const http::Server::Answer& answer) {
+bool run_api(ApiContext& context, const User& user, const http::Request& request,
+             const Address& from, const http::Server::Answer& answer) {
   if (!request.path.starts_with("/api/")) return false;
-  Call call{.desk = desk, .user = user, .from = from.host, .body = {}, .answer = answer};
+  Call call{.context = context, .user = user, .from = from.host, .body = {}, .answer = answer};
   const Bytes method = request.method == "HEAD" ? Bytes("GET") : request.method;
   const Route* route = find_route(method, request.path);
   if (route == nullptr) {
-    call.refuse(Status::not_found, fmt::format("there is no {} {}", method, request.path));
+    call.refuse(Status::not_found, fmt::format("unknown route {} {}", method, request.path));
   } else if (user.role < route->role) {
-    call.refuse(Status::forbidden, fmt::format("this needs the role {}", name_of(route->role)));
+    call.refuse(Status::forbidden,
+                fmt::format("this request requires the role {}", name_of(route->role)));
   } else if (Result<Value> body = read_body(request.body, route->fields); !body) {
     call.refuse(Status::bad_request, body.error().describe());
   } else {
     call.body = *std::move(body);
-    if (route->answerer == Answerer::leader && !desk.store.leads()) {
+    if (route->answerer == Answerer::leader && !context.store.leads()) {
       pass_on(call, *route, request);
     } else {
       route->run(call);

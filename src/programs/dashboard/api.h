@@ -1,13 +1,13 @@
-// Api: the REST API of the dashboard, which the page uses, too. Its routes are tables, one in each
-// api_*.cc; they decide who may use a route and what its body may have.
+// Api: the REST API of the dashboard, which the page also uses. Each api_*.cc has a table of
+// routes, which specifies who may use each route and which fields its body may have.
 //
-// Invariants   A GET changes nothing and has no parameters; all else is a POST with a JSON object.
-//              A handler sees only calls of users who may make them, whose bodies have each field
-//              that is needed, with the right type, and none that is unknown.
-//              Each call is answered once, at any time. Of several dashboards that share a Store,
-//              the leader answers calls that need it; the others pass them on, once.
-// Threads      The main loop's.
-// Failure      {"error":"..."} with a status that says whose fault it is.
+// Invariants   A GET changes nothing and has no parameters; every other request is a POST with a
+//              JSON object. A handler is called only if the user has the required role and the body
+//              has all required fields, with the right types, and no unknown ones. Each call is
+//              answered once, possibly later. If several dashboards share a Store and a route needs
+//              the leader, the others forward the call to the leader, at most once.
+// Threads      The main loop's thread.
+// Failure      The response is {"error":"..."}, with a status that shows where the fault lies.
 #pragma once
 
 #include <span>
@@ -21,7 +21,7 @@
 namespace banyan::dashboard {
 
 struct Call {
-  Desk& desk;
+  ApiContext& context;
   User user;
   std::string from;  // the address of the browser
   resp::Value body;  // a map
@@ -37,8 +37,8 @@ struct Call {
   void reply_document(std::string document, http::Status status = http::Status::ok) const;
   // Answers with an object that has `why` as its member "error", followed by `more`.
   void refuse(http::Status status, Bytes why, json::Members more = {}) const;
-  void finish(const Result<>& kept) const;  // in the Store, or not
-  // Writes into the audit log. False: that failed, and the call is answered.
+  void finish(const Result<>& kept) const;  // reports the result of a Store write
+  // Writes to the audit log. If that fails, answers the call with an error and returns false.
   bool record(Bytes action, json::Members more) const;
 };
 
@@ -74,20 +74,21 @@ std::span<const Route> program_routes();
 std::span<const std::span<const Route>> route_tables();
 std::string describe_api();  // in OpenAPI 3
 
-// An operation is asked for twice: first without the field `plan`, which shows what it will do,
-// then with the `plan` of that preview, which begins it, if it is still the same.
-inline constexpr Field kPlanField = {"plan", Field::Type::text, false,
-                                     "Of the preview; without it, this is one."};
+// An operation takes two requests. The first has no field `plan` and returns a preview. The second
+// has the `plan` of that preview, and starts the operation if the plan is still the same.
+inline constexpr Field kPlanField = {
+    "plan", Field::Type::text, false,
+    "The `plan` of the preview. Without it, the request only returns a preview."};
 void show_or_start(const Call& call, Bytes action, Result<Plan> plan);
 // Calls `next` once the survey has the present owners of the slots. The polls may not have seen a
 // move in a cluster that has just ended.
 void after_asking_for_slots(const Call& call, const std::function<void()>& next);
 
-// Lets the leader answer; waits for the next one if it has died.
+// Forwards the call to the leader. If the leader has failed, waits for the next one.
 void pass_on(const Call& call, const Route& route, const http::Request& request);
 
 // Answers the request if its path begins with "/api/". Requires: Access has admitted it.
-bool run_api(Desk& desk, const User& user, const http::Request& request, const Address& from,
-             const http::Server::Answer& answer);
+bool run_api(ApiContext& context, const User& user, const http::Request& request,
+             const Address& from, const http::Server::Answer& answer);
 
 }  // namespace banyan::dashboard

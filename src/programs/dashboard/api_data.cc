@@ -23,7 +23,7 @@ constexpr std::size_t kEntryWordsMax = 2000, kConsumerGroupsShown = 50;
 // Sends one command, and passes its reply to `next` unless it is an error.
 void ask_home(const Call& call, const Home& home, client::Words words,
               std::function<void(const Call& call, const Value& reply)> next) {
-  call.desk.caller.call_at(
+  call.context.caller.call_at(
       home.server, {std::move(words)},
       [call, next = std::move(next)](const Result<std::vector<Value>>& replies) {
         if (!replies) return refuse_for_server(call, replies.error());
@@ -86,7 +86,7 @@ void read_key(const Call& call) {
                       .is_careful = is_careful(call),
                       .is_confirmed = call.number("confirmed", 0) != 0};
   if (call.find("field") != nullptr) request.field = call.text("field");
-  read_page(call.desk.caller, std::move(request), [call](const Result<Page>& page) {
+  read_page(call.context.caller, std::move(request), [call](const Result<Page>& page) {
     if (!page) return refuse_for_server(call, page.error());
     const bool is_single = page->type == "string" || call.find("field") != nullptr;
     const std::int64_t shown_max =
@@ -136,13 +136,13 @@ void edit_long_string(const Call& call, const Home& home, const Edit& change) {
   const client::Words words = change.removes
                                   ? delete_key(home, {.key = change.key, .type = "string"})
                                   : client::Words{"SET", change.key, change.value, "KEEPTTL"};
-  run_watched(call.desk.caller, {.home = home,
-                                 .key = change.key,
-                                 .is_as_seen = is_as_seen,
-                                 .change = words,
-                                 .needs_guard = !change.removes,
-                                 .frees_memory = change.removes,
-                                 .on_end = on_end});
+  run_watched(call.context.caller, {.home = home,
+                                    .key = change.key,
+                                    .is_as_seen = is_as_seen,
+                                    .change = words,
+                                    .needs_guard = !change.removes,
+                                    .frees_memory = change.removes,
+                                    .on_end = on_end});
 }
 
 void on_edited(const Call& call, const Home& home, const Edit& change, const Value& reply) {
@@ -176,14 +176,16 @@ Result<Edit> edit_in(const Call& call) {
   if (change.type == "stream"
           ? !change.removes && (words == 0 || words % 2 != 0 || words > kEntryWordsMax)
           : fields != nullptr)
-    return fail("'fields' has up to 1000 fields and their values, for a new entry of a stream");
+    return fail(
+        "'fields' is only for a new stream entry, and must hold 1 to 1000 fields, each followed by "
+        "its value");
   if (size_command_of(change.type).empty())
     return fail("values of this type cannot be edited here");
   std::int64_t bytes = std::ssize(change.name) + std::ssize(change.value);
   for (const std::string& word : change.fields) bytes += std::ssize(word);
   if (change.is_careful &&
       bytes > (change.type == "string" ? kStringBytesMax : 2 * kComparedBytesMax))
-    return fail("a string can have at most 1 MB here, and another element 256 KB");
+    return fail("the dashboard accepts at most 1 MB for a string and 256 KB for any other element");
   return change;
 }
 
@@ -233,7 +235,7 @@ void delete_one_key(const Call& call) {
     if (!different) return refuse_for_server(call, different.error());
     different->has_value() ? call.refuse(Status::conflict, kKeyChanged) : call.reply({});
   };
-  run_watched(call.desk.caller,
+  run_watched(call.context.caller,
               {.home = *home,
                .key = call.text("key"),
                .is_as_seen = [version](const Page& page) { return page.version == version; },
@@ -268,7 +270,8 @@ void write_pending_entry(json::Writer& out, const Value& entry) {
               {"deliveries", entry.items[3].integer}});
 }
 
-// Asks for the pending entries of one group at a time. `shown` has the groups before the next one.
+// Asks for the pending entries of one group at a time. `shown` has the groups that are already
+// done.
 void add_consumer_groups(const Call& call, const Home& home, const std::vector<Value>& groups,
                          const std::vector<json::Fragment>& shown) {
   if (shown.size() == groups.size()) return call.reply_document(json::write(shown));
@@ -335,22 +338,27 @@ constexpr Field kEdit[] = {
     kType,
     kCarefulField,
     kConfirmed,
-    {"name", Type::text, false, "A field, a member, an index, an id; none for the end."},
-    {"version", Type::text, false, "As it was read; none: there must be no such element."},
-    {"value", Type::text, false, "Without it, the element is removed. Empty for a set."},
-    {"fields", Type::texts, false, "In its place, for a new entry of a stream: field, value, ..."}};
-constexpr Field kDelete[] = {kKeyField,
-                             kKeyGroupField,
-                             kDatabaseField,
-                             kCarefulField,
-                             kType,
-                             kSize,
-                             {"version", Type::text, false, "If given, the key must have it."}};
+    {"name", Type::text, false, "A field, a member, an index or an entry ID. Omit it to append."},
+    {"version", Type::text, false,
+     "The version that was read. If it is omitted, the element must not exist."},
+    {"value", Type::text, false,
+     "The new value; empty for a set. If it is omitted, the element is removed."},
+    {"fields", Type::texts, false,
+     "Instead of `value`, for a new stream entry: field, value, ..."}};
+constexpr Field kDelete[] = {
+    kKeyField,
+    kKeyGroupField,
+    kDatabaseField,
+    kCarefulField,
+    kType,
+    kSize,
+    {"version", Type::text, false, "If given, the key must have this version."}};
 constexpr Field kWhole[] = {kKeyField, kKeyGroupField, kDatabaseField};
-constexpr Field kConsumers = {"consumer_group", Type::text, true, "Its name."};
-constexpr Field kEntry = {"id", Type::text, true, "Of a pending entry."};
+constexpr Field kConsumers = {"consumer_group", Type::text, true,
+                              "The name of the consumer group."};
+constexpr Field kEntry = {"id", Type::text, true, "The ID of a pending entry."};
 constexpr Field kConsumer = {"consumer", Type::text, true,
-                             "As it was read: it must still have it."};
+                             "The consumer that must still own the entry."};
 constexpr Field kAcknowledge[] = {kKeyField,  kKeyGroupField, kDatabaseField,
                                   kConsumers, kEntry,         kConsumer};
 constexpr Field kClaim[] = {kKeyField,
@@ -359,18 +367,23 @@ constexpr Field kClaim[] = {kKeyField,
                             kConsumers,
                             kEntry,
                             kConsumer,
-                            {"to", Type::text, true, "The consumer that gets it."}};
+                            {"to", Type::text, true, "The consumer that receives the entry."}};
 constexpr Field kExpire[] = {
-    kKeyField, kKeyGroupField, kDatabaseField,
-    kType,     kSize,          {"ttl_ms", Type::number, true, "-1: it does not expire."}};
+    kKeyField,
+    kKeyGroupField,
+    kDatabaseField,
+    kType,
+    kSize,
+    {"ttl_ms", Type::number, true, "The time to live in milliseconds, or -1 for no expiry."}};
 
 constexpr Route kValueRoutes[] = {
-    {"POST", "/api/data/read", Role::read, "A key with a page of its elements.", kRead, read_key},
-    {"POST", "/api/data/edit", Role::edit, "Changes an element if it is as it was read.", kEdit,
-     edit},
+    {"POST", "/api/data/read", Role::read, "Returns a key with one page of its elements.", kRead,
+     read_key},
+    {"POST", "/api/data/edit", Role::edit,
+     "Changes an element unless it has changed since it was read.", kEdit, edit},
     {"POST", "/api/data/delete", Role::edit, "Deletes a key.", kDelete, delete_one_key},
     {"POST", "/api/data/expire", Role::edit, "Sets when a key expires.", kExpire, set_expiry},
-    {"POST", "/api/stream/groups", Role::read, "The consumer groups of a stream.", kWhole,
+    {"POST", "/api/stream/groups", Role::read, "Returns the consumer groups of a stream.", kWhole,
      show_consumers},
     {"POST", "/api/stream/acknowledge", Role::edit, "Acknowledges a pending entry.", kAcknowledge,
      [](const Call& call) { settle_entry(call, "acknowledge"); }},
@@ -381,18 +394,18 @@ constexpr Route kValueRoutes[] = {
 }  // namespace
 
 std::optional<Homes> homes_for(const Call& call) {
-  const Desk& desk = call.desk;
-  const std::int64_t database = call.number("db", desk.caller.database());
+  const ApiContext& context = call.context;
+  const std::int64_t database = call.number("db", context.caller.database());
   if (database < 0 || database > std::numeric_limits<std::int32_t>::max()) {
     call.refuse(Status::bad_request, "'db' must be the number of a database");
     return std::nullopt;
   }
-  if (desk.maps != nullptr && database != 0) {
+  if (context.maps != nullptr && database != 0) {
     call.refuse(Status::bad_request, "sharded groups have only database 0");
     return std::nullopt;
   }
-  return Homes{.survey = desk.board.survey(),
-               .map = desk.maps == nullptr ? nullptr : &desk.maps->map(),
+  return Homes{.survey = context.board.survey(),
+               .map = context.maps == nullptr ? nullptr : &context.maps->map(),
                .database = database};
 }
 

@@ -1,7 +1,7 @@
 // The parts that the routes for keys and values share. api_data.cc has the routes for one key,
 // api_data_keys.cc those for many keys, and api_data_exports.cc those that return CSV.
 //
-// Threads   The main loop's.
+// Threads   The main loop's thread.
 // Failure   A function that returns no result has answered the call with an error.
 #pragma once
 
@@ -13,9 +13,9 @@
 
 namespace banyan::dashboard {
 
-inline constexpr Field kCarefulField = {
-    "careful", Field::Type::number, false,
-    "1 refuses, or asks first, if the request could delay the server. The page always sets it."};
+inline constexpr Field kCarefulField = {"careful", Field::Type::number, false,
+                                        "If 1, a request that could delay the server is refused or "
+                                        "needs a confirmation. The page always sets this."};
 inline bool is_careful(const Call& call) { return call.number("careful", 0) != 0; }
 inline constexpr Field kDatabaseField = {
     "db", Field::Type::number, false,
@@ -32,7 +32,7 @@ std::optional<Homes> homes_for(const Call& call);
 std::optional<Home> home_for(const Call& call);
 // Returns the search that the call names, or null.
 const Search* search_for(const Call& call);
-// Answers with an error of a server, or with a conflict if a second attempt may succeed.
+// Answers with the error of a server, or with a conflict if a retry may succeed.
 void refuse_for_server(const Call& call, const Error& error);
 
 std::span<const Route> key_list_routes();

@@ -14,7 +14,7 @@ using http::Status;
 
 constexpr std::size_t kExportBytesMax = std::size_t{16} << 20U;
 constexpr std::int64_t kExportPageElements = 1000;
-constexpr const char* kTooMuch = "an export has at most 16 MB";
+constexpr const char* kTooMuch = "an export is limited to 16 MB";
 
 void send_table(const Call& call, std::string table) {
   call.answer({.body = std::move(table),
@@ -25,7 +25,7 @@ void send_table(const Call& call, std::string table) {
 void export_tree(const Call& call) {
   const std::optional<Homes> homes = homes_for(call);
   if (!homes) return;
-  const Census::Count& count = call.desk.census.count_of(homes->database);
+  const Census::Count& count = call.context.census.count_of(homes->database);
   const KeyWalks::Walk* walk = count.walk.get();
   if (walk == nullptr || walk->is_running() || !walk->error.empty() || !walk->memory_error.empty())
     return call.refuse(Status::conflict, "there is no complete count of the keys");
@@ -79,7 +79,7 @@ Result<> append_page(std::string& table, const Page& page) {
 
 void export_pages(const Call& call, const PageRequest& request,
                   const std::shared_ptr<std::string>& table) {
-  read_page(call.desk.caller, request, [call, request, table](const Result<Page>& page) {
+  read_page(call.context.caller, request, [call, request, table](const Result<Page>& page) {
     if (!page) return refuse_for_server(call, page.error());
     if (const Result<> appended = append_page(*table, *page); !appended)
       return call.refuse(Status::conflict, appended.error().describe());
@@ -107,11 +107,11 @@ constexpr Field kExportedSearch[] = {kSearchField};
 constexpr Field kExportedKey[] = {kKeyField, kKeyGroupField, kDatabaseField, kCarefulField};
 
 constexpr Route kExportRoutes[] = {
-    {"POST", "/api/export/tree", Role::read, "All prefixes of the last count, as CSV.",
+    {"POST", "/api/export/tree", Role::read, "Returns all prefixes of the last count as CSV.",
      kExportedTree, export_tree},
-    {"POST", "/api/export/found", Role::read, "What a search has found, as CSV.", kExportedSearch,
-     export_found},
-    {"POST", "/api/export/key", Role::read, "All elements of a key, as CSV.", kExportedKey,
+    {"POST", "/api/export/found", Role::read, "Returns the results of a search as CSV.",
+     kExportedSearch, export_found},
+    {"POST", "/api/export/key", Role::read, "Returns all elements of a key as CSV.", kExportedKey,
      export_key},
 };
 

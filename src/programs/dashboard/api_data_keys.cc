@@ -26,7 +26,7 @@ std::optional<std::int64_t> if_measured(std::int64_t bytes) {
 std::string trouble_of(const KeyWalks::Walk* walk) {
   if (walk == nullptr) return "";
   if (!walk->error.empty() || walk->memory_error.empty()) return walk->error;
-  return "memory is missing: " + walk->memory_error;
+  return "the memory of some keys could not be measured: " + walk->memory_error;
 }
 
 // Returns the number of keys in each database that has any, as the primaries last reported it.
@@ -45,7 +45,7 @@ void show_tree(const Call& call) {
   const std::string prefix = call.text("prefix"), order = call.text("order");
   if (!order.empty() && order != "name" && order != "size")
     return call.refuse(Status::bad_request, "'order' must be 'name' or 'size'");
-  const Census::Count& count = call.desk.census.count_of(homes->database);
+  const Census::Count& count = call.context.census.count_of(homes->database);
   const KeyWalks::Walk* walk = count.walk.get();
   const KeyTree::Branch none, *found = count.tree.find(prefix);
   const KeyTree::Branch& branch = found == nullptr ? none : *found;
@@ -85,7 +85,7 @@ void show_tree(const Call& call) {
 void start_count(const Call& call) {
   const std::optional<Homes> homes = homes_for(call);
   if (!homes) return;
-  call.desk.census.start(homes->database, call.number("memory", 0) != 0);
+  call.context.census.start(homes->database, call.number("memory", 0) != 0);
   call.reply({});
 }
 
@@ -93,7 +93,7 @@ void start_count(const Call& call) {
 
 void search_keys(const Call& call) {
   if (const std::optional<Homes> homes = homes_for(call))
-    call.reply({{"search", call.desk.searches.start(call.text("pattern"), homes->database)}});
+    call.reply({{"search", call.context.searches.start(call.text("pattern"), homes->database)}});
 }
 
 void show_found(const Call& call) {
@@ -105,7 +105,7 @@ void show_found(const Call& call) {
 }
 
 void stop_search(const Call& call) {
-  call.desk.searches.stop(static_cast<std::uint64_t>(call.number("search", 0)));
+  call.context.searches.stop(static_cast<std::uint64_t>(call.number("search", 0)));
   call.reply({});
 }
 
@@ -120,7 +120,7 @@ struct KeyDescription {
 struct Describing {
   Call call;
   std::vector<KeyDescription> keys;
-  std::size_t awaited = 0;  // servers
+  std::size_t awaited = 0;  // servers that have not replied yet
   std::string error = {};
 
   void answer() const {
@@ -165,7 +165,7 @@ void describe_keys(const Call& call) {
     }
     if (asked.empty()) continue;
     ++state->awaited;
-    call.desk.caller.call_at(
+    call.context.caller.call_at(
         {group.primary, homes->database}, commands,
         [state, asked, name = group.name](const Result<std::vector<Value>>& replies) {
           if (!replies) state->error = replies.error().describe();
@@ -201,25 +201,27 @@ void preview_deletion(const Call& call) {
     return call.refuse(Status::bad_request, "'prefix' must not be empty");
   const std::int64_t keys_max = call.number("keys_max", std::numeric_limits<std::int64_t>::max());
   if (keys_max < 1) return call.refuse(Status::bad_request, "'keys_max' must be positive");
-  Desk& desk = call.desk;
-  Loop& loop = desk.env.main_loop();
-  // With the time as its number, a preview from before a restart cannot confirm another one.
+  ApiContext& context = call.context;
+  Loop& loop = context.env.main_loop();
+  // The number is the current time, so that a confirmation from before a restart cannot match a
+  // newer preview.
   std::int64_t number = loop.unix_ms();
-  if (desk.deletion != nullptr) {
-    if (desk.deletion->status().state == PrefixDeletion::State::deleting)
+  if (context.deletion != nullptr) {
+    if (context.deletion->status().state == PrefixDeletion::State::deleting)
       return call.refuse(Status::conflict, "Another deletion is running. Wait for it, or stop it.");
-    desk.deletion->stop();
-    number = std::max(number, desk.deletion->status().number + 1);
+    context.deletion->stop();
+    number = std::max(number, context.deletion->status().number + 1);
   }
-  desk.deletion = std::make_shared<PrefixDeletion>(
-      PrefixDeletion::Tools{loop, desk.walks, desk.caller, *homes}, number, call.text("prefix"));
-  desk.deletion->count(keys_max);
-  reply_with_deletion(call, desk.deletion->status());
+  context.deletion = std::make_shared<PrefixDeletion>(
+      PrefixDeletion::Tools{loop, context.walks, context.caller, *homes}, number,
+      call.text("prefix"));
+  context.deletion->count(keys_max);
+  reply_with_deletion(call, context.deletion->status());
 }
 
 // Returns the deletion that the call names, or answers the call and returns null.
 PrefixDeletion* deletion_for(const Call& call) {
-  PrefixDeletion* const deletion = call.desk.deletion.get();
+  PrefixDeletion* const deletion = call.context.deletion.get();
   if (deletion != nullptr && deletion->status().number == call.number("deletion", 0))
     return deletion;
   call.refuse(Status::conflict,
@@ -230,8 +232,8 @@ PrefixDeletion* deletion_for(const Call& call) {
 
 void show_deletion(const Call& call) {
   if (call.find("deletion") == nullptr) {
-    if (call.desk.deletion == nullptr) return call.reply({{"deletion", nullptr}});
-    return reply_with_deletion(call, call.desk.deletion->status());
+    if (call.context.deletion == nullptr) return call.reply({{"deletion", nullptr}});
+    return reply_with_deletion(call, call.context.deletion->status());
   }
   if (const PrefixDeletion* deletion = deletion_for(call))
     reply_with_deletion(call, deletion->status());
@@ -252,7 +254,7 @@ void confirm_deletion(const Call& call) {
                                      {"keys", status.keys},
                                      {"bytes", status.bytes}}))
     return;
-  deletion->start([&audit = call.desk.audit, user = call.user.name,
+  deletion->start([&audit = call.context.audit, user = call.user.name,
                    from = call.from](const PrefixDeletion::Status& ended) {
     (void)audit.write(user, from, "deletion ended",
                       {{"deletion", ended.number},
@@ -269,20 +271,21 @@ void stop_deletion(const Call& call) {
   if (deletion == nullptr) return;
   // A deletion must be stoppable even if the audit log cannot be written.
   if (deletion->status().state == PrefixDeletion::State::deleting)
-    (void)call.desk.audit.write(call.user.name, call.from, "stop deletion",
-                                {{"deletion", deletion->status().number}});
+    (void)call.context.audit.write(call.user.name, call.from, "stop deletion",
+                                   {{"deletion", deletion->status().number}});
   deletion->stop();
   reply_with_deletion(call, deletion->status());
 }
 
-constexpr Field kCount[] = {kDatabaseField,
-                            {"memory", Type::number, false, "1: also their MEMORY USAGE."}};
+constexpr Field kCount[] = {
+    kDatabaseField,
+    {"memory", Type::number, false, "If 1, each key is also measured with MEMORY USAGE."}};
 constexpr Field kTree[] = {
     kDatabaseField,
-    {"prefix", Type::text, false, "As in 'user:'; without it, the whole."},
+    {"prefix", Type::text, false, "A prefix such as 'user:'. The default is all keys."},
     {"order", Type::text, false, "Sorts the prefixes by 'size', the default, or by 'name'."}};
-constexpr Field kPattern[] = {kDatabaseField,
-                              {"pattern", Type::text, true, "As of SCAN: 'user:*'."}};
+constexpr Field kPattern[] = {
+    kDatabaseField, {"pattern", Type::text, true, "A pattern as for SCAN, such as 'user:*'."}};
 constexpr Field kSearch[] = {kSearchField};
 constexpr Field kDescribe[] = {kDatabaseField,
                                {"keys", Type::texts, true, "The names of up to 100 keys."}};
@@ -300,10 +303,11 @@ constexpr Field kDeletionStop[] = {kDeletionNumber};
 constexpr Route kKeyListRoutes[] = {
     {"POST", "/api/data/count", Role::read, "Counts all keys by prefix, with SCAN.", kCount,
      start_count},
-    {"POST", "/api/data/tree", Role::read, "What was counted below a prefix.", kTree, show_tree},
+    {"POST", "/api/data/tree", Role::read, "Returns the counts under a prefix.", kTree, show_tree},
     {"POST", "/api/data/search", Role::read, "Looks for keys by a pattern.", kPattern, search_keys},
-    {"POST", "/api/data/found", Role::read, "What a search has found so far.", kSearch, show_found},
-    {"POST", "/api/data/stop", Role::read, "Ends a search; what it has found stays.", kSearch,
+    {"POST", "/api/data/found", Role::read, "Returns the keys that a search has found so far.",
+     kSearch, show_found},
+    {"POST", "/api/data/stop", Role::read, "Stops a search and keeps its results.", kSearch,
      stop_search},
     {"POST", "/api/data/describe", Role::read, "Returns the type, expiry and memory of keys.",
      kDescribe, describe_keys},
@@ -321,8 +325,9 @@ constexpr Route kKeyListRoutes[] = {
 
 const Search* search_for(const Call& call) {
   const Search* search =
-      call.desk.searches.find(static_cast<std::uint64_t>(call.number("search", 0)));
-  if (search == nullptr) call.refuse(Status::conflict, "this search is forgotten");
+      call.context.searches.find(static_cast<std::uint64_t>(call.number("search", 0)));
+  if (search == nullptr)
+    call.refuse(Status::conflict, "this search is no longer available; start it again");
   return search;
 }
 

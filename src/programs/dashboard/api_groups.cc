@@ -1,4 +1,4 @@
-// Servers that join or leave: replicas, nodes of a cluster, groups that share keys by a SlotMap.
+// The routes that add and remove replicas, cluster nodes, and the groups of a SlotMap.
 
 #include <functional>
 
@@ -8,7 +8,7 @@
 namespace banyan::dashboard {
 namespace {
 
-// The only reply; null: there is none, and the call is answered.
+// Returns the only reply. If the command failed, answers the call with the error and returns null.
 const resp::Value* reply_of(const Call& call, const Result<std::vector<resp::Value>>& replies) {
   if (replies && !replies->front().is_error()) return &replies->front();
   call.refuse(http::Status::bad_gateway,
@@ -18,65 +18,70 @@ const resp::Value* reply_of(const Call& call, const Result<std::vector<resp::Val
 
 void ask_facts(const Call& call, const std::string& address,
                std::function<void(const Facts& facts)> next) {
-  call.desk.caller.call(address, {{"INFO"}}, [call, next = std::move(next)](const auto& replies) {
-    if (const resp::Value* info = reply_of(call, replies)) next(read_info(info->text));
-  });
+  call.context.caller.call(address, {{"INFO"}},
+                           [call, next = std::move(next)](const auto& replies) {
+                             if (const resp::Value* info = reply_of(call, replies))
+                               next(read_info(info->text));
+                           });
 }
 
 void add_member(const Call& call, const std::string& node, const Facts& facts) {
   if (facts.mode != "cluster")
     return call.refuse(http::Status::conflict, node + " needs `cluster-enabled yes`");
-  call.desk.caller.call(node, {{"CLUSTER", "NODES"}}, [call, node, facts](const auto& replies) {
+  call.context.caller.call(node, {{"CLUSTER", "NODES"}}, [call, node, facts](const auto& replies) {
     if (const resp::Value* known = reply_of(call, replies))
       show_or_start(
           call, "add node",
-          plan_member(call.desk.board.survey(),
+          plan_member(call.context.board.survey(),
                       {.address = node, .facts = facts, .known = read_cluster_nodes(known->text)},
                       call.text("primary")));
   });
 }
 
 void add_server(const Call& call) {
-  const bool is_cluster = call.desk.board.survey().kind() == Survey::Kind::cluster;
+  const bool is_cluster = call.context.board.survey().kind() == Survey::Kind::cluster;
   if (!is_cluster && call.find("primary") == nullptr)
-    return call.refuse(http::Status::conflict, "these servers are no cluster");
+    return call.refuse(http::Status::conflict, "these servers are not a cluster");
   const std::string node = call.text("node");
   if (!parse_address(node))
     return call.refuse(http::Status::bad_request, node + ": expected HOST:PORT");
   ask_facts(call, node, [call, node, is_cluster](const Facts& facts) {
     if (is_cluster) return add_member(call, node, facts);
     show_or_start(call, "add replica",
-                  plan_replica(call.desk.board.survey(), node, facts, call.text("primary")));
+                  plan_replica(call.context.board.survey(), node, facts, call.text("primary")));
   });
 }
 
 void remove_server(const Call& call) {
-  // It may be about to get slots, or the role of a primary.
-  if (const Result<> idle = call.desk.jobs.check_idle(); !idle)
+  // A running job may be about to give the server slots or to promote it.
+  if (const Result<> idle = call.context.jobs.check_idle(); !idle)
     return call.refuse(http::Status::conflict, idle.error().describe());
-  show_or_start(call, "remove node", plan_removal(call.desk.board.survey(), call.text("node")));
+  show_or_start(call, "remove node", plan_removal(call.context.board.survey(), call.text("node")));
 }
 
 bool has_map(const Call& call) {
-  if (call.desk.maps == nullptr)
-    call.refuse(http::Status::conflict, "no map gives slots to groups here: see --slots");
-  return call.desk.maps != nullptr;
+  if (call.context.maps == nullptr)
+    call.refuse(
+        http::Status::conflict,
+        "this deployment has no slot map, because the dashboard was started without --slots");
+  return call.context.maps != nullptr;
 }
 
-slots::MapKeeper::OnTold answerer_of(const Call& call) {
+slots::MapKeeper::OnPublished answerer_of(const Call& call) {
   return [call](const Result<std::uint64_t>& version) {
     if (!version) return call.refuse(http::Status::conflict, version.error().describe());
     call.reply({});
   };
 }
 
-// Proxies send SCAN and its like to all groups: one that is not there, or not empty, would show.
+// Proxies send SCAN and similar commands to all groups, so clients would notice a new group that is
+// unreachable or not empty.
 void add_if_unused(const Call& call, const client::Origin& group, const std::string& primary) {
   ask_facts(call, primary, [call, group, primary](const Facts& facts) {
-    if (const Result<> unused = check_unused(call.desk.board.survey(), primary, facts); !unused)
+    if (const Result<> unused = check_unused(call.context.board.survey(), primary, facts); !unused)
       return call.refuse(http::Status::conflict, unused.error().describe());
     if (call.record("add group", {{"group", name_of(group)}}))
-      call.desk.maps->add_group(group, answerer_of(call));
+      call.context.maps->add_group(group, answerer_of(call));
   });
 }
 
@@ -90,33 +95,36 @@ void add_group(const Call& call) {
                        "expected redis://HOST or redis+sentinel://HOST/GROUP, without a password");
   const std::string first = group.servers[0].to_string();
   if (group.sentinel_group.empty()) return add_if_unused(call, group, first);
-  call.desk.caller.call_sentinel(
+  call.context.caller.call_sentinel(
       first, {{"SENTINEL", "GET-MASTER-ADDR-BY-NAME", group.sentinel_group}},
       [call, group, first](const auto& replies) {
         const resp::Value* named = reply_of(call, replies);
         if (named == nullptr) return;
         if (named->items.size() != 2)
-          return call.refuse(http::Status::conflict, first + " watches no " + group.sentinel_group);
+          return call.refuse(http::Status::conflict,
+                             first + " does not monitor the group " + group.sentinel_group);
         add_if_unused(call, group, address_text(named->items[0].text, named->items[1].text));
       });
 }
 
 void remove_group(const Call& call) {
   if (has_map(call) && call.record("remove group", {{"group", call.text("group")}}))
-    call.desk.maps->remove_group(call.text("group"), answerer_of(call));
+    call.context.maps->remove_group(call.text("group"), answerer_of(call));
 }
 
 constexpr Field kNewReplica[] = {
     {"node", Field::Type::text, true, "The address of an empty server."},
-    {"primary", Field::Type::text, true, "The address of the one that it is to follow."},
+    {"primary", Field::Type::text, true,
+     "The address of the primary from which it will replicate."},
     kPlanField};
 constexpr Field kNewNode[] = {
     {"node", Field::Type::text, true, "The address of an empty server in cluster mode."},
     kPlanField};
-constexpr Field kOldNode[] = {{"node", Field::Type::text, true, "Its address."}, kPlanField};
+constexpr Field kOldNode[] = {{"node", Field::Type::text, true, "The address of the node."},
+                              kPlanField};
 constexpr Field kNewGroup[] = {
     {"url", Field::Type::text, true, "redis://HOST or redis+sentinel://HOST,HOST/GROUP."}};
-constexpr Field kOldGroup[] = {{"group", Field::Type::text, true, "Its name."}};
+constexpr Field kOldGroup[] = {{"group", Field::Type::text, true, "The name of the group."}};
 
 constexpr Route kGroupRoutes[] = {
     {"POST", "/api/replicas/add", Role::operate, "Makes an empty server a replica.", kNewReplica,
@@ -124,11 +132,11 @@ constexpr Route kGroupRoutes[] = {
     {"POST", "/api/nodes/add", Role::operate, "Adds a primary without slots to the cluster.",
      kNewNode, add_server, Answerer::leader},
     {"POST", "/api/nodes/remove", Role::operate,
-     "Shuts a replica down, or a primary of a cluster that has nothing.", kOldNode, remove_server,
-     Answerer::leader},
+     "Shuts down a replica, or a cluster primary without slots and replicas.", kOldNode,
+     remove_server, Answerer::leader},
     {"POST", "/api/groups/add", Role::operate, "Adds an empty group, without slots, to the map.",
      kNewGroup, add_group, Answerer::leader},
-    {"POST", "/api/groups/remove", Role::operate, "Takes a group without slots off the map.",
+    {"POST", "/api/groups/remove", Role::operate, "Removes a group without slots from the map.",
      kOldGroup, remove_group, Answerer::leader},
 };
 

@@ -55,14 +55,14 @@ void show_history(const Call& call) {
   if (range_s < 1 || range_s > History::kRangeMax / 1000)
     return call.refuse(http::Status::bad_request,
                        fmt::format("'range_s' must be from 1 to {}", History::kRangeMax / 1000));
-  call.reply_document(call.desk.board.history().write(call.text("node"), range_s * 1000));
+  call.reply_document(call.context.board.history().write(call.text("node"), range_s * 1000));
 }
 
 void show_recent_latency(const Call& call) {
   const std::string node = call.text("node");
-  if (!node.empty() && !call.desk.board.survey().nodes().contains(node))
+  if (!node.empty() && !call.context.board.survey().nodes().contains(node))
     return call.refuse(http::Status::conflict, "there is no node " + node);
-  call.reply_document(call.desk.board.latencies().write(node));
+  call.reply_document(call.context.board.latencies().write(node));
 }
 
 void reply_with_slow_logs(const Call& call, const RepliesByAddress& replies) {
@@ -89,10 +89,11 @@ void reply_with_slow_logs(const Call& call, const RepliesByAddress& replies) {
 
 // An entry takes up to 4 KB, so each server of a large deployment is asked for few.
 void show_all_slow(const Call& call) {
-  const Survey& survey = call.desk.board.survey();
+  const Survey& survey = call.context.board.survey();
   const std::size_t count =
       std::max<std::size_t>(kSlowShown / std::max<std::size_t>(survey.groups().size(), 1), 8);
-  ask_together(call.desk.caller, to_all_servers(survey, {"SLOWLOG", "GET", std::to_string(count)}),
+  ask_together(call.context.caller,
+               to_all_servers(survey, {"SLOWLOG", "GET", std::to_string(count)}),
                [call](const RepliesByAddress& replies) { reply_with_slow_logs(call, replies); });
 }
 
@@ -119,11 +120,11 @@ void reply_with_hot_keys(const Call& call, Bytes source, const WorkByKey& work, 
   call.reply({{"source", source}, {"keys", json::list(keys, write_key)}, {"errors", errors}});
 }
 
-// Servers without the command HOTKEYS leave only the samples that proxies take anyway.
+// If the servers lack the command HOTKEYS, the only source is the samples that proxies always take.
 void ask_proxies_for_hot_keys(const Call& call, const std::vector<std::string>& server_errors) {
   std::vector<Order> orders;
   double whole = 0;
-  for (const ProxyView& proxy : call.desk.proxies.views()) {
+  for (const ProxyView& proxy : call.context.proxies.views()) {
     if (!proxy.requests_per_s) continue;
     orders.push_back({proxy.address, {"PROXY", "HOTKEYS", std::to_string(kHotKeysShown)}});
     whole += static_cast<double>(*proxy.requests_per_s);
@@ -132,14 +133,15 @@ void ask_proxies_for_hot_keys(const Call& call, const std::vector<std::string>& 
     return call.refuse(http::Status::bad_gateway,
                        "Hot keys need servers that allow the command HOTKEYS, or a proxy. " +
                            (server_errors.empty() ? "No server answers." : server_errors[0]));
-  ask_together(call.desk.proxies.caller(), orders, [call, whole](const RepliesByAddress& replies) {
-    WorkByKey work;
-    for (const auto& [address, reply] : replies)
-      for (const Value& key : reply.items)
-        if (key.items.size() == 2)
-          work[{key.items[0].text, ""}] += static_cast<double>(key.items[1].integer);
-    reply_with_hot_keys(call, "proxies", work, whole, errors_among(replies));
-  });
+  ask_together(call.context.proxies.caller(), orders,
+               [call, whole](const RepliesByAddress& replies) {
+                 WorkByKey work;
+                 for (const auto& [address, reply] : replies)
+                   for (const Value& key : reply.items)
+                     if (key.items.size() == 2)
+                       work[{key.items[0].text, ""}] += static_cast<double>(key.items[1].integer);
+                 reply_with_hot_keys(call, "proxies", work, whole, errors_among(replies));
+               });
 }
 
 const Value& field_in(const Value& pairs, Bytes name) {
@@ -151,7 +153,7 @@ const Value& field_in(const Value& pairs, Bytes name) {
 
 void collect_hot_keys(const Call& call, const std::vector<Order>& orders,
                       const std::vector<std::string>& start_errors) {
-  ask_together(call.desk.caller, orders, [call, start_errors](const RepliesByAddress& replies) {
+  ask_together(call.context.caller, orders, [call, start_errors](const RepliesByAddress& replies) {
     WorkByKey work;
     double whole = 0;
     for (const auto& [address, reply] : replies) {
@@ -171,7 +173,7 @@ void collect_hot_keys(const Call& call, const std::vector<Order>& orders,
 
 // A busy server samples about 10,000 commands a second. Its session ends by itself.
 void measure_hot_keys(const Call& call) {
-  const Survey& survey = call.desk.board.survey();
+  const Survey& survey = call.context.board.survey();
   std::vector<Order> orders = to_all_servers(
       survey, {"HOTKEYS", "START", "METRICS", "1", "CPU", "COUNT", std::to_string(kHotKeysShown),
                "DURATION", std::to_string(kHotKeysTime.count()), "SAMPLE"});
@@ -179,38 +181,39 @@ void measure_hot_keys(const Call& call) {
     const std::int64_t requests = survey.nodes().at(order.address).facts.requests;
     order.words.push_back(std::to_string(std::max<std::int64_t>(requests / 10'000, 1)));
   }
-  ask_together(call.desk.caller, orders, [call](const RepliesByAddress& replies) {
+  ask_together(call.context.caller, orders, [call](const RepliesByAddress& replies) {
     std::vector<Order> readings;
     std::vector<std::string> errors;
     for (const auto& each : replies) {
-      // A session that somebody else has started is read instead.
+      // If another client has already started a session, that session is read instead.
       if (each.second.is_error() && !each.second.text.contains("already in progress"))
         errors.push_back(each.first + ": " + each.second.text);
       else
         readings.push_back({each.first, {"HOTKEYS", "GET"}});
     }
     if (readings.empty()) return ask_proxies_for_hot_keys(call, errors);
-    call.desk.env.main_loop().call_after(
+    call.context.env.main_loop().call_after(
         kHotKeysTime, [call, readings, errors] { collect_hot_keys(call, readings, errors); });
   });
 }
 
 constexpr Field kOneOrAll = {"node", Field::Type::text, false,
-                             "Its address; without it, all nodes."};
+                             "The address of a node. The default is all nodes."};
 constexpr Field kLatencyFields[] = {kOneOrAll};
 constexpr Field kHistoryFields[] = {
     kOneOrAll,
     {"range_s", Field::Type::number, false, "Up to seven days. The default is an hour."}};
 
 constexpr Route kLoadRoutes[] = {
-    {"POST", "/api/history", Role::look, "The load during a range of time that ends now.",
+    {"POST", "/api/history", Role::look, "Returns the load during a time range that ends now.",
      kHistoryFields, show_history},
-    {"POST", "/api/latency", Role::look, "What commands have taken in the last five seconds.",
-     kLatencyFields, show_recent_latency},
+    {"POST", "/api/latency", Role::look,
+     "Returns the latency of commands in the last five seconds.", kLatencyFields,
+     show_recent_latency},
     {"GET",
      "/api/slow",
      Role::read,
-     "The newest entries of the slow logs of all servers.",
+     "Returns the newest slow log entries of all servers.",
      {},
      show_all_slow},
     {"POST",

@@ -1,5 +1,5 @@
-// What one node tells of itself, on request: slow commands, latency, clients, settings; and the
-// console.
+// The routes that query one node for its slow commands, latency, clients and settings, and the
+// route of the console.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -21,13 +21,13 @@ using resp::Value;
 
 constexpr std::size_t kClientsShown = 1000;
 
-// Sends the command to the node in the call's body; `write` makes JSON of the reply.
+// Sends the command to the node that the call names. `write` converts the reply to JSON.
 void ask_node(const Call& call, const client::Words& words,
               std::function<void(json::Writer& out, const Value& reply)> write) {
   const std::string address = call.text("node");
-  if (!call.desk.board.survey().nodes().contains(address))
+  if (!call.context.board.survey().nodes().contains(address))
     return call.refuse(Status::conflict, "there is no node " + address);
-  call.desk.caller.call(
+  call.context.caller.call(
       address, {words},
       [call, write = std::move(write)](const Result<std::vector<Value>>& replies) {
         if (!replies) return call.refuse(Status::bad_gateway, replies.error().describe());
@@ -83,7 +83,7 @@ void show_clients(const Call& call) {
   });
 }
 
-// Settings that name the node itself, and so differ always.
+// Returns whether a setting is specific to a node, and is therefore expected to differ.
 bool is_own(Bytes name) {
   constexpr Bytes kOwn[] = {"port",
                             "tls-port",
@@ -117,7 +117,7 @@ void write_if_different(json::Writer& out, const ValuesBySetting::value_type& se
 }
 
 void compare_settings(const Call& call) {
-  const Survey& survey = call.desk.board.survey();
+  const Survey& survey = call.context.board.survey();
   const auto group = std::ranges::find_if(survey.groups(), [&](const auto& entry) {
     return std::ranges::find(entry.second.nodes, call.text("node")) != entry.second.nodes.end();
   });
@@ -126,7 +126,7 @@ void compare_settings(const Call& call) {
   std::erase_if(nodes, [&](const std::string& each) { return !survey.nodes().at(each).is_up(); });
   std::vector<Order> orders;
   for (const std::string& address : nodes) orders.push_back({address, {"CONFIG", "GET", "*"}});
-  call.desk.caller.call_each(orders, false, [call, nodes](const std::vector<Value>& replies) {
+  call.context.caller.call_each(orders, false, [call, nodes](const std::vector<Value>& replies) {
     ValuesBySetting all;
     std::vector<std::string> errors;
     for (std::size_t node = 0; node < replies.size(); ++node) {
@@ -142,7 +142,7 @@ void compare_settings(const Call& call) {
   });
 }
 
-// Who may edit data may run what does nothing but read and change some keys.
+// The role `edit` is enough for commands that only read and change particular keys.
 Role role_for(const client::CommandFacts& facts, std::span<const Bytes> words) {
   constexpr Bytes kPowerful[] = {"eval", "evalsha", "fcall", "migrate"};
   const bool is_powerful =
@@ -150,7 +150,7 @@ Role role_for(const client::CommandFacts& facts, std::span<const Bytes> words) {
   return is_powerful || find_first_key(facts, words) == 0 ? Role::operate : Role::edit;
 }
 
-// How much a command may do, as the field `allow` has it.
+// The values of the field `allow`, from the least to the most permissive.
 constexpr std::array<Bytes, 3> kWeights = {"read", "write", "all"};
 
 std::size_t weight_of(const client::CommandFacts& facts, Role role) {
@@ -163,31 +163,31 @@ std::size_t weight_of(const client::CommandFacts& facts, Role role) {
   return role == Role::edit ? 1 : 2;
 }
 
-// False: the call is answered.
+// If the command is not allowed, answers the call with an error and returns false.
 bool is_allowed(const Call& call, const client::CommandFacts& facts, Role role) {
   if (call.find("allow") == nullptr) return true;
   const auto* const allowed = std::ranges::find(kWeights, call.text("allow"));
   const std::size_t weight = weight_of(facts, role);
   if (allowed == kWeights.end()) {
-    call.refuse(Status::bad_request, "'allow' is read, write or all");
+    call.refuse(Status::bad_request, "'allow' must be read, write or all");
     return false;
   }
   if (allowed >= &kWeights.at(weight)) return true;
   const char* const why = weight == 1            ? "changes data"
-                          : facts.name == "keys" ? "keeps the server from its clients"
+                          : facts.name == "keys" ? "blocks the server while it runs"
                                                  : "may change the server or all of its data";
   call.refuse(Status::conflict, fmt::format("This command {}.", why),
               {{"needs", kWeights.at(weight)}});
   return false;
 }
 
-// The console goes around the proxies, and so around the map of the slots.
+// The console bypasses the proxies, so it must check the slot map itself.
 Result<> check_slots(const Call& call, const client::CommandFacts& facts,
                      std::span<const Bytes> words) {
-  if (call.desk.maps == nullptr || facts.is_readonly || !has_right_arity(facts, words.size()))
+  if (call.context.maps == nullptr || facts.is_readonly || !has_right_arity(facts, words.size()))
     return {};
-  const topology::SlotMap& map = call.desk.maps->map();
-  const Group* const group = call.desk.board.survey().find_group(call.text("node"));
+  const topology::SlotMap& map = call.context.maps->map();
+  const Group* const group = call.context.board.survey().find_group(call.text("node"));
   std::vector<std::size_t> keys;
   find_keys(facts, words, keys);
   for (const std::size_t at : keys) {
@@ -197,16 +197,18 @@ Result<> check_slots(const Call& call, const client::CommandFacts& facts,
     const std::uint32_t slot = topology::slot_of(words[at], map.slots());
     if (std::ranges::any_of(
             map.groups, [slot](const auto& each) { return !each.left.empty() && each.left[slot]; }))
-      return fail(fmt::format("slot {} moves: try again later", slot));
-    // Keys at a wrong place must be removable, as a move asks for it.
+      return fail(fmt::format("slot {} is being moved; try again later", slot));
+    // DEL is allowed on any group, because a slot move asks the user to delete misplaced keys.
     const std::string& owner = map.groups[map.owners[slot]].name;
     if (owner != group->name && facts.name != "del")
-      return fail(fmt::format("slot {} is with {}: clients would not see this", slot, owner));
+      return fail(
+          fmt::format("slot {} belongs to {}, so clients would not see this write", slot, owner));
   }
   return {};
 }
 
-// Writes the command and its first key to the audit log. False: the call is answered.
+// Writes the command and its first key to the audit log. If that fails, answers the call with an
+// error and returns false.
 bool record_command(const Call& call, const client::CommandFacts& facts,
                     std::span<const Bytes> words) {
   const std::string node = call.text("node");
@@ -225,10 +227,11 @@ void run_command(const Call& call) {
   if (facts == nullptr) return call.refuse(Status::bad_request, "this command is not known");
   if (facts->changes_connection || client::will_block(*facts, views))
     return call.refuse(Status::bad_request,
-                       "this command needs a connection of its own: redis-cli");
+                       "this command needs a connection of its own; use redis-cli");
   const Role role = role_for(*facts, views);
   if (call.user.role < role)
-    return call.refuse(Status::forbidden, fmt::format("this needs the role {}", name_of(role)));
+    return call.refuse(Status::forbidden,
+                       fmt::format("this command requires the role {}", name_of(role)));
   if (!is_allowed(call, *facts, role)) return;
   if (const Result<> placed = check_slots(call, *facts, views); !placed)
     return call.refuse(Status::conflict, placed.error().describe());
@@ -238,29 +241,32 @@ void run_command(const Call& call) {
   });
 }
 
-constexpr Field kNode[] = {{"node", Type::text, true, "Its address."}};
+constexpr Field kNode[] = {{"node", Type::text, true, "The address of the node."}};
 constexpr Field kCommand[] = {
     {"node", Type::text, true, "The address of the node that runs it."},
     {"words", Type::texts, true, "The command, word by word."},
-    {"allow", Type::text, false, "read, write (keys) or all, the default: what it may do."}};
+    {"allow", Type::text, false,
+     "What the command may do: read, write (change keys), or all, the default."}};
 
 constexpr Route kNodeRoutes[] = {
-    {"POST", "/api/node/load", Role::look, "Its load of the last hour.", kNode,
+    {"POST", "/api/node/load", Role::look, "Returns the load of a node in the last hour.", kNode,
      [](const Call& call) {
-       call.reply_document(call.desk.board.history().write_last_hour(call.text("node")));
+       call.reply_document(call.context.board.history().write_last_hour(call.text("node")));
      }},
     {"POST", "/api/node/slow", Role::read, "SLOWLOG GET.", kNode, show_slow},
-    {"POST", "/api/node/latency", Role::look, "What each command took since the start.", kNode,
-     show_latency},
-    {"POST", "/api/node/clients", Role::look, "CLIENT LIST, at most 1000.", kNode, show_clients},
-    {"POST", "/api/node/commands", Role::look, "The names of its commands.", kNode,
+    {"POST", "/api/node/latency", Role::look,
+     "Returns the time that each command has taken since the node started.", kNode, show_latency},
+    {"POST", "/api/node/clients", Role::look, "Returns CLIENT LIST, for at most 1000 clients.",
+     kNode, show_clients},
+    {"POST", "/api/node/commands", Role::look, "Returns the names of a node's commands.", kNode,
      [](const Call& call) {
        ask_node(call, {"COMMAND", "LIST"}, json::write_reply);
      }},
-    {"POST", "/api/node/settings", Role::look, "Settings that differ in the group of a node.",
-     kNode, compare_settings},
-    {"POST", "/api/command", Role::edit, "Runs a command; all but those for keys need `operate`.",
-     kCommand, run_command},
+    {"POST", "/api/node/settings", Role::look,
+     "Returns the settings that differ within the group of a node.", kNode, compare_settings},
+    {"POST", "/api/command", Role::edit,
+     "Runs a command. Commands that do more than access keys require the role `operate`.", kCommand,
+     run_command},
 };
 
 }  // namespace

@@ -31,25 +31,25 @@ std::string write_preview(json::Members first, const Plan& plan) {
 
 constexpr Field kPromotion[] = {{"node", Type::text, true, "The address of a replica."},
                                 kPlanField};
-constexpr Field kNumber = {"job", Type::number, true, "Its number."};
+constexpr Field kNumber = {"job", Type::number, true, "The number of the job."};
 constexpr Field kBackup[] = {kPlanField};
 constexpr Field kJob[] = {kNumber};
 constexpr Field kUndo[] = {kNumber, kPlanField};
 
 void promote(const Call& call) {
-  show_or_start(call, "promote", plan_promotion(call.desk.board.survey(), call.text("node")));
+  show_or_start(call, "promote", plan_promotion(call.context.board.survey(), call.text("node")));
 }
 
 void back_up(const Call& call) {
-  show_or_start(call, "back up", plan_backup(call.desk.board.survey()));
+  show_or_start(call, "back up", plan_backup(call.context.board.survey()));
 }
 
-// What changes no server by itself needs no plan.
-void steer(const Call& call, Bytes action,
-           Result<> (Jobs::*steer_job)(std::uint64_t number, Jobs::OnKept on_kept)) {
+// Pausing, continuing and cancelling a job start no new change, so they need no plan.
+void control_job(const Call& call, Bytes action,
+                 Result<> (Jobs::*change_job)(std::uint64_t number, Jobs::OnKept on_kept)) {
   const std::int64_t number = call.number("job", 0);
   if (!call.record(action, {{"job", number}})) return;
-  const Result<> done = (call.desk.jobs.*steer_job)(
+  const Result<> done = (call.context.jobs.*change_job)(
       static_cast<std::uint64_t>(number), [call](const Result<>& kept) { call.finish(kept); });
   if (!done) call.refuse(http::Status::conflict, done.error().describe());
 }
@@ -57,14 +57,15 @@ void steer(const Call& call, Bytes action,
 void undo(const Call& call) {
   after_asking_for_slots(call, [call] {
     show_or_start(call, "undo",
-                  call.desk.jobs.plan_undo(static_cast<std::uint64_t>(call.number("job", 0))));
+                  call.context.jobs.plan_undo(static_cast<std::uint64_t>(call.number("job", 0))));
   });
 }
 
-// It needs more than the role `look`, because a deployment's plan shows the values of settings.
+// This requires more than the role `look`, because the plan of banyan-deploy shows the values of
+// settings.
 void show_output(const Call& call) {
   const auto number = static_cast<std::uint64_t>(call.number("job", 0));
-  for (const Jobs::Job& job : call.desk.jobs.all())
+  for (const Jobs::Job& job : call.context.jobs.all())
     if (job.number == number) return call.reply({{"lines", job.progress.output}});
   call.refuse(http::Status::not_found, fmt::format("there is no job {}", number));
 }
@@ -73,22 +74,22 @@ constexpr Route kOperationRoutes[] = {
     {"GET",
      "/api/jobs",
      Role::look,
-     "The operations that run or have ended.",
+     "Lists running and finished operations.",
      {},
-     [](const Call& call) { call.reply_document(call.desk.jobs.list()); }},
+     [](const Call& call) { call.reply_document(call.context.jobs.list()); }},
     {"POST", "/api/jobs/output", Role::operate,
-     "The last lines that banyan-deploy has printed for an operation.", kJob, show_output},
-    {"POST", "/api/jobs/pause", Role::operate, "Pauses an operation after its step.", kJob,
-     [](const Call& call) { steer(call, "pause", &Jobs::pause); }, Answerer::leader},
-    {"POST", "/api/jobs/continue", Role::operate, "Continues an operation that pauses.", kJob,
-     [](const Call& call) { steer(call, "continue", &Jobs::go_on); }, Answerer::leader},
-    {"POST", "/api/jobs/cancel", Role::operate, "Cancels an operation that runs.", kJob,
-     [](const Call& call) { steer(call, "cancel", &Jobs::cancel); }, Answerer::leader},
-    {"POST", "/api/jobs/undo", Role::operate, "Plans the way back from one that has ended.", kUndo,
-     undo, Answerer::leader},
+     "Returns the last lines that banyan-deploy has printed for an operation.", kJob, show_output},
+    {"POST", "/api/jobs/pause", Role::operate, "Pauses an operation after its current step.", kJob,
+     [](const Call& call) { control_job(call, "pause", &Jobs::pause); }, Answerer::leader},
+    {"POST", "/api/jobs/continue", Role::operate, "Continues a paused operation.", kJob,
+     [](const Call& call) { control_job(call, "continue", &Jobs::go_on); }, Answerer::leader},
+    {"POST", "/api/jobs/cancel", Role::operate, "Cancels a running operation.", kJob,
+     [](const Call& call) { control_job(call, "cancel", &Jobs::cancel); }, Answerer::leader},
+    {"POST", "/api/jobs/undo", Role::operate, "Reverses an operation that has ended.", kUndo, undo,
+     Answerer::leader},
     {"POST", "/api/promote", Role::operate, "Makes a replica the primary of its group.", kPromotion,
      promote, Answerer::leader},
-    {"POST", "/api/backup", Role::operate, "Lets one server of each group write a snapshot.",
+    {"POST", "/api/backup", Role::operate, "Makes one server of each group write a snapshot.",
      kBackup, back_up, Answerer::leader},
 };
 
@@ -100,32 +101,34 @@ void show_or_start(const Call& call, Bytes action, Result<Plan> plan) {
   if (!is_confirmed) return call.reply_document(write_preview({}, *plan));
   if (call.text("plan") != plan->id())
     return call.reply_document(
-        write_preview({{"error", "The servers have changed: this is the new plan."}}, *plan),
+        write_preview(
+            {{"error", "The servers have changed since the preview. This is the new plan."}},
+            *plan),
         http::Status::conflict);
   if (plan->loss && call.number("confirm", -1) != plan->loss->count)
     return call.refuse(http::Status::bad_request,
                        fmt::format("'confirm' must be the number of {}", plan->loss->what));
-  if (const Result<> idle = call.desk.jobs.check_idle(); !idle && !plan->program.empty())
+  if (const Result<> idle = call.context.jobs.check_idle(); !idle && !plan->program.empty())
     return call.refuse(http::Status::conflict, idle.error().describe());
   const bool is_recorded =
       plan->loss
           ? call.record(action, {{"commands", plan->commands()}, {"confirmed", plan->loss->count}})
           : call.record(action, {{"commands", plan->commands()}});
   if (!is_recorded) return;
-  call.desk.offers.forget(call.text("plan"));
-  call.desk.jobs.start(*std::move(plan), call.user.name,
-                       [call](const Result<std::uint64_t>& number) {
-                         if (!number) return call.finish(std::unexpected(number.error()));
-                         call.reply({{"job", *number}});
-                       });
+  call.context.offers.forget(call.text("plan"));
+  call.context.jobs.start(*std::move(plan), call.user.name,
+                          [call](const Result<std::uint64_t>& number) {
+                            if (!number) return call.finish(std::unexpected(number.error()));
+                            call.reply({{"job", *number}});
+                          });
 }
 
 // All primaries are asked, because the new owner of a slot knows of it before the others do. One
 // that hangs must not hold up the plan, so the wait ends soon after the first answer.
 void after_asking_for_slots(const Call& call, const std::function<void()>& next) {
   static constexpr Duration kGrace = 250ms;
-  Survey& survey = call.desk.board.survey();
-  Loop& loop = call.desk.env.main_loop();
+  Survey& survey = call.context.board.survey();
+  Loop& loop = call.context.env.main_loop();
   std::vector<std::string> primaries;
   for (const auto& [number, group] : survey.groups())
     if (!group.primary.empty() && survey.nodes().at(group.primary).is_up())
@@ -138,13 +141,13 @@ void after_asking_for_slots(const Call& call, const std::function<void()>& next)
     next();
   };
   for (const std::string& primary : primaries)
-    call.desk.caller.call(primary, {{"CLUSTER", "NODES"}},
-                          [&survey, &loop, primary, missing, finish](const auto& replies) {
-                            if (replies && !replies->front().is_error())
-                              survey.on_cluster_nodes(primary, replies->front().text,
-                                                      loop.unix_ms());
-                            loop.call_after(--*missing == 0 ? 0us : kGrace, finish);
-                          });
+    call.context.caller.call(primary, {{"CLUSTER", "NODES"}},
+                             [&survey, &loop, primary, missing, finish](const auto& replies) {
+                               if (replies && !replies->front().is_error())
+                                 survey.on_cluster_nodes(primary, replies->front().text,
+                                                         loop.unix_ms());
+                               loop.call_after(--*missing == 0 ? 0us : kGrace, finish);
+                             });
 }
 
 std::span<const Route> operation_routes() { return kOperationRoutes; }

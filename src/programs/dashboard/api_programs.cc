@@ -16,7 +16,7 @@ void add_words(Programs::Words& words, const Programs::Words& more) {
 // Calls `next` if the program has ended. Otherwise the call is answered, and the client repeats it.
 void after_inquiry(const Call& call, const std::string& topic, const Programs::Words& words,
                    std::function<void(const ProgramReport& report)> next) {
-  call.desk.programs->inquire(
+  call.context.programs->inquire(
       topic, call.user.name, words,
       [call, topic, next = std::move(next)](const Result<ProgramReport>& report) {
         if (!report) return call.refuse(http::Status::unavailable, report.error().describe());
@@ -44,14 +44,14 @@ void write_backups(const Call& call, const resp::Value& listing) {
   const auto write_problem = [](json::Writer& out, const resp::Value& each) {
     out.value(each.text);
   };
-  call.reply({{"destination", call.desk.programs->options().backups},
+  call.reply({{"destination", call.context.programs->options().backups},
               {"backups", json::list(member(listing, "backups").items, write_backup)},
               {"ranges", json::list(member(listing, "ranges").items, write_range)},
               {"problems", json::list(member(listing, "problems").items, write_problem)}});
 }
 
 void list_backups(const Call& call) {
-  const Programs& programs = *call.desk.programs;
+  const Programs& programs = *call.context.programs;
   if (programs.options().backups.empty()) return call.reply({{"destination", nullptr}});
   Programs::Words words = {programs.path_of("banyan-backup"), "list", programs.options().backups,
                            "--json"};
@@ -76,11 +76,11 @@ Result<std::string> own_primary(const Survey& survey) {
 
 Result<RestoreRequest> read_restore_request(const Call& call) {
   constexpr std::int64_t kTimeMax = 253'402'300'799'999;  // the end of the year 9999
-  const Programs& programs = *call.desk.programs;
+  const Programs& programs = *call.context.programs;
   std::string target = call.text("into");
   const bool is_own = target.empty();
   if (is_own) {
-    TRY(target, own_primary(call.desk.board.survey()));
+    TRY(target, own_primary(call.context.board.survey()));
   }
   TRY(const std::string url, programs.url_of(target));
   RestoreRequest request{.arguments = {programs.path_of("banyan-restore"),
@@ -106,10 +106,10 @@ Result<RestoreRequest> read_restore_request(const Call& call) {
 
 // A dry run takes as long as the restore, so a confirmation takes the plan of its preview.
 void restore_backup(const Call& call) {
-  if (call.desk.programs->options().backups.empty())
+  if (call.context.programs->options().backups.empty())
     return call.refuse(http::Status::conflict, "the dashboard was started without --backups");
   const Plan* const shown =
-      call.desk.offers.find(call.text("plan"), call.desk.env.main_loop().now());
+      call.context.offers.find(call.text("plan"), call.context.env.main_loop().now());
   if (shown != nullptr && shown->program == "restore")
     return show_or_start(call, "restore", *shown);
   const Result<RestoreRequest> request = read_restore_request(call);
@@ -119,13 +119,13 @@ void restore_backup(const Call& call) {
   if (!request->until.empty()) add_words(words, {"--until", request->until});
   after_inquiry(call, "restore", words, [call, request = *request](const ProgramReport& report) {
     Result<Plan> plan = plan_restore(request, report);
-    if (plan) call.desk.offers.add(*plan, call.desk.env.main_loop().now());
+    if (plan) call.context.offers.add(*plan, call.context.env.main_loop().now());
     show_or_start(call, "restore", std::move(plan));
   });
 }
 
 void show_description(const Call& call) {
-  const ProgramOptions& options = call.desk.programs->options();
+  const ProgramOptions& options = call.context.programs->options();
   call.reply({{"description",
                options.description.empty() ? std::nullopt : std::optional(options.description)},
               {"restarts_itself", !options.restart_words.empty()}});
@@ -133,10 +133,10 @@ void show_description(const Call& call) {
 
 // The dry run is repeated for the confirmation, because the file may have been edited meanwhile.
 void roll_out(const Call& call, const std::string& action) {
-  const ProgramOptions& options = call.desk.programs->options();
+  const ProgramOptions& options = call.context.programs->options();
   if (options.description.empty())
     return call.refuse(http::Status::conflict, "the dashboard was started without --description");
-  Programs::Words words = {call.desk.programs->path_of("banyan-deploy"), action,
+  Programs::Words words = {call.context.programs->path_of("banyan-deploy"), action,
                            options.description};
   add_words(words, options.deploy_words);
   if (action == "restart") add_words(words, options.restart_words);
@@ -154,7 +154,8 @@ constexpr Field kRestore[] = {
     {"into", Field::Type::text, false, "HOST:PORT of a server. The default is this deployment."},
     {"pattern", Field::Type::text, false, "Only the keys that match it are restored."},
     {"replace", Field::Type::number, false, "If 1, keys that exist are overwritten."},
-    {"shift_expiry", Field::Type::number, false, "If 1, keys get the lifetime that they had left."},
+    {"shift_expiry", Field::Type::number, false,
+     "If 1, each key gets the time to live that it had at the restored time."},
     kPlanField,
     kConfirmField};
 constexpr Field kRollout[] = {kPlanField, kConfirmField};
@@ -163,15 +164,15 @@ constexpr Route kProgramRoutes[] = {
     {"GET",
      "/api/backups",
      Role::look,
-     "The backups, and the times that can be restored.",
+     "Lists the backups and the time ranges that can be restored.",
      {},
      list_backups},
-    {"POST", "/api/backups/restore", Role::operate, "Restores the keys of a time into servers.",
-     kRestore, restore_backup, Answerer::leader},
+    {"POST", "/api/backups/restore", Role::operate,
+     "Restores the keys as they were at a given time.", kRestore, restore_backup, Answerer::leader},
     {"GET",
      "/api/deploy",
      Role::look,
-     "The description that the dashboard was given.",
+     "Returns the path of the description that --description names.",
      {},
      show_description},
     {"POST", "/api/deploy/apply", Role::operate, "Changes the servers until they are as described.",

@@ -12,16 +12,16 @@ void change(const Call& call, Bytes action, std::optional<std::string> record) {
   if (!parse_address(proxy) || proxy.find_first_of(" \r\n") != std::string::npos)
     return call.refuse(http::Status::bad_request, proxy + ": expected HOST:PORT");
   if (!call.record(action, {{"proxy", proxy}})) return;
-  call.desk.store.write({Store::Change{Proxies::record_of(proxy), std::move(record)}},
-                        [call](const Result<>& done) { call.finish(done); });
+  call.context.store.write({Store::Change{Proxies::record_of(proxy), std::move(record)}},
+                           [call](const Result<>& done) { call.finish(done); });
 }
 
 void set_draining(const Call& call, bool is_draining) {
   const std::string proxy = call.text("proxy");
-  if (!call.desk.proxies.knows(proxy))
+  if (!call.context.proxies.knows(proxy))
     return call.refuse(http::Status::conflict, "there is no proxy " + proxy);
   if (!call.record(is_draining ? "drain proxy" : "resume proxy", {{"proxy", proxy}})) return;
-  call.desk.proxies.set_draining(proxy, is_draining, [call](const Result<>& done) {
+  call.context.proxies.set_draining(proxy, is_draining, [call](const Result<>& done) {
     if (done) return call.reply({});
     call.refuse(http::Status::bad_gateway, done.error().describe());
   });
@@ -31,12 +31,13 @@ constexpr Route kProxyRoutes[] = {
     {"GET",
      "/api/proxies",
      Role::look,
-     "The proxies that run, and those that are silent.",
+     "Lists the proxies that answer and those that do not.",
      {},
-     [](const Call& call) { call.reply_document(call.desk.proxies.list()); }},
-    {"POST", "/api/proxies/add", Role::operate, "Makes a proxy known.", kProxy,
+     [](const Call& call) { call.reply_document(call.context.proxies.list()); }},
+    {"POST", "/api/proxies/add", Role::operate, "Registers a proxy.", kProxy,
      [](const Call& call) { change(call, "add proxy", json::write_object({})); }, Answerer::leader},
-    {"POST", "/api/proxies/remove", Role::operate, "Forgets a proxy that was added.", kProxy,
+    {"POST", "/api/proxies/remove", Role::operate,
+     "Removes a proxy that was registered through the API.", kProxy,
      [](const Call& call) { change(call, "remove proxy", std::nullopt); }, Answerer::leader},
     {"POST", "/api/proxies/drain", Role::operate, "Stops offering a proxy to new clients.", kProxy,
      [](const Call& call) { set_draining(call, true); }},

@@ -1,4 +1,4 @@
-// Slots of a cluster: what each costs, and moves.
+// The routes that report the load of each slot and move slots.
 
 #include <fmt/format.h>
 
@@ -13,7 +13,7 @@ namespace {
 using Type = Field::Type;
 using resp::Value;
 
-// A server answers nobody else during one of these calls, so each asks for few slots.
+// A server serves no other client during one of these calls, so each call covers few slots.
 constexpr int kSlotsPerCall = 1024;
 
 std::vector<Order> questions_for(const Survey& survey) {
@@ -32,9 +32,9 @@ std::vector<Order> questions_for(const Survey& survey) {
   return orders;
 }
 
-// Where the servers do not tell: the keys of the last count.
+// If the servers report no slot statistics, the answer has the numbers of keys from the last count.
 void write_counted(const Call& call, const std::string& why) {
-  const Census& census = call.desk.census;
+  const Census& census = call.context.census;
   const bool is_counted = census.walk() != nullptr && !census.walk()->is_running();
   std::vector<std::string> metrics, errors;
   std::vector<std::vector<std::int64_t>> slots;
@@ -42,11 +42,11 @@ void write_counted(const Call& call, const std::string& why) {
     if (const std::int64_t keys = census.keys_by_slot()[slot])
       slots.push_back({static_cast<std::int64_t>(slot), keys});
   if (is_counted) metrics.emplace_back("key-count");
-  if (!is_counted) errors.push_back(why + "; count the keys, under Data");
+  if (!is_counted) errors.push_back(why + "; count the keys on the Data page");
   call.reply({{"metrics", metrics}, {"slots", slots}, {"errors", errors}});
 }
 
-// Each server tells the slots that it owns; those that cost nothing are left out.
+// Each server reports the slots that it owns. Slots without any load are left out.
 void write_load(const std::vector<Value>& replies, const Call& call) {
   std::vector<std::string> metrics, errors;
   std::vector<std::vector<std::int64_t>> slots;
@@ -70,38 +70,41 @@ void write_load(const std::vector<Value>& replies, const Call& call) {
 }
 
 void show_load(const Call& call) {
-  if (call.desk.board.survey().kind() != Survey::Kind::cluster)
-    return write_counted(call, "only nodes of a cluster tell");
-  call.desk.caller.call_each(
-      questions_for(call.desk.board.survey()), true,
+  if (call.context.board.survey().kind() != Survey::Kind::cluster)
+    return write_counted(call, "only cluster nodes report statistics for slots");
+  call.context.caller.call_each(
+      questions_for(call.context.board.survey()), true,
       [call](const std::vector<Value>& replies) { write_load(replies, call); });
 }
 
 void show_map(const Call& call) {
-  const auto* const maps = call.desk.maps.get();
+  const auto* const maps = call.context.maps.get();
   if (maps == nullptr)
-    return call.refuse(http::Status::conflict, "no map gives slots to groups here: see --slots");
+    return call.refuse(
+        http::Status::conflict,
+        "this deployment has no slot map, because the dashboard was started without --slots");
   call.reply({{"map", maps->map().version == 0 ? std::nullopt : std::optional(maps->map().text())},
               {"trouble", maps->trouble()}});
 }
 
-constexpr Field kMove[] = {{"slots", Type::text, true, "As in 0-99, 200."},
-                           {"to", Type::text, true, "The address of a primary."},
-                           kPlanField};
+constexpr Field kMove[] = {
+    {"slots", Type::text, true, "Slots and ranges of slots, such as 0-99, 200."},
+    {"to", Type::text, true, "The address of a primary."},
+    kPlanField};
 
 void move_slots(const Call& call) {
   const Result<SlotRanges> slots = read_slots(call.text("slots"));
   if (!slots) return call.refuse(http::Status::bad_request, slots.error().describe());
   after_asking_for_slots(call, [call, slots = *slots] {
     show_or_start(call, "move slots",
-                  plan_slot_move(call.desk.board.survey(), slots, call.text("to")));
+                  plan_slot_move(call.context.board.survey(), slots, call.text("to")));
   });
 }
 
-// What a balance can even out, and the metrics of CLUSTER SLOT-STATS whose sum that is.
+// A quantity that can be balanced. It is the sum of one or two metrics of CLUSTER SLOT-STATS.
 struct SlotMeasure {
   Bytes name, metric, second_metric;
-  bool is_counter;  // it grows since the server's start, so only a difference shows the present
+  bool is_counter;  // it accumulates, so the current load is the difference of two samples
 };
 constexpr SlotMeasure kSlotMeasures[] = {
     {"keys", "key-count", "", false},
@@ -139,40 +142,41 @@ Result<SlotCosts> read_costs(const std::vector<Value>& replies, const SlotMeasur
 }
 
 // For servers that report nothing about their slots.
-Result<SlotCosts> counted_costs(const Desk& desk, const SlotMeasure& measure) {
+Result<SlotCosts> counted_costs(const ApiContext& context, const SlotMeasure& measure) {
   if (measure.name != "keys")
     return fail(
         fmt::format("only the nodes of a cluster report the {} of slots; balance by keys instead",
                     measure.name));
-  const auto* const walk = desk.census.walk();
-  const std::vector<std::int64_t>& keys = desk.census.keys_by_slot();
+  const auto* const walk = context.census.walk();
+  const std::vector<std::int64_t>& keys = context.census.keys_by_slot();
   if (walk == nullptr || walk->is_running() || !walk->error.empty() ||
-      keys.size() != desk.board.survey().slots())
+      keys.size() != context.board.survey().slots())
     return fail(
-        "these servers do not report the keys of slots; first let a count under Data finish on the "
-        "leading dashboard");
+        "these servers do not report the number of keys in each slot; first count the keys on the "
+        "Data page of the leading dashboard");
   return SlotCosts{.measure = "keys", .costs = keys, .keys = keys};
 }
 
 void offer_balance(const Call& call, const Result<SlotCosts>& costs) {
   if (!costs) return call.refuse(http::Status::conflict, costs.error().describe());
-  Result<Plan> plan = plan_balance_by(call.desk.board.survey(), *costs);
-  if (plan) call.desk.offers.add(*plan, call.desk.env.main_loop().now());
+  Result<Plan> plan = plan_balance_by(call.context.board.survey(), *costs);
+  if (plan) call.context.offers.add(*plan, call.context.env.main_loop().now());
   show_or_start(call, "balance slots", std::move(plan));
 }
 
 void ask_costs(const Call& call, const SlotMeasure& measure,
                std::function<void(Result<SlotCosts>)> next) {
-  call.desk.caller.call_each(questions_for(call.desk.board.survey()), true,
-                             [&measure, next = std::move(next)](const std::vector<Value>& replies) {
-                               next(read_costs(replies, measure));
-                             });
+  call.context.caller.call_each(
+      questions_for(call.context.board.survey()), true,
+      [&measure, next = std::move(next)](const std::vector<Value>& replies) {
+        next(read_costs(replies, measure));
+      });
 }
 
 // Turns two samples of counters into amounts per second.
 void offer_balance_of_rates(const Call& call, const SlotMeasure& measure,
                             const SlotCosts& earlier) {
-  call.desk.env.main_loop().call_after(kSampleTime, [call, &measure, earlier] {
+  call.context.env.main_loop().call_after(kSampleTime, [call, &measure, earlier] {
     ask_costs(call, measure, [call, earlier](Result<SlotCosts> later) {
       for (std::size_t slot = 0; later && slot < later->costs.size(); ++slot) {
         const std::int64_t growth =
@@ -184,20 +188,20 @@ void offer_balance_of_rates(const Call& call, const SlotMeasure& measure,
   });
 }
 
-// The load is never the same twice, so a confirmation takes the plan that its preview has shown.
+// The load differs in every measurement, so a confirmation uses the plan that its preview showed.
 void balance_load(const Call& call, const SlotMeasure& measure) {
-  const Survey& survey = call.desk.board.survey();
+  const Survey& survey = call.context.board.survey();
   const Plan* const shown =
-      call.desk.offers.find(call.text("plan"), call.desk.env.main_loop().now());
+      call.context.offers.find(call.text("plan"), call.context.env.main_loop().now());
   if (shown != nullptr && shown->measure == measure.name && can_still_move(survey, *shown))
     return show_or_start(call, "balance slots", *shown);
   if (survey.slots() == 0)
     return call.refuse(http::Status::conflict, "these servers have no slots");
   if (survey.kind() != Survey::Kind::cluster)
-    return offer_balance(call, counted_costs(call.desk, measure));
+    return offer_balance(call, counted_costs(call.context, measure));
   ask_costs(call, measure, [call, &measure](const Result<SlotCosts>& costs) {
     if (costs && measure.is_counter) return offer_balance_of_rates(call, measure, *costs);
-    const Result<SlotCosts> counted = costs ? costs : counted_costs(call.desk, measure);
+    const Result<SlotCosts> counted = costs ? costs : counted_costs(call.context, measure);
     offer_balance(call, counted ? counted : costs);
   });
 }
@@ -213,7 +217,7 @@ void balance_slots(const Call& call) {
                        "'by' must be slots, keys, memory, cpu or network");
   after_asking_for_slots(call, [call, measure] {
     if (measure != std::end(kSlotMeasures)) return balance_load(call, *measure);
-    show_or_start(call, "balance slots", plan_balance(call.desk.board.survey()));
+    show_or_start(call, "balance slots", plan_balance(call.context.board.survey()));
   });
 }
 
@@ -221,13 +225,13 @@ constexpr Route kSlotRoutes[] = {
     {"GET",
      "/api/slots",
      Role::look,
-     "What each slot costs, as CLUSTER SLOT-STATS tells.",
+     "Returns the load of each slot, as CLUSTER SLOT-STATS reports it.",
      {},
      show_load},
     {"GET",
      "/api/slots/map",
      Role::look,
-     "Which group has each slot, as proxies have it, where groups without cluster mode share keys.",
+     "Returns the slot map that proxies use for sharded groups without cluster mode.",
      {},
      show_map},
     {"POST", "/api/slots/move", Role::operate, "Moves slots with their keys to another group.",

@@ -1,4 +1,4 @@
-// What the dashboard knows by itself: the deployment and its changes, and the user.
+// The routes that need no server: the state of the deployment, its changes, and the current user.
 #include <fmt/format.h>
 
 #include "programs/dashboard/api.h"
@@ -7,8 +7,8 @@ namespace banyan::dashboard {
 namespace {
 
 void show_events(const Call& call) {
-  call.answer({.body = fmt::format("{}event: jobs\ndata: {}\n\n", call.desk.board.whole(),
-                                   call.desk.jobs.list()),
+  call.answer({.body = fmt::format("{}event: jobs\ndata: {}\n\n", call.context.board.whole(),
+                                   call.context.jobs.list()),
                .type = "text/event-stream",
                .is_stream = true});
 }
@@ -18,22 +18,22 @@ void show_user(const Call& call) {
 }
 
 void show_store(const Call& call) {
-  const Store& store = call.desk.store;
+  const Store& store = call.context.store;
   const Store::PastTrouble last = store.last_trouble();
   const auto write_last = [&](json::Writer& out) {
     if (last.text.empty()) return out.value(nullptr);
     out.object({{"text", last.text}, {"time", last.time}});
   };
   call.reply({{"leads", store.leads()},
-              {"leader", store.leads() ? call.desk.page : store.leader()},
+              {"leader", store.leads() ? call.context.page : store.leader()},
               {"trouble", store.trouble()},
               {"last_trouble", write_last}});
 }
 
 void test_alerts(const Call& call) {
   if (!call.record("test alerts", {})) return;
-  call.desk.notifier.send_test(
-      call.desk.env.unix_ms(), [call](const std::vector<std::string>& errors) {
+  call.context.notifier.send_test(
+      call.context.env.unix_ms(), [call](const std::vector<std::string>& errors) {
         if (errors.empty()) return call.reply({});
         call.refuse(http::Status::bad_gateway, fmt::format("{}", fmt::join(errors, "; ")));
       });
@@ -43,40 +43,47 @@ constexpr Route kStateRoutes[] = {
     {"GET",
      "/api/openapi.json",
      Role::look,
-     "This description.",
+     "Returns this description.",
      {},
      [](const Call& call) { call.reply_document(describe_api()); }},
     {"GET",
      "/api/deployment",
      Role::look,
-     "What the page shows: groups, nodes and problems.",
+     "Returns the groups, nodes and problems that the page shows.",
      {},
-     [](const Call& call) { call.reply_document(call.desk.board.deployment()); }},
+     [](const Call& call) { call.reply_document(call.context.board.deployment()); }},
     {"GET",
      "/api/activity",
      Role::look,
-     "What has happened.",
+     "Returns the recent events of the deployment.",
      {},
-     [](const Call& call) { call.reply_document(call.desk.board.activity()); }},
+     [](const Call& call) { call.reply_document(call.context.board.activity()); }},
     {"GET",
      "/api/events",
      Role::look,
-     "Server-sent events: the whole, then what changes.",
+     "Streams server-sent events: first the complete state, then each change.",
      {},
      show_events},
     {"GET",
      "/api/store",
      Role::look,
-     "Which dashboard leads, and what is wrong with the place where operations are kept.",
+     "Returns which dashboard is the leader, and any problem with the store.",
      {},
      show_store},
     {"GET",
      "/api/load",
      Role::look,
-     "The load of the last hour, of all nodes together.",
+     "Returns the total load of all nodes in the last hour.",
      {},
-     [](const Call& call) { call.reply_document(call.desk.board.history().write_last_hour("")); }},
-    {"GET", "/api/user", Role::look, "The user of this request, and its role.", {}, show_user},
+     [](const Call& call) {
+       call.reply_document(call.context.board.history().write_last_hour(""));
+     }},
+    {"GET",
+     "/api/user",
+     Role::look,
+     "Returns the name and the role of the current user.",
+     {},
+     show_user},
     {"POST",
      "/api/alerts/test",
      Role::operate,

@@ -4,8 +4,8 @@
 //
 // Invariants   No line has a password or a value. A change whose line cannot be written is refused.
 //              After the file has been renamed or removed, the log continues in a new one.
-// Threads      The main loop's.
-// Failure      An error of the disk.
+// Threads      The main loop's thread.
+// Failure      A disk error is returned to the caller.
 #pragma once
 
 #include <string>
@@ -18,10 +18,10 @@ namespace banyan::dashboard {
 
 class Audit {
  public:
-  // `path`: empty for standard output.
+  // If `path` is empty, the log goes to standard output.
   static Result<Audit> open(Env& env, const std::string& path);
 
-  // `more`: further members of the object; may be empty.
+  // `more` has further members of the object, and may be empty.
   Result<> write(Bytes user, Bytes from, Bytes action, json::Members more);
 
  private:

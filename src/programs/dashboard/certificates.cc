@@ -6,15 +6,15 @@
 
 namespace banyan::dashboard {
 
-Result<> read_certificates(net::KernelEnv& env, const CommandLine& told) {
-  if (told.tls_listen) TRY_DO(env.set_tls(told.tls));
-  if (!told.connects_with_tls()) return {};
-  return env.set_client_tls(told.tls, {.is_checked = told.checks_tls_names});
+Result<> read_certificates(net::KernelEnv& env, const CommandLine& config) {
+  if (config.tls_listen) TRY_DO(env.set_tls(config.tls));
+  if (!config.connects_with_tls()) return {};
+  return env.set_client_tls(config.tls, {.is_checked = config.checks_tls_names});
 }
 
-std::optional<HttpTls> tls_between_dashboards(const CommandLine& told) {
-  if (!told.tls_listen) return std::nullopt;
-  return HttpTls{.ca_file = told.tls.ca_certificate_file};
+std::optional<HttpTls> tls_between_dashboards(const CommandLine& config) {
+  if (!config.tls_listen) return std::nullopt;
+  return HttpTls{.ca_file = config.tls.ca_certificate_file};
 }
 
 Loop::ListenOptions https_listen_options(std::function<void(const std::string&)> log) {

@@ -19,7 +19,8 @@ Result<> add_url(client::Deployment& servers, const std::string& url, std::uint3
   if (slots != 0 && more.is_cluster) return fail("--slots is for groups without cluster mode");
   client::Origin& origin = more.origins[0];
   for (const Address& server : origin.servers)
-    if (!server.path.empty()) return fail("the dashboard needs a host and a port, not a socket");
+    if (!server.path.empty())
+      return fail("the dashboard needs a host and a port; it cannot connect to a Unix socket");
   if (servers.origins.empty()) {
     servers = std::move(more);
     servers.slots = slots;
@@ -37,7 +38,9 @@ Result<> add_url(client::Deployment& servers, const std::string& url, std::uint3
   }
   client::Origin& all = servers.origins[0];
   if (more.is_cluster != servers.is_cluster || origin.sentinel_group != all.sentinel_group)
-    return fail("the URLs are of different kinds or groups: start a dashboard for each");
+    return fail(
+        "the URLs name different kinds of deployment or different groups; start one dashboard for "
+        "each");
   all.servers.insert(all.servers.end(), origin.servers.begin(), origin.servers.end());
   return {};
 }
@@ -49,69 +52,70 @@ Result<std::optional<Address>> read_listen_address(Bytes option, const std::stri
   return address;
 }
 
-Result<> read_addresses(CommandLine& told, const std::string& listen, const std::string& tls_listen,
-                        Bytes proxies) {
+Result<> read_addresses(CommandLine& config, const std::string& listen,
+                        const std::string& tls_listen, Bytes proxies) {
   const bool has_none = listen.empty() && tls_listen.empty();
-  TRY(told.listen, read_listen_address("--listen", has_none ? "127.0.0.1:8080" : listen));
-  TRY(told.tls_listen, read_listen_address("--tls-listen", tls_listen));
+  TRY(config.listen, read_listen_address("--listen", has_none ? "127.0.0.1:8080" : listen));
+  TRY(config.tls_listen, read_listen_address("--tls-listen", tls_listen));
   while (!proxies.empty()) {
     const Bytes proxy = proxies.substr(0, proxies.find(','));
     if (!parse_address(proxy)) return fail("--proxies: expected HOST:PORT,HOST:PORT");
-    told.proxies.emplace_back(proxy);
+    config.proxies.emplace_back(proxy);
     proxies.remove_prefix(std::min(proxy.size() + 1, proxies.size()));
   }
   return {};
 }
 
 // The port after which the default files are named. Adding --tls-listen to --listen keeps them.
-std::uint16_t naming_port(const CommandLine& told) {
-  return told.listen.value_or(told.tls_listen.value_or(Address())).port;
+std::uint16_t naming_port(const CommandLine& config) {
+  return config.listen.value_or(config.tls_listen.value_or(Address())).port;
 }
 
-Result<> choose_store(CommandLine& told) {
+Result<> choose_store(CommandLine& config) {
   // With --tls-listen, other dashboards use HTTPS.
-  const Address for_peers = told.tls_listen.value_or(told.listen.value_or(Address()));
+  const Address for_peers = config.tls_listen.value_or(config.listen.value_or(Address()));
   const std::string& host = for_peers.host;
-  if (told.store.empty()) told.store = fmt::format("dashboard-{}.state", naming_port(told));
-  TRY_DO(check_store(told.store, told.store_access));
-  if (!told.announce.empty() && !parse_address(told.announce))
-    return fail(fmt::format("--announce {}: expected HOST:PORT", told.announce));
+  if (config.store.empty()) config.store = fmt::format("dashboard-{}.state", naming_port(config));
+  TRY_DO(check_store(config.store, config.store_access));
+  if (!config.announce.empty() && !parse_address(config.announce))
+    return fail(fmt::format("--announce {}: expected HOST:PORT", config.announce));
   const bool is_anywhere =
       host.empty() || host == "*" || host == "0.0.0.0" || host.ends_with("::*") || host == "::";
-  if (told.announce.empty() && is_anywhere && is_shared(told.store))
-    return fail("--announce is needed: the address at which other dashboards reach this one");
-  if (told.announce.empty()) told.announce = for_peers.to_string();
+  if (config.announce.empty() && is_anywhere && is_shared(config.store))
+    return fail(
+        "--announce is required; set it to the address at which other dashboards reach this one");
+  if (config.announce.empty()) config.announce = for_peers.to_string();
   return {};
 }
 
-Result<> check_access(const CommandLine& told) {
-  if (told.servers.origins.empty() && told.import_file.empty())
-    return fail("the URL of a server is needed");
-  if (!told.password_file.empty() && !told.users_file.empty())
-    return fail("--password-file and --users-file exclude each other");
-  if (!told.password_file.empty() || !told.users_file.empty()) return {};
-  for (const std::optional<Address>& address : {told.listen, told.tls_listen})
+Result<> check_access(const CommandLine& config) {
+  if (config.servers.origins.empty() && config.import_file.empty())
+    return fail("the URL of a server is required");
+  if (!config.password_file.empty() && !config.users_file.empty())
+    return fail("--password-file and --users-file cannot be used together");
+  if (!config.password_file.empty() || !config.users_file.empty()) return {};
+  for (const std::optional<Address>& address : {config.listen, config.tls_listen})
     if (address && !address->is_loopback())
       return fail(
-          fmt::format("other machines may reach {}: --password-file is needed, or an address "
-                      "of 127.0.0.0/8",
+          fmt::format("other machines may be able to reach {}; add --password-file, or listen on "
+                      "an address in 127.0.0.0/8",
                       address->to_string()));
   return {};
 }
 
-Result<> complete_tls(CommandLine& told) {
-  TlsOptions& tls = told.tls;
+Result<> complete_tls(CommandLine& config) {
+  TlsOptions& tls = config.tls;
   if (tls.certificate_file.empty() != tls.key_file.empty())
-    return fail("--tls-cert-file and --tls-key-file need each other");
+    return fail("--tls-cert-file and --tls-key-file must be used together");
   if (tls.client_certificate_file.empty() != tls.client_key_file.empty())
-    return fail("--tls-client-cert-file and --tls-client-key-file need each other");
-  if (told.tls_listen && tls.certificate_file.empty())
+    return fail("--tls-client-cert-file and --tls-client-key-file must be used together");
+  if (config.tls_listen && tls.certificate_file.empty())
     return fail("--tls-listen needs --tls-cert-file and --tls-key-file");
   // Anybody can get a certificate for some name from the authorities of the system.
-  if (!told.checks_tls_names && tls.ca_certificate_file.empty())
+  if (!config.checks_tls_names && tls.ca_certificate_file.empty())
     return fail("--tls-skip-name-check needs --tls-ca-cert-file");
-  // The user would believe that something is encrypted.
-  if (tls != TlsOptions() && !told.tls_listen && !told.connects_with_tls())
+  // If unused certificates were accepted, the user would wrongly believe that traffic is encrypted.
+  if (tls != TlsOptions() && !config.tls_listen && !config.connects_with_tls())
     return fail("the certificates would not be used: add --tls-listen, or use rediss:// URLs");
   tls.clients = PeerCertificate::ignored;  // browsers log in with passwords
   if (tls.client_certificate_file.empty()) {
@@ -124,7 +128,7 @@ Result<> complete_tls(CommandLine& told) {
 // What the options set. The texts are interpreted when all options are known, so that only the last
 // occurrence of an option counts.
 struct Variables {
-  CommandLine told;
+  CommandLine config;
   std::string listen, tls_listen, proxies, slots;
   std::vector<std::string> urls;
 };
@@ -149,16 +153,16 @@ options::Section server_options(Variables& into) {
                .help = "Take the servers from a nutcracker.yml, or from a dump of the "
                        "configuration of Codis. If a URL is given too, it supplies the user and "
                        "the password.",
-               .set = options::store(into.told.import_file)},
+               .set = options::store(into.config.import_file)},
               {.name = "--proxies",
                .value = "HOST:PORT,...",
-               .help = "The proxies that clients may look for.",
+               .help = "The proxies that the dashboard monitors and offers to clients.",
                .set = options::store(into.proxies)},
           }};
 }
 
 options::Section page_options(Variables& into) {
-  CommandLine& told = into.told;
+  CommandLine& config = into.config;
   return {.title = "The page and its users",
           .options = {
               {.name = "--listen",
@@ -169,19 +173,19 @@ options::Section page_options(Variables& into) {
               {.name = "--password-file",
                .value = "FILE",
                .help = "A file whose first line is the password of the user admin, or its hash.",
-               .set = options::store(told.password_file)},
+               .set = options::store(config.password_file)},
               {.name = "--users-file",
                .value = "FILE",
                .help = "Instead of --password-file, a file with a line NAME ROLE PASSWORD for each "
                        "user. The roles are look, read, edit and operate. Make the lines with "
                        "--hash-password.",
-               .set = options::store(told.users_file)},
+               .set = options::store(config.users_file)},
               {.name = "--hash-password",
                .value = "NAME ROLE",
                .help = "Read a password from standard input, print a line for the users file with "
                        "a salted scrypt hash of that password, and exit.",
-               .set = [&told](const options::Given& given) -> Result<> {
-                 TRY_IN(told.hashed_user, parse_user(given.values[0], given.values[1]),
+               .set = [&config](const options::Given& given) -> Result<> {
+                 TRY_IN(config.hashed_user, parse_user(given.values[0], given.values[1]),
                         "--hash-password");
                  return {};
                },
@@ -190,12 +194,12 @@ options::Section page_options(Variables& into) {
                .value = "FILE",
                .help = "The file that records who changed what, as lines of JSON. The default is "
                        "standard output.",
-               .set = options::store(told.audit_file)},
+               .set = options::store(config.audit_file)},
           }};
 }
 
 options::Section tls_options(Variables& into) {
-  TlsOptions& tls = into.told.tls;
+  TlsOptions& tls = into.config.tls;
   return {
       .title = "TLS",
       .options = {
@@ -229,16 +233,16 @@ options::Section tls_options(Variables& into) {
           {.name = "--tls-skip-name-check",
            .help = "Accept the certificate of a server, Sentinel or proxy even if it was not "
                    "issued for its host name or IP address. This requires --tls-ca-cert-file.",
-           .set = options::assign(into.told.checks_tls_names, false)},
+           .set = options::assign(into.config.checks_tls_names, false)},
           {.name = "--tls-proxies",
            .help = "Connect to the proxies with TLS. Their addresses must be those of their "
                    "--tls-listen.",
-           .set = options::assign(into.told.proxies_use_tls, true)},
+           .set = options::assign(into.config.proxies_use_tls, true)},
       }};
 }
 
-options::Section store_options(CommandLine& told) {
-  StoreAccess& access = told.store_access;
+options::Section store_options(CommandLine& config) {
+  StoreAccess& access = config.store_access;
   return {.title = "Records",
           .options = {
               {.name = "--store",
@@ -249,8 +253,8 @@ options::Section store_options(CommandLine& told) {
                        "  etcd://HOST[:PORT],HOST/NAME\n"
                        "  etcds://HOST[:PORT],HOST/NAME       with TLS\n"
                        "  zookeeper://HOST[:PORT],HOST/NAME\n"
-                       "USER:PASSWORD@ may stand before the first host.",
-               .set = options::store(told.store)},
+                       "USER:PASSWORD@ may precede the first host.",
+               .set = options::store(config.store)},
               {.name = "--store-user",
                .value = "NAME",
                .help = "The user of etcd, or of ZooKeeper's digest authentication.",
@@ -276,7 +280,7 @@ options::Section store_options(CommandLine& told) {
                .value = "HOST:PORT",
                .help = "The address at which the other dashboards reach this one. The default is "
                        "the address of --tls-listen, or else of --listen.",
-               .set = options::store(told.announce)},
+               .set = options::store(config.announce)},
           }};
 }
 
@@ -295,15 +299,15 @@ options::Program declare_dashboard(Variables& into) {
           "  redis://host[:port]                   a server, a Sentinel or a cluster node\n"
           "  redis+sentinel://s1[:port],s2/group   the group that these Sentinels watch\n"
           "  redis+cluster://node1[:port],node2    a cluster\n"
-          "With rediss in the place of redis, all connections use TLS. For Sentinels that require "
-          "a password, end the URL with ?sentinel-password-file=FILE, and add &sentinel-user=NAME "
-          "if they have users.\n"
+          "With rediss instead of redis, all connections use TLS. For Sentinels that require a "
+          "password, end the URL with ?sentinel-password-file=FILE, and add &sentinel-user=NAME if "
+          "they have users.\n"
           "FILE is a settings file such as /etc/banyan/dashboard.conf. Each of its lines is an "
           "option without the leading dashes.",
       .table = {server_options(into), page_options(into), tls_options(into),
-                store_options(into.told), backup_options(into.told.programs),
-                deploy_options(into.told.programs), monitoring_options(into.told.monitoring),
-                options::general_options(into.told.request)},
+                store_options(into.config), backup_options(into.config.programs),
+                deploy_options(into.config.programs), monitoring_options(into.config.monitoring),
+                options::general_options(into.config.request)},
       .examples = {"banyan-dashboard redis+cluster://10.0.0.1,10.0.0.2",
                    "banyan-dashboard redis+sentinel://10.0.0.1,10.0.0.2/mymaster"}};
 }
@@ -315,21 +319,21 @@ options::Program describe_program() { return options::describe(declare_dashboard
 Result<CommandLine> parse_command_line(const std::vector<std::string>& arguments) {
   Variables given;
   TRY_DO(options::parse(declare_dashboard(given).table, arguments));
-  CommandLine& told = given.told;
-  if (told.request != options::Request::run || told.hashed_user) return told;
+  CommandLine& config = given.config;
+  if (config.request != options::Request::run || config.hashed_user) return config;
   if (!given.slots.empty() && given.slots != "1024" && given.slots != "16384")
-    return fail("--slots: expected 1024, as Codis has them, or 16384");
+    return fail("--slots: expected 1024, as in Codis, or 16384");
   const auto slots = static_cast<std::uint32_t>(parse_int(given.slots).value_or(0));
-  for (const std::string& url : given.urls) TRY_DO(add_url(told.servers, url, slots));
-  TRY_DO(read_addresses(told, given.listen, given.tls_listen, given.proxies));
-  TRY_DO(complete_tls(told));
-  TRY_DO(check_access(told));
-  TRY_DO(choose_store(told));
-  TRY_DO(check_program_options(told.programs));
-  if (told.servers.login.is_encrypted)
-    hand_over_tls(told.programs, told.tls, told.checks_tls_names);
-  TRY_DO(complete(told.monitoring, told.store, naming_port(told)));
-  return told;
+  for (const std::string& url : given.urls) TRY_DO(add_url(config.servers, url, slots));
+  TRY_DO(read_addresses(config, given.listen, given.tls_listen, given.proxies));
+  TRY_DO(complete_tls(config));
+  TRY_DO(check_access(config));
+  TRY_DO(choose_store(config));
+  TRY_DO(check_program_options(config.programs));
+  if (config.servers.login.is_encrypted)
+    hand_over_tls(config.programs, config.tls, config.checks_tls_names);
+  TRY_DO(complete(config.monitoring, config.store, naming_port(config)));
+  return config;
 }
 
 }  // namespace banyan::dashboard

@@ -1,7 +1,7 @@
 // The command line of banyan-dashboard.
 //
 // Threads   A pure function.
-// Failure   What is wrong, for the user.
+// Failure   The error is a message for the user.
 #pragma once
 
 #include <optional>
@@ -41,7 +41,7 @@ struct CommandLine {
 // Returns the declaration from which the help text and the man page are made.
 options::Program describe_program();
 
-// Without the program's name.
+// `arguments` does not include the name of the program.
 Result<CommandLine> parse_command_line(const std::vector<std::string>& arguments);
 
 }  // namespace banyan::dashboard

@@ -4,8 +4,9 @@
 
 namespace banyan::dashboard {
 
-Desk::Desk(Env& of, const client::Deployment& servers, Audit& log, Store& kept_in, std::string at,
-           const Monitoring& monitoring, std::unique_ptr<HttpClient> http_client)
+ApiContext::ApiContext(Env& of, const client::Deployment& servers, Audit& log, Store& kept_in,
+                       std::string at, const Monitoring& monitoring,
+                       std::unique_ptr<HttpClient> http_client)
     : env(of),
       audit(log),
       store(kept_in),
@@ -39,7 +40,7 @@ Desk::Desk(Env& of, const client::Deployment& servers, Audit& log, Store& kept_i
       proxies(env.main_loop(), store, monitoring.proxies, monitoring.proxy_login),
       history_file(env, monitoring.history_file, board.history(),
                    [this, report = monitoring.log](const std::string& trouble) {
-                     report(trouble.empty() ? "The history is stored again." : trouble);
+                     report(trouble.empty() ? "The history file is being written again." : trouble);
                      board.set_own_problem("history", trouble);
                    }),
       notifier(
@@ -62,11 +63,11 @@ Desk::Desk(Env& of, const client::Deployment& servers, Audit& log, Store& kept_i
   };
 }
 
-void Desk::on_refresh(const std::string& events) {
+void ApiContext::on_refresh(const std::string& events) {
   if (!events.empty()) send(events);
   keeper.keep_activity();
   history_file.keep();
-  notifier.look(board.survey(), board.verdict(), env.main_loop().now(), env.unix_ms());
+  notifier.look(board.survey(), board.assessment(), env.main_loop().now(), env.unix_ms());
   board.set_proxies(proxies.views());
   board.set_alert_receivers(
       json::Fragment([this](json::Writer& out) { notifier.write_receivers(out); }));

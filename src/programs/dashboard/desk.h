@@ -1,6 +1,6 @@
-// Desk: what the handlers of the API work with.
+// ApiContext: the components of the dashboard that the API handlers use.
 //
-// Threads   The main loop's.
+// Threads   The main loop's thread.
 #pragma once
 
 #include <functional>
@@ -33,12 +33,12 @@ struct Monitoring {
   StoreLog log = {};
 };
 
-struct Desk {
-  // `page`: where other dashboards reach this one.
-  Desk(Env& env, const client::Deployment& servers, Audit& audit, Store& store, std::string page,
-       const Monitoring& monitoring, std::unique_ptr<HttpClient> http);
+struct ApiContext {
+  // `page` is the address at which other dashboards reach this one.
+  ApiContext(Env& env, const client::Deployment& servers, Audit& audit, Store& store,
+             std::string page, const Monitoring& monitoring, std::unique_ptr<HttpClient> http);
 
-  // Passes on what the last refresh of the board has found. `events` are for the browsers.
+  // Distributes the results of the last refresh of the board. `events` are sent to the browsers.
   void on_refresh(const std::string& events);
 
   Env& env;
@@ -63,7 +63,7 @@ struct Desk {
   // Null: no SlotMap gives slots to groups.
   std::unique_ptr<slots::MapKeeper> maps = {};
   std::unique_ptr<slots::SlotMoves> moves = {};
-  std::function<void(const std::string& events)> send = {};  // to all browsers
+  std::function<void(const std::string& events)> send = {};  // sends to all browsers
 };
 
 }  // namespace banyan::dashboard

@@ -1,5 +1,4 @@
-// The files of the page, as they are in the program. They come from web/dist; web/embedded.cc puts
-// them here.
+// The files of the page, which web/embedded.cc embeds in the program from web/dist.
 //
 // Threads   Constants.
 #pragma once

@@ -16,11 +16,11 @@ namespace {
 using json::member;
 using resp::Value;
 
-// What a dump tells, wherever it stands there: the records of Codis's store have names of their
-// own, which differ by the way in which they were dumped.
+// The contents of a dump. Records are recognised by their members, wherever they occur, because
+// their names depend on how Codis's store was dumped.
 struct CodisDump {
   std::map<std::int64_t, std::vector<Address>> groups;  // the primary first
-  std::map<std::int64_t, std::int64_t> slots;           // by number: the group
+  std::map<std::int64_t, std::int64_t> slots;           // the group of each slot
   std::vector<Address> sentinels;
   std::string product, trouble;
 
@@ -32,12 +32,13 @@ struct CodisDump {
     if (const Value& group = member(value, "group_id"); !group.is_null()) {
       slots[id.integer] = group.integer;
       if (!member(member(value, "action"), "state").text.empty())
-        trouble = fmt::format("slot {} is on its way: let Codis end that first", id.integer);
+        trouble = fmt::format("slot {} is being migrated; let Codis finish the migration first",
+                              id.integer);
     } else if (!servers.is_null()) {
       for (const Value& server : servers.items) {
         const std::string& text = server.text.empty() ? member(server, "server").text : server.text;
         const std::optional<Address> address = parse_address(text);
-        if (!address) trouble = text + " is no address";
+        if (!address) trouble = text + " is not a valid address";
         if (address) (id.is_null() ? sentinels : groups[id.integer]).push_back(*address);
       }
     }
@@ -50,8 +51,9 @@ Result<Import> read_codis(Bytes text) {
   dump.read(document);
   if (!dump.trouble.empty()) return fail(dump.trouble);
   if (dump.slots.size() != topology::Placement::kCodisSlots)
-    return fail(
-        fmt::format("it has {} slots, not 1024: is it a dump of Codis?", dump.slots.size()));
+    return fail(fmt::format(
+        "the file has {} slots instead of 1024; check that it is a dump of Codis's configuration",
+        dump.slots.size()));
   Import import;
   import.servers.slots = topology::Placement::kCodisSlots;
   const bool has_sentinels = !dump.sentinels.empty() && !dump.product.empty();
@@ -76,14 +78,16 @@ Result<Import> read_twemproxy(Bytes text) {
   Import import;
   for (proxy::Pool& pool : settings.pools) {
     client::Deployment& servers = pool.servers;
-    if (servers.is_cluster) return fail("pool " + pool.name + " is a cluster: name it by its URL");
+    if (servers.is_cluster)
+      return fail("pool " + pool.name + " is a cluster; give its URL instead of --import");
     if (import.servers.origins.empty()) import.servers.login = servers.login;
     if (import.servers.login.password != servers.login.password)
-      return fail("its pools have different passwords: start a dashboard for each");
+      return fail("the pools have different passwords; start one dashboard for each pool");
     for (client::Origin& origin : servers.origins)
       if (!origin.servers[0].host.empty()) import.servers.origins.push_back(std::move(origin));
   }
-  if (import.servers.origins.empty()) return fail("it names no server with a host and a port");
+  if (import.servers.origins.empty())
+    return fail("the file names no server with a host and a port");
   return import;
 }
 

@@ -1,11 +1,11 @@
-// Imports: a deployment from the files of what it was operated with.
+// Imports: reads a deployment from the configuration files of Twemproxy or Codis.
 //
 //   nutcracker.yml   Twemproxy's: the servers of all its pools
 //   anything else    a dump of Codis's configuration, in JSON: groups, Sentinels, and which group
 //                    has each slot
 //
 // Threads   Pure functions.
-// Failure   What is wrong with the file, for the user.
+// Failure   The error tells the user what is wrong with the file.
 #pragma once
 
 #include <string>
@@ -17,10 +17,11 @@ namespace banyan::dashboard {
 
 struct Import {
   client::Deployment servers = {};
-  std::vector<std::uint32_t> owners = {};  // by slot, numbers of origins; empty: there are no slots
+  // Each slot's index into the origins; empty without slots.
+  std::vector<std::uint32_t> owners = {};
 };
 
-// `name`: of the file.
+// `name` is the name of the file.
 Result<Import> read_import(Bytes name, Bytes text);
 
 }  // namespace banyan::dashboard

@@ -42,7 +42,10 @@ TEST(DashboardImports, asks_the_sentinels_of_codis) {
 TEST(DashboardImports, refuses_what_it_cannot_take) {
   EXPECT_FALSE(read_import("dump", "{}"));
   EXPECT_FALSE(read_import("dump", "nonsense"));
-  EXPECT_NE(read_import("dump", dump("", "migrating")).error().describe().find("slot 9 is on its"),
+  EXPECT_NE(read_import("dump", dump("", "migrating"))
+                .error()
+                .describe()
+                .find("slot 9 is being migrated"),
             std::string::npos);
 }
 

@@ -11,49 +11,49 @@
 namespace banyan::dashboard {
 namespace {
 
-// A longer one might not fit into the head of a request.
+// A longer password might not fit into the head of a request.
 constexpr std::size_t kPasswordBytesMax = 1024;
 
-Result<Accounts> read_accounts(Files& files, const CommandLine& told) {
-  if (!told.users_file.empty()) {
-    TRY(const std::string text, read_text_file(files, told.users_file));
-    TRY_IN(Accounts accounts, Accounts::read(text), told.users_file);
+Result<Accounts> read_accounts(Files& files, const CommandLine& config) {
+  if (!config.users_file.empty()) {
+    TRY(const std::string text, read_text_file(files, config.users_file));
+    TRY_IN(Accounts accounts, Accounts::read(text), config.users_file);
     return accounts;
   }
   Accounts accounts;
-  if (told.password_file.empty()) return accounts;
-  TRY(const std::string text, read_text_file(files, told.password_file));
+  if (config.password_file.empty()) return accounts;
+  TRY(const std::string text, read_text_file(files, config.password_file));
   const Bytes password = trim(Bytes(text).substr(0, text.find('\n')));
-  if (password.empty()) return fail(told.password_file + ": its first line must be the password");
+  if (password.empty()) return fail(config.password_file + ": its first line must be the password");
   if (const Result<> added = accounts.add({"admin", Role::operate}, password); !added)
-    return std::unexpected(Error(added.error()).in(told.password_file));
+    return std::unexpected(Error(added.error()).in(config.password_file));
   return accounts;
 }
 
-std::string describe_weak_passwords(const CommandLine& told,
+std::string describe_weak_passwords(const CommandLine& config,
                                     const std::vector<std::string>& names) {
-  if (told.users_file.empty())
+  if (config.users_file.empty())
     return fmt::format(
         "warning: {} stores the password without a slow hash. Replace it with the last word that "
         "`banyan-dashboard --hash-password admin operate` prints.",
-        told.password_file);
+        config.password_file);
   return fmt::format(
       "warning: {} stores passwords without a slow hash for these users: {}. Replace each of their "
       "lines with the line that `banyan-dashboard --hash-password NAME ROLE` prints.",
-      told.users_file, fmt::join(names, ", "));
+      config.users_file, fmt::join(names, ", "));
 }
 
-// What the servers protect by a password or a certificate is not given away to all users of this
-// machine.
-Role role_without_login(const CommandLine& told) {
-  const client::Deployment& servers = told.servers;
-  const bool has_secret = !servers.login.password.empty() ||
-                          !told.monitoring.proxy_password_file.empty() ||
-                          (servers.login.is_encrypted && !told.tls.client_certificate_file.empty());
+// If the servers are protected by a password or a client certificate, users of this machine get
+// only the role `look` without a login.
+Role role_without_login(const CommandLine& config) {
+  const client::Deployment& servers = config.servers;
+  const bool has_secret =
+      !servers.login.password.empty() || !config.monitoring.proxy_password_file.empty() ||
+      (servers.login.is_encrypted && !config.tls.client_certificate_file.empty());
   return has_secret ? Role::look : Role::operate;
 }
 
-// A terminal does not show what is typed.
+// Reads a line without echoing it on the terminal.
 std::string ask_terminal(const char* prompt) {
   const char* const typed = ::getpass(prompt);
   return typed == nullptr ? "" : typed;
@@ -78,12 +78,13 @@ Result<std::string> read_new_password() {
 
 }  // namespace
 
-Result<Access::Settings> set_up_logins(Env& env, const CommandLine& told, Audit& audit,
+Result<Access::Settings> set_up_logins(Env& env, const CommandLine& config, Audit& audit,
                                        const std::function<void(const std::string&)>& warn) {
-  TRY(Accounts accounts, read_accounts(env.files(), told));
+  TRY(Accounts accounts, read_accounts(env.files(), config));
   if (const auto weak = accounts.weakly_stored(); !weak.empty())
-    warn(describe_weak_passwords(told, weak));
-  // Loop::offload() would put the writes of the store in one queue with the guesses of strangers.
+    warn(describe_weak_passwords(config, weak));
+  // Loop::offload() would queue the writes of the store together with the password guesses of
+  // unauthenticated clients.
   Loop* const worker = accounts.empty() ? nullptr : &env.start_worker("passwords");
   const auto offload = [worker, &loop = env.main_loop()](Task work, Task done) {
     worker->post([&loop, work = std::move(work), done = std::move(done)]() mutable {
@@ -92,7 +93,7 @@ Result<Access::Settings> set_up_logins(Env& env, const CommandLine& told, Audit&
     });
   };
   return Access::Settings{.accounts = std::move(accounts),
-                          .local = role_without_login(told),
+                          .local = role_without_login(config),
                           .secret = random_hex(env, 64),
                           .offload = offload,
                           .on_locked = [&audit](const std::string& user, const std::string& from) {

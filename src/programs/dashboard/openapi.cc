@@ -43,7 +43,7 @@ void write_body_schema(json::Writer& out, std::span<const Field> fields) {
   out.end_object();
 }
 
-// The member "content" of a request or a response.
+// Returns the member "content" of a request or a response.
 json::Fragment content_with(const json::Item& schema) {
   return json::Fragment(object({{"application/json", object({{"schema", schema}})}}));
 }
@@ -78,11 +78,13 @@ void write_components(json::Writer& out) {
   const json::Fragment hex(object(
       {{"type", "object"}, {"required", array({"hex"})}, {"properties", object({{"hex", text}})}}));
   const json::Fragment bytes(
-      object({{"description", "A text, or bytes that are none."}, {"oneOf", array({text, hex})}}));
+      object({{"description",
+               "A text, or an object with the hexadecimal digits of bytes that are not UTF-8."},
+              {"oneOf", array({text, hex})}}));
   const json::Fragment refusal(
       object({{"type", "object"}, {"properties", object({{"error", text}})}}));
-  const json::Fragment error(
-      object({{"description", "What is wrong."}, {"content", content_with(refusal)}}));
+  const json::Fragment error(object({{"description", "The request failed; `error` has the reason."},
+                                     {"content", content_with(refusal)}}));
   out.object({{"securitySchemes", object({{"login", login}})},
               {"schemas", object({{"Bytes", bytes}})},
               {"responses", object({{"Error", error}})}});

@@ -61,11 +61,11 @@ http::Response find_page(const http::Request& request) {
 
 }  // namespace
 
-Pages::Pages(Desk& desk, Access& access)
-    : desk_(desk),
+Pages::Pages(ApiContext& context, Access& access)
+    : context_(context),
       access_(access),
       server_(
-          desk.env.main_loop(),
+          context.env.main_loop(),
           [this](const http::Request& request, const Address& from,
                  const http::Server::Answer& on_known) {
             answer(request, from, [on_known](http::Response response) {
@@ -79,16 +79,16 @@ Pages::Pages(Desk& desk, Access& access)
   send_heartbeat();
 }
 
-Pages::~Pages() { desk_.env.main_loop().cancel(heartbeat_); }
+Pages::~Pages() { context_.env.main_loop().cancel(heartbeat_); }
 
 void Pages::send_heartbeat() {
   server_.stream(":\n\n");  // a comment, which clients of server-sent events ignore
-  heartbeat_ = desk_.env.main_loop().call_after(kHeartbeatPeriod, [this] { send_heartbeat(); });
+  heartbeat_ = context_.env.main_loop().call_after(kHeartbeatPeriod, [this] { send_heartbeat(); });
 }
 
 void Pages::answer(const http::Request& request, const Address& from,
                    const http::Server::Answer& answer) {
-  const Instant now = desk_.env.main_loop().now();
+  const Instant now = context_.env.main_loop().now();
   if (const auto admission = access_.admit(request, from, now))
     return serve(*admission, request, from, answer);
   access_.verify(
@@ -100,7 +100,7 @@ void Pages::answer(const http::Request& request, const Address& from,
 void Pages::serve(const Access::Admission& user, const http::Request& request, const Address& from,
                   const http::Server::Answer& answer) {
   if (!user) return answer(user.error());
-  if (!run_api(desk_, **user, request, from, answer)) answer(find_page(request));
+  if (!run_api(context_, **user, request, from, answer)) answer(find_page(request));
 }
 
 }  // namespace banyan::dashboard

@@ -1,8 +1,8 @@
-// Pages: what banyan-dashboard answers to browsers and scripts: the page, at the URL of each of its
-// views, and the API.
+// Pages: handles the HTTP requests of browsers and scripts. It serves the page, at the URL of each
+// of its views, and the API.
 //
-// Invariants   Nothing is told to requests that Access does not admit.
-// Threads      The loop's.
+// Invariants   A request that Access does not admit receives no data.
+// Threads      The event loop's thread.
 // Failure      The status says what is wrong.
 #pragma once
 
@@ -14,7 +14,7 @@ class Pages {
  public:
   static constexpr std::size_t kBrowsersMax = 64, kBodyBytesMax = std::size_t{4} << 20U;
 
-  Pages(Desk& desk, Access& access);
+  Pages(ApiContext& context, Access& access);
   ~Pages();
   Pages(const Pages&) = delete;
   Pages& operator=(const Pages&) = delete;
@@ -29,7 +29,7 @@ class Pages {
              const http::Server::Answer& answer);
   void send_heartbeat();
 
-  Desk& desk_;
+  ApiContext& context_;
   Access& access_;
   http::Server server_;
   TimerId heartbeat_ = TimerId::none;

@@ -10,12 +10,13 @@ namespace {
 constexpr Bytes kPassed = "passed-on";
 constexpr Duration kForwardingTimeout = 8s, kVacancyMax = 5s, kRetry = 100ms;
 
-std::string describe_vacancy(const Desk& desk) {
-  if (const std::string trouble = desk.store.trouble(); !trouble.empty())
-    return "changes are refused: " + trouble;
-  std::string text = "no dashboard leads at the moment: try again";
-  if (desk.store.leader() == desk.page)  // its own key, from before a restart, or that of a twin
-    text += ". If that lasts, another one announces the same address, " + desk.page;
+std::string describe_vacancy(const ApiContext& context) {
+  if (const std::string trouble = context.store.trouble(); !trouble.empty())
+    return "changes are refused because the store has a problem: " + trouble;
+  std::string text = "no dashboard is the leader at the moment; try again";
+  // Its own key from before a restart, or a duplicate address.
+  if (context.store.leader() == context.page)
+    text += ". If this persists, another dashboard announces the same address, " + context.page;
   return text;
 }
 
@@ -37,10 +38,10 @@ struct Passing {
 
 void try_to_pass(Passing passing);
 
-// The next leader is a matter of seconds, unless the store is lost.
+// A new leader is elected within seconds, unless the store is unavailable.
 void wait_for_leader(Passing passing, const std::string& refusal) {
-  Loop& loop = passing.call.desk.env.main_loop();
-  if (!passing.call.desk.store.trouble().empty() || loop.now() >= passing.deadline)
+  Loop& loop = passing.call.context.env.main_loop();
+  if (!passing.call.context.store.trouble().empty() || loop.now() >= passing.deadline)
     return passing.call.refuse(http::Status::unavailable, refusal);
   loop.call_after(kRetry,
                   [passing = std::move(passing)]() mutable { try_to_pass(std::move(passing)); });
@@ -48,20 +49,20 @@ void wait_for_leader(Passing passing, const std::string& refusal) {
 
 void try_to_pass(Passing passing) {
   const Call call = passing.call;
-  if (call.desk.store.leads()) return passing.route->run(call);
-  const std::string leader = call.desk.store.leader(), trouble = call.desk.store.trouble();
+  if (call.context.store.leads()) return passing.route->run(call);
+  const std::string leader = call.context.store.leader(), trouble = call.context.store.trouble();
   const std::optional<Address> to = parse_address(leader);
-  if (!to || leader == call.desk.page || passing.was_passed)
-    return wait_for_leader(std::move(passing), describe_vacancy(call.desk));
+  if (!to || leader == call.context.page || passing.was_passed)
+    return wait_for_leader(std::move(passing), describe_vacancy(call.context));
   const Bytes path = passing.route->path;
   if (std::exchange(passing.recorded, leader) != leader &&
       !call.record("pass on", {{"path", path}, {"to", leader}}))
     return;
   HttpRequest request = http::json_post(*to, fmt::format("{}?{}", path, kPassed), passing.body,
-                                        kForwardingTimeout, call.desk.peer_tls);
+                                        kForwardingTimeout, call.context.peer_tls);
   if (!passing.login.empty()) request.headers.push_back({"Authorization", passing.login});
-  call.desk.http->send(std::move(request), [passing = std::move(passing), leader,
-                                            trouble](Result<HttpResponse> answer) mutable {
+  call.context.http->send(std::move(request), [passing = std::move(passing), leader,
+                                               trouble](Result<HttpResponse> answer) mutable {
     if (answer) return passing.call.answer(response_for_browser(*std::move(answer)));
     const std::string why =
         fmt::format("the leading dashboard, {}, does not answer: {}", leader,
@@ -80,7 +81,7 @@ void pass_on(const Call& call, const Route& route, const http::Request& request)
                .body = std::string(request.body),
                .login = std::string(request.authorization),
                .was_passed = request.query == kPassed,
-               .deadline = call.desk.env.main_loop().now() + kVacancyMax});
+               .deadline = call.context.env.main_loop().now() + kVacancyMax});
 }
 
 }  // namespace banyan::dashboard

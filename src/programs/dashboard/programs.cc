@@ -12,7 +12,7 @@
 namespace banyan::dashboard {
 namespace {
 
-// The first is below the time for which another dashboard waits for the leader's answer.
+// kInquiryWait is shorter than the time for which a forwarding dashboard waits for the leader.
 constexpr Duration kInquiryWait = 4s, kInquiryAbandoned = 10s, kChildPoll = 20ms;
 
 void reap_child(Loop& loop, std::int64_t process) {
@@ -31,7 +31,7 @@ class ChildRun final : public ProgramRun {
     reap_child(loop_, child_.process());
   }
 
-  // The end is taken first, so that a report with an end has all of the output.
+  // The exit status is collected first, so that a report with an exit status has all of the output.
   const ProgramReport& look() override {
     if (!report_.end) report_.end = os::take_program_end(child_.process());
     child_.read_output(report_.output);
@@ -66,7 +66,8 @@ std::string Programs::path_of(Bytes program) const {
   return fmt::format("{}/{}", folder_, program);
 }
 
-// The address may come from a request, and must not bring parameters such as password-file along.
+// The address may come from a request, so it must not be able to add parameters such as
+// password-file to the URL.
 Result<std::string> Programs::url_of(const std::string& address) const {
   const auto is_allowed = [](char each) {
     return is_plain_in_url(each) || Bytes("[:]").contains(each);

@@ -5,7 +5,7 @@
 //              longer than a request, so the client repeats its request until the run has ended.
 // Invariants   No shell is involved, and the password of the servers is on no command line. At
 //              most one inquiry of each topic runs. It is killed once nobody asks for it any more.
-// Threads      The main loop's, which never waits for a program.
+// Threads      The main loop's thread, which never waits for a program.
 // Failure      A program that cannot be started is an error. All else is in its report.
 #pragma once
 
@@ -21,7 +21,7 @@ class Programs {
   using Words = std::vector<std::string>;
   using OnReport = std::function<void(const Result<ProgramReport>& report)>;
 
-  // It makes `jobs` launch its programs here.
+  // Registers itself with `jobs` as the launcher of programs.
   Programs(Env& env, ProgramOptions options, client::Login login, Jobs& jobs);
 
   const ProgramOptions& options() const { return options_; }

@@ -11,7 +11,7 @@ const char* name_of(Severity severity) {
   return severity == Severity::warning ? "warning" : "critical";
 }
 
-Condition ConditionTracker::look(const Survey& survey, const Verdict& verdict) {
+Condition ConditionTracker::look(const Survey& survey, const Assessment& assessment) {
   const auto is_silent = [&survey](const std::string& address) {
     const auto node = survey.nodes().find(address);
     return node != survey.nodes().end() && !node->second.is_up() &&
@@ -22,7 +22,7 @@ Condition ConditionTracker::look(const Survey& survey, const Verdict& verdict) {
     if (serves_keys(survey, group) && !group.primary.empty()) primaries.insert(group.primary);
   suspects_.insert(primaries.begin(), primaries.end());
 
-  Condition condition = {.headline = verdict.headline};
+  Condition condition = {.headline = assessment.headline};
   for (const std::string& address : suspects_)
     if (is_silent(address)) condition.lost_primaries.insert(address);
   std::erase_if(suspects_, [&](const std::string& address) {
@@ -30,9 +30,9 @@ Condition ConditionTracker::look(const Survey& survey, const Verdict& verdict) {
     return node == survey.nodes().end() || (node->second.is_up() && !primaries.contains(address));
   });
 
-  if (verdict.level == Level::bad || std::ranges::any_of(primaries, is_silent))
+  if (assessment.level == Level::bad || std::ranges::any_of(primaries, is_silent))
     condition.severity = Severity::critical;
-  else if (verdict.level == Level::warn || !condition.lost_primaries.empty())
+  else if (assessment.level == Level::warn || !condition.lost_primaries.empty())
     condition.severity = Severity::warning;
   return condition;
 }

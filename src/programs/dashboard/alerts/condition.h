@@ -1,8 +1,9 @@
 // Condition: what an alert says about a deployment, and when a change of it is worth a message.
 //
-// Vocabulary   A *lost primary* is a node that fell silent while it was a primary. It stays lost
-//              until it answers again or is removed, even if a replica has replaced it at once. An
-//              *incident* lasts from the first condition that is not fine until the next fine one.
+// Vocabulary   A *lost primary* is a node that stopped answering while it was a primary. It stays
+//              lost until it answers again or is removed, even if a replica has replaced it at
+//              once. An *incident* lasts from the first condition that is not fine until the next
+//              fine one.
 // Threads      None; these are values and pure functions.
 #pragma once
 
@@ -25,15 +26,15 @@ struct Condition {
   bool operator==(const Condition&) const = default;
 };
 
-// Derives the condition from the looks at a deployment.
+// Derives the condition from successive observations of a deployment.
 class ConditionTracker {
  public:
-  Condition look(const Survey& survey, const Verdict& verdict);
+  Condition look(const Survey& survey, const Assessment& assessment);
   // Takes over the lost primaries that another process has announced.
   void remember(const std::set<std::string>& lost) { suspects_.insert(lost.begin(), lost.end()); }
 
  private:
-  std::set<std::string> suspects_;  // the primaries and the lost primaries of the last look
+  std::set<std::string> suspects_;  // the primaries and lost primaries at the last look()
 };
 
 // A planned handover can look like an outage for one round of polls. Other changes must last a

@@ -26,9 +26,9 @@ Result<Receiver> parse_receiver(Receiver::Kind kind, Bytes url);
 struct Message {
   std::string deployment;
   Condition condition;
-  Severity previous = Severity::none;  // of the last message to this receiver
+  Severity previous = Severity::none;  // the severity of the last message to this receiver
   std::vector<std::string> problems = {};
-  UnixMs began = 0;  // the incident
+  UnixMs began = 0;  // when the incident began
   UnixMs time = 0;
 };
 

@@ -6,9 +6,9 @@
 // Invariants    A message is recorded after its delivery. If the leader dies in between, the
 //               message is sent twice rather than never. For the same reason, a dashboard that has
 //               had trouble with the Store for kLeaderlessDelay sends alerts without leading.
-// Threads       The loop's. The time comes with look().
-// Failure       A failed delivery is reported to `on_trouble`. After a growing pause it is tried
-//               again, with the condition of that moment.
+// Threads       The event loop's thread. The time comes with look().
+// Failure       A failed delivery is reported to `on_trouble`. It is retried after an increasing
+//               delay, with the condition at that time.
 #pragma once
 
 #include <deque>
@@ -33,7 +33,8 @@ class Notifier {
   using OnTrouble = std::function<void(const Receiver& receiver, const std::string& error)>;
   Notifier(const Settings& settings, Store& store, HttpClient& http, OnTrouble on_trouble);
 
-  void look(const Survey& survey, const Verdict& verdict, Instant now, UnixMs time);  // each second
+  void look(const Survey& survey, const Assessment& assessment, Instant now,
+            UnixMs time);  // each second
 
   // Sends a message that says it is a test to each receiver. `on_done` gets their errors.
   void send_test(UnixMs time, std::function<void(const std::vector<std::string>& errors)> on_done);
@@ -46,9 +47,9 @@ class Notifier {
     Receiver receiver;
     std::string record_name;
     Condition announced = {};
-    UnixMs began = 0;                     // the incident that was announced
+    UnixMs began = 0;                     // when the announced incident began
     std::int64_t number = 0;              // of the last message; it grows with each one
-    std::optional<Instant> differs = {};  // since when there is news
+    std::optional<Instant> differs = {};  // since when the condition has differed from `announced`
     Instant sent = {}, next_try = {};
     bool is_sending = false, is_unrecorded = false;
     unsigned failures = 0;
@@ -66,7 +67,7 @@ class Notifier {
   const OnTrouble on_trouble_;
   std::deque<Channel> channels_;
   ConditionTracker tracker_;
-  std::optional<Instant> leaderless_;  // since when
+  std::optional<Instant> leaderless_;  // since when there has been no leader
 };
 
 }  // namespace banyan::dashboard::alerts

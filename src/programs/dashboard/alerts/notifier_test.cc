@@ -83,7 +83,8 @@ struct DashboardAlerts : testing::Test {
     for (int i = 0; i < seconds; ++i) {
       all.later();
       for (const auto& notifier : notifiers)
-        notifier->look(all.survey(), all.board().verdict(), Instant() + all.now() * 1ms, all.now());
+        notifier->look(all.survey(), all.board().assessment(), Instant() + all.now() * 1ms,
+                       all.now());
       inbox.answer();
     }
     Texts texts;
@@ -128,7 +129,7 @@ TEST_F(DashboardAlerts, the_phases_of_a_short_failover_are_not_told_one_by_one) 
 TEST_F(DashboardAlerts, a_planned_handover_is_no_incident) {
   all.replica(kFirst, kSecond);
   EXPECT_EQ(pass(2), Texts());
-  EXPECT_EQ(all.board().verdict().level, Level::bad);
+  EXPECT_EQ(all.board().assessment().level, Level::bad);
   lead("10.0.0.2");
   all.primary(kSecond, {kFirst, kThird});
   all.replica(kThird, kSecond);
@@ -138,7 +139,7 @@ TEST_F(DashboardAlerts, a_planned_handover_is_no_incident) {
 TEST_F(DashboardAlerts, refused_writes_are_critical) {
   all.set_fields(kFirst, "writes_refusal:OOM <!channel>\n");
   all.primary(kFirst);
-  EXPECT_EQ(pass(3), Texts{"[CRITICAL] shop: g: 10.0.0.1:6379 takes no writes."});
+  EXPECT_EQ(pass(3), Texts{"[CRITICAL] shop: g: 10.0.0.1:6379 refuses writes."});
   EXPECT_TRUE(json::member(inbox.bodies.at(0), "text").text.contains("&lt;!channel&gt;"));
 }
 
@@ -170,7 +171,7 @@ TEST_F(DashboardAlerts, a_refused_message_is_reported_and_sent_again) {
   EXPECT_LT(inbox.attempts, 10);
   inbox.status = 200;
   EXPECT_EQ(pass(60), Texts{kReplaced});
-  EXPECT_EQ(troubles, (Texts{"it answers with HTTP status 500", ""}));
+  EXPECT_EQ(troubles, (Texts{"the receiver returned HTTP status 500", ""}));
 }
 
 TEST_F(DashboardAlerts, alertmanager_gets_an_alert_until_it_ends) {

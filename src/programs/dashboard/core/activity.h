@@ -1,8 +1,8 @@
-// Activity: what has happened in a deployment, with times: new primaries, nodes that went silent,
-// came back or joined.
+// Activity: the timed events of a deployment, such as new primaries and nodes that stopped
+// answering, came back or joined.
 //
-// Invariants   What is found at the start is no event. At most kEntriesMax entries, the newest
-//              last.
+// Invariants   The state that is found at startup produces no events. There are at most kEntriesMax
+//              entries, with the newest last.
 // Threads      None.
 #pragma once
 
@@ -27,13 +27,13 @@ class Activity {
   // Compares the survey with what it was before. Returns how many entries are new.
   std::size_t look(const Survey& survey, UnixMs now);
   const std::deque<Entry>& entries() const { return entries_; }
-  // Puts what others have seen before the first entry in front of it. The numbers begin anew.
+  // Inserts the stored entries that are older than the first entry, and renumbers all entries.
   void restore(std::deque<Entry> older);
 
   struct Lead {
     std::string primary = {}, former = {};
     UnixMs changed = 0;  // when the group last got another primary; 0: not since the start
-    UnixMs silent = 0;   // for so long the former one was silent then
+    UnixMs silent = 0;   // how long the former primary had not answered by then
   };
   Lead lead_of(std::size_t group) const;
 

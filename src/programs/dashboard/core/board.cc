@@ -58,7 +58,7 @@ void write_load(json::Writer& out, const Load& load) {
     out.member(kMeasureNames.at(i), rounded(load.values.at(i)));
 }
 
-// What was never heard is null, never 0.
+// The figures of a node that has never answered are null, not 0.
 void write_node(json::Writer& out, const std::string& address, const Node& node, const Load& load) {
   const Facts& facts = node.facts;
   const auto figure = [&](std::int64_t value) {
@@ -81,7 +81,7 @@ void write_node(json::Writer& out, const std::string& address, const Node& node,
                {"relays", json::list(facts.relays, write_relay)},
                {"version", facts.version},
                {"zone", facts.zone},
-               // To the minute, since two clocks never agree on the second.
+               // Rounded to the minute, because the two clocks never agree to the second.
                {"started", figure((node.heard / 1000 - facts.uptime_s) / 60 * 60'000)}});
   write_load(out, load);
   out.end_object();
@@ -149,11 +149,12 @@ void Board::set_own_problem(const std::string& topic, std::string text) {
 }
 
 Board::Summary Board::summarize(UnixMs now) {
-  Verdict verdict = verdict_;
-  for (const auto& [topic, text] : own_problems_) verdict.problems.push_back({Level::warn, text});
-  std::ranges::stable_sort(verdict.problems, std::ranges::greater(), &Problem::level);
+  Assessment assessment = assessment_;
+  for (const auto& [topic, text] : own_problems_)
+    assessment.problems.push_back({Level::warn, text});
+  std::ranges::stable_sort(assessment.problems, std::ranges::greater(), &Problem::level);
   std::map<std::string, UnixMs> problems;
-  for (const Problem& each : verdict.problems) {
+  for (const Problem& each : assessment.problems) {
     const auto before = problems_.find(each.text);
     problems[each.text] = before == problems_.end() ? now : before->second;
   }
@@ -168,9 +169,9 @@ Board::Summary Board::summarize(UnixMs now) {
   constexpr const char* kKinds[] = {"servers", "sentinels", "cluster"};
   return {.kind = kKinds[static_cast<std::size_t>(survey_.kind())],
           .slots = survey_.slots(),
-          .level = name_of(verdict.level),
-          .headline = verdict.headline,
-          .problems = json::Fragment(json::list(verdict.problems, write_problem)),
+          .level = name_of(assessment.level),
+          .headline = assessment.headline,
+          .problems = json::Fragment(json::list(assessment.problems, write_problem)),
           .totals = json::Fragment(
               [this](json::Writer& out) { write_totals(out, survey_, figures_.total()); }),
           .groups = json::Fragment(json::list(survey_.groups(), write_numbered_group)),
@@ -206,7 +207,7 @@ std::string Board::refresh(UnixMs now) {
     gone.push_back(entry.first);
     return true;
   });
-  verdict_ = judge(survey_, proxies_);
+  assessment_ = assess(survey_, proxies_);
   Summary summary = summarize(now);
   if (summary == summary_ && changed.empty() && gone.empty()) return events;
   summary_ = std::move(summary);

@@ -3,7 +3,8 @@
 //
 //     {"headline": "...", "level": "fine", "problems": [...], "groups": [...], "nodes": [...], ...}
 //
-// Invariants   A browser that takes the whole() and then every changes() has what deployment() is.
+// Invariants   A browser that applies whole() and then the events of every refresh() has the same
+//              state as deployment().
 // Threads      None. The time comes with refresh().
 #pragma once
 
@@ -28,20 +29,22 @@ class Board {
   Activity& activity_log() { return activity_; }
   History& history() { return history_; }
   Latencies& latencies() { return latencies_; }
-  const Verdict& verdict() const { return verdict_; }  // of the last refresh()
+  const Assessment& assessment() const { return assessment_; }  // of the last refresh()
 
   // What the other parts of the dashboard report. The next refresh() shows it.
   void set_proxies(std::vector<ProxyView> proxies) { proxies_ = std::move(proxies); }
   void set_alert_receivers(json::Fragment receivers) { alert_receivers_ = std::move(receivers); }
-  // A problem of the dashboard itself, which leaves the headline as it is. An empty text ends it.
+  // Sets a problem of the dashboard itself, which does not affect the headline. An empty text
+  // clears it.
   void set_own_problem(const std::string& topic, std::string text);
 
-  // Once a second. Returns the events for browsers that have the board as it was before.
+  // Call this once a second. Returns the events that bring browsers up to date from the last
+  // refresh.
   std::string refresh(UnixMs now);
 
   std::string deployment() const;
   std::string activity() const;
-  // The events for a browser that has nothing.
+  // Returns the events for a browser that has just connected.
   std::string whole() const;
 
  private:
@@ -67,8 +70,8 @@ class Board {
   std::vector<ProxyView> proxies_;
   json::Fragment alert_receivers_{[](json::Writer& out) { out.array({}); }};
   std::map<std::string, std::string> own_problems_;  // by topic
-  Verdict verdict_ = {.is_searching = true};
-  std::map<std::string, UnixMs> problems_;  // since when
+  Assessment assessment_ = {.is_searching = true};
+  std::map<std::string, UnixMs> problems_;  // when each problem began
   Summary summary_;
   std::map<std::string, json::Fragment> nodes_;
 };

@@ -71,15 +71,15 @@ TEST_F(SentinelGroup, survives_any_machine) {
 TEST_F(SentinelGroup, does_not_serve_while_its_primary_says_that_it_takes_no_writes) {
   all.survey().on_info("10.0.0.1:6379", "role:master\nwrites_refusal:OOM No room. More\n",
                        1'000'000);
-  EXPECT_EQ(all.headline(), "g: 10.0.0.1:6379 takes no writes.");
-  EXPECT_TRUE(all.has_problem("It says: OOM No room."));
+  EXPECT_EQ(all.headline(), "g: 10.0.0.1:6379 refuses writes.");
+  EXPECT_TRUE(all.has_problem("It reports: OOM No room."));
   all.primary("10.0.0.1:6379", {"10.0.0.2:6379"});
   EXPECT_EQ(all.headline(), "Serving; any one machine may fail.");
 }
 
 TEST_F(SentinelGroup, does_not_serve_while_a_redis_cannot_write_its_append_only_file) {
   all.survey().on_info("10.0.0.1:6379", "role:master\naof_last_write_status:err\n", 1'000'000);
-  EXPECT_EQ(all.headline(), "g: 10.0.0.1:6379 takes no writes.");
+  EXPECT_EQ(all.headline(), "g: 10.0.0.1:6379 refuses writes.");
 }
 
 TEST_F(SentinelGroup, needs_a_replica_in_step) {
@@ -110,7 +110,7 @@ TEST_F(SentinelGroup, a_failover_is_told) {
   all.silent("10.0.0.1:6379");
   EXPECT_EQ(all.headline(), "g: 10.0.0.1:6379 cannot be reached from here.");
   look("10.0.0.1:6379", "master,o_down");
-  EXPECT_EQ(all.headline(), "g: no primary serves.");
+  EXPECT_EQ(all.headline(), "g: no primary is available.");
   all.primary("10.0.0.2:6379");
   const std::string events = all.later();
   EXPECT_NE(events.find("10.0.0.2:6379 is the new primary, in the place of 10.0.0.1:6379"),
@@ -150,7 +150,7 @@ TEST(DashboardBoard, a_cluster) {
           "c 10.0.0.3:1@2 master - 0 0 3 connected 10001-16383\n"
           "d 10.0.0.2:2@2 master - 0 0 4 connected 0-5000\n");
   EXPECT_EQ(all.headline(), "Serving, but 10.0.0.2 must not fail.");
-  EXPECT_TRUE(all.has_problem("Without 10.0.0.2, the cluster has no majority"));
+  EXPECT_TRUE(all.has_problem("If 10.0.0.2 fails, the cluster loses the majority"));
 }
 
 TEST(DashboardBoard, a_stranger_at_the_old_address_of_a_member_does_not_serve_its_shard) {
@@ -168,7 +168,7 @@ TEST(DashboardBoard, a_stranger_at_the_old_address_of_a_member_does_not_serve_it
                           "a 10.0.0.9:1@2 slave d 0 0 4 connected\n"}) {
     all.map("10.0.0.2:1", others + old);
     all.primary("10.0.0.1:1");
-    EXPECT_EQ(all.headline(), "Slots 0-5000: no primary serves.") << old;
+    EXPECT_EQ(all.headline(), "Slots 0-5000: no primary is available.") << old;
   }
 }
 
@@ -179,8 +179,9 @@ TEST(DashboardBoard, cut_off_from_half_of_a_cluster_it_calls_none_down) {
   for (const char* address : {"10.0.0.1:2", "10.0.0.2:2", "10.0.0.3:2"})
     all.replica(address, "10.0.0.1:1");
   for (const char* address : {"10.0.0.2:1", "10.0.0.2:2", "10.0.0.3:1"}) all.silent(address);
-  EXPECT_EQ(all.headline(), "This dashboard reaches 3 of 6 nodes, and these reach the others.");
-  EXPECT_EQ(judge(all.survey()).level, Level::warn);
+  EXPECT_EQ(all.headline(),
+            "This dashboard can reach only 3 of 6 nodes, but those nodes can reach the others.");
+  EXPECT_EQ(assess(all.survey()).level, Level::warn);
   EXPECT_EQ(all.board().deployment().find(R"("state":"down")"), std::string::npos);
 }
 

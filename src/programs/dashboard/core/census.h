@@ -2,7 +2,7 @@
 // of the dashboard share the result.
 //
 // Invariants   It keeps the counts of at most kCountsMax databases, and drops the oldest one first.
-// Threads      The loop's.
+// Threads      The event loop's thread.
 // Failure      The walk of a count says what it could not examine.
 #pragma once
 

@@ -1,8 +1,9 @@
-// CSV: exports, as spreadsheets read them.
+// Formats CSV cells for exports that spreadsheets will read.
 //
-// Invariants   What users have stored stays text: no cell is taken for a formula. Bytes that are no
-//              UTF-8 are written as hex:00ff. A text that would look like either, or that begins
-//              with an apostrophe, gets an apostrophe before it; so nothing is lost.
+// Invariants   No cell can be interpreted as a formula. Bytes that are not UTF-8 are written as
+//              hex:00ff. A text that would look like a formula or like that notation, or that
+//              begins with an apostrophe, is prefixed with an apostrophe, so no information is
+//              lost.
 // Threads      None; pure functions.
 #pragma once
 
@@ -12,6 +13,6 @@
 
 namespace banyan::dashboard {
 
-std::string csv_cell(Bytes bytes);  // with its quotes
+std::string csv_cell(Bytes bytes);  // includes the quotes
 
 }  // namespace banyan::dashboard

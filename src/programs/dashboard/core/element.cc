@@ -158,8 +158,9 @@ client::Words expire_key(const Home& home, const SeenKey& seen, std::int64_t ttl
 }
 
 client::Words settle_pending(const Home& home, const std::string& key, const Pending& entry,
-                             const std::string& heir) {
-  return guarded_script(home, kSettle, {key}, {entry.group, entry.id, entry.consumer, heir});
+                             const std::string& new_consumer) {
+  return guarded_script(home, kSettle, {key},
+                        {entry.group, entry.id, entry.consumer, new_consumer});
 }
 
 }  // namespace banyan::dashboard

@@ -55,7 +55,7 @@ client::Words change_element(const Home& home, const Edit& edit);
 
 struct SeenKey {
   std::string key, type;
-  std::optional<std::int64_t> size = {};  // none: any
+  std::optional<std::int64_t> size = {};  // none: the size is not checked
 };
 // These change the key if it still has the type and the size. The reply is 1 if it does, or else 0.
 client::Words delete_key(const Home& home, const SeenKey& seen);
@@ -64,9 +64,9 @@ client::Words expire_key(const Home& home, const SeenKey& seen, std::int64_t ttl
 struct Pending {
   std::string group, id, consumer;
 };
-// Gives the entry to `heir`, or without one acknowledges it, if that consumer still has it.
-// The reply is 1 or 0.
+// If the entry is still pending for the same consumer, gives it to `new_consumer`, or acknowledges
+// it if `new_consumer` is empty. The reply is 1 or 0.
 client::Words settle_pending(const Home& home, const std::string& key, const Pending& entry,
-                             const std::string& heir);
+                             const std::string& new_consumer);
 
 }  // namespace banyan::dashboard

@@ -26,7 +26,7 @@ void Figures::take_rates(const Node& node, Counters& counters, Load& load) {
                                                    .hits = facts.hits,
                                                    .misses = facts.misses,
                                                    .evictions = facts.evictions});
-  // A restart and CONFIG RESETSTAT reset the counters. The server's own estimate must do then.
+  // A restart and CONFIG RESETSTAT reset the counters. The server's own estimate is used then.
   if (before.time == 0 || before.time > node.heard || before.run_id != facts.run_id ||
       before.commands > facts.commands) {
     load = {};
@@ -58,7 +58,7 @@ void Figures::look(const Survey& survey, const Latencies& latencies) {
     load[Measure::keys] = as_figure(node.facts.keys);
     load[Measure::clients] = as_figure(node.facts.clients);
     load[Measure::p99] = latencies.p99_us(address);
-    // Without a link, what the primary said last is no longer the lag.
+    // While a replica is disconnected, the lag that its primary last reported is out of date.
     const bool follows = node.is_up() && node.facts.is_replica && node.facts.is_linked;
     load[Measure::behind] = node.facts.is_replica ? as_figure(node.behind) : std::nullopt;
     load[Measure::lag] = follows ? as_figure(node.lag_ms) : std::nullopt;

@@ -2,8 +2,8 @@
 // and its charts all take their numbers from here, so they cannot disagree.
 //
 // Invariants   A figure that is not known is absent, never 0. Rates are the difference between the
-//              last two replies to INFO. Of all nodes together, memory and keys are those of the
-//              primaries, and the CPU and the lag are those of the worst node.
+//              last two replies to INFO. In the total of all nodes, memory and keys are those of
+//              the primaries, and the CPU and the lag are those of the worst node.
 // Threads      None.
 #pragma once
 
@@ -50,7 +50,7 @@ class Figures {
  public:
   void look(const Survey& survey, const Latencies& latencies);  // once a second
 
-  // By address. A node that has fallen silent keeps its last figures.
+  // By address. A node that has stopped answering keeps its last figures.
   const std::map<std::string, Load>& nodes() const { return loads_; }
   // A node that only this dashboard cannot reach counts with its last figures.
   const Load& total() const { return total_; }

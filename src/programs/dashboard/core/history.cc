@@ -52,7 +52,7 @@ Sample find_sample(const Row& row, const std::string& address) {
   return row.samples[static_cast<std::size_t>(name - row.names->begin())];
 }
 
-// With `are_integers`, the values are written as /api/load has always had them.
+// With `are_integers`, the values are rounded to integers, as the format of /api/load requires.
 void write_series(json::Writer& out, const std::vector<Sample>& samples, std::size_t measures,
                   bool are_integers) {
   for (std::size_t i = 0; i < measures; ++i)
@@ -130,8 +130,8 @@ Sample History::sample_at(std::size_t tier, UnixMs time, const std::string& addr
   const auto row = first_from(rows, time);
   if (row != rows.end() && (*row)->time == time) return find_sample(**row, address);
   if (tier == 0) {
-    // The looks are a little more than a second apart, so now and then a second has none. The
-    // seconds before a restart are known only as a part of the next tier.
+    // The calls of look() are a little more than a second apart, so now and then a second has no
+    // row. The seconds before a restart are known only as a part of the next tier.
     if (row != rows.begin() && (*(row - 1))->time + step == time)
       return find_sample(**(row - 1), address);
     const auto coarser = first_from(tiers_[1], time - time % kTiers[1].step);

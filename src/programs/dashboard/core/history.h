@@ -33,7 +33,7 @@ class History {
   using Names = std::vector<std::string>;  // sorted addresses; "" stands for all nodes together
   struct Row {
     std::size_t tier = 0;
-    UnixMs time = 0;  // at which its step begins
+    UnixMs time = 0;  // when its step begins
     std::shared_ptr<const Names> names = {};
     std::vector<Sample> samples = {};  // one for each name
   };

@@ -11,8 +11,8 @@ bool has_primary(const Survey& survey, const std::string& address) {
 }
 
 bool is_promoted(const Promotion& promotion, const resp::Value& reply) {
-  if (reply.items.size() < 2) return true;  // it does not answer, and would not obey either
-  // ROLE has "slave" first, GET-MASTER-ADDR-BY-NAME a host and a port.
+  if (reply.items.size() < 2) return true;  // no reply, so an order would fail too
+  // ROLE starts with "slave" on a replica. GET-MASTER-ADDR-BY-NAME returns a host and a port.
   return reply.items[0].text != "slave" &&
          address_text(reply.items[0].text, reply.items[1].text) != promotion.from;
 }
@@ -40,10 +40,10 @@ std::vector<Order> questions_after_interruption(const Plan& plan) {
 std::vector<Order> missing_orders(const Plan& plan, std::size_t step, const Survey& survey,
                                   const std::vector<resp::Value>& replies) {
   const std::vector<Order>& orders = plan.steps[step].orders;
-  // One that was to be removed may have become a primary meanwhile.
+  // SHUTDOWN is not repeated, because the server may have become a primary meanwhile.
   if (plan.is_chore()) return orders.at(0).words[0] == "SHUTDOWN" ? std::vector<Order>() : orders;
   if (plan.promotion) {
-    const bool is_harmless = step > 0 || orders.at(0).words[0] == "REPLICAOF";  // if given twice
+    const bool is_harmless = step > 0 || orders.at(0).words[0] == "REPLICAOF";  // safe to repeat
     return is_harmless || !is_promoted(*plan.promotion, replies.at(0)) ? orders
                                                                        : std::vector<Order>();
   }

@@ -1,5 +1,5 @@
-// Interruption: a plan whose dashboard has ended in the midst of a step may have given the orders
-// of that step, some of them, or none. Only those that have had no effect are to be given again.
+// Resumes an interrupted step. A dashboard that stopped during a step may have sent all, some or
+// none of the step's orders. Only the orders that have had no effect are sent again.
 //
 // Threads   None; pure functions.
 #pragma once
@@ -8,9 +8,10 @@
 
 namespace banyan::dashboard {
 
-// Whether the servers of a plan are known: before that, all orders seem to have had no effect.
+// Returns whether the survey knows the servers of a plan. Until it does, all orders would seem to
+// have had no effect.
 bool is_seen(const Plan& plan, const Survey& survey);
-// What missing_orders() must know.
+// Returns the commands whose replies missing_orders() needs.
 std::vector<Order> questions_after_interruption(const Plan& plan);
 std::vector<Order> missing_orders(const Plan& plan, std::size_t step, const Survey& survey,
                                   const std::vector<resp::Value>& replies);

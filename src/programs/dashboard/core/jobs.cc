@@ -21,7 +21,8 @@ std::string kind_of(const Plan& plan) {
   return plan.promotion ? "promotion" : plan.is_chore() ? "chore" : "slots";
 }
 
-// Those of a job that has ended are left out, since they can be long and nobody draws them.
+// The routes of a finished job are left out, because they can be long and the page does not draw
+// them.
 void write_routes(json::Writer& out, const Jobs::Job& job) {
   const std::vector<SlotMove> routes = job.ended == 0 ? job.plan.routes() : std::vector<SlotMove>();
   const auto write_range = [](json::Writer& to, const std::pair<int, int>& range) {
@@ -54,7 +55,7 @@ std::vector<const char*> Jobs::Job::actions() const {
   std::vector<const char*> all;
   if (is_withdrawn) return all;
   if (is_paused) all.push_back("continue");
-  if (!is_paused && plan.patience == 0s && step + 1 < plan.steps.size()) all.push_back("pause");
+  if (!is_paused && plan.timeout == 0s && step + 1 < plan.steps.size()) all.push_back("pause");
   if (!plan.withdrawal.empty() || !plan.program.empty()) all.push_back("cancel");
   return all;
 }
@@ -95,8 +96,8 @@ void Jobs::begin_step(Job& job, OnKept on_kept) {
     } else {
       begun->is_paused = true;
       begun->progress.state = State::paused;
-      begun->progress.text +=
-          is_unknown ? " It is not known whether this was recorded: " : " It cannot be recorded: ";
+      begun->progress.text += is_unknown ? " The store did not confirm that the job was recorded: "
+                                         : " Cannot record the job in the store: ";
       begun->progress.text += why;
     }
     listener_.on_change(list());
@@ -133,22 +134,22 @@ void Jobs::give_orders(const Job& job) {
 void Jobs::look(std::uint64_t run, Duration interval) {
   const Job* asked = find_running(run);
   if (asked == nullptr) return;
-  if (asked->is_withdrawn)  // not in cancel(), where it could overtake the orders
+  if (asked->is_withdrawn)  // cancel() cannot send these, as they could overtake the orders
     caller_.call_each(asked->plan.withdrawal, false, [](const std::vector<resp::Value>&) {});
   caller_.call_each(asked->plan.questions_at(asked->step), false,
                     [this, run, interval](const std::vector<resp::Value>& replies) {
-                      if (Job* job = find_running(run)) judge(*job, replies, interval);
+                      if (Job* job = find_running(run)) check_progress(*job, replies, interval);
                     });
 }
 
 bool Jobs::is_late(const Job& job) const {
-  const UnixMs limit = job.plan.patience / 1ms;
+  const UnixMs limit = job.plan.timeout / 1ms;
   return limit != 0 && job.started + limit <= loop_.unix_ms();
 }
 
-// Only for a plan without a time limit, which would otherwise wait for a lost server without end.
+// Applies only to a plan without a timeout, which would otherwise wait forever for a lost server.
 bool Jobs::is_unanswered(Job& job, const std::vector<resp::Value>& replies) const {
-  if (job.plan.patience != 0s || std::ranges::none_of(replies, &resp::Value::is_error)) {
+  if (job.plan.timeout != 0s || std::ranges::none_of(replies, &resp::Value::is_error)) {
     job.unanswered_since.reset();
     return false;
   }
@@ -176,18 +177,18 @@ void Jobs::roll_back(const Job& job, const std::vector<Order>& orders, Progress 
                       while (i < replies.size() && !is_refusal(orders[i], replies[i])) ++i;
                       failure.text +=
                           i == replies.size()
-                              ? " It is an empty primary again, as it was before."
-                              : fmt::format(" The change could not be taken back on {}: {}",
+                              ? " The server is an empty primary again, as it was before."
+                              : fmt::format(" The change could not be rolled back on {}: {}",
                                             orders[i].address, replies[i].text);
                       update(*failed, std::move(failure), kIgnored);
                     });
 }
 
-void Jobs::judge(Job& job, const std::vector<resp::Value>& replies, Duration interval) {
+void Jobs::check_progress(Job& job, const std::vector<resp::Value>& replies, Duration interval) {
   Progress progress = job.plan.look(job.step, survey_, replies);
   if (job.plan.moves_slots()) estimate_time_left(job, progress);
   if (progress.state == State::running && !progress.is_advancing && is_late(job)) {
-    progress = {.state = State::failed, .text = "It has not happened in time. " + progress.text};
+    progress = {.state = State::failed, .text = "The operation timed out. " + progress.text};
   } else if (is_unanswered(job, replies) && progress.state == State::running) {
     progress.state = State::failed;
     progress.text += fmt::format(
@@ -233,7 +234,7 @@ Result<Jobs::Job*> Jobs::find(std::uint64_t number, Bytes action) {
   for (const char* each : job->actions())
     if (action == each) return &*job;
   return fail(
-      fmt::format("this job is {}: '{}' is not possible", name_of(job->progress.state), action));
+      fmt::format("this job is {}, so '{}' is not possible", name_of(job->progress.state), action));
 }
 
 Result<> Jobs::pause(std::uint64_t number, OnKept on_kept) {
@@ -273,7 +274,7 @@ Result<Plan> Jobs::plan_undo(std::uint64_t number) {
 
 Result<> Jobs::check_idle() const {
   const auto job = std::ranges::find(jobs_, UnixMs{0}, &Job::ended);
-  if (job != jobs_.end()) return fail("first this must end: " + job->plan.title);
+  if (job != jobs_.end()) return fail("another operation must finish first: " + job->plan.title);
   return {};
 }
 

@@ -1,15 +1,15 @@
-// Jobs: the plans that are carried out, and how far they are.
+// Jobs: executes plans and tracks their progress.
 //
-// How it works  A job gives the orders of one step, looks until that has reached its end, and goes
-//               on with the next one, unless it is paused or cancelled. Before each step the job is
-//               kept, so that another start, or another dashboard, takes it up from there.
-//               A job that runs a program is not taken up: the program has ended with its
-//               dashboard, and the job is marked as failed.
-// Invariants    At most kJobsMax jobs are kept; those that run are never forgotten. Their numbers
-//               grow. The servers finish the step that they have begun also without this process.
-//               No order is given for a job that could not be kept.
-// Threads       The loop's.
-// Failure       A job says why it has failed.
+// How it works  A job sends the orders of one step, polls until the step has finished, and
+//               continues with the next step unless it is paused or cancelled. The job is persisted
+//               before each step, so that a restarted dashboard or another dashboard can resume it
+//               from there. A job that runs a program is not resumed but marked as failed, because
+//               the program has ended together with its dashboard.
+// Invariants    At most kJobsMax jobs are kept, but a running job is never dropped. Job numbers
+//               increase. The servers finish a step that they have begun even if this process ends.
+//               No order is sent for a job that could not be persisted.
+// Threads       The event loop's thread.
+// Failure       The progress text of a failed job has the cause.
 #pragma once
 
 #include <deque>
@@ -29,21 +29,22 @@ class Jobs {
     std::uint64_t number;
     Plan plan;
     std::string user;
-    UnixMs started, ended = 0;  // 0: it runs, or pauses
+    UnixMs started, ended = 0;  // `ended` is 0 while the job is running or paused
     std::size_t step = 0;
     Progress progress = {};
-    bool is_paused = false, is_withdrawn = false;  // as users wish; true of a job a bit later
-    std::uint64_t run = 0;  // differs each time it is taken up; 0: it is not carried out here
-    std::optional<Instant> unanswered_since = {};  // a server has not reported the progress since
+    bool is_paused = false, is_withdrawn = false;  // requested by a user; takes effect later
+    std::uint64_t run = 0;  // changes each time the job is resumed; 0: it does not run here
+    std::optional<Instant> unanswered_since = {};  // since when polls have failed
     // When it was begun or continued, and its percentage at that time. Used for the time left.
     std::optional<std::pair<Instant, int>> paced_from = {};
     std::shared_ptr<ProgramRun> program = {};  // null unless its program runs here
 
-    std::vector<const char*> actions() const;  // what may be done with it
+    std::vector<const char*> actions() const;  // the actions that are possible now
   };
   using OnKept = std::move_only_function<void(Result<> kept)>;
   using OnStarted = std::move_only_function<void(Result<std::uint64_t> number)>;
-  // `on_change`: with all jobs as JSON. `on_end`: once for each job. `keep`: for take_up().
+  // `on_change` receives all jobs as JSON. `on_end` is called once for each job. `keep` persists a
+  // job for take_up().
   struct Listener {
     std::function<void(const std::string& json)> on_change;
     std::function<void(const Job& job)> on_end;
@@ -58,8 +59,8 @@ class Jobs {
       launch;
 
   void start(Plan plan, std::string user, OnStarted on_started);
-  // An error at once: it is not possible.
-  Result<> pause(std::uint64_t number, OnKept on_kept);  // after the step that runs
+  // These return an error at once if the job's state does not allow the action.
+  Result<> pause(std::uint64_t number, OnKept on_kept);  // after the current step
   Result<> go_on(std::uint64_t number, OnKept on_kept);
   Result<> cancel(std::uint64_t number, OnKept on_kept);
   Result<Plan> plan_undo(std::uint64_t number);
@@ -68,13 +69,13 @@ class Jobs {
   Result<> check_idle() const;  // fails, and names the job, if one has not ended
   const std::deque<Job>& all() const { return jobs_; }
 
-  // In place of all that are here: the jobs of another dashboard, which carries them out.
+  // Replaces all jobs with those of another dashboard, which executes them.
   void follow(std::deque<Job> jobs);
-  // The same, and goes on with those that run.
+  // Like follow(), but this dashboard resumes the jobs that are running.
   void take_up(std::deque<Job> jobs);
 
  private:
-  static constexpr Duration kPatience = 10s, kUnansweredMax = 60s;
+  static constexpr Duration kResumeTimeout = 10s, kUnansweredMax = 60s;
 
   Job* find_running(std::uint64_t run);
   Result<Job*> find(std::uint64_t number, Bytes action);
@@ -84,7 +85,7 @@ class Jobs {
   void give_again(const Job& job, std::vector<Order> orders, Instant deadline);
   void go_on_after(const std::vector<resp::Value>& given, std::uint64_t run, Instant deadline);
   void look(std::uint64_t run, Duration interval);
-  void judge(Job& job, const std::vector<resp::Value>& replies, Duration interval);
+  void check_progress(Job& job, const std::vector<resp::Value>& replies, Duration interval);
   void estimate_time_left(Job& job, Progress& progress) const;
   void roll_back(const Job& job, const std::vector<Order>& orders, Progress failure);
   void run_program(Job& job);

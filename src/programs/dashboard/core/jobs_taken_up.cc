@@ -1,4 +1,4 @@
-// Jobs that another dashboard, or another start of this one, has begun.
+// Resumes jobs that were started by another dashboard, or by this one before a restart.
 #include <algorithm>
 #include <utility>
 
@@ -27,13 +27,14 @@ void Jobs::take_up(std::deque<Job> jobs) {
     if (!job.plan.program.empty()) {
       update(job, interrupted_program(job.plan, job.progress), [](const Result<>&) {});
     } else if (job.progress.state == Progress::State::running) {
-      resume(job.run, loop_.now() + kPatience);
+      resume(job.run, loop_.now() + kResumeTimeout);
     }
   }
 }
 
-// Whether the orders of its step were given is not known: only those that have had no effect are
-// given again. What the survey has not seen yet would look like that.
+// It is not known whether the orders of the current step were sent, so only those that have had no
+// effect are sent again. The job first waits until the survey knows its servers, because until then
+// every order would seem to have had no effect.
 void Jobs::resume(std::uint64_t run, Instant deadline) {
   const Job* job = find_running(run);
   if (job == nullptr) return;
@@ -53,7 +54,8 @@ void Jobs::resume(std::uint64_t run, Instant deadline) {
                     });
 }
 
-// Not unless the Store takes the job: another dashboard may lead by now.
+// The orders are sent only if the Store accepts a write of the job, because another dashboard may
+// have become the leader.
 void Jobs::give_again(const Job& job, std::vector<Order> orders, Instant deadline) {
   listener_.keep(job, [this, run = job.run, orders = std::move(orders),
                        deadline](const Result<>& kept) mutable {
@@ -68,12 +70,13 @@ void Jobs::give_again(const Job& job, std::vector<Order> orders, Instant deadlin
   });
 }
 
-// A source refuses slots that have just left it, which the survey may not have seen yet.
+// A source refuses to move slots that it has just handed over. The survey may not have seen that
+// handover yet, so a refusal is retried.
 void Jobs::go_on_after(const std::vector<resp::Value>& given, std::uint64_t run, Instant deadline) {
   Job* job = find_running(run);
   if (job == nullptr) return;
   const auto refusal = std::ranges::find_if(given, &resp::Value::is_error);
-  // A backup that was refused would look like one that has ended.
+  // If a refused BGSAVE were ignored, the backup would look finished.
   const bool matters = refusal != given.end() &&
                        (job->plan.moves_slots() ||
                         (job->plan.is_backup && !refusal->text.contains("already in progress")));

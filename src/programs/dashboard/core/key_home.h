@@ -17,8 +17,8 @@
 namespace banyan::dashboard {
 
 // The texts of the two errors after which the same request may succeed.
-inline constexpr Bytes kSlotMoves = "The slot of this key moves. Try again.";
-inline constexpr Bytes kKeyChanged = "It has changed meanwhile.";
+inline constexpr Bytes kSlotMoves = "The slot of this key is being moved. Try again.";
+inline constexpr Bytes kKeyChanged = "The key has changed in the meantime.";
 
 struct Home {
   Destination server;

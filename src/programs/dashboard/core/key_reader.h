@@ -5,7 +5,7 @@
 //               which is limited by bytes (read_limits.h).
 // Invariants    It does not read a collection that may have a huge element, unless the user has
 //               confirmed that. A page is no snapshot: clients may write between its requests.
-// Threads       The loop's.
+// Threads       The event loop's thread.
 // Failure       The server's error, kSlotMoves, or kKeyChanged if the key gets another type.
 #pragma once
 

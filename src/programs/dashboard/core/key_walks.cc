@@ -7,7 +7,7 @@
 namespace banyan::dashboard {
 namespace {
 
-// Without the copies that a move of slots has made or left, and the keys of the map.
+// Filters out the control keys of the SlotMap, and the copies that a slot move has made or left.
 std::vector<resp::Value> owned_of(const Survey& survey, const std::string& address,
                                   std::vector<resp::Value> names) {
   const Group* const group = survey.find_group(address);

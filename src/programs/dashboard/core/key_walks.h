@@ -1,11 +1,12 @@
-// KeyWalks: go over the names of all keys of one database with SCAN.
+// KeyWalks: iterates over the names of all keys of one database with SCAN.
 //
-// How it works  One node of each group is asked, a replica that is in step if there is one. After
-//               each reply a walk rests for kRest times as long as that took, and longer if there
-//               are others: all together never cost a server more than a tenth of a core.
-// Invariants    Keys that are there all the time are told; SCAN may name one twice.
-// Threads       The loop's.
-// Failure       Walk::error: what could not be looked at.
+// How it works  One node of each group is scanned, preferably a replica that is in sync. After each
+//               reply, a walk sleeps kRest times as long as the request took, and longer if other
+//               walks are running. All walks together therefore use at most a tenth of a core on a
+//               server.
+// Invariants    Every key that exists throughout the walk is reported. SCAN may return a key twice.
+// Threads       The event loop's thread.
+// Failure       Walk::error says what could not be scanned.
 #pragma once
 
 #include <functional>
@@ -18,14 +19,14 @@ namespace banyan::dashboard {
 
 class KeyWalks {
  public:
-  // A request that meets a SCAN waits for it: 500 keys at once doubled a server's p99.
+  // Clients wait while the server runs a SCAN. With 500 keys per call, a server's p99 doubled.
   static constexpr int kRest = 9, kKeysPerCall = 100, kKeysPerCallIfBusy = 20;
-  static constexpr std::int64_t kBusyRequests = 2000;  // a second; more than a walk makes
+  static constexpr std::int64_t kBusyRequests = 2000;  // per second; more than a walk sends
 
   struct Scope {
-    std::string pattern = {};  // as of SCAN; empty: all keys
+    std::string pattern = {};  // as for SCAN; empty: all keys
     std::int64_t database = 0;
-    bool weighs = false;  // then `integer` of each name is the memory of its key
+    bool weighs = false;  // if set, `integer` of each name is the memory of its key
     bool needs_primaries = false;
   };
 
@@ -36,8 +37,8 @@ class KeyWalks {
     const Scope scope;
     const OnKeys on_keys;  // not called after stop()
     const UnixMs started;
-    std::int64_t keys = 0, seen = 0;  // about
-    std::size_t running = 0;          // groups
+    std::int64_t keys = 0, seen = 0;  // estimates
+    std::size_t running = 0;          // groups that are still being scanned
     bool is_stopped = false;
     std::string error = {};
     std::string memory_error = {};  // why the memory of some keys is unknown
@@ -50,7 +51,7 @@ class KeyWalks {
   KeyWalks(Loop& loop, const Survey& survey, Caller& caller)
       : loop_(loop), survey_(survey), caller_(caller) {}
 
-  // It goes on until it has ended or is stopped, whether its user keeps it or not.
+  // The walk runs until it finishes or is stopped, even if the caller drops the pointer.
   std::shared_ptr<Walk> start(Scope scope, Walk::OnKeys on_keys);
 
   // Other work on many keys shares the walks' tenth of a core. It calls join() and leave() around

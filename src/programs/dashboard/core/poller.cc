@@ -66,14 +66,15 @@ class Poller::Probe final : private client::Link::Owner, private client::RawRequ
     resp::append_command(command, std::vector<Bytes>(words.begin(), words.end()));
     link_->send_raw(command, 1, *this);
     link_->flush();
-    after(kPatience, [this] { fail("no reply in time"); });
+    after(kReplyTimeout, [this] { fail("no reply in time"); });
   }
 
   void on_open(client::Link&) override { ask(); }
   void on_ended(client::Link& link, const Error& cause) override {
     if (!link.was_open() || failures_ > 0)
       return fail(describe_lost_link(cause, poller_.deployment_.login));
-    // A server may close connections and live on, as a replica does that is promoted.
+    // A healthy server may close connections, as a replica does when it is promoted, so the first
+    // loss is retried at once.
     ++failures_;
     link_.reset();
     after(0us, [this] { begin(); });
@@ -123,17 +124,17 @@ class Poller::Probe final : private client::Link::Owner, private client::RawRequ
   std::vector<client::Words> questions_;
   std::size_t asked_ = 0;
   Instant begun_{};
-  Instant views_due_{};  // the questions that follow INFO
+  Instant views_due_{};  // when the commands that follow INFO are due
   Instant latency_due_{};
   resp::Value stats_;      // the reply to INFO commandstats, until the histograms have come
-  unsigned failures_ = 0;  // one after the other
+  unsigned failures_ = 0;  // consecutive failures
   TimerId timer_ = TimerId::none;
 };
 
-// Listens to a server for a moment: Sentinels that watch it tell their addresses there.
-class Poller::Ear final : private client::Link::Owner, private client::RawRequest {
+// Subscribes briefly to the channel of a server on which its Sentinels publish their addresses.
+class Poller::HelloListener final : private client::Link::Owner, private client::RawRequest {
  public:
-  Ear(Poller& poller, const Address& to)
+  HelloListener(Poller& poller, const Address& to)
       : poller_(poller),
         link_(std::make_unique<client::Link>(poller.loop_, to, poller.deployment_.login,
                                              static_cast<client::Link::Owner&>(*this))) {}
@@ -158,9 +159,9 @@ class Poller::Ear final : private client::Link::Owner, private client::RawReques
 
 // Each listed group is searched separately, because each may have Sentinels of its own.
 void Poller::look_for_sentinels() {
-  constexpr Duration kListening = 3s, kPause = 60s;  // they speak every two seconds
+  constexpr Duration kListening = 3s, kPause = 60s;  // Sentinels publish every two seconds
   for (auto& [group, search] : searches_)
-    if (loop_.now() >= search.began + kListening) search.ear.reset();
+    if (loop_.now() >= search.began + kListening) search.listener.reset();
   std::erase_if(searches_,
                 [&](const auto& each) { return loop_.now() >= each.second.began + kPause; });
   const Survey& survey = board_.survey();
@@ -172,7 +173,8 @@ void Poller::look_for_sentinels() {
     if ((!is_one_search && !is_unwatched) || searches_.contains(name)) continue;
     const std::optional<Address> to = parse_address(address);
     if (!to || !node.is_up() || node.facts.channels == 0) continue;
-    searches_[name] = {.ear = std::make_unique<Ear>(*this, *to), .began = loop_.now()};
+    searches_[name] = {.listener = std::make_unique<HelloListener>(*this, *to),
+                       .began = loop_.now()};
   }
 }
 
@@ -210,12 +212,12 @@ std::vector<client::Words> Poller::questions_for(const std::string& address) con
   for (const std::string& group : node->second.watches)
     for (const char* view : {"MASTER", "REPLICAS", "SENTINELS"})
       questions.push_back({"SENTINEL", view, group});
-  constexpr std::ptrdiff_t kTellers = 3;
-  const auto may_tell = [](const auto& entry) {
+  constexpr std::ptrdiff_t kNodesAsked = 3;
+  const auto may_answer = [](const auto& entry) {
     return entry.second.is_up() || entry.second.state == Node::State::waiting;
   };
   if (survey.kind() == Survey::Kind::cluster &&
-      std::count_if(survey.nodes().begin(), node, may_tell) < kTellers)
+      std::count_if(survey.nodes().begin(), node, may_answer) < kNodesAsked)
     questions.push_back({"CLUSTER", "NODES"});
   return questions;
 }

@@ -1,11 +1,11 @@
-// Poller: asks all nodes of a deployment how they are, and tells the Board.
+// Poller: polls all nodes of a deployment and passes their replies to the Board.
 //
-// How it works  Each node has one connection and at most one request under way: INFO each second,
-//               then CLUSTER NODES (of three nodes) or the views of a Sentinel, and every five
-//               seconds the latency of its commands. A node that takes long gets only INFO for ten
-//               times as long.
-// Threads       The loop's.
-// Failure       A node that fails, or is silent for kPatience, is tried again after a pause.
+// How it works  Each node has one connection, with at most one request in progress. It is sent INFO
+//               every second, followed by CLUSTER NODES (three nodes only) or, on a Sentinel, the
+//               SENTINEL queries. Every five seconds it is asked for the latency of its commands.
+//               If a round takes long, the node is sent only INFO for ten times that long.
+// Threads       The event loop's thread.
+// Failure       A node that fails, or does not reply within kReplyTimeout, is retried later.
 #pragma once
 
 #include <map>
@@ -18,11 +18,11 @@ namespace banyan::dashboard {
 
 class Poller {
  public:
-  static constexpr Duration kInterval = 1s, kPatience = 2s, kPauseMax = 10s;
+  static constexpr Duration kInterval = 1s, kReplyTimeout = 2s, kPauseMax = 10s;
   // A refused command is counted as an error on the server, so it is seldom repeated.
   static constexpr Duration kRefusalPause = 60s;
 
-  // `on_events`: once a second, with what Board::refresh() returns.
+  // `on_events` is called once a second with the result of Board::refresh().
   using OnEvents = std::move_only_function<void(const std::string& events)>;
   Poller(Loop& loop, client::Deployment deployment, Board& board, OnEvents on_events);
   ~Poller();
@@ -31,9 +31,9 @@ class Poller {
 
  private:
   class Probe;
-  class Ear;
-  struct Search {  // for Sentinels
-    std::unique_ptr<Ear> ear;
+  class HelloListener;
+  struct Search {  // a search for Sentinels
+    std::unique_ptr<HelloListener> listener;
     Instant began;
   };
 

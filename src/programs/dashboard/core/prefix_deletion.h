@@ -11,7 +11,7 @@
 // Invariants    The names take at most about kBytesMax. If there are more, the preview ends early
 //               and covers only the keys that it has counted. The names are freed when the deletion
 //               ends, or when a preview has not been confirmed within kPreviewLifetime.
-// Threads       The loop's.
+// Threads       The event loop's thread.
 // Failure       Errors that a failover or a slot move can cause are retried for kRetryTimeout. The
 //               status shows the error in the meantime. Any other error ends the deletion at once.
 #pragma once
@@ -72,7 +72,7 @@ class PrefixDeletion final : public std::enable_shared_from_this<PrefixDeletion>
   struct Key {
     enum class Fate : std::uint8_t { open, missing, deleted };
     std::int64_t bytes = 0;
-    const std::string* server = nullptr;  // that has confirmed the UNLINK; one of `servers_`
+    const std::string* server = nullptr;  // the one in `servers_` that confirmed the UNLINK
     Fate fate = Fate::open;
   };
   using Keys = std::map<std::pair<std::size_t, std::string>, Key>;  // by place and name

@@ -34,9 +34,9 @@ std::string as_sentence(Bytes text) {
 
 Bytes what_remains(const Plan& plan) {
   return plan.program == "restore"
-             ? "The keys that were written until then stay. You can remove the cause and "
-               "start the restore again."
-             : "The steps that were taken stay in effect. Start it again to continue.";
+             ? "The keys that were already written remain. You can fix the cause and start the "
+               "restore again."
+             : "The completed steps remain in effect. Start the operation again to continue.";
 }
 
 std::int64_t figure_of(const resp::Value& result, Bytes name) {
@@ -113,7 +113,7 @@ Result<Plan> plan_restore(const RestoreRequest& request, const ProgramReport& dr
     plan.arguments.insert(plan.arguments.end(), {"--until", until});
   if (!is_exact)
     plan.effects.emplace_back(
-        "A shard was out of reach at that time. It is restored as it was last seen.");
+        "A shard was unreachable at that time. It is restored to its last known state.");
   plan.effects.emplace_back(
       "No key is deleted. The keys arrive one by one, so clients can see a partial result.");
   return plan;
@@ -140,7 +140,7 @@ Result<Plan> plan_rollout(std::vector<std::string> arguments, const ProgramRepor
   return plan;
 }
 
-// As in "restoring: 40 %, about 5 s left".
+// Parses a line such as "restoring: 40 %, about 5 s left".
 Progress restore_progress(const ProgramReport& report) {
   const std::vector<std::string> lines = printed_lines(report.errors, 1);
   if (lines.empty()) return {.text = "Reading the backup."};
@@ -187,9 +187,9 @@ Progress look_at_program(const Plan& plan, const ProgramReport& report, bool is_
 
 Progress interrupted_program(const Plan& plan, Progress last) {
   return {.state = Progress::State::failed,
-          .text = fmt::format(
-              "The dashboard that ran it has ended or lost the lead, so it may be incomplete. {}",
-              what_remains(plan)),
+          .text = fmt::format("The dashboard that ran this operation has stopped or is no longer "
+                              "the leader, so the operation may be incomplete. {}",
+                              what_remains(plan)),
           .output = std::move(last.output)};
 }
 

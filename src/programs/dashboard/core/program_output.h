@@ -34,7 +34,7 @@ Result<> check_success(const ProgramReport& report);
 
 struct RestoreRequest {
   std::vector<std::string> arguments;  // without --until, --dry-run and what to do on conflicts
-  std::string target;                  // for people
+  std::string target;                  // as shown to users
   std::string until;                   // empty: the latest time
   bool replaces;
 };
@@ -45,7 +45,7 @@ Result<Plan> plan_rollout(std::vector<std::string> arguments, const ProgramRepor
 // The step and the percentage in the last line of progress of banyan-restore.
 Progress restore_progress(const ProgramReport& report);
 Progress look_at_program(const Plan& plan, const ProgramReport& report, bool is_cancelled);
-// For a job whose dashboard has ended or lost the lead.
+// Returns the progress of a job whose dashboard has stopped or is no longer the leader.
 Progress interrupted_program(const Plan& plan, Progress last);
 
 }  // namespace banyan::dashboard

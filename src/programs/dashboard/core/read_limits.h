@@ -13,7 +13,8 @@
 
 namespace banyan::dashboard {
 
-// The bytes that one request should return, and the largest element that is read unasked.
+// The bytes that one request should return, and the largest element that is read without a
+// confirmation.
 inline constexpr std::int64_t kRequestBytes = 256 << 10, kUnaskedBytesMax = 2 << 20;
 inline constexpr std::int64_t kRequestElementsMax = 100;
 // MEMORY USAGE examines this many elements or blocks in well under a millisecond.

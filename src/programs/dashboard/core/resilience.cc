@@ -47,7 +47,8 @@ std::set<Bytes> voter_names(Bytes list) {
   return names;
 }
 
-// Where the parts of a deployment are, in a form in which each loss is quickly tried.
+// The locations of the parts of a deployment, arranged so that each failure can be evaluated
+// quickly.
 class Layout {
  public:
   Layout(const Survey& survey, std::span<const ProxyView> proxies) : survey_(survey) {
@@ -154,7 +155,7 @@ bool serves_keys(const Survey& survey, const Group& group) {
 
 Bytes why_never_promoted(const Node& node) {
   if (node.facts.priority == 0) return "has replica-priority 0";
-  if (node.never_stands) return "has cluster-replica-no-failover set";
+  if (node.has_no_failover) return "has cluster-replica-no-failover set";
   if (node.facts.is_in_quorum_mode && node.facts.voter.empty()) return "is not a voter";
   return {};
 }

@@ -109,7 +109,7 @@ TEST_F(DashboardResilience, clients_need_a_proxy) {
   EXPECT_EQ(with(State::up, State::draining), "Serving, but 10.0.0.8 must not fail.");
   EXPECT_EQ(with(State::down, State::draining), "No proxy is offered to new clients.");
   EXPECT_EQ(with(State::down, State::down), "No proxy answers.");
-  EXPECT_EQ(all.board().verdict().level, Level::bad);
+  EXPECT_EQ(all.board().assessment().level, Level::bad);
 }
 
 TEST_F(DashboardResilience, a_site_without_a_link_is_in_the_headline) {
@@ -131,7 +131,7 @@ TEST_F(DashboardResilience, a_group_that_the_sentinel_does_not_know_is_an_outage
   EXPECT_EQ(all.headline(), "Looking for the servers.");
   all.survey().on_refusal("10.0.0.1:26379", "ERR No such master with that name");
   EXPECT_EQ(all.headline(), "The servers cannot be found.");
-  EXPECT_FALSE(all.board().verdict().is_searching);
+  EXPECT_FALSE(all.board().assessment().is_searching);
 }
 
 TEST_F(DashboardResilience, a_redis_that_refuses_writes_does_not_serve) {
@@ -140,7 +140,7 @@ TEST_F(DashboardResilience, a_redis_that_refuses_writes_does_not_serve) {
        {full, std::string("min_slaves_good_slaves:0\n"),
         std::string("rdb_last_bgsave_status:err\nerrorstat_MISCONF:count=1\n")}) {
     all.set_fields(server_on(1), fields);
-    EXPECT_EQ(headline(), "g: 10.0.0.1:6379 takes no writes.") << fields;
+    EXPECT_EQ(headline(), "g: 10.0.0.1:6379 refuses writes.") << fields;
   }
   for (const std::string& fields :
        {full + "mem_not_counted_for_evict:30\n", full + "serves_writes:1\n",
@@ -187,10 +187,10 @@ TEST(DashboardResilienceAtTheStart, a_primary_that_was_not_asked_yet_is_no_outag
   Watching all("redis://10.0.0.2");
   all.replica(server_on(2), server_on(1), false);
   EXPECT_EQ(all.headline(), "Looking for the servers.");
-  EXPECT_TRUE(all.board().verdict().is_searching);
+  EXPECT_TRUE(all.board().assessment().is_searching);
   all.silent(server_on(1));
   all.later();
-  EXPECT_EQ(all.board().verdict().level, Level::bad);
+  EXPECT_EQ(all.board().assessment().level, Level::bad);
 }
 
 }  // namespace

@@ -1,9 +1,10 @@
 // Searches: look for keys whose names match a pattern, and keep what they have found so far.
 //
-// Invariants   At most kSearchesMax are kept, and of each kNamesMax names, with kBytesMax together.
-//              One that is not asked about for kForgetTime ends.
-// Threads      The loop's.
-// Failure      Search::walk->error: what could not be looked at.
+// Invariants   At most kSearchesMax searches are kept. Each holds at most kNamesMax names, with a
+//              total of kBytesMax. A search stops if no client asks for its results for
+//              kForgetTime.
+// Threads      The event loop's thread.
+// Failure      Search::walk->error says what could not be scanned.
 #pragma once
 
 #include <list>
@@ -15,9 +16,9 @@ namespace banyan::dashboard {
 
 struct Search {
   std::uint64_t number;
-  Instant asked;  // about it
+  Instant asked;  // when a client last asked for the results
   std::set<std::string> names = {};
-  std::size_t bytes = 0;  // of them
+  std::size_t bytes = 0;  // the total size of `names`
   std::shared_ptr<KeyWalks::Walk> walk = {};
 };
 
@@ -28,9 +29,9 @@ class Searches {
 
   Searches(Loop& loop, KeyWalks& walks) : loop_(loop), walks_(walks) {}
 
-  // Returns its number.
+  // Returns the number of the new search.
   std::uint64_t start(std::string pattern, std::int64_t database);
-  const Search* find(std::uint64_t number);  // null: it is forgotten
+  const Search* find(std::uint64_t number);  // null if the search is no longer kept
   void stop(std::uint64_t number);
 
  private:

@@ -32,12 +32,12 @@ std::string refusal_text(Bytes refusal) {
   return fmt::format("{}{}", refusal, refusal.ends_with('.') ? "" : ".");
 }
 
-class Judge {
+class Assessor {
  public:
-  Judge(const Survey& survey, std::span<const ProxyView> proxies)
+  Assessor(const Survey& survey, std::span<const ProxyView> proxies)
       : survey_(survey), proxies_(proxies) {}
 
-  Verdict run() {
+  Assessment run() {
     find_outages();
     find_refusals();
     find_silent_proxies();
@@ -81,7 +81,7 @@ class Judge {
       if (may_have_unasked_primary(group)) {
         lacks_answers_ = true;
       } else if (is_down) {
-        outages_.push_back(fmt::format("{}: no primary serves.", what));
+        outages_.push_back(fmt::format("{}: no primary is available.", what));
         add(Level::bad, outages_.back());
       } else if (hidden_.empty()) {
         hidden_ = fmt::format("{}: {} cannot be reached from here.", what, group.primary);
@@ -89,20 +89,20 @@ class Judge {
     }
   }
 
-  // What the servers say themselves.
+  // Finds the servers that report that they refuse reads or writes.
   void find_refusals() {
     for (const auto& [number, group] : survey_.groups()) {
       if (!serves_keys(group) || !leads(group)) continue;
       const std::string& refusal = node(group.primary).facts.writes_refusal;
       if (refusal.empty()) continue;
       const std::string what = group.slots.empty() ? group.name : slots_text(group.slots);
-      outages_.push_back(fmt::format("{}: {} takes no writes.", what, group.primary));
-      add(Level::bad, fmt::format("{} It says: {}", outages_.back(), refusal_text(refusal)));
+      outages_.push_back(fmt::format("{}: {} refuses writes.", what, group.primary));
+      add(Level::bad, fmt::format("{} It reports: {}", outages_.back(), refusal_text(refusal)));
     }
     for (const auto& [address, each] : survey_.nodes())
       if (each.is_up() && each.facts.is_replica && each.facts.is_linked &&
           !each.facts.reads_refusal.empty())
-        add(Level::warn, fmt::format("{} serves no reads. It says: {}", address,
+        add(Level::warn, fmt::format("{} refuses reads. It reports: {}", address,
                                      refusal_text(each.facts.reads_refusal)));
   }
 
@@ -129,8 +129,9 @@ class Judge {
       for (const Facts::Site& site : node(group.primary).facts.sites) {
         if (site.state != "down" && site.state != "refused") continue;
         lost_sites_.insert(site.name);
-        add(Level::warn, fmt::format("{} has no link to the site {}, so their data drift apart.",
-                                     group.primary, site.name));
+        add(Level::warn,
+            fmt::format("{} has no link to the site {}, so the data of the two sites is diverging.",
+                        group.primary, site.name));
       }
     }
   }
@@ -144,18 +145,21 @@ class Judge {
         add(Level::warn,
             fmt::format("{}{} cannot be reached from here: {}.", name, address, each.error));
       if (each.is_up() && !each.refusal.empty())
-        add(Level::warn, fmt::format("{}{} refuses to tell: {}.", name, address, each.refusal));
-      if (!each.is_up() || each.is_sentinel) continue;
-      if (each.facts.is_loading) add(Level::warn, fmt::format("{} loads its data.", address));
-      if (!each.facts.copy_error.empty())
         add(Level::warn,
-            fmt::format("{} is no copy of its primary. It {}.", address, each.facts.copy_error));
+            fmt::format("{}{} refuses a monitoring command: {}.", name, address, each.refusal));
+      if (!each.is_up() || each.is_sentinel) continue;
+      if (each.facts.is_loading) add(Level::warn, fmt::format("{} is loading its data.", address));
+      if (!each.facts.copy_error.empty())
+        add(Level::warn, fmt::format("{} is out of sync with its primary. It {}.", address,
+                                     each.facts.copy_error));
       else if (each.facts.is_replica && !each.facts.is_linked)
-        add(Level::warn, fmt::format("{} is cut off from its primary {}, and its data are old.",
-                                     address, each.facts.primary));
+        add(Level::warn,
+            fmt::format("{} is disconnected from its primary {}, so its data is stale.", address,
+                        each.facts.primary));
       if (!each.facts.dropped_file.empty())
-        add(Level::warn, fmt::format("{} has saved writes that its new primary lacked to {}.",
-                                     address, each.facts.dropped_file));
+        add(Level::warn,
+            fmt::format("{} had writes that its new primary lacked, and has saved them to {}.",
+                        address, each.facts.dropped_file));
       for (const std::string& warning : each.facts.backup.warnings())
         add(Level::warn, fmt::format("The backups of {} are behind: {}.", address, warning));
       if (each.facts.memory_max > 0 && each.facts.memory > each.facts.memory_max / 10 * 9)
@@ -175,11 +179,12 @@ class Judge {
         if (address == group.primary || !each.is_up()) continue;
         has_successor |= is_successor(each, group);
         if (!each.facts.is_replica) {
-          // Another server than the owner of the slots, or than the voters' leader, refuses writes.
+          // A second primary is harmless in a cluster, where it owns no slots, and in quorum mode,
+          // where it refuses writes.
           if (each.facts.writes_refusal.empty() && survey_.kind() != Kind::cluster)
             split_group_ = group.name;
-          add(Level::warn,
-              fmt::format("{} says that it is a primary, too, beside {}.", address, group.primary));
+          add(Level::warn, fmt::format("{} also claims to be a primary, in addition to {}.",
+                                       address, group.primary));
         } else if (const Bytes why = why_never_promoted(each); !why.empty()) {
           reason = fmt::format(" {} {}.", address, why);
         }
@@ -228,7 +233,8 @@ class Judge {
         survey_.nodes(), state, [](const auto& each) { return each.second.state; }));
   }
 
-  // What is wrong at this moment. False: nothing.
+  // Sets the headline if there is or may be an outage at this moment. Returns false if there is
+  // none.
   bool write_outage() {
     out_.level = Level::bad;
     const std::size_t up = count(State::up), all = survey_.nodes().size();
@@ -240,7 +246,8 @@ class Judge {
     } else if (count(State::unreachable) > 1) {
       out_.level = Level::warn;
       out_.headline = fmt::format(
-          "This dashboard reaches {} of {} nodes, and these reach the others.", up, all);
+          "This dashboard can reach only {} of {} nodes, but those nodes can reach the others.", up,
+          all);
     } else if (!hidden_.empty()) {
       out_.level = Level::warn;
       out_.headline = hidden_;
@@ -253,7 +260,7 @@ class Judge {
     out_.level = Level::fine;
     out_.is_searching = lacks_answers_ || survey_.groups().empty() ||
                         (survey_.kind() == Kind::cluster && !survey_.has_map());
-    // With a wrong name of a group, the search would look harmless for ever.
+    // If the name of a group is wrong, the search never ends, and must not keep looking harmless.
     const auto refuses = [](const auto& entry) { return !entry.second.refusal.empty(); };
     if (out_.is_searching && count(State::waiting) == 0 &&
         std::ranges::any_of(survey_.nodes(), refuses)) {
@@ -268,8 +275,8 @@ class Judge {
     }
     const Resilience resilience = assess_resilience(survey_, proxies_);
     for (const std::string& machine : resilience.majority_machines)
-      add(Level::warn, fmt::format("Without {}, the cluster has no majority of its primaries: let "
-                                   "replicas elsewhere take over.",
+      add(Level::warn, fmt::format("If {} fails, the cluster loses the majority of its primaries. "
+                                   "Promote replicas on other machines.",
                                    machine));
     const std::string risk = risk_of(resilience);
     if (!risk.empty()) out_.level = Level::warn;
@@ -292,9 +299,9 @@ class Judge {
 
   const Survey& survey_;
   const std::span<const ProxyView> proxies_;
-  Verdict out_;
+  Assessment out_;
   std::vector<std::string> outages_;
-  std::string hidden_;  // what may be an outage, or only seen from here
+  std::string hidden_;  // a primary that may be down, or only unreachable from here
   std::string split_group_;
   std::set<std::string> lost_sites_;
   bool lacks_answers_ = false;
@@ -302,8 +309,8 @@ class Judge {
 
 }  // namespace
 
-Verdict judge(const Survey& survey, std::span<const ProxyView> proxies) {
-  return Judge(survey, proxies).run();
+Assessment assess(const Survey& survey, std::span<const ProxyView> proxies) {
+  return Assessor(survey, proxies).run();
 }
 
 }  // namespace banyan::dashboard

@@ -1,8 +1,8 @@
-// Verdict: whether clients are served, whether they would be after the next failure, and what is
-// wrong, in sentences.
+// Assessment: states in sentences whether clients are served, whether they would still be served
+// after the next failure, and which problems exist.
 //
-// Invariants   The texts have no numbers that change by themselves, so that a problem is the same
-//              one as long as it lasts.
+// Invariants   The texts contain no numbers that change over time, so that a problem keeps the same
+//              text for as long as it lasts.
 // Threads      None; a pure function.
 #pragma once
 
@@ -22,13 +22,13 @@ struct Problem {
   std::string text;
 };
 
-struct Verdict {
+struct Assessment {
   Level level = Level::fine;
   std::string headline = {};
   std::vector<Problem> problems = {};  // the worst first
-  bool is_searching = false;           // the dashboard does not know enough for a verdict yet
+  bool is_searching = false;           // the dashboard does not know enough yet
 };
 
-Verdict judge(const Survey& survey, std::span<const ProxyView> proxies = {});
+Assessment assess(const Survey& survey, std::span<const ProxyView> proxies = {});
 
 }  // namespace banyan::dashboard

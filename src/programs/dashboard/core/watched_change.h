@@ -3,7 +3,7 @@
 // How it works  A script would hold the server for too long if it compared a whole page. Instead,
 //               the dashboard sends WATCH, reads and compares the page itself, and then runs the
 //               change in a transaction. It starts again if a client touches the key in between.
-// Threads       The loop's.
+// Threads       The event loop's thread.
 // Failure       The server's error, or kKeyChanged after kWatchAttemptsMax aborted transactions.
 #pragma once
 
@@ -28,7 +28,7 @@ struct WatchedChange {
   // own, directly after the comparison.
   bool frees_memory = false;
   bool is_careful = false;  // as in PageRequest
-  // Gets no page if the key has been changed, and otherwise the page that differs.
+  // Receives no page if the change was made, and otherwise the page that differs.
   std::function<void(const Result<std::optional<Page>>& different)> on_end;
 };
 

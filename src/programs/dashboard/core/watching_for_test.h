@@ -61,10 +61,10 @@ class Watching {
   }
   std::string headline() {
     later();
-    return board_.verdict().headline;
+    return board_.assessment().headline;
   }
   bool has_problem(Bytes text) {
-    for (const Problem& each : board_.verdict().problems)
+    for (const Problem& each : board_.assessment().problems)
       if (each.text.find(text) != std::string::npos) return true;
     return false;
   }

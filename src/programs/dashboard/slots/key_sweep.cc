@@ -10,7 +10,7 @@ namespace {
 constexpr const char* kKeysAtOnce = "500";
 constexpr const char* kDelete = R"(
 if redis.call('HGET', KEYS[1], 'map') ~= ARGV[1] then
-  return redis.error_reply('ERR the map of the slots has changed')
+  return redis.error_reply('ERR the slot map has changed')
 end
 for i = 2, #KEYS do
   local done = redis.pcall('UNLINK', KEYS[i])
@@ -33,7 +33,7 @@ class Walk final : public std::enable_shared_from_this<Walk> {
  private:
   void look(const std::string& cursor) {
     ask({"SCAN", cursor, "COUNT", kKeysAtOnce}, [this](const resp::Value& reply) {
-      if (reply.items.size() != 2) return on_swept_(fail("SCAN was not understood"));
+      if (reply.items.size() != 2) return on_swept_(fail("cannot parse the reply to SCAN"));
       remove(reply.items[1].items, reply.items[0].text);
     });
   }
@@ -60,9 +60,10 @@ class Walk final : public std::enable_shared_from_this<Walk> {
       if (sweep_.deleted[slot]) {
         order.push_back(key.text);
       } else if (!sweep_.forbidden.empty() && sweep_.forbidden[slot]) {
-        return on_swept_(fail(fmt::format(
-            "{} has keys of slot {} that are no copies, as '{}': delete or move them first",
-            sweep_.server, slot, key.text)));
+        return on_swept_(
+            fail(fmt::format("{} has keys in slot {} that were not copied by a slot move, such as "
+                             "'{}'; delete or move them first",
+                             sweep_.server, slot, key.text)));
       }
     }
     if (order.size() == 4) return go_on(cursor);

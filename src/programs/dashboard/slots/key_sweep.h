@@ -1,9 +1,9 @@
-// KeySweep: walks over the keys of a primary and deletes those of some slots that it does not have.
+// KeySweep: scans the keys of a primary and deletes those in certain slots that it does not own.
 //
-// Invariants   Keys are deleted only while the primary has the given text of the SlotMap: an
-//              order that arrives late, from a dashboard that was frozen, deletes nothing.
-// Threads      The loop's.
-// Failure      The first error ends it, or the first key that must not be there.
+// Invariants   Keys are deleted only while the primary has the given text of the SlotMap. A command
+//              that arrives late, from a dashboard that was frozen, therefore deletes nothing.
+// Threads      The event loop's thread.
+// Failure      The sweep stops at the first error, or at the first key in a forbidden slot.
 #pragma once
 
 #include <functional>
@@ -19,10 +19,11 @@ struct Sweep {
   std::string server;
   std::string map;
   std::vector<bool> deleted;         // by slot
-  std::vector<bool> forbidden = {};  // by slot: a key there is an error; empty: none is
-  bool ends_copies = false;  // first: a dashboard that was frozen may still have keys on their way
-  Duration pause = 0us;      // between two looks
-  std::shared_ptr<const bool> ended;  // it stops without a word when this is true
+  std::vector<bool> forbidden = {};  // by slot: a key there is an error; may be empty
+  // First stop any copy, because a dashboard that was frozen may still be sending keys.
+  bool ends_copies = false;
+  Duration pause = 0us;               // between two SCAN calls
+  std::shared_ptr<const bool> ended;  // when true, the sweep stops without a callback
 };
 using OnSwept = std::move_only_function<void(Result<> done)>;
 

@@ -18,10 +18,11 @@ namespace {
 
 constexpr const char* kRecord = "slot-map";
 
-// Returns the map that the server has, if that is another one of the same or a later version. Where
-// the key was lost, clients may have leases that it does not show any more: a field stands for them
-// until it counts as silent. HDEL lets a script write at maxmemory: see SlotMap::kSetField.
-constexpr const char* kTell = R"(
+// Stores the map on a server. If the server has a different map of the same or a later version, the
+// script returns that map instead. If the key was lost, clients may hold leases that it no longer
+// shows, so a placeholder field represents them until it times out. HDEL lets a script write at
+// maxmemory; see SlotMap::kSetField.
+constexpr const char* kPublishScript = R"(
 local known, map = redis.call('HGET', KEYS[1], 'version'), redis.call('HGET', KEYS[1], 'map')
 if not known or not map or tonumber(known) < tonumber(ARGV[1]) then
   redis.call('HDEL', KEYS[1], '')
@@ -31,12 +32,13 @@ if not known or not map or tonumber(known) < tonumber(ARGV[1]) then
 end
 return map == ARGV[2] and '' or map)";
 
-// Returns the number of the group that gets the closed slots. It is written each time, for WAIT.
+// Records the decision unless there is one, and returns the number of the group that gets the
+// closed slots. The field is written in either case, so that WAIT has a write to wait for.
 constexpr const char* kVerdict = R"(
 local version, group = string.match(redis.call('HGET', KEYS[1], 'verdict') or '', '(%d+) (%d+)')
 if version ~= ARGV[1] then
   if redis.call('HGET', KEYS[1], 'version') ~= ARGV[1] then
-    return redis.error_reply('ERR it has another map of the slots')
+    return redis.error_reply('ERR the server has a different slot map')
   end
   group = ARGV[2]
 end
@@ -44,11 +46,11 @@ redis.call('HDEL', KEYS[1], '')
 redis.call('HSET', KEYS[1], 'verdict', ARGV[1] .. ' ' .. group)
 return tonumber(group))";
 
-// Of a client that has no lease any more: but it may have come back just now.
+// Removes the field of a client whose lease has expired, unless the client has just updated it.
 constexpr const char* kForget = R"(
 if redis.call('HGET', KEYS[1], ARGV[1]) == ARGV[2] then redis.call('HDEL', KEYS[1], ARGV[1]) end)";
 
-// Without user and password: each proxy that reads the map has its own.
+// The URL has no user and no password, because each proxy that reads the map has its own login.
 std::string url_of(const client::Origin& group) {
   std::string url = group.sentinel_group.empty() ? "redis://" : "redis+sentinel://";
   for (const Address& server : group.servers)
@@ -56,7 +58,8 @@ std::string url_of(const client::Origin& group) {
   return group.sentinel_group.empty() ? url : url + "/" + group.sentinel_group;
 }
 
-// What follows a map with closed slots when they go to a group, or stay there.
+// Returns the successor of a map with closed slots, in which `group` owns those slots. That may be
+// the group that owned them before.
 SlotMap settled(SlotMap map, std::uint32_t group) {
   ++map.version;
   map.is_hurried = false;
@@ -86,19 +89,19 @@ std::string MapKeeper::trouble() const {
   if (!trouble_.empty()) return trouble_;
   if (refusals_.empty()) return sweep_trouble;
   const auto& [server, refusal] = *refusals_.begin();
-  return server + " does not take the map of the slots: " + refusal;
+  return server + " rejects the slot map: " + refusal;
 }
 
 void MapKeeper::tick() {
   read();
-  std::erase_if(refusals_, [this, told = claimants()](const auto& each) {
-    return !store_.leads() || std::ranges::count(told, each.first) == 0;
+  std::erase_if(refusals_, [this, receivers = claimants()](const auto& each) {
+    return !store_.leads() || std::ranges::count(receivers, each.first) == 0;
   });
   if (store_.leads()) {
     if (map_.version == 0) make_first();
     if (map_.version != 0) add_groups();
     if (map_.version != 0) list_servers();
-    if (map_.version != 0) tell(claimants(), [](const Result<std::uint64_t>&) {});
+    if (map_.version != 0) publish(claimants(), [](const Result<std::uint64_t>&) {});
     if (++ticks_ % kForgets == 0)
       for (const std::string& server : primaries()) forget_silent(server);
   }
@@ -112,8 +115,8 @@ void MapKeeper::read() {
   record_ = found->second;
   const Result<resp::Value> text = json::read(record_);
   Result<SlotMap> map = text ? topology::parse_slot_map(text->text) : std::unexpected(text.error());
-  if (map && map->slots() != slots_) map = fail("it has another number of slots than --slots says");
-  trouble_ = map ? "" : "the map in the store: " + map.error().describe();
+  if (map && map->slots() != slots_) map = fail("its number of slots differs from --slots");
+  trouble_ = map ? "" : "cannot use the slot map in the store: " + map.error().describe();
   if (!map) return;
   stored_ = map->version;
   adopt(*std::move(map));
@@ -125,11 +128,12 @@ void MapKeeper::adopt(SlotMap map) {
   map_ = std::move(map);
   is_closed_ = !map_.closed_slots().empty();
   adopted_ = loop_.now();
-  next_verdict_ = {};
+  next_decision_ = {};
   survey_.on_slot_map(map_);
 }
 
-// The store is empty. The groups may still have the map of an earlier one.
+// Creates the first map when the store has none. The groups may still have a map from an earlier
+// store.
 void MapKeeper::make_first() {
   if (is_making_ || store_.records().contains(kRecord)) return;
   std::vector<Order> orders;
@@ -155,7 +159,7 @@ void MapKeeper::make_first() {
   });
 }
 
-// Keys that are there already must stay where clients look for them.
+// Existing keys must stay in the group where clients look for them.
 void MapKeeper::adopt_or_divide(const std::vector<resp::Value>& replies) {
   SlotMap first{.groups = given_};
   std::vector<std::uint32_t> with_keys;
@@ -165,7 +169,9 @@ void MapKeeper::adopt_or_divide(const std::vector<resp::Value>& replies) {
     if (replies[2 * i + 1].integer > 0) with_keys.push_back(i);
   }
   if (first.version == 0 && with_keys.size() > 1 && first_owners.empty()) {
-    trouble_ = "several groups have keys, and no map says which slots they have";
+    trouble_ =
+        "several groups already have keys, and there is no slot map that says which slots each "
+        "group owns";
     return;
   }
   if (first.version == 0) {
@@ -228,50 +234,55 @@ void MapKeeper::list_servers() {
       {}, [](const Result<std::uint64_t>&) {});
 }
 
-void MapKeeper::add_group(const client::Origin& group, OnTold on_told) {
+void MapKeeper::add_group(const client::Origin& group, OnPublished on_published) {
   const SlotMap::Group added{.name = name_of(group), .url = url_of(group)};
-  if (map_.version == 0) return on_told(fail("no slots are assigned yet"));
+  if (map_.version == 0) return on_published(fail("no slots are assigned yet"));
   if (added.name.find_first_of(" \t\r\n") != std::string::npos ||
       added.url.find_first_of(" \t\r\n") != std::string::npos)
-    return on_told(fail("names of groups and hosts have no spaces"));
-  if (is_changing()) return on_told(fail("the map is changing: try again"));
+    return on_published(fail("the names of groups and hosts must not contain spaces"));
+  if (is_changing()) return on_published(fail("the slot map is being changed; try again"));
   if (const std::string name = mapped_name_of(added); !name.empty())
-    return on_told(fail("there is a group " + name + " already"));
-  change([added](SlotMap& map) { map.groups.push_back(added); }, {}, std::move(on_told));
+    return on_published(fail("the group " + name + " already exists"));
+  change([added](SlotMap& map) { map.groups.push_back(added); }, {}, std::move(on_published));
 }
 
-void MapKeeper::remove_group(const std::string& name, OnTold on_told) {
+void MapKeeper::remove_group(const std::string& name, OnPublished on_published) {
   read();
   const auto group = std::ranges::find(map_.groups, name, &SlotMap::Group::name);
   const auto number = static_cast<std::uint32_t>(group - map_.groups.begin());
-  if (group == map_.groups.end()) return on_told(fail("there is no group " + name));
-  if (!map_.slots_of(number).empty()) return on_told(fail(name + " has slots: move them first"));
+  if (group == map_.groups.end()) return on_published(fail("there is no group " + name));
+  if (!map_.slots_of(number).empty())
+    return on_published(fail(name + " still owns slots; move them first"));
   if (std::ranges::any_of(given_, [&](const auto& each) { return mapped_name_of(each) == name; }))
-    return on_told(fail(name + " is among the URLs of this dashboard: start it without that one"));
-  if (is_moving || is_changing()) return on_told(fail("the map is changing: try again"));
+    return on_published(
+        fail(name +
+             " is among the URLs of this dashboard; restart the dashboard without that URL first"));
+  if (is_moving || is_changing())
+    return on_published(fail("the slot map is being changed; try again"));
   change(
       [number](SlotMap& map) {
         map.groups.erase(map.groups.begin() + number);
         for (std::uint32_t& owner : map.owners) owner -= owner > number ? 1 : 0;
       },
-      {}, std::move(on_told));
+      {}, std::move(on_published));
 }
 
 // ---- Slots that are closed.
 
 void MapKeeper::open_all() {
-  if (loop_.now() < next_verdict_ || !changes_.empty()) return;
+  if (loop_.now() < next_decision_ || !changes_.empty()) return;
   const bool is_ours = made_here_ == map_.version;
   if (!is_closed_) {
     if (is_moving || !store_.leads() || (!map_.is_hurried && stored_ >= map_.version)) return;
-    next_verdict_ = loop_.now() + kInterval;
+    next_decision_ = loop_.now() + kInterval;
     change([](SlotMap& map) { map.is_hurried = false; }, {}, [](const Result<std::uint64_t>&) {});
   } else if (is_ours && !is_moving) {
     keep_closed_slots();
   } else if (!is_ours && loop_.now() - adopted_ >= kInterval) {
-    // The target may have the next map, though the source has lost its verdict in a restart.
-    next_verdict_ = Instant::max();
-    tell(primaries(), [this, version = map_.version](const Result<std::uint64_t>&) {
+    // The source may have lost its decision in a restart, while the target already has the next
+    // map.
+    next_decision_ = Instant::max();
+    publish(primaries(), [this, version = map_.version](const Result<std::uint64_t>&) {
       if (map_.version == version) keep_closed_slots();
     });
   }
@@ -279,57 +290,61 @@ void MapKeeper::open_all() {
 
 void MapKeeper::keep_closed_slots() {
   DCHECK(is_closed_ && !map_.closed_slots().empty());
-  next_verdict_ = Instant::max();
+  next_decision_ = Instant::max();
   settle(map_.version, map_.owners[map_.closed_slots().at(0).first],
          [this, version = map_.version](const Result<std::uint64_t>& opened) {
            if (map_.version != version) return;
-           if (!opened) trouble_ = "some slots cannot be opened: " + opened.error().describe();
-           next_verdict_ = loop_.now() + kVerdictRetry;
-           made_here_ = 0;  // the source may have a later map: the next try asks for it
+           if (!opened)
+             trouble_ =
+                 "cannot reopen the slots that a move has closed: " + opened.error().describe();
+           next_decision_ = loop_.now() + kDecisionRetry;
+           made_here_ = 0;  // the source may have a newer map; the retry asks for it
          });
 }
 
-// A replica must have the verdict before it counts: it may be asked next.
-void MapKeeper::settle(std::uint64_t version, std::uint32_t group, OnTold on_told) {
-  if (version != map_.version || !is_closed_) return on_told(fail("the slots were opened again"));
+// The decision counts only when a replica has it, because that replica may be the next primary.
+void MapKeeper::settle(std::uint64_t version, std::uint32_t group, OnPublished on_published) {
+  if (version != map_.version || !is_closed_)
+    return on_published(fail("the slots were reopened before the handover finished"));
   const std::string& owner = map_.groups[map_.owners[map_.closed_slots().at(0).first]].name;
   const std::string source = survey_.primary_of(owner);
-  if (source.empty()) return on_told(fail(owner + " has no primary"));
-  const int replicas = survey_.has_replica_in_step(source) ? 1 : 0;
+  if (source.empty()) return on_published(fail(owner + " has no primary"));
+  const int replicas = survey_.has_replica_in_sync(source) ? 1 : 0;
   caller_.call(
       source,
       {{"EVAL", kVerdict, "1", std::string(SlotMap::kKey), std::to_string(version),
         std::to_string(group)},
        {"WAIT", std::to_string(replicas), "1000"}},
-      [this, closed = map_, group, source, replicas,
-       on_told = std::move(on_told)](const Result<std::vector<resp::Value>>& replies) mutable {
-        if (!replies) return on_told(std::unexpected(replies.error()));
-        const resp::Value& verdict = replies->front();
-        if (verdict.is_error() || std::cmp_greater_equal(verdict.integer, closed.groups.size()))
-          return on_told(fail(source + ": " + verdict.text));
+      [this, closed = map_, group, source, replicas, on_published = std::move(on_published)](
+          const Result<std::vector<resp::Value>>& replies) mutable {
+        if (!replies) return on_published(std::unexpected(replies.error()));
+        const resp::Value& decision = replies->front();
+        if (decision.is_error() || std::cmp_greater_equal(decision.integer, closed.groups.size()))
+          return on_published(fail(source + ": " + decision.text));
         if (replies->back().integer < replicas)
-          return on_told(fail("no replica of " + source + " has all data in time"));
-        adopt(settled(closed, static_cast<std::uint32_t>(verdict.integer)));
-        tell(primaries(), [](const Result<std::uint64_t>&) {});
-        if (verdict.integer != group) return on_told(fail("another verdict came first"));
-        on_told(closed.version + 1);
+          return on_published(fail("no replica of " + source + " caught up in time"));
+        adopt(settled(closed, static_cast<std::uint32_t>(decision.integer)));
+        publish(primaries(), [](const Result<std::uint64_t>&) {});
+        if (decision.integer != group)
+          return on_published(fail("a different owner was already recorded for these slots"));
+        on_published(closed.version + 1);
       });
 }
 
 // ---- Changes.
 
-void MapKeeper::change(Edit edit, std::vector<std::string> servers, OnTold on_told) {
-  changes_.push_back({std::move(edit), std::move(servers), std::move(on_told)});
+void MapKeeper::change(Edit edit, std::vector<std::string> servers, OnPublished on_published) {
+  changes_.push_back({std::move(edit), std::move(servers), std::move(on_published)});
   if (changes_.size() == 1) store_next();
 }
 
-// A server has a map that this store has not: the store is an older copy, or another dashboard has
-// one of its own. Clients go by the servers.
+// A server may have a map that the store lacks, if the store was restored from an older copy or
+// another dashboard uses a different store. Clients follow the servers, so that map is adopted.
 bool MapKeeper::has_later(const std::string& server, const std::string& text) {
   if (text.empty() || text == map_.text()) return false;
   Result<SlotMap> found = topology::parse_slot_map(text);
   if (found && found->version < map_.version) return false;
-  trouble_ = server + " has a later map of the slots than the store";
+  trouble_ = server + " has a newer slot map than the store";
   if (!found || found->slots() != slots_ || !changes_.empty()) return true;
   if (found->version == map_.version) {
     if (!store_.leads()) return true;
@@ -344,7 +359,7 @@ void MapKeeper::store_next() {
   read();
   if (is_closed_) {
     for (Change& change : std::exchange(changes_, {}))
-      change.on_told(fail("some slots are changing their owner: try again"));
+      change.on_published(fail("some slots are being handed over; try again"));
     return;
   }
   is_storing_ = true;
@@ -365,11 +380,11 @@ void MapKeeper::store_next() {
                    adopt(std::move(next));
                    record_ = std::move(record);
                    trouble_.clear();
-                   tell(primaries(), [](const Result<std::uint64_t>&) {});
-                   tell(change.servers, std::move(change.on_told));
+                   publish(primaries(), [](const Result<std::uint64_t>&) {});
+                   publish(change.servers, std::move(change.on_published));
                  } else {
                    trouble_ = done.error().describe();
-                   change.on_told(std::unexpected(done.error()));
+                   change.on_published(std::unexpected(done.error()));
                  }
                  if (!changes_.empty() && !is_storing_) store_next();
                });
@@ -383,10 +398,10 @@ void MapKeeper::forget_silent(const std::string& server) {
                  for (std::size_t i = 0; i + 1 < fields.size(); i += 2) {
                    const std::string &name = fields[i].text, &text = fields[i + 1].text;
                    if (!name.starts_with("client ")) continue;
-                   auto& [told, since] = told_[{server, name}];
-                   if (std::exchange(told, text) != text) since = loop_.now();
+                   auto& [reported, since] = client_reports_[{server, name}];
+                   if (std::exchange(reported, text) != text) since = loop_.now();
                    if (loop_.now() - since < client::SlotLeases::kPatience) continue;
-                   told_.erase({server, name});
+                   client_reports_.erase({server, name});
                    caller_.call(server,
                                 {{"EVAL", kForget, "1", std::string(SlotMap::kKey), name, text}},
                                 [](const auto&) {});
@@ -412,30 +427,33 @@ std::vector<std::string> MapKeeper::claimants() const {
   return found;
 }
 
-// All at once: one that is silent must not keep the map from the others.
-void MapKeeper::tell(const std::vector<std::string>& servers, OnTold on_told) {
-  struct Telling {
+// The map is sent to all servers in parallel, so that one that does not answer cannot delay the
+// others.
+void MapKeeper::publish(const std::vector<std::string>& servers, OnPublished on_published) {
+  struct Publication {
     std::size_t missing;
     std::uint64_t version;
-    OnTold on_told;
+    OnPublished on_published;
   };
-  if (servers.empty()) return on_told(map_.version);
-  const auto telling =
-      std::make_shared<Telling>(Telling{servers.size(), map_.version, std::move(on_told)});
+  if (servers.empty()) return on_published(map_.version);
+  const auto publication = std::make_shared<Publication>(
+      Publication{servers.size(), map_.version, std::move(on_published)});
   const std::string version = std::to_string(map_.version), text = map_.text(),
                     time = std::to_string(loop_.unix_ms());
   for (const std::string& server : servers)
-    caller_.call(server, {{"EVAL", kTell, "1", std::string(SlotMap::kKey), version, text, time}},
-                 [this, telling, server](const Result<std::vector<resp::Value>>& replies) {
+    caller_.call(server,
+                 {{"EVAL", kPublishScript, "1", std::string(SlotMap::kKey), version, text, time}},
+                 [this, publication, server](const Result<std::vector<resp::Value>>& replies) {
                    const bool is_taken = replies && !replies->front().is_error();
                    if (is_taken) refusals_.erase(server);
                    if (replies && !is_taken) refusals_[server] = replies->front().text;
-                   const bool is_told = is_taken && !has_later(server, replies->front().text);
-                   if (!telling->on_told || (is_told && --telling->missing > 0)) return;
-                   OnTold done = std::exchange(telling->on_told, nullptr);
-                   if (is_told) return done(telling->version);
+                   const bool is_published = is_taken && !has_later(server, replies->front().text);
+                   if (!publication->on_published || (is_published && --publication->missing > 0))
+                     return;
+                   OnPublished done = std::exchange(publication->on_published, nullptr);
+                   if (is_published) return done(publication->version);
                    done(fail(server + ": " +
-                             (is_taken  ? "it has a later map of the slots"
+                             (is_taken  ? "the server has a newer slot map"
                               : replies ? replies->front().text
                                         : replies.error().describe())));
                  });

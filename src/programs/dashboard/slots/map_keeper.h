@@ -1,16 +1,18 @@
-// MapKeeper: the SlotMap of a deployment, in the Store, and at the primary of each group, where
-// clients look for it.
+// MapKeeper: maintains the SlotMap of a deployment in the Store, and on the primary of each group,
+// where clients read it.
 //
-// How it works The Store has a map before any server does, so versions never stand for two maps;
-//              only the leader changes it. But clients must not wait for a Store that is lost: the
-//              map after one with closed slots follows from a *verdict*, which the primary that
-//              has these slots keeps. The first one written there counts: they move, or they stay.
-//              Any dashboard may write that they stay.
-//              The map also lists the servers of groups without Sentinels: see server_list.h.
-// Invariants   No other change follows a map with closed slots. While nothing moves, all are open.
-// Threads      The loop's.
-// Failure      Changes say why they failed. A server that misses a map gets it within kInterval of
-//              being reachable.
+// How it works A map is written to the Store before any server receives it, so one version never
+//              denotes two maps. Only the leader changes the map. There is one exception, because
+//              clients must not wait for an unavailable Store: the successor of a map with closed
+//              slots is derived from a *decision*, which the primary that owns those slots stores
+//              in the field "verdict". The decision says whether the slots move or stay, and the
+//              first one written wins. Any dashboard may decide that they stay. The map also lists
+//              the servers of groups without Sentinels; see server_list.h.
+// Invariants   A map with closed slots is followed only by the map that its decision implies. All
+//              slots are open while no move is in progress.
+// Threads      The event loop's thread.
+// Failure      A change reports why it failed. A server that misses a map receives it within
+//              kInterval of becoming reachable.
 #pragma once
 
 #include <deque>
@@ -27,13 +29,13 @@ namespace banyan::dashboard::slots {
 
 class MapKeeper {
  public:
-  static constexpr Duration kInterval = 1s, kVerdictRetry = 100ms;
-  static constexpr Duration kSurveyTime = 3s;   // after the start, until all groups have been seen
-  static constexpr std::uint64_t kForgets = 5;  // intervals between looks for clients that ended
+  static constexpr Duration kInterval = 1s, kDecisionRetry = 100ms;
+  static constexpr Duration kSurveyTime = 3s;   // time after startup to discover all groups
+  static constexpr std::uint64_t kForgets = 5;  // intervals between checks for dead clients
   using Edit = std::function<void(topology::SlotMap& map)>;
-  using OnTold = std::move_only_function<void(Result<std::uint64_t> version)>;
+  using OnPublished = std::move_only_function<void(Result<std::uint64_t> version)>;
 
-  // `groups`: as users have given them.
+  // `groups` are the groups that the user has given.
   MapKeeper(Loop& loop, Store& store, Survey& survey, Caller& caller,
             const client::Deployment& groups);
   ~MapKeeper();
@@ -41,29 +43,33 @@ class MapKeeper {
   MapKeeper& operator=(const MapKeeper&) = delete;
 
   const topology::SlotMap& map() const { return map_; }  // version 0: there is none yet
-  std::string trouble() const;                           // for users; empty: there is none
-  // Makes the next map. `on_told`: it is stored, and these servers have it.
-  void change(Edit edit, std::vector<std::string> servers, OnTold on_told);
-  // Gives the slots that map `version` has closed to a group, unless there is another verdict.
-  void settle(std::uint64_t version, std::uint32_t group, OnTold on_told);
-  // Call it often. Ends what a move has left unfinished, that of another dashboard after kInterval.
+  std::string trouble() const;  // a message for users; empty if all is well
+  // Creates the next map. `on_published` is called when the map is stored and `servers` have it.
+  void change(Edit edit, std::vector<std::string> servers, OnPublished on_published);
+  // Gives the slots that are closed in map `version` to `group`, unless a different decision has
+  // already been recorded.
+  void settle(std::uint64_t version, std::uint32_t group, OnPublished on_published);
+  // Reopens the slots that a move has left closed. If another dashboard closed them, it first waits
+  // for kInterval. Call this frequently.
   void open_all();
-  // Only one that has no slots can be removed, and none that users have given.
-  void add_group(const client::Origin& group, OnTold on_told);
-  void remove_group(const std::string& name, OnTold on_told);
-  void read();  // what the store has, if that is later
+  // A group can be removed only if it has no slots and is not among the URLs that the user has
+  // given.
+  void add_group(const client::Origin& group, OnPublished on_published);
+  void remove_group(const std::string& name, OnPublished on_published);
+  void read();  // adopts the Store's map if that is newer
   bool is_changing() const { return !changes_.empty() || is_closed_; }
 
-  bool is_moving = false;          // slots may be closed
-  std::string sweep_trouble = {};  // why keys that a move has left are still there
-  // Of the first map, by slot: numbers of the given groups. Empty: equal parts.
+  bool is_moving = false;          // a move is in progress and may close slots
+  std::string sweep_trouble = {};  // why the keys that a move left could not be deleted
+  // The owner of each slot in the first map, as an index into the given groups. If this is empty,
+  // the slots are divided evenly.
   std::vector<std::uint32_t> first_owners = {};
 
  private:
   struct Change {
     Edit edit;
     std::vector<std::string> servers;
-    OnTold on_told;
+    OnPublished on_published;
   };
 
   void tick();
@@ -76,10 +82,10 @@ class MapKeeper {
   void list_servers();
   bool has_later(const std::string& server, const std::string& text);
   void store_next();
-  void tell(const std::vector<std::string>& servers, OnTold on_told);
+  void publish(const std::vector<std::string>& servers, OnPublished on_published);
   void forget_silent(const std::string& server);
   std::vector<std::string> primaries() const;
-  std::vector<std::string> claimants() const;  // also the other servers that claim that role
+  std::vector<std::string> claimants() const;  // primaries(), and others that claim the role
 
   Loop& loop_;
   Store& store_;
@@ -90,16 +96,17 @@ class MapKeeper {
   std::vector<topology::SlotMap::Group> given_;
   topology::SlotMap map_;
   std::string record_, trouble_;
-  std::map<std::string, std::string> refusals_;  // of primaries that do not take the map
-  bool is_making_ = false;                       // the first map
-  bool is_storing_ = false;                      // the next one
-  bool is_closed_ = false;                       // some slots
+  std::map<std::string, std::string> refusals_;  // the errors of primaries that reject the map
+  bool is_making_ = false;                       // the first map is being created
+  bool is_storing_ = false;                      // the next map is being stored
+  bool is_closed_ = false;                       // some slots are closed
   std::uint64_t ticks_ = 0;
-  std::uint64_t stored_ = 0, made_here_ = 0;  // versions: the last one in the Store, and of this
-  Instant adopted_{}, next_verdict_{};
+  std::uint64_t stored_ = 0, made_here_ = 0;  // the last versions stored, and created here
+  Instant adopted_{}, next_decision_{};
   std::deque<Change> changes_;  // the first one is being stored
-  // What the clients have told, by server and name, and since when they say the same.
-  std::map<std::pair<std::string, std::string>, std::pair<std::string, Instant>> told_;
+  // The last report of each client, by server and client name, and since when it has been
+  // unchanged.
+  std::map<std::pair<std::string, std::string>, std::pair<std::string, Instant>> client_reports_;
   TimerId timer_ = TimerId::none;
 };
 

@@ -5,14 +5,15 @@
 namespace banyan::dashboard::slots {
 namespace {
 
-// The polls may see two primaries for so long during an orderly handover.
+// During a planned handover, the polls may see two primaries for this long.
 constexpr UnixMs kHandoverMs = 3'000;
 
 // Returns whether a server of the group claims the role of its primary, and is known to be wrong.
 bool is_replaced(const Node& node, const Node& primary, const Group& group) {
   if (node.facts.is_replica || node.facts.run_id == primary.facts.run_id) return false;
   if (!node.is_up()) return true;
-  // The later of two is the primary only if the Sentinels name it. Otherwise they may soon do so.
+  // Of two primaries, the newer one is accepted only if the Sentinels name it. If they name the
+  // older one, they may be about to switch, so the newer one is not dropped.
   if (!group.watched_as.empty()) return primary.primary_since > node.primary_since;
   return node.primary_since > primary.primary_since + kHandoverMs &&
          node.heard > node.primary_since + kHandoverMs;

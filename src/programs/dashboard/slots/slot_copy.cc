@@ -11,10 +11,11 @@
 namespace banyan::dashboard::slots {
 namespace {
 
-// All that is held goes to the target in one transaction, during which that serves no clients.
+// Buffered writes go to the target in one transaction, during which the target serves no clients,
+// so the buffer is small.
 constexpr std::size_t kHeldMax = 128UL * 1024, kNearBytes = 64UL * 1024, kNearKeys = 250;
-constexpr Duration kTick = 100ms, kPatience = 10s;
-constexpr Duration kChaseMax = 120s;  // without coming any nearer to the source
+constexpr Duration kTick = 100ms, kServerTimeout = 10s;
+constexpr Duration kChaseMax = 120s;  // how long the lag may fail to shrink
 constexpr int kFailedSnapshotsMax = 3;
 
 std::string evictions_in(Bytes info) {
@@ -46,8 +47,8 @@ SlotCopy::SlotCopy(Env& env, Route route, Listener listener)
            .on_difference = [this](const std::string& why) { listener_.on_failed(why, true); },
            .on_hopeless = [this](const std::string& why) { fail(why); },
            .on_step = [this] { on_step(); }}),
-      source_line_(loop_, route_.login, kPatience),
-      target_line_(loop_, route_.login, kPatience),
+      source_line_(loop_, route_.login, kServerTimeout),
+      target_line_(loop_, route_.login, kServerTimeout),
       walk_(route_.login.database),
       in_touch_at_(loop_.now()) {
   check_target([this] {
@@ -89,16 +90,17 @@ void SlotCopy::on_step() {
   const changes::Shard::Counters& counters = copier_.counters();
   is_whole_ = is_whole_ || copier_.shards().front().follower().position();
   if (snapshots_ == 0 && (is_whole_ || counters.snapshot_keys > 0)) snapshots_ = counters.snapshots;
-  // The keys of the earlier snapshot would stay, also those that the source has lost.
+  // If a second snapshot began, the keys of the first would remain at the target, including keys
+  // that the source no longer has.
   if (snapshots_ != 0 && counters.snapshots != snapshots_)
-    return fail("the source has broken the copy off");
+    return fail("the source interrupted the copy");
   if (is_whole_ && !walk_.is_over() && !source_line_.is_busy() && copier_.takes_more_keys()) walk();
 }
 
 void SlotCopy::walk() {
   source_line_.ask(route_.source, walk_.questions(), [this](Result<changes::Replies> replies) {
     const auto keys = replies ? walk_.take(*replies) : std::unexpected(replies.error());
-    if (!keys) return fail("list the keys of the source: " + keys.error().describe());
+    if (!keys) return fail("cannot list the keys of the source: " + keys.error().describe());
     for (const changes::Key& key : *keys) copier_.compare(view_of(key));
     on_step();
   });
@@ -125,9 +127,10 @@ void SlotCopy::check_source() {
     nearer_at_ = loop_.now();
   }
   if (loop_.now() - nearer_at_ > kChaseMax)
-    return listener_.on_failed("the source takes writes faster than they can be copied", true);
+    return listener_.on_failed("the source receives writes faster than they can be copied", true);
   if (trouble.empty() || follower.is_awaiting_snapshot()) in_touch_at_ = loop_.now();
-  if (loop_.now() - in_touch_at_ > kPatience) fail("the source cannot be followed: " + trouble);
+  if (loop_.now() - in_touch_at_ > kServerTimeout)
+    fail("cannot replicate from the source: " + trouble);
 }
 
 void SlotCopy::check_target(Task next) {
@@ -139,7 +142,7 @@ void SlotCopy::check_target(Task next) {
                      if (info.is_error()) return fail(target + ": " + info.text);
                      if (!evicted_) evicted_ = evictions_in(info.text);
                      if (evictions_in(info.text) != evicted_)
-                       return fail(target + " evicts keys: it needs more memory");
+                       return fail(target + " is evicting keys and needs more memory");
                      next();
                    });
 }

@@ -1,14 +1,15 @@
-// SlotCopy: brings the keys of some slots from one primary to another, and then each change of
-// them.
+// SlotCopy: copies the keys of some slots from one primary to another, and then every change to
+// those keys.
 //
 // How it works  A Copier does the work. After the snapshot, it is given every key of the slots to
-//               compare, so a move does not rest on the copy alone. It compares a key again when
+//               compare, so a move does not rely on the copy alone. It compares a key again when
 //               that has changed, unless the key is large.
-// Invariants    One SlotCopy writes to a target: a later one makes the writes of an earlier one
-//               fail, also when that was frozen meanwhile. Nothing is written to the source.
-// Threads       The loop's.
-// Failure       on_failed, perhaps several times; then it is of no use any more. No callback runs
-//               inside a call, but they must not destroy it.
+// Invariants    Only one SlotCopy writes to a target. A newer one makes the writes of an older one
+//               fail, even if the older one was frozen meanwhile. Nothing is written to the source.
+// Threads       The event loop's thread.
+// Failure       on_failed is called, possibly several times, and the object cannot be used
+//               afterwards. Callbacks never run inside a call, but they must not destroy the
+//               object.
 #pragma once
 
 #include <functional>
@@ -40,14 +41,15 @@ class SlotCopy {
   SlotCopy(const SlotCopy&) = delete;
   SlotCopy& operator=(const SlotCopy&) = delete;
 
-  bool is_whole() const { return is_whole_; }  // the snapshot
-  // All keys are there and were compared, and little is on its way.
+  bool is_whole() const { return is_whole_; }  // the snapshot has been copied
+  // Returns whether all keys have been copied and compared, and the remaining lag is small.
   bool is_near() const;
   std::int64_t keys() const { return static_cast<std::int64_t>(copier_.counters().snapshot_keys); }
   std::int64_t bytes() const {
     return static_cast<std::int64_t>(copier_.counters().snapshot_bytes);
   }
-  // on_drained() comes when all that was written to the source until now has arrived, and is equal.
+  // Calls on_drained() when all writes that the source has received so far have reached the target
+  // and compare equal.
   void drain();
 
  private:
@@ -66,10 +68,10 @@ class SlotCopy {
   changes::ServerLine source_line_, target_line_;
   changes::KeyWalk walk_;
   bool is_whole_ = false, is_drained_ = false;
-  std::uint64_t snapshots_ = 0;         // that had begun when one was whole or had brought keys
+  std::uint64_t snapshots_ = 0;         // the snapshot count when data first arrived
   std::optional<std::string> evicted_;  // the target's count of evicted keys at the start
-  Instant in_touch_at_;                 // with the source
-  // The least that it has been behind since all keys were listed, and when that was reached.
+  Instant in_touch_at_;                 // the last contact with the source
+  // The smallest lag since all keys were listed, and when it was reached.
   std::int64_t least_behind_ = std::numeric_limits<std::int64_t>::max();
   Instant nearer_at_{};
   TimerId timer_ = TimerId::none;

@@ -24,31 +24,33 @@ std::string failure_of(const Result<std::vector<Value>>& replies) {
   return replies->front().is_error() ? replies->front().text : "";
 }
 
-// Gives the target the libraries of functions that it lacks. Those that it has serve its own slots.
+// Loads the function libraries that the target lacks. Its existing libraries are kept, because its
+// own slots use them.
 void bring_functions(Caller& caller, const std::string& source, const std::string& target,
-                     const std::function<void(const Event& event)>& tell) {
-  const auto on_loaded = [target, tell](const Result<std::vector<Value>>& replies) {
-    if (!replies) return tell(Failed{replies.error().describe()});
+                     const std::function<void(const Event& event)>& report) {
+  const auto on_loaded = [target, report](const Result<std::vector<Value>>& replies) {
+    if (!replies) return report(Failed{replies.error().describe()});
     for (const Value& reply : *replies)
       if (reply.is_error() &&
           !(reply.text.starts_with("ERR Library ") && reply.text.ends_with("already exists")))
-        return tell(Failed{target + " does not take the source's functions: " + reply.text});
-    tell(Cleared{});
+        return report(Failed{target + " rejects the source's functions: " + reply.text});
+    report(Cleared{});
   };
   caller.call(
       source, {{"FUNCTION", "LIST", "WITHCODE"}},
-      [&caller, target, tell, on_loaded](const Result<std::vector<Value>>& replies) {
-        if (!replies) return tell(Failed{replies.error().describe()});
-        // A server that loads its data or runs a script may have some all the same.
+      [&caller, target, report, on_loaded](const Result<std::vector<Value>>& replies) {
+        if (!replies) return report(Failed{replies.error().describe()});
+        // A server that is loading or is busy with a script returns an error, but may have
+        // libraries.
         const Value& list = replies->front();
         if (list.is_error() && !list.text.starts_with("ERR") && !list.text.starts_with("NOPERM"))
-          return tell(Failed{list.text});
+          return report(Failed{list.text});
         std::vector<client::Words> loads;
         for (const Value& library : list.items)
           for (std::size_t i = 0; i + 1 < library.items.size(); i += 2)
             if (library.items[i].text == "library_code")
               loads.push_back({"FUNCTION", "LOAD", library.items[i + 1].text});
-        if (loads.empty()) return tell(Cleared{});
+        if (loads.empty()) return report(Cleared{});
         caller.call(target, loads, on_loaded);
       });
 }
@@ -74,7 +76,7 @@ SlotMoves::~SlotMoves() {
   *ended_attempt_ = *ended_sweep_ = true;
 }
 
-// ---- What is asked.
+// ---- Commands.
 
 Value SlotMoves::run(const std::string& source, const client::Words& words) {
   if (words.at(1) == "GETSLOTMIGRATIONS") return list(source);
@@ -89,17 +91,18 @@ Value SlotMoves::run(const std::string& source, const client::Words& words) {
 // MAP MIGRATESLOTS SLOTSRANGE first last ... NODE group
 Result<> SlotMoves::add(const std::string& source, const client::Words& words) {
   const Group* const home = survey_.find_group(source);
-  if (home == nullptr) return fail(source + " is in no group");  // it may be a replica by now
+  if (home == nullptr)
+    return fail(source + " does not belong to any group");  // it may be a replica by now
   Move move{.source = source, .from = home->name, .to = words.back(), .created = loop_.unix_ms()};
   for (std::size_t i = 3; i + 3 < words.size(); i += 2)
     move.slots.emplace_back(parse_int(words[i]).value_or(-1), parse_int(words[i + 1]).value_or(-1));
   const std::uint32_t from = number_of(move.from), to = number_of(move.to);
   if (from == to || std::max(from, to) >= maps_.map().groups.size())
-    return fail(move.to + " is no other group");
+    return fail(move.to + " is the source itself, or is not a group in the slot map");
   const std::vector<bool> moving = marks(move.slots);
   for (std::uint32_t slot = 0; slot < moving.size(); ++slot)
     if (moving[slot] && maps_.map().owners[slot] != from)
-      return fail(fmt::format("slot {} is not with {}", slot, move.from));
+      return fail(fmt::format("slot {} does not belong to {}", slot, move.from));
   const auto& nodes = survey_.nodes();
   move.keys =
       nodes.at(source).facts.keys * count_slots(move.slots) / std::max(count_slots(home->slots), 1);
@@ -168,9 +171,9 @@ void SlotMoves::tick() {
       moves_.front().bytes_sent = copy_->bytes();
       const Move& move = moves_.front();
       if (survey_.primary_of(move.from) != source_ || survey_.primary_of(move.to) != target_)
-        tell(Failed{.why = "a primary has failed", .is_waiting = true});
+        report(Failed{.why = "a primary has failed", .is_waiting = true});
       else if (copy_->is_near())
-        tell(Copied{});
+        report(Copied{});
     }
   }
   if (!moves_.empty() && moves_.front().transfer.end() != SlotTransfer::End::none) {
@@ -182,18 +185,18 @@ void SlotMoves::tick() {
   timer_ = loop_.call_after(maps_.map().is_hurried ? kHurriedTick : kTick, [this] { tick(); });
 }
 
-void SlotMoves::tell(const Event& event) {
+void SlotMoves::report(const Event& event) {
   if (moves_.empty()) return;
   Actions actions;
   moves_.front().transfer.on(event, loop_.now(), actions);
   carry_out(actions);
 }
 
-std::function<void(const Event& event)> SlotMoves::teller() {
+std::function<void(const Event& event)> SlotMoves::reporter() {
   return [this, ended = ended_attempt_](const Event& event) {
     if (*ended) return;
     loop_.call_after(0us, [this, ended, event] {
-      if (!*ended) tell(event);
+      if (!*ended) report(event);
     });
   };
 }
@@ -212,7 +215,8 @@ void SlotMoves::carry_out(const Actions& actions) {
                action);
 }
 
-// A new attempt. First it ends what a dashboard that was replaced may still send to the target.
+// Starts a new attempt. It first blocks any writes that a former leader may still send to the
+// target.
 void SlotMoves::clear() {
   CHECK(copy_ == nullptr && !maps_.is_moving);  // The last attempt has been stopped.
   const Move& move = moves_.front();
@@ -220,15 +224,16 @@ void SlotMoves::clear() {
   ended_attempt_ = std::make_shared<bool>(false);
   source_ = survey_.primary_of(move.from);
   target_ = survey_.primary_of(move.to);
-  const auto tell = teller();
+  const auto report = reporter();
   if (source_.empty() || target_.empty())
-    return tell(Failed{.why = (source_.empty() ? move.from : move.to) + " has no primary",
-                       .is_waiting = true});
-  // The owner may be changing after all: then the target's keys are no copies.
+    return report(Failed{.why = (source_.empty() ? move.from : move.to) + " has no primary",
+                         .is_waiting = true});
+  // While the map is changing, the target may yet become the owner, and its keys would then be live
+  // data rather than copies.
   if (maps_.is_changing())
-    return tell(Failed{.why = "the map is still changing" +
-                              (maps_.trouble().empty() ? "" : ": " + maps_.trouble()),
-                       .is_waiting = true});
+    return report(Failed{.why = "the slot map is still being changed" +
+                                (maps_.trouble().empty() ? "" : ": " + maps_.trouble()),
+                         .is_waiting = true});
   const std::vector<bool> moving = marks(move.slots);
   const SlotMap& map = maps_.map();
   const std::uint32_t from = number_of(move.from), to = number_of(move.to);
@@ -237,8 +242,9 @@ void SlotMoves::clear() {
     are_there = are_there && (!moving[slot] || map.owners[slot] == to);
     are_here = are_here && (!moving[slot] || map.owners[slot] == from);
   }
-  if (are_there) return tell(Arrived{});
-  if (!are_here) return tell(Failed{"the slots are not with " + move.from + " any more", true});
+  if (are_there) return report(Arrived{});
+  if (!are_here)
+    return report(Failed{"the slots do not belong to " + move.from + " any more", true});
   Sweep sweep{.server = target_,
               .map = map.text(),
               .deleted = map.groups[to].left,
@@ -249,13 +255,13 @@ void SlotMoves::clear() {
   for (std::uint32_t slot = 0; slot < moving.size(); ++slot)
     sweep.deleted[slot] = sweep.deleted[slot] && moving[slot];
   caller_.call(target_, {{"SET", std::string(kCopyKey), permit_}},
-               [this, tell, sweep = std::move(sweep)](const auto& replies) mutable {
+               [this, report, sweep = std::move(sweep)](const auto& replies) mutable {
                  if (*sweep.ended) return;
                  if (const std::string why = failure_of(replies); !why.empty())
-                   return tell(Failed{sweep.server + " cannot be written to: " + why});
-                 run_sweep(loop_, caller_, std::move(sweep), [this, tell](const Result<>& swept) {
-                   if (swept) return bring_functions(values_, source_, target_, tell);
-                   tell(Failed{swept.error().describe()});
+                   return report(Failed{sweep.server + " does not accept writes: " + why});
+                 run_sweep(loop_, caller_, std::move(sweep), [this, report](const Result<>& swept) {
+                   if (swept) return bring_functions(values_, source_, target_, report);
+                   report(Failed{swept.error().describe()});
                  });
                });
 }
@@ -266,14 +272,14 @@ void SlotMoves::publish(MapChange change) {
   const Move& move = moves_.front();
   maps_.is_moving = true;
   const std::uint32_t to = number_of(move.to);
-  auto on_told = [this, ended = ended_attempt_,
-                  tell = teller()](const Result<std::uint64_t>& version) {
+  auto on_published = [this, ended = ended_attempt_,
+                       report = reporter()](const Result<std::uint64_t>& version) {
     if (*ended) return;
-    if (!version) return tell(Failed{version.error().describe()});
+    if (!version) return report(Failed{version.error().describe()});
     published_ = *version;
-    tell(Published{*version});
+    report(Published{*version});
   };
-  if (change == MapChange::move) return maps_.settle(published_, to, std::move(on_told));
+  if (change == MapChange::move) return maps_.settle(published_, to, std::move(on_published));
   const auto edit = [change, to, moving = marks(move.slots)](SlotMap& map) {
     map.groups[to].left.resize(map.slots());
     map.is_hurried = change != MapChange::begin;
@@ -283,13 +289,13 @@ void SlotMoves::publish(MapChange change) {
       map.closed[slot] = change == MapChange::close;
     }
   };
-  maps_.change(edit, {source_, target_}, std::move(on_told));
+  maps_.change(edit, {source_, target_}, std::move(on_published));
 }
 
 void SlotMoves::copy() {
   CHECK(copy_ == nullptr && maps_.is_moving);
   CHECK(*ended_sweep_);  // A sweep would delete the keys that arrive.
-  const auto tell = teller();
+  const auto report = reporter();
   copy_ = std::make_unique<SlotCopy>(
       env_,
       SlotCopy::Route{.source = *parse_address(source_),
@@ -298,34 +304,36 @@ void SlotMoves::copy() {
                       .login = login_,
                       .permit = permit_},
       SlotCopy::Listener{.on_failed =
-                             [tell](const std::string& why, bool is_final) {
-                               tell(Failed{why, is_final});
+                             [report](const std::string& why, bool is_final) {
+                               report(Failed{why, is_final});
                              },
-                         .on_drained = [tell] { tell(Drained{}); }});
+                         .on_drained = [report] { report(Drained{}); }});
 }
 
 void SlotMoves::ask_clients(bool unblocks) {
   std::vector<client::Words> questions = {{"HGETALL", std::string(SlotMap::kKey)}};
   if (unblocks) questions.push_back({"CLIENT", "LIST"});
-  caller_.call(source_, questions, [this, tell = teller()](const auto& replies) {
+  caller_.call(source_, questions, [this, report = reporter()](const auto& replies) {
     if (const std::string why = failure_of(replies); !why.empty())
-      return tell(Failed{source_ + " does not report its proxies: " + why});
+      return report(Failed{source_ + " does not report its proxies: " + why});
     Clients clients;
     bool has_map = false;
     const std::vector<Value>& fields = replies->front().items;
     for (std::size_t i = 0; i + 1 < fields.size(); i += 2) {
       has_map = has_map || fields[i].text == "map";
-      if (fields[i].text.starts_with("client ")) clients.told[fields[i].text] = fields[i + 1].text;
+      if (fields[i].text.starts_with("client "))
+        clients.reported[fields[i].text] = fields[i + 1].text;
     }
-    if (!has_map) return tell(Failed{source_ + " has lost the map of the slots, and its clients"});
+    if (!has_map)
+      return report(Failed{source_ + " has lost the slot map and the list of its proxies"});
     if (replies->size() > 1) unblock(replies->back());
-    tell(clients);
+    report(clients);
   });
 }
 
-// Those that wait for an element are told to ask again, and proxies do so at the new owner. Redis
-// before 5 can only end their connections. That is repeated, because a proxy that has not yet heard
-// of the move sends the command again.
+// Unblocks the clients that wait for an element, so that proxies send the command again to the new
+// owner. Redis before 5 can only close their connections. This is repeated, because a proxy that
+// has not yet learned of the move sends the command to the source again.
 void SlotMoves::unblock(const Value& clients) {
   std::vector<client::Words> orders, kills;
   Bytes lines = clients.text;
@@ -359,32 +367,32 @@ bool SlotMoves::take_kill() {
   return true;
 }
 
-// First a replica must know that the slots are closed: it may be the next primary.
+// A replica must first learn that the slots are closed, because it may be the next primary.
 void SlotMoves::mark() {
   wait_for_replica(source_, [this] { copy_->drain(); });
 }
 
 void SlotMoves::confirm() {
-  wait_for_replica(target_, [tell = teller()] { tell(Confirmed{}); });
+  wait_for_replica(target_, [report = reporter()] { report(Confirmed{}); });
 }
 
 // If the server has replicas, one of them must have all that was written until now.
 void SlotMoves::wait_for_replica(const std::string& server, const std::function<void()>& next) {
-  const bool has_replicas = survey_.has_replica_in_step(server);
-  caller_.call(
-      server,
-      {{"EVAL", SlotMap::kSetField, "1", std::string(SlotMap::kKey), "mark",
-        std::to_string(++last_mark_)},
-       {"WAIT", has_replicas ? "1" : "0", "1000"}},
-      [tell = teller(), ended = ended_attempt_, server, has_replicas, next](const auto& replies) {
-        if (*ended) return;
-        if (const std::string why = failure_of(replies); !why.empty())
-          return tell(Failed{server + " takes no writes: " + why});
-        if (!has_replicas || replies->back().integer > 0) return next();
-        tell(Failed{replies->back().is_error()
-                        ? server + " refuses WAIT: " + replies->back().text
-                        : "no replica of " + server + " has all data in time"});
-      });
+  const bool has_replicas = survey_.has_replica_in_sync(server);
+  caller_.call(server,
+               {{"EVAL", SlotMap::kSetField, "1", std::string(SlotMap::kKey), "mark",
+                 std::to_string(++last_mark_)},
+                {"WAIT", has_replicas ? "1" : "0", "1000"}},
+               [report = reporter(), ended = ended_attempt_, server, has_replicas,
+                next](const auto& replies) {
+                 if (*ended) return;
+                 if (const std::string why = failure_of(replies); !why.empty())
+                   return report(Failed{server + " refuses writes: " + why});
+                 if (!has_replicas || replies->back().integer > 0) return next();
+                 report(Failed{replies->back().is_error()
+                                   ? server + " refuses WAIT: " + replies->back().text
+                                   : "no replica of " + server + " caught up in time"});
+               });
 }
 
 void SlotMoves::stop() {
@@ -398,7 +406,7 @@ void SlotMoves::stop() {
   maps_.open_all();
 }
 
-// ---- What is left behind.
+// ---- Deleting the keys that a move leaves at its source.
 
 void SlotMoves::sweep_source() {
   CHECK(copy_ == nullptr && !maps_.is_moving);

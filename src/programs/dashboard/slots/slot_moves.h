@@ -1,10 +1,12 @@
-// SlotMoves: moves slots between groups without cluster mode, one move after the other, and answers
-// as a node of a cluster does to CLUSTER MIGRATESLOTS, GETSLOTMIGRATIONS and CANCELSLOTMIGRATIONS.
+// SlotMoves: moves slots between groups without cluster mode, one move at a time. It handles the
+// same subcommands as a cluster node: MIGRATESLOTS, GETSLOTMIGRATIONS and CANCELSLOTMIGRATIONS.
 //
-// How it works  SlotTransfer decides, SlotCopy brings the data, MapKeeper tells the clients. What a
-//               move leaves at its source is deleted when none is under way.
-// Threads       The loop's.
-// Failure       GETSLOTMIGRATIONS says why a move has failed. All end when another dashboard leads.
+// How it works  SlotTransfer decides the steps, SlotCopy copies the data, and MapKeeper publishes
+//               the maps to the clients. The keys that a move leaves at its source are deleted when
+//               no move is in progress.
+// Threads       The event loop's thread.
+// Failure       GETSLOTMIGRATIONS reports why a move has failed. All moves end when another
+//               dashboard becomes the leader.
 #pragma once
 
 #include <deque>
@@ -27,14 +29,14 @@ class SlotMoves {
   SlotMoves(const SlotMoves&) = delete;
   SlotMoves& operator=(const SlotMoves&) = delete;
 
-  // `words`: as of CLUSTER, to the primary at `source`.
+  // `words` is a command in the syntax of CLUSTER, addressed to the primary at `source`.
   resp::Value run(const std::string& source, const client::Words& words);
 
  private:
   static constexpr std::size_t kEndedMax = 100;
   static constexpr Duration kTick = 100ms, kHurriedTick = 5ms, kSweepPause = 2ms, kSweepRetry = 1s;
   struct Move {
-    std::string source;    // the address that was asked
+    std::string source;    // the address to which the command was sent
     std::string from, to;  // names of groups
     SlotRanges slots = {};
     UnixMs created = 0;
@@ -47,8 +49,8 @@ class SlotMoves {
   resp::Value list(const std::string& source) const;
 
   void tick();
-  void tell(const Event& event);
-  std::function<void(const Event& event)> teller();  // for this attempt, on a later turn
+  void report(const Event& event);
+  std::function<void(const Event& event)> reporter();  // reports later, for this attempt only
   void carry_out(const Actions& actions);
   void clear();
   void publish(MapChange change);
@@ -71,18 +73,18 @@ class SlotMoves {
   const Store& store_;
   const Survey& survey_;
   Caller& caller_;
-  Caller values_;  // for the copy: its replies have no bound
+  Caller values_;  // for copying; its replies have no size limit
   MapKeeper& maps_;
   std::deque<Move> moves_, ended_;  // the first of `moves_` is under way
-  std::string source_, target_;     // primaries, in this attempt
-  std::string permit_;              // of its copy
+  std::string source_, target_;     // the primaries of the current attempt
+  std::string permit_;              // the value of kCopyKey for this attempt
   std::unique_ptr<SlotCopy> copy_;
   std::shared_ptr<bool> ended_attempt_ = std::make_shared<bool>(false);
   std::shared_ptr<bool> ended_sweep_ = std::make_shared<bool>(true);
   Instant next_sweep_{};
   Instant killed_at_{};  // see take_kill()
   std::size_t kills_ = 0;
-  std::uint64_t last_mark_ = 0, published_ = 0;  // the second: a version of the map
+  std::uint64_t last_mark_ = 0, published_ = 0;  // `published_` is a version of the map
   TimerId timer_ = TimerId::none;
 };
 

@@ -73,15 +73,15 @@ void SlotTransfer::on(const Event& event, Instant now, Actions& out) {
 }
 
 void SlotTransfer::on_clients(const Clients& event, Instant now, Actions& out) {
-  // What clients told before the present map was published says nothing about that map.
+  // What clients reported before the current map was published says nothing about that map.
   CHECK(is_asking_ && (stage_ == Stage::hurrying || stage_ == Stage::closing));
   is_asking_ = false;
   bool have_all = true;
-  for (const auto& [name, text] : event.told) {
-    Told& told = clients_[name];
-    if (told.text != text) told = {.text = text, .since = now};
+  for (const auto& [name, text] : event.reported) {
+    ClientReport& reported = clients_[name];
+    if (reported.text != text) reported = {.text = text, .since = now};
     const auto followed = parse_unsigned(Bytes(text).substr(0, text.find(' ')));
-    const bool is_silent = now - told.since >= client::SlotLeases::kPatience;
+    const bool is_silent = now - reported.since >= client::SlotLeases::kPatience;
     have_all = have_all && (is_silent || followed.value_or(0) >= version_);
   }
   if (!have_all || version_ == 0) return;
@@ -125,9 +125,9 @@ void SlotTransfer::cancel(Actions& out) {
 
 std::string SlotTransfer::describe_delay() const {
   if (stage_ == Stage::draining) return "the last writes took too long to reach the target";
-  if (stage_ == Stage::confirming) return "the replicas of the target took too long";
+  if (stage_ == Stage::confirming) return "the replicas of the target took too long to catch up";
   if (version_ == 0) return "the store or the servers took too long to record the map";
-  return stage_ == Stage::hurrying ? "a proxy does not follow the map of the slots"
+  return stage_ == Stage::hurrying ? "a proxy did not pick up the new slot map in time"
                                    : "a proxy took too long to stop using the slots";
 }
 

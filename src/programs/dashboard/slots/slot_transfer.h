@@ -1,21 +1,21 @@
-// SlotTransfer: decides each step by which slots go from one group to another, where a SlotMap says
-// which group has them.
+// SlotTransfer: the state machine that moves slots from one group of a SlotMap to another.
 //
-//   clearing    --no key of these slots is at the target--> marking
-//   marking     --the map says that what comes there is a copy--> copying
-//   copying     --the target has all but the last writes, compared--> hurrying
-//   hurrying    --all clients look for new maps at once--> closing
-//   closing     --none of them uses the slots any more--> draining
+//   clearing    --the target has no keys in these slots--> marking
+//   marking     --the map marks the target's keys in these slots as copies--> copying
+//   copying     --all keys are copied and compared, except for the latest writes--> hurrying
+//   hurrying    --all clients poll for new maps without delay--> closing
+//   closing     --no client uses the slots any more--> draining
 //   draining    --the last write has arrived--> confirming
-//   confirming  --a replica of the target has it, too--> switching
-//   switching   --the source has noted the new owner--> over
+//   confirming  --a replica of the target has that write too--> switching
+//   switching   --the source has recorded the new owner--> done
 //   any --failure--> resting --kRetryPause--> clearing, up to kTriesMax times
 //
-// Vocabulary   A client is *silent* when it has not told its version for SlotLeases::kPatience:
-//              then it has no lease any more.
-// Invariants   Until it has, the source has the slots, and the copy has no effect.
-//              Requests wait for at most kPauseMax, and what that note takes.
-//              It waits at most kWaitMax for a primary, and kHurryMax for the clients to hurry.
+// Vocabulary   A client is *silent* when it has not reported its map version for
+//              SlotLeases::kPatience. Its lease has then expired.
+// Invariants   The source owns the slots until it records the new owner, and until then the copy
+//              has no effect. Requests wait for at most kPauseMax, plus the time to record the new
+//              owner. The transfer waits at most kWaitMax for a primary, and at most kHurryMax for
+//              the clients to start polling for maps without delay.
 // Threads      None.
 // Failure      message() says why the last attempt has failed.
 //
@@ -33,25 +33,25 @@
 
 namespace banyan::dashboard::slots {
 
-// What a new map says.
+// The purpose of a new map.
 enum class MapChange : std::uint8_t { begin, hurry, close, move };
 
 // ---- Events.
-struct Arrived {};  // in answer to Clear: an earlier attempt has succeeded after all
+struct Arrived {};  // in response to Clear: an earlier attempt did succeed
 struct Cleared {};
 struct Copied {};
-struct Published {  // source and target have it
+struct Published {  // the source and the target have the new map
   std::uint64_t version = 0;
 };
-struct Clients {  // of the source: what each of them has told
-  std::map<std::string, std::string> told;
+struct Clients {  // what each client has reported to the source
+  std::map<std::string, std::string> reported;
 };
 struct Drained {};
 struct Confirmed {};
 struct Failed {
   std::string why;
-  bool is_final = false;    // trying again is of no use
-  bool is_waiting = false;  // for a new primary: it does not count as a try
+  bool is_final = false;    // a retry would fail too
+  bool is_waiting = false;  // waiting for a new primary, which does not count as a try
 };
 using Event =
     std::variant<Arrived, Cleared, Copied, Published, Clients, Drained, Confirmed, Failed>;
@@ -63,11 +63,11 @@ struct Publish {
 };
 struct Copy {};
 struct AskClients {
-  bool unblocks = false;  // those that wait at the source for an element
+  bool unblocks = false;  // also unblock clients that wait for an element at the source
 };
-struct Mark {};     // report when all that was written until now has arrived
-struct Confirm {};  // that a replica of the target has it, if there are any
-struct Stop {};     // this attempt is over: open the slots
+struct Mark {};     // report when all writes so far have reached the target
+struct Confirm {};  // wait until a replica of the target, if any, has them too
+struct Stop {};     // this attempt is over; reopen the slots
 using Action = std::variant<Clear, Publish, Copy, AskClients, Mark, Confirm, Stop>;
 using Actions = std::vector<Action>;
 
@@ -80,12 +80,12 @@ class SlotTransfer {
 
   void on(const Event& event, Instant now, Actions& out);
   void tick(Instant now, Actions& out);
-  void cancel(Actions& out);  // nothing once the new owner is being noted
+  void cancel(Actions& out);  // ignored once the new owner is being recorded
 
   End end() const { return end_; }
   const char* state() const;  // for users
   const std::string& message() const { return message_; }
-  Duration pause() const { return pause_; }  // of requests
+  Duration pause() const { return pause_; }  // how long requests had to wait
 
  private:
   enum class Stage : std::uint8_t {
@@ -99,9 +99,9 @@ class SlotTransfer {
     confirming,
     switching,
   };
-  struct Told {
+  struct ClientReport {
     std::string text;
-    Instant since{};  // it has not told anything else since
+    Instant since{};  // since when the report has been unchanged
   };
 
   void publish(Stage stage, MapChange change, Actions& out);
@@ -116,9 +116,9 @@ class SlotTransfer {
   std::optional<Instant> waiting_since_;  // no attempt has got beyond clearing since then
   Duration pause_{};
   int tries_ = 0;
-  std::uint64_t version_ = 0;  // that all clients have to follow; 0: it is not published yet
+  std::uint64_t version_ = 0;  // the map that all clients must follow; 0: not published yet
   bool is_asking_ = false;
-  std::map<std::string, Told> clients_;
+  std::map<std::string, ClientReport> clients_;
 };
 
 }  // namespace banyan::dashboard::slots

@@ -53,13 +53,13 @@ struct World {
 
 struct Server {
   SlotMap map;
-  std::map<std::string, std::string> told;
+  std::map<std::string, std::string> reported;
   std::int64_t count = 0;
   int losses = 0;
   std::function<void()> on_count = nullptr;  // its stream of changes
 
   void take(const SlotMap& next) {
-    if (map.version == 0) told["client unknown"] = "0 " + std::to_string(++losses);
+    if (map.version == 0) reported["client unknown"] = "0 " + std::to_string(++losses);
     if (next.version > map.version) map = next;
   }
 };
@@ -100,9 +100,9 @@ class Counter : public std::enable_shared_from_this<Counter> {
   void look() {
     if (!leases_.is_following() && under_way_ == 0) leases_.follow();
     for (std::size_t i = 0; i < servers_.size(); ++i)
-      at(i, [this, i, asked = world_.now, told = leases_.tell()] {
-        if (!told.empty()) servers_[i].told[leases_.name()] = told;
-        here([this, i, asked, map = servers_[i].map, has_told = !told.empty()] {
+      at(i, [this, i, asked = world_.now, reported = leases_.tell()] {
+        if (!reported.empty()) servers_[i].reported[leases_.name()] = reported;
+        here([this, i, asked, map = servers_[i].map, has_told = !reported.empty()] {
           if (leases_.is_outdated(map.version)) return void(leases_.adopt(map));
           if (const auto until = leases_.judge(map.version, asked, has_told))
             leased_until_[i] = std::max(leased_until_[i], *until);
@@ -223,7 +223,7 @@ class Mover : public std::enable_shared_from_this<Mover> {
                      [&](const AskClients&) {
                        const Server& source = servers_[1 - to_];
                        source.map.version == 0 ? tell(Failed{"no map"})
-                                               : tell(Clients{source.told});
+                                               : tell(Clients{source.reported});
                      },
                      [&](const Mark&) {
                        world_.after(std::max(arrives_at_ - world_.now, Duration(0)),
@@ -281,7 +281,7 @@ void run_world(std::uint64_t seed) {
     if (fault == 4) {
       Server& server = servers[world.rng.below(2)];
       server.map.version = 0;
-      server.told.clear();
+      server.reported.clear();
       world.after(world.delay(), [&server, &store] { server.take(store); });
     }
     if (fault == 3 || mover->is_over()) move();
@@ -330,16 +330,16 @@ TEST(SlotTransfer, stops_waiting_for_a_primary) {
 }
 
 TEST(SlotTransfer, stops_waiting_for_a_proxy_that_keeps_an_old_map) {
-  int told = 0;
+  int reported = 0;
   const SlotTransfer transfer = run_alone([&](const Action& action) -> std::optional<Event> {
     if (std::holds_alternative<Clear>(action)) return Cleared{};
     if (std::holds_alternative<Publish>(action)) return Published{7};
     if (std::holds_alternative<Copy>(action)) return Copied{};
     if (!std::holds_alternative<AskClients>(action)) return std::nullopt;
-    return Clients{{{"client 1", "6 " + std::to_string(++told)}}};
+    return Clients{{{"client 1", "6 " + std::to_string(++reported)}}};
   });
   EXPECT_EQ(transfer.end(), SlotTransfer::End::failed);
-  EXPECT_EQ(transfer.message(), "a proxy does not follow the map of the slots");
+  EXPECT_EQ(transfer.message(), "a proxy did not pick up the new slot map in time");
 }
 
 }  // namespace

@@ -15,10 +15,10 @@ namespace banyan::dashboard {
 
 using resp::Value;
 
-void Etcd::call(const char* method, std::string body, Duration patience, OnReply on_reply) {
+void Etcd::call(const char* method, std::string body, Duration timeout, OnReply on_reply) {
   start({.method = method,
          .body = std::move(body),
-         .patience = patience,
+         .timeout = timeout,
          .on_reply = std::move(on_reply)});
 }
 
@@ -42,7 +42,7 @@ void Etcd::start(Call call) {
 void Etcd::log_in() {
   send({.method = "auth/authenticate",
         .body = json::write_object({{"name", place_.user}, {"password", place_.password}}),
-        .patience = kLoginPatience,
+        .timeout = kLoginTimeout,
         .on_reply = [this](const Result<Value>& reply) { end_login(reply); },
         .is_login = true},
        current_);
@@ -66,9 +66,9 @@ void Etcd::end_login(const Result<Value>& reply) {
 // ---- Requests.
 
 void Etcd::send(Call call, std::size_t server) {
-  HttpRequest request = http::json_post(
-      place_.servers[server], fmt::format("/v3/{}", call.method), call.body, call.patience,
-      place_.is_encrypted ? std::optional(place_.tls) : std::nullopt);
+  HttpRequest request =
+      http::json_post(place_.servers[server], fmt::format("/v3/{}", call.method), call.body,
+                      call.timeout, place_.is_encrypted ? std::optional(place_.tls) : std::nullopt);
   if (!call.token.empty()) request.headers.push_back({"Authorization", call.token});
   client_->send(std::move(request), [this, server, call = std::move(call)](
                                         const Result<HttpResponse>& response) mutable {

@@ -1,9 +1,9 @@
-// Etcd: calls to the servers of an etcd 3, over their JSON gateway.
+// Etcd: a client for etcd 3 that uses its JSON gateway.
 //
-// How it works  One server is asked until it fails; then the next one. A call that could not be
-//               sent goes to the other servers in turn. With a user, calls wait for a token. If
-//               etcd rejects the token, the call is repeated once with a new one.
-// Threads       The loop's.
+// How it works  Calls go to one server until it fails, and then to the next one. A call that could
+//               not be sent goes to the other servers in turn. With a user, calls wait for a token.
+//               If etcd rejects the token, the call is repeated once with a new one.
+// Threads       The event loop's thread.
 // Failure       The text names the server and the cause, and never contains the password.
 //               Errc::closed: nothing was sent. Errc::no_auth: access was refused. Errc::syntax:
 //               etcd does not accept this request. Errc::timed_out: whatever the cause, the call
@@ -27,21 +27,21 @@ namespace banyan::dashboard {
 class Etcd {
  public:
   // Checking a password costs etcd a tenth of a second or more, so a wrong one is not sent often.
-  static constexpr Duration kLoginPatience = 3s, kLoginPause = 2s;
+  static constexpr Duration kLoginTimeout = 3s, kLoginPause = 2s;
 
   using OnReply = std::move_only_function<void(Result<resp::Value> reply)>;
 
   Etcd(Loop& loop, std::unique_ptr<HttpClient> client, StorePlace place)
       : loop_(loop), place_(std::move(place)), client_(std::move(client)) {}
 
-  // `method`: "kv/range"; `body`: its JSON; `patience`: for each server.
-  void call(const char* method, std::string body, Duration patience, OnReply on_reply);
+  // `method` is a path such as "kv/range", and `body` is JSON. `timeout` applies to each server.
+  void call(const char* method, std::string body, Duration timeout, OnReply on_reply);
 
  private:
   struct Call {
     const char* method;
     std::string body;
-    Duration patience;
+    Duration timeout;
     OnReply on_reply;
     bool is_login = false, is_repeated = false;
     std::string token = {};
@@ -62,8 +62,8 @@ class Etcd {
   std::size_t current_ = 0;
 
   std::optional<std::string> token_;  // empty: etcd has no authentication; none: a login is due
-  std::vector<Call> waiting_;         // for the login that is under way
-  std::optional<Error> login_error_;  // stands for further logins until next_login_
+  std::vector<Call> waiting_;         // calls that wait for the login in progress
+  std::optional<Error> login_error_;  // returned instead of logging in until next_login_
   Instant next_login_{};
   const std::unique_ptr<HttpClient> client_;
 };

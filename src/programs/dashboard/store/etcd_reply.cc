@@ -33,13 +33,13 @@ EtcdRefusal::Kind classify(std::int64_t code, Bytes message, int http_status) {
   return Kind::unavailable;
 }
 
-// Another server in the place of etcd may quote the request in its error page.
+// If the server is not etcd, it may quote the request in its error page.
 std::string to_cause(Bytes message, Bytes secret) {
   std::string text(message);
   const std::string quoted = json::write(secret);
   const bool may_quote = !secret.empty() && !message.starts_with("etcdserver: ");
   if (may_quote && (text.contains(secret) || text.contains(quoted.substr(1, quoted.size() - 2))))
-    return "an answer that quotes the login, and is therefore not shown";
+    return "the response is not shown because it contains the credentials";
   text.resize(std::min(text.size(), kCauseBytesMax));
   std::ranges::replace_if(
       text, [](unsigned char c) { return c < ' ' || c == 127; }, ' ');

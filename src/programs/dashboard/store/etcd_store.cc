@@ -26,7 +26,8 @@ void write_delete(json::Writer& out, const std::string& key) {
   out.object({{"request_delete_range", json::object({{"key", key}})}});
 }
 
-// `revision`: of the last change of the key; 0: there is no such key. `requests` is an array.
+// Returns a transaction that runs the array `requests` if the key was last changed at `revision`. A
+// revision of 0 means that the key must not exist.
 std::string transaction(const std::string& key, std::int64_t revision, const json::Item& requests) {
   const auto comparison = [&](json::Writer& out) {
     out.object({{"key", key},
@@ -62,14 +63,14 @@ void EtcdStore::look() {
   const Instant now = loop_.now();
   // A restored etcd can have older records under any revision. It cannot be restored without a
   // pause, though, in which this dashboard has had errors or has been frozen.
-  if (now - answered_ > kPatience) needs_all_ = true;
+  if (now - answered_ > kRequestTimeout) needs_all_ = true;
   const bool is_all = needs_all_;
   const std::string end = to_base64(prefix_.substr(0, prefix_.size() - 1) + char{'/' + 1});
   etcd_.call("kv/range",
              json::write_object({{"key", key("")},
                                  {"range_end", end},
                                  {"min_mod_revision", std::to_string(is_all ? 1 : revision_ + 1)}}),
-             is_all ? kPatienceForAll : kPatience,
+             is_all ? kFullReadTimeout : kRequestTimeout,
              [this, is_all](const Result<Value>& reply) { end_look(reply, is_all); });
 }
 
@@ -77,9 +78,9 @@ void EtcdStore::end_look(const Result<Value>& reply, bool is_all) {
   bool is_urgent = false;
   if (reply) {
     troubles_.clear(Task::reading);
-    const bool is_late = loop_.now() - std::exchange(answered_, loop_.now()) > kPatience;
+    const bool is_late = loop_.now() - std::exchange(answered_, loop_.now()) > kRequestTimeout;
     if (!has_written_) needs_all_ = !merge(*reply, is_all) || (is_late && !is_all);
-    if (!has_written_ && !needs_all_) judge_leader(is_all);
+    if (!has_written_ && !needs_all_) check_leadership(is_all);
     is_urgent = has_written_ || needs_all_;
   } else {
     troubles_.note(Task::reading, reply.error().describe());
@@ -92,7 +93,8 @@ void EtcdStore::end_look(const Result<Value>& reply, bool is_all) {
   if (std::exchange(has_news_, false) || has_turned) on_change();
 }
 
-// False: keys have gone, or this is another etcd, and all must be read.
+// Returns false if all records must be read again, because keys were deleted or this is a different
+// etcd.
 bool EtcdStore::merge(const Value& reply, bool is_all) {
   const Value& header = member(reply, "header");
   const std::int64_t revision = number(header, "revision");
@@ -118,7 +120,7 @@ bool EtcdStore::merge(const Value& reply, bool is_all) {
   if (!is_all && !std::cmp_equal(count, number(reply, "count"))) return false;
   if (holder.revision != holder_.revision) held_since_ = loop_.now();
   holder_ = std::move(holder);
-  has_news_ |= revision_ == 0 || found != records_;  // that there are none is news, too
+  has_news_ |= revision_ == 0 || found != records_;  // the first read counts even if it is empty
   revision_ = revision;
   cluster_ = cluster;
   records_ = std::move(found);
@@ -127,7 +129,7 @@ bool EtcdStore::merge(const Value& reply, bool is_all) {
 
 // ---- Leading.
 
-void EtcdStore::judge_leader(bool has_read_all) {
+void EtcdStore::check_leadership(bool has_read_all) {
   const bool is_mine = lease_ != 0 && holder_.lease == lease_;
   if (is_mine && holder_.revision != spent_fence_) {
     if (has_read_all) fence_ = holder_.revision;
@@ -139,18 +141,19 @@ void EtcdStore::judge_leader(bool has_read_all) {
   // A tool that copies keys from one etcd to another leaves their leases behind.
   const bool is_orphan = holder_.lease == 0 && loop_.now() - held_since_ >= kOrphanAge;
   if (is_mine || holder_.revision == 0 || is_orphan) return take_key();
-  if (holder_.page == page_) return;  // its own key under an earlier lease proves nothing
+  // Its own key from an earlier lease does not show that writes work.
+  if (holder_.page == page_) return;
   troubles_.clear(Task::electing);
   troubles_.clear(Task::writing);
 }
 
-// The next look() finds out whether it has worked.
+// The next look() finds out whether this dashboard has obtained the key.
 void EtcdStore::take_key() {
   if (lease_ == 0 || loop_.now() < next_election_) return;
   next_election_ = Instant::max();
   const auto put = [this](json::Writer& out) { write_put(out, key(kLeaderKey), page_, lease_); };
   etcd_.call("kv/txn", transaction(key(kLeaderKey), holder_.revision, json::array({put})),
-             kPatience, [this](const Result<Value>& reply) {
+             kRequestTimeout, [this](const Result<Value>& reply) {
                next_election_ = loop_.now() + (reply ? 0us : kRenewal);
                if (!reply) troubles_.note(Task::electing, reply.error().describe());
              });
@@ -168,7 +171,7 @@ void EtcdStore::keep_lease() {
   etcd_.call(
       lease_ == 0 ? "lease/grant" : "lease/keepalive",
       json::write_object({{"ID", std::to_string(lease_)}, {"TTL", std::to_string(kLeaseSeconds)}}),
-      kPatience, [this, asked](const Result<Value>& reply) {
+      kRequestTimeout, [this, asked](const Result<Value>& reply) {
         lease_timer_ = loop_.call_at(asked + kRenewal, [this] { keep_lease(); });
         if (!reply) return troubles_.note(Task::renewing, reply.error().describe());
         troubles_.clear(Task::renewing);
@@ -178,7 +181,8 @@ void EtcdStore::keep_lease() {
 
 void EtcdStore::take_lease(const Value& lease, Instant asked) {
   const std::int64_t seconds = std::clamp<std::int64_t>(number(lease, "TTL"), 0, 3600);
-  // Others may have thought that it does not lead: it begins anew, with the next look().
+  // If the lease may have lapsed, other dashboards may have assumed that there was no leader. This
+  // dashboard then stops leading until the next look().
   const bool has_lapsed = fence_ != 0 && (!leads() || seconds == 0);
   const bool may_have_key = holder_.lease == lease_ || troubles_.has(Task::reading);
   idle_renewals_ = lease_ != 0 && fence_ == 0 && may_have_key ? idle_renewals_ + 1 : 0;
@@ -201,7 +205,7 @@ void EtcdStore::send_next() {
     loop_.call_after(0us, [this] {
       const std::string why = trouble();
       give_up_fence();
-      end_write(fail(why.empty() ? "no dashboard leads at the moment" : why));
+      end_write(fail(why.empty() ? "no dashboard is the leader at the moment" : why));
     });
     return;
   }
@@ -210,11 +214,11 @@ void EtcdStore::send_next() {
         if (!change.record) return write_delete(out, key(change.name));
         write_put(out, key(change.name), *change.record, 0);
       });
-  etcd_.call("kv/txn", transaction(key(kLeaderKey), fence_, requests), kPatience,
-             [this](const Result<Value>& reply) { end_write(judge_write(reply)); });
+  etcd_.call("kv/txn", transaction(key(kLeaderKey), fence_, requests), kRequestTimeout,
+             [this](const Result<Value>& reply) { end_write(check_write(reply)); });
 }
 
-Result<> EtcdStore::judge_write(const Result<Value>& reply) {
+Result<> EtcdStore::check_write(const Result<Value>& reply) {
   if (!reply) {
     // Unless the request itself is at fault, taking the key again shows when etcd accepts writes.
     const bool is_invalid = reply.error().code() == Errc::syntax;
@@ -224,7 +228,7 @@ Result<> EtcdStore::judge_write(const Result<Value>& reply) {
   }
   if (member(*reply, "succeeded").integer == 0) {
     give_up_fence();
-    return fail("another dashboard leads");
+    return fail("another dashboard is the leader");
   }
   troubles_.clear(Task::writing);
   has_written_ = true;

@@ -54,7 +54,7 @@ TEST(EtcdReply, shows_what_another_server_answers) {
 TEST(EtcdReply, does_not_repeat_a_password) {
   for (const char* body : {R"(bad: a"b)", R"(bad: {"password":"a\"b"})"})
     expect_refusal(400, body, Kind::unavailable,
-                   "HTTP status 400: an answer that quotes the login, and is therefore not shown",
+                   "HTTP status 400: the response is not shown because it contains the credentials",
                    R"(a"b)");
 }
 

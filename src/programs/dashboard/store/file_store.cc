@@ -42,8 +42,8 @@ Result<Records> read_records(Bytes text) {
     const std::size_t blank = std::min(line.find(' '), line.size());
     if (number == 1 ? line != kFirstLine : is_whole)
       return fail(
-          fmt::format("line {} is not expected here: this is no file of banyan-dashboard, "
-                      "or one of a later version",
+          fmt::format("line {} is unexpected; the data was not written by banyan-dashboard, or was "
+                      "written by a later version",
                       number));
     is_whole = line == kLastLine;
     if (number == 1 || is_whole) continue;
@@ -52,14 +52,15 @@ Result<Records> read_records(Bytes text) {
       return fail(fmt::format("line {} is damaged: {}", number, value.error().describe()));
     records[std::string(line.substr(0, blank))] = record;
   }
-  if (!is_whole) return fail("its end is missing");
+  if (!is_whole) return fail("the data is truncated: the last line is missing");
   return records;
 }
 
 Result<std::unique_ptr<FileStore>> FileStore::open(Env& env, const std::string& path) {
   std::unique_ptr<FileStore> store(new FileStore(env, path));
   TRY_IN(store->lock_, env.files().lock(path + ".lock"),
-         "another dashboard uses it, or it cannot be written; --store names another file");
+         "another dashboard is using this file, or it is not writable; choose another file with "
+         "--store");
   if (!env.files().exists(path)) return store;
   TRY(const std::string text, read_text_file(env.files(), path));
   TRY(store->records_, read_records(text));

@@ -1,14 +1,17 @@
-// FileStore: a Store in one file, for a dashboard that runs alone. A line for each record:
+// FileStore: a Store in one file, for a dashboard that runs alone. The file has one line for each
+// record:
 //
 //     banyan-dashboard 1
 //     jobs/7 {"title":"Move 100 slots to 10.0.0.2:6379",...}
 //     end
 //
-// Invariants   The file is replaced whole: a crash leaves the old one or the new one. A lock,
-//              the file with ".lock" behind its name, keeps further dashboards away.
-// Threads      The loop's; the disk is written on a background thread, in order.
-// Failure      A file that is not whole is an error that names the line, and stays as it is.
-//              A failed write changes no record; trouble() tells why until one succeeds.
+// Invariants   The file is replaced atomically, so a crash leaves either the old or the new
+//              version. A lock on the file with the suffix ".lock" keeps other dashboards from
+//              using it.
+// Threads      The event loop's thread; the disk is written on a background thread, in order.
+// Failure      An incomplete or damaged file causes an error that names the line, and is left
+//              unchanged. A failed write changes no record, and trouble() reports its cause until a
+//              write succeeds.
 #pragma once
 
 #include <memory>
@@ -36,7 +39,7 @@ class FileStore final : public Store {
   std::unique_ptr<File> lock_;
   Records records_;
   std::string trouble_;
-  // What the file has; after open(), only the background thread touches it.
+  // The contents of the file. After open(), only the background thread accesses this.
   const std::shared_ptr<Records> written_ = std::make_shared<Records>();
 };
 

@@ -85,13 +85,16 @@ HistoryFile::HistoryFile(Env& env, std::string path, History& history, OnTrouble
 Result<> HistoryFile::load() {
   Files& files = env_.files();
   TRY_IN(std::unique_ptr<File> lock, files.lock(path_ + ".lock"),
-         "another dashboard uses it, or it cannot be written; --history-file names another file");
+         "another dashboard is using this file, or it is not writable; choose another file with "
+         "--history-file");
   std::string text;
   if (files.exists(path_)) {
     TRY(text, read_whole_file(files, path_));
   }
   if (!text.empty() && !text.starts_with(kHistoryHeading))
-    return fail("it is not a history of this version; remove it, or name another --history-file");
+    return fail(
+        "it is not a history file of this version; remove it, or choose another file with "
+        "--history-file");
   lock_ = std::move(lock);
   must_rewrite_ = !text.ends_with('\n');  // it is new, or a crash has cut its last line
   Bytes rest = Bytes(text).substr(std::min(text.size(), kHistoryHeading.size()));

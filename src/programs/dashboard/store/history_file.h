@@ -7,7 +7,7 @@
 // New rows are appended. When half of the lines are outdated, the file is written anew.
 //
 // Invariants   Each dashboard has a file of its own. A file that is not a history is left alone.
-// Threads      The main loop's. The disk is written on a background thread.
+// Threads      The main loop's thread. The disk is written on a background thread.
 // Failure      No failure stops the dashboard, which then keeps the history in memory. A damaged
 //              line is skipped. After a failed write, the next one replaces the whole file.
 #pragma once

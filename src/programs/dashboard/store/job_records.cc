@@ -17,7 +17,7 @@ using resp::Value;
 
 constexpr Bytes kJobs = "jobs/";
 
-// The address, then the command.
+// Writes an array of the address followed by the words of the command.
 void write_order(json::Writer& out, const Order& order) {
   out.begin_array();
   out.value(order.address);
@@ -73,7 +73,7 @@ Plan read_plan(const Value& record) {
             .is_backup = member(record, "backup").integer != 0,
             .questions = read_orders(member(record, "questions")),
             .withdrawal = read_orders(member(record, "withdrawal")),
-            .patience = std::chrono::milliseconds(member(record, "patience_ms").integer),
+            .timeout = std::chrono::milliseconds(member(record, "patience_ms").integer),
             .program = member(record, "program").text};
   for (const Value& step : member(record, "steps").items)
     plan.steps.push_back({.orders = read_orders(member(step, "orders")),
@@ -83,7 +83,7 @@ Plan read_plan(const Value& record) {
   return plan;
 }
 
-// As Jobs rely on it.
+// Returns whether a stored plan has the structure that Jobs relies on.
 bool is_whole(const Plan& plan) {
   const auto is_asked = [&](const SlotMove& move) {
     return std::ranges::find(plan.questions, move.from, &Order::address) != plan.questions.end();
@@ -137,7 +137,7 @@ std::string write_plan(const Plan& plan) {
                              {"newcomer", plan.newcomer},
                              {"questions", json::list(plan.questions, write_order)},
                              {"withdrawal", json::list(plan.withdrawal, write_order)},
-                             {"patience_ms", plan.patience / 1ms},
+                             {"patience_ms", plan.timeout / 1ms},
                              {"leaver", plan.leaver},
                              {"backup", plan.is_backup},
                              {"program", plan.program}});

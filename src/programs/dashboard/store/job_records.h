@@ -1,7 +1,8 @@
-// Jobs as records: "plans/7", which never changes, and "jobs/7", how far it is.
+// Converts jobs to and from records. "plans/7" has the plan and never changes; "jobs/7" has the
+// progress.
 //
 // Threads   None; pure functions.
-// Failure   What a record lacks is as in a new Job.
+// Failure   A field that a record lacks gets the value that it has in a new Job.
 #pragma once
 
 #include <deque>
@@ -13,7 +14,7 @@ namespace banyan::dashboard {
 
 std::string write_plan(const Plan& plan);
 std::string write_job(const Jobs::Job& job);
-// The oldest first.
+// Returns the jobs with the oldest first.
 std::deque<Jobs::Job> read_jobs(const Records& records);
 
 // "jobs/7", "plans/7"

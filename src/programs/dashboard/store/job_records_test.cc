@@ -44,10 +44,10 @@ TEST(DashboardJobs, of_a_promotion_keep_their_time_limit) {
   Jobs::Job job{.number = 1, .plan = {}, .user = {}, .started = 1};
   job.plan.steps = {{.orders = {{"a:1", {"FAILOVER"}}}}};
   job.plan.promotion = Promotion{.from = "a:1", .to = "b:1"};
-  job.plan.patience = 20s;
+  job.plan.timeout = 20s;
   const Plan plan = read_jobs(records_of({job})).at(0).plan;
   EXPECT_EQ(plan.promotion->to, "b:1");
-  EXPECT_EQ(plan.patience, 20s);
+  EXPECT_EQ(plan.timeout, 20s);
 }
 
 TEST(DashboardJobs, of_chores_keep_their_kind) {

@@ -1,10 +1,11 @@
-// JodisNodes: a node under /jodis/NAME for each proxy that runs, where Codis's clients for Java
-// look for them.
+// JodisNodes: maintains a node under /jodis/NAME for each running proxy. Codis's Java clients
+// discover proxies there.
 //
-// Invariants   Everybody may read these nodes. They stay without a dashboard. Only those that a
-//              dashboard has made are removed, and none while no proxy is known to run.
-// Threads      The loop's.
-// Failure      The first error of a round stands in the Troubles until a round has none.
+// Invariants   Anyone may read these nodes, and they remain when no dashboard is running. Only
+//              nodes that a dashboard has created are removed, and none are removed while no proxy
+//              is known to be running.
+// Threads      The event loop's thread.
+// Failure      The first error of a round stays in the Troubles until a round succeeds.
 #pragma once
 
 #include <string>

@@ -56,7 +56,8 @@ void Keeper::refresh() {
   std::deque<Jobs::Job> jobs = read_jobs(store_.records());
   if (!leads) return jobs_.follow(std::move(jobs));
   jobs_.take_up(std::move(jobs));
-  // What has happened while no dashboard led is kept, too, but not what the last leader has kept.
+  // Events that happened while there was no leader are persisted too, except for those that the
+  // previous leader has already stored.
   const std::deque<Activity::Entry> stored = read_activity(store_.records());
   kept_ = 0;
   for (const Activity::Entry& entry : activity_.entries())
@@ -68,7 +69,7 @@ void Keeper::refresh() {
 void Keeper::keep_job(const Jobs::Job& job, Store::OnDone on_done) {
   std::vector<Store::Change> changes = {{job_name(job.number), write_job(job)}};
   const Records& records = store_.records();
-  if (!records.contains(plan_name(job.number))) {  // it is new: another one may have been forgotten
+  if (!records.contains(plan_name(job.number))) {  // a new job may have displaced an old one
     changes.push_back({plan_name(job.number), write_plan(job.plan)});
     for (const Jobs::Job& each : read_jobs(records)) {
       if (jobs_.has(each.number)) continue;

@@ -1,10 +1,10 @@
-// Keeper: keeps jobs and activity in the Store, and brings them back: after a restart, and when
-// this dashboard becomes the leader.
+// Keeper: persists jobs and activity in the Store, and restores them after a restart and when this
+// dashboard becomes the leader.
 //
-// Invariants   Only the leader keeps anything. The jobs of a dashboard that does not lead are those
-//              of the leader; each dashboard sees by itself what happens in the deployment.
-// Threads      The loop's.
-// Failure      What the Store says.
+// Invariants   Only the leader persists anything. The other dashboards show the leader's jobs, but
+//              each dashboard observes the activity of the deployment by itself.
+// Threads      The event loop's thread.
+// Failure      Errors of the Store are passed on.
 #pragma once
 
 #include "programs/dashboard/core/activity.h"
@@ -15,14 +15,14 @@ namespace banyan::dashboard {
 
 class Keeper {
  public:
-  // `on_restored`: `activity` has older entries than before.
+  // `on_restored` is called when older entries have been added to `activity`.
   Keeper(Store& store, Jobs& jobs, Activity& activity, std::function<void()> on_restored)
       : store_(store), jobs_(jobs), activity_(activity), on_restored_(std::move(on_restored)) {}
 
-  // After the Store has changed.
+  // Call this after the Store has changed.
   void refresh();
   void keep_job(const Jobs::Job& job, Store::OnDone on_done);
-  void keep_activity();  // its new entries
+  void keep_activity();  // persists the new entries
 
  private:
   Store& store_;

@@ -15,7 +15,7 @@ Result<std::string> read_password(Files& files, const std::string& path) {
   return std::string(password);
 }
 
-// The files are read for each request. A misspelt name should stop the start nevertheless.
+// The files are read again for each request, but a misspelt name should already fail at startup.
 Result<> check_readable(Files& files, const HttpTls& tls) {
   for (const std::string& path : {tls.ca_file, tls.certificate_file, tls.key_file})
     if (!path.empty()) TRY_DO(read_whole_file(files, path));

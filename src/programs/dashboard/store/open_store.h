@@ -1,8 +1,8 @@
 // Opens the Store that a user has named: a file, or a URL as store_place.h describes it.
 //
-// Threads   The loop's.
-// Failure   What is wrong with the URL, or with a file that is named. Servers that do not answer,
-//           or that refuse access, are no failure here: Store::trouble() reports them.
+// Threads   The event loop's thread.
+// Failure   The error says what is wrong with the URL or with a named file. Servers that do not
+//           answer or that refuse access cause no error here; Store::trouble() reports them.
 #pragma once
 
 #include <memory>
@@ -14,7 +14,7 @@
 
 namespace banyan::dashboard {
 
-// `page`: where other dashboards reach this one.
+// `page` is the address at which other dashboards reach this one.
 Result<std::unique_ptr<Store>> open_store(Env& env, const std::string& place,
                                           const StoreAccess& access, const std::string& page,
                                           StoreLog log);

@@ -50,7 +50,7 @@ void Proxies::look() {
     proxy.view.address = address;
     if (!proxy.is_asked) ask(address, "PING", &Proxies::on_ping);
   }
-  store_.tell_proxies(in_state(ProxyState::up));
+  store_.publish_proxies(in_state(ProxyState::up));
   timer_ = loop_.call_after(kInterval, [this] { look(); });
 }
 

@@ -1,13 +1,14 @@
-// Proxies: which of the known proxies run, for clients that look for one, and their figures.
+// Proxies: tracks which of the known proxies are running, for clients that look for one, and
+// collects their figures.
 //
-// How it works  Some are given with the settings; further ones have a record, "proxies/HOST:PORT",
-//               whatever it says. Each is sent PING every kInterval, and then INFO. Twemproxy
-//               closes the connection at INFO, so a proxy that fails it is asked again only after
-//               kInfoPause.
-// Invariants    A proxy runs if it has answered the last PING, be it with an error. The proxy
-//               itself knows whether it is draining, so that ends when it is restarted.
-// Threads       The loop's.
-// Failure       One that does not answer is silent.
+// How it works  A proxy is known if the settings name it or if the record "proxies/HOST:PORT"
+//               exists, whatever its contents. Each is sent PING every kInterval, and then INFO.
+//               Twemproxy closes the connection at INFO, so a proxy that fails it is asked again
+//               only after kInfoPause.
+// Invariants    A proxy counts as running if it has answered the last PING, even with an error. The
+//               draining state is kept by the proxy itself, so it ends when the proxy restarts.
+// Threads       The event loop's thread.
+// Failure       A proxy that does not answer is listed as "silent".
 #pragma once
 
 #include <map>

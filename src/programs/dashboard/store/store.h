@@ -1,13 +1,14 @@
-// Store: what outlasts a dashboard, as records, and which of several dashboards leads.
+// Store: persists records beyond the life of a dashboard, and determines which of several
+// dashboards is the leader.
 //
-// Vocabulary   A *record* is a JSON text by a name: "jobs/7". The *leader* is the one dashboard
-//              that may write; the others follow the records.
-// Invariants   A write is done whole or not at all, and only while this dashboard leads: one that
-//              has been replaced cannot overwrite a record of its successor.
-// Threads      The loop's.
-// Failure      A write says why it failed. If it may be done all the same, that is
-//              Errc::timed_out, and this dashboard does not lead any more until it has read the
-//              records anew.
+// Vocabulary   A *record* is a JSON text with a name such as "jobs/7". The *leader* is the only
+//              dashboard that may write; the others only read the records.
+// Invariants   A write is atomic, and succeeds only while this dashboard is the leader. A former
+//              leader therefore cannot overwrite a record of its successor.
+// Threads      The event loop's thread.
+// Failure      A write reports why it failed. If its outcome is unknown, the error is
+//              Errc::timed_out, and this dashboard stops leading until it has read the records
+//              again.
 // Callbacks    Never run inside a call of this interface.
 #pragma once
 
@@ -26,11 +27,11 @@ using Records = std::map<std::string, std::string>;
 
 class Store {
  public:
-  static constexpr std::size_t kChangesMax = 100;  // of one write
+  static constexpr std::size_t kChangesMax = 100;  // per write
 
   struct Change {
     std::string name;
-    std::optional<std::string> record;  // none: it is removed
+    std::optional<std::string> record;  // none: the record is removed
   };
   struct PastTrouble {
     std::string text = {};  // empty: there has been none
@@ -44,17 +45,17 @@ class Store {
   Store& operator=(const Store&) = delete;
 
   virtual bool leads() const = 0;
-  virtual std::string leader() const = 0;   // the address of its page; empty: none is known
-  virtual std::string trouble() const = 0;  // why none leads, or nothing can be written
+  virtual std::string leader() const = 0;   // the leader's address; empty if unknown
+  virtual std::string trouble() const = 0;  // why there is no leader, or writes fail
   // The latest error of a shared store, even if it is over.
   virtual PastTrouble last_trouble() const { return {}; }
   virtual const Records& records() const = 0;
 
   virtual void write(std::vector<Change> changes, OnDone on_done) = 0;
-  // Each second: a Store where clients look for proxies shows them these.
-  virtual void tell_proxies(const std::vector<std::string>& /*running*/) {}
+  // Called every second. A Store in which clients discover proxies publishes these.
+  virtual void publish_proxies(const std::vector<std::string>& /*running*/) {}
 
-  // After leads(), or a record, has changed otherwise than by write().
+  // Called after leads() or a record has changed, unless write() made the change.
   std::move_only_function<void()> on_change = [] {};
 };
 

@@ -41,9 +41,9 @@ Result<> make_node_name(std::string& name) {
 
 Result<> add_access(StorePlace& place, const StoreAccess& access) {
   if (!access.user.empty() && !place.user.empty())
-    return fail("--store-user and a user in the URL of --store exclude each other");
+    return fail("--store-user cannot be used if the URL of --store has a user");
   if (!access.password_file.empty() && !place.password.empty())
-    return fail("--store-password-file and a password in the URL of --store exclude each other");
+    return fail("--store-password-file cannot be used if the URL of --store has a password");
   if (!access.user.empty()) place.user = access.user;
   const bool has_password = !place.password.empty() || !access.password_file.empty();
   if (has_password && place.user.empty()) return fail("the store's password needs --store-user");
@@ -54,7 +54,7 @@ Result<> add_access(StorePlace& place, const StoreAccess& access) {
   if (has_files(access.tls) && !place.is_encrypted)
     return fail("certificates for the store need a URL that begins with etcds://");
   if (access.tls.certificate_file.empty() != access.tls.key_file.empty())
-    return fail("--store-cert-file and --store-key-file need each other");
+    return fail("--store-cert-file and --store-key-file must be used together");
   place.tls = access.tls;
   return {};
 }

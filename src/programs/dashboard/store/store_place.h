@@ -9,7 +9,7 @@
 //
 // Invariants   No error quotes the URL, because it may contain a password.
 // Threads      None; pure functions.
-// Failure      What is wrong with the URL or the options, for the user.
+// Failure      The error tells the user what is wrong with the URL or the options.
 #pragma once
 
 #include <string>

@@ -1,11 +1,11 @@
 // Troubles: what is wrong with a shared Store at the moment, for /api/store and for the log.
 //
-// Vocabulary   A *task* is something that a Store does again and again. Each task has at most one
-//              cause of trouble, which stands until the Store clears it.
+// Vocabulary   A *task* is something that a Store does repeatedly. Each task has at most one cause
+//              of trouble, which remains until the Store clears it.
 // Invariants   The success of one task does not hide the trouble of another: a store that is full
 //              still answers reads. A cause is logged once, and again only after the store has
 //              worked for kCalm, so a fault that comes and goes does not fill the log.
-// Threads      The loop's.
+// Threads      The event loop's thread.
 // Failure      None.
 #pragma once
 
@@ -25,15 +25,15 @@ using StoreLog = std::function<void(const std::string& line)>;
 class Troubles {
  public:
   static constexpr Duration kCalm = 5s;
-  static constexpr std::size_t kLoggedMax = 50;  // causes between two calm times
+  static constexpr std::size_t kLoggedMax = 50;  // causes logged until the store recovers
 
   enum class Task : std::uint8_t {
     reading,
-    renewing,   // the lease
-    electing,   // becoming the one that may lead
+    renewing,   // renewing the lease
+    electing,   // becoming the leader
     fencing,    // the first write of a leader, which shows that it can write
     writing,    // a record that the store refuses although it accepts others
-    announcing  // the nodes of proxies
+    announcing  // publishing the nodes of proxies
   };
 
   // `unanswered` is the trouble with reading until the first answer. It is not logged.

@@ -14,9 +14,9 @@ namespace {
 using zookeeper::put;
 using zookeeper::put_text;
 
-constexpr Duration kTick = 200ms, kPatience = 1s;
-constexpr Duration kSessionPatience = 2s;  // for a server that continues the session
-constexpr std::int32_t kTimeoutMs = 2000;  // the servers may make it longer
+constexpr Duration kTick = 200ms, kSilenceTimeout = 1s;
+constexpr Duration kSessionResumeTimeout = 2s;  // time to find a server that continues the session
+constexpr std::int32_t kTimeoutMs = 2000;       // the servers may make it longer
 constexpr std::int32_t kPingNumber = -2, kLoginNumber = -4;
 constexpr std::size_t kFrameBytesMax = std::size_t{64} << 20U, kLargeRequestBytes = 4096;
 constexpr const char* kForeignAnswer = "the answer is not in ZooKeeper's protocol";
@@ -92,9 +92,10 @@ void ZooKeeper::on_broken() {
                                  "the server's jute.maxbuffer"
                                : "the connection broke");
   }
-  // One of them is a client that has seen a later zxid than the server has, which is so for ever
-  // after a restore. A new session needs no zxid, because creating it brings its server up to date.
-  if (loop_.now() - served_ >= kSessionPatience) forget_session();
+  // A server also closes the connection if the client has seen a later zxid than the server has,
+  // and after a restore that never changes. A new session needs no zxid, because creating it brings
+  // its server up to date.
+  if (loop_.now() - served_ >= kSessionResumeTimeout) forget_session();
   disconnect(
       "the server refuses a session; it may have no quorum, older data than before or too many "
       "connections, or it may expect TLS");
@@ -145,7 +146,7 @@ void ZooKeeper::log_in() {
 
 void ZooKeeper::tick() {
   const Instant now = loop_.now();
-  if (stream_ != nullptr && now - heard_ >= kPatience) disconnect("no answer in time");
+  if (stream_ != nullptr && now - heard_ >= kSilenceTimeout) disconnect("no answer in time");
   if (stream_ == nullptr)
     connect();
   else if (is_open_ && waiting_.empty())
@@ -210,7 +211,7 @@ void ZooKeeper::take(Bytes frame) {
   }
   if (is_login) return;
   if (waiting_.empty() || header->number != waiting_.front().number)
-    return disconnect("an answer was not expected");
+    return disconnect("received a reply that matches no request");
   std::optional<Reply> reply = zookeeper::read_reply(frame, waiting_.front().type);
   if (!reply) return disconnect(kForeignAnswer);
   last_change_ = std::max(last_change_, header->zxid);
@@ -236,7 +237,8 @@ void ZooKeeper::create(const Node& node, OnReply on_reply) {
   ask(Type::create, body, std::move(on_reply));
 }
 
-// From the bottom up, because the user may have no right to create a parent that exists.
+// Nodes are tried from the bottom up, because the user may lack the right to create a parent that
+// already exists.
 void ZooKeeper::create_with_parents(const Node& node, OnReply on_reply) {
   create(node, [this, node, on_reply = std::move(on_reply)](Result<Reply> reply) mutable {
     Node parent{.path = node.path.substr(0, node.path.rfind('/')),

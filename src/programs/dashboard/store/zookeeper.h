@@ -1,12 +1,14 @@
 // ZooKeeper: a session with the servers of a ZooKeeper, in its binary protocol.
 //
-// How it works  One server is used until it fails; then the next one continues the session, or
-//               begins another if that has ended. With a user, each connection begins with digest
-//               authentication. ZooKeeper accepts any password, and then denies access to nodes.
-// Vocabulary    An *ephemeral* node goes with the session that has made it.
-// Threads       The loop's.
-// Failure       What the server refuses is a Code in the reply. Errc::closed: nothing was sent;
-//               other errors: it may have been carried out. No text contains the password.
+// How it works  One server is used until it fails. The next one then continues the session, or
+//               begins a new one if the session has expired. With a user, each connection begins
+//               with digest authentication. ZooKeeper accepts any password, and then denies access
+//               to nodes.
+// Vocabulary    An *ephemeral* node is deleted when the session that created it ends.
+// Threads       The event loop's thread.
+// Failure       A refusal by the server is returned as a Code in the reply. Errc::closed: nothing
+//               was sent; other errors: it may have been carried out. No text contains the
+//               password.
 // Callbacks     Never run inside a call.
 #pragma once
 
@@ -52,10 +54,11 @@ class ZooKeeper final : private StreamHandler {
   void list(const std::string& path, OnReply on_reply);
 
   std::int64_t session() const { return session_; }  // 0: there is none
-  Instant ends_at() const { return ends_at_; }       // not before, as the servers count
-  // Returns why a request has failed. Call it in the callback. `action`: "read /banyan/shop".
+  Instant ends_at() const { return ends_at_; }       // the earliest expiry of the session
+  // Returns why a request has failed. Call it in the callback. `action` is a text such as "read
+  // /banyan/shop".
   std::string describe(const Result<Reply>& reply, Bytes action) const;
-  std::string name_server(Bytes cause) const;  // puts the current server before it
+  std::string name_server(Bytes cause) const;  // prefixes the current server's address
   // Whether a server has answered or failed yet. Until then, a request fails without a cause.
   bool has_tried() const { return is_open_ || !failures_.empty(); }
 
@@ -99,7 +102,7 @@ class ZooKeeper final : private StreamHandler {
   Duration timeout_{};
   Instant ends_at_{}, heard_{}, greeted_{}, served_{};
   std::int32_t last_number_ = 0;
-  std::int64_t last_change_ = 0;  // that was seen: a server that lags behind it is no use
+  std::int64_t last_change_ = 0;  // the last zxid seen; a server must have reached it
   TimerId timer_ = TimerId::none;
 };
 

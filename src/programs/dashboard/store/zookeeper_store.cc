@@ -56,7 +56,7 @@ void ZooKeeperStore::look() {
     const bool exists = has_code(reply, Code::ok);
     if (!exists && !has_code(reply, Code::no_node)) {
       beaten_ = loop_.now();
-      // The leader's node comes and goes. The cause should not change with it.
+      // The leader's node comes and goes, so the error names the records' node and stays the same.
       return end_look(client_.describe(reply, "read " + path_));
     }
     const auto owner = exists ? std::optional(reply->owner) : std::nullopt;
@@ -74,7 +74,7 @@ void ZooKeeperStore::look_at_records() {
     if (!has_code(found, Code::ok)) return end_look(client_.describe(found, "read " + path_));
     const bool is_known = !must_read_ && found->version == version_ && found->changed == changed_;
     if (is_known || !writes_.empty()) {
-      judge_leader();
+      check_leadership();
       return end_look("");
     }
     client_.get(path_, [this](const Result<Reply>& reply) {
@@ -123,10 +123,10 @@ void ZooKeeperStore::end_look(const std::string& failure) {
     must_read_ = true;
   }
   timer_ = loop_.call_after(kInterval, [this] { look(); });
-  tell_news();
+  report_changes();
 }
 
-void ZooKeeperStore::tell_news() {
+void ZooKeeperStore::report_changes() {
   const bool is_leading = leads();
   const bool has_turned = std::exchange(was_leading_, is_leading) != is_leading;
   if (std::exchange(has_news_, false) || has_turned) on_change();
@@ -134,7 +134,7 @@ void ZooKeeperStore::tell_news() {
 
 // ---- Leading. The next look() reports a lost connection, so only refusals are noted here.
 
-void ZooKeeperStore::judge_leader() {
+void ZooKeeperStore::check_leadership() {
   const bool is_mine = client_.session() != 0 && leading_ == client_.session();
   if (!is_mine || loop_.now() >= lease_end_) is_fenced_ = false;
   if (!is_mine) troubles_.clear(Task::renewing);
@@ -166,17 +166,17 @@ void ZooKeeperStore::renew() {
     if (!has_code(reply, Code::ok) || reply->owner != client_.session()) return;
     troubles_.clear(Task::renewing);
     if (loop_.now() >= lease_end_) is_fenced_ = false;
-    tell_news();
+    report_changes();
     lease_end_ = std::min(client_.ends_at(), asked + kLease);
   });
 }
 
 void ZooKeeperStore::fence() {
   client_.set(path_, text_, version_, [this](const Result<Reply>& reply) {
-    is_fenced_ = judge_write(reply, Task::fencing).has_value();
+    is_fenced_ = check_write(reply, Task::fencing).has_value();
     if (is_fenced_) troubles_.clear(Task::fencing);
     if (reply && !is_fair_outcome(reply)) next_fence_ = loop_.now() + kFencePause;
-    tell_news();
+    report_changes();
   });
 }
 
@@ -192,7 +192,7 @@ void ZooKeeperStore::send_next() {
     loop_.call_after(0us, [this] {
       const std::string why = trouble();
       is_fenced_ = false;
-      end_write(fail(why.empty() ? "no dashboard leads at the moment" : why));
+      end_write(fail(why.empty() ? "no dashboard is the leader at the moment" : why));
     });
     return;
   }
@@ -203,7 +203,7 @@ void ZooKeeperStore::send_next() {
               [this, next = std::move(next), text](const Result<Reply>& reply) mutable {
                 // A quota refuses only larger texts, so the leader may still write smaller ones.
                 // Without access it stops leading, and fencing shows when it has access again.
-                Result<> done = judge_write(
+                Result<> done = check_write(
                     reply, has_code(reply, Code::no_auth) ? Task::fencing : Task::writing);
                 if (done) {
                   troubles_.clear(Task::writing);
@@ -214,7 +214,7 @@ void ZooKeeperStore::send_next() {
               });
 }
 
-Result<> ZooKeeperStore::judge_write(const Result<Reply>& reply, Task on_refusal) {
+Result<> ZooKeeperStore::check_write(const Result<Reply>& reply, Task on_refusal) {
   if (has_code(reply, Code::ok)) {
     version_ = reply->version;
     changed_ = reply->changed;
@@ -228,7 +228,8 @@ Result<> ZooKeeperStore::judge_write(const Result<Reply>& reply, Task on_refusal
   }
   is_fenced_ = false;
   must_read_ = true;
-  if (reply) return fail(reply->code == Code::bad_version ? "another dashboard leads" : cause);
+  if (reply)
+    return fail(reply->code == Code::bad_version ? "another dashboard is the leader" : cause);
   troubles_.note(Task::fencing, cause);
   return std::unexpected(reply.error());
 }
@@ -241,7 +242,7 @@ void ZooKeeperStore::end_write(Result<> done) {
   on_done(std::move(done));
 }
 
-void ZooKeeperStore::tell_proxies(const std::vector<std::string>& running) {
+void ZooKeeperStore::publish_proxies(const std::vector<std::string>& running) {
   if (leads()) return proxies_.show(running);
   troubles_.clear(Task::announcing);
 }

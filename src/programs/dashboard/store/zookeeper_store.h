@@ -1,16 +1,17 @@
 // ZooKeeperStore: a Store in ZooKeeper, for any number of dashboards.
 //
-// How it works  /banyan/NAME has all records as one text; /banyan/NAME/leader is an ephemeral node
-//               of the leader, with the address of its page. All look five times a second whether
-//               either has changed, and make the second when it is gone. A session lasts 4 s at
-//               least as ZooKeeper is set up, so the leader writes its node again and again, and
-//               the others remove it when it has stayed the same for kLease.
+// How it works  The node /banyan/NAME holds all records as one text. /banyan/NAME/leader is an
+//               ephemeral node of the leader and contains the address of its page. Every dashboard
+//               polls both nodes five times a second, and tries to create the leader's node when it
+//               is gone. With ZooKeeper's default settings a session lasts at least 4 s. For a
+//               faster failover, the leader rewrites its node regularly, and the others remove the
+//               node when it has not changed for kLease.
 // Vocabulary    A new leader writes the records once as they are, so that no write of its
 //               predecessor can follow. It is then *fenced*.
 // Invariants    Each write names the version that it replaces. A dashboard that cannot write the
-//               records does not keep the leader's node from the others. Versions can go back,
+//               records does not keep the leader's node from the others. Versions can decrease,
 //               because ZooKeeper can be restored from a backup.
-// Threads       The loop's.
+// Threads       The event loop's thread.
 // Failure       trouble() names the server and what is wrong with it.
 #pragma once
 
@@ -28,7 +29,7 @@ class ZooKeeperStore final : public Store {
   static constexpr Duration kInterval = 200ms, kRenewal = 300ms, kLease = 1800ms;
   static constexpr Duration kFencePause = 1s;  // after a refusal
 
-  // `page`: where the other dashboards reach this one.
+  // `page` is the address at which the other dashboards reach this one.
   ZooKeeperStore(Loop& loop, const StorePlace& place, std::string page, StoreLog log);
   ~ZooKeeperStore() override;
 
@@ -38,7 +39,7 @@ class ZooKeeperStore final : public Store {
   PastTrouble last_trouble() const override { return troubles_.last(); }
   const Records& records() const override { return records_; }
   void write(std::vector<Change> changes, OnDone on_done) override;
-  void tell_proxies(const std::vector<std::string>& running) override;
+  void publish_proxies(const std::vector<std::string>& running) override;
 
  private:
   using Task = Troubles::Task;
@@ -54,13 +55,13 @@ class ZooKeeperStore final : public Store {
   void create_records();
   void take_records(const Reply& reply);
   void end_look(const std::string& failure);
-  void judge_leader();
+  void check_leadership();
   void take_node();
   void renew();
   void fence();
-  void tell_news();
+  void report_changes();
   void send_next();
-  Result<> judge_write(const Result<Reply>& reply, Task on_refusal);
+  Result<> check_write(const Result<Reply>& reply, Task on_refusal);
   void end_write(Result<> done);
 
   Loop& loop_;
@@ -71,10 +72,10 @@ class ZooKeeperStore final : public Store {
   TimerId timer_ = TimerId::none;
 
   Records records_;
-  std::string text_;           // of their node
+  std::string text_;           // the data of the records' node
   std::int32_t version_ = -1;  // of that node; -1: it has never been read
   std::int64_t changed_ = 0;   // its zxid
-  bool must_read_ = true;      // the text may be another one even if these two are the same
+  bool must_read_ = true;      // the text may differ even if version and zxid do not
 
   std::string leader_;
   std::optional<std::int64_t> leading_;  // the owner of the leader's node; 0: it is not ephemeral
@@ -85,7 +86,8 @@ class ZooKeeperStore final : public Store {
   std::deque<Waiting> writes_;  // the first one is under way
 };
 
-// As the text of a node. If it is longer than `size_max`, the oldest activity is removed.
+// Returns the records as the text of a node. If that would be longer than `size_max`, the oldest
+// activity is removed.
 std::string write_records_within(std::size_t size_max, Records& records);
 
 }  // namespace banyan::dashboard

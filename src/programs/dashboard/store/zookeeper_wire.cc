@@ -40,7 +40,7 @@ constexpr Meaning kMeanings[] = {
     {-127, "Throttled", "the server is overloaded"},
 };
 
-// What is missing is read as 0, and sets `is_short`.
+// Reading past the end returns 0 and sets `is_short`.
 struct Reader {
   Bytes rest;
   bool is_short = false;

@@ -27,7 +27,7 @@ enum class Type : std::int32_t {
   login = 100,
 };
 
-// Those that the dashboard acts upon. A reply may have any other number.
+// The codes that the dashboard acts upon. A reply may have any other number.
 enum class Code : std::int32_t {
   ok = 0,
   connection_loss = -4,
