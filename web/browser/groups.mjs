@@ -8,7 +8,7 @@ const [group, replica, proxy] = readFileSync(0, "utf8").split(" ");
 await browse(async (open, shot) => {
   const page = await open("light", 1280, 720);
   const press = (name) => page.getByRole("button", { name, exact: true }).click();
-  await page.getByText("Proxies that clients may look for").click();
+  await page.getByText("Proxies that are offered to clients").click();
   await page.getByRole("textbox", { name: "Proxy to add" }).fill(proxy);
   await press("Add the proxy");
   await page.getByText(proxy, { exact: true }).waitFor();
@@ -19,7 +19,7 @@ await browse(async (open, shot) => {
   await page.getByRole("link", { name: replica }).first().waitFor();
   await page.getByRole("link", { name: "Slots" }).click();
   // This line and the list of running operations move the controls below them as they come and go.
-  await page.getByText("What slots cost is not known").waitFor();
+  await page.getByText("The load of the slots is not known").waitFor();
   await page.getByRole("list", { name: "Operations" }).waitFor({ state: "detached" });
   await page.getByRole("textbox", { name: "Empty group" }).fill(`redis://${group}`);
   await press("Add the group");

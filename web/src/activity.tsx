@@ -22,8 +22,8 @@ function Events({ store }: { store: Store }) {
     return (
       <Panel title="Events">
         <Empty title="Nothing has happened to the nodes">
-          When a primary is replaced, or a node falls silent or returns, it is listed here and
-          marked in the charts.
+          When a primary is replaced, or a node stops answering or returns, it is listed here
+          and marked in the charts.
         </Empty>
       </Panel>
     );

@@ -195,7 +195,7 @@ function Restore({ store, ...chosen }: Chosen & { store: Store }) {
           </label>
           <label>
             <input type="checkbox" checked={shifts} onChange={() => setShifts(!shifts)} />
-            Give keys the lifetime that they had left
+            Give keys the time to live that they had then
           </label>
           <input
             aria-label="Only keys that match"

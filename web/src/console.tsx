@@ -52,7 +52,7 @@ export function Console({ node, keys }: { node: string; keys: number | null }) {
   useEffect(() => {
     post<string[]>("/api/node/commands", { node }).then(
       (all) => setNames(all.map((name) => name.replace("|", " ").toUpperCase()).sort()),
-      (why: Error) => setLines([`No commands are proposed: ${why.message}`]),
+      (why: Error) => setLines([`Commands cannot be suggested: ${why.message}`]),
     );
     input.current?.focus();
   }, []);

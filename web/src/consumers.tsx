@@ -43,7 +43,7 @@ function Entry({ entry, settle }: { entry: Pending; settle: Settle }) {
           <>
             <button type="button" onClick={() => act("acknowledge", {})}>Acknowledge</button>
             <input
-              aria-label="Give it to"
+              aria-label="Consumer to receive the entry"
               placeholder="Another consumer"
               value={to}
               onInput={(event) => setTo(event.currentTarget.value)}

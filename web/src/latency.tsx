@@ -116,7 +116,7 @@ function NodeList({ polled: { reply, error } }: { polled: Polled<Report> }) {
     figure("Calls", (each) => each.calls_per_s, text.rate),
   ];
   return (
-    <Panel title="Latency by node" hint="99 % of the commands took less">
+    <Panel title="Latency by node" hint="99 % of the commands were faster">
       {!reply && !error && <Loading />}
       {rows.length > 0 && <Table columns={columns} rows={rows} keyOf={(e) => e.address} tall />}
       {rows.length === 0 && (reply || error) && <Empty title="No node was measured" />}

@@ -6,9 +6,9 @@ type Look = Pick<Node, "role" | "state" | "loading" | "linked">;
 export function stateOf(node: Look): string {
   if (node.state === "down") return "down";
   if (node.state === "unreachable") return "unreachable from here";
-  if (node.state === "waiting") return "not asked yet";
-  if (node.loading) return "loads its data";
-  if (node.role === "replica" && !node.linked) return "cut off from its primary";
+  if (node.state === "waiting") return "not polled yet";
+  if (node.loading) return "loading its data";
+  if (node.role === "replica" && !node.linked) return "disconnected from its primary";
   return "up";
 }
 

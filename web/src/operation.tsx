@@ -174,7 +174,7 @@ export function PlanDialog({ request, close }: { request: Request; close: () => 
   };
   return (
     <dialog ref={dialog} class="plan" aria-label="Operation" onClose={close}>
-      <h2>{plan?.title ?? (error ? "There is no plan" : "Looking at the servers.")}</h2>
+      <h2>{plan?.title ?? (error ? "Planning failed" : "Preparing the plan.")}</h2>
       {error && <p role="alert">{error}</p>}
       {!plan && !error && percent === null && <Loading />}
       {!plan && !error && percent !== null && (
@@ -219,11 +219,11 @@ function cancellation(job: Job): [string, string] {
     return ["The keys that have been written stay in the target.", "Cancel the restore"];
   if (job.kind === "apply" || job.kind === "restart")
     return [
-      "The steps that were taken stay in effect, and the servers finish the present one.",
+      "Completed steps remain in effect, and the servers finish the current one.",
       "Cancel the rollout",
     ];
   return [
-    "Slots that have moved stay there, all others where they are. Nothing is lost.",
+    "Slots that have moved keep their new owner, and the others do not move. Nothing is lost.",
     "Cancel the move",
   ];
 }

@@ -76,7 +76,7 @@ function RecentEvents({ store }: { store: Store }) {
   return (
     <Panel title="Recent events">
       {entries.length === 0 ? (
-        <Empty title="No events so far">Failovers and silent nodes will be listed here.</Empty>
+        <Empty title="No events so far">Failovers and node failures will be listed here.</Empty>
       ) : (
         <ol class="recent flush" tabIndex={0}>
           {entries.map((entry) => (

@@ -72,7 +72,7 @@ function Search({ store, input, filter, setFilter }: SearchProps) {
       <input
         ref={input}
         type="search"
-        aria-label="Search a node"
+        aria-label="Search for a node"
         placeholder="Search nodes"
         value={filter}
         onInput={(event) => {

@@ -42,7 +42,7 @@ function DrainDialog(props: { proxy: Proxy; isLast: boolean; close: () => void }
 function ProxyCard({ proxy, act }: { proxy: Proxy; act: () => void }) {
   const isAllowed = may(useContext(Session).user, "operate");
   const isRunning = proxy.state === "up" || proxy.state === "draining";
-  const state = proxy.state === "waiting" ? "not asked yet" : proxy.state;
+  const state = proxy.state === "waiting" ? "not polled yet" : proxy.state;
   const unit = proxy.clients === 1 ? "client" : "clients";
   const verb = proxy.state === "draining" ? "Resume" : "Drain";
   return (
@@ -100,7 +100,7 @@ export function Proxies({ proxies }: { proxies: Proxy[] }) {
 export function ProxyList() {
   return (
     <details class="proxy-list">
-      <summary>Add or remove proxies that clients may look for</summary>
+      <summary>Add or remove proxies that are offered to clients</summary>
       {(["add", "remove"] as const).map((verb) => (
         <Field
           key={verb}

@@ -50,7 +50,7 @@ export function Troubles({ store }: { store: Store }) {
     : "Operations are refused; clients notice nothing.";
   const texts = [
     kept?.trouble && `${effect} ${kept.trouble}.`,
-    !kept?.trouble && map?.trouble && `The map of the slots: ${map.trouble}.`,
+    !kept?.trouble && map?.trouble && `The slot map has a problem: ${map.trouble}.`,
   ].filter(Boolean);
   if (texts.length === 0) return null;
   return (

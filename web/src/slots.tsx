@@ -330,9 +330,9 @@ export function Slots({ store }: { store: Store }) {
         {!costs && !error && <Loading />}
         {error && costs && <footer role="status">These figures are incomplete: {error}</footer>}
         {error && !costs && (
-          <Empty title="What slots cost is not known">
+          <Empty title="The load of the slots is not known">
             {hasMap(store) && load
-              ? "These servers report nothing about slots. Count the keys under Data to see them."
+              ? "These servers report no slot statistics. Count the keys on the Data page."
               : error}
           </Empty>
         )}
