@@ -1,6 +1,6 @@
-// What a primary tells its replicas, as a Follower passes it on.
+// The changes that a primary sends to its replicas, in the form in which a Follower passes them on.
 //
-// Vocabulary   A *stream position* is behind a change: the stream goes on there.
+// Vocabulary   A *stream position* is the point just after a change, from which the stream resumes.
 // Threads      None; values. Views last for the call that gets them.
 #pragma once
 
@@ -14,11 +14,11 @@ namespace banyan::changes {
 
 struct StreamPosition {
   replication::Position at;
-  std::int64_t database = 0;  // that is selected there
+  std::int64_t database = 0;  // the database that is selected at this position
   bool operator==(const StreamPosition&) const = default;
 };
 
-// "<replication id> <offset> <database>"
+// The format is "<replication id> <offset> <database>".
 std::string to_text(const StreamPosition& position);
 std::optional<StreamPosition> parse_position(Bytes text);
 
@@ -27,10 +27,11 @@ struct Command {
   std::span<const Bytes> words;
 };
 
-// One command, or all of a transaction.
+// One command, or all commands of a transaction.
 struct Change {
   std::span<const Command> commands;
-  std::int64_t offset = 0;  // behind it. Grows from change to change, until the next snapshot
+  // The offset just after the change. It increases with each change, until the next snapshot.
+  std::int64_t offset = 0;
   bool is_transaction = false;
 };
 

@@ -32,15 +32,15 @@ ChangeSorter::Loss ChangeSorter::take(const Change& change, bool was_sent) {
   return loss;
 }
 
-Verdict ChangeSorter::judge(const KeyView& key, std::int64_t offset) const {
-  if (!filter_.wants_key(key)) return Verdict::ignore;
-  if (tenure_ == nullptr) return Verdict::apply;
-  return tenure_->judge(topology::slot_of(key.key, tenure_->size()), offset);
+KeyAction ChangeSorter::action_for(const KeyView& key, std::int64_t offset) const {
+  if (!filter_.wants_key(key)) return KeyAction::ignore;
+  if (tenure_ == nullptr) return KeyAction::apply;
+  return tenure_->action_for(topology::slot_of(key.key, tenure_->size()), offset);
 }
 
 ChangeSorter::Loss ChangeSorter::take_keyless(const Command& command, bool was_sent) {
   const Bytes name = use_.name;
-  // Sentinels find each other through the servers that they watch.
+  // Sentinels discover each other through this channel, so it must not reach a target server.
   if (name == "publish" && command.words[1] == "__sentinel__:hello" && output_.is_server())
     return {};
   if (shares_target_) {
@@ -60,8 +60,8 @@ ChangeSorter::Loss ChangeSorter::take_keyless(const Command& command, bool was_s
   } else if (name != "flushall" && !filter_.wants_database(command.database)) {
     return {};
   }
-  // A server may have keys outside the filter, and those of other shards. So has the reader of all
-  // shards.
+  // A flush cannot be passed on if the target holds other keys too. A server may have keys outside
+  // the filter and keys of other shards, and a consumer of all shards has the latter.
   const bool is_filtered =
       !filter_.keys.empty() || (name == "flushall" && !filter_.databases.empty());
   const bool has_others = output_.is_server() ? is_filtered || tenure_ != nullptr : !shard_.empty();
@@ -75,22 +75,24 @@ void ChangeSorter::take_keyed(const Command& command, std::int64_t offset, bool 
   applied_.clear();
   std::size_t applied = 0;
   for (const KeyView& key : use_.changed) {
-    Verdict verdict = judge(key, offset);
-    if (verdict == Verdict::apply && (gives_values_ || was_sent)) verdict = Verdict::read;
-    if (verdict == Verdict::read) unsure_.add(key, gives_values_ ? offset : 0);
-    if (verdict == Verdict::apply && compares_changes_ && !use_.inputs.empty())
+    KeyAction action = action_for(key, offset);
+    if (action == KeyAction::apply && (gives_values_ || was_sent)) action = KeyAction::read;
+    if (action == KeyAction::read) unsure_.add(key, gives_values_ ? offset : 0);
+    if (action == KeyAction::apply && compares_changes_ && !use_.inputs.empty())
       unsure_.compare(key);
-    applied_.push_back(verdict == Verdict::apply);
+    applied_.push_back(action == KeyAction::apply);
     applied += applied_.back() ? 1U : 0U;
   }
   if (applied == 0) return;
-  const auto is_missing = [&](const KeyView& key) { return judge(key, offset) != Verdict::apply; };
+  const auto is_missing = [&](const KeyView& key) {
+    return action_for(key, offset) != KeyAction::apply;
+  };
   const bool is_own_input = use_.changed.size() == 1 && use_.inputs == use_.changed;
   const bool lacks_input = use_.reads_by_pattern
                                ? !filter_.keys.empty() || !unsure_.is_empty() ||
                                      std::ranges::any_of(use_.inputs, is_missing)
                                : !is_own_input && std::ranges::any_of(use_.inputs, is_missing);
-  // A reader of lines can ignore keys that it does not want, but not those of another shard.
+  // A consumer of JSON lines can ignore keys that it does not want, but not keys of another shard.
   const bool is_too_wide = applied < applied_.size() && (output_.is_server() || tenure_ != nullptr);
   auto narrowed =
       is_too_wide && !lacks_input ? narrowed_form(command.words, use_, applied_) : std::nullopt;
@@ -99,12 +101,12 @@ void ChangeSorter::take_keyed(const Command& command, std::int64_t offset, bool 
     return;
   }
   if (!is_too_wide && !(lacks_input && output_.is_server())) passed_.push_back(command);
-  if (!is_too_wide && !lacks_input) return is_own_input ? void() : spread_doubt();
+  if (!is_too_wide && !lacks_input) return is_own_input ? void() : mark_derived_keys_unsure();
   for (std::size_t i = 0; i < applied_.size(); ++i)
     if (applied_[i]) unsure_.add(use_.changed[i]);
 }
 
-void ChangeSorter::spread_doubt() {
+void ChangeSorter::mark_derived_keys_unsure() {
   if (unsure_.is_empty()) return;
   const auto cause =
       std::ranges::find_if(use_.inputs, [&](const KeyView& key) { return unsure_.contains(key); });

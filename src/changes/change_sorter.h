@@ -1,8 +1,9 @@
-// ChangeSorter: decides what becomes of each command of one stream. It is passed on, passed on for
-// some of its keys, or left out; and it may make keys unsure.
+// ChangeSorter: decides what to do with each command of one stream. A command is passed on, passed
+// on for only some of its keys, or dropped. It may also make keys unsure (see copier.h).
 //
-// Invariants   A server gets no command that needs a key which it is not meant to have. Wherever a
-//              wanted key does not get the effect of a command, that key becomes unsure.
+// Invariants   A target server never receives a command that needs a key which that server is not
+//              meant to have. If a wanted key misses the effect of a command, the key becomes
+//              unsure.
 // Threads      None.
 #pragma once
 
@@ -15,7 +16,7 @@ namespace banyan::changes {
 
 class ChangeSorter {
  public:
-  // The source has deleted keys, in a way that cannot be passed on as a command.
+  // Describes keys that the source has deleted in a way that cannot be passed on as a command.
   struct Loss {
     bool has_deleted = false;  // any of the wanted keys in the shard's slots may be gone
     bool needs_snapshot = false;
@@ -35,14 +36,15 @@ class ChangeSorter {
         shares_target_(settings.shares_target),
         compares_changes_(settings.compares_changes) {}
 
-  // `was_sent`: the target has the change already, but nobody has checked what it did there.
+  // `was_sent` means that the target already has the change, but its effect there has not been
+  // checked.
   Loss take(const Change& change, bool was_sent);
 
  private:
-  Verdict judge(const KeyView& key, std::int64_t offset) const;
+  KeyAction action_for(const KeyView& key, std::int64_t offset) const;
   Loss take_keyless(const Command& command, bool was_sent);
   void take_keyed(const Command& command, std::int64_t offset, bool was_sent);
-  void spread_doubt();
+  void mark_derived_keys_unsure();
 
   Output& output_;
   UnsureKeys& unsure_;
@@ -51,9 +53,9 @@ class ChangeSorter {
   const std::string shard_;
   const bool gives_values_, shares_target_, compares_changes_;
   KeyUse use_;
-  std::vector<bool> applied_;  // for each changed key of the command
+  std::vector<bool> applied_;  // one entry for each key that the command changes
   std::vector<Command> passed_;
-  std::deque<std::vector<Bytes>> narrowed_;  // words of some of those
+  std::deque<std::vector<Bytes>> narrowed_;  // the words of narrowed commands in passed_
 };
 
 }  // namespace banyan::changes

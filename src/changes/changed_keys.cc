@@ -29,7 +29,7 @@ KeyView copied_key(const Command& command) {
   return {database, words[2]};
 }
 
-// The keys hold the same afterwards, whatever they held before.
+// Returns true if the new values of the keys do not depend on their previous values.
 bool replaces_keys(Bytes name, Words words) {
   if (name == "set" || name == "msetex") return !has_option(words.subspan(3), {"keepttl"});
   return is_among(name, {"del", "unlink", "mset", "setex", "psetex", "setnx", "msetnx", "restore",
@@ -55,7 +55,7 @@ void KeyUse::analyse(const Command& command) {
   const client::CommandFacts* facts = client::find_command(command.words);
   if (facts == nullptr || !client::has_right_arity(*facts, command.words.size())) return;
   name = facts->name;
-  if (name == "spublish") return;  // its channel has a slot, but is no key
+  if (name == "spublish") return;  // its channel maps to a slot, but is not a key
   places_.clear();
   client::find_keys(*facts, command.words, places_);
   if (places_.empty()) return;
@@ -68,7 +68,7 @@ void KeyUse::analyse(const Command& command) {
   reads_by_pattern = !places_.empty();
 }
 
-// At first, `changed` has all keys of the command.
+// On entry, `changed` holds all keys of the command.
 void KeyUse::find_inputs(const Command& command) {
   inputs = changed;
   if (name == "move") {

@@ -30,13 +30,13 @@ struct KeyOrder {
   bool operator()(const auto& a, const auto& b) const { return view_of(a) < view_of(b); }
 };
 
-// One object can serve many commands, and keeps its memory between them.
+// One object can analyse many commands, and reuses its memory for them.
 class KeyUse {
  public:
   void analyse(const Command& command);
 
   Bytes name;  // in lower case; empty if the command is unknown
-  // Empty if the command has no keys, as FLUSHALL, or is unknown.
+  // Empty if the command is unknown or, like FLUSHALL, has no keys.
   std::vector<KeyView> changed;
   // The earlier values of these keys can affect every changed key.
   std::vector<KeyView> inputs;

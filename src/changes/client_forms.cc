@@ -16,7 +16,7 @@ bool is_one_of(Bytes word, std::initializer_list<Bytes> names) {
   return std::ranges::any_of(names, [&](Bytes name) { return equals_ignoring_case(word, name); });
 }
 
-// A SET that is replicated has met its conditions.
+// The conditions of a replicated SET were met on the source, so they are removed.
 Forms set_forms(Words words) {
   const auto is_comparison = [](Bytes word) {
     return is_one_of(word, {"IFEQ", "IFNE", "IFDEQ", "IFDNE"});
@@ -36,8 +36,8 @@ Forms set_forms(Words words) {
   return {{std::move(plain)}};
 }
 
-// Valkey allows later expiries of fields than other servers do. It replicates them in milliseconds,
-// as the only number before FIELDS.
+// Valkey allows later expiry times for fields than other servers do. It replicates them in
+// milliseconds, as the only number in front of FIELDS.
 Forms field_expiry_forms(Words words) {
   for (std::size_t i = 2; i < words.size() && !is_one_of(words[i], {"FIELDS"}); ++i) {
     if (parse_int(words[i]).value_or(0) <= values::kFieldExpiryMax) continue;
@@ -54,7 +54,7 @@ struct StreamOptions {
   bool trims = false;
   bool has_limit = false;
   std::optional<Bytes> producer, message;
-  std::size_t end = 2;  // the first word that is no option
+  std::size_t end = 2;  // the index of the first word that is not an option
 };
 
 StreamOptions stream_options(Words words) {
@@ -83,8 +83,9 @@ StreamOptions stream_options(Words words) {
   return options;
 }
 
-// The primary has made the threshold exact, and clients may not give LIMIT with an exact one. Nor
-// may they name both a producer and an ID. The entry must still exist when it is recorded.
+// The primary has made the trimming threshold exact, and a client may not combine LIMIT with an
+// exact threshold. A client may not give both a producer and an ID either. XIDMPRECORD needs the
+// entry to exist, so trimming comes last.
 Forms stream_forms(Words words, bool adds) {
   const StreamOptions options = stream_options(words);
   if (!options.has_limit && !options.producer) return std::nullopt;
@@ -111,7 +112,7 @@ Forms stream_forms(Words words, bool adds) {
 }  // namespace
 
 Forms client_forms(Words words) {
-  // Each shard of a source loads the same library.
+  // Every shard of a source loads the same library, so the target may already have it.
   if (words.size() == 3 && is_one_of(words[0], {"FUNCTION"}) && is_one_of(words[1], {"LOAD"}))
     return {{{"FUNCTION", "LOAD", "REPLACE", std::string(words[2])}}};
   if (words.size() > 3 && equals_ignoring_case(words[0], "SET")) return set_forms(words);

@@ -1,4 +1,4 @@
-// The commands that a client must send to have the effect of a replicated one.
+// Translates a replicated command into the commands that a client must send for the same effect.
 //
 // Redis and Valkey replicate some writes in forms that a server accepts only from its primary, or
 // with options that an older server does not know although they no longer matter.
@@ -18,12 +18,12 @@ namespace banyan::changes {
 
 using OwnedWords = std::vector<std::string>;
 
-// nullopt: the command can be sent as it is. An empty list: it has changed no data.
+// Returns nullopt if the command can be sent unchanged, and an empty list if it changed no data.
 std::optional<std::vector<OwnedWords>> client_forms(std::span<const Bytes> words);
 
-// A command that has the effect of `words` on the `kept` keys alone, if there is one that needs no
-// other key. `use` is the analysis of `words`, and `kept` has one entry for each key that it
-// changes.
+// Returns a command that has the effect of `words` on only the `kept` keys, if such a command
+// exists and needs no other key. `use` is the analysis of `words`, and `kept` has one entry for
+// each key that the command changes.
 std::optional<std::vector<Bytes>> narrowed_form(std::span<const Bytes> words, const KeyUse& use,
                                                 const std::vector<bool>& kept);
 

@@ -11,7 +11,7 @@ namespace banyan::changes {
 namespace {
 
 constexpr Duration kTick = 100ms, kNotePeriod = 1s;
-constexpr Duration kDeliveryMax = 10s;  // after which a target counts as stuck
+constexpr Duration kDeliveryMax = 10s;  // a target that takes longer counts as stuck
 constexpr std::size_t kBacklogMax = 2000;
 
 }  // namespace
@@ -32,9 +32,10 @@ void Copier::start() {
     found_ = progress;
     difference_ =
         progress.differs ? "an earlier run has left the target different from the source" : "";
-    // A position without a filter may be that of an earlier version, which did not store it.
+    // Earlier versions did not store the filter, so a position without one does not show that the
+    // filter has changed.
     if (!progress.filter.empty() && progress.filter != settings_.filter.checksum()) {
-      on_notice("the filter has changed");
+      on_notice("the filter has changed since the last run, so a new snapshot is needed");
       for (ShardProgress& shard : found_.shards) shard = {.name = shard.name, .slots = shard.slots};
     }
     listener_.on_ready();
@@ -73,7 +74,7 @@ void Copier::follow(const std::string& shard, const Address& primary) {
 void Copier::drop(const std::string& shard) {
   Shard* const gone = find(shard);
   if (gone == nullptr) return;
-  on_notice("shard " + shard + " is gone");
+  on_notice("shard " + shard + " is no longer part of the source");
   for (WantedKey& wanted : gone->take_requests()) parked_.push_back(std::move(wanted));
   SlotSet unseen = set_of(gone->progress().slots.value_or(SlotRuns{}), layout_->slots);
   shards_.remove_if([gone](const Shard& each) { return &each == gone; });
@@ -109,7 +110,7 @@ void Copier::on_difference(const std::string& why) {
   listener_.on_difference(why);
 }
 
-// It has ended when every shard has begun a snapshot since.
+// A difference counts as repaired once every shard has begun a snapshot after it was found.
 std::string Copier::difference() const {
   const bool is_over = !shards_.empty() && std::ranges::all_of(shards_, [&](const Shard& shard) {
     return shard.last_snapshot() > snapshots_at_difference_;
@@ -121,14 +122,14 @@ void Copier::on_discarded(const SlotSet& slots) {
   for (Shard& shard : shards_) shard.tenure().regain(slots);
 }
 
-void Copier::on_displaced() {
+void Copier::on_position_mismatch() {
   shards_.clear();
   layout_.reset();
   unsure_ = {};
   parked_.clear();
   marks_.clear();
   sending_since_.reset();
-  listener_.on_displaced();
+  listener_.on_position_mismatch();
   wake();
 }
 
@@ -151,10 +152,10 @@ std::size_t Copier::backlog() const {
   return count;
 }
 
-// Parked keys do not count: they may be waiting for the very walk that asks.
+// Parked keys do not count, because they may be waiting for the key scan that calls this function.
 bool Copier::takes_more_keys() const { return backlog() - parked_.size() < kBacklogMax; }
 
-// Returns whether a shard has got a request.
+// Returns true if any request was assigned to a shard.
 bool Copier::route(std::deque<WantedKey> requests) {
   bool has_routed = false;
   for (WantedKey& wanted : requests) {
@@ -170,7 +171,8 @@ bool Copier::route(std::deque<WantedKey> requests) {
                shards_.front().tenure().is_moving(slot)) {
       parked_.push_back(std::move(wanted));
     } else if (!unsure_.is_replaced(wanted)) {
-      // The key has left the only shard that is followed. On a server, it is another relay's now.
+      // The key has moved out of the only shard that is followed. On a target server, another relay
+      // is now responsible for it.
       if (!output_->is_server()) shards_.front().add_absence(wanted);
       unsure_.remove(view_of(wanted.key));
     }
@@ -206,7 +208,7 @@ void Copier::step() {
     is_over_ = on_stopped_ != nullptr;
     return is_over_ ? on_stopped_() : listener_.on_step();
   }
-  // The shards take turns at being first, or one could use all room in the output.
+  // The order of the shards rotates. Otherwise one of them could use all the space in the output.
   if (shards_.size() > 1) shards_.splice(shards_.end(), shards_, shards_.begin());
   (void)route(unsure_.take_requests());
   for (Shard& shard : shards_) shard.step();
@@ -215,7 +217,7 @@ void Copier::step() {
   listener_.on_step();
 }
 
-// ---- What leaves.
+// ---- Sending to the output.
 
 Copier::Mark Copier::present() const {
   Mark mark;
@@ -224,7 +226,7 @@ Copier::Mark Copier::present() const {
   return mark;
 }
 
-// A mark is of use only if the generation behind it has keys.
+// A mark is useful only if the generation that follows it has unsure keys.
 void Copier::add_mark(Mark mark) {
   mark.generation = unsure_.end_generation();
   if (!unsure_.has_generation(marks_.back().generation + 1, mark.generation)) marks_.pop_back();
@@ -302,7 +304,7 @@ void Copier::on_sent(Mark mark, bool is_checked) {
       shard->on_delivered(reached.settled->at.offset);
   if (is_checked) add_mark(std::move(mark));
   if (std::exchange(is_draining_last_, false)) {
-    is_over_ = unsure_.is_empty();  // or a command has failed
+    is_over_ = unsure_.is_empty();  // otherwise a command has failed
     if (is_over_) return on_drained_();
   }
   wake();
@@ -312,7 +314,7 @@ void Copier::drain(Task done) {
   CHECK(shards_.size() == 1 && layout_->slots == 0 && !on_drained_);
   on_drained_ = std::move(done);
   shards_.front().ask_offset([this](const Result<std::int64_t>& offset) {
-    if (!offset) return on_hopeless(offset.error());
+    if (!offset) return on_fatal_error(offset.error());
     drain_offset_ = *offset;
     wake();
   });
@@ -329,8 +331,8 @@ std::vector<std::string> Copier::troubles() const {
   if (!target_trouble_.empty()) {
     all.push_back(target_trouble_);
   } else if (sending_since_ && loop_.now() - *sending_since_ > kDeliveryMax) {
-    all.push_back(
-        fmt::format("the target has taken nothing for more than {} seconds", kDeliveryMax / 1s));
+    all.push_back(fmt::format("the target has not accepted any changes for more than {} seconds",
+                              kDeliveryMax / 1s));
   }
   if (parked_since_ && loop_.now() - *parked_since_ > kDeliveryMax)
     all.emplace_back("changes are waiting for a slot that is migrating or has no owner");

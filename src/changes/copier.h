@@ -1,16 +1,18 @@
 // Copier: keeps a target equal to a source. The relay and the dashboard's slot moves both use it.
 //
-// How it works  Commands are replayed, as long as the target is known to be in the state that they
+// How it works  Commands are replayed as long as the target is known to be in the state that they
 //               need. A key for which that is in doubt is *unsure*. Its value is read from the
 //               source together with the offset of the stream, and replaces the target's copy when
-//               the stream has reached that offset. Nothing is written to the source.
-//               A *mark* is the progress of all shards at the end of a generation of unsure keys.
-//               It is settled, and is stored, once no key of that or an earlier generation is left.
-// Invariants    At most `held_max` bytes, and what one read of a snapshot brings, wait for the
-//               output; then the source is not read.
-// Threads       The loop's.
-// Failure       It tries again, and troubles() says why. What can never succeed is on_hopeless.
-// Callbacks     Never run inside a call of this class, and must not destroy the Copier.
+//               the stream has reached that offset. Nothing is written to the source. A *mark* is
+//               the progress of all shards at the end of a generation of unsure keys. A mark
+//               becomes settled, and is stored, once no unsure key of that generation or an earlier
+//               one is left.
+// Invariants    At most `held_max` bytes, plus the result of one read of a snapshot, wait for the
+//               output. At that limit, the Copier stops reading from the source.
+// Threads       The loop's thread.
+// Failure       The Copier retries, and troubles() reports the reason. An error that no retry can
+//               fix is reported to on_fatal_error.
+// Callbacks     They never run inside a call to this class, and must not destroy the Copier.
 #pragma once
 
 #include <list>
@@ -24,13 +26,15 @@ namespace banyan::changes {
 class Copier final : public ShardReader, private OutputOwner, private ShardOwner {
  public:
   struct Listener {
-    // The target has said where it is. The owner calls begin(), and then names the primaries.
+    // Called when the target's stored position is known. The owner then calls begin(), and follow()
+    // for each primary.
     std::function<void()> on_ready{};
-    // The target is elsewhere. All shards are gone, and on_ready follows.
-    std::function<void()> on_displaced = [] {};
+    // Called when the target is not at the expected position. All shards have been removed, and
+    // on_ready is called again later.
+    std::function<void()> on_position_mismatch = [] {};
     std::function<void(const std::string& text)> on_notice = [](const std::string&) {};
     std::function<void(const std::string& why)> on_difference{};
-    std::function<void(const std::string& why)> on_hopeless{};
+    std::function<void(const std::string& why)> on_fatal_error{};
     std::function<void()> on_step = [] {};
   };
   using MakeOutput = std::function<std::unique_ptr<Output>(OutputOwner& owner)>;
@@ -46,25 +50,25 @@ class Copier final : public ShardReader, private OutputOwner, private ShardOwner
   void drop(const std::string& shard) override;
   std::vector<ShardProgress> known_shards() const override;
   bool is_stuck() const override { return !troubles().empty(); }
-  // Has the key compared with the target's copy, and replaced if it differs.
+  // Schedules a comparison of the key with the target's copy, which is replaced if it differs.
   void compare(const KeyView& key);
-  // For a source without slots that takes no more writes: `done` is called when the target is equal
-  // to it, and afterwards nothing is copied any more.
+  // Requires a source without slots that accepts no more writes. `done` is called when the target
+  // is equal to the source, and copying ends at that point.
   void drain(Task done);
-  // Takes nothing more from the source. `done` is called when the rest has been delivered.
+  // Stops reading from the source. `done` is called when the pending changes have been delivered.
   void stop(Task done);
 
   const std::list<Shard>& shards() const { return shards_; }
   const Shard::Counters& counters() const { return counters_; }
   std::size_t held() const { return output_->size(); }
   std::size_t count_unsure() const { return unsure_.size(); }
-  // The keys that wait to be read, copied or compared.
+  // Returns the number of keys that are waiting to be read, copied or compared.
   std::size_t backlog() const;
   bool takes_more_keys() const override;
-  // Why it does not advance at present.
+  // These return the reasons why the copy is not making progress at present.
   const std::string& target_trouble() const { return target_trouble_; }
   std::vector<std::string> troubles() const;
-  // The last reason for which the target differs from the source, or nothing.
+  // Returns the latest reason why the target differs from the source, or an empty string.
   std::string difference() const;
 
  private:
@@ -79,12 +83,12 @@ class Copier final : public ShardReader, private OutputOwner, private ShardOwner
 
   void on_trouble(const Error& error) override { target_trouble_ = error.describe(); }
   void on_recovered() override { target_trouble_.clear(); }
-  void on_hopeless(const Error& error) override { listener_.on_hopeless(error.describe()); }
+  void on_fatal_error(const Error& error) override { listener_.on_fatal_error(error.describe()); }
   void on_notice(const std::string& text) override { listener_.on_notice(text); }
   void on_difference(const std::string& why) override;
   void on_unsure(const KeyView& key) override;
   void on_discarded(const SlotSet& slots) override;
-  void on_displaced() override;
+  void on_position_mismatch() override;
 
   void wake() override { wake_at(loop_.now()); }
   void wake_at(Instant when) override;
@@ -108,13 +112,13 @@ class Copier final : public ShardReader, private OutputOwner, private ShardOwner
   const Listener listener_;
   const std::unique_ptr<Output> output_;
   Progress found_;
-  std::optional<Layout> layout_;  // from begin() on
+  std::optional<Layout> layout_;  // set by begin()
   UnsureKeys unsure_;
   Shard::Counters counters_;
   std::list<Shard> shards_;
-  std::deque<WantedKey> parked_;  // no shard can be asked for these at present
+  std::deque<WantedKey> parked_;  // keys that no shard can be asked for at present
   std::optional<Instant> parked_since_;
-  std::deque<Mark> marks_;  // the first one is settled
+  std::deque<Mark> marks_;  // the first mark is settled
   Progress noted_;
   Instant noted_at_{};
   std::optional<Instant> sending_since_;
@@ -125,7 +129,8 @@ class Copier final : public ShardReader, private OutputOwner, private ShardOwner
 
   Task on_stopped_, on_drained_;
   std::optional<std::int64_t> drain_offset_;
-  bool is_draining_last_ = false;  // the batch that is on its way was sent when all seemed equal
+  // The batch in flight was sent when the target seemed equal to the source.
+  bool is_draining_last_ = false;
   bool is_over_ = false;
 };
 

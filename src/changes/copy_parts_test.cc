@@ -130,13 +130,13 @@ TEST_F(Sorting, the_deletions_of_a_slot_that_leaves_are_not_passed_on) {
 
 TEST(SlotTenure, a_slot_that_arrives_counts_when_its_keys_have_been_listed) {
   SlotTenure tenure(SlotSet{true, false});
-  EXPECT_EQ(tenure.judge(1, 5), Verdict::ignore);
+  EXPECT_EQ(tenure.action_for(1, 5), KeyAction::ignore);
   tenure.update({true, true}, {false, false}, 10);
   ASSERT_TRUE(tenure.begin_walk());
-  EXPECT_EQ(tenure.judge(1, 20), Verdict::read);
+  EXPECT_EQ(tenure.action_for(1, 20), KeyAction::read);
   tenure.end_walk(30);
-  EXPECT_EQ(tenure.judge(1, 30), Verdict::read);
-  EXPECT_EQ(tenure.judge(1, 31), Verdict::apply);
+  EXPECT_EQ(tenure.action_for(1, 30), KeyAction::read);
+  EXPECT_EQ(tenure.action_for(1, 31), KeyAction::apply);
   EXPECT_EQ(tenure.at(29), (SlotRuns{{0, 0}}));
   EXPECT_EQ(tenure.at(30), (SlotRuns{{0, 1}}));
   EXPECT_FALSE(tenure.begin_walk());
@@ -147,7 +147,7 @@ TEST(SlotTenure, a_slot_that_comes_back_during_a_walk_is_walked_again) {
   tenure.update({true}, {false}, 10);
   ASSERT_TRUE(tenure.begin_walk());
   tenure.update({false}, {true}, 20);
-  EXPECT_EQ(tenure.judge(0, 1000), Verdict::read) << "while it migrates";
+  EXPECT_EQ(tenure.action_for(0, 1000), KeyAction::read) << "while it migrates";
   tenure.update({true}, {false}, 30);
   tenure.end_walk(40);
   EXPECT_TRUE(tenure.begin_walk());
@@ -156,8 +156,8 @@ TEST(SlotTenure, a_slot_that_comes_back_during_a_walk_is_walked_again) {
 TEST(SlotTenure, a_foreign_slot_may_have_come_and_gone_while_nobody_looked) {
   SlotTenure tenure(SlotSet{false});
   tenure.on_unwatched(10);
-  EXPECT_EQ(tenure.judge(0, 10), Verdict::read);
-  EXPECT_EQ(tenure.judge(0, 11), Verdict::ignore);
+  EXPECT_EQ(tenure.action_for(0, 10), KeyAction::read);
+  EXPECT_EQ(tenure.action_for(0, 11), KeyAction::ignore);
 }
 
 TEST(SlotTenure, a_snapshot_names_the_slots_whose_end_was_missed) {
@@ -165,8 +165,8 @@ TEST(SlotTenure, a_snapshot_names_the_slots_whose_end_was_missed) {
   tenure.update({false, true, true}, SlotSet(3), 10);
   tenure.update({false, false, true}, SlotSet(3), 20);
   EXPECT_EQ(tenure.on_snapshot(15), (SlotSet{false, true, false}));
-  EXPECT_EQ(tenure.judge(1, 1), Verdict::ignore);
-  EXPECT_EQ(tenure.judge(2, 1), Verdict::apply);
+  EXPECT_EQ(tenure.action_for(1, 1), KeyAction::ignore);
+  EXPECT_EQ(tenure.action_for(2, 1), KeyAction::apply);
 }
 
 struct Batch : testing::Test {

@@ -1,4 +1,4 @@
-// What a Copier and its shards are told.
+// The settings of a Copier and its shards.
 //
 // Threads   None; values.
 #pragma once
@@ -12,33 +12,34 @@
 namespace banyan::changes {
 
 struct CopySettings {
-  client::Login login{};  // at the source
+  client::Login login{};  // for the source
   Filter filter{};
-  bool gives_values = false;  // of changed keys, instead of the commands
-  // No more is taken from the source while so many bytes wait for the output.
+  bool gives_values = false;  // output the values of changed keys instead of the commands
+  // Reading from the source pauses while this many bytes are waiting for the output.
   std::size_t held_max = 4UL * 1024 * 1024;
   bool measures_lag = false;
-  // A key is compared again after each change that builds on its value, unless it is large.
+  // If set, a key is compared again after each change that depends on its previous value, unless
+  // the key is large.
   bool compares_changes = false;
-  // The target has data of its own, so it gets no command without keys and no functions. If the
-  // source is flushed, the copy is hopeless.
+  // If set, the target has data of its own, so it receives neither functions nor commands without
+  // keys. A flush of the source is then a fatal error.
   bool shares_target = false;
 };
 
-// What a primary says about its own slots.
+// The slots that a primary reports as its own.
 struct Claim {
   SlotSet owned{}, moving{};  // no slot is in both
-  std::uint64_t rank = 0;     // of two claims for a slot, the higher one counts
+  std::uint64_t rank = 0;     // if two shards claim a slot, the higher rank wins
   bool operator==(const Claim&) const = default;
 };
 
-// How the keys of a source are divided.
+// How the keys of a source are divided among its shards.
 struct Layout {
   std::uint32_t slots = 0;  // 0: the source is one group, or its slots do not matter
   bool is_cluster = false;
-  bool has_all_shards = false;  // or only one of them
-  client::Words question{};     // that a primary answers with its claim
-  // Returns nothing if the earlier claim stands.
+  bool has_all_shards = false;  // false if only one shard is followed
+  client::Words question{};     // the request to which a primary replies with its claim
+  // Returns nullopt if the previous claim remains valid.
   std::function<Result<std::optional<Claim>>(Bytes shard, const resp::Value& reply)> read_claim{};
 };
 

@@ -1,4 +1,4 @@
-// Which keys are passed on.
+// Filter: selects the keys that are passed on.
 //
 // Threads   None; pure functions.
 #pragma once
@@ -13,7 +13,7 @@
 namespace banyan::changes {
 
 struct Filter {
-  std::vector<std::string> keys = {};     // patterns as of KEYS; empty: all keys
+  std::vector<std::string> keys = {};     // glob patterns, as for KEYS; empty: all keys
   std::set<std::int64_t> databases = {};  // empty: all
   // If it is set, a key must also pass this test.
   std::function<bool(Bytes key)> test = {};
@@ -22,7 +22,8 @@ struct Filter {
     return databases.empty() || databases.contains(database);
   }
   bool wants_key(const KeyView& key) const;
-  // Of the patterns and databases, in any order. It is empty if there are none.
+  // Returns a checksum of the patterns and databases that does not depend on their order. It is
+  // empty if there are none.
   std::string checksum() const;
 };
 

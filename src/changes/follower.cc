@@ -19,16 +19,17 @@ namespace {
 
 constexpr std::size_t kReadAtOnce = 256UL * 1024, kWaitingMax = 1024UL * 1024;
 constexpr int kEagerAcks = 10;
-// A machine that acknowledges nothing for so long has lost its power, or has another address.
+// A machine that acknowledges no packets for this long has lost power or changed its address.
 constexpr std::chrono::seconds kVanishedAfter = 4s;
-constexpr int kSnapshotPauseMaxS = 30;  // below the time that a link allows for connecting
+constexpr int kSnapshotPauseMaxS = 30;  // less than the link's timeout for connecting
 
-// Valkey makes CLUSTER SETSLOT wait for every replica that announces version 8 or later, and this
-// one acknowledges nothing. So it announces an older one. Valkey 9 then breaks a snapshot off at
-// the first field that expires, perhaps before it has sent a byte, unless it is asked for a file.
+// Valkey makes CLUSTER SETSLOT wait for every replica that announces version 8 or later. A Follower
+// never acknowledges an offset, so it announces an older version. Valkey 9 then aborts a snapshot
+// at the first field with an expiry time, perhaps before it has sent a byte, unless the replica
+// requests a snapshot from a file.
 replication::ReplicaLink::Settings link_settings(const Follower::Settings& settings,
                                                  bool wants_file = false) {
-  return {.listening_port = 0,  // nothing can connect to it
+  return {.listening_port = 0,  // a Follower accepts no connections
           .user = settings.user,
           .password = settings.password,
           .version = "7.2.5",
@@ -82,12 +83,13 @@ void Follower::watch_socket() {
 }
 
 void Follower::tick() {
-  if (!is_reading_) {  // the silence is ours
+  if (!is_reading_) {  // the link must not time out while we are not reading
     if (rdb_ != nullptr) on(link::SnapshotProgress{0});
     on(link::StreamBytes{});
   }
   end_dead_link();
-  // Redis begins the stream behind a snapshot at the first acknowledgement that finds it ready.
+  // After a snapshot, Redis starts the stream at the first acknowledgement that arrives when it is
+  // ready. The Follower therefore sends several.
   if (acks_left_ > 0 && is_streaming()) {
     --acks_left_;
     on(link::AckRequested{});
@@ -102,11 +104,11 @@ void Follower::end_dead_link() {
   if (socket_ == nullptr) return;
   const Instant now = loop_.now();
   if (is_connected_) heard_at_ = std::max(heard_at_, now - socket_->unacknowledged_for());
-  // If this process has stood still, the silence says nothing about the other one.
+  // If this process was suspended, the silence does not show that the primary has failed.
   if (now - std::exchange(ticked_at_, now) > 1s) heard_at_ = now;
   if (now - heard_at_ <= kVanishedAfter) return;
-  if (is_connected_) return on(link::Closed{"its machine does not answer"});
-  on(link::ConnectFailed{"its machine does not answer"});
+  if (is_connected_) return on(link::Closed{"the primary's machine does not respond"});
+  on(link::ConnectFailed{"the primary's machine does not respond"});
 }
 
 void Follower::on(const link::Event& event) {
@@ -125,13 +127,14 @@ void Follower::on(const link::Event& event) {
 void Follower::on_connected() {
   is_connected_ = true;
   socket_->set_no_delay(true);
-  socket_->set_keep_alive(2 * kVanishedAfter);  // during a snapshot, nothing else is sent
+  // The Follower sends nothing else during a snapshot.
+  socket_->set_keep_alive(2 * kVanishedAfter);
   on(link::Connected{});
 }
 
 void Follower::on_connect_failed(const Error& error) { on(link::ConnectFailed{error.describe()}); }
 
-// Actions may cause events, and these more actions, which run after the present ones.
+// Actions may cause events, which may cause further actions. Those run after the current ones.
 void Follower::carry_out() {
   if (carrying_out_) return;
   carrying_out_ = true;
@@ -186,7 +189,7 @@ void Follower::connect(const Address& to) {
   if (!is_reading_) socket_->watch_readable(false);
 }
 
-// What the sink has not taken comes again.
+// Changes that the sink has not consumed are discarded. The primary will send them again.
 void Follower::disconnect() {
   loop_.cancel(connect_timer_);
   ++link_number_;
@@ -245,7 +248,7 @@ void Follower::consume(Bytes input) {
     } else if (link_.state() == State::streaming) {
       return receive_stream(input);
     } else {
-      return;  // not needed: the link is about to end
+      return;  // the link is about to close, so the input is dropped
     }
   }
 }
@@ -266,7 +269,7 @@ void Follower::handle(const link::BeginSnapshot& action) {
   load_error_.clear();
   snapshot_database_ = stream_database_ = 0;
   sink_.on_snapshot_begin();
-  // Should this snapshot fail, the stream cannot go on behind what the sink had before it.
+  // If this snapshot fails, the stream cannot resume from the position that the sink had before it.
   link_.on(link::OldDataDropped{}, loop_.now(), actions_);
   CHECK(!link_.position());
 }
@@ -357,7 +360,8 @@ void Follower::advance(std::int64_t limit, const std::function<bool()>& goes_on)
   }
   watch_socket();
   if (offset_ != before) on(link::StreamApplied{offset_});
-  // After a broken link, the stream goes on exactly behind the last change that the sink has got.
+  // After a broken connection, the stream resumes exactly after the last change that the sink has
+  // received.
   DCHECK(!is_streaming() || !link_.position() || link_.position()->offset == offset_);
   if (!error.empty()) return on(link::Closed{error});
   if (std::exchange(wants_ack_, false)) on(link::AckRequested{});
@@ -379,7 +383,7 @@ void Follower::take(std::span<const Bytes> words, std::size_t size) {
   } else if (resp::ReceiptNote::parse(words)) {
     has_receipt_ = true;
   } else if (!settings_.keeps_everything && (is("CLUSTER") || is("TRIMSLOTS"))) {
-    // Slots move between the shards of the source; its data stay the same.
+    // These commands only move slots between the shards of the source, whose data stay the same.
   } else if (in_block_ && !words.empty() && !is("PING")) {
     block_.push_back({database_, {words.begin(), words.end()}});
   } else if (is("REPLCONF")) {

@@ -1,13 +1,13 @@
-// Follower: a replica without data. It takes the snapshot and the stream of a primary apart, and
-// gives them to a sink in their order. The keys of a snapshot come as they arrive; changes wait
-// until the sink asks for them with advance().
+// Follower: a replica that stores no data. It parses the snapshot and the replication stream of a
+// primary, and passes their contents to a sink in order. The keys of a snapshot are passed on as
+// they arrive, whereas changes wait until the sink requests them with advance().
 //
-// Invariants   Nothing is left out: after a broken link, or with another primary of the same
-//              history, the stream goes on behind the last change; otherwise a snapshot begins.
-//              It acknowledges no offset, so that WAIT never counts it as a copy of the data.
-// Threads      The loop's.
-// Failure      Log lines, and another attempt a second later. After snapshots that have failed, the
-//              pause grows, because each attempt costs the primary a fork or a walk.
+// Invariants   No change is skipped. After a broken connection, or with another primary of the same
+//              history, the stream resumes after the last change. Otherwise a snapshot begins. The
+//              Follower acknowledges no offset, so WAIT never counts it as a copy of the data.
+// Threads      The loop's thread.
+// Failure      Errors are logged, and the Follower retries a second later. After failed snapshots
+//              the pause grows, because each attempt makes the primary fork or scan all its keys.
 #pragma once
 
 #include <functional>
@@ -26,16 +26,17 @@ namespace banyan::changes {
 
 class ChangeSink {
  public:
-  // What the sink knows is outdated; all data of the primary follow.
+  // The data that the sink has received are obsolete, and all data of the primary will follow.
   virtual void on_snapshot_begin() = 0;
-  // The bytes of the RDB file, before the keys that they complete.
+  // Receives the raw bytes of the RDB file, before on_key() is called for the keys that they
+  // complete.
   virtual void on_snapshot_bytes(Bytes /*bytes*/) {}
-  // `version` is that of the RDB format in which the primary wrote it.
+  // `version` is the version of the RDB format in which the primary wrote the key.
   virtual void on_key(std::int64_t database, const persist::RdbKey& key, int version) = 0;
   virtual void on_function(Bytes code) = 0;
   virtual void on_snapshot_end(const StreamPosition& at) = 0;
   virtual void on_change(const Change& change) = 0;
-  // Something has arrived, or the link has ended.
+  // Called when data have arrived or the connection has ended.
   virtual void on_news() = 0;
   virtual void on_log_line(const LogLine& line) = 0;
 
@@ -48,18 +49,19 @@ class Follower final : private StreamHandler, private persist::RdbSink {
   struct Settings {
     std::string user{}, password{};
     bool is_encrypted = false;
-    // The sink wants the state of this very server: it gets the commands that delete the keys of
-    // slots, and a snapshot may contain the data of modules.
+    // Set if the sink needs the exact state of this server. It then also receives the commands that
+    // delete the keys of slots, and a snapshot may contain the data of modules.
     bool keeps_everything = false;
   };
-  // `from`: where an earlier run ended.
+  // `from` is the position at which an earlier run ended.
   Follower(Loop& loop, ChangeSink& sink, Settings settings, std::optional<StreamPosition> from);
   ~Follower();
 
   void follow(const Address& primary);
   const std::optional<Address>& primary() const { return primary_; }
   bool is_streaming() const { return link_.state() == replication::ReplicaLink::State::streaming; }
-  // The primary answers, but has not told yet where the stream goes on, or makes a snapshot.
+  // True if the primary is responding, but has not yet replied to PSYNC or is still making a
+  // snapshot.
   bool is_awaiting_snapshot() const {
     using State = replication::ReplicaLink::State;
     return link_.state() == State::psync_sent || link_.state() == State::awaiting_snapshot;
@@ -68,25 +70,26 @@ class Follower final : private StreamHandler, private persist::RdbSink {
     return link_.state() == replication::ReplicaLink::State::receiving_snapshot ||
            link_.state() == replication::ReplicaLink::State::loading_snapshot;
   }
-  void tick();  // ten times a second
-  // While it is paused, the primary keeps what it would send.
+  void tick();  // must be called ten times a second
+  // While the Follower is paused, the primary buffers what it would send.
   void pause(bool on);
-  // Passes on the changes that have arrived, until `limit` is reached or `goes_on` says no.
+  // Passes on the changes that have arrived, until `limit` is reached or `goes_on` returns false.
   void advance(std::int64_t limit, const std::function<bool()>& goes_on);
 
   std::int64_t offset() const { return offset_; }
-  // The offset behind the last byte that has arrived.
+  // The offset just after the last byte that has arrived.
   std::int64_t received() const {
     return offset_ + block_bytes_ + static_cast<std::int64_t>(stream_.size() - taken_);
   }
-  // Changes with each connection. Offsets of two connections may be of different histories.
+  // This number changes with each connection. Offsets from two connections may belong to different
+  // histories.
   std::uint64_t link_number() const { return link_number_; }
   // The replication id of the last snapshot that has begun.
   const std::string& offered_id() const { return offered_id_; }
-  int failed_snapshots() const { return failed_snapshots_; }  // in a row
+  int failed_snapshots() const { return failed_snapshots_; }  // consecutive failures
 
-  // Behind the last change that the sink has got; nullopt from the beginning of a snapshot to its
-  // end.
+  // Returns the position just after the last change that the sink has received, or nullopt while a
+  // snapshot is in progress.
   std::optional<StreamPosition> position() const;
 
  private:
@@ -127,7 +130,7 @@ class Follower final : private StreamHandler, private persist::RdbSink {
   replication::link::Actions actions_;
   bool carrying_out_ = false;
   std::optional<Address> primary_;
-  std::optional<StreamPosition> first_;  // until a primary is named
+  std::optional<StreamPosition> first_;  // used until follow() is first called
   std::unique_ptr<Stream> socket_;
   std::string unsent_;
   bool is_paused_ = false, is_reading_ = true, is_connected_ = false;
@@ -147,13 +150,15 @@ class Follower final : private StreamHandler, private persist::RdbSink {
   std::int64_t snapshot_database_ = 0, stream_database_ = 0;
 
   resp::RequestParser parser_;
-  std::string stream_;      // what has arrived
-  std::size_t taken_ = 0;   // bytes of it
-  bool needs_more_ = true;  // the rest is no whole command
+  std::string stream_;      // the bytes that have arrived
+  std::size_t taken_ = 0;   // the bytes of stream_ that have been parsed
+  bool needs_more_ = true;  // the unparsed bytes are not a complete command
   std::int64_t offset_ = 0, database_ = 0;
-  std::int64_t offset_database_ = 0;  // at offset_; database_ may be ahead, inside of a transaction
+  // The database at offset_. Inside a transaction, database_ may be ahead of it.
+  std::int64_t offset_database_ = 0;
   bool in_block_ = false, wants_ack_ = false;
-  bool has_receipt_ = false;  // the block has one, which alone makes it no transaction
+  // The block contains a receipt. A single command with its receipt is not a transaction.
+  bool has_receipt_ = false;
   std::int64_t block_bytes_ = 0;
   struct Kept {
     std::int64_t database;

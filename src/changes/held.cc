@@ -19,7 +19,8 @@ namespace {
 using encodings::ListpackValue;
 using values::StreamIdText;
 
-// The order of what is added matters. Unordered elements are summed up first.
+// The result depends on the order of the calls to add(). Callers therefore sum the checksums of
+// unordered elements first.
 class Checksum {
  public:
   Checksum& add(Bytes bytes) {
@@ -84,7 +85,7 @@ std::uint64_t checksum_of(const store::Entry& entry) {
       });
       break;
     case values::Type::sorted_set:
-      // Adding zero turns -0 into 0, which only some encodings tell apart.
+      // Adding zero turns -0 into 0, because only some encodings distinguish the two.
       values::SortedSetView(entry.body()).visit_all([&](Bytes member, double score) {
         sum.add(member).add(std::bit_cast<std::uint64_t>(score + 0.0));
       });
@@ -121,7 +122,7 @@ Result<persist::RdbKey> as_rdb_key(Bytes name, const Held& held) {
                          .payload = value.payload};
 }
 
-// What cannot be loaded, such as the value of a module, counts byte by byte.
+// A value that cannot be loaded, such as that of a module, is hashed as raw bytes.
 std::uint64_t checksum_of(Bytes dump) {
   if (dump.empty()) return 0;
   const auto value = persist::parse_dump(dump, false);

@@ -1,4 +1,5 @@
-// Held: what a key holds on a server, as DUMP returns it, and whether two servers hold the same.
+// Held: the value of a key on a server, as DUMP returns it, with functions that compare the values
+// of two servers.
 //
 // Threads   None; values and pure functions.
 #pragma once
@@ -12,11 +13,12 @@
 namespace banyan::changes {
 
 struct Held {
-  std::string dump{};  // empty: there is no such key
+  std::string dump{};  // empty if the key does not exist
   std::optional<UnixMs> expires_at{};
 };
 
-// The key as a snapshot would have it. The result refers to the arguments. Requires: it exists.
+// Returns the key in the form that it has in a snapshot. The key must exist, and the result holds
+// views of the arguments.
 Result<persist::RdbKey> as_rdb_key(Bytes name, const Held& held);
 
 // A checksum of the whole value in a dump. It does not depend on how the value is encoded, on the

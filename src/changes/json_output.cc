@@ -95,15 +95,15 @@ void JsonOutput::start(Found found) {
   env_.main_loop().offload(
       [this, opened] { *opened = writer_->open(); },
       [this, opened, found = std::move(found)]() mutable {
-        if (!*opened) return owner_.on_hopeless(opened->error());
+        if (!*opened) return owner_.on_fatal_error(opened->error());
         Files& files = env_.files();
         if (!position_path_.empty() && files.exists(position_path_)) {
           const Result<std::string> text = read_text_file(files, position_path_);
           const std::optional<Progress> progress = text ? parse_progress(*text) : std::nullopt;
           if (!progress)
-            return owner_.on_hopeless(
-                {Errc::err,
-                 position_path_ + " has no position; remove it to begin with a snapshot"});
+            return owner_.on_fatal_error(
+                {Errc::err, position_path_ + " does not contain a valid position; remove the file "
+                                             "to begin with a snapshot"});
           noted_ = *progress;
           noted_.may_be_ahead = files.exists(open_path());
         }
@@ -111,7 +111,7 @@ void JsonOutput::start(Found found) {
       });
 }
 
-// ---- What is added.
+// ---- Adding lines.
 
 void JsonOutput::write_beginning(const Part& part) {
   if (part.shard.empty()) return write_line(json::object({{"snapshot", "begin"}}));
@@ -125,7 +125,7 @@ void JsonOutput::write_beginning(const Part& part) {
 
 void JsonOutput::begin_snapshot(const Part& part, Bytes) {
   has_lost_position_ = true;
-  // Positions of a source of the other kind are of no use any more either.
+  // If the source has changed between one shard and all shards, the old positions are obsolete too.
   for (ShardProgress& shard : noted_.shards)
     if (shard.name == part.shard || shard.name.empty() || part.shard.empty()) shard.settled.reset();
   write_beginning(part);
@@ -163,7 +163,8 @@ void JsonOutput::add_value(Bytes shard, const Key& key, const Held& held,
   write_line([&](json::Writer& out) { write_value(out, shard, key, held, offset); }, key.key);
 }
 
-// The reader of one shard's lines gets its FLUSHALL, and has nothing to do with other slots.
+// A consumer of a single shard receives that shard's FLUSHALL, and other slots do not concern it,
+// so it needs no extra lines.
 void JsonOutput::doubt(const Part& part, bool) {
   if (part.shard.empty()) return;
   write_beginning(part);
@@ -186,14 +187,15 @@ void JsonOutput::end_line(std::optional<Bytes> key) {
 // ---- Writing.
 
 void JsonOutput::send(Progress progress, bool noted, Done done) {
-  // A position is noted only behind whole lines, and the writer knows of each of them.
+  // A position is stored only after complete lines, and the writer has an entry for each line.
   CHECK(lines_.text.empty() || lines_.text.back() == '\n');
   CHECK(!writer_->wants_keys() ||
         lines_.text.size() == (lines_.ends.empty() ? 0 : lines_.ends.back().line));
   auto batch = std::make_shared<Batch>();
   batch->lines = std::exchange(lines_, {});
   if (std::exchange(has_lost_position_, false)) batch->before = noted_;
-  for (ShardProgress& shard : progress.shards) shard.sent = 0;  // readers skip what they have
+  // Consumers skip the lines that they already have.
+  for (ShardProgress& shard : progress.shards) shard.sent = 0;
   progress.differs = false;
   if (noted) batch->after = noted_ = std::move(progress);
   try_to_send(batch, std::move(done));
@@ -207,8 +209,9 @@ void JsonOutput::try_to_send(const std::shared_ptr<Batch>& batch, Done done) {
           owner_.on_recovered();
           return done(true);
         }
-        const Error error = std::move(batch->outcome.error()).in("write to " + writer_->name());
-        if (!writer_->may_recover()) return owner_.on_hopeless(error);
+        const Error error =
+            std::move(batch->outcome.error()).in("cannot write to " + writer_->name());
+        if (!writer_->may_recover()) return owner_.on_fatal_error(error);
         owner_.on_trouble(error);
         env_.main_loop().call_after(kRetryPause, [this, batch, done = std::move(done)]() mutable {
           try_to_send(batch, std::move(done));
@@ -224,7 +227,7 @@ Result<> JsonOutput::write(Batch& batch) {
     batch.before.reset();
   }
   TRY_DO(writer_->write(batch.lines));
-  batch.lines = {};  // a second attempt has only the position left
+  batch.lines = {};  // a retry only has to store the position
   if (!batch.after || position_path_.empty()) return {};
   TRY_DO(writer_->sync());
   return note(*batch.after);
@@ -242,7 +245,7 @@ Result<> JsonOutput::note(const Progress& progress) {
   return files.sync_directory(directory_of(position_path_));
 }
 
-// If the file stays, the next run is only more careful than it has to be.
+// A failure to remove the file is harmless. The next run is then more careful than necessary.
 void JsonOutput::finish() {
   if (!position_path_.empty()) (void)env_.files().remove(open_path());
 }

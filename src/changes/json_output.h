@@ -1,4 +1,4 @@
-// JsonOutput: changes as JSON, one in each line.
+// JsonOutput: writes changes as JSON, one change per line.
 //
 //   {"snapshot":"begin"}                                        forget what you have
 //   {"db":0,"key":"k","type":"hash","expires_at":1767225600000,"value":[["field","value"]]}
@@ -7,18 +7,18 @@
 //   {"offset":4745,"db":0,"command":["SET","k","v"]}
 //   {"offset":4901,"transaction":[{"db":0,"command":["INCR","k"]},...]}
 //
-// A line with a key may also follow the snapshot, with an offset if it stands for a change:
+// A line with a key may also follow the snapshot. It has an offset if it represents a change:
 //
 //   {"offset":4790,"db":0,"key":"k","type":"none","value":null}    the key is gone
 //
 // If all shards of the source are followed, each line begins with "shard", and the beginning of a
 // snapshot names the "slots" that it replaces.
 //
-// Values are those of programs/check/rdb_json.h. The progress stands in a file of its own, which is
-// written when all before it is on disk. A second file, with ".open" behind that name, exists while
-// there may be lines beyond the progress.
+// Values have the format of programs/check/rdb_json.h. The progress is stored in a separate file,
+// which is written once all earlier lines are on disk. A second file, whose name has the suffix
+// ".open", exists while there may be lines beyond the stored progress.
 //
-// Threads   The loop's; writing runs beside it (Loop::offload).
+// Threads   The loop's thread. Writing runs in the background (Loop::offload).
 #pragma once
 
 #include <memory>
@@ -32,7 +32,7 @@ namespace banyan::changes {
 
 class JsonOutput final : public Output {
  public:
-  // `position_path`: empty for none, so that each run begins with a snapshot.
+  // If `position_path` is empty, no position is stored, so each run begins with a snapshot.
   JsonOutput(Env& env, OutputOwner& owner, std::unique_ptr<LineWriter> writer,
              std::string position_path);
 
@@ -53,15 +53,15 @@ class JsonOutput final : public Output {
   void finish() override;
 
  private:
-  // What is being written; of the background thread meanwhile.
+  // The data of one write. The background thread owns it while the write is in progress.
   struct Batch {
     Lines lines;
-    std::optional<Progress> before, after;  // to be noted before and after the lines
+    std::optional<Progress> before, after;  // to be stored before and after the lines are written
     Result<> outcome;
   };
 
   void write_beginning(const Part& part);
-  // `key`: what the line is about; nullopt if it concerns all keys.
+  // `key` is the key that the line is about, or nullopt if the line concerns all keys.
   void write_line(const json::Item& line, std::optional<Bytes> key = {});
   void end_line(std::optional<Bytes> key);
   Result<> write(Batch& batch);
@@ -76,7 +76,8 @@ class JsonOutput final : public Output {
   Lines lines_;
   Progress noted_;
   bool has_lost_position_ = false;  // a snapshot has begun, and `noted_` is not in the file yet
-  bool is_marked_open_ = false;     // of the background thread while a batch is under way
+  // The background thread owns this flag while a batch is in progress.
+  bool is_marked_open_ = false;
 };
 
 std::string json_line(const Change& change, Bytes shard = {});

@@ -87,7 +87,7 @@ void write_stream(json::Writer& out, const values::StreamValue& stream) {
               {"groups", json::list(stream.groups(), write_named_group)}});
 }
 
-// The figures of a filter. Which items it has cannot be told.
+// Writes the parameters and counters of a filter, whose items cannot be listed.
 void write_filter(json::Writer& out, const sketches::BloomFilter& filter) {
   const auto write_layer = [](json::Writer& to, const sketches::BloomFilter::Layer& layer) {
     to.object({{"capacity", layer.figures.capacity},

@@ -1,12 +1,13 @@
-// One key of an RDB stream as one line of JSON.
+// Converts one key of an RDB stream to one line of JSON.
 //
 //   {"db":0,"key":"k","type":"hash","expires_at":1767225600000,"value":[["field","value"],...]}
 //
-// Text         That is no UTF-8 stands as {"hex":"ff00"}.
-// Values       string: a text. list, set: texts. hash: [field, value], or with the milliseconds of
-//              its expiry behind. zset: [member, score]. stream: an object with entries and groups.
+// Text         Text that is not valid UTF-8 is written as {"hex":"ff00"}.
+// Values       A string is a text, and a list or set is an array of texts. A hash field is [field,
+//              value], followed by its expiry time in milliseconds if it has one. A member of a
+//              sorted set is [member, score]. A stream is an object with entries and groups.
 // Threads      None.
-// Failure      What the loader of values reports.
+// Failure      The errors of the value loader are returned.
 #pragma once
 
 #include <cstdint>

@@ -1,10 +1,10 @@
 // KeyWalk: lists the keys of all databases of a server with SCAN. Its user sends questions() and
 // passes the replies to take(), until is_over().
 //
-// Invariants   A key that exists from the beginning to the end is listed at least once. The
-//              connection is left in the database in which it was found.
+// Invariants   A key that exists throughout the scan is listed at least once. After each batch of
+//              requests, the connection has its original database selected.
 // Threads      None.
-// Failure      take() passes on an error of the server. The same questions can be asked again.
+// Failure      take() returns the server's error. The same requests can then be sent again.
 #pragma once
 
 #include "changes/changed_keys.h"
@@ -14,13 +14,13 @@ namespace banyan::changes {
 
 class KeyWalk {
  public:
-  // `home`: the database of the connection.
+  // `home` is the database that the connection has selected.
   explicit KeyWalk(std::int64_t home, std::string pattern = {})
       : home_(home), pattern_(std::move(pattern)) {}
 
   bool is_over() const { return databases_ && databases_->empty(); }
   Questions questions() const;
-  // Further replies may follow those to the questions.
+  // `replies` may end with replies to additional requests, which are ignored.
   Result<std::vector<Key>> take(Replies& replies);
 
  private:
@@ -28,7 +28,7 @@ class KeyWalk {
 
   std::int64_t home_;
   std::string pattern_;
-  std::optional<std::vector<std::int64_t>> databases_;  // the last one is being walked
+  std::optional<std::vector<std::int64_t>> databases_;  // the last one is being scanned
   std::string cursor_ = "0";
 };
 

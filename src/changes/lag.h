@@ -1,4 +1,4 @@
-// Lag: how far the target is behind one primary, from samples of that primary's offset.
+// Lag: measures how far the target lags behind one primary, from samples of that primary's offset.
 //
 // Threads   None.
 #pragma once
@@ -15,7 +15,7 @@ class Lag {
   void on_source(std::int64_t offset, Instant now) {
     if (offset <= std::max(source_, delivered_)) return;
     source_ = offset;
-    // The pause between two samples grows with their age, which bounds their number.
+    // The interval between samples grows with the age of the oldest one, which limits their number.
     if (samples_.empty() || now - samples_.back().at > (now - samples_.front().at) / 100)
       samples_.push_back({offset, now});
     samples_.back().offset = offset;
@@ -26,7 +26,7 @@ class Lag {
   }
 
   std::int64_t bytes() const { return std::max<std::int64_t>(source_ - delivered_, 0); }
-  // For how long the source has had a change that the target lacks.
+  // Returns the age of the oldest change that the source has and the target lacks.
   Duration time(Instant now) const {
     return samples_.empty() ? Duration{} : now - samples_.front().at;
   }

@@ -1,6 +1,6 @@
 // Lines of text on their way to a file, a pipe or Kafka.
 //
-// Threads   A LineWriter: one at a time; its calls block.
+// Threads   One thread at a time may use a LineWriter. Its calls block.
 #pragma once
 
 #include <string>
@@ -11,13 +11,13 @@
 namespace banyan::changes {
 
 struct Lines {
-  std::string text;  // each with its "\n"
-  // For writers that want them: the key that each line is about. A line without a key concerns all
-  // keys, so Kafka sends it to every partition.
+  std::string text;  // each line ends with "\n"
+  // The key that each line is about, if the writer wants keys. A line without a key concerns all
+  // keys, so the Kafka writer sends it to every partition.
   std::string keys;
   struct End {
     std::size_t line, key;
-    bool has_empty_key = false;  // the line is about the key "", and not about none
+    bool has_empty_key = false;  // distinguishes the key "" from a line without a key
   };
   std::vector<End> ends;
 };
@@ -26,14 +26,15 @@ class LineWriter {
  public:
   virtual ~LineWriter() = default;
   virtual Result<> open() = 0;
-  // After an error, a part of the lines may have arrived. The next call must pass the same lines,
-  // and the writer goes on where it stopped. Without any lines it only looks after its target, and
-  // so notices a rotated file or a reader that has gone.
+  // After an error, some of the lines may have arrived. The next call must pass the same lines, and
+  // the writer resumes where it stopped. A call without lines only checks the target, and so
+  // detects a rotated file or a reader that has closed its pipe.
   virtual Result<> write(const Lines& lines) = 0;
-  // Returns when what was written would survive a power cut, or the reader of a pipe has taken it.
+  // Returns when the written lines would survive a power failure, or when the reader of a pipe has
+  // read them.
   virtual Result<> sync() = 0;
   virtual bool wants_keys() const { return false; }
-  // Whether it is of use to try again after an error.
+  // Returns true if a retry after an error can succeed.
   virtual bool may_recover() const = 0;
   virtual std::string name() const = 0;
 };

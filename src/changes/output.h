@@ -1,10 +1,10 @@
-// Output: where changes go.
+// Output: the interface of a destination for changes.
 //
-// Invariants   What is added leaves with send(), and only once it has arrived may a restart go on
-//              behind it: a change may come twice, none is lost.
-// Threads      The loop's.
-// Failure      An output tries again until it succeeds, and reports each failure; what can never
-//              succeed ends the copy (OutputOwner::on_hopeless).
+// Invariants   Added changes are sent by send(). A restart may resume after a change only once that
+//              change has arrived. A change may therefore be delivered twice, but is never lost.
+// Threads      The loop's thread.
+// Failure      An output retries until it succeeds, and reports each failure. An error that no
+//              retry can fix ends the copy (OutputOwner::on_fatal_error).
 #pragma once
 
 #include <functional>
@@ -18,7 +18,7 @@ namespace banyan::changes {
 
 inline constexpr Duration kRetryPause = 1s;
 
-// The keys for which one stream speaks.
+// The set of keys that one stream is responsible for.
 struct Part {
   std::string shard{};                     // empty unless all shards of the source are followed
   SlotSet slots{};                         // empty: all keys
@@ -28,21 +28,21 @@ struct Part {
 
 class OutputOwner {
  public:
-  // The output cannot go on at present. on_recovered() follows when it can.
+  // The output cannot make progress at present. on_recovered() is called when it can again.
   virtual void on_trouble(const Error& error) = 0;
   virtual void on_recovered() = 0;
-  virtual void on_hopeless(const Error& error) = 0;
+  virtual void on_fatal_error(const Error& error) = 0;
   virtual void on_notice(const std::string& text) = 0;
-  // The target differs from the source, and the output cannot mend that.
+  // The target differs from the source, and the output cannot repair the difference.
   virtual void on_difference(const std::string& why) = 0;
-  // The key may differ from that of the source.
+  // The target's copy of the key may differ from the source's.
   virtual void on_unsure(const KeyView& key) = 0;
   virtual bool takes_more_keys() const = 0;
-  // The target has given up all keys of these slots.
+  // The target has discarded all keys of these slots.
   virtual void on_discarded(const SlotSet& slots) = 0;
-  // The target is not where the output had left it. All that was added is dropped, no callback of
-  // send() follows, and that of start() is called again.
-  virtual void on_displaced() = 0;
+  // The target is not at the position where the output left it. Everything that was added is
+  // dropped, the callback of send() is not called, and the callback of start() is called again.
+  virtual void on_position_mismatch() = 0;
 
  protected:
   ~OutputOwner() = default;
@@ -52,7 +52,8 @@ class Output {
  public:
   virtual ~Output() = default;
 
-  // Comes first, once. Tells where an earlier run has ended; without one, there are no shards.
+  // start() must be called first, and only once. It passes to `found` the progress at which an
+  // earlier run ended. If there was no earlier run, the progress has no shards.
   using Found = std::function<void(const Progress& progress)>;
   virtual void start(Found found) = 0;
 
@@ -63,26 +64,30 @@ class Output {
   virtual void add_function(Bytes code) = 0;
   virtual void end_snapshot(Bytes shard, const StreamPosition& at) = 0;
   virtual void add(Bytes shard, const Change& change) = 0;
-  // The key holds this from here on. `offset` is given if the value stands for a change.
+  // Sets the key to `held` at this point of the stream. `offset` is given if the value represents a
+  // change.
   virtual void add_value(Bytes shard, const Key& key, const Held& held,
                          std::optional<std::int64_t> offset) = 0;
-  // The key should hold this here, and is reported as unsure if it does not. Only a server can
-  // tell.
+  // Checks that the key has the value `held` at this point of the stream, and reports the key as
+  // unsure otherwise. Only an output to a server can do this.
   virtual void compare(Key&& /*key*/, Held&& /*held*/) {}
-  // The source may have deleted keys of the part without naming them. `is_certain`: it has.
+  // Reports that the source may have deleted keys of `part` without naming them. `is_certain` means
+  // that it definitely has.
   virtual void doubt(const Part& part, bool is_certain) = 0;
 
-  // The target runs the commands, and so must get nothing for keys that it is not meant to have.
+  // True if the target executes the commands. It must then receive no commands for keys that it is
+  // not meant to have.
   virtual bool is_server() const = 0;
-  // Whether what was added may still make keys unsure.
+  // Returns true if changes that were already added may still make keys unsure.
   virtual bool may_doubt() const { return false; }
-  // Bytes that were added and have not left.
+  // Returns the number of bytes that were added and have not been sent.
   virtual std::size_t size() const = 0;
-  // Not while an earlier one is under way. If `progress` is not `noted`, a restart may go on at an
-  // earlier one. `done` is told whether all keys that this makes unsure have been reported.
+  // send() must not be called while an earlier call is in progress. Unless `noted` is set, the
+  // output need not store `progress`, so a restart may resume from an earlier position. The
+  // argument of `done` is true if all keys that this batch makes unsure have been reported.
   using Done = std::move_only_function<void(bool is_checked)>;
   virtual void send(Progress progress, bool noted, Done done) = 0;
-  // Nothing follows, and the target has nothing beyond the progress that was noted last.
+  // Called at the end of a run if the target has nothing beyond the progress that was stored last.
   virtual void finish() {}
 };
 

@@ -32,7 +32,8 @@ std::optional<SlotRuns> parse_runs(Bytes text) {
   return runs;
 }
 
-// A name that is not known belongs to a later version, and may change what the position means.
+// An unknown name comes from a later version and may change the meaning of the position, so it
+// makes the parse fail.
 bool take_setting(Bytes word, ShardProgress& shard, Progress& whole) {
   const Bytes name = take_until(word, '=');
   if (name == "sent") {

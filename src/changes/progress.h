@@ -8,8 +8,8 @@
 // expiring=none|keys|fields, differs=yes after a difference, and writer=TOKEN.
 //
 // Vocabulary   A change is *settled* when it has reached the target, and every key that it may have
-//              left different there has been copied again. A restart continues behind the settled
-//              changes, but does not apply again those that were *sent*.
+//              left different there has been copied again. A restart resumes after the settled
+//              changes, but does not apply again those that were already *sent*.
 // Threads      None; values.
 #pragma once
 
@@ -26,14 +26,14 @@ using SlotRuns = std::vector<std::pair<std::uint32_t, std::uint32_t>>;
 using SlotSet = std::vector<bool>;
 
 SlotRuns runs_of(const SlotSet& slots);
-// Leaves out the slots from `count` on.
+// Slots with the number `count` or higher are omitted.
 SlotSet set_of(const SlotRuns& runs, std::uint32_t count);
 
 struct ShardProgress {
   std::string name{};  // empty if the source is one group or one shard
   std::optional<StreamPosition> settled{};
   std::int64_t sent = 0;            // zero unless it is beyond `settled`
-  std::optional<SlotRuns> slots{};  // that the shard had at `settled`
+  std::optional<SlotRuns> slots{};  // the slots that the shard owned at `settled`
   bool operator==(const ShardProgress&) const = default;
 };
 
@@ -45,8 +45,9 @@ struct Progress {
   std::optional<Expiring> expiring{};
   std::string filter{};  // Filter::checksum()
   bool differs = false;  // the target differs from the source until the next snapshot
-  std::string writer{};  // differs from one write to the next
-  // The target may have lines beyond `settled`, and nobody knows how many. This is not in the text.
+  std::string writer{};  // a token that differs for each write
+  // The target may have an unknown number of lines beyond `settled`. This flag is not part of the
+  // text form.
   bool may_be_ahead = false;
   bool operator==(const Progress&) const = default;
 };

@@ -73,9 +73,9 @@ void ServerLine::send() {
 }
 
 void ServerLine::watch() {
-  timer_ = loop_.call_after(patience_ / 4, [this] {
-    if (!link_->is_silent(patience_)) return watch();
-    give_up({Errc::timed_out, "it does not answer"});
+  timer_ = loop_.call_after(timeout_ / 4, [this] {
+    if (!link_->is_silent(timeout_)) return watch();
+    give_up({Errc::timed_out, "the server does not respond"});
   });
 }
 
@@ -85,7 +85,7 @@ void ServerLine::on_replies(Bytes replies) {
 }
 
 void ServerLine::give_up(const Error& cause) {
-  Error error = Error(cause).in(server_.to_string());  // the cause may belong to the link
+  Error error = Error(cause).in(server_.to_string());  // copied, because the link may own `cause`
   OnReplies done = std::exchange(done_, nullptr);
   cancel();
   if (done) done(std::unexpected(std::move(error)));

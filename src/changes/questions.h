@@ -1,10 +1,12 @@
-// Questions to a server, beside the stream of its changes: on a connection of their own
-// (ServerLine), or through a Router (RoutedLine).
+// Requests to a server, outside the stream of its changes. Questions is a pipeline of requests. A
+// *line* sends it and collects the replies, either on its own connection (ServerLine) or through a
+// Router (RoutedLine).
 //
-// Invariants   A line has one set of questions under way at a time.
-// Threads      The loop's.
-// Failure      The callback gets an error if there is no reply. Errors of the server are replies.
-// Callbacks    Never run inside a call, nor after cancel() or the end of the line.
+// Invariants   A line has at most one pipeline in flight.
+// Threads      The loop's thread.
+// Failure      The callback receives an error if no reply arrives. Error replies from the server
+//              count as ordinary replies.
+// Callbacks    They never run inside a call to the line, after cancel(), or after its destruction.
 #pragma once
 
 #include <functional>
@@ -35,14 +37,14 @@ using OnReplies = std::move_only_function<void(Result<Replies> replies)>;
 std::optional<std::int64_t> offset_in(const resp::Value& role);
 // The replication id and the offset in a reply to INFO.
 replication::Position position_in(Bytes info);
-// The server will never run this command for this user, however often it is asked.
+// Returns true if the server will never run this command for this user, so a retry is useless.
 bool is_forbidden(const resp::Value& reply);
 
 class ServerLine final : private client::Link::Owner, private client::RawRequest {
  public:
-  // `patience`: how long the server may be silent.
-  ServerLine(Loop& loop, client::Login login, Duration patience)
-      : loop_(loop), login_(std::move(login)), patience_(patience) {}
+  // A request fails if the server sends nothing for `timeout`.
+  ServerLine(Loop& loop, client::Login login, Duration timeout)
+      : loop_(loop), login_(std::move(login)), timeout_(timeout) {}
   ~ServerLine() { loop_.cancel(timer_); }
   ServerLine(const ServerLine&) = delete;
   ServerLine& operator=(const ServerLine&) = delete;
@@ -61,7 +63,7 @@ class ServerLine final : private client::Link::Owner, private client::RawRequest
 
   Loop& loop_;
   const client::Login login_;
-  const Duration patience_;
+  const Duration timeout_;
   Address server_;
   std::unique_ptr<client::Link> link_;
   Questions unsent_;
@@ -77,7 +79,7 @@ class RoutedLine final : private client::Answer {
   RoutedLine& operator=(const RoutedLine&) = delete;
 
   bool is_busy() const { return done_ != nullptr; }
-  // `how` is the command without its bytes. The caller flushes the Router.
+  // `how` holds the options of the command, without its bytes. The caller must flush the Router.
   void ask(client::Command how, Questions questions, OnReplies done);
   void cancel();
 

@@ -19,8 +19,8 @@ namespace {
 
 using resp::Value;
 
-// The key of a RESTORE whose payload the target may not be able to read. Primaries replicate its
-// expiry as a moment.
+// Returns the key of a RESTORE whose payload may be too new for the target to read. Primaries
+// replicate its expiry as an absolute time.
 std::optional<persist::RdbKey> newer_restore(Bytes name, std::span<const Bytes> words) {
   if (!name.starts_with("restore")) return std::nullopt;
   const auto value = persist::parse_dump(words[3], false);
@@ -54,7 +54,7 @@ bool is_found(const Value& probe) {
   return probe.kind == Value::Kind::integer && probe.integer > 0;
 }
 
-// Adds what SWAPDB makes of the unsure keys.
+// SWAPDB moves unsure keys to the other database, so they become unsure there too.
 void add_swapped(std::span<const Bytes> words, std::set<Key, KeyOrder>& unsure) {
   const std::int64_t first = parse_int(words[1]).value_or(0);
   const std::int64_t second = parse_int(words[2]).value_or(0);
@@ -63,7 +63,7 @@ void add_swapped(std::span<const Bytes> words, std::set<Key, KeyOrder>& unsure) 
       unsure.insert({key.database == first ? second : first, key.key});
 }
 
-// `missing`: the keys that the probes of the command have not found.
+// `missing` holds the keys that the command's probes did not find.
 void add_unsure(const KeyUse& use, bool has_failed, const std::vector<Bytes>& missing,
                 std::set<Key, KeyOrder>& unsure) {
   const auto is_doubtful = [&](const KeyView& key) {
@@ -78,7 +78,7 @@ void add_unsure(const KeyUse& use, bool has_failed, const std::vector<Bytes>& mi
 
 }  // namespace
 
-// ---- What is added.
+// ---- Adding commands.
 
 void RedisBatch::select(std::int64_t database) {
   last_database_ = std::max(last_database_, database);
@@ -134,7 +134,8 @@ void RedisBatch::add_change(const Command& command) {
   for (const OwnedWords& form : *forms) commands_.add(std::vector<Bytes>(form.begin(), form.end()));
 }
 
-// As commands, which every version knows; but what only a module can read as it came.
+// The key is written with ordinary commands, which every version knows. A value that only a module
+// can read is passed to RESTORE unchanged.
 void RedisBatch::add_key(std::int64_t database, const persist::RdbKey& key, int version) {
   if (key.meta.expires_at) expiring_ = std::max(expiring_, Expiring::keys);
   const auto entry = load_entry(key);
@@ -178,7 +179,7 @@ void RedisBatch::add_comparison(Key key, Held held) {
   comparisons_.push_back({commands_.count - 2, std::move(key), std::move(held)});
 }
 
-// ---- What the results say.
+// ---- Evaluating the results.
 
 void RedisBatch::check(std::span<const Value> results, Findings& findings) const {
   CHECK(results.empty() || results.size() == commands_.count);

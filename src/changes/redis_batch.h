@@ -1,12 +1,12 @@
-// RedisBatch: the commands of one transaction for a target server, and what their results say about
-// its keys.
+// RedisBatch: the commands of one transaction for a target server, and the conclusions that their
+// results allow about the target's keys.
 //
 // How it works  A target expires keys by its own clock, and so may have dropped a key that the
 //               source still had. Once anything can expire, a *probe* (EXISTS or HEXISTS) therefore
-//               precedes each command that builds on an earlier value. If the probe finds nothing,
-//               the key is either new or lost, and only the source can tell which: the keys that
-//               the command changes are unsure. So are the keys of a command that fails, and all
-//               that are made from unsure ones.
+//               precedes each command that depends on an earlier value. If the probe finds nothing,
+//               the key is either new or lost, and only the source knows which. The keys that the
+//               command changes then become unsure. So do the keys of a command that fails, and all
+//               keys that are computed from unsure ones.
 // Threads       None.
 #pragma once
 
@@ -23,11 +23,12 @@ class RedisBatch {
  public:
   struct Findings {
     std::set<Key, KeyOrder> unsure{};
-    std::string failure{};     // of a change whose keys are now unsure, or that has none
-    std::string difference{};  // a value that the target does not take
+    // The error of a failed change. Its keys, if it has any, are now unsure.
+    std::string failure{};
+    std::string difference{};  // the error for a value that the target rejects
   };
 
-  // `may_probe`: the target allows the commands that a probe needs.
+  // `may_probe` means that the target allows the commands that a probe needs.
   explicit RedisBatch(Expiring expiring = Expiring::none, bool may_probe = true)
       : expiring_(expiring), may_probe_(may_probe) {}
 
@@ -35,18 +36,19 @@ class RedisBatch {
   void add_key(std::int64_t database, const persist::RdbKey& key, int version);
   void add_value(const Key& key, const Held& held);
   void add_comparison(Key key, Held held);
-  // A command that is no change of the source.
+  // Adds a command that does not come from the source's stream.
   void add_own(std::int64_t database, std::initializer_list<Bytes> words);
 
   const Questions& commands() const { return commands_; }
   std::size_t size() const { return commands_.bytes.size() + compared_bytes_; }
-  std::int64_t last_database() const { return last_database_; }  // the highest that it selects
+  // The highest database that the batch selects.
+  std::int64_t last_database() const { return last_database_; }
   Expiring expiring() const { return expiring_; }
   bool has_checks() const { return !probes_.empty() || !comparisons_.empty(); }
 
-  // `results` has one for each command, or none if the batch has run but its reply was lost.
+  // `results` has one entry for each command. It is empty if the batch ran but its reply was lost.
   void check(std::span<const resp::Value> results, Findings& findings) const;
-  // For a batch that has not run yet: adds the keys that it makes from unsure ones.
+  // For a batch that has not run yet, adds the keys that the batch computes from unsure ones.
   void follow(Findings& findings) const;
 
  private:
@@ -63,13 +65,14 @@ class RedisBatch {
   void trace(Outcome outcome, std::span<const resp::Value> results, Findings& findings) const;
 
   Questions commands_;
-  std::optional<std::int64_t> database_;  // that the last command has selected
+  std::optional<std::int64_t> database_;  // the database that was selected last
   std::int64_t last_database_ = 0;
   Expiring expiring_;
   bool may_probe_;
   KeyUse use_;
   std::vector<std::uint32_t> probes_;
-  std::vector<std::pair<std::uint32_t, std::uint32_t>> own_;  // runs of commands: begin and end
+  // The ranges of commands that are not changes of the source, each as begin and end.
+  std::vector<std::pair<std::uint32_t, std::uint32_t>> own_;
   std::vector<Comparison> comparisons_;
   std::size_t compared_bytes_ = 0;
   bool has_pattern_ = false;  // a command reads keys that cannot be probed

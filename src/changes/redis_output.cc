@@ -12,8 +12,9 @@ namespace {
 using resp::Value;
 
 constexpr Duration kWatchPeriod = 1s;
-constexpr Duration kRivalPause = 3s;  // without a write, after which another relay counts as gone
-// A batch that takes longer is not lost: the next look finds out whether it has run.
+// Another relay counts as stopped if it has not written for this long.
+constexpr Duration kRivalPause = 3s;
+// A batch that times out is not lost, because the next poll finds out whether it has run.
 constexpr Duration kTimeoutMin = 5s;
 constexpr std::size_t kBytesPerSecondMin = 50'000;
 
@@ -31,20 +32,21 @@ RedisOutput::RedisOutput(Env& env, OutputOwner& owner, Settings settings)
 
 void RedisOutput::start(Found found) {
   found_ = std::move(found);
-  look();
+  poll();
 }
 
-// ---- What is added.
+// ---- Adding changes.
 
 void RedisOutput::begin_snapshot(const Part& part, Bytes history) {
   new_histories_.emplace_back(history);
   if (!settings_.empties_target) return;
-  // The other relays of a cluster have other slots, but those of a whole cluster may have any key.
+  // If each shard of a cluster has its own relay, the others write other slots. A relay of a whole
+  // cluster cannot assume that, because the other relays of its target may write any key.
   if (!part.slots.empty()) return doubts_.push_back({part, part.shard.empty()});
   is_clearing_due_ = true;
 }
 
-// Not before the snapshot has turned out to be readable.
+// The target is flushed only after the snapshot has proved to be readable.
 void RedisOutput::clear_if_due() {
   if (!std::exchange(is_clearing_due_, false)) return;
   batch_ = RedisBatch(Expiring::none, may_probe_);
@@ -80,29 +82,29 @@ bool RedisOutput::may_doubt() const {
 // ---- Sending.
 
 void RedisOutput::send(Progress progress, bool, Done done) {
-  CHECK(has_place_ && !leaving_);  // The batch that is on its way would be lost.
+  CHECK(has_position_ && !pending_);  // Otherwise the batch in flight would be lost.
   progress.expiring = batch_.expiring();
   progress.writer = fmt::format("{}.{}", token_, ++batches_);
   const bool flushes = std::exchange(flushes_, false);
-  leaving_ = {.batch = std::exchange(batch_, RedisBatch(batch_.expiring(), may_probe_)),
+  pending_ = {.batch = std::exchange(batch_, RedisBatch(batch_.expiring(), may_probe_)),
               .record = to_text(progress),
               .doubts = std::exchange(doubts_, {}),
               .is_ready = !flushes,
               .done = std::move(done)};
-  leaving_->batch.add_own(home(), {"SET", key_, leaving_->record});
+  pending_->batch.add_own(home(), {"SET", key_, pending_->record});
   if (!flushes) return go_on();
   search_.find_others([this](bool is_alone) {
-    leaving_->flushes = is_alone;
-    leaving_->is_ready = true;
+    pending_->flushes = is_alone;
+    pending_->is_ready = true;
     go_on();
   });
 }
 
 void RedisOutput::go_on() {
-  if (line_.is_busy() || !is_watching_) return;  // a look is under way or due
+  if (line_.is_busy() || !is_watching_) return;  // a poll is in progress or due
   loop_.cancel(timer_);
-  if (!leaving_ || !leaving_->is_ready) {
-    timer_ = loop_.call_after(kWatchPeriod, [this] { look(); });
+  if (!pending_ || !pending_->is_ready) {
+    timer_ = loop_.call_after(kWatchPeriod, [this] { poll(); });
     return;
   }
   Questions questions;
@@ -110,16 +112,16 @@ void RedisOutput::go_on() {
     checked_histories_ = new_histories_.size();
     return ask(questions.add({"INFO", "replication"}), &RedisOutput::on_identified);
   }
-  // If a SELECT failed inside the transaction, the commands behind it would run in another
-  // database.
-  if (const std::int64_t last = leaving_->batch.last_database(); last > last_database_) {
+  // The highest database is tried first. If a SELECT failed inside the transaction, the commands
+  // after it would run in the wrong database.
+  if (const std::int64_t last = pending_->batch.last_database(); last > last_database_) {
     questions.add({"SELECT", std::to_string(last)}).add({"SELECT", std::to_string(home())});
     return ask(std::move(questions), &RedisOutput::on_selected);
   }
   questions.add({"MULTI"});
-  if (leaving_->flushes) questions.add({"FLUSHALL"});
-  questions.bytes += leaving_->batch.commands().bytes;
-  questions.count += leaving_->batch.commands().count;
+  if (pending_->flushes) questions.add({"FLUSHALL"});
+  questions.bytes += pending_->batch.commands().bytes;
+  questions.count += pending_->batch.commands().count;
   questions.add({"EXEC"}).add({"WATCH", key_}).add({"GET", key_});
   ask(std::move(questions), &RedisOutput::on_sent);
 }
@@ -135,15 +137,15 @@ void RedisOutput::ask(Questions questions, void (RedisOutput::*take)(const Repli
 
 void RedisOutput::try_again(const Error& error) {
   is_watching_ = false;
-  timer_ = loop_.call_after(kRetryPause, [this] { look(); });
+  timer_ = loop_.call_after(kRetryPause, [this] { poll(); });
   owner_.on_trouble(error);
 }
 
-// A target that forbids INFO cannot be recognised.
+// Checks that the target is not the source. The check is not possible if the target forbids INFO.
 void RedisOutput::on_identified(const Replies& replies) {
   for (const std::string& history : new_histories_)
     if (!history.empty() && position_in(replies.front().text).replid == history)
-      return owner_.on_hopeless(
+      return owner_.on_fatal_error(
           {Errc::err,
            "the target is the source itself, or its primary, so every change would be "
            "applied to it again and again"});
@@ -153,7 +155,7 @@ void RedisOutput::on_identified(const Replies& replies) {
 }
 
 void RedisOutput::on_selected(const Replies& replies) {
-  const std::int64_t last = leaving_->batch.last_database();
+  const std::int64_t last = pending_->batch.last_database();
   if (replies.front().is_error())
     return try_again(
         {Errc::err, fmt::format("the target refuses database {}: {}", last, replies.front().text)});
@@ -162,23 +164,25 @@ void RedisOutput::on_selected(const Replies& replies) {
 }
 
 void RedisOutput::on_sent(const Replies& replies) {
-  // The first error says why a transaction was refused, the last only that it was.
+  // The first error gives the reason why a transaction was refused. The last only reports the
+  // refusal.
   if (const auto error = std::ranges::find_if(replies, &Value::is_error); error != replies.end())
-    return try_again({Errc::err, "the target refuses: " + error->text});
+    return try_again({Errc::err, "the target returned an error: " + error->text});
   const Value& results = replies[replies.size() - 3];
-  const std::size_t skipped = leaving_->flushes ? 1 : 0;
-  if (replies.back().text == leaving_->record) {
-    const bool is_whole = results.items.size() == skipped + leaving_->batch.commands().count;
+  const std::size_t skipped = pending_->flushes ? 1 : 0;
+  if (replies.back().text == pending_->record) {
+    const bool is_whole = results.items.size() == skipped + pending_->batch.commands().count;
     return on_delivered(is_whole ? std::span(results.items).subspan(skipped)
                                  : std::span<const Value>());
   }
-  // Something has touched the key and left it as it was, as the reload of a server's data does.
+  // Something touched the key without changing it, for example a reload of the server's data. The
+  // transaction was aborted, and is sent again.
   if (results.is_null() && replies.back().text == record_) return go_on();
-  on_foreign(replies.back().text);
+  on_unexpected_record(replies.back().text);
 }
 
 void RedisOutput::on_delivered(std::span<const Value> results) {
-  Leaving left = *std::exchange(leaving_, std::nullopt);
+  PendingBatch left = *std::exchange(pending_, std::nullopt);
   record_ = std::move(left.record);
   RedisBatch::Findings findings;
   left.batch.check(results, findings);
@@ -196,78 +200,80 @@ void RedisOutput::on_delivered(std::span<const Value> results) {
   left.done(!search_.is_busy());
 }
 
-// ---- What the key holds.
+// ---- The progress key.
 
-// After a failure, on a new connection: what is still on its way on the old one must not run behind
-// what follows.
-void RedisOutput::look() {
+// After a failure, the poll uses a new connection. Commands that are still in flight on the old one
+// must not run after the commands that follow.
+void RedisOutput::poll() {
   Questions questions;
   if (!std::exchange(is_watching_, true)) {
     if (session_ != client::SessionId::none) router_.close_session(session_, false);
     last_database_ = home();
     session_ = router_.open_session(router_.all_places().front());
   }
-  if (!has_place_) questions.add({"EXISTS", key_}).add({"HEXISTS", key_, ""});
+  if (!has_position_) questions.add({"EXISTS", key_}).add({"HEXISTS", key_, ""});
   questions.add({"WATCH", key_}).add({"GET", key_});
-  ask(std::move(questions), &RedisOutput::on_looked);
+  ask(std::move(questions), &RedisOutput::on_polled);
 }
 
-void RedisOutput::on_looked(const Replies& replies) {
+void RedisOutput::on_polled(const Replies& replies) {
   const auto own = std::span(replies).last(2);
   if (const auto error = std::ranges::find_if(own, &Value::is_error); error != own.end())
-    return try_again({Errc::err, "the target refuses: " + error->text});
+    return try_again({Errc::err, "the target returned an error: " + error->text});
   const std::string& record = replies.back().text;
-  if (!has_place_) {
+  if (!has_position_) {
     may_probe_ = std::ranges::none_of(std::span(replies).last(4), is_forbidden);
-    return on_first_look(record);
+    return on_first_poll(record);
   }
-  if (leaving_ && record == leaving_->record) return on_delivered({});
-  if (record != record_) return on_foreign(record);
-  if (!leaving_) owner_.on_recovered();
+  if (pending_ && record == pending_->record) return on_delivered({});
+  if (record != record_) return on_unexpected_record(record);
+  if (!pending_) owner_.on_recovered();
   go_on();
 }
 
-void RedisOutput::on_first_look(const std::string& record) {
-  if (settings_.permit && record != *settings_.permit) return on_foreign(record);
+void RedisOutput::on_first_poll(const std::string& record) {
+  if (settings_.permit && record != *settings_.permit) return on_unexpected_record(record);
   const bool has_changed = std::exchange(record_, record) != record;
   if (rival_until_ != Instant{} && has_changed) rival_until_ = loop_.now() + kRivalPause;
   if (loop_.now() < rival_until_) return go_on();
   rival_until_ = {};
-  has_place_ = true;
+  has_position_ = true;
   const Progress progress = parse_progress(record).value_or(Progress{});
-  // A record that does not say what can expire may be of any data.
+  // If the record does not state what can expire, the target may hold any data, including keys that
+  // expire.
   const Expiring unknown = progress.shards.empty() ? Expiring::none : Expiring::keys;
   batch_ = RedisBatch(progress.expiring.value_or(unknown), may_probe_);
   go_on();
   owner_.on_recovered();
   if (!may_probe_)
     owner_.on_notice(
-        "the target does not allow EXISTS and HEXISTS, so a key that expires there before its "
-        "renewal arrives is lost");
+        "the target does not allow EXISTS and HEXISTS, so a key will be lost if it expires there "
+        "before a change that extends its lifetime arrives");
   found_(progress);
 }
 
-void RedisOutput::on_foreign(const std::string& record) {
+void RedisOutput::on_unexpected_record(const std::string& record) {
   if (settings_.permit)
-    return owner_.on_hopeless(
-        {Errc::err, record.empty() ? "the target was flushed" : "another copy has begun"});
+    return owner_.on_fatal_error({Errc::err, record.empty()
+                                                 ? "the target was flushed"
+                                                 : "another copy to the same target has begun"});
   const bool is_rival = !record.empty() && !record.contains(token_);
-  has_place_ = flushes_ = is_clearing_due_ = false;
+  has_position_ = flushes_ = is_clearing_due_ = false;
   batch_ = RedisBatch();
   doubts_.clear();
-  leaving_.reset();
+  pending_.reset();
   search_.cancel();
   record_ = record;
-  owner_.on_displaced();
+  owner_.on_position_mismatch();
   if (is_rival) {
     rival_until_ = loop_.now() + kRivalPause;
     owner_.on_trouble({Errc::err, fmt::format("another relay has written {} on the target; this "
-                                              "one waits until that has stopped",
+                                              "relay waits until the other one stops writing",
                                               key_)});
   } else {
     owner_.on_notice("the target has lost data that it had received");
   }
-  on_first_look(record);
+  on_first_poll(record);
 }
 
 }  // namespace banyan::changes

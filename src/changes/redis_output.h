@@ -1,14 +1,15 @@
-// RedisOutput: brings changes to another Redis, or the primary of a group with Sentinels.
+// RedisOutput: writes changes to another Redis server, or to the primary of a group with Sentinels.
 //
-// How it works  Each batch is a transaction that also stores the progress there, in a key whose
-//               value is never the same twice. The key is watched, and read after each batch, on
-//               each new connection and once a second. So it tells whether a batch without a reply
-//               has run, and whether the target has lost data or has been written to by another
-//               relay of the same name. In those two cases the copy continues from what the key
-//               says, as soon as it has stopped changing.
+// How it works  Each batch is a transaction that also stores the progress on the target, in a key
+//               whose value is never the same twice. The key is watched. It is also read after each
+//               batch, on each new connection and once a second, which is called a *poll*. Its
+//               value shows whether a batch without a reply has run, and whether the target has
+//               lost data or has been written to by another relay of the same name. In the last two
+//               cases, the copy resumes from the progress in the key, as soon as the key has
+//               stopped changing.
 // Invariants    A batch runs only on the state for which it was made, so no change takes effect
-//               twice or is left out.
-// Threads       The loop's.
+//               twice or is skipped.
+// Threads       The loop's thread.
 #pragma once
 
 #include <string>
@@ -24,9 +25,10 @@ class RedisOutput final : public Output {
  public:
   struct Settings {
     client::Deployment target;
-    std::string name;             // of this relay, among those with the same target
-    bool empties_target = false;  // of keys that a snapshot lacks
-    // If it is set, the key must hold this at the start, and any foreign change of it is hopeless.
+    std::string name;             // distinguishes this relay from others with the same target
+    bool empties_target = false;  // remove the keys that a snapshot lacks
+    // If set, the progress key must hold this value at the start, and any change of that key by
+    // another client is a fatal error.
     std::optional<std::string> permit = {};
   };
   RedisOutput(Env& env, OutputOwner& owner, Settings settings);
@@ -58,10 +60,10 @@ class RedisOutput final : public Output {
     Part part;
     bool is_forced;
   };
-  // A batch on its way.
-  struct Leaving {
+  // A batch that is being sent.
+  struct PendingBatch {
     RedisBatch batch;
-    std::string record;  // what it stores in the key
+    std::string record;  // the value that the batch stores in the progress key
     std::vector<Doubt> doubts;
     bool flushes = false, is_ready = true;
     Done done;
@@ -70,14 +72,14 @@ class RedisOutput final : public Output {
   void clear_if_due();
   void go_on();
   void ask(Questions questions, void (RedisOutput::*take)(const Replies&));
-  void look();
-  void on_looked(const Replies& replies);
-  void on_first_look(const std::string& record);
+  void poll();
+  void on_polled(const Replies& replies);
+  void on_first_poll(const std::string& record);
   void on_identified(const Replies& replies);
   void on_selected(const Replies& replies);
   void on_sent(const Replies& replies);
   void on_delivered(std::span<const resp::Value> results);
-  void on_foreign(const std::string& record);
+  void on_unexpected_record(const std::string& record);
   void try_again(const Error& error);
   std::int64_t home() const { return settings_.target.login.database; }
 
@@ -89,24 +91,27 @@ class RedisOutput final : public Output {
   RoutedLine line_;
   TargetSearch search_;
   client::SessionId session_ = client::SessionId::none;
-  bool is_watching_ = false;        // the session watches the key, which held `record_` then
-  std::int64_t last_database_ = 0;  // the highest that the session has been able to select
+  // The session is watching the progress key, which held `record_` when the watch began.
+  bool is_watching_ = false;
+  // The highest database that the session has selected successfully.
+  std::int64_t last_database_ = 0;
   TimerId timer_ = TimerId::none;
   Found found_;
 
-  bool has_place_ = false;  // the owner continues from what the key holds
-  std::string record_;      // as it was last read
-  Instant rival_until_{};   // another relay is taken to be at work
+  bool has_position_ = false;  // the owner has resumed from the progress in the key
+  std::string record_;         // the last known value of the progress key
+  Instant rival_until_{};      // another relay is assumed to be active until then
   std::uint64_t batches_ = 0;
   bool may_probe_ = true;
 
   RedisBatch batch_;
-  // Of snapshots that have begun, until the target has shown that it has another history.
+  // The replication ids of snapshots that have begun. Each is kept until the target has shown that
+  // it has a different one.
   std::vector<std::string> new_histories_;
-  std::size_t checked_histories_ = 0;  // of those, the ones that were known when it was asked
+  std::size_t checked_histories_ = 0;  // how many of them were known when INFO was sent
   std::vector<Doubt> doubts_;
   bool flushes_ = false, is_clearing_due_ = false;
-  std::optional<Leaving> leaving_;
+  std::optional<PendingBatch> pending_;
 };
 
 }  // namespace banyan::changes

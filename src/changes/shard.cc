@@ -8,10 +8,11 @@
 namespace banyan::changes {
 namespace {
 
-constexpr Duration kPatience = 10s;
-constexpr Duration kLookPeriod = 500ms, kLookPause = 5ms;
-constexpr int kLookPauseFactor = 4;  // looks take at most a fifth of the primary's time
-// A run notes its position every second, so it has repeated all of an earlier one well before this.
+constexpr Duration kShardRequestTimeout = 10s;
+constexpr Duration kPollPeriod = 500ms, kPollPause = 5ms;
+constexpr int kPollPauseFactor = 4;  // polls take at most a fifth of the primary's time
+// A run stores its position every second, so a later run repeats the changes beyond that position
+// in much less time than this.
 constexpr Duration kRepeatMax = 10s;
 constexpr std::size_t kRequestsAtOnce = 10'000;
 constexpr std::int64_t kNoLimit = std::numeric_limits<std::int64_t>::max();
@@ -34,34 +35,34 @@ Shard::Shard(const Context& context, Counters& counters, ShardProgress from, boo
               {.on_step = [this] { context_.owner.wake(); },
                .on_elsewhere =
                    [this](WantedKey wanted) {
-                     looked_at_ = {};
+                     polled_at_ = {};
                      context_.owner.on_elsewhere(std::move(wanted));
                    },
                .on_refused =
                    [this](const WantedKey& wanted, Bytes error) {
                      context_.unsure.remove(view_of(wanted.key));
                      context_.owner.on_difference(
-                         "keys may differ on the target, because the source does not let them be "
-                         "read: " +
+                         "keys may differ on the target, because the source refuses to return "
+                         "their values: " +
                          std::string(error));
                    }}),
-      looks_(context.loop, context.settings.login, kPatience),
-      walks_(context.loop, context.settings.login, kPatience),
-      offsets_(context.loop, context.settings.login, kPatience),
+      polls_(context.loop, context.settings.login, kShardRequestTimeout),
+      walks_(context.loop, context.settings.login, kShardRequestTimeout),
+      offsets_(context.loop, context.settings.login, kShardRequestTimeout),
       sent_(from.sent),
       trusts_first_claim_(!from.slots) {
   if (from.settled) {
     resumed_id_ = from.settled->at.replid;
     if (may_be_ahead) ahead_until_ = Instant::max();
     lag_.on_delivered(std::max(sent_, from.settled->at.offset));
-    say("going on behind offset " + std::to_string(from.settled->at.offset));
+    log_notice("resuming after offset " + std::to_string(from.settled->at.offset));
   } else {
-    say("beginning with a snapshot");
+    log_notice("beginning with a snapshot");
   }
   make_follower(std::move(from.settled));
 }
 
-void Shard::say(const std::string& text) {
+void Shard::log_notice(const std::string& text) {
   context_.owner.on_notice(name_.empty() ? text : "shard " + name_ + ": " + text);
 }
 
@@ -76,14 +77,14 @@ void Shard::make_follower(std::optional<StreamPosition> from) {
 void Shard::follow(const Address& primary) {
   if (primary_ == primary) return;
   primary_ = primary;
-  has_looked_ = false;
-  looks_.cancel();
-  looked_at_ = next_look_ = {};
+  has_polled_ = false;
+  polls_.cancel();
+  polled_at_ = next_poll_ = {};
   context_.owner.wake();
 }
 
 void Shard::start_over(const std::string& why) {
-  say("a new snapshot is needed, because " + why);
+  log_notice("a new snapshot is needed, because " + why);
   history_ = ++counters_.histories;
   sent_ = 0;
   ahead_until_.reset();
@@ -111,11 +112,11 @@ void Shard::check_link() {
   if (!needs_snapshot_.empty()) start_over(std::exchange(needs_snapshot_, {}));
   if (is_repeating() && follower_->position()->at.replid != resumed_id_)
     start_over("the target may have changes that the new primary lacks");
-  // The keys of a snapshot cannot be sorted without a claim.
-  if (primary_ && (has_looked_ || !has_slots())) follower_->follow(*primary_);
+  // The keys of a snapshot cannot be filtered by slot until the primary's claim is known.
+  if (primary_ && (has_polled_ || !has_slots())) follower_->follow(*primary_);
   if (std::exchange(link_number_, follower_->link_number()) == follower_->link_number()) return;
   values_.start_again();
-  looks_.cancel();
+  polls_.cancel();
   walks_.cancel();
   if (std::exchange(walk_, std::nullopt)) tenure_.cancel_walk();
   confirmed_ = 0;
@@ -128,7 +129,7 @@ void Shard::step() {
   if (!needs_snapshot_.empty()) return context_.owner.wake();
   follower_->pause(is_stopped_ || (!has_room() && !follower_->is_streaming()));
   if (is_stopped_ || !primary_) return;
-  look_if_due();
+  poll_if_due();
   if (!is_following || link_number_ != follower_->link_number()) return;
   if (has_room()) values_.go_on(*primary_);
   walk_if_due();
@@ -142,7 +143,7 @@ void Shard::advance() {
   };
   while (true) {
     place_values();
-    // Of the changes of a key that wait together, only the last one gets a line with a value.
+    // If several changes of a key are waiting together, only the last one gets a line with a value.
     if (values_.is_reading() || (gives_values && values_.count_unread() > 0)) return;
     const std::int64_t before = follower_->offset();
     follower_->advance(
@@ -184,7 +185,8 @@ ShardProgress Shard::progress() const {
   ShardProgress progress{.name = name_, .settled = follower_->position()};
   if (!needs_snapshot_.empty()) progress.settled.reset();
   if (progress.settled && sent_ > progress.settled->at.offset) progress.sent = sent_;
-  // The position file of one shard keeps the form that earlier versions read, whenever it can.
+  // Where possible, the position file of a single shard keeps the format that earlier versions can
+  // read.
   const bool needs_slots = context_.output.is_server() || !name_.empty() || tenure_.has_arrivals();
   if (has_slots() && !trusts_first_claim_ && needs_slots)
     progress.slots = tenure_.at(progress.settled ? progress.settled->at.offset : 0);
@@ -192,15 +194,15 @@ ShardProgress Shard::progress() const {
 }
 
 std::string Shard::trouble() const {
-  if (!look_trouble_.empty()) return look_trouble_;
-  if (!values_.trouble().empty()) return "ask the source for values: " + values_.trouble();
+  if (!poll_trouble_.empty()) return poll_trouble_;
+  if (!values_.trouble().empty()) return "cannot read values from the source: " + values_.trouble();
   return follower_->is_streaming() || follower_->is_copying() ? "" : link_trouble_;
 }
 
-// ---- What the follower brings.
+// ---- Callbacks of the follower.
 
 void Shard::on_snapshot_begin() {
-  say("a snapshot begins");
+  log_notice("a snapshot begins");
   history_ = ++counters_.histories;
   last_snapshot_ = ++counters_.snapshots;
   sent_ = last_line_ = 0;
@@ -212,7 +214,7 @@ void Shard::on_snapshot_begin() {
 }
 
 void Shard::on_key(std::int64_t database, const persist::RdbKey& key, int version) {
-  DCHECK(!follower_->position());  // A restart must not go on inside of a snapshot.
+  DCHECK(!follower_->position());  // A restart must not resume inside a snapshot.
   if (!context_.settings.filter.wants_key({database, key.key})) return;
   if (has_slots() && !tenure_.owns(topology::slot_of(key.key, tenure_.size()))) return;
   ++counters_.snapshot_keys;
@@ -226,7 +228,7 @@ void Shard::on_function(Bytes code) {
 
 void Shard::on_snapshot_end(const StreamPosition& at) {
   CHECK(follower_->position() == at);
-  say("the snapshot is complete");
+  log_notice("the snapshot is complete");
   lag_.on_delivered(at.at.offset);
   context_.output.end_snapshot(name_, at);
 }
@@ -237,7 +239,7 @@ void Shard::on_change(const Change& change) {
   ++counters_.changes;
   const ChangeSorter::Loss loss = sorter_.take(change, change.offset <= sent_);
   if (loss.needs_snapshot && context_.settings.shares_target)
-    context_.owner.on_hopeless({Errc::err, "the data of the source were flushed"});
+    context_.owner.on_fatal_error({Errc::err, "the data of the source were flushed"});
   if (loss.needs_snapshot) needs_snapshot_ = "databases were swapped";
   if (!loss.has_deleted) return;
   SlotSet slots = set_of(tenure_.at(change.offset), tenure_.size());
@@ -251,44 +253,45 @@ void Shard::on_log_line(const LogLine& line) {
     link_trouble_ = line.text;
 }
 
-// ---- Which slots the primary has.
+// ---- Polling the primary for its slots.
 
-void Shard::look_if_due() {
+void Shard::poll_if_due() {
   const Instant now = context_.loop.now();
   const bool is_streaming = follower_->is_streaming() && follower_->primary() == primary_;
-  if (looks_.is_busy() || now < next_look_) return;
+  if (polls_.is_busy() || now < next_poll_) return;
   if (!has_slots() && !(context_.settings.measures_lag && is_streaming)) return;
   const bool is_awaited = has_slots() && is_streaming && follower_->received() > confirmed_;
-  if (!is_awaited && now - looked_at_ < kLookPeriod) return;
+  if (!is_awaited && now - polled_at_ < kPollPeriod) return;
   Questions questions;
   questions.add({"ROLE"});
   const client::Words& question = context_.layout.question;
   if (has_slots())
     questions.add(std::vector<Bytes>(question.begin(), question.end())).add({"ROLE"});
-  looked_at_ = now;
-  looks_.ask(*primary_, std::move(questions), [this, is_streaming](const Result<Replies>& replies) {
-    on_looked(replies, is_streaming);
+  polled_at_ = now;
+  polls_.ask(*primary_, std::move(questions), [this, is_streaming](const Result<Replies>& replies) {
+    on_polled(replies, is_streaming);
     context_.owner.wake();
   });
 }
 
-void Shard::on_looked(const Result<Replies>& replies, bool was_streaming) {
+void Shard::on_polled(const Result<Replies>& replies, bool was_streaming) {
   const Instant now = context_.loop.now();
   const auto offset = replies ? offset_in(replies->front()) : std::nullopt;
   const bool is_current = was_streaming && link_number_ == follower_->link_number();
-  if (offset && is_current) lag_.on_source(*offset, looked_at_);
-  if (!has_slots()) return;  // without an answer, the lag is judged by what has arrived
+  if (offset && is_current) lag_.on_source(*offset, polled_at_);
+  // Without a reply, the lag is computed from the data that have arrived.
+  if (!has_slots()) return;
   const Result<> taken = replies ? take_claim(*replies) : std::unexpected(replies.error());
-  look_trouble_ = taken ? "" : "ask the source for its slots: " + taken.error().describe();
-  next_look_ = now + (taken ? std::clamp<Duration>(kLookPauseFactor * (now - looked_at_),
-                                                   kLookPause, kLookPeriod / 5)
-                            : kLookPeriod);
+  poll_trouble_ = taken ? "" : "cannot get the slots of the source: " + taken.error().describe();
+  next_poll_ = now + (taken ? std::clamp<Duration>(kPollPauseFactor * (now - polled_at_),
+                                                   kPollPause, kPollPeriod / 5)
+                            : kPollPeriod);
   if (!taken) return;
-  has_looked_ = true;
+  has_polled_ = true;
   if (is_current) confirmed_ = offset.value_or(0);
-  if (now - std::exchange(claimed_at_, now) > 2 * kLookPeriod && follower_->position())
+  if (now - std::exchange(claimed_at_, now) > 2 * kPollPeriod && follower_->position())
     tenure_.on_unwatched(claim_offset_);
-  context_.owner.wake_at(next_look_);
+  context_.owner.wake_at(next_poll_);
 }
 
 Result<> Shard::take_claim(const Replies& replies) {
@@ -296,7 +299,7 @@ Result<> Shard::take_claim(const Replies& replies) {
     if (reply.is_error()) return fail(reply.text);
   const auto offset = offset_in(replies.back());
   if (!offset || replies.back().items[0].text != "master")
-    return fail(primary_->to_string() + " is no primary");
+    return fail(primary_->to_string() + " is not a primary");
   claim_offset_ = *offset;
   if (claim_ && replies[1].text == claim_text_) return {};
   TRY(std::optional<Claim> claim, context_.layout.read_claim(name_, replies[1]));
@@ -304,7 +307,8 @@ Result<> Shard::take_claim(const Replies& replies) {
   claim_text_ = replies[1].text;
   if (!claim || claim == claim_) return {};
   claim_ = std::move(claim);
-  // At a stored position, it may also have had any slot that it lacks now.
+  // The stored position lists no slots, so at that position the shard may also have owned any slot
+  // that it lacks now.
   if (std::exchange(trusts_first_claim_, false))
     tenure_ = SlotTenure(follower_->position() ? SlotSet(tenure_.size(), true) : claim_->owned);
   context_.owner.on_claim();
@@ -319,7 +323,7 @@ void Shard::apply_claim(const SlotSet& beaten) {
   tenure_.update(counted.owned, counted.moving, claim_offset_);
 }
 
-// ---- The keys of slots that have arrived.
+// ---- Scanning the keys of newly owned slots.
 
 void Shard::walk_if_due() {
   if (walks_.is_busy() || context_.loop.now() < next_walk_ || !context_.owner.takes_more_keys())
@@ -327,7 +331,8 @@ void Shard::walk_if_due() {
   if (!walk_ && !tenure_.begin_walk()) return;
   if (!walk_) {
     walk_.emplace(context_.settings.login.database);
-    // Nobody passes on what the old owner has deleted after its relay last saw it have the slots.
+    // The old owner may have deleted keys after its relay last saw it own these slots. No relay
+    // passes those deletions on, so the target's keys in these slots are checked.
     if (!context_.layout.has_all_shards) {
       SlotSet arrived(tenure_.size());
       for (std::uint32_t slot = 0; slot < arrived.size(); ++slot)
@@ -337,7 +342,7 @@ void Shard::walk_if_due() {
   }
   walks_.ask(*primary_, walk_->questions().add({"ROLE"}), [this](Result<Replies> replies) {
     if (const Result<> taken = on_walked(std::move(replies)); !taken) {
-      look_trouble_ = "list the keys of the source: " + taken.error().describe();
+      poll_trouble_ = "cannot list the keys of the source: " + taken.error().describe();
       next_walk_ = context_.loop.now() + kRetryPause;
     }
     context_.owner.wake();
@@ -347,7 +352,7 @@ void Shard::walk_if_due() {
 Result<> Shard::on_walked(Result<Replies> replies) {
   if (!replies) return std::unexpected(replies.error());
   const auto offset = offset_in(replies->back());
-  if (!offset) return fail("ROLE tells no offset");
+  if (!offset) return fail("the reply to ROLE contains no replication offset");
   TRY(const std::vector<Key> keys, walk_->take(*replies));
   for (const Key& key : keys)
     if (tenure_.is_walked(topology::slot_of(key.key, tenure_.size())) &&
@@ -361,16 +366,18 @@ Result<> Shard::on_walked(Result<Replies> replies) {
 
 void Shard::ask_offset(std::move_only_function<void(Result<std::int64_t>)> done) {
   CHECK(primary_);
-  offsets_.ask(*primary_, Questions().add({"INFO", "replication"}),
-               [this, done = std::move(done)](const Result<Replies>& replies) mutable {
-                 if (!replies) return done(std::unexpected(replies.error()));
-                 if (replies->front().is_error()) return done(fail(replies->front().text));
-                 // The link may be to a process that has gone without closing it.
-                 const replication::Position told = position_in(replies->front().text);
-                 const auto ours = follower_->position();
-                 if (ours && ours->at.replid == told.replid) return done(told.offset);
-                 done(fail("the source has another history than the one that was copied"));
-               });
+  offsets_.ask(
+      *primary_, Questions().add({"INFO", "replication"}),
+      [this, done = std::move(done)](const Result<Replies>& replies) mutable {
+        if (!replies) return done(std::unexpected(replies.error()));
+        if (replies->front().is_error()) return done(fail(replies->front().text));
+        // The replication ids are compared, because the follower may still be connected to
+        // a process that ended without closing the connection.
+        const replication::Position reported = position_in(replies->front().text);
+        const auto ours = follower_->position();
+        if (ours && ours->at.replid == reported.replid) return done(reported.offset);
+        done(fail("the replication history of the source differs from the one that was copied"));
+      });
 }
 
 }  // namespace banyan::changes

@@ -1,13 +1,13 @@
-// Shard: brings the stream of one primary to an output, and puts the values of unsure keys into it
-// at the offsets at which they were read.
+// Shard: passes the stream of one primary to an output, and inserts the values of unsure keys into
+// the stream at the offsets at which they were read.
 //
-// How it works  If the source has slots, a change waits until the primary has said afterwards which
-//               slots it has (a *look*), and the SlotTenure decides what it means.
-// Invariants    Changes that the target may have from an earlier run are never continued by another
-//               history, which could lack them. A snapshot follows instead.
-// Threads       The loop's.
-// Failure       It tries again, and tells trouble() meanwhile.
-// Callbacks     The owner acts on wake() in a later turn, by calling step().
+// How it works  If the source has slots, a change waits until a later *poll* has asked the primary
+//               which slots it owns. The SlotTenure then decides what to do with the change.
+// Invariants    The target may hold changes from an earlier run. The Shard never continues them
+//               with another history, which could lack them, but requests a snapshot instead.
+// Threads       The loop's thread.
+// Failure       The Shard retries, and trouble() reports the reason in the meantime.
+// Callbacks     The owner reacts to wake() by calling step() in a later turn of the loop.
 #pragma once
 
 #include <memory>
@@ -27,9 +27,9 @@ class ShardOwner {
   virtual void wake_at(Instant when) = 0;
   virtual void on_notice(const std::string& text) = 0;
   virtual void on_difference(const std::string& why) = 0;
-  virtual void on_hopeless(const Error& error) = 0;
+  virtual void on_fatal_error(const Error& error) = 0;
   virtual void on_claim() = 0;
-  // The request is for a key that this shard does not have at present.
+  // Hands back a request for a key that this shard does not own at present.
   virtual void on_elsewhere(WantedKey wanted) = 0;
   virtual bool takes_more_keys() const = 0;
 
@@ -49,7 +49,7 @@ class Shard final : private ChangeSink {
   };
   struct Counters {
     std::uint64_t changes = 0, snapshots = 0, snapshot_keys = 0, values = 0, histories = 0;
-    std::uint64_t snapshot_bytes = 0;  // of the names and values of `snapshot_keys`
+    std::uint64_t snapshot_bytes = 0;  // the size of the names and values of those keys
   };
 
   Shard(const Context& context, Counters& counters, ShardProgress from, bool may_be_ahead);
@@ -57,15 +57,15 @@ class Shard final : private ChangeSink {
   void follow(const Address& primary);
   void request(WantedKey wanted) { values_.add(std::move(wanted)); }
   std::deque<WantedKey> take_requests() { return values_.take_all(); }
-  // Tells the output that this shard does not have the key.
+  // Reports to the output that this shard does not have the key.
   void add_absence(const WantedKey& wanted) { add_value(wanted, {}); }
   void step();
-  void tick();  // ten times a second
+  void tick();  // must be called ten times a second
   void stop() { is_stopped_ = true; }
-  // `done` gets an offset that is behind all that the primary has written until now.
+  // `done` receives an offset that covers everything that the primary has written so far.
   void ask_offset(std::move_only_function<void(Result<std::int64_t>)> done);
 
-  // `beaten`: the slots for which another shard has a better claim.
+  // `beaten` holds the slots for which another shard has a claim of higher rank.
   void apply_claim(const SlotSet& beaten);
   void on_delivered(std::int64_t offset) { lag_.on_delivered(offset); }
 
@@ -75,9 +75,11 @@ class Shard final : private ChangeSink {
   const std::optional<Claim>& claim() const { return claim_; }
   SlotTenure& tenure() { return tenure_; }
   ShardProgress progress() const;
-  // Changes when earlier offsets lose their meaning, to a number that no shard has had.
+  // Identifies the history of the offsets. When earlier offsets lose their meaning, it changes to a
+  // number that no shard has had before.
   std::uint64_t history() const { return history_; }
-  // The number of its last snapshot among those of all shards, or zero.
+  // The sequence number of this shard's last snapshot, counted over all shards, or zero if it had
+  // none.
   std::uint64_t last_snapshot() const { return last_snapshot_; }
   bool is_repeating() const;
   std::size_t backlog() const { return values_.size(); }
@@ -102,12 +104,12 @@ class Shard final : private ChangeSink {
   void advance();
   void place_values();
   void add_value(const WantedKey& wanted, const Held& held);
-  void look_if_due();
-  void on_looked(const Result<Replies>& replies, bool was_streaming);
+  void poll_if_due();
+  void on_polled(const Result<Replies>& replies, bool was_streaming);
   Result<> take_claim(const Replies& replies);
   void walk_if_due();
   Result<> on_walked(Result<Replies> replies);
-  void say(const std::string& text);
+  void log_notice(const std::string& text);
 
   const Context context_;
   Counters& counters_;
@@ -115,27 +117,27 @@ class Shard final : private ChangeSink {
   SlotTenure tenure_;
   ChangeSorter sorter_;
   ValueQueue values_;
-  ServerLine looks_, walks_, offsets_;
+  ServerLine polls_, walks_, offsets_;
   std::unique_ptr<Follower> follower_;
   std::optional<Address> primary_;
   std::uint64_t link_number_ = 0, history_ = 0, last_snapshot_ = 0;
   bool is_stopped_ = false;
-  std::string needs_snapshot_;  // the reason
-  std::string link_trouble_, look_trouble_;
+  std::string needs_snapshot_;  // the reason; empty if no snapshot is needed
+  std::string link_trouble_, poll_trouble_;
 
-  // What an earlier run has left at the target: changes of this history, up to `sent_`, or up to
-  // an unknown offset that counts as passed at `ahead_until_`.
+  // An earlier run has left changes of the history `resumed_id_` on the target. They reach up to
+  // `sent_`, or up to an unknown offset that is assumed to be passed at the time `ahead_until_`.
   std::string resumed_id_;
   std::int64_t sent_ = 0;
   std::optional<Instant> ahead_until_;
-  bool trusts_first_claim_ = false;  // nothing says which slots it had at its position
+  bool trusts_first_claim_ = false;  // the stored position does not list the shard's slots
 
   std::optional<Claim> claim_;
   std::string claim_text_;
-  std::int64_t claim_offset_ = 0;  // not before the moment of the claim
-  std::int64_t confirmed_ = 0;     // the claim is younger than the changes up to here
-  bool has_looked_ = false;        // at the present primary
-  Instant claimed_at_{}, looked_at_{}, next_look_{}, next_walk_{};
+  std::int64_t claim_offset_ = 0;  // an offset at or after the moment of the claim
+  std::int64_t confirmed_ = 0;     // the claim is newer than all changes up to this offset
+  bool has_polled_ = false;        // the current primary has been polled
+  Instant claimed_at_{}, polled_at_{}, next_poll_{}, next_walk_{};
   std::optional<KeyWalk> walk_;
   std::int64_t last_line_ = 0;  // the offset in the last line with a value
   Lag lag_;

@@ -1,6 +1,7 @@
-// ShardReader: whoever reads the primaries that a Source finds (sources/source.h).
+// ShardReader: the interface of a class that reads the primaries which a Source finds
+// (sources/source.h).
 //
-// Threads   The loop's.
+// Threads   The loop's thread.
 #pragma once
 
 #include "changes/copy_settings.h"
@@ -9,15 +10,16 @@ namespace banyan::changes {
 
 class ShardReader {
  public:
-  // Comes first, once. The reader takes up the shards that it knows from a source of this layout.
+  // Called first, and only once. The reader resumes the shards that it has stored for a source with
+  // this layout.
   virtual void begin(Layout layout) = 0;
   virtual void follow(const std::string& shard, const Address& primary) = 0;
-  // The source has no such shard any more.
+  // Called when the source no longer has this shard.
   virtual void drop(const std::string& shard) = 0;
 
-  // Only the names and the slots count.
+  // Only the names and the slots in the result are used.
   virtual std::vector<ShardProgress> known_shards() const = 0;
-  // Whether it cannot go on, perhaps because a primary has been replaced.
+  // Returns true if the reader cannot make progress, perhaps because a primary has been replaced.
   virtual bool is_stuck() const = 0;
 
  protected:

@@ -66,11 +66,12 @@ void SlotTenure::cancel_walk() {
   has_arriving_ = true;
 }
 
-Verdict SlotTenure::judge(std::uint32_t slot, std::int64_t offset) const {
+KeyAction SlotTenure::action_for(std::uint32_t slot, std::int64_t offset) const {
   const auto [state, bound] = slots_[slot];
-  if (state == State::arriving || state == State::walking || offset <= bound) return Verdict::read;
-  if (state == State::stable) return Verdict::apply;
-  return offset <= unwatched_until_ ? Verdict::read : Verdict::ignore;
+  if (state == State::arriving || state == State::walking || offset <= bound)
+    return KeyAction::read;
+  if (state == State::stable) return KeyAction::apply;
+  return offset <= unwatched_until_ ? KeyAction::read : KeyAction::ignore;
 }
 
 bool SlotTenure::owns(std::uint32_t slot) const {

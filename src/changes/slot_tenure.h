@@ -1,4 +1,5 @@
-// SlotTenure: for which slots, and at which offsets, the stream of one shard speaks for the source.
+// SlotTenure: tracks for which slots, and at which offsets, the stream of one shard represents the
+// source.
 //
 // While a slot moves, its keys appear in the streams of two shards: the old owner deletes them, and
 // the new one stores them and may repeat the old one's writes. Neither is a change of the source.
@@ -6,8 +7,8 @@
 //   foreign --claimed--> arriving --a walk begins--> walking --all keys are listed--> stable
 //   any other --no longer claimed--> leaving --the stream has passed that moment--> foreign
 //
-// Invariants   A change is applied only if the shard has had its slot without interruption since
-//              the target got all keys of that slot.
+// Invariants   A change is applied only if the shard has owned its slot without interruption since
+//              the target received all keys of that slot.
 // Threads      None.
 #pragma once
 
@@ -17,25 +18,26 @@
 
 namespace banyan::changes {
 
-// What a change means for one of its keys.
-enum class Verdict : std::uint8_t {
+// What to do with a change, for one of its keys.
+enum class KeyAction : std::uint8_t {
   apply,
-  read,  // the key is unsure, and its owner must be asked
+  read,  // the key is unsure, and must be read from its owner
   ignore,
 };
 
 class SlotTenure {
  public:
-  // `stable`: the slots that the shard had at the position from which its stream continues.
+  // `stable` holds the slots that the shard owned at the position from which its stream resumes.
   explicit SlotTenure(const SlotSet& stable);
 
-  // The shard has said, at `offset` or before, which slots it has. A slot that is `moving` is on
-  // its way to another shard, but still takes writes here.
+  // Records the slots that the shard has reported at or before `offset`. A slot that is `moving` is
+  // migrating to another shard, but still accepts writes here.
   void update(const SlotSet& owned, const SlotSet& moving, std::int64_t offset);
-  // A snapshot brings all keys of the owned slots. Returns the other slots whose last changes, from
-  // `offset` on, will now never be seen.
+  // Records that a snapshot is delivering all keys of the owned slots. Returns the other slots
+  // whose last changes, from `offset` on, will now never be seen.
   SlotSet on_snapshot(std::int64_t offset);
-  // Until `offset`, the shard may have had any slot for a while without anybody seeing that.
+  // Records a gap in the polls. Up to `offset`, the shard may have owned any slot for a while
+  // without this being noticed.
   void on_unwatched(std::int64_t offset) { unwatched_until_ = offset; }
   // The target needs all keys of these slots again.
   void regain(const SlotSet& slots);
@@ -47,12 +49,12 @@ class SlotTenure {
   void cancel_walk();
 
   std::uint32_t size() const { return static_cast<std::uint32_t>(slots_.size()); }
-  Verdict judge(std::uint32_t slot, std::int64_t offset) const;
+  KeyAction action_for(std::uint32_t slot, std::int64_t offset) const;
   bool owns(std::uint32_t slot) const;
   bool is_moving(std::uint32_t slot) const;
   bool has_arrivals() const;
   SlotSet owned() const;
-  // What a restart at `offset` may take for the shard's slots.
+  // Returns the slots that a restart at `offset` may treat as owned by the shard.
   const SlotRuns& at(std::int64_t offset) const;
 
  private:
@@ -60,7 +62,8 @@ class SlotTenure {
   enum class State : std::uint8_t { foreign, arriving, walking, stable, leaving };
   struct Slot {
     State state = State::foreign;
-    std::int64_t bound = -1;  // of stable and leaving: the keys of changes up to here are read
+    // In the states stable and leaving, the keys of changes up to this offset are read again.
+    std::int64_t bound = -1;
   };
 
   void change(State from, Slot to);
@@ -68,7 +71,8 @@ class SlotTenure {
   std::vector<Slot> slots_;
   bool has_arriving_ = false;
   std::int64_t unwatched_until_ = -1;
-  // The result of at(), which holds from `runs_from_` until before `runs_until_`.
+  // The cached result of at(). It is valid for offsets from `runs_from_` up to, but not including,
+  // `runs_until_`.
   mutable SlotRuns runs_;
   mutable std::int64_t runs_from_ = 0, runs_until_ = 0;
 };

@@ -58,7 +58,7 @@ void TargetSearch::take(Result<Replies> replies) {
     return end(true);
   }
   if (!keys) {
-    owner_.on_trouble(Error(keys.error()).in("list the keys of the target"));
+    owner_.on_trouble(Error(keys.error()).in("cannot list the keys of the target"));
     walk_.emplace(own_key_.database, job.on_others ? fmt::format("{}*", kProgressPrefix) : "");
     timer_ = loop_.call_after(kRetryPause, [this] { go_on(); });
     return;

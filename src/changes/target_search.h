@@ -1,12 +1,12 @@
-// TargetSearch: walks over the keys of a target server, to find those that the source may have
-// deleted, and to find the other relays that write to it.
+// TargetSearch: scans the keys of a target server, to find those that the source may have deleted,
+// and to find other relays that write to the same target.
 //
-// Invariants   Keys are only reported as unsure, so none is deleted that the source has. On a
-//              target that other relays share, the search reports nothing unless it is forced: it
-//              cannot tell their keys from ours.
-// Threads      The loop's.
-// Failure      It tries again after a pause. A target that forbids SCAN counts as not shared, and
-//              its keys cannot be searched, which is reported as a difference.
+// Invariants   Keys are only reported as unsure, so a key that the source has is never deleted. If
+//              other relays share the target, the search cannot distinguish their keys from ours,
+//              and so reports nothing unless it is forced.
+// Threads      The loop's thread.
+// Failure      The search retries after a pause. A target that forbids SCAN counts as not shared.
+//              Its keys cannot be searched, which is reported as a difference.
 #pragma once
 
 #include <deque>
@@ -16,7 +16,8 @@
 
 namespace banyan::changes {
 
-// A relay keeps its progress on a target server in the key with this prefix and its name.
+// A relay stores its progress on a target server in a key that consists of this prefix and the
+// relay's name.
 inline constexpr Bytes kProgressPrefix = "banyan-relay:";
 
 class TargetSearch {
@@ -28,7 +29,8 @@ class TargetSearch {
   TargetSearch& operator=(const TargetSearch&) = delete;
 
   void find_keys(Part part, bool is_forced);
-  // `done` is told whether the target is ours alone. If it is not, a notice says so.
+  // The argument of `done` is true if no other relay writes to the target. Otherwise a notice is
+  // logged as well.
   void find_others(std::function<void(bool is_alone)> done);
   bool is_busy() const { return !jobs_.empty(); }
   void cancel();
@@ -36,7 +38,7 @@ class TargetSearch {
  private:
   struct Job {
     Part part{};
-    std::function<void(bool is_alone)> on_others{};  // set: the job looks for other relays
+    std::function<void(bool is_alone)> on_others{};  // set if the job looks for other relays
   };
 
   void add(Job job);
@@ -50,7 +52,7 @@ class TargetSearch {
   const Key own_key_;
   RoutedLine line_;
   std::deque<Job> jobs_;
-  std::optional<KeyWalk> walk_;  // of the first job
+  std::optional<KeyWalk> walk_;  // the scan of the first job
   TimerId timer_ = TimerId::none;
 };
 

@@ -48,7 +48,8 @@ void UnsureKeys::compare(const KeyView& key) {
   requests_.push_back({.key = copy_of(key), .is_compared = true});
 }
 
-// A large key that keeps changing would be read without end, also while its writers have to wait.
+// A large key is compared only once. If it kept changing, it would otherwise be read endlessly,
+// even while its writers have to wait.
 void UnsureKeys::on_compared(const KeyView& key, std::size_t bytes) {
   constexpr std::size_t kLarge = 256UL * 1024;
   const auto found = not_to_compare_.find(key);

@@ -9,8 +9,9 @@ namespace banyan::changes {
 namespace {
 
 constexpr std::size_t kPieceBytes = 512UL * 1024, kPieceMax = 256, kReadBytesMax = 32UL << 20U;
-constexpr Duration kReadingPatience = 30s;
-// After large values, the source is left alone for so many times as long as it has worked.
+constexpr Duration kReadingTimeout = 30s;
+// After reading large values, the queue pauses for this many times the duration of the read, to
+// limit the load on the source.
 constexpr int kRestFactor = 4;
 
 bool is_redirection(Bytes error) {
@@ -24,27 +25,27 @@ std::size_t size_of(const ReadValue& value) {
 }  // namespace
 
 ValueQueue::ValueQueue(Loop& loop, const client::Login& login, const UnsureKeys& unsure,
-                       ValueReading::Manner manner, Listener listener)
+                       ValueReading::Mode mode, Listener listener)
     : loop_(loop),
       unsure_(unsure),
-      manner_(manner),
+      mode_(mode),
       listener_(std::move(listener)),
-      line_(loop, login, kReadingPatience) {}
+      line_(loop, login, kReadingTimeout) {}
 
 void ValueQueue::go_on(const Address& primary) {
   if (is_reading() || loop_.now() < next_at_ || read_bytes_ > kReadBytesMax) return;
   std::vector<WantedKey> keys;
-  keys.reserve(std::min(piece_, waiting_.size()));  // `named` refers to them
+  keys.reserve(std::min(piece_, waiting_.size()));  // `named` holds views of the keys
   std::set<std::pair<KeyView, bool>> named;
   for (; !waiting_.empty() && keys.size() < piece_; waiting_.pop_front()) {
     if (unsure_.is_replaced(waiting_.front())) continue;
     const WantedKey& added = keys.emplace_back(std::move(waiting_.front()));
-    if (manner_.is_exact && !named.emplace(view_of(added.key), added.is_compared).second)
+    if (mode_.is_exact && !named.emplace(view_of(added.key), added.is_compared).second)
       keys.pop_back();
   }
   if (keys.empty()) return trouble_.clear();
   reading_count_ = keys.size();
-  reading_.emplace(std::move(keys), manner_);
+  reading_.emplace(std::move(keys), mode_);
   asked_at_ = loop_.now();
   line_.ask(primary, reading_->questions(), [this](Result<Replies> replies) {
     on_replies(std::move(replies));
@@ -64,23 +65,24 @@ void ValueQueue::on_replies(Result<Replies> replies) {
   std::vector<WantedKey> again;
   if (replies) {
     const std::size_t before = read_bytes_;
-    const ValueReading::Manner had = manner_;
+    const ValueReading::Mode had = mode_;
     std::vector<ReadValue> values = reading.take(*replies);
     for (const ReadValue& value : values)
       if (value.error.text.starts_with("ERR unknown") && value.error.text.contains("PEXPIRETIME"))
-        manner_.has_expire_time = false;
+        mode_.has_expire_time = false;
     for (ReadValue& value : values) {
-      if (had.has_expire_time == manner_.has_expire_time) {
+      if (had.has_expire_time == mode_.has_expire_time) {
         take(std::move(value), had.has_transactions, again);
       } else {
         again.push_back(std::move(value.wanted));
       }
     }
-    // The reply counts for the source's memory limit. A few small values say little about the next.
+    // The reply counts towards the source's memory limit, so the next request is sized to keep it
+    // small. The size grows gradually, because a few small values say little about the next ones.
     const std::size_t bytes = read_bytes_ - before + 1;
     piece_ = std::clamp(values.size() * kPieceBytes / bytes, 1UL,
                         std::clamp(2 * values.size(), kFirstPiece, kPieceMax));
-    if (manner_.is_exact && bytes > 4 * kPieceBytes)
+    if (mode_.is_exact && bytes > 4 * kPieceBytes)
       next_at_ = loop_.now() + kRestFactor * (loop_.now() - asked_at_);
   } else {
     again = reading.take_keys();
@@ -97,10 +99,10 @@ void ValueQueue::take(ReadValue value, bool had_transactions, std::vector<Wanted
   } else if (is_redirection(error)) {
     listener_.on_elsewhere(std::move(value.wanted));
   } else if (error == ValueReading::kOvertaken ||
-             (error.starts_with("OOM") && manner_.is_exact && had_transactions)) {
-    manner_.has_transactions = !had_transactions;
+             (error.starts_with("OOM") && mode_.is_exact && had_transactions)) {
+    mode_.has_transactions = !had_transactions;
     again.push_back(std::move(value.wanted));
-  } else if (manner_.is_exact && is_forbidden(value.error)) {
+  } else if (mode_.is_exact && is_forbidden(value.error)) {
     listener_.on_refused(value.wanted, error);
   } else {
     trouble_ = error;

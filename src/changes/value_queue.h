@@ -1,10 +1,11 @@
 // ValueQueue: reads the values of keys from one primary, and keeps them until its stream has
 // reached the offsets at which they were read.
 //
-// Invariants   The stream must not advance while is_reading(), or it could pass these offsets.
-//              Every key that is added comes back: from take_due() or take_all(), or as refused.
-// Threads      The loop's.
-// Failure      It tries again after a pause, and tells trouble() meanwhile.
+// Invariants   The stream must not advance while is_reading() is true, because it could pass these
+//              offsets. Every added key is eventually returned by take_due() or take_all(), or
+//              reported as refused.
+// Threads      The loop's thread.
+// Failure      The queue retries after a pause, and trouble() reports the reason in the meantime.
 #pragma once
 
 #include <deque>
@@ -19,17 +20,19 @@ class ValueQueue {
   struct Listener {
     std::function<void()> on_step;
     std::function<void(WantedKey wanted)> on_elsewhere;  // the server has redirected the request
-    std::function<void(const WantedKey& wanted, Bytes error)> on_refused;  // for good
+    // The server has refused the request permanently.
+    std::function<void(const WantedKey& wanted, Bytes error)> on_refused;
   };
   ValueQueue(Loop& loop, const client::Login& login, const UnsureKeys& unsure,
-             ValueReading::Manner manner, Listener listener);
+             ValueReading::Mode mode, Listener listener);
 
   void add(WantedKey wanted) { waiting_.push_back(std::move(wanted)); }
-  // Begins the next reading, if it is time for one.
+  // Starts the next read if one is due.
   void go_on(const Address& primary);
-  // The next value that was read at `offset` or before.
+  // Returns the next value that was read at or before `offset`.
   std::optional<ReadValue> take_due(std::int64_t offset);
-  // What has been read may be of another history now.
+  // Discards the values that were read and queues their keys again, because the values may belong
+  // to another history.
   void start_again();
   std::deque<WantedKey> take_all();
 
@@ -48,7 +51,7 @@ class ValueQueue {
 
   Loop& loop_;
   const UnsureKeys& unsure_;
-  ValueReading::Manner manner_;
+  ValueReading::Mode mode_;
   const Listener listener_;
   ServerLine line_;
   std::deque<WantedKey> waiting_;
@@ -56,7 +59,7 @@ class ValueQueue {
   std::size_t reading_count_ = 0;
   std::deque<ReadValue> read_;
   std::size_t read_bytes_ = 0;
-  std::size_t piece_ = kFirstPiece;  // keys that are asked for at once
+  std::size_t piece_ = kFirstPiece;  // the number of keys that are requested at once
   Instant asked_at_{}, next_at_{};
   std::string trouble_;
 };

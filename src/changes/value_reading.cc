@@ -19,11 +19,11 @@ UnixMs time_in(const Value& time) {
          parse_int(time.items[1].text).value_or(0) / 1000;
 }
 
-// `since`: the moment from which `expiry` counts.
+// `expiry` is relative to the time `since`.
 void take_value(Value& dump, const Value& expiry, UnixMs since, ReadValue& value) {
   if (dump.is_error() || expiry.is_error()) {
     value.error = dump.is_error() ? dump : expiry;
-  } else if (!dump.is_null() && expiry.integer != -2) {  // or it has gone between the two
+  } else if (!dump.is_null() && expiry.integer != -2) {  // -2: removed between the two reads
     value.held.dump = std::move(dump.text);
     if (expiry.integer >= 0) value.held.expires_at = since + expiry.integer;
   }
@@ -31,21 +31,21 @@ void take_value(Value& dump, const Value& expiry, UnixMs since, ReadValue& value
 
 }  // namespace
 
-ValueReading::ValueReading(std::vector<WantedKey> keys, Manner manner)
-    : keys_(std::move(keys)), manner_(manner) {
-  if (!manner_.is_exact || !manner_.is_cluster) return;
+ValueReading::ValueReading(std::vector<WantedKey> keys, Mode mode)
+    : keys_(std::move(keys)), mode_(mode) {
+  if (!mode_.is_exact || !mode_.is_cluster) return;
   std::ranges::stable_sort(keys_, {}, [](const WantedKey& each) {
     return std::pair(each.key.database, topology::cluster_slot(each.key.key));
   });
 }
 
-// A group has one database, and in an exact reading it is one transaction.
+// All keys of a group are in one database. In an exact reading, a group is one transaction.
 std::size_t ValueReading::end_of_group(std::size_t begin) const {
   const Key& first = keys_[begin].key;
-  const bool is_by_slot = manner_.is_exact && manner_.is_cluster;
+  const bool is_by_slot = mode_.is_exact && mode_.is_cluster;
   const std::uint32_t slot = is_by_slot ? topology::cluster_slot(first.key) : 0;
   std::size_t end = begin + 1;
-  const bool is_short = manner_.is_exact && !manner_.has_transactions;
+  const bool is_short = mode_.is_exact && !mode_.has_transactions;
   const std::size_t last =
       std::min(keys_.size(), is_short ? begin + kKeysWithoutTransaction : SIZE_MAX);
   while (end < last && keys_[end].key.database == first.database &&
@@ -55,8 +55,8 @@ std::size_t ValueReading::end_of_group(std::size_t begin) const {
 }
 
 std::size_t ValueReading::count_questions(std::size_t keys) const {
-  const std::size_t for_offset = !manner_.is_exact ? 0 : manner_.has_transactions ? 3 : 2;
-  return 2 * keys + (manner_.has_expire_time ? 0 : 1) + for_offset;
+  const std::size_t for_offset = !mode_.is_exact ? 0 : mode_.has_transactions ? 3 : 2;
+  return 2 * keys + (mode_.has_expire_time ? 0 : 1) + for_offset;
 }
 
 Questions ValueReading::questions() const {
@@ -64,27 +64,28 @@ Questions ValueReading::questions() const {
   for (std::size_t begin = 0, end = 0; begin < keys_.size(); begin = end) {
     end = end_of_group(begin);
     const std::int64_t database = keys_[begin].key.database;
-    if (database != manner_.home) questions.add({"SELECT", std::to_string(database)});
-    if (manner_.is_exact) questions.add({manner_.has_transactions ? "MULTI" : "ROLE"});
+    if (database != mode_.home) questions.add({"SELECT", std::to_string(database)});
+    if (mode_.is_exact) questions.add({mode_.has_transactions ? "MULTI" : "ROLE"});
     for (std::size_t i = begin; i < end; ++i) {
       questions.add({"DUMP", keys_[i].key.key});
-      questions.add({manner_.has_expire_time ? "PEXPIRETIME" : "PTTL", keys_[i].key.key});
+      questions.add({mode_.has_expire_time ? "PEXPIRETIME" : "PTTL", keys_[i].key.key});
     }
-    if (!manner_.has_expire_time) questions.add({"TIME"});
-    if (manner_.is_exact) questions.add({"ROLE"});
-    if (manner_.is_exact && manner_.has_transactions) questions.add({"EXEC"});
-    if (database != manner_.home) questions.add({"SELECT", std::to_string(manner_.home)});
+    if (!mode_.has_expire_time) questions.add({"TIME"});
+    if (mode_.is_exact) questions.add({"ROLE"});
+    if (mode_.is_exact && mode_.has_transactions) questions.add({"EXEC"});
+    if (database != mode_.home) questions.add({"SELECT", std::to_string(mode_.home)});
   }
   return questions;
 }
 
-// Leaves the replies that are about the keys.
+// Returns the offset, and narrows `replies` to those that are about the keys.
 Result<std::int64_t> ValueReading::take_offset(std::span<Value>& replies) const {
-  // The first error says why a transaction was refused, the last only that it was.
+  // The first error gives the reason why a transaction was refused. The last only reports the
+  // refusal.
   const auto refusal = std::ranges::find_if(replies, &Value::is_error);
   if (refusal != replies.end()) return fail(Errc::custom, refusal->text);
   std::optional<std::int64_t> offset;
-  if (!manner_.has_transactions) {
+  if (!mode_.has_transactions) {
     offset = offset_in(replies.back());
     if (offset != offset_in(replies.front())) return fail(Errc::custom, std::string(kOvertaken));
     replies = replies.subspan(1);
@@ -92,18 +93,18 @@ Result<std::int64_t> ValueReading::take_offset(std::span<Value>& replies) const 
     replies = replies.back().items;
     offset = offset_in(replies.back());
   }
-  if (!offset) return fail(Errc::custom, "ROLE tells no offset");
+  if (!offset) return fail(Errc::custom, "the reply to ROLE contains no replication offset");
   return *offset;
 }
 
 void ValueReading::take_group(std::span<Value> replies, std::span<ReadValue> values) const {
-  const Result<std::int64_t> offset = manner_.is_exact ? take_offset(replies) : 0;
+  const Result<std::int64_t> offset = mode_.is_exact ? take_offset(replies) : 0;
   if (!offset) {
     for (ReadValue& value : values)
       value.error = Value::of_text(Value::Kind::error, offset.error().text());
     return;
   }
-  const Value* const time = manner_.has_expire_time ? nullptr : &replies[2 * values.size()];
+  const Value* const time = mode_.has_expire_time ? nullptr : &replies[2 * values.size()];
   for (std::size_t i = 0; i < values.size(); ++i) {
     values[i].offset = *offset;
     if (time != nullptr && time->is_error()) values[i].error = *time;
@@ -117,14 +118,14 @@ std::vector<ReadValue> ValueReading::take(Replies& replies) {
   std::span<Value> rest = replies;
   for (std::size_t begin = 0, end = 0; begin < keys_.size(); begin = end) {
     end = end_of_group(begin);
-    const std::size_t selects = keys_[begin].key.database == manner_.home ? 0 : 1;
+    const std::size_t selects = keys_[begin].key.database == mode_.home ? 0 : 1;
     const std::size_t count = count_questions(end - begin);
     CHECK(rest.size() >= count + 2 * selects);
     for (std::size_t i = begin; i < end; ++i) values.push_back({.wanted = std::move(keys_[i])});
     const std::span<ReadValue> group = std::span(values).subspan(begin);
     take_group(rest.subspan(selects, count), group);
     if (selects != 0 && rest.front().is_error()) {
-      // A source that lacks the database lacks its keys.
+      // If the source does not have this database, the keys count as missing.
       const bool is_absent = rest.front().text.starts_with("ERR") && !is_forbidden(rest.front());
       for (ReadValue& value : group) {
         value.held = {};

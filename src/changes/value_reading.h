@@ -1,9 +1,11 @@
-// ValueReading: the questions that ask a source what some keys hold, and their replies.
+// ValueReading: builds the requests that read the values of some keys from a source, and parses the
+// replies.
 //
 // How it works  An *exact* reading is a transaction that ends with ROLE, so each value comes with
 //               the offset of the stream at which it was read. A cluster needs one transaction for
-//               each slot. A full server refuses transactions. There, a few keys at a time are read
-//               between two ROLEs, and count if the offset has not moved.
+//               each slot. A server that has reached maxmemory refuses transactions. In that case,
+//               a few keys at a time are read between two ROLE commands, and their values are valid
+//               if the offset has not moved.
 // Threads       None.
 // Failure       A key that cannot be read has the server's error in place of its value.
 #pragma once
@@ -18,21 +20,22 @@ namespace banyan::changes {
 
 struct WantedKey {
   Key key;
-  // The offset of the change that asks for the key, if a later change replaces the request.
+  // The offset of the change that caused this request. It is set only if a later change of the key
+  // replaces the request.
   std::int64_t change = 0;
-  bool is_compared = false;  // with the target, instead of being written there
+  bool is_compared = false;  // the value is compared with the target's, not written
 };
 
 struct ReadValue {
   WantedKey wanted;
   Held held{};
-  std::int64_t offset = 0;  // of an exact reading
+  std::int64_t offset = 0;  // set only by an exact reading
   resp::Value error{};
 };
 
 class ValueReading {
  public:
-  struct Manner {
+  struct Mode {
     bool is_exact = false, is_cluster = false;
     bool has_expire_time = true;  // PEXPIRETIME; Redis before 7.0 has only PTTL
     bool has_transactions = true;
@@ -40,9 +43,9 @@ class ValueReading {
   };
 
   // The error of keys that were read without a transaction while the source changed.
-  static constexpr Bytes kOvertaken = "the source has changed meanwhile";
+  static constexpr Bytes kOvertaken = "the source changed while the keys were being read";
 
-  ValueReading(std::vector<WantedKey> keys, Manner manner);
+  ValueReading(std::vector<WantedKey> keys, Mode mode);
 
   Questions questions() const;
   // The values are in the order in which they were read. Afterwards the object has no keys.
@@ -56,7 +59,7 @@ class ValueReading {
   void take_group(std::span<resp::Value> replies, std::span<ReadValue> values) const;
 
   std::vector<WantedKey> keys_;
-  Manner manner_;
+  Mode mode_;
 };
 
 }  // namespace banyan::changes

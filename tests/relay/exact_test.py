@@ -181,7 +181,7 @@ def test_two_relays_of_one_name_apply_each_change_once(nodes: Nodes):
     with Relay(nodes, url(source), url(target)) as first:
         wait_passed(first, source, target)
         with Relay(nodes, url(source), url(target)) as second:
-            wait_until(lambda: "going on behind" in second.log(), second.log, 30)
+            wait_until(lambda: "resuming after" in second.log(), second.log, 30)
             with first.frozen():
                 for _ in range(100):
                     source.call("INCR", "n")
@@ -294,9 +294,9 @@ def test_verify_names_the_keys_that_differ_while_both_are_in_use(nodes: Nodes):
                              ("EXPIRE", "expiry", 999), ("SELECT", 7), ("SET", b"more\xff", 1)])
         status, lines = verify(url(source), target)
         assert status == 1 and [line for line in lines[:-1] if "too often" not in line] == [
-            '"expiry" in database 0 has another expiry on the target',
+            '"expiry" in database 0 has a different expiry time on the target',
             '"gone" in database 0 is missing on the target',
-            '"large" in database 0 has another value on the target',
+            '"large" in database 0 has a different value on the target',
             '"more\\xff" in database 7 is only on the target'], lines
         assert verify(url(source), target, "--key", "mark")[0] == 0
     target.call("ACL", "SETUSER", "default", "-dump")

@@ -153,7 +153,7 @@ def check_stalled_reader(nodes: Nodes, value_bytes: int) -> None:
         wait_until(lambda: "the snapshot is complete" in relay.log(), relay.log, 40)
         before = os.times()
         relay.process.terminate()
-        assert relay.process.wait(40) == 1 and "has not taken" in relay.log(), relay.log()
+        assert relay.process.wait(40) == 1 and "has not accepted" in relay.log(), relay.log()
         after = os.times()
     os.close(reader)
     assert sum(after[2:4]) - sum(before[2:4]) < 2, "seconds of processor time"

@@ -51,7 +51,7 @@ std::vector<ClusterNode> parse_cluster_nodes(Bytes text) {
     }
     if (const Bytes primary = take_until(line, ' '); primary != "-") node.primary_id = primary;
     take_until(line, ' ');  // the last PING
-    take_until(line, ' ');  // and its answer
+    take_until(line, ' ');  // the last PONG
     const auto epoch = parse_unsigned(take_until(line, ' '));
     take_until(line, ' ');  // the state of the link
     while (!line.empty()) take_slots(take_until(line, ' '), node);

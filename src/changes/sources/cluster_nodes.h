@@ -1,4 +1,4 @@
-// The reply to CLUSTER NODES, as far as the readers of changes need it.
+// Parses the parts of a reply to CLUSTER NODES that the readers of changes need.
 //
 // Threads   None; a pure function.
 #pragma once
@@ -16,9 +16,9 @@ struct ClusterNode {
   std::string id{};
   std::string primary_id{};  // empty unless it is a replica
   Address address{};         // the host is empty if the node does not know its own
-  std::string host_name{};   // that it announces, if any
+  std::string host_name{};   // the host name that the node announces, if any
   bool is_self = false, is_primary = false;
-  bool is_away = false;  // it has failed, or has no address, or has not joined yet
+  bool is_away = false;  // the node has failed, has no address, or has not joined yet
   std::uint64_t epoch = 0;
   SlotRuns slots{};
   SlotRuns migrating{};  // only the node that replies has these
@@ -26,7 +26,7 @@ struct ClusterNode {
   Claim claim() const;
 };
 
-// Lines that cannot be understood are left out.
+// Lines that cannot be parsed are skipped.
 std::vector<ClusterNode> parse_cluster_nodes(Bytes text);
 
 }  // namespace banyan::changes

@@ -1,4 +1,5 @@
-// The source that is a cluster, or one shard of it. Its nodes are asked in turn for CLUSTER NODES.
+// The Source for a cluster, or for one shard of a cluster. It sends CLUSTER NODES to the nodes in
+// turn.
 #include <algorithm>
 
 #include "changes/sources/shard_table.h"
@@ -7,13 +8,14 @@
 namespace banyan::changes {
 namespace {
 
-constexpr Duration kNodesPeriod = 250ms, kNodesPatience = 1s;
-constexpr Duration kUnknownMax = 3s;  // without a list from any node, before that is a trouble
+constexpr Duration kNodesPeriod = 250ms, kNodesTimeout = 1s;
+// An error is reported if no node has returned a list for this long.
+constexpr Duration kUnknownMax = 3s;
 
 Result<std::optional<Claim>> read_node_claim(Bytes, const resp::Value& reply) {
   for (const ClusterNode& node : parse_cluster_nodes(reply.text))
     if (node.is_self) return node.claim();
-  return fail("CLUSTER NODES lacks the node itself");
+  return fail("the reply to CLUSTER NODES does not list the node itself");
 }
 
 class ClusterSource final : public Source {
@@ -21,10 +23,10 @@ class ClusterSource final : public Source {
   explicit ClusterSource(const Context& context)
       : context_(context),
         loop_(context.env.main_loop()),
-        line_(loop_, context.servers.login, kNodesPatience),
+        line_(loop_, context.servers.login, kNodesTimeout),
         table_(context.servers.is_cluster),
         listed_at_(loop_.now()) {
-    look();
+    poll();
   }
   ~ClusterSource() override { loop_.cancel(timer_); }
   ClusterSource(const ClusterSource&) = delete;
@@ -39,8 +41,8 @@ class ClusterSource final : public Source {
   }
 
  private:
-  // One node is asked for as long as it answers and sees no failure.
-  void look() {
+  // The same node is polled for as long as it replies and reports no failure.
+  void poll() {
     const std::vector<Address>& seeds = context_.servers.origins[0].servers;
     const std::size_t at = turn_ % (seeds.size() + others_.size());
     const Address asked = at < seeds.size() ? seeds[at] : others_[at - seeds.size()];
@@ -51,7 +53,7 @@ class ClusterSource final : public Source {
       const Result<> taken = replies ? take(asked, *replies) : std::unexpected(replies.error());
       trouble_ = taken ? "" : "source: " + taken.error().describe();
       if (!taken) ++turn_;
-      if (group_ == nullptr) timer_ = loop_.call_after(kNodesPeriod, [this] { look(); });
+      if (group_ == nullptr) timer_ = loop_.call_after(kNodesPeriod, [this] { poll(); });
     });
   }
 
@@ -61,7 +63,7 @@ class ClusterSource final : public Source {
       const bool is_final = error->text.starts_with("ERR") || is_forbidden(*error);
       if (has_begun_ || context_.servers.is_cluster || !is_final) return fail(error->text);
       if (error != replies.begin())
-        context_.log("failovers and slot moves of the cluster are not followed: " + error->text);
+        context_.log("cannot follow the failovers and slot moves of the cluster: " + error->text);
       group_ = watch_group(context_);
       return {};
     }
@@ -70,14 +72,15 @@ class ClusterSource final : public Source {
     if (self == nodes.end()) {
       if (has_begun_ || context_.servers.is_cluster)
         return fail("the reply to CLUSTER NODES cannot be understood");
-      group_ = watch_group(context_);  // it is no node of a cluster, though it may offer a stream
+      // The server is not a cluster node, but it may still offer a replication stream.
+      group_ = watch_group(context_);
       return {};
     }
     // A node that has been reset or removed knows nothing of the cluster that is being followed.
-    const bool is_stranger =
+    const bool is_outside_cluster =
         !table_.shards().empty() && !others_.empty() &&
         std::ranges::all_of(nodes, [](const ClusterNode& node) { return node.slots.empty(); });
-    if (is_stranger) return fail(asked.to_string() + " knows of no slots");
+    if (is_outside_cluster) return fail(asked.to_string() + " does not know the owner of any slot");
     if (!std::exchange(has_begun_, true)) begin();
     if (std::ranges::count(context_.servers.origins[0].servers, asked) != 0)
       reached_[self->id] = {self->address, asked};
@@ -113,8 +116,8 @@ class ClusterSource final : public Source {
     if (!is_whole || context_.reader.is_stuck()) ++turn_;
   }
 
-  // An address of the URL that has led to a node stays in use while the node announces the same one
-  // as then.
+  // If a node was reached at an address from the URL, that address stays in use as long as the node
+  // announces the same address as it did then.
   Address address_of(const ClusterNode& node) const {
     const auto reached = reached_.find(node.id);
     if (reached != reached_.end() &&
@@ -128,9 +131,10 @@ class ClusterSource final : public Source {
   Loop& loop_;
   ServerLine line_;
   ShardTable table_;
-  std::unique_ptr<Source> group_;  // the server is in no cluster
+  std::unique_ptr<Source> group_;  // set if the server is not in a cluster
   std::vector<Address> others_;
-  std::map<std::string, std::pair<Address, Address>> reached_;  // by id: announced, and used
+  // By node id: the address that the node announces, and the address that is used.
+  std::map<std::string, std::pair<Address, Address>> reached_;
   std::uint64_t turn_ = 0;
   bool has_begun_ = false;
   Instant listed_at_;

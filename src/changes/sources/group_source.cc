@@ -13,7 +13,7 @@ namespace {
 
 using topology::SlotMap;
 
-constexpr Duration kGroupPeriod = 500ms, kGroupPatience = 2s;
+constexpr Duration kGroupPeriod = 500ms, kGroupTimeout = 2s;
 
 class PrimaryWatch {
  public:
@@ -22,7 +22,7 @@ class PrimaryWatch {
         router_(loop_, std::move(servers), random_seed(env)),
         line_(router_),
         on_primary_(std::move(on_primary)) {
-    look();
+    poll();
   }
   ~PrimaryWatch() { loop_.cancel(timer_); }
   PrimaryWatch(const PrimaryWatch&) = delete;
@@ -32,10 +32,10 @@ class PrimaryWatch {
   const std::string& trouble() const { return trouble_; }
 
  private:
-  void look() {
-    line_.ask({.is_readonly = true, .timeout = kGroupPatience}, Questions().add({"PING"}),
+  void poll() {
+    line_.ask({.is_readonly = true, .timeout = kGroupTimeout}, Questions().add({"PING"}),
               [this](const Result<Replies>& got) {
-                timer_ = loop_.call_after(kGroupPeriod, [this] { look(); });
+                timer_ = loop_.call_after(kGroupPeriod, [this] { poll(); });
                 trouble_ = got ? "" : "source: " + got.error().describe();
                 const std::vector<client::Place> places = router_.all_places();
                 primary_ = got && !places.empty() ? router_.primary_at(places[0]) : std::nullopt;
@@ -66,12 +66,15 @@ class GroupSource final : public Source {
   PrimaryWatch watch_;
 };
 
-// A slot that is closed for a change of its owner is still that of the old one.
+// While a slot is closed for a change of its owner, it still belongs to the old owner.
 Result<std::optional<Claim>> read_group_claim(std::uint32_t slots, Bytes group,
                                               const resp::Value& reply) {
-  if (reply.is_null()) return std::nullopt;  // a flush has taken the map, and it comes back
+  // A flush has deleted the map, which will be written again.
+  if (reply.is_null()) return std::nullopt;
   TRY(const SlotMap map, topology::parse_slot_map(reply.text));
-  if (map.slots() != slots) return fail(fmt::format("the source has {} slots", map.slots()));
+  if (map.slots() != slots)
+    return fail(
+        fmt::format("the source has {} slots, which is not the configured number", map.slots()));
   Claim claim{SlotSet(slots), SlotSet(slots), map.version};
   for (std::uint32_t slot = 0; slot < slots; ++slot)
     claim.owned[slot] = map.groups[map.owners[slot]].name == group;
@@ -84,7 +87,7 @@ class ShardedSource final : public Source {
       : context_(context),
         loop_(context.env.main_loop()),
         seed_(context.env, group_at(context.servers), [](const Address&) {}),
-        line_(loop_, context.servers.login, kGroupPatience) {
+        line_(loop_, context.servers.login, kGroupTimeout) {
     const std::uint32_t slots = context.servers.slots;
     context.reader.begin({.slots = slots,
                           .has_all_shards = true,
@@ -92,7 +95,7 @@ class ShardedSource final : public Source {
                           .read_claim = [slots](Bytes group, const resp::Value& reply) {
                             return read_group_claim(slots, group, reply);
                           }});
-    look();
+    poll();
   }
   ~ShardedSource() override { loop_.cancel(timer_); }
   ShardedSource(const ShardedSource&) = delete;
@@ -115,17 +118,18 @@ class ShardedSource final : public Source {
     servers.slots = 0;
     servers.login = context_.servers.login;
     servers.sentinel_login = context_.servers.sentinel_login;
-    // Without Sentinels, a router learns of a planned failover from a refused write, and this one
-    // sends none. With a limit on the lag, it asks the servers for their roles regularly.
+    // Without Sentinels, a router learns of a planned failover from a refused write, but this
+    // router sends no writes. A limit on the lag makes it ask the servers for their roles
+    // regularly.
     const client::Origin& group = servers.origins.front();
     if (group.sentinel_group.empty() && group.servers.size() > 1)
       servers.lag_max = 4 * kGroupPeriod;
     return servers;
   }
 
-  // The groups take turns, so the map is found while any of them answers.
-  void look() {
-    timer_ = loop_.call_after(version_ == 0 ? kGroupPeriod / 5 : kGroupPeriod, [this] { look(); });
+  // The groups are polled in turn, so the map is found as long as any of them replies.
+  void poll() {
+    timer_ = loop_.call_after(version_ == 0 ? kGroupPeriod / 5 : kGroupPeriod, [this] { poll(); });
     std::vector<Address> primaries;
     for (const auto& [name, group] : groups_)
       if (group.watch->primary()) primaries.push_back(*group.watch->primary());
@@ -136,13 +140,14 @@ class ShardedSource final : public Source {
               [this](const Result<Replies>& replies) {
                 const Result<> taken =
                     replies ? take(replies->front()) : std::unexpected(replies.error());
-                trouble_ = taken ? "" : "read the slot map: " + taken.error().describe();
+                trouble_ = taken ? "" : "cannot read the slot map: " + taken.error().describe();
               });
   }
 
   Result<> take(const resp::Value& reply) {
     if (reply.is_error()) return fail(reply.text);
-    if (reply.is_null()) return fail("the source has none; is a dashboard running with --slots?");
+    if (reply.is_null())
+      return fail("the source has no slot map; check that a dashboard is running with --slots");
     TRY(const SlotMap map, topology::parse_slot_map(reply.text));
     if (map.version <= version_) return {};
     for (const SlotMap::Group& group : map.groups) TRY_DO(watch(group));

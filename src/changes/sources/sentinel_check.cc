@@ -34,7 +34,7 @@ class SentinelCheck::Probe final : private client::Link::Owner, private client::
     connect(sentinel_, sentinel_login_, {"SENTINEL", "MASTER", group_});
   }
 
-  // The link opens only if the server answers the login and `question` without an error.
+  // The link opens only if the server replies to the login and to `question` without an error.
   void connect(const Address& to, const client::Login& login, client::Words question) {
     link_ = std::make_unique<client::Link>(check_.loop_, to, login,
                                            static_cast<client::Link::Owner&>(*this),
@@ -46,20 +46,22 @@ class SentinelCheck::Probe final : private client::Link::Owner, private client::
       link.send_raw(resp::encode_command({"SENTINEL", "GET-MASTER-ADDR-BY-NAME", group_}), 1,
                     *this);
       link.flush();
-    } else if (!std::exchange(complaint_, {}).empty()) {
-      check_.log_(fmt::format("the Sentinel {} and the primary {} answer", sentinel_.to_string(),
-                              primary_->to_string()));
+    } else if (!std::exchange(last_failure_, {}).empty()) {
+      check_.log_(fmt::format("the Sentinel {} and the primary {} can be reached now",
+                              sentinel_.to_string(), primary_->to_string()));
     }
   }
 
   void on_replies(Bytes reply) override {
     std::vector<resp::Value> values;
-    (void)resp::ReplyParser().feed(reply, values);  // The connection has parsed it before.
+    // The connection has already validated the reply.
+    (void)resp::ReplyParser().feed(reply, values);
     if (!values.empty() && values[0].items.size() == 2)
       primary_ = client::parse_endpoint(values[0].items[0].text + ":" + values[0].items[1].text,
                                         sentinel_);
     if (primary_) return connect(*primary_, primary_login_, {"PING"});
-    report(values.empty() || !values[0].is_error() ? "it names no primary" : values[0].text);
+    report(values.empty() || !values[0].is_error() ? "the reply contains no address of a primary"
+                                                   : values[0].text);
     begin_later();
   }
 
@@ -75,7 +77,7 @@ class SentinelCheck::Probe final : private client::Link::Owner, private client::
 
   void report(const std::string& reason) {
     const std::string line = describe_step(reason) + ": " + reason;
-    if (std::exchange(complaint_, line) != line) check_.log_(line);
+    if (std::exchange(last_failure_, line) != line) check_.log_(line);
   }
 
   std::string describe_step(const std::string& reason) const {
@@ -85,17 +87,17 @@ class SentinelCheck::Probe final : private client::Link::Owner, private client::
                          primary_->to_string(), sentinel);
     if (reason.starts_with("AUTH") || reason.contains("NOAUTH"))
       return fmt::format("cannot log in to the Sentinel {} (see {})", sentinel, option_);
-    return fmt::format("cannot ask the Sentinel {} for {}", sentinel, group_);
+    return fmt::format("cannot ask the Sentinel {} for the primary of {}", sentinel, group_);
   }
 
   SentinelCheck& check_;
   const Address sentinel_;
   const client::Login sentinel_login_, primary_login_;
   const std::string group_, option_;
-  std::optional<Address> primary_;  // set when the link is the one to the primary
+  std::optional<Address> primary_;  // set while link_ leads to the primary
   std::unique_ptr<client::Link> link_;
   TimerId timer_ = TimerId::none;
-  std::string complaint_;  // the log line about the last attempt, if that has failed
+  std::string last_failure_;  // the log line of the last attempt, if it failed
 };
 
 SentinelCheck::SentinelCheck(Loop& loop, Log log) : loop_(loop), log_(std::move(log)) {}

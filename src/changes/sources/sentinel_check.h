@@ -1,9 +1,10 @@
-// SentinelCheck: tells the operator why a program finds no primary through the Sentinels of a URL.
-// A Router just goes on searching if a login is refused or a certificate does not fit.
+// SentinelCheck: logs why a program finds no primary through the Sentinels of a URL. A Router does
+// not do that; it keeps searching if a login is refused or a certificate is rejected.
 //
-// How it works  For each Sentinel, it logs in, asks for the primary, and logs in to that too. It
-//               begins again after a failure, and when the connection to the primary has ended.
-// Threads       The loop's.
+// How it works  For each Sentinel, the check logs in, asks for the primary, and logs in to the
+//               primary too. It starts again after a failure, and when the connection to the
+//               primary has ended.
+// Threads       The loop's thread.
 // Failure       A log line, which is not repeated while the reason stays the same.
 #pragma once
 
@@ -22,7 +23,8 @@ class SentinelCheck {
   SentinelCheck(Loop& loop, Log log);
   ~SentinelCheck();
 
-  // Does nothing if `servers` has no Sentinels. `option` is the one that gives their password.
+  // Does nothing if `servers` has no Sentinels. `option` names the command-line option that sets
+  // their password.
   void watch(const client::Deployment& servers, const std::string& option);
 
  private:

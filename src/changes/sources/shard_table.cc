@@ -25,7 +25,8 @@ void assign(ShardTable::Entry& shard, const ClusterNode& primary,
   shard.epoch = std::max(shard.epoch, primary.epoch);
   shard.absent_since.reset();
   if (!serves(primary)) return;
-  // A replica that is being promoted, or has not been heard of as one, stays a possible successor.
+  // A node that is being promoted, or that this list does not show as a replica, remains a possible
+  // successor.
   for (const ClusterNode& node : nodes) {
     if (node.primary_id == primary.id) shard.replicas.insert(node.id);
     if (!node.primary_id.empty() && node.primary_id != primary.id &&
@@ -54,7 +55,7 @@ const ClusterNode* ShardTable::recognise(const Entry& shard,
   std::uint32_t most = 0;
   for (const ClusterNode& node : nodes) {
     const std::uint32_t common = count_common(shard.stored_slots, node.slots);
-    // Another shard that had more of this node's slots has the better right to it.
+    // If another shard had more of this node's slots, the node is left for that shard.
     const bool is_of_other = std::ranges::any_of(shards_, [&](const auto& each) {
       return each.second.node.empty() &&
              count_common(each.second.stored_slots, node.slots) > common;

@@ -1,7 +1,7 @@
-// ShardTable: which node of a cluster is the primary of each shard that is followed.
+// ShardTable: tracks which node of a cluster is the primary of each shard that is followed.
 //
-// How it works  A shard keeps its name through failovers. Its successor is one of its former
-//               replicas that has slots under a later epoch. After a restart of the reader, a shard
+// How it works  A shard keeps its name through failovers. The successor of its primary is a former
+//               replica that owns slots under a later epoch. After a restart of the reader, a shard
 //               is recognised by the slots that it had.
 // Invariants    No node is the primary of two shards. A list of nodes from a member that has missed
 //               a failover does not take a shard back to its old primary.
@@ -17,11 +17,11 @@ namespace banyan::changes {
 
 class ShardTable {
  public:
-  // A shard that has no primary for so long is gone.
+  // A shard that has had no primary for this long counts as removed.
   static constexpr Duration kAbsenceMax = 5s;
 
   struct Entry {
-    std::string node{};  // empty until it is recognised
+    std::string node{};  // the id of the primary; empty until it is recognised
     std::uint64_t epoch = 0;
     std::set<std::string> replicas{};
     SlotRuns stored_slots{};

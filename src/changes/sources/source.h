@@ -1,8 +1,8 @@
-// Source: finds the primaries of the source, follows their changes of role, and names them to a
-// ShardReader. There is one kind for each form of deployment.
+// Source: finds the primaries of the source, follows their changes of role, and reports them to a
+// ShardReader. There is one implementation for each kind of deployment.
 //
-// Threads   The loop's.
-// Failure   It keeps asking, and trouble() says why it has no answer.
+// Threads   The loop's thread.
+// Failure   A Source keeps polling, and trouble() reports why it has no result.
 #pragma once
 
 #include <memory>
@@ -19,7 +19,7 @@ class Source {
     Env& env;
     ShardReader& reader;
     const client::Deployment& servers;
-    // A reader of the commands of one primary gets all of them, whichever slots that has.
+    // If set, a reader of a single primary receives all its commands, whichever slots it owns.
     bool wants_whole_stream;
     std::function<void(const std::string& text)> log;
   };
@@ -32,8 +32,8 @@ class Source {
 // layout.
 std::unique_ptr<Source> watch_source(const Source::Context& context);
 std::unique_ptr<Source> watch_group(const Source::Context& context);
-// If the URL is not that of a cluster, this follows only the shard of the named server, or that
-// server as a group if it is in no cluster.
+// If the URL is not that of a cluster, the Source follows only the shard of the named server. A
+// server that is not in a cluster is followed as a group.
 std::unique_ptr<Source> watch_cluster(const Source::Context& context);
 std::unique_ptr<Source> watch_sharded_groups(const Source::Context& context);
 

@@ -34,14 +34,15 @@ TEST(RelayCommandLine, kafka_has_brokers_and_a_topic) {
   const CommandLine told = parsed({"redis://a", "kafka://b1,b2:9093/t", "--position", "p"});
   EXPECT_EQ(told.kafka.brokers, "b1,b2:9093");
   EXPECT_EQ(told.kafka.topic, "t");
-  EXPECT_EQ(refusal({"redis://a", "kafka://b1", "--position", "p"}), "kafka://b1 lacks a topic");
-  EXPECT_EQ(refusal({"redis://a", "kafka://b1/t"}), "Kafka needs a --position FILE");
+  EXPECT_EQ(refusal({"redis://a", "kafka://b1", "--position", "p"}),
+            "kafka://b1 does not name a topic; expected kafka://BROKER/TOPIC");
+  EXPECT_EQ(refusal({"redis://a", "kafka://b1/t"}), "a Kafka target requires --position FILE");
 }
 
 TEST(RelayCommandLine, another_redis_gets_commands) {
   EXPECT_TRUE(parsed({"redis://a", "f", "--values"}).gives_values);
   EXPECT_EQ(refusal({"redis://a", "redis://b", "--values"}),
-            "--values is for files, pipes and Kafka");
+            "--values can be used only if the target is a file, a pipe or Kafka");
 }
 
 TEST(RelayCommandLine, each_end_has_its_own_login_for_sentinels) {
@@ -62,7 +63,7 @@ TEST(RelayCommandLine, each_end_has_its_own_login_for_sentinels) {
 
 TEST(RelayCommandLine, tls_options_that_need_another_are_refused_alone) {
   EXPECT_EQ(refusal({"rediss://a", "f", "--tls-key-file", "k"}),
-            "--tls-cert-file and --tls-key-file need each other");
+            "--tls-cert-file and --tls-key-file must be given together");
   EXPECT_EQ(refusal({"rediss://a", "f", "--tls-skip-name-check"}),
             "--tls-skip-name-check needs --tls-ca-cert-file");
 }

@@ -37,7 +37,8 @@ Result<> FileWriter::sync() {
 }
 
 Result<> FileWriter::catch_up() {
-  // Lines age only up to a moment at which the file is known not to have been truncated.
+  // The time is taken before the file is checked, so that lines age only up to a moment at which
+  // the file is known not to have been truncated.
   const Instant now = os::monotonic_now();
   do {
     TRY_DO(follow_rotation());
@@ -51,12 +52,13 @@ Result<> FileWriter::follow_rotation() {
   TRY(const struct stat file, status());
   const auto size = static_cast<std::uint64_t>(file.st_size);
   if (!is_at_path(file)) {
-    // The next position will count the lines of the old file too.
+    // The next stored position also covers the lines in the old file, so that file is synced.
     if (file.st_nlink > 0) TRY_DO(sync_file());
     return open();
   }
   if (size >= size_) {
-    // If it is larger, an error may have kept half a line from being dropped.
+    // If the file is larger than expected, an error may have prevented the removal of a partial
+    // line.
     return size == size_ ? Result<>() : drop_half_line(size);
   }
   missing_ = recent_.text().size();
@@ -76,7 +78,8 @@ Result<> FileWriter::append_missing() {
   TRY(const struct stat file, status());
   const auto size = static_cast<std::uint64_t>(file.st_size);
   if (size < size_ + written) {
-    // It was truncated. These lines must not stand before the older ones that are repeated.
+    // The file was truncated during the write. These lines are removed again, because they must not
+    // precede the older lines that will be repeated.
     missing_ = recent_.text().size();
     TRY_DO(drop_half_line(size - std::min<std::uint64_t>(size, written)));
   } else if (file.st_nlink > 0 || is_at_path(file)) {
@@ -89,7 +92,7 @@ Result<> FileWriter::append_missing() {
   return error == 0 ? Result<>() : os::io_error("write", path_, error);
 }
 
-// Cuts the file after the last line that ends within its first `end` bytes.
+// Truncates the file after the last line that ends within its first `end` bytes.
 Result<> FileWriter::drop_half_line(std::uint64_t end) {
   constexpr std::uint64_t kPieceBytes = 64UL * 1024;
   std::string piece;
@@ -113,7 +116,7 @@ Result<> FileWriter::drop_half_line(std::uint64_t end) {
 
 Result<> FileWriter::sync_file() {
   if (::fdatasync(file_.get()) != 0) return os::io_error("fdatasync", path_, errno);
-  // This fails if the directory cannot be read or was moved, which must not stop the lines.
+  // Syncing the directory fails if it is unreadable or was moved. That must not stop the output.
   if (!is_name_synced_)
     is_name_synced_ = files_.sync_directory(directory_of(files_.follow_links(path_))).has_value();
   return {};

@@ -1,12 +1,12 @@
-// FileWriter: lines for a regular file, which may be rotated at any time.
+// FileWriter: writes lines to a regular file, which may be rotated at any time.
 //
 // How it works  Each call compares the open file with the one that the path names, and with the
 //               size that it had. A file that was renamed or deleted is replaced by a new one. A
 //               file that was truncated gets the recent lines again (recent_lines.h).
-// Invariants    A file holds whole lines: what a crash or a full disk has cut off is dropped.
-//               sync() also covers the lines that went to files which have been renamed.
-// Threads       As LineWriter says.
-// Failure       Errc::io. The next write() goes on after the last whole line.
+// Invariants    The file holds only complete lines. A line that a crash or a full disk has cut
+//               short is removed. sync() also covers lines in files that have since been renamed.
+// Threads       See LineWriter.
+// Failure       Errc::io. The next write() resumes after the last complete line.
 #pragma once
 
 #include <sys/stat.h>
@@ -40,11 +40,12 @@ class FileWriter final : public changes::LineWriter {
   Files& files_;
   const std::string path_;
   os::Descriptor file_;
-  std::uint64_t size_ = 0;       // as this writer has left it
+  std::uint64_t size_ = 0;       // the size at which this writer left the file
   bool is_name_synced_ = false;  // the file's entry in its directory is on disk
   RecentLines recent_;
   std::size_t missing_ = 0;  // the bytes at the end of `recent_` that are not in the file
-  bool has_failed_ = false;  // the last write() has, so `recent_` has the lines of the next one
+  // The last write() failed, so `recent_` already holds the lines that the next call will pass.
+  bool has_failed_ = false;
 };
 
 }  // namespace banyan::relay

@@ -42,7 +42,8 @@ Result<KafkaLibrary> KafkaLibrary::load() {
   find("msg_partitioner_consistent", library.msg_partitioner_consistent);
   find("msg_partitioner_murmur2", library.msg_partitioner_murmur2);
   find("msg_partitioner_fnv1a", library.msg_partitioner_fnv1a);
-  // In older versions, flush() waits for linger.ms, which KafkaProducer sets to 15 minutes.
+  // Older versions are refused because their flush() waits for linger.ms, which KafkaProducer sets
+  // to 15 minutes.
   constexpr int kOldestVersion = 0x01080000;
   if (!has_all || library.version() < kOldestVersion)
     return fail("Kafka needs librdkafka 1.8 or later");

@@ -11,7 +11,7 @@
 namespace banyan::relay {
 namespace {
 
-constexpr int kPatienceMs = KafkaProducer::kPatienceSeconds * 1000;
+constexpr int kTimeoutMs = KafkaProducer::kTimeoutSeconds * 1000;
 // Room for the headers of a request, which include the names of the client and of the topic.
 constexpr std::size_t kRequestHeaderBytesMax = 1024;
 
@@ -36,7 +36,7 @@ Result<> KafkaProducer::start(const KafkaSettings& settings) {
   if (configured)
     handle_ = library_.make(RD_KAFKA_PRODUCER, configuration, error.data(), error.size());
   if (handle_ == nullptr) {
-    library_.conf_destroy(configuration);  // Otherwise it belongs to the producer.
+    library_.conf_destroy(configuration);  // On success, the producer owns it.
     return configured ? fail(error.data()) : configured;
   }
   topic_ = library_.topic_new(handle_, settings.topic.c_str(), nullptr);
@@ -106,7 +106,7 @@ Result<> KafkaProducer::read_properties(const rd_kafka_conf_t* configuration) {
 
 Result<std::size_t> KafkaProducer::count_partitions() {
   const struct rd_kafka_metadata* answer = nullptr;
-  rd_kafka_resp_err_t error = library_.metadata(handle_, 0, topic_, &answer, kPatienceMs);
+  rd_kafka_resp_err_t error = library_.metadata(handle_, 0, topic_, &answer, kTimeoutMs);
   library_.poll(handle_, 0);  // This calls on_error().
   if (error != RD_KAFKA_RESP_ERR_NO_ERROR)
     return fail(Errc::io,
@@ -116,7 +116,7 @@ Result<std::size_t> KafkaProducer::count_partitions() {
   if (answer->topic_cnt == 1) error = answer->topics[0].err;
   library_.metadata_destroy(answer);
   if (error != RD_KAFKA_RESP_ERR_NO_ERROR) return fail(Errc::io, library_.err2str(error));
-  if (count <= 0) return fail(Errc::io, "the brokers know no partition of it");
+  if (count <= 0) return fail(Errc::io, "the brokers report no partitions for the topic");
   return static_cast<std::size_t>(count);
 }
 
@@ -143,7 +143,7 @@ rd_kafka_resp_err_t KafkaProducer::add(std::size_t partition, const KafkaMessage
 
 Result<> KafkaProducer::deliver() {
   if (unanswered_ == 0) return {};
-  library_.flush(handle_, kPatienceMs);
+  library_.flush(handle_, kTimeoutMs);
   if (unanswered_ > 0)
     return fail(Errc::io,
                 with_reason(fmt::format("the brokers have not acknowledged {} of the messages yet",
@@ -162,7 +162,7 @@ std::optional<std::string> KafkaProducer::fatal_error() const {
 }
 
 void KafkaProducer::on_error(int code, const char* reason) {
-  // "3/3 brokers are down" follows the errors that say why they are.
+  // "3/3 brokers are down" follows the errors that give the cause, and must not replace them.
   if (code != RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN || reason_.empty()) reason_ = reason;
 }
 

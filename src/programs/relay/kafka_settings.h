@@ -1,4 +1,4 @@
-// KafkaSettings: what the command line says about a target that is a topic of Kafka.
+// KafkaSettings: the command-line settings for a target that is a Kafka topic.
 //
 // Threads   None; a value.
 #pragma once
@@ -10,7 +10,7 @@ namespace banyan::relay {
 
 struct KafkaSettings {
   std::string brokers, topic;
-  std::vector<std::string> properties;  // of librdkafka, "name=value"
+  std::vector<std::string> properties;  // librdkafka properties, as "name=value"
 };
 
 }  // namespace banyan::relay

@@ -26,7 +26,8 @@ bool is_about_size(rd_kafka_resp_err_t error) {
          error == RD_KAFKA_RESP_ERR_RECORD_LIST_TOO_LARGE || error == RD_KAFKA_RESP_ERR__QUEUE_FULL;
 }
 
-// Tells the operator which message is too large, and what to raise. `batch` is the one that failed.
+// Returns an error text that says which message is too large, and which limit to raise. `batch` is
+// the batch that failed.
 std::string explain_size(const KafkaMessage& message, const KafkaBatch& batch) {
   constexpr std::size_t kShownBytesMax = 256;
   const auto quote = [&](json::Writer& out) {
@@ -54,8 +55,8 @@ std::string explain_size(const KafkaMessage& message, const KafkaBatch& batch) {
 
 struct KafkaWriter::Partition {
   std::vector<std::size_t> lines;  // their indexes in Lines::ends
-  std::size_t arrived = 0;         // how many of them
-  KafkaBatch batch;                // of the lines after those
+  std::size_t arrived = 0;         // how many of these lines have arrived
+  KafkaBatch batch;                // the batch of the lines that follow those
 
   bool is_done() const { return arrived == lines.size(); }
 };
@@ -82,8 +83,8 @@ Result<> KafkaWriter::find_partitions() {
   TRY(const std::size_t count, producer_->count_partitions());
   if (partitions_.empty()) partitions_.resize(count);
   if (count < partitions_.size())
-    return fail(Errc::io, fmt::format("it has {} partitions instead of {}; if it was created anew, "
-                                      "remove the position file and restart the relay",
+    return fail(Errc::io, fmt::format("the topic has {} partitions instead of {}; if it was "
+                                      "recreated, remove the position file and restart the relay",
                                       count, partitions_.size()));
   has_found_topic_ = true;
   return {};
@@ -95,9 +96,9 @@ Result<> KafkaWriter::write(const changes::Lines& lines) {
   if (producer_ == nullptr) TRY_DO(make_producer());
   if (!has_found_topic_) TRY_DO(find_partitions());
   if (distributed_ == 0) distribute(lines);
-  TRY_DO(end_round(lines));  // The previous call may have stopped waiting for it.
+  TRY_DO(end_round(lines));  // The previous call may have timed out during its round.
   while (!std::ranges::all_of(partitions_, &Partition::is_done)) {
-    // The limit of the brokers may have been raised, so larger batches are tried again and again.
+    // The brokers' limit may have been raised, so the batch size keeps growing again.
     if (batch_bytes_max_ < SIZE_MAX / 2) batch_bytes_max_ += batch_bytes_max_ / 8;
     begin_round(lines);
     TRY_DO(end_round(lines));
@@ -135,7 +136,8 @@ void KafkaWriter::begin_round(const changes::Lines& lines) {
       const rd_kafka_resp_err_t refusal = producer_->add(number, message, batch);
       if (refusal == RD_KAFKA_RESP_ERR__QUEUE_FULL && has_added) return;
       if (refusal != RD_KAFKA_RESP_ERR_NO_ERROR) {
-        // Otherwise the lines before it are sent first, and the next round meets it again.
+        // If the batch already has messages, they are sent first, and the next round gets this
+        // error again.
         if (batch.messages == 0) batch.error = refusal;
         break;
       }
@@ -148,7 +150,8 @@ Result<> KafkaWriter::end_round(const changes::Lines& lines) {
   Result<> outcome = producer_->deliver();
   const std::optional<std::string> fatal = producer_->fatal_error();
   if (!outcome && !fatal) return outcome;
-  // The library remembers some errors of a topic for minutes, which a new producer does not.
+  // The library caches some errors of a topic for minutes, so the producer is replaced after a
+  // failure.
   const bool has_failed = std::ranges::any_of(partitions_, [](const Partition& each) {
     return !each.batch.has_arrived() && !is_about_size(each.batch.error);
   });

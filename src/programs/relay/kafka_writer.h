@@ -1,5 +1,5 @@
-// KafkaWriter: lines for a topic of Kafka. Each is a message, whose key is the key that the line is
-// about. A line that is about no key goes to every partition.
+// KafkaWriter: writes lines to a Kafka topic. Each line becomes a message whose key is the key that
+// the line is about. A line without a key goes to every partition.
 //
 // Vocabulary   In a *round*, each partition is sent one batch (kafka_producer.h) of its next lines.
 // Invariants   A round begins only when all batches of the previous one have arrived or failed, so
@@ -7,7 +7,7 @@
 //              arrived is never sent again, not even by the write() that follows an error.
 //              The number of partitions is asked for once, so a key keeps its partition.
 //              write() succeeds when the brokers have all lines, as the property `acks` says.
-// Threads      As LineWriter says. A call fails if the brokers are silent for a few seconds.
+// Threads      See LineWriter. A call fails if the brokers are silent for a few seconds.
 // Failure      Result, with librdkafka's reason. A producer that has failed is replaced.
 #pragma once
 
@@ -49,9 +49,9 @@ class KafkaWriter final : public changes::LineWriter {
   std::unique_ptr<KafkaLibrary> library_;
   std::vector<Partition> partitions_;  // outlives the producer, which points to their batches
   std::unique_ptr<KafkaProducer> producer_;
-  bool has_found_topic_ = false;  // this producer has
-  std::size_t distributed_ = 0;   // lines of the write() that has not succeeded yet
-  // Brokers may take less at once than the producer sends, and do not tell how much.
+  bool has_found_topic_ = false;  // the current producer has found the topic
+  std::size_t distributed_ = 0;   // the lines of a write() that has not succeeded yet
+  // The brokers may accept smaller batches than the producer sends, and do not report their limit.
   std::size_t batch_bytes_max_ = SIZE_MAX;
 };
 

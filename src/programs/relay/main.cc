@@ -1,4 +1,4 @@
-// banyan-relay: reads what it is told, then passes changes on until a signal ends it.
+// banyan-relay: parses its command line, and then passes changes on until a signal ends it.
 #include <fmt/core.h>
 
 #include <cstdio>
@@ -28,27 +28,29 @@ using banyan::relay::CommandLine;
 
 void say(const std::string& text) { fmt::print(stderr, "banyan-relay: {}\n", text); }
 
-std::unique_ptr<banyan::changes::Output> make_output(const CommandLine& told, banyan::Env& env,
+std::unique_ptr<banyan::changes::Output> make_output(const CommandLine& settings, banyan::Env& env,
                                                      banyan::changes::OutputOwner& owner) {
   using namespace banyan;
   using namespace banyan::relay;
-  if (told.target)
+  if (settings.target)
     return std::make_unique<changes::RedisOutput>(
-        env, owner, changes::RedisOutput::Settings{*told.target, told.name, told.empties_target});
+        env, owner,
+        changes::RedisOutput::Settings{*settings.target, settings.name, settings.empties_target});
   std::unique_ptr<changes::LineWriter> writer;
-  if (!told.kafka.topic.empty())
-    writer = std::make_unique<KafkaWriter>(told.kafka);
-  else if (PipeWriter::is_for(told.file))
-    writer = std::make_unique<PipeWriter>(told.file);
+  if (!settings.kafka.topic.empty())
+    writer = std::make_unique<KafkaWriter>(settings.kafka);
+  else if (PipeWriter::is_for(settings.file))
+    writer = std::make_unique<PipeWriter>(settings.file);
   else
-    writer = std::make_unique<FileWriter>(env.files(), told.file);
-  return std::make_unique<changes::JsonOutput>(env, owner, std::move(writer), told.position_file);
+    writer = std::make_unique<FileWriter>(env.files(), settings.file);
+  return std::make_unique<changes::JsonOutput>(env, owner, std::move(writer),
+                                               settings.position_file);
 }
 
-int verify(const CommandLine& told, banyan::Env& env) {
+int verify(const CommandLine& settings, banyan::Env& env) {
   using namespace banyan;
   relay::Verification verification(
-      env, {told.source, *told.target, told.filter, told.name},
+      env, {settings.source, *settings.target, settings.filter, settings.name},
       [](const std::string& line) { fmt::print("{}\n", line); },
       [&env](const Result<bool>& is_equal) {
         if (!is_equal) say(is_equal.error().describe());
@@ -59,12 +61,14 @@ int verify(const CommandLine& told, banyan::Env& env) {
   return env.run();
 }
 
-int copy(const CommandLine& told, banyan::Env& env) {
+int copy(const CommandLine& settings, banyan::Env& env) {
   using namespace banyan;
   relay::Relay relay(
-      env, told, [&](changes::OutputOwner& owner) { return make_output(told, env, owner); }, say);
+      env, settings, [&](changes::OutputOwner& owner) { return make_output(settings, env, owner); },
+      say);
   relay::StatusPages pages(env.main_loop(), relay);
-  if (const Result<> listens = told.metrics ? pages.start(*told.metrics) : Result<>(); !listens) {
+  if (const Result<> listens = settings.metrics ? pages.start(*settings.metrics) : Result<>();
+      !listens) {
     say(listens.error().describe());
     return 1;
   }
@@ -85,33 +89,35 @@ int main(int argc, char** argv) {
   os::KernelFiles files;
   const std::vector<std::string> arguments(argv + 1, argv + argc);
   const auto words = options::with_options_file(files, arguments);
-  Result<CommandLine> told =
+  Result<CommandLine> settings =
       words ? relay::parse_command_line(*words) : std::unexpected(words.error());
-  if (!told) {
+  if (!settings) {
     fmt::print(stderr, "{}",
-               options::refusal("banyan-relay", told.error(), words.value_or(arguments)));
+               options::refusal("banyan-relay", settings.error(), words.value_or(arguments)));
     return 2;
   }
-  if (told->request != options::Request::run) {
-    fmt::print("{}", options::answer(relay::describe_program(), told->request));
+  if (settings->request != options::Request::run) {
+    fmt::print("{}", options::answer(relay::describe_program(), settings->request));
     return 0;
   }
-  Result<> read = client::read_password_files(files, told->source);
-  if (read && told->target) read = client::read_password_files(files, *told->target);
+  Result<> read = client::read_password_files(files, settings->source);
+  if (read && settings->target) read = client::read_password_files(files, *settings->target);
   if (!read) {
     say(read.error().describe());
     return 2;
   }
   net::KernelEnv env;
-  if (told->source.login.is_encrypted || (told->target && told->target->login.is_encrypted)) {
-    const Result<> set = env.set_client_tls(told->tls, {.is_checked = told->checks_tls_names});
+  if (settings->source.login.is_encrypted ||
+      (settings->target && settings->target->login.is_encrypted)) {
+    const Result<> set =
+        env.set_client_tls(settings->tls, {.is_checked = settings->checks_tls_names});
     if (!set) {
       say(set.error().describe());
-      return told->verifies ? 2 : 1;
+      return settings->verifies ? 2 : 1;
     }
   }
   changes::SentinelCheck sentinels(env.main_loop(), say);
-  sentinels.watch(told->source, "--sentinel-password");
-  if (told->target) sentinels.watch(*told->target, "--target-sentinel-password");
-  return told->verifies ? verify(*told, env) : copy(*told, env);
+  sentinels.watch(settings->source, "--sentinel-password");
+  if (settings->target) sentinels.watch(*settings->target, "--target-sentinel-password");
+  return settings->verifies ? verify(*settings, env) : copy(*settings, env);
 }

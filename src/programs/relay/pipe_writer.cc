@@ -18,7 +18,7 @@ bool is_standard_output(const std::string& path) { return path == "-" || path ==
 
 }  // namespace
 
-// Standard output may be shared with other programs, so it is never cut or opened again.
+// Standard output may be shared with other programs, so it is never truncated or reopened.
 bool PipeWriter::is_for(const std::string& path) {
   struct stat status {};
   return is_standard_output(path) ||
@@ -36,7 +36,7 @@ Result<> PipeWriter::open() {
   if (S_ISSOCK(status.st_mode)) kind_ = Kind::socket;
   if (!S_ISREG(status.st_mode)) return {};
   kind_ = Kind::file;
-  // Otherwise a file that is truncated would be filled with zeros up to its former size.
+  // Without O_APPEND, a file that was truncated would be filled with zeros up to its former size.
   if (::fcntl(pipe_.get(), F_SETFL, ::fcntl(pipe_.get(), F_GETFL) | O_APPEND) != 0)
     return os::io_error("open", name(), errno);
   return {};
@@ -61,19 +61,19 @@ Result<> PipeWriter::sync() {
   if (kind_ == Kind::device) return {};
   if (kind_ == Kind::file)
     return ::fdatasync(pipe_.get()) == 0 ? Result<>() : os::io_error("fdatasync", errno);
-  // The kernel has no event for a pipe that becomes empty, so the pauses between looks grow.
+  // The kernel has no event for a pipe that becomes empty, so this polls at growing intervals.
   constexpr int kPauseMsMax = 100;
   for (int pause_ms = 1;; pause_ms = std::min(2 * pause_ms, kPauseMsMax)) {
     int unread = 0;
     if (::ioctl(pipe_.get(), kind_ == Kind::pipe ? FIONREAD : TIOCOUTQ, &unread) != 0)
       return os::io_error("ioctl", errno);
-    // A socket also becomes empty when its reader goes, so that is ruled out afterwards.
+    // A socket also becomes empty when its reader closes it, so this checks for that afterwards.
     TRY_DO(wait_for(0, unread == 0 ? 0 : pause_ms));
     if (unread == 0) return {};
   }
 }
 
-// Fails as soon as the reader has gone.
+// Fails as soon as the reader has closed its end.
 Result<> PipeWriter::wait_for(short events, int timeout_ms) {
   pollfd watched{.fd = pipe_.get(), .events = events, .revents = 0};
   if (::poll(&watched, 1, timeout_ms) < 0 && errno != EINTR) return os::io_error("poll", errno);

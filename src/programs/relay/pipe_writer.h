@@ -1,9 +1,10 @@
-// PipeWriter: lines for a pipe, for a device, or for standard output whatever that is.
+// PipeWriter: writes lines to a pipe, to a device, or to standard output of any kind.
 //
 // Invariants   sync() returns only when the reader of a pipe or of a Unix socket has taken all
 //              lines, because the kernel drops the others if the reader crashes.
-// Threads      As LineWriter says. The calls wait for the reader without a time limit.
-// Failure      Errc::io, from which it does not recover. A reader that has gone is "Broken pipe".
+// Threads      See LineWriter. The calls wait for the reader without a time limit.
+// Failure      Errc::io, which is permanent. If the reader has closed its end, the error is "Broken
+//              pipe".
 #pragma once
 
 #include <cstdint>

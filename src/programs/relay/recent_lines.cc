@@ -23,7 +23,8 @@ void RecentLines::trim(Instant now) {
     begin_ = std::max(begin_, pieces_.front().end);
     pieces_.pop_front();
   }
-  // Each byte is moved about once, and the memory that a large value has needed is returned.
+  // The buffer is compacted when more than half of it is unused. Each byte is thus moved about
+  // once, and the memory that a large value needed is freed.
   if (begin_ - buffer_begin_ <= text().size()) return;
   std::string(text()).swap(buffer_);
   buffer_begin_ = begin_;

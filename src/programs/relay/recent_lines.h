@@ -1,10 +1,11 @@
-// RecentLines: the last lines that were given to a file, which are written again if the file is
+// RecentLines: the last lines that were written to a file, which are written again if the file is
 // truncated. A rotation that copies a file and then truncates it loses what was written between the
-// two steps, and does not tell how far its copy goes.
+// two steps, and the writer cannot know how much was copied.
 //
-// Invariants   After trim(), it is harmless for a consumer to read text() a second time. So text()
-//              does not have both the keys of a snapshot and later changes: the consumer would take
-//              the old values again, and then skip the changes because it has passed their offsets.
+// Invariants   After trim(), it is harmless for a consumer to read text() a second time. For that
+//              reason, text() never has both the keys of a snapshot and later changes. The consumer
+//              would apply the old values again, and then skip the changes because it has already
+//              passed their offsets.
 // Threads      One at a time.
 // Failure      None.
 #pragma once
@@ -24,7 +25,8 @@ class RecentLines {
   static constexpr std::size_t kBytesMax = 16UL * 1024 * 1024;
 
   void add(Bytes lines, Instant now);
-  // Forgets lines that are too old, too many or unsafe to repeat. All must be in the file.
+  // Forgets lines that are too old, exceed the size limit, or are unsafe to repeat. All lines must
+  // already be in the file.
   void trim(Instant now);
   Bytes text() const { return Bytes(buffer_).substr(begin_ - buffer_begin_); }
 

@@ -21,23 +21,23 @@ changes::Filter filter_for(const client::Deployment& source, bool has_server,
   return asked;
 }
 
-Relay::Relay(Env& env, const CommandLine& told, const changes::Copier::MakeOutput& make_output,
+Relay::Relay(Env& env, const CommandLine& settings, const changes::Copier::MakeOutput& make_output,
              Log log)
     : env_(env),
       loop_(env.main_loop()),
-      told_(told),
+      settings_(settings),
       log_(std::move(log)),
       copier_(loop_,
-              {.login = told.source.login,
-               .filter = filter_for(told.source, told.target.has_value(), told.filter),
-               .gives_values = told.gives_values,
-               .measures_lag = told.metrics.has_value()},
+              {.login = settings.source.login,
+               .filter = filter_for(settings.source, settings.target.has_value(), settings.filter),
+               .gives_values = settings.gives_values,
+               .measures_lag = settings.metrics.has_value()},
               make_output,
               {.on_ready = [this] { watch_source(); },
-               .on_displaced = [this] { source_.reset(); },
+               .on_position_mismatch = [this] { source_.reset(); },
                .on_notice = [this](const std::string& text) { log_notice(text); },
                .on_difference = [this](const std::string& why) { log_notice(why); },
-               .on_hopeless =
+               .on_fatal_error =
                    [this](const std::string& why) {
                      log_(why);
                      env_.stop(1);
@@ -54,7 +54,7 @@ void Relay::stop() {
 
 void Relay::watch_source() {
   source_ = changes::watch_source(
-      {env_, copier_, told_.source, !told_.target && !told_.gives_values, log_});
+      {env_, copier_, settings_.source, !settings_.target && !settings_.gives_values, log_});
 }
 
 std::vector<std::string> Relay::troubles() const {
@@ -80,8 +80,8 @@ void Relay::log_troubles() {
   std::erase_if(logged_, [now](const auto& each) { return now - each.second >= kRepeatPause; });
   const std::vector<std::string> all = troubles();
   if (all.empty() && std::exchange(had_troubles_, false)) {
-    log_("going on");
-    // A trouble that comes back at once is not news.
+    log_("the errors have cleared, and the relay continues");
+    // An error that returns within five seconds is not logged again.
     for (auto& [trouble, at] : logged_) at = std::min(at, now - kRepeatPause + 5s);
   }
   for (const std::string& trouble : all) {

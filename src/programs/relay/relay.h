@@ -1,8 +1,8 @@
-// Relay: connects a Source with a Copier, and says how they are.
+// Relay: connects a Source to a Copier, and reports their state.
 //
-// Threads   The main loop's.
-// Failure   A trouble is logged when it begins, once a minute while it lasts, and when it has
-//           ended. What can never succeed ends the program with exit code 1.
+// Threads   The main loop's thread.
+// Failure   An error is logged when it begins, once a minute while it lasts, and when it has ended.
+//           An error that no retry can fix ends the program with exit code 1.
 #pragma once
 
 #include <functional>
@@ -15,25 +15,27 @@
 
 namespace banyan::relay {
 
-// The keys that are passed on: those that the user wants, without the state of relays and slots.
+// Returns the filter for the keys that are passed on. It selects the keys that the user asked for,
+// except for the progress keys of relays and the slot map.
 changes::Filter filter_for(const client::Deployment& source, bool has_server,
                            changes::Filter asked);
 
 class Relay {
  public:
   using Log = std::function<void(const std::string&)>;
-  // `told` must outlive the Relay.
-  Relay(Env& env, const CommandLine& told, const changes::Copier::MakeOutput& make_output, Log log);
+  // `settings` must outlive the Relay.
+  Relay(Env& env, const CommandLine& settings, const changes::Copier::MakeOutput& make_output,
+        Log log);
   ~Relay() { loop_.cancel(timer_); }
   Relay(const Relay&) = delete;
   Relay& operator=(const Relay&) = delete;
 
   void start();
-  // Ends the program once all that was taken from the source has arrived.
+  // Ends the program once everything that was read from the source has reached the target.
   void stop();
 
   const changes::Copier& copier() const { return copier_; }
-  // Why it does not advance at present.
+  // Returns the reasons why the relay is not making progress at present.
   std::vector<std::string> troubles() const;
 
  private:
@@ -43,13 +45,14 @@ class Relay {
 
   Env& env_;
   Loop& loop_;
-  const CommandLine& told_;
+  const CommandLine& settings_;
   const Log log_;
   changes::Copier copier_;
   std::unique_ptr<changes::Source> source_;
-  std::map<std::string, Instant> logged_;  // troubles, and when each was logged last
+  std::map<std::string, Instant> logged_;  // when each error was last logged
   bool had_troubles_ = false;
-  std::map<std::string, Instant> noticed_;  // the same for kinds of notices that may come often
+  // The same for each kind of notice that may be frequent.
+  std::map<std::string, Instant> noticed_;
   TimerId timer_ = TimerId::none;
 };
 

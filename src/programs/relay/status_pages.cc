@@ -38,7 +38,7 @@ Result<> StatusPages::start(const Address& at) {
   TRY_IN(listener_,
          loop_.listen(
              at, {}, [this](std::unique_ptr<Stream> stream) { server_.accept(std::move(stream)); }),
-         "listen for metrics on " + at.to_string());
+         "cannot listen for metrics requests on " + at.to_string());
   return {};
 }
 
@@ -47,27 +47,29 @@ http::Response StatusPages::answer(const http::Request& request) const {
     return {.body = metrics(), .type = "text/plain; version=0.0.4; charset=utf-8"};
   if (request.path == "/health") return health();
   if (request.path == "/alive") return {.body = "OK\n"};
-  return {.status = http::Status::not_found, .body = "There are /metrics, /health and /alive.\n"};
+  return {.status = http::Status::not_found,
+          .body = "Not found. The available paths are /metrics, /health and /alive.\n"};
 }
 
-std::vector<std::string> StatusPages::complaints() const {
+std::vector<std::string> StatusPages::problems() const {
   std::vector<std::string> all = relay_.troubles();
   if (!relay_.copier().difference().empty()) all.push_back(relay_.copier().difference());
   if (!all.empty()) return all;
-  if (relay_.copier().shards().empty()) return {"it has not reached the source and the target yet"};
+  if (relay_.copier().shards().empty())
+    return {"the relay has not yet connected to both the source and the target"};
   for (const Shard* shard : sorted_shards(relay_.copier()))
     if (!shard->follower().is_streaming())
       all.push_back(prefix_of(*shard) + (shard->follower().is_copying()
                                              ? "a snapshot is being copied"
-                                             : "it is waiting for the primary"));
+                                             : "the relay is waiting for the primary"));
   return all;
 }
 
 http::Response StatusPages::health() const {
-  const std::vector<std::string> all = complaints();
+  const std::vector<std::string> all = problems();
   http::Response response{.status = all.empty() ? http::Status::ok : http::Status::unavailable,
                           .body = all.empty() ? "OK\n" : ""};
-  for (const std::string& complaint : all) response.body += complaint + "\n";
+  for (const std::string& problem : all) response.body += problem + "\n";
   for (const Shard* shard : sorted_shards(relay_.copier()))
     if (shard->primary() && shard->follower().position())
       response.body += fmt::format("{}lag {:.1f} s, {} bytes behind {}\n", prefix_of(*shard),
@@ -87,28 +89,32 @@ std::string StatusPages::metrics() const {
   const auto count = [&](std::string_view name, std::string_view help, std::uint64_t value) {
     page.one(name, MetricType::counter, help, static_cast<double>(value));
   };
-  page.one("banyan_relay_healthy", MetricType::gauge, "1 if /health answers 200.",
-           complaints().empty() ? 1 : 0);
+  page.one("banyan_relay_healthy", MetricType::gauge, "1 if /health returns status 200.",
+           problems().empty() ? 1 : 0);
   page.one("banyan_relay_stuck", MetricType::gauge,
-           "1 if an error keeps the relay from advancing. /health gives the reason.",
+           "1 if an error prevents the relay from making progress. /health gives the reason.",
            relay_.troubles().empty() ? 0 : 1);
   for_shards("banyan_relay_lag_seconds",
-             "For how long the primary has had a change that the target lacks.",
+             "The age of the oldest change that the primary has and the target lacks.",
              [&](const Shard& shard) { return seconds_of(shard.lag().time(loop_.now())); });
-  for_shards("banyan_relay_lag_bytes", "The bytes of the stream that the target lacks.",
+  for_shards("banyan_relay_lag_bytes",
+             "The number of bytes of the replication stream that the target lacks.",
              [](const Shard& shard) { return shard.lag().bytes(); });
-  for_shards("banyan_relay_streaming", "1 if the relay follows the changes of the primary.",
+  for_shards("banyan_relay_streaming",
+             "1 if the relay is receiving the replication stream of the primary.",
              [](const Shard& shard) { return shard.follower().is_streaming(); });
   page.one("banyan_relay_unsure_keys", MetricType::gauge,
-           "The keys whose values wait to be read from the source.",
+           "The number of keys whose values are waiting to be read from the source.",
            static_cast<double>(copier.count_unsure()));
   const Shard::Counters& counters = copier.counters();
-  count("banyan_relay_changes_total", "The changes taken from the source.", counters.changes);
-  count("banyan_relay_values_total", "The values read from the source and passed on.",
+  count("banyan_relay_changes_total", "The number of changes received from the source.",
+        counters.changes);
+  count("banyan_relay_values_total", "The number of values read from the source and passed on.",
         counters.values);
-  count("banyan_relay_snapshots_total", "The snapshots that have begun.", counters.snapshots);
-  count("banyan_relay_snapshot_keys_total", "The keys of snapshots that were passed on.",
-        counters.snapshot_keys);
+  count("banyan_relay_snapshots_total",
+        "The number of snapshots that the relay has begun to receive.", counters.snapshots);
+  count("banyan_relay_snapshot_keys_total",
+        "The number of keys from snapshots that were passed on.", counters.snapshot_keys);
   return page.text();
 }
 

@@ -1,6 +1,6 @@
 // StatusPages: /metrics, /health and /alive of a relay.
 //
-// Threads   The main loop's.
+// Threads   The main loop's thread.
 // Failure   start() fails if the address cannot be used.
 #pragma once
 
@@ -17,7 +17,7 @@ class StatusPages {
 
  private:
   http::Response answer(const http::Request& request) const;
-  std::vector<std::string> complaints() const;
+  std::vector<std::string> problems() const;
   http::Response health() const;
   std::string metrics() const;
 

@@ -1,10 +1,11 @@
-// The limit on how long the relay tries to deliver its last changes after it was told to stop.
+// Limits how long the relay tries to deliver its last changes after a signal to stop.
 //
-// How it works  The kernel's alarm ends the process. A timer of the loop could not, because the
-//               program waits for its writer after the loop has ended, and a writer may be blocked
-//               for ever by a pipe that nobody reads.
-// Invariants    Nothing is lost by ending there: a position is noted only after its changes.
-// Threads       The main one. It takes SIGALRM for itself.
+// How it works  SIGALRM ends the process. A timer of the loop could not do that, because the
+//               program waits for its writer after the loop has ended, and a pipe that is not being
+//               read may block the writer for ever.
+// Invariants    Ending the process loses nothing, because a position is stored only after its
+//               changes have been delivered.
+// Threads       The main thread. This code takes over SIGALRM.
 // Failure       The process writes a log line and ends with exit code 1.
 #pragma once
 

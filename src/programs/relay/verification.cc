@@ -14,8 +14,8 @@ using changes::Key;
 
 constexpr std::size_t kVerifiedAtOnce = 100;
 constexpr int kRoundsMax = 8;
-constexpr Duration kRelayPatience = 10s, kRelayPoll = 20ms;
-constexpr Duration kRoundPause = 250ms;  // if no relay tells how far it is
+constexpr Duration kCatchUpTimeout = 10s, kRelayPoll = 20ms;
+constexpr Duration kRoundPause = 250ms;  // the wait if no relay has stored its progress
 
 bool is_same(const KeyState& source, const KeyState& target) {
   return source.is_elsewhere ||
@@ -26,8 +26,8 @@ bool is_same(const KeyState& source, const KeyState& target) {
 const char* describe(const KeyState& source, const KeyState& target) {
   if (target.checksum == 0) return "is missing on the target";
   if (source.checksum == 0) return "is only on the target";
-  return source.checksum != target.checksum ? "has another value on the target"
-                                            : "has another expiry on the target";
+  return source.checksum != target.checksum ? "has a different value on the target"
+                                            : "has a different expiry time on the target";
 }
 
 std::string line_for(const Key& key, const char* text) {
@@ -61,7 +61,7 @@ VerifiedSide::Done<T> Verification::unless_failed(std::move_only_function<void(T
   };
 }
 
-// ---- The walks.
+// ---- Scanning the keys.
 
 void Verification::walk(bool is_of_source) {
   (is_of_source ? source_ : target_)
@@ -73,7 +73,7 @@ void Verification::walk(bool is_of_source) {
       }));
 }
 
-// Of the target's keys, only those that the source lacks have not been compared yet.
+// When the target is scanned, only the keys that the source lacks remain to be compared.
 void Verification::check_piece(bool is_of_source) {
   if (listed_.empty()) return walk(is_of_source);
   const auto first =
@@ -113,7 +113,7 @@ void Verification::read_suspects(Pass pass, const Key& from) {
     if (pass == Pass::after) return begin_round();
     if (pass == Pass::target) return read_suspects(Pass::after, {});
     return source_.ask_positions(unless_failed<std::vector<replication::Position>>(
-        [this](const auto& positions) { await_relay(positions, loop_.now() + kRelayPatience); }));
+        [this](const auto& positions) { await_relay(positions, loop_.now() + kCatchUpTimeout); }));
   }
   (pass == Pass::target ? target_ : source_)
       .read(keys, false, unless_failed<States>([=, this](States states) {
@@ -148,16 +148,17 @@ void Verification::take(Pass pass, const Key& key, const KeyState& state) {
 }
 
 void Verification::end() {
-  std::uint64_t different = 0, restless = 0;
+  std::uint64_t different = 0, changing = 0;
   for (const auto& [key, suspect] : suspects_) {
-    ++(suspect.has_target_changed ? restless : different);
+    ++(suspect.has_target_changed ? changing : different);
     print_(line_for(key, suspect.has_target_changed ? "changes too often to be compared"
                                                     : describe(suspect.source, suspect.target)));
   }
   if (is_relay_behind_ && different > 0)
-    print_(fmt::format("The relay did not catch up within {} seconds. It may be stopped or behind.",
-                       kRelayPatience / 1s));
-  print_(fmt::format("{} keys were compared, and {} {}.", compared_ - restless, different,
+    print_(
+        fmt::format("The relay did not catch up within {} seconds. It may be stopped or lagging.",
+                    kCatchUpTimeout / 1s));
+  print_(fmt::format("{} keys were compared, and {} {}.", compared_ - changing, different,
                      different == 1 ? "differs" : "differ"));
   done_(different == 0);
 }

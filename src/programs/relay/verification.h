@@ -1,15 +1,15 @@
 // Verification: compares a source with a target server while both are in use, and names the keys
 // that differ.
 //
-// How it works  It walks over the keys of both. A key that is not the same at once is a *suspect*,
-//               since its last change may be on its way. In each further round the suspects are
-//               read at the source, then at the target once the relay has passed that point, and
-//               then at the source again.
+// How it works  It scans the keys of both sides. A key that differs at the first comparison is only
+//               a *suspect*, since its last change may still be in flight. In each further round
+//               the suspects are read at the source, then at the target once the relay has passed
+//               that point, and then at the source again.
 // Invariants    A key differs only if the target's copy has stayed the same through all rounds, and
 //               was never seen equal to the source. One that keeps changing on both sides and is
 //               never seen equal is reported as such.
-// Threads       The loop's.
-// Failure       The first error ends it.
+// Threads       The loop's thread.
+// Failure       The first error ends the verification.
 #pragma once
 
 #include <map>
@@ -24,7 +24,7 @@ class Verification {
   struct Settings {
     client::Deployment source, target;
     changes::Filter filter;
-    std::string name;  // of the relay
+    std::string name;  // the name of the relay
   };
   using Print = std::function<void(const std::string& line)>;
   using Done = std::function<void(const Result<bool>& is_equal)>;
@@ -38,7 +38,7 @@ class Verification {
   using Keys = std::vector<changes::Key>;
   using States = std::vector<KeyState>;
   struct Suspect {
-    KeyState source{}, target{};  // as they were read last
+    KeyState source{}, target{};  // the states that were read last
     bool has_target_changed = false;
   };
   enum class Pass : std::uint8_t { before, target, after };

@@ -56,7 +56,7 @@ void VerifiedSide::ask_all(std::vector<Request> requests, Done<std::vector<Repli
 }
 
 void VerifiedSide::list(Done<std::optional<std::vector<Key>>> done) {
-  if (!unwalked_) {  // a Router knows the places once it has delivered a command
+  if (!unwalked_) {  // a Router knows its shards only after its first command
     return ask_all({{client::kAnywhere, Questions().add({"PING"})}},
                    [this, done = std::move(done)](const auto& replies) mutable {
                      if (!replies) return done(std::unexpected(replies.error()));
