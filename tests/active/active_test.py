@@ -320,7 +320,7 @@ def test_a_site_needs_one_right_and_says_why_it_is_refused(nodes: Nodes):
                        active_user="site", active_auth="wrong")
     wait_until(lambda: "-peer-refused rom: WRONGPASS" in ams.log(), "the password is refused")
     ams.call("CONFIG", "SET", "active-auth", "secret", "active-peer", f"x 127.0.0.1 {fra.port}")
-    wait_until(lambda: "This site is called fra" in ams.log(), "the name is refused")
+    wait_until(lambda: "at this address is called fra" in ams.log(), "the name is refused")
     ams.call("CONFIG", "SET", "active-peer", f"fra 127.0.0.1 {fra.port}")
     wait_until(lambda: ams.call("GET", "k") == b"v", "the write arrives")
 

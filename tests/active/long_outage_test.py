@@ -220,7 +220,7 @@ def test_without_a_disk_the_memory_is_still_limited(nodes: Nodes):
     lose_disk(replica)
     fill_disk(ams, 210)
     nodes.wait_in_step(ams, replica)
-    assert "cannot continue on disk" in replica.log() and "has no room" in replica.log()
+    assert "cannot be written to disk" in replica.log() and "has no room" in replica.log()
     wait_until(lambda: site_memory(replica) < 175_000_000, "the replica drops old writes")
     lose_disk(ams)
     fill(ams, 80)

@@ -97,7 +97,7 @@ def test_stream_ids_do_not_collide_while_the_sites_have_different_lists(nodes: N
     add_site(ams)  # it is now the second of its list, as fra is of the old one
     assert len(set(add_entries("unnoticed"))) == 100
     sites.mend()
-    wait_until(lambda: all("knows other sites" in node.log() for node in (ams, fra)),
+    wait_until(lambda: all("a different list of sites" in node.log() for node in (ams, fra)),
                "the sites refuse each other", 30)
     assert len(set(add_entries("noticed"))) == 100
     add_site(fra)

@@ -50,21 +50,23 @@ Result<> ActiveChecker::check_now(server::Server& server) const {
   const std::int64_t sum = number(server, "sum"), seen = number(server, "seen");
   if (seen > sum)
     return fail(
-        fmt::format("{}: a write that saw the sum {} is at a site with {}", tag_, seen, sum));
+        fmt::format("{}: a write that saw the sum {} has reached a site whose sum is only {}", tag_,
+                    seen, sum));
   return {};
 }
 
 Result<> ActiveChecker::check_end(server::Server& server, bool may_repeat) const {
   const std::int64_t sum = number(server, "sum"), least = std::max(sum_acknowledged_, sum_had_);
   if (sum < least || (sum > sum_sent_ && !may_repeat))
-    return fail(fmt::format("{}: the sum is {}, not {} to {}", tag_, sum, least, sum_sent_));
+    return fail(fmt::format("{}: the sum is {}, but should be between {} and {}", tag_, sum, least,
+                            sum_sent_));
   const std::set<std::string> present = members(server);
   for (const std::string& member : removed_)
     if (present.contains(member) && !may_repeat)
-      return fail(fmt::format("{}: {} has returned", tag_, member));
+      return fail(fmt::format("{}: the removed member {} has returned", tag_, member));
   for (const std::string& member : added_)
     if (!present.contains(member) && !removal_sent_.contains(member))
-      return fail(fmt::format("{}: {} is lost", tag_, member));
+      return fail(fmt::format("{}: the member {} was lost", tag_, member));
   return {};
 }
 

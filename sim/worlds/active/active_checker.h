@@ -1,9 +1,10 @@
-// ActiveChecker: writes to active sites whose outcome is known, and what must hold of it.
+// ActiveChecker: generates writes to active sites whose outcome is known, and checks that outcome.
 //
-// Invariants   A sum has each increment at most once, and all that were acknowledged. A member that
-//              was removed never returns; one that was added and never removed is there. A site
-//              that has a write has all that its author had seen. Of a site that loses writes, the
-//              increments count as acknowledged that another site had.
+// Invariants   A sum includes each increment at most once, and includes all that were acknowledged.
+//              A removed member never returns, and a member that was added and never removed is
+//              present. A site that has a write also has all that the write's author had seen. For
+//              a site that may lose writes, an increment counts as acknowledged once another site
+//              has it.
 #pragma once
 
 #include <functional>
@@ -17,7 +18,7 @@ namespace banyan::sim {
 
 class ActiveChecker {
  public:
-  // All its keys begin with `tag`.
+  // All keys of the checker begin with `tag`.
   explicit ActiveChecker(std::string tag) : tag_(std::move(tag)) {}
   const std::string& tag() const { return tag_; }
 
@@ -25,10 +26,10 @@ class ActiveChecker {
     std::vector<std::string> words;
     std::function<void()> on_acknowledged = [] {};
   };
-  // For a client of `server`, which has the keys.
+  // Draws a random write for a client of `server`, which must own the keys.
   Write draw(Rng& rng, server::Server& server);
-  void note_sum(server::Server& server);             // of a site that loses nothing
-  Result<> check_now(server::Server& server) const;  // unless sites copy each other
+  void note_sum(server::Server& server);             // for a site that loses no writes
+  Result<> check_now(server::Server& server) const;  // not valid if sites make full copies
   Result<> check_end(server::Server& server, bool may_repeat) const;
 
  private:

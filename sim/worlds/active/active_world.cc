@@ -34,7 +34,7 @@ class SitesScenario {
 
   Result<ActiveReport> run() {
     if (shape_ == Shape::clusters) make_clusters();
-    if (!settle(30s)) return failure("the sites do not meet");
+    if (!settle(30s)) return failure("the sites did not connect");
     world_.begin_trouble(faults_);
     for (const Instant end = world_.now() + kSiteTrouble; world_.now() < end;) {
       step(Duration(rng_.between(500, 8'000)));
@@ -44,8 +44,9 @@ class SitesScenario {
     }
     world_.heal();
     step(2s);
-    for (Member& member : members_) member.client->close();  // some lead to machines without power
-    if (!settle(kSiteHealing)) return failure("the sites do not agree");
+    // Some connections lead to machines that have lost power.
+    for (Member& member : members_) member.client->close();
+    if (!settle(kSiteHealing)) return failure("the sites did not converge");
     if (const Result<> checked = check(true); !checked) return failure(checked.error().text());
     report_.event_hash = world_.event_hash();
     for (const Member& member : members_)
@@ -96,7 +97,7 @@ class SitesScenario {
     return text;
   }
 
-  // The first site may lose writes: in a failover, or since it has no disk.
+  // The first site may lose writes, either in a failover or because it has no disk.
   bool loses(std::size_t site) const {
     return site == 0 && (shape_ == Shape::groups || (shape_ == Shape::single && lacks_disk_));
   }
@@ -124,7 +125,7 @@ class SitesScenario {
     faults.socket_buffer_bytes = std::max<std::size_t>(faults.socket_buffer_bytes, 16 * 1024);
     faults.write_error = faults.sync_error = 0;
     faults.partitions_per_s *= 3;
-    if (shape_ == Shape::groups) faults.crashes_per_s = 0;  // only with a failover
+    if (shape_ == Shape::groups) faults.crashes_per_s = 0;  // nodes crash only in fail_over()
     return faults;
   }
 
@@ -156,7 +157,7 @@ class SitesScenario {
     }
   }
 
-  // The primary that serves the keys of a checker in a site.
+  // Returns the primary that serves the keys of a checker in a site.
   Member* owner(std::size_t site, const ActiveChecker& checker) {
     const auto slot = static_cast<cluster::Slot>(store::slot_of(checker.tag()));
     for (Member& member : members_) {
@@ -180,7 +181,8 @@ class SitesScenario {
         say(*member, active::draw_write(rng_, family, checker.tag()));
       } else {
         ActiveChecker::Write known = checker.draw(rng_, *server_of(*member));
-        if (known.words[0] == "SET" && loses(site)) continue;  // it may see what it then loses
+        // The site may have seen increments that it later loses.
+        if (known.words[0] == "SET" && loses(site)) continue;
         send(*member, known.words);
         member->awaited.push_back(std::move(known.on_acknowledged));
       }
@@ -218,7 +220,7 @@ class SitesScenario {
          std::to_string(slot + rng_.below(2)), "NODE", target->cluster_driver()->state().id.str()});
   }
 
-  // ---- What must hold.
+  // ---- Checks.
 
   Result<> check(bool is_end) {
     if (has_flushes_) return {};
@@ -226,7 +228,8 @@ class SitesScenario {
       for (std::size_t site = 0; site < site_count_; ++site) {
         Member* const member = owner(site, checker);
         if (member == nullptr) continue;
-        // What a copy writes again may have reached a third site before (docs/active-active.md).
+        // The writes that a site repeats after a copy may already have reached a third site
+        // (docs/active-active.md).
         if (is_end) TRY_DO(checker.check_end(*server_of(*member), has_copies_ && site_count_ > 2));
         if (!has_copies_ && !loses(0)) TRY_DO(checker.check_now(*server_of(*member)));
         if (!has_copies_ && site > 0) checker.note_sum(*server_of(*member));
@@ -234,7 +237,7 @@ class SitesScenario {
     return {};
   }
 
-  // By key: what it holds, and until when.
+  // Adds the value and the expiry time of each key to `content`.
   static void add_content(server::Server& server, std::map<std::string, std::string>& content) {
     server.keyspace().for_each(0, [&](const store::Entry& entry) {
       node::Digest value;
@@ -291,13 +294,14 @@ class SitesScenario {
   const std::size_t site_count_ = rng_.chance(shape_ == Shape::clusters ? 0.8 : 0.5) ? 2 : 3;
   const bool has_copies_ = rng_.chance(0.3), lacks_disk_ = rng_.chance(0.3);
   const bool has_flushes_ = rng_.chance(0.2);
-  const bool is_chain_ = site_count_ == 3 && rng_.chance(0.3);  // the outer two have no link
+  // The first and the last site have no direct link.
+  const bool is_chain_ = site_count_ == 3 && rng_.chance(0.3);
   const Faults faults_ = draw_site_faults();
-  // Without copies, the journal then continues on disk.
+  // If the run has no full copies, a small backlog makes the journal continue on disk.
   const bool has_small_backlog_ = has_copies_ || Rng(rng_).chance(0.6);
   World world_;
   std::vector<Member> members_;
-  std::vector<std::size_t> primaries_;  // by site; of a cluster, its first member
+  std::vector<std::size_t> primaries_;  // by site; for a cluster, its first member
   std::deque<ActiveChecker> checkers_;
   ActiveReport report_;
 };

@@ -1,9 +1,9 @@
-// The world "active": two or three sites that all take writes, made of whole servers, with a
-// network that breaks, nodes that crash or freeze, and clocks that jump. A site is one node, a
-// primary with a replica that takes over, or a cluster whose slots move.
+// The world "active": two or three sites that all accept writes, made of complete servers. The
+// network breaks, nodes crash or freeze, and clocks jump. A site is one node, a primary with a
+// replica that takes over, or a cluster whose slots move.
 //
-// Goal      When all is well again, all nodes have the same data and nothing is kept. Meanwhile and
-//           then, the invariants of active_checker.h hold.
+// Goal      After the faults have ended, all nodes have the same data and their journals are empty.
+//           The invariants of active_checker.h hold throughout the run and at its end.
 #pragma once
 
 #include <cstdint>

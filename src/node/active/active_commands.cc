@@ -1,4 +1,4 @@
-// ACTIVE and WAITSITES: what operators and clients ask an active site.
+// ACTIVE and WAITSITES: the commands that operators and clients send to an active site.
 #include <fmt/core.h>
 
 #include "node/active/active_site.h"
@@ -55,14 +55,14 @@ void answer_sites(const DeferredReply& client, const log::Release& reached) {
 Result<> waitsites(Call& call) {
   Node& node = node_of(call);
   TRY(const std::int64_t sites, call.int_arg(1));
-  TRY(const Duration patience, parse_patience(call.arg(2)));
+  TRY(const Duration timeout, parse_patience(call.arg(2)));
   if (node.settings().replication.active.name.empty() || node.policy().is_replica)
-    return fail("WAITSITES needs a primary with active-site.");
+    return fail("WAITSITES requires a primary on which active-site is set.");
   TRY(const DeferredReply client, defer_reply(call));
   log::Need need{.offset = log::Offset(call.session.last_write_offset),
                  .copies = static_cast<std::size_t>(std::max<std::int64_t>(sites, 0))};
-  if (patience > 0ms) need.deadline = client.worker->loop().precise_now() + patience;
-  if (client.part != 0) {  // a transaction does not wait
+  if (timeout > 0ms) need.deadline = client.worker->loop().precise_now() + timeout;
+  if (client.part != 0) {  // inside a transaction, the command does not block
     node.env().main_loop().post([&node, client, need] {
       answer_sites(client, node.active_site().acknowledgements().reached(need));
     });
@@ -118,7 +118,7 @@ Result<> home(Call& call) {
 
 Result<> homes(Call& call) {
   const config::ActiveSite& settings = node_of(call).settings().replication.active;
-  if (settings.name.empty()) return fail("This server has no active-site.");
+  if (settings.name.empty()) return fail("This server has no active-site setting.");
   call.reply.array(1 + 2 * settings.homes.size());
   call.reply.bulk(settings.name);
   for (const config::ActiveSite::Home& each : homes_in_order(settings)) {
@@ -157,7 +157,7 @@ constexpr Flag kWaiting = Flag::admin | Flag::no_script | Flag::ends_batch;
 
 constexpr CommandSpec kSubcommands[] = {
     {.name = "active|conflicts",
-     .summary = "The last writes that were lost because the other site wrote the same.",
+     .summary = "Returns the most recent writes that lost a conflict with another site.",
      .complexity = "O(N) with N conflicts",
      .since = "7.2.0",
      .group = Group::server,
@@ -166,7 +166,7 @@ constexpr CommandSpec kSubcommands[] = {
      .syntax = "[count]",
      .run = conflicts},
     {.name = "active|forget",
-     .summary = "Keeps nothing more for a lost site: if it returns, it copies this one.",
+     .summary = "Stops keeping writes for a lost site, which needs a full copy if it returns.",
      .complexity = "O(1)",
      .since = "7.2.0",
      .group = Group::server,
@@ -175,7 +175,7 @@ constexpr CommandSpec kSubcommands[] = {
      .syntax = "site",
      .run = forget},
     {.name = "active|home",
-     .summary = "Names the only site that writes keys of a pattern, and tells all sites.",
+     .summary = "Sets the only site that may write the keys of a pattern, and informs all sites.",
      .complexity = "O(N) with N patterns",
      .since = "7.2.0",
      .group = Group::server,
@@ -184,7 +184,7 @@ constexpr CommandSpec kSubcommands[] = {
      .syntax = "pattern site",
      .run = home},
     {.name = "active|homes",
-     .summary = "The name of this site, and the patterns of keys that have a home.",
+     .summary = "Returns the name of this site and the key patterns that have a home site.",
      .complexity = "O(N) with N patterns",
      .since = "7.2.0",
      .group = Group::server,
@@ -193,7 +193,7 @@ constexpr CommandSpec kSubcommands[] = {
      .categories = Category::connection,
      .run = homes},
     {.name = "active|peer",
-     .summary = "What active sites ask each other.",
+     .summary = "Carries the internal requests that active sites send to each other.",
      .complexity = "Depends on the request.",
      .since = "7.2.0",
      .group = Group::server,
@@ -202,7 +202,7 @@ constexpr CommandSpec kSubcommands[] = {
      .syntax = "request [argument ...]",
      .run = peer},
     {.name = "active|status",
-     .summary = "How far this site and the others are in step.",
+     .summary = "Returns the state of this site, and the state and lag of the other sites.",
      .complexity = "O(1)",
      .since = "7.2.0",
      .group = Group::server,
@@ -210,7 +210,7 @@ constexpr CommandSpec kSubcommands[] = {
      .flags = kFlags,
      .run = status},
     {.name = "active|verify",
-     .summary = "The keys of this site of which another one has other values.",
+     .summary = "Returns the keys of this node that differ or are missing in another site.",
      .complexity = "O(N) with N bytes of data, in small steps",
      .since = "7.2.0",
      .group = Group::server,
@@ -223,7 +223,7 @@ static_assert(valid(kSubcommands));
 
 constexpr CommandSpec kTable[] = {
     {.name = "active",
-     .summary = "Sites that all take writes.",
+     .summary = "Inspects and manages active-active replication between sites.",
      .complexity = "Depends on the subcommand.",
      .since = "7.2.0",
      .group = Group::server,

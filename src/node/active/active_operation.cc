@@ -1,4 +1,4 @@
-// What operators ask of a site, and tell it.
+// The operator's commands that inspect and manage a site.
 #include <fmt/core.h>
 
 #include "node/active/active_site.h"
@@ -11,12 +11,13 @@ void ActiveSite::verify(const DeferredReply& client, Bytes site) {
   const auto peer = std::ranges::find_if(
       peers_, [&](const SitePeer& each) { return site.empty() || each.name() == site; });
   if (site.empty() && peers_.size() > 1)
-    return answer_error(client, "ERR Name one of the other sites.");
+    return answer_error(client, "ERR There are several other sites. Name the one to compare with.");
   if (peer == peers_.end() && !site.empty())
     return answer_error(client, no_site(site).error().reply_line());
   if (peer == peers_.end() || peer->links().empty() || peer->state() != SiteLink::State::online)
     return answer_error(client, "ERR The other site is not connected.");
-  if (check_) return answer_error(client, "ERR The sites are being compared already.");
+  if (check_)
+    return answer_error(client, "ERR Another ACTIVE VERIFY is already running on this node.");
   check_.emplace(*context_, *peer, client);
 }
 
@@ -24,7 +25,8 @@ Result<> ActiveSite::give_up(Bytes site) {
   const auto peer = std::ranges::find(peers_, site, &SitePeer::name);
   if (peer == peers_.end()) return no_site(site);
   if (!peer->links().empty() && peer->state() > SiteLink::State::down)
-    return fail(fmt::format("{} is connected.", site));
+    return fail(
+        fmt::format("The site {} is connected. Only a disconnected site can be forgotten.", site));
   if (!context_->may_write()) return fail(Errc::custom, "TRYAGAIN Writes are paused.");
   std::set<std::string> given_up = data().site().given_up();
   given_up.emplace(site);

@@ -1,11 +1,11 @@
-// ACTIVE PEER: what the primaries of other sites ask this node.
+// ACTIVE PEER: the requests that the primaries of other sites send to this node.
 //
-//   NODES site                                  the nodes of this site, with their slots
-//   FOLLOW from standing site names databases   a Plan; then this client may PULL (site_feeds.h)
-//   COPY from standing digests                  some slots, then the functions; or nothing. For a
-//                                               large slot, its first part (slot_senders.h)
-//   PART                                        the next part
-//   COMPARE keys                                those that differ (site_check.h)
+//   NODES site                                  returns the nodes of this site, with their slots
+//   FOLLOW from standing site names databases   returns a Plan, and allows PULL (site_feeds.h)
+//   COPY from standing digests                  returns some slots and the functions, or nothing;
+//                                               for a large slot, its first part (slot_senders.h)
+//   PART                                        returns the next part
+//   COMPARE keys                                returns the keys that differ (site_check.h)
 #include <fmt/format.h>
 
 #include "node/active/active_site.h"
@@ -48,9 +48,9 @@ void ActiveSite::serve(const DeferredReply& client, std::span<const std::string>
   const auto is = [&](Bytes verb, std::size_t count) {
     return equals_ignoring_case(words[0], verb) && words.size() == count + 1;
   };
-  if (!is_on()) return answer_error(client, "ERR This server has no active-site.");
+  if (!is_on()) return answer_error(client, "ERR This server has no active-site setting.");
   if (!has_started_) return answer_error(client, "LOADING This server is loading its data.");
-  if (is("NODES", 1)) return answer_peer(client, tell_nodes(words));
+  if (is("NODES", 1)) return answer_peer(client, describe_nodes(words));
   on_role();
   if (!leads_) return answer_error(client, "TRYAGAIN This server is not a primary.", true);
   if (is("PULL", 0)) return feeds_->pull(client);
@@ -62,8 +62,9 @@ void ActiveSite::serve(const DeferredReply& client, std::span<const std::string>
   answer_error(client, "ERR syntax error");
 }
 
-Result<std::string> ActiveSite::tell_nodes(std::span<const std::string> words) {
-  if (words[1] != data().site().name()) return fail("This site is called " + data().site().name());
+Result<std::string> ActiveSite::describe_nodes(std::span<const std::string> words) {
+  if (words[1] != data().site().name())
+    return fail("The site at this address is called " + data().site().name());
   active::Packer out;
   for (const SiteNode& node : nodes_ ? nodes_() : nodes_of_group(node_)) {
     out.text(node.host);
@@ -75,21 +76,23 @@ Result<std::string> ActiveSite::tell_nodes(std::span<const std::string> words) {
 
 Result<active::Standing> ActiveSite::admit(std::span<const std::string> words) {
   if (std::ranges::count(peers_, words[1], &SitePeer::name) == 0)
-    return fail(fmt::format("active-peer of {} does not name this site", data().site().name()));
+    return fail(fmt::format("The active-peer setting of {} does not name the connecting site",
+                            data().site().name()));
   active::Unpacker in(words[2]);
   active::Standing standing = active::Standing::unpack(in);
-  if (!in.is_good()) return fail("The sites have different versions");
+  if (!in.is_good())
+    return fail("The request cannot be read; the sites may run incompatible versions");
   if (!standing.protocol())
     return fail(fmt::format(
-        "{} speaks versions {} to {} of the protocol between sites, and {} speaks {} to {}",
+        "{} supports versions {} to {} of the protocol between sites, but {} supports {} to {}",
         data().site().name(), active::kOldestProtocol, active::kNewestProtocol, words[1],
         standing.oldest_protocol, standing.newest_protocol));
-  welcome(words[1]);
+  readmit(words[1]);
   return standing;
 }
 
-// A site that was given up counts again when it is back.
-void ActiveSite::welcome(const std::string& site) {
+// A site that was forgotten with ACTIVE FORGET counts as a peer again when it reconnects.
+void ActiveSite::readmit(const std::string& site) {
   std::set<std::string> given_up = data().site().given_up();
   if (given_up.erase(site) > 0 && context_->may_write())
     data().alone([&] { active::Site::write_given_up(given_up, data()); });
@@ -100,10 +103,13 @@ Result<std::string> ActiveSite::begin_feed(std::uint64_t client,
   const std::string& name = data().site().name();
   const std::string names = fmt::format("{}", fmt::join(context_->names, ","));
   const std::string databases = std::to_string(node_.keyspace().database_count());
-  if (words[3] != name) return fail("This site is called " + name);
+  if (words[3] != name) return fail("The site at this address is called " + name);
   on_names_of(words[1], words[4] == names);
-  if (words[4] != names) return fail(fmt::format("{} knows other sites: {}", name, names));
-  if (words[5] != databases) return fail(fmt::format("{} has {} databases", name, databases));
+  if (words[4] != names)
+    return fail(fmt::format("{} has a different list of sites: {}", name, names));
+  if (words[5] != databases)
+    return fail(fmt::format("{} has {} databases, and all sites must have the same number", name,
+                            databases));
   TRY(const active::Standing asking, admit(words));
   const active::Plan plan =
       active::make_plan(asking, context_->standing(asking.has, words[1]), words[1] > name);
@@ -119,7 +125,8 @@ void ActiveSite::send_copy(const DeferredReply& client, std::span<const std::str
   const Result<active::Standing> asking = admit(words);
   if (!asking) return answer_error(client, asking.error().reply_line());
   const bool has_later_name = words[1] > data().site().name();
-  // Two sites never copy a slot from each other.
+  // Two sites must never copy the same slot from each other. If both try, the site with the earlier
+  // name cancels its copy.
   if (has_later_name && !context_->copying.only(asking->has).empty()) context_->copier->end_copy();
   std::vector<std::string> reply;
   bool is_streamed = false;

@@ -10,7 +10,8 @@ namespace {
 
 constexpr std::int64_t kUnreadBytesMax = 256 * 1024;
 constexpr std::size_t kRepairBytesAtOnce = 64 * 1024;
-// Sections that stay so long belong to a cut. Their index will be needed, and is made meanwhile.
+// Sections that stay in the journal this long indicate that a site is disconnected. The merge will
+// need their index, so it is built in advance.
 constexpr active::Time kUnindexedTimeMax = 1000 * active::kTimePerMs;
 
 void set_home(config::ActiveSite& settings, const std::string& pattern, const std::string& site) {
@@ -92,7 +93,7 @@ void ActiveSite::make_peers() {
   const config::ActiveSite& settings = node_.settings().replication.active;
   std::map<std::string, std::vector<Address>> wanted;
   for (const config::ActiveSite::Peer& peer : settings.peers) {
-    if (peer.name == settings.name) continue;  // all sites may have the same line
+    if (peer.name == settings.name) continue;  // the setting may name this site too
     std::vector<Address>& addresses = wanted[peer.name];
     if (peer.port != 0) addresses.push_back({peer.host, peer.port, {}});
   }
@@ -147,7 +148,8 @@ bool ActiveSite::is_alone() const {
   return context_->names.size() == 1 && !node_.settings().replication.active.peers.empty();
 }
 
-// The settings show the homes that are in force, and CONFIG REWRITE stores these.
+// Applies the moved homes. They are also written to the settings, so that these show the homes in
+// force and CONFIG REWRITE stores them.
 void ActiveSite::apply_homes() {
   node_.main_worker().alone([&] {
     config::ActiveSite& settings = node_.config().edit().replication.active;
@@ -163,7 +165,8 @@ void ActiveSite::apply_homes() {
   });
 }
 
-// A node that does not lead changes only its settings, until its primary tells of a move.
+// A node that is not the primary changes only its own settings. That change lasts until its primary
+// replicates a move.
 Result<> ActiveSite::move_home(const std::string& pattern, const std::string& site) {
   if (leads_ && !context_->may_write()) return fail(Errc::custom, "TRYAGAIN Writes are paused.");
   data().alone([&] {
@@ -193,7 +196,7 @@ void ActiveSite::set_slots(SiteSlots slots, bool is_primary) {
 
 void ActiveSite::write_slots() {
   context_->served = leads_ ? slots_.served : active::Slots();
-  // A flush deletes the keys of slots that are being handed to this node, too.
+  // Importing slots count as own slots, because a flush also deletes their keys.
   active::Slots own = data().site().has().only(slots_.importing).slots();
   own.add(slots_.owned);
   if (leads_ && own != data().site().own_slots())
@@ -206,7 +209,8 @@ void ActiveSite::write_slots() {
   ++context_->version;
 }
 
-// The writes of moving slots are found by reading all of the journal, in one step.
+// Exporting slots reads the whole journal in one step to find their writes, so it is refused if the
+// journal is too large.
 Result<> ActiveSite::check_export() {
   if (!is_on()) return {};
   const std::size_t bytes = data().site().journal().section_bytes();
@@ -223,11 +227,11 @@ std::string ActiveSite::export_slots(const active::Slots& slots) {
 }
 
 Result<> ActiveSite::import_slots(Bytes state, const active::Slots& slots) {
-  if (!leads_) return fail("The target has no active-site");
+  if (!leads_) return fail("The target is not the primary of an active site");
   active::Unpacker in(state);
   const std::optional<active::SlotState> read = active::SlotState::unpack(in);
   if (!read || read->slots != slots)
-    return fail("What the source knows of other sites cannot be read");
+    return fail("The state of active sites that the source has sent cannot be read");
   data().read();
   active::Block out(data());
   out.note(0, active::Note::replaced, state);
@@ -246,7 +250,7 @@ void ActiveSite::forget_slots(const active::Slots& slots) {
   });
 }
 
-// ---- Work.
+// ---- Periodic work.
 
 void ActiveSite::read_log() {
   if (leads_) data().read();
@@ -298,12 +302,14 @@ void ActiveSite::tick() {
   advance_kept();
   uses_->tick();
   is_maintaining_ = true;
-  // Of a migration that a crash or a failover has ended.
+  // A migration that ended in a crash or a failover can leave state for slots that this node does
+  // not own. That state is removed here.
   const active::Slots others = data().site().has().without(slots_.owned).without(slots_.importing);
   if (!others.empty() && context_->may_write() && !data().has_keys(others)) forget_slots(others);
 }
 
-// Other sites put writes to rest when this one says that it keeps them.
+// Advances the progress that this site reports as kept, which means safe from a failover. Other
+// sites rely on that report to put writes to rest.
 void ActiveSite::advance_kept() {
   const active::Progress& has = data().site().has();
   if (has != (unkept_.empty() ? context_->kept : unkept_.back().second))
@@ -332,27 +338,31 @@ active::Peers::Limit ActiveSite::journal_limit() {
   constexpr active::Time kSparedTime = 5000 * active::kTimePerMs;
   const active::Site& site = data().site();
   const config::Replication& settings = node_.settings().replication;
-  // After a cut, the writes of each other site join those that have waited here.
+  // After a disconnection, the writes of each other site are added to those that have waited here,
+  // so the limit grows with the number of connected sites.
   const auto for_all_sites = [&](std::int64_t bytes) {
     return std::min(static_cast<std::size_t>(bytes), SIZE_MAX / 2 / active::kSitesMax) *
            (1 + context_->online.size());
   };
   std::size_t bytes = for_all_sites(settings.active_backlog_bytes);
-  // Once a site lacks writes that were trimmed, it needs a copy, and the disk is of no use to it.
+  // Once a site lacks writes that were trimmed, it needs a full copy, so keeping the journal on
+  // disk no longer helps it.
   const bool is_copied = context_->now() < context_->copies_until;
-  const std::optional<active::Time> cut = senders_->earliest_cut();
-  if ((cut || (!is_copied && site.rested().has(site.trimmed()))) &&
+  const std::optional<active::Time> snapshot_time = senders_->earliest_snapshot_time();
+  if ((snapshot_time || (!is_copied && site.rested().has(site.trimmed()))) &&
       data().journal_memory_bytes() <= bytes + SiteData::kSpareBytes)
     bytes += for_all_sites(settings.active_backlog_disk_bytes);
-  // However small the backlog is, a site that follows or copies must not fall behind it at once.
-  if ((cut || is_copied || !context_->online.empty()) &&
+  // However small the backlog is, recent writes are spared. Otherwise a site that is following or
+  // copying this one would immediately lack trimmed writes.
+  if ((snapshot_time || is_copied || !context_->online.empty()) &&
       site.journal().section_bytes() <= bytes + SiteData::kSpareBytes)
     return {is_copied ? std::min(bytes, SiteContext::kCopyJournalBytes) : bytes,
-            cut.value_or(site.time_at(data().now())) - kSparedTime};
+            snapshot_time.value_or(site.time_at(data().now())) - kSparedTime};
   return {bytes};
 }
 
-// Repairs come first: replicas take a trim for the word that all of them are written.
+// Repairs are written first, because replicas take a trim to mean that all repairs have been
+// written.
 bool ActiveSite::maintain() {
   active::Site& site = data().site();
   context_->is_trimming = false;
@@ -377,7 +387,7 @@ void ActiveSite::acknowledge() {
   std::uint64_t number = 0;
   for (const SitePeer& peer : peers_) {
     ++number;
-    if (!data().peers().was_heard(peer.name())) continue;
+    if (!data().peers().has_reported(peer.name())) continue;
     const log::Offset offset = data().offset_reached(data().peers().has(peer.name()));
     acknowledgements_.on_replica(number, offset, offset);
   }

@@ -1,8 +1,8 @@
-// ActiveSite: this node as a part of one of several sites that all take writes (active-site). As a
-// primary it exchanges writes with the other sites. As a replica it reads in its primary's stream
-// what that one knows of them, and goes on from there when it is promoted.
+// ActiveSite: this node's part in one of several sites that all accept writes (active-site). As a
+// primary, the node exchanges writes with the other sites. As a replica, it learns from the
+// replication stream what its primary knows about them, and resumes from there if it is promoted.
 //
-// Threads   The main worker's, inside the gate; or any worker's that is alone on the node.
+// Threads   The main worker's thread, inside the gate, or any worker that is alone on the node.
 // Failure   Clients never wait for another site.
 #pragma once
 
@@ -24,15 +24,16 @@ class ActiveSite {
  public:
   explicit ActiveSite(Node& node) : node_(node), acknowledgements_(node) {}
 
-  void prepare();                  // when the workers exist, before data are loaded
-  void use_pages(MakePages make);  // then too; otherwise the journal stays in memory
-  void start();                    // when they are loaded
+  void prepare();  // call after the workers exist, before the data are loaded
+  // Call this at the same point. Otherwise the journal stays in memory.
+  void use_pages(MakePages make);
+  void start();  // call after the data are loaded
   void on_role();
   void on_settings();
-  bool on_turn();  // true if there is more to do at once
+  bool on_turn();  // returns true if more work is ready
   void tick();
 
-  bool is_on() const { return context_ != nullptr; }  // active-site is set
+  bool is_on() const { return context_ != nullptr; }  // true if active-site is set
   bool leads() const { return leads_; }
   std::shared_ptr<active::SavedSite> state_for_snapshot();  // null unless is_on()
 
@@ -41,20 +42,24 @@ class ActiveSite {
   void set_slots(SiteSlots slots, bool is_primary);
   Result<> check_export();  // fails if export_slots() would take too long
   std::string export_slots(const active::Slots& slots);
-  Result<> import_slots(Bytes state, const active::Slots& slots);  // alone on the node
-  void forget_slots(const active::Slots& slots);  // their keys are about to be deleted
+  // The caller is alone on the node.
+  Result<> import_slots(Bytes state, const active::Slots& slots);
+  // Call this before the keys of these slots are deleted.
+  void forget_slots(const active::Slots& slots);
 
   // ---- For commands (active_operation.cc).
   std::string info();
-  // All sites have all writes of each other, as far as this one knows.
+  // Returns true if, as far as this node knows, every site has all writes of the others.
   bool is_in_step();
   SiteData& data() { return context_->data; }
   std::list<SitePeer>& peers() { return peers_; }
-  // What the other sites have of our log, and the clients that wait for it.
+  // Tracks how much of our log the other sites have, and the clients that are waiting for them.
   Acknowledgements& acknowledgements() { return acknowledgements_; }
-  void verify(const DeferredReply& client, Bytes site);  // `site`: empty if there is only one
+  // `site` may be empty if there is only one other site.
+  void verify(const DeferredReply& client, Bytes site);
   Result<> give_up(Bytes site);
-  Result<> move_home(const std::string& pattern, const std::string& site);  // empty: no home
+  // An empty `site` removes the home.
+  Result<> move_home(const std::string& pattern, const std::string& site);
   // ACTIVE PEER (active_requests.cc).
   void serve(const DeferredReply& client, std::span<const std::string> words);
 
@@ -72,13 +77,13 @@ class ActiveSite {
   bool maintain();
   void acknowledge();
 
-  Result<std::string> tell_nodes(std::span<const std::string> words);
+  Result<std::string> describe_nodes(std::span<const std::string> words);
   Result<std::string> begin_feed(std::uint64_t client, std::span<const std::string> words);
   void send_copy(const DeferredReply& client, std::span<const std::string> words);
   std::vector<std::string> make_copy(std::uint64_t client, const active::Slots& slots,
                                      Bytes digests);
   Result<active::Standing> admit(std::span<const std::string> words);
-  void welcome(const std::string& site);
+  void readmit(const std::string& site);
 
   Node& node_;
   std::unique_ptr<SiteContext> context_;
@@ -86,10 +91,10 @@ class ActiveSite {
   std::optional<SlotSenders> senders_;
   std::optional<KeyUses> uses_;
   std::list<SitePeer> peers_;
-  // While this node does not lead, the peers are here. They have no links, but keep track of the
-  // nodes of their sites, so that it finds them after a promotion.
+  // While this node is not the primary, its peers are kept in this list. They have no links, but
+  // track the nodes of their sites, so that this node can find them after a promotion.
   std::list<SitePeer> watched_peers_;
-  std::set<std::string> unconfirmed_;  // the sites that may have another list of sites
+  std::set<std::string> unconfirmed_;  // sites that may have a different list of sites
   std::optional<SiteCheck> check_;
   Acknowledgements acknowledgements_;
   std::function<std::vector<SiteNode>()> nodes_;
@@ -99,7 +104,7 @@ class ActiveSite {
   bool is_reading_ = false;  // a replica has more of its log to read
   std::uint64_t generation_ = 0, acknowledged_version_ = 0;
   active::HomeMoves applied_moves_;
-  // What the site had at offsets that not all replicas have acknowledged.
+  // The site's progress at each log offset that not all replicas have acknowledged yet.
   std::deque<std::pair<log::Offset, active::Progress>> unkept_;
 };
 

@@ -1,5 +1,5 @@
-// Which site is the home of a key that matches several patterns: that of the longest pattern. The
-// order of the settings does not count, because it may differ between sites.
+// Finds the home site of a key. If the key matches several patterns, the longest one wins. The
+// order of the settings is ignored, because it may differ between sites.
 //
 // Threads   Pure functions.
 #pragma once
@@ -18,7 +18,7 @@ inline bool takes_precedence(const config::ActiveSite::Home& one,
   return std::tie(one.pattern, one.site) < std::tie(other.pattern, other.site);
 }
 
-// The first of these that matches a key is its home.
+// Returns the homes in order of precedence, so the first one that matches a key is its home.
 inline std::vector<config::ActiveSite::Home> homes_in_order(const config::ActiveSite& settings) {
   std::vector<config::ActiveSite::Home> homes = settings.homes;
   std::ranges::sort(homes, takes_precedence);

@@ -16,18 +16,19 @@ bool evicts_by_use(Node& node) {
                                                  policy == allkeys_lfu || policy == volatile_lfu);
 }
 
-// Negative if the access clock is that of a site whose wall clock is ahead.
+// The result is negative if the access clock came from a site whose wall clock is ahead.
 std::int32_t idle_seconds(std::uint32_t access, UnixMs now) {
   return static_cast<std::int32_t>((static_cast<std::uint32_t>(now / 1000) - access) << 8) >> 8;
 }
 
 }  // namespace
 
-// A key that was added is either still there, or has been evicted by some site, or has expired.
+// A key that was added either still exists, or has been evicted by some site, or has expired. The
+// sum of these three counts therefore gives the number of added keys.
 void KeyUses::tick() {
   constexpr std::uint64_t kWalksPerTurnover = 4;
   Node& node = context_.node;
-  if (!evicts_by_use(node)) return void(owed_ = 0);
+  if (!evicts_by_use(node)) return void(keys_to_scan_ = 0);
   std::uint64_t keys = 0, added = context_.data.merged_removals();
   context_.data.alone([&] {
     for (unsigned database = 0; database < node.keyspace().database_count(); ++database)
@@ -39,16 +40,17 @@ void KeyUses::tick() {
   });
   added += keys;
   const std::uint64_t before = std::exchange(added_, added);
-  owed_ = std::min(keys, owed_ + (added - std::min(added, before)) * kWalksPerTurnover);
+  keys_to_scan_ =
+      std::min(keys, keys_to_scan_ + (added - std::min(added, before)) * kWalksPerTurnover);
 }
 
 bool KeyUses::on_turn() {
   constexpr std::uint64_t kKeysAtOnce = 512;
-  if (owed_ == 0) return false;
-  const std::uint64_t keys = std::min(owed_, kKeysAtOnce);
+  if (keys_to_scan_ == 0) return false;
+  const std::uint64_t keys = std::min(keys_to_scan_, kKeysAtOnce);
   context_.data.alone([&] { walk(keys); });
-  owed_ -= keys;
-  return owed_ > 0;
+  keys_to_scan_ -= keys;
+  return keys_to_scan_ > 0;
 }
 
 void KeyUses::walk(std::size_t keys) {
@@ -65,13 +67,13 @@ void KeyUses::walk(std::size_t keys) {
     } else {
       tables.table(table_).visit_bucket(bucket_++, false, [&](const store::Entry& entry) {
         ++done;
-        tell(entry);
+        report_if_used(entry);
       });
     }
   }
 }
 
-void KeyUses::tell(const store::Entry& entry) {
+void KeyUses::report_if_used(const store::Entry& entry) {
   const commands::Context& settings = context_.node.main_worker().dispatcher().context();
   const UnixMs now = context_.data.now();
   const bool is_in_use =
@@ -83,7 +85,7 @@ void KeyUses::tell(const store::Entry& entry) {
   out.number(database_);
   out.text(entry.key());
   out.number(entry.access() << 1 | (settings.lfu ? 1 : 0));
-  feeds_.tell_use(table_, out.bytes);
+  feeds_.queue_use(table_, out.bytes);
 }
 
 void KeyUses::take(SiteContext& context, Bytes uses) {
@@ -96,9 +98,9 @@ void KeyUses::take(SiteContext& context, Bytes uses) {
   for (active::Unpacker in(uses); !in.is_at_end();) {
     const auto database = static_cast<unsigned>(in.number(UINT16_MAX));
     auto* const entry = const_cast<store::Entry*>(context.data.find(database, in.text()));
-    const auto told = static_cast<std::uint32_t>(in.number(2 * kAccessMax + 1));
-    if (entry == nullptr || !in.is_good() || ((told & 1) != 0) != settings.lfu) continue;
-    const std::uint32_t access = told >> 1;
+    const auto received = static_cast<std::uint32_t>(in.number(2 * kAccessMax + 1));
+    if (entry == nullptr || !in.is_good() || ((received & 1) != 0) != settings.lfu) continue;
+    const std::uint32_t access = received >> 1;
     const std::int32_t idle = std::max(idle_seconds(access, now), 0);
     if (settings.lfu && counter(access) > counter(entry->access()))
       entry->set_access(access);

@@ -91,7 +91,7 @@ std::string SiteCheck::compare(SiteContext& context, Bytes question) {
   return std::move(out.bytes);
 }
 
-// One that has changed here since the question proves nothing.
+// A key that has changed here since the request was sent proves nothing, and is not reported.
 void SiteCheck::take(Bytes differing) {
   for_each_at_rest(context_, differing, [&](unsigned database, Bytes key, Bytes, bool is_same) {
     if (is_same) found_.emplace_back(database, key);

@@ -1,9 +1,9 @@
-// SiteCheck: finds the keys of which another site has other values (ACTIVE VERIFY).
+// SiteCheck: finds the keys that have different values in another site (ACTIVE VERIFY).
 //
 // How it works It sends the names and digests of a thousand keys at a time to the primaries of the
-//              other site. Keys with writes that are not at rest, here or there, are passed over.
-// Threads      The main worker's, inside the gate.
-// Failure      Without an answer for some seconds, it ends with an error.
+//              other site. A key is skipped if either site has writes to it that are not at rest.
+// Threads      The main worker's thread, inside the gate.
+// Failure      The check ends with an error if no reply arrives for some seconds.
 #pragma once
 
 #include "node/active/site_peer.h"
@@ -12,12 +12,13 @@ namespace banyan::node {
 
 class SiteCheck {
  public:
-  // Answers `client` with the first thousand, or a few more.
+  // Replies to `client` with the differing keys. The check stops once it has found a thousand or
+  // slightly more.
   SiteCheck(SiteContext& context, SitePeer& peer, const DeferredReply& client);
-  bool step();  // false: it is over
-  void cancel() { answer_error(client_, "ERR The other site does not answer."); }
+  bool step();  // returns false when the check has ended
+  void cancel() { answer_error(client_, "ERR The other site does not respond."); }
 
-  // Of a question's keys, those that differ here, in the same form.
+  // Returns the keys of a COMPARE request that differ on this node, in the format of the request.
   static std::string compare(SiteContext& context, Bytes question);
 
  private:

@@ -56,10 +56,11 @@ void SiteConnection::on_closed(const Error& cause) {
 }
 
 bool SiteConnection::has_failed() {
-  constexpr Duration kPatience = 5s;
+  constexpr Duration kReplyTimeout = 5s;
   const Instant heard_at = std::max(asked_at_, connection_.last_progress());
-  if (failure_.empty() && awaited() > 0 && node_.main_worker().loop().now() - heard_at > kPatience)
-    failure_ = "no answer";
+  if (failure_.empty() && awaited() > 0 &&
+      node_.main_worker().loop().now() - heard_at > kReplyTimeout)
+    failure_ = "timed out waiting for a reply";
   return !failure_.empty();
 }
 

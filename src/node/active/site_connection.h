@@ -1,7 +1,8 @@
 // SiteConnection: a connection to a node of another site, for ACTIVE PEER.
 //
-// Threads   The main worker's. Replies are handed over inside the gate.
-// Failure   has_failed(): it was refused, closed, or silent for some seconds with a question open.
+// Threads   The main worker's thread. Replies are delivered inside the gate.
+// Failure   has_failed() returns true if the connection was refused or closed, or if a request has
+//           had no reply for some seconds.
 #pragma once
 
 #include "client/transport/connection.h"
@@ -13,14 +14,16 @@ class SiteConnection final : private client::ConnectionHandler {
  public:
   SiteConnection(Node& node, const Address& to);
 
-  // `on_reply` must not destroy this connection. An error makes it fail instead.
+  // `on_reply` must not destroy this connection. An error reply is not passed to it, but makes the
+  // connection fail.
   using OnReply = std::function<void(resp::Value)>;
   void ask(std::initializer_list<Bytes> words, const OnReply& on_reply, std::size_t times = 1);
   std::size_t awaited() const { return connection_.awaited(); }
 
   bool has_failed();
   const std::string& failure() const { return failure_; }
-  bool is_refused() const { return is_refused_; }  // for a reason that will not pass by itself
+  // True if the failure has a cause that will not go away by itself.
+  bool is_refused() const { return is_refused_; }
 
  private:
   void on_failed(const Error& cause) override { on_closed(cause); }

@@ -1,8 +1,9 @@
-// SiteContext: what the links, the feeds and the commands of an active site share.
+// SiteContext: the state that the links, the feeds and the commands of an active site share.
 //
-// Vocabulary   A primary *serves* its slots but for those that are being handed over; without a
-//              cluster, all. It exchanges writes for these only.
-// Threads      The main worker's, inside the gate.
+// Vocabulary   A primary *serves* its slots, except for those that are being handed over. Outside
+//              cluster mode, it serves all slots. It exchanges writes only for slots that it
+//              serves.
+// Threads      The main worker's thread, inside the gate.
 #pragma once
 
 #include "node/active/site_data.h"
@@ -15,18 +16,18 @@ namespace banyan::node {
 
 class SiteLink;
 
-// A node of a site, as the other sites are told of it.
+// A node of a site, as it is described to the other sites.
 struct SiteNode {
-  std::string host;  // empty: the one that answers
+  std::string host;  // empty for the node that sends the reply
   std::uint16_t port = 0;
-  active::Slots slots{};  // of which it is the primary
+  active::Slots slots{};  // the slots of which the node is the primary
 };
 
 struct SiteContext {
   explicit SiteContext(Node& of) : node(of), data(of) {}
 
   Instant now() { return node.main_worker().loop().now(); }
-  // Offsets must not move during some pauses.
+  // Returns false during the kinds of pause in which the offset of the log must not move.
   bool may_write() { return !node.pause().stills_log(); }
   active::Standing standing(const active::Slots& slots, const std::string& other) {
     data.read();
@@ -36,8 +37,8 @@ struct SiteContext {
     result.followed = online.size() - online.count(other);
     return result;
   }
-  // Each piece of a copy takes a look at all of the journal: that is to be short for a while.
-  // False until it is.
+  // Each piece of a copy requires a pass over the whole journal, so this keeps the journal short
+  // for a while. Returns false until the journal has been trimmed.
   bool prepare_copy() {
     const bool was_wanted = now() < copies_until;
     copies_until = now() + 10s;
@@ -47,8 +48,8 @@ struct SiteContext {
   }
   static constexpr std::size_t kCopyJournalBytes = 8 * 1024 * 1024;
 
-  // Of the keys in one piece. What is written again because of it should fit into the journal, and
-  // its sections are looked for in all of that.
+  // Returns the size of the keys in one piece of a copy. The writes that the piece causes should
+  // fit into the journal. The size grows with the journal, all of which is searched for each piece.
   std::size_t copy_bytes() {
     const std::int64_t part = node.settings().replication.active_backlog_bytes / 16;
     return std::max(static_cast<std::size_t>(std::clamp<std::int64_t>(part, 1024, 1024 * 1024)),
@@ -59,28 +60,32 @@ struct SiteContext {
     if (!node.settings().replication.active_compression) return message;
     return active::compressed(std::move(message));
   }
-  // Answers a request of another site. The message does not count for maxmemory while it is passed
-  // to the client's worker. Afterwards `unsent` holds the size of that client's output buffer.
+  // Replies to a request from another site. The message does not count towards maxmemory while it
+  // is passed to the client's worker. Afterwards `unsent` holds the size of that client's output
+  // buffer.
   void answer(const DeferredReply& client, std::string message, std::shared_ptr<HeldBytes> unsent);
 
   Node& node;
   SiteData data;
-  std::vector<std::string> names;  // of all sites, in order
-  std::set<std::string> online;    // those with which it has links that work
+  std::vector<std::string> names;  // the names of all sites, sorted
+  std::set<std::string> online;    // the sites to which this node has working links
   active::Slots served;
-  active::Progress kept;      // what this site's replicas and its disk have, too
-  std::uint64_t version = 0;  // of what a report says
+  active::Progress kept;      // the writes that this site's replicas and disk also have
+  std::uint64_t version = 0;  // increases when the content of a report may have changed
 
-  // One link at a time replaces slots by copies. Their writes are not sent meanwhile.
+  // Only one link at a time replaces slots by copies. The writes of the slots in `copying` are not
+  // sent in the meantime.
   SiteLink* copier = nullptr;
   active::Slots copying;
-  // Nor afterwards, until the site keeps the log up to there: a replica that is promoted without
-  // the copy would write the same changes again.
+  // The writes of these slots are held back after the copy as well, until the site keeps the log up
+  // to `copied_at`. A replica that was promoted without the copy would write the same changes
+  // again.
   active::Slots copied;
   log::Offset copied_at;
   Instant copies_until{};
   bool is_trimming = false;
-  std::map<std::uint64_t, HeldBytes> sent_copies;  // by client: the last piece, until copies_until
+  // By client, the memory of the last piece that was sent. It is counted until copies_until.
+  std::map<std::uint64_t, HeldBytes> sent_copies;
 };
 
 }  // namespace banyan::node

@@ -19,7 +19,8 @@ SiteData::SiteData(Node& node)
     : node_(node), rules_(node.registry(), [this](Bytes key) { on_lock(key); }) {
   session_.kind = commands::SessionKind::internal;
   session_.authenticated = true;
-  session_.imports_slots = true;  // what has expired is deleted by a write of its own
+  // This session expires nothing, because each expiry arrives as a separate write.
+  session_.imports_slots = true;
   rules_.set_unlogged(session_);
   for (const auto& worker : node.workers()) worker->dispatcher().context().site = &rules_;
   node.log_history().set_observer(*this);
@@ -41,7 +42,8 @@ void SiteData::on_snapshot(std::unique_ptr<Loaded> state) {
   known_.reset(static_cast<Known*>(state.release()));
   if (known_ != nullptr && !(known_->is_readable && site().end_loading())) {
     node_.logger().warning(
-        "What the snapshot says of active sites cannot be read, and is left out.");
+        "The snapshot contains a state of active sites that cannot be read. That state is "
+        "ignored.");
     known_.reset();
   }
   if (known_ == nullptr) known_ = std::make_unique<Known>(*this);
@@ -81,7 +83,7 @@ void SiteData::read() {
   if (copy_entries()) read_entries(std::nullopt);
 }
 
-// The log keeps what is unread in memory, so a replica that is far behind takes longer steps.
+// The log keeps unread entries in memory, so a replica with a large lag takes longer steps.
 bool SiteData::read_some() {
   constexpr Duration kReadSlice = 5ms;
   constexpr std::size_t kPieceBytes = 16 * 1024;
@@ -108,7 +110,8 @@ bool SiteData::copy_entries() {
     const std::size_t before = entries_.size();
     for (const Bytes piece : std::span(pieces).first(reader_->read(pieces, size - before)))
       entries_ += piece;
-    if (entries_.size() == before) return measure_memory(), false;  // cut off
+    // The log has cut off this reader.
+    if (entries_.size() == before) return measure_memory(), false;
     reader_->advance(entries_.size() - before);
   }
   unread_ = entries_;
@@ -154,7 +157,8 @@ std::size_t SiteData::journal_memory_bytes() const {
   return known_->site.heap_bytes() + disk_.shelf()->heap_bytes() + disk_.shelf()->page_bytes();
 }
 
-// The limit is higher than that of a primary, so it is reached only if the disks differ.
+// This limit is higher than that of a primary, so a replica reaches it only if its disk cannot hold
+// as much as the primary's.
 bool SiteData::trim_alone_if_full() {
   const config::Replication& settings = node_.settings().replication;
   const std::size_t bytes = std::min(journal_memory_bytes(), site().journal().section_bytes());
@@ -165,8 +169,9 @@ bool SiteData::trim_alone_if_full() {
     return false;
   if (!std::exchange(has_trimmed_alone_, true))
     node_.logger().warning(
-        "This node has no room for the journal of its site, and drops the oldest writes. If it "
-        "leads before the other sites have them, a full copy will be needed.");
+        "This node has no room for the journal of its site, and is dropping the oldest writes. If "
+        "it becomes the primary before the other sites have those writes, a full copy will be "
+        "needed.");
   run_and_measure([&] { site().trim_alone(); });
   return true;
 }
@@ -174,7 +179,8 @@ bool SiteData::trim_alone_if_full() {
 std::size_t SiteData::memory_bytes() const {
   const std::uint64_t from = receiving_from_;
   const std::uint64_t now = from == UINT64_MAX ? 0 : node_.env().allocated_bytes();
-  // This is read before bytes_, which includes the result of the work by the time that has ended.
+  // at_work_from_ must be read before bytes_. By the time the work has ended, bytes_ includes its
+  // result.
   const std::int64_t before_work = at_work_from_;
   const auto at_work =
       static_cast<std::size_t>(std::max(main_memory_.bytes(), before_work) - before_work);
@@ -208,7 +214,7 @@ void SiteData::on_turn() {
       [] {});
 }
 
-// ---- What the core does.
+// ---- Operations for the core.
 
 void SiteData::alone(const std::function<void()>& change) {
   node_.main_worker().dispatcher().apply_together([&] {
@@ -249,7 +255,7 @@ void SiteData::publish(Bytes name, Bytes text) {
       dispatch::Topic::channel, fmt::format("__active__:{}", name), text);
 }
 
-void SiteData::tell(Bytes name, Bytes text) {
+void SiteData::report_event(Bytes name, Bytes text) {
   node_.logger().notice("{} {}", name, text);
   node_.main_worker().dispatcher().change_alone([&] { publish(name, text); });
 }
@@ -275,8 +281,9 @@ void SiteData::on_lock(Bytes key) {
   if (home_of(node_.settings().replication.active, key) != nullptr) return;
   if (locks_.fetch_add(1, std::memory_order_relaxed) == 0)
     node_.logger().warning(
-        "A client has used SET NX with a lifetime on a key without a home. If that is a lock, "
-        "each site may grant it: name a site for such keys with active-home.");
+        "A client has used SET NX with a lifetime on a key without a home. If the key is a lock, "
+        "several sites can grant it at the same time. Use active-home to assign such keys to one "
+        "site.");
 }
 
 }  // namespace banyan::node

@@ -1,10 +1,10 @@
 // SiteData: this node's keys and log as the core of active sites sees them, and the state that the
 // core derives from them.
 //
-// Invariants   The log has a new writer after each start, promotion and load. So positions are
-//              never used twice, whatever a crash or a failover has lost.
-// Threads      The main worker's, inside the gate, or any worker's that is alone on the node. The
-//              calls of Data: alone on the node.
+// Invariants   The log gets a new writer after each start, promotion and load. Positions are
+//              therefore never used twice, whatever a crash or a failover has lost.
+// Threads      The main worker's thread, inside the gate, or any worker that is alone on the node.
+//              A caller of the methods of Data must be alone on the node.
 #pragma once
 
 #include <atomic>
@@ -29,43 +29,46 @@ class SiteData final : public active::Data, private HistoryObserver {
   active::Peers& peers() { return known_->peers; }
   SiteDisk& disk() { return disk_; }
   active::Rules& rules() { return rules_; }
-  // Changes when another state takes the place of site().
+  // This number changes when site() is replaced by another state.
   std::uint64_t generation() const { return generation_; }
 
   // Brings site() up to the end of the log.
   void read();
-  // A replica reads in steps instead, because its merges may need long histories. Returns true if
-  // more may be left.
+  // A replica reads the log in steps instead, because its merges may need long histories. Returns
+  // true if more may be left.
   bool read_some();
   std::int64_t unread_bytes() const {
     return std::ssize(unread_) + (reader_ != nullptr ? reader_->lag_bytes() : 0);
   }
   void begin_writer();
-  // Runs `change` alone on the node, with all of the log read.
+  // Reads the log to its end and runs `change`, while this worker is alone on the node.
   void alone(const std::function<void()>& change);
-  // How far into the log a site has this one's writes, if it has `progress`.
+  // Returns the log offset up to which a site with `progress` has this site's writes.
   log::Offset offset_reached(const active::Progress& progress);
-  // To the log file, and to the channel __active__:<name>.
-  void tell(Bytes name, Bytes text);
+  // Writes an event to the log file, and publishes it on the channel __active__:<name>.
+  void report_event(Bytes name, Bytes text);
 
   const std::deque<active::Conflict>& conflicts() const { return conflicts_; }  // the latest first
   std::uint64_t count(active::Conflict::Kind kind) const {
     return conflict_counts_[static_cast<std::size_t>(kind)];
   }
   std::uint64_t merged() const { return merged_; }
-  std::uint64_t merged_removals() const { return merged_removals_; }  // by eviction or expiry
+  // The number of merged removals that were caused by eviction or expiry.
+  std::uint64_t merged_removals() const { return merged_removals_; }
   std::uint64_t locks() const { return locks_.load(std::memory_order_relaxed); }
   bool index_some(std::size_t bytes = 16 * 1024);  // see Site
-  // The main worker calls these in each turn, and ten times a second. They free memory, or move it
-  // to disk, in the background.
+  // The main worker calls on_turn() in each turn, and tick() ten times a second. Both free memory,
+  // or move it to disk, in the background.
   void on_turn();
   void tick();
   // The memory of the journal and of the merges.
   std::size_t journal_memory_bytes() const;
-  // A replica that has no room for the journal of its primary trims some. False if it has room.
+  // Trims some of the journal on a replica that has no room for all that its primary keeps. Returns
+  // false if there is room.
   bool trim_alone_if_full();
-  // Until end_receiving(), or the next call: what is allocated from now on does not count for
-  // maxmemory. A piece of a copy has whole keys, and its size is known only when it is here.
+  // Memory that is allocated from now until end_receiving(), or until the next call, does not count
+  // towards maxmemory. A piece of a copy contains whole keys, so its size is known only after it
+  // has arrived.
   void begin_receiving() { receiving_from_ = node_.env().allocated_bytes(); }
   void end_receiving() { receiving_from_ = UINT64_MAX; }
 
@@ -102,7 +105,8 @@ class SiteData final : public active::Data, private HistoryObserver {
   bool copy_entries();
   void read_entries(std::optional<std::size_t> bytes);
   void measure_memory();
-  // What `work` allocates does not count for maxmemory while it runs, and is measured after it.
+  // The memory that `work` allocates does not count towards maxmemory while it runs, and is
+  // measured afterwards.
   template <class Work>
   void run_and_measure(const Work& work);
   void on_lock(Bytes key);
@@ -114,11 +118,11 @@ class SiteData final : public active::Data, private HistoryObserver {
   commands::Session session_;
   std::unique_ptr<Known> known_;
   std::uint64_t generation_ = 0;
-  bool has_trimmed_alone_ = false;  // since the journal was last at rest
+  bool has_trimmed_alone_ = false;  // reset when the journal is at rest
   std::unique_ptr<log::Reader> reader_;
   std::string entries_;
   Bytes unread_;  // the end of entries_ that the site has still to read
-  // Where own writes end in the log: their position, and the offset.
+  // For the ends of this site's own writes, the position and the corresponding log offset.
   std::deque<std::pair<active::Position, log::Offset>> own_ends_;
   resp::Output replies_;
 
@@ -126,17 +130,19 @@ class SiteData final : public active::Data, private HistoryObserver {
   std::array<std::uint64_t, active::Conflict::kKinds> conflict_counts_{};
   std::uint64_t merged_ = 0, merged_removals_ = 0;
   std::atomic<std::uint64_t> locks_ = 0;
-  std::atomic<std::size_t> bytes_ = 0;  // maxmemory leaves them out, so they are never stale
+  // These sizes are excluded from maxmemory, so they must always be up to date.
+  std::atomic<std::size_t> bytes_ = 0;
   std::atomic<std::size_t> page_bytes_ = 0;
   const std::shared_ptr<std::atomic<std::size_t>> held_bytes_ =
       std::make_shared<std::atomic<std::size_t>>();
   std::atomic<std::uint64_t> receiving_from_ = UINT64_MAX;
   const ThreadMemory main_memory_ = node_.env().thread_memory();
-  std::atomic<std::int64_t> at_work_from_ = kNotAtWork;  // of main_memory_
+  // The value of main_memory_ when run_and_measure() began.
+  std::atomic<std::int64_t> at_work_from_ = kNotAtWork;
 };
 
-// Messages between sites, which maxmemory leaves out as it does the buffers of replicas. Any
-// thread.
+// Accounts for the memory of messages between sites. Like the buffers of replicas, it does not
+// count towards maxmemory. Any thread may use this class.
 class HeldBytes {
  public:
   explicit HeldBytes(const SiteData& data) : total_(data.held_bytes_) {}

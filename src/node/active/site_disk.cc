@@ -27,9 +27,10 @@ void SiteDisk::end_move(active::Volume& volume, const Result<>& result) {
   shelf_->end_move(volume, result.has_value());
   retries_at_ = node_.env().main_loop().precise_now() + kRetryPause;
   if (std::exchange(has_failed_, !result) == !result) return;
-  if (result) return node_.logger().notice("The journal of this site continues on disk again.");
+  if (result)
+    return node_.logger().notice("The journal of this site can be written to disk again.");
   node_.logger().warning(
-      "The journal of this site cannot continue on disk: {}. If it outgrows the memory that "
+      "The journal of this site cannot be written to disk: {}. If it outgrows the memory that "
       "active-backlog-size allows, a site that lacks its writes will need a full copy.",
       result.error().describe());
 }

@@ -1,8 +1,8 @@
 // SiteDisk: moves volumes of the journal to disk when it outgrows active-backlog-size
 // (protocols/active/journal/shelf.h).
 //
-// Threads   The main worker's, inside the gate. A thread of its own waits for the disk.
-// Failure   A failed move is logged, and tried again some seconds later. Meanwhile the journal
+// Threads   The main worker's thread, inside the gate. A separate thread waits for the disk.
+// Failure   A failed move is logged, and retried some seconds later. In the meantime the journal
 //           grows in memory, until the site trims it.
 #pragma once
 
@@ -16,11 +16,11 @@ class SiteDisk {
   explicit SiteDisk(Node& node);
 
   const std::shared_ptr<active::Shelf>& shelf() const { return shelf_; }
-  // In these calls, `other_bytes` is memory outside the shelf that counts for the backlog.
+  // In these calls, `other_bytes` is memory outside the shelf that counts towards the backlog.
   void move_some(std::size_t other_bytes);
-  // While data are loaded, the caller waits for the disk if that has fallen behind.
+  // Used while data are loaded. If the moves to disk are lagging, it blocks until they catch up.
   void catch_up(std::size_t other_bytes);
-  // True if the disk works, but has fallen behind. Whatever can wait should then wait.
+  // Returns true if the disk works but is lagging. Any work that can wait should then wait.
   bool is_behind(std::size_t other_bytes) const;
   void tick();
 

@@ -4,10 +4,10 @@ namespace banyan::node {
 
 namespace {
 
-constexpr Duration kSendPeriod = 2ms, kHeartbeatPeriod = 1s, kFeedPatience = 60s;
+constexpr Duration kSendPeriod = 2ms, kHeartbeatPeriod = 1s, kFeedTimeout = 60s;
 constexpr std::size_t kAnswerBytes = 64 * 1024, kAnswerBytesMax = 1024 * 1024,
                       kSectionsLookedAt = 512;
-constexpr const char* kFollowAnew = "TRYAGAIN This node has other slots, or another role, now";
+constexpr const char* kFollowAnew = "TRYAGAIN The slots or the role of this node have changed";
 
 }  // namespace
 
@@ -50,14 +50,14 @@ bool SiteFeeds::on_turn() {
   bool more = false;
   for (auto each = feeds_.begin(); each != feeds_.end();) {
     Feed& feed = each->second;
-    if (!feed.pull && now - feed.pulled_at > kFeedPatience) {
+    if (!feed.pull && now - feed.pulled_at > kFeedTimeout) {
       each = feeds_.erase(each);
       continue;
     }
     if (feed.pull && now < feed.sent_at + kSendPeriod) {
       wake_at(feed.sent_at + kSendPeriod);
     } else if (feed.pull) {
-      (void)context_.node.log().arm();  // for writes of other workers
+      (void)context_.node.log().arm();  // so that writes of other workers wake this one
       const bool has_news = feed.version != context_.version || context_.data.unread_bytes() > 0 ||
                             !feed.uses.empty() || feed.next < context_.data.site().journal().end();
       if (has_news || now >= feed.sent_at + kHeartbeatPeriod) more = send(feed) || more;
@@ -67,14 +67,14 @@ bool SiteFeeds::on_turn() {
   return more;
 }
 
-void SiteFeeds::tell_use(active::Slot slot, Bytes use) {
+void SiteFeeds::queue_use(active::Slot slot, Bytes use) {
   constexpr std::size_t kUsesBytesMax = 128 * 1024;
   for (auto& [client, feed] : feeds_)
     if (feed.protocol >= 2 && feed.uses.size() < kUsesBytesMax && feed.has.at(slot) != nullptr)
       feed.uses += use;
 }
 
-// True if it has not looked at all sections.
+// Returns true if there are sections that it has not examined yet.
 bool SiteFeeds::send(Feed& feed) {
   if (!feed.has.without(context_.served.without(context_.copying).without(context_.copied))
            .empty()) {
@@ -85,7 +85,8 @@ bool SiteFeeds::send(Feed& feed) {
   const active::Journal& journal = context_.data.site().journal();
   active::Packer out;
   feed.next = std::max(feed.next, journal.first());
-  // Faster than the journal grows, however much clients write in a turn.
+  // The reply grows with the sections added since the last one. The feed thus sends faster than the
+  // journal grows, however much clients write in a turn.
   std::size_t bytes = kAnswerBytes;
   for (auto added = std::max(feed.next, std::exchange(feed.end, journal.end()));
        added < journal.end() && bytes < kAnswerBytesMax; ++added)
@@ -105,19 +106,21 @@ bool SiteFeeds::send(Feed& feed) {
   feed.version = context_.version;
   const Instant now = context_.now();
   const active::HomeMoves& moves = context_.data.site().home_moves();
-  const bool has_news = report != feed.told || moves != feed.told_moves || !feed.uses.empty();
+  const bool has_news =
+      report != feed.sent_report || moves != feed.sent_moves || !feed.uses.empty();
   if (out.bytes.empty() && !(has_news && is_complete) && now < feed.sent_at + kHeartbeatPeriod)
     return !is_complete;
   out.number(0);
   report.pack(out);
   out.number(static_cast<std::uint64_t>(context_.data.now()));
-  // A move of a home follows all earlier writes, so the new home knows the locks of the old one.
-  if (is_complete) (feed.told_moves = moves).pack(out);
+  // The move of a home is sent after all earlier writes, so the new home knows the locks that the
+  // old one has granted.
+  if (is_complete) (feed.sent_moves = moves).pack(out);
   if (is_complete && !feed.uses.empty()) {
     if (moves.by_pattern.empty()) out.number(0);
     out.text(std::exchange(feed.uses, {}));
   }
-  feed.told = std::move(report);
+  feed.sent_report = std::move(report);
   feed.sent_at = is_complete ? now : now - kSendPeriod;
   context_.answer(*std::exchange(feed.pull, std::nullopt), std::move(out.bytes), feed.unsent);
   return false;

@@ -1,10 +1,10 @@
 // SiteFeeds: sends sections of the journal to the primaries of other sites that ask for them.
 //
-// How it works A primary says what it has (ACTIVE PEER FOLLOW), then asks for more many times in a
-//              row (PULL). Each answer has the next sections that it lacks, of any site, and a
-//              report. So one that is slow gets no more than it has asked for.
-// Threads      The main worker's, inside the gate.
-// Failure      An error as the answer: the other site asks anew.
+// How it works A primary reports what it has (ACTIVE PEER FOLLOW), and then sends many requests for
+//              more in a row (PULL). Each reply has the next sections that the primary lacks, from
+//              any site, and a report. A slow primary thus receives no more than it has requested.
+// Threads      The main worker's thread, inside the gate.
+// Failure      The reply is an error, after which the other site starts again with FOLLOW.
 #pragma once
 
 #include "node/active/site_context.h"
@@ -19,27 +19,29 @@ class SiteFeeds {
 
   void follow(std::uint64_t client, std::string site, unsigned protocol, active::Progress has);
   void pull(const DeferredReply& client);
-  // That site has sent the section, so it has it.
+  // Records that `site` has sent this section, so that it is not sent back to that site.
   void on_section(const std::string& site, const active::Section& section);
   // A client has read a key of this slot. The sites that follow the slot get the record `use`
-  // (key_uses.h) with their next answer, unless many such records wait already.
-  void tell_use(active::Slot slot, Bytes use);
-  bool on_turn();  // true if there is more to do at once
+  // (key_uses.h) with their next reply, unless many such records are already waiting.
+  void queue_use(active::Slot slot, Bytes use);
+  bool on_turn();  // returns true if more work is ready
   void end_all();
 
  private:
   struct Feed {
     std::string site;
     unsigned protocol;
-    active::Progress has;                       // in the slots that it follows
-    active::Journal::Number next = 0, end = 0;  // `end`: of the journal, at the last answer
+    active::Progress has;  // what the other site has, in the slots that it follows
+    // `end` is the end of the journal at the last reply.
+    active::Journal::Number next = 0, end = 0;
     std::optional<DeferredReply> pull{};
-    active::Report told{};
-    active::HomeMoves told_moves{};
+    active::Report sent_report{};
+    active::HomeMoves sent_moves{};
     std::string uses{};
     std::uint64_t version = 0;
     Instant sent_at{}, pulled_at{};
-    std::shared_ptr<HeldBytes> unsent{};  // in the client's buffer, at the last answer
+    // The size of the client's output buffer at the last reply.
+    std::shared_ptr<HeldBytes> unsent{};
   };
   bool send(Feed& feed);
   void wake_at(Instant at);

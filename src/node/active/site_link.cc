@@ -13,7 +13,7 @@ namespace {
 
 constexpr Duration kLinkRetryPause = 200ms, kPlanPeriod = 1s, kLinkRefusalPause = 2s;
 constexpr Duration kMergeSlice = 150us, kMergeSliceMax = 10ms;
-// Enough for a round trip of half a second.
+// This many outstanding requests are enough for a round trip of half a second.
 constexpr std::size_t kPullsOpen = 256, kPullsAtOnce = 32;
 
 }  // namespace
@@ -73,8 +73,8 @@ void SiteLink::take_plan(const resp::Value& reply) {
   if (context_.copier != this) to_copy_ = plan_->copy;
   is_exchanging_ = plan_->follow != plan_->shared;
   is_refused_ = !plan_->refused.empty();
-  failure_ = is_refused_ ? "both sites have data that the other never had: empty one of them "
-                           "(FLUSHALL), and it will copy the other"
+  failure_ = is_refused_ ? "both sites have data that the other never had; empty one of them with "
+                           "FLUSHALL, and it will copy the other"
                          : "";
   if (plan_->follow != slots_) connects_at_ = context_.now() + kPlanPeriod;
   pull();
@@ -121,7 +121,8 @@ bool SiteLink::on_turn() {
   Loop& loop = context_.node.main_worker().loop();
   active::Site& site = context_.data.site();
   if (context_.data.disk().is_behind(site.heap_bytes())) return false;
-  // With more to do than one slice takes, merging gets as much time as the clients have had.
+  // If there is more work than fits into one slice, merging gets as much time as the clients have
+  // had since the last step.
   const Instant start = loop.precise_now();
   const Instant end =
       start + std::clamp(start - paused_at_.value_or(start), kMergeSlice, kMergeSliceMax);
@@ -131,8 +132,8 @@ bool SiteLink::on_turn() {
     if (has_copy()) return take_copy();
     if (!is_complete_) context_.node.eviction().use_common_order();
     active::Block out(context_.data);
-    // If the step will end by writing a long list or stream again, it takes enough writes to be
-    // worth that. Otherwise the merge would take quadratic time.
+    // If the step will end by rewriting a long list or stream, it merges enough writes to justify
+    // that cost. Otherwise the merge would take quadratic time.
     const std::size_t before = site.journal().section_bytes();
     while (goes_on && !answers_.empty()) {
       goes_on = take_some(out);
@@ -143,8 +144,9 @@ bool SiteLink::on_turn() {
     }
     const bool has_waited = site.waiting_bytes() > 0;
     site.finish(out);
-    site.write_home_moves(std::exchange(heard_moves_, {}), context_.data);
-    // After such a long step clients get as much time, and more writes arrive for the next one.
+    site.write_home_moves(std::exchange(received_moves_, {}), context_.data);
+    // After such a long step, clients get an equal amount of time, during which more writes arrive
+    // for the next step.
     if (const Instant now = loop.precise_now(); has_waited && now - start > 2 * kMergeSliceMax)
       resumes_at_ = now + (now - start);
   };
@@ -157,7 +159,7 @@ bool SiteLink::on_turn() {
   return !answers_.empty();
 }
 
-// One section, or a report. False: the link must begin anew.
+// Processes one section or one report. Returns false if the link must reconnect.
 bool SiteLink::take_some(active::Block& out) {
   if (!first_answer_) first_answer_.emplace(answers_.front());
   active::Unpacker& in = *first_answer_;
@@ -166,11 +168,11 @@ bool SiteLink::take_some(active::Block& out) {
       last_section_ = active::Section::unpack(in, last_section_ ? &*last_section_ : nullptr);
     if (!in.is_good()) return false;
     feeds_.on_section(site_, *last_section_);
-    const auto verdict = context_.data.site().take(*last_section_, plan_->follow, out);
-    if (verdict == active::Site::Verdict::too_old)
+    const auto result = context_.data.site().take(*last_section_, plan_->follow, out);
+    if (result == active::Site::TakeResult::too_old)
       too_old_.add(plan_->follow.only(*last_section_->had));
-    is_busy_ = verdict == active::Site::Verdict::busy;
-    return is_busy_ || verdict == active::Site::Verdict::taken;
+    is_busy_ = result == active::Site::TakeResult::busy;
+    return is_busy_ || result == active::Site::TakeResult::taken;
   }
   active::Report report = active::Report::unpack(in);
   const auto sent_at = static_cast<UnixMs>(in.number(INT64_MAX));
@@ -179,7 +181,7 @@ bool SiteLink::take_some(active::Block& out) {
   if (!in.is_good()) return false;
   if (!moves.by_pattern.empty() && context_.data.site().has().has(report.has) &&
       plan_->follow == slots_)
-    heard_moves_.add(moves);
+    received_moves_.add(moves);
   if (report.is_complete && answers_.size() == 1) skew_ms_ = sent_at - context_.data.now();
   first_answer_.reset();
   answer_bytes_.remove(answers_.front().capacity());
@@ -187,7 +189,7 @@ bool SiteLink::take_some(active::Block& out) {
   report.has = report.has.only(plan_->follow);
   for (auto& [name, kept] : report.kept) kept = kept.only(report.has);
   is_complete_ = is_complete_ || report.is_complete;
-  return context_.data.peers().hear(site_, report);
+  return context_.data.peers().on_report(site_, report);
 }
 
 // ---- Copies.
@@ -198,7 +200,8 @@ void SiteLink::ask_for_copy() {
     return;
   if ((context_.copier != nullptr && context_.copier != this) || !context_.prepare_copy()) return;
   if (std::exchange(context_.copier, this) == nullptr) {
-    // Other sites may have writes of this one that the copy replaces, under their positions.
+    // The copy replaces writes of this site that other sites may still have under their positions.
+    // A new writer ensures that those positions are not used again.
     context_.data.begin_writer();
     copy_connection_.emplace(context_.node, address_);
   }
@@ -211,8 +214,8 @@ void SiteLink::ask_for_copy() {
                         [this](resp::Value reply) { on_copy(std::move(reply)); });
 }
 
-// The site goes on asking for parts until it has taken the slot, so that the other one keeps the
-// writes that it will need next.
+// This site keeps requesting parts until it has applied the slot. That makes the other site keep
+// the writes that this one will need next.
 void SiteLink::on_copy(resp::Value reply) {
   if (reply.kind == resp::Value::Kind::array) return void(copy_ = std::move(reply));
   if (!receiver_) receiver_.emplace(context_.node);

@@ -1,9 +1,9 @@
-// SiteLink: takes the writes to some slots from one primary of another site (site_feeds.h), and
+// SiteLink: receives the writes to some slots from one primary of another site (site_feeds.h), and
 // merges them. Slots that cannot follow are copied (protocols/active/copy.h), over a second
-// connection and a megabyte at a time, while the others go on.
+// connection and a megabyte at a time, while the other slots keep following.
 //
-// Threads   The main worker's, inside the gate.
-// Failure   Whatever goes wrong, it connects anew and says what this site has.
+// Threads   The main worker's thread, inside the gate.
+// Failure   After any failure, the link reconnects and reports what this site has.
 #pragma once
 
 #include "node/active/site_connection.h"
@@ -14,7 +14,7 @@ namespace banyan::node {
 
 class SiteLink {
  public:
-  // From the worst to the best.
+  // The states are ordered from the worst to the best.
   enum class State : std::uint8_t { refused, down, exchanging, catching_up, online };
 
   SiteLink(SiteContext& context, SiteFeeds& feeds, std::string site, Address address,
@@ -27,11 +27,13 @@ class SiteLink {
   State state() const;
   const std::string& failure() const { return failure_; }
   std::int64_t skew_ms() const { return skew_ms_; }
-  unsigned protocol() const { return plan_ ? protocol_ : 0; }  // 0 until it is agreed on
+  // Returns 0 until the sites have agreed on a version.
+  unsigned protocol() const { return plan_ ? protocol_ : 0; }
 
   void tick();
-  bool on_turn();  // true if there is more to do at once
-  // The other site copies these slots from here: what it has sent of them does not count any more.
+  bool on_turn();  // returns true if more work is ready
+  // Called when the other site copies these slots from this node. The writes that it has sent for
+  // them are ignored from now on.
   void stop_following(const active::Slots& slots);
   void end_copy();
 
@@ -61,11 +63,12 @@ class SiteLink {
   std::deque<std::string> answers_;
   HeldBytes answer_bytes_{context_.data};
   Instant resumes_at_{};
-  std::optional<Instant> paused_at_;  // with answers left
+  std::optional<Instant> paused_at_;  // when the last step ended with replies left
   std::optional<active::Unpacker> first_answer_;
   std::optional<active::Section> last_section_;
-  bool is_busy_ = false;           // with that one
-  active::HomeMoves heard_moves_;  // until the sections before them are in the log
+  bool is_busy_ = false;  // the merge of last_section_ must be retried
+  // Held back until the sections that preceded them are in the log.
+  active::HomeMoves received_moves_;
   bool is_complete_ = false, is_exchanging_ = false, is_refused_ = false;
   std::string failure_;
   std::int64_t skew_ms_ = 0;
@@ -75,7 +78,7 @@ class SiteLink {
   active::Slots to_copy_;
   active::Offer offer_;
   std::optional<resp::Value> copy_;
-  std::optional<SlotReceiver> receiver_;  // instead, for a large slot
+  std::optional<SlotReceiver> receiver_;  // used instead of copy_ for a large slot
 };
 
 }  // namespace banyan::node

@@ -35,7 +35,8 @@ std::int64_t SitePeer::lag_ms() {
   const auto is_had = [&](active::Journal::Number number) {
     return journal.at(number).lacking_in(has).only(context_.served).empty();
   };
-  // The search widens from its last result, because a binary search would read all over the disk.
+  // The search widens from its last result, because a binary search would read from all over the
+  // disk.
   active::Journal::Number from = std::clamp(first_lacked_, journal.first(), journal.end());
   if (from > journal.first() && !is_had(from - 1)) from = journal.first();
   std::uint64_t step = 1;
@@ -66,11 +67,11 @@ void SitePeer::tick() {
   if (addresses_.empty()) return;
   ask_for_nodes();
   for (SiteLink& link : links_) link.tick();
-  tell_state();
+  report_state();
 }
 
 void SitePeer::watch() {
-  told_.reset();
+  reported_state_.reset();
   if (!addresses_.empty()) ask_for_nodes();
 }
 
@@ -127,22 +128,23 @@ void SitePeer::make_links() {
   links_ = std::move(kept);
 }
 
-void SitePeer::tell_state() {
+void SitePeer::report_state() {
   constexpr std::int64_t kSkewMaxMs = 10'000;
-  if (std::exchange(is_skew_told_, skew_ms() > kSkewMaxMs) < is_skew_told_)
-    context_.data.tell("+clock-skew", fmt::format("{} is {} ms ahead", name_, skew_ms()));
+  if (std::exchange(is_skew_reported_, skew_ms() > kSkewMaxMs) < is_skew_reported_)
+    context_.data.report_event("+clock-skew", fmt::format("{} is {} ms ahead", name_, skew_ms()));
   const SiteLink::State now = state();
-  if (now == SiteLink::State::catching_up || told_ == now) return;
+  if (now == SiteLink::State::catching_up || reported_state_ == now) return;
   std::string why = failure_;
   for (const SiteLink& link : links_)
     if (link.state() == now && !link.failure().empty()) why = link.failure();
-  if (!told_ && now == SiteLink::State::down && why.empty()) return;  // it is still connecting
-  told_ = now;
+  // The first connection attempt is still in progress.
+  if (!reported_state_ && now == SiteLink::State::down && why.empty()) return;
+  reported_state_ = now;
   constexpr const char* kEvents[] = {"-peer-refused", "-peer-down", "+peer-exchange", "",
                                      "+peer-online"};
   const bool has_reason = now <= SiteLink::State::down && !why.empty();
-  context_.data.tell(kEvents[static_cast<std::size_t>(now)],
-                     has_reason ? name_ + ": " + why : name_);
+  context_.data.report_event(kEvents[static_cast<std::size_t>(now)],
+                             has_reason ? name_ + ": " + why : name_);
 }
 
 }  // namespace banyan::node

@@ -1,9 +1,10 @@
-// SitePeer: another site. Asks its nodes which primaries have the slots that this node serves, and
-// keeps a link to each. So it follows failovers there, and slots that move.
+// SitePeer: represents another site. It asks that site's nodes which primaries own the slots that
+// this node serves, and keeps a link to each of them. It thereby follows failovers and slot moves
+// in the other site.
 //
-// Threads   The main worker's, inside the gate.
-// Failure   While a link is missing it asks the next node: those of active-peer, and those that
-//           they have named.
+// Threads   The main worker's thread, inside the gate.
+// Failure   While a link is missing, it asks one node after another, both those in active-peer and
+//           those that earlier replies have listed.
 #pragma once
 
 #include <list>
@@ -14,7 +15,7 @@ namespace banyan::node {
 
 class SitePeer {
  public:
-  // Without addresses, its writes come through other sites.
+  // If `addresses` is empty, the site's writes arrive through other sites.
   SitePeer(SiteContext& context, SiteFeeds& feeds, std::string name, std::vector<Address> addresses)
       : context_(context),
         feeds_(feeds),
@@ -27,20 +28,20 @@ class SitePeer {
   SiteLink::State state() const;
   const char* state_name() const;
   std::int64_t skew_ms() const { return links_.empty() ? 0 : links_.front().skew_ms(); }
-  unsigned protocol() const;  // the oldest of its links; 0 if one is down
-  // How old the oldest write is that this site has and the other one lacks.
+  unsigned protocol() const;  // the lowest version of its links; 0 if one is down
+  // Returns the age of the oldest write that this site has and the other one lacks.
   std::int64_t lag_ms();
   std::uint64_t unsent_bytes();
 
   void tick();
-  void watch();  // in place of tick(), on a node that does not lead
-  // This node serves other slots.
+  void watch();  // replaces tick() on a node that is not the primary
+  // Updates the links. It must be called when the slots that this node serves have changed.
   void make_links();
 
  private:
   void ask_for_nodes();
   void take_nodes(const resp::Value& reply);
-  void tell_state();
+  void report_state();
 
   SiteContext& context_;
   SiteFeeds& feeds_;
@@ -48,7 +49,7 @@ class SitePeer {
   const std::vector<Address> addresses_;
   std::vector<SiteNode> nodes_;
   std::list<SiteLink> links_;
-  std::uint64_t first_lacked_ = 0;  // the section that lag_ms() has found last
+  std::uint64_t first_lacked_ = 0;  // the section that lag_ms() found last
 
   std::optional<SiteConnection> connection_;
   Address asked_;
@@ -57,8 +58,8 @@ class SitePeer {
   std::string failure_;
   bool is_refused_ = false;
 
-  std::optional<SiteLink::State> told_;
-  bool is_skew_told_ = false;
+  std::optional<SiteLink::State> reported_state_;
+  bool is_skew_reported_ = false;
 };
 
 }  // namespace banyan::node

@@ -15,7 +15,7 @@ SlotReceiver::~SlotReceiver() {
   loop_.offload([shared = std::move(shared_)]() mutable { shared.reset(); }, [] {});
 }
 
-// An answer that comes behind the last part only shows that the other site is still there.
+// A reply that arrives after the last part only shows that the other site is still alive.
 void SlotReceiver::add(std::string part) {
   if (has_last_) return;
   const bool is_last = has_last_ = !part.starts_with('\0');

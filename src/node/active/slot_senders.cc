@@ -4,9 +4,10 @@ namespace banyan::node {
 
 namespace {
 
-constexpr std::size_t kPartBytes = 1024 * 1024;  // a walk pauses when its target has more
-constexpr Duration kPartWaitMax = 1s, kSenderPatience = 10s;
-constexpr const char* kCopyAnew = "TRYAGAIN This node sends no copy to this client";
+// A walk pauses when more than this is waiting in its target.
+constexpr std::size_t kPartBytes = 1024 * 1024;
+constexpr Duration kPartWaitMax = 1s, kSenderTimeout = 10s;
+constexpr const char* kCopyAnew = "TRYAGAIN This node is not sending a copy to this client";
 
 }  // namespace
 
@@ -36,7 +37,7 @@ void SlotSenders::begin(const DeferredReply& client, active::Slot slot) {
   state.text(site.pack(active::Slots::of(slot, slot)));
   Sender& sender = senders_.emplace_back();
   sender.client = client.id;
-  sender.cut = site.time_at(context_.data.now());
+  sender.snapshot_time = site.time_at(context_.data.now());
   sender.unsent = std::make_shared<HeldBytes>(context_.data);
   sender.stepped = std::make_unique<HeldBytes>(context_.data);
   sender.state = std::move(state.bytes);
@@ -52,8 +53,8 @@ void SlotSenders::ask(const DeferredReply& client) {
   sender->asked_at = context_.now();
 }
 
-// Stops the copy. The sender stays in the list until its patience ends, because the journal must
-// keep the writes after its cut until the other site has fetched them.
+// Stops the copy. The sender stays in the list until it times out, because the journal must keep
+// the writes after its snapshot until the other site has fetched them.
 void SlotSenders::end(Sender& sender) {
   if (sender.asking) answer_error(*std::exchange(sender.asking, std::nullopt), kCopyAnew, true);
   abandoned_.take(std::move(sender.walk));
@@ -67,8 +68,8 @@ void SlotSenders::end_all() {
   senders_.clear();
 }
 
-std::optional<active::Time> SlotSenders::earliest_cut() const {
-  return senders_.empty() ? std::nullopt : std::optional(senders_.front().cut);
+std::optional<active::Time> SlotSenders::earliest_snapshot_time() const {
+  return senders_.empty() ? std::nullopt : std::optional(senders_.front().snapshot_time);
 }
 
 bool SlotSenders::on_turn() {
@@ -76,7 +77,7 @@ bool SlotSenders::on_turn() {
   const Instant now = context_.now();
   for (auto each = senders_.begin(); each != senders_.end();) {
     Sender& sender = *each;
-    if (!sender.asking && now > sender.asked_at + kSenderPatience) {
+    if (!sender.asking && now > sender.asked_at + kSenderTimeout) {
       end(sender);
       each = senders_.erase(each);
       continue;
@@ -92,8 +93,9 @@ bool SlotSenders::on_turn() {
   return more;
 }
 
-// A walk charges a chunk only when it is complete, and a chunk with large elements takes megabytes.
-// So what a step allocates is left out of maxmemory until the next step has handed it out.
+// A walk accounts for a chunk only when the chunk is complete, and a chunk with large elements
+// takes megabytes. The memory that a step allocates is therefore excluded from maxmemory until the
+// next step has handed it out.
 bool SlotSenders::step(Sender& sender) {
   Node& node = context_.node;
   const ThreadMemory thread = node.env().thread_memory();

@@ -1,12 +1,12 @@
-// SlotSenders: send the copies of large slots to other sites, in parts and while clients go on
+// SlotSenders: sends copies of large slots to other sites, in parts and without blocking clients
 // (protocols/active/streamed_copy.h).
 //
-// How it works A snapshot of the slot is written as fast as the other site asks for parts. An
-//              answer waits until it is full or the last one, or for a second. It begins with 1 if
-//              it is the last one, and with 0 otherwise. The other site goes on asking until it has
-//              taken the copy.
-// Threads      The main worker's, inside the gate.
-// Failure      A copy for which nobody has asked for some seconds is given up.
+// How it works A snapshot of the slot is written as fast as the other site requests parts. A reply
+//              is sent when its part is full or is the last one, or after a second. It begins with
+//              1 if it is the last part, and with 0 otherwise. The other site keeps sending
+//              requests until it has applied the copy.
+// Threads      The main worker's thread, inside the gate.
+// Failure      A copy is abandoned if no request for it has arrived for some seconds.
 #pragma once
 
 #include <list>
@@ -25,15 +25,16 @@ class SlotSenders {
   SlotSenders(const SlotSenders&) = delete;
   SlotSenders& operator=(const SlotSenders&) = delete;
 
-  // Begins a snapshot of the slot, and answers the client when the first part is ready. The caller
-  // must be alone on the node.
+  // Begins a snapshot of the slot, and replies to the client when the first part is ready. The
+  // caller must be alone on the node.
   void begin(const DeferredReply& client, active::Slot slot);
   void ask(const DeferredReply& client);
   void end_all();
-  bool on_turn();  // true if there is more to do at once
-  // The journal must keep all writes from this time on, which the other sites will need behind
-  // their copies. None if there is no such copy.
-  std::optional<active::Time> earliest_cut() const;
+  bool on_turn();  // returns true if more work is ready
+  // Returns the time of the oldest snapshot that is being sent, or nullopt if there is none. The
+  // journal must keep all writes from that time on, because the other sites will need them after
+  // their copies.
+  std::optional<active::Time> earliest_snapshot_time() const;
 
  private:
   struct Sender final : RdbTarget {
@@ -41,12 +42,13 @@ class SlotSenders {
     void on_end() override { has_ended = true; }
     std::size_t bytes_behind() const override { return bytes; }
 
-    std::uint64_t client = 0;  // 0 when the client has gone on to another slot
-    active::Time cut = 0;
+    std::uint64_t client = 0;  // 0 once the client has moved on to another slot
+    active::Time snapshot_time = 0;
     std::unique_ptr<RdbWalk> walk;
     std::deque<Chunk> chunks;
-    std::size_t bytes = 0, sent_of_first = 0;  // of those
-    std::string state;                         // until the first part is sent
+    // The unsent bytes in `chunks`, and the bytes of the first chunk that were already sent.
+    std::size_t bytes = 0, sent_of_first = 0;
+    std::string state;  // kept until the first part is sent
     std::unique_ptr<HeldBytes> stepped;
     bool has_ended = false;
     std::optional<DeferredReply> asking;

@@ -14,14 +14,16 @@ namespace banyan::active {
 
 class BloomAdditions {
  public:
-  // An item that was not new to the author of the write only causes a needless repair.
+  // Counts the items of a write. If an item was not new to the write's author, the only consequence
+  // is an unnecessary repair.
   void take(const Write& write);
-  // Runs a write that was taken. Returns false if another order may have given another filter.
+  // Runs a write that was passed to take(). Returns false if another order of the writes might have
+  // produced a different filter.
   bool run(const Write& write, Block& out) const;
   std::size_t size() const { return counts_.size(); }
 
  private:
-  std::map<Bytes, unsigned> counts_;  // of the writes that name each item
+  std::map<Bytes, unsigned> counts_;  // the number of writes that name each item
 };
 
 }  // namespace banyan::active

@@ -28,7 +28,7 @@ std::string compressed(std::string message) {
 }
 
 std::string uncompressed(std::string message) {
-  constexpr std::size_t kRatioMax = 88;  // of LZF
+  constexpr std::size_t kRatioMax = 88;  // the highest compression ratio of LZF
   if (!message.starts_with(kCompressedMark)) return message;
   Unpacker in(Bytes(message).substr(1));
   std::string whole(in.number(message.size() * kRatioMax), '\0');

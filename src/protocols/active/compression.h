@@ -1,7 +1,7 @@
-// What a site sends may be compressed (active-compression).
+// Compresses the messages that a site sends (active-compression).
 //
-// Format    The number 2, with which no other message begins; the length; the message packed by
-//           liblzf.
+// Format    A compressed message consists of the number 2, with which no other message begins, the
+//           original length, and the message compressed by liblzf.
 // Threads   None; pure functions.
 // Failure   A damaged message becomes an empty one, which no reader accepts.
 #pragma once
@@ -10,7 +10,8 @@
 
 namespace banyan::active {
 
-std::string compressed(std::string message);  // or as it is, if that is no longer
+// Returns the message unchanged if compression would not make it shorter.
+std::string compressed(std::string message);
 std::string uncompressed(std::string message);
 
 }  // namespace banyan::active

@@ -11,7 +11,7 @@ namespace banyan::active {
 
 namespace {
 
-// What the commands that make a key say of it.
+// The content of a key, parsed from the commands that create it.
 struct Content {
   explicit Content(Bytes commands) {
     Writes writes(commands, 0, 0);
@@ -41,20 +41,21 @@ struct Content {
   std::string groups;
 };
 
-// One side of a copy, and what it has changed unseen by the other.
+// One side of a copy, with those of its changes that the other side has not seen.
 struct Side {
   Traces traces;
   std::span<const std::string> sites;
   const Progress& other_has;
-  // What is at rest here, in the slots where the other side lacks some of it. Any value may then be
-  // new to the other side, unless that has removed it later than all of those writes.
+  // The writes that are at rest on this side, in the slots where the other side lacks some of them.
+  // They have left no traces, so any value may be new to the other side, unless that side removed
+  // it later than all of those writes.
   Progress untraced{};
   Removals other_removals{};
 
   Traces::Question question(const KeyName& name) const {
     return {sites, *other_has.at(store::slot_of(name.second)), name.first, name.second};
   }
-  // No write without a trace is later than this; 0 if the other side lacks none.
+  // Returns the latest time of a write without a trace, or 0 if the other side lacks no such write.
   Time untraced_until(const KeyName& name) const {
     const Seen* const rested = untraced.at(store::slot_of(name.second));
     return rested != nullptr ? rested->latest() : 0;
@@ -72,7 +73,7 @@ struct Side {
   }
 };
 
-// The commands that turn the other site's value of a key into the merged one.
+// Builds the commands that turn the other site's value of a key into the merged value.
 class Rewrite {
  public:
   Rewrite(const KeyName& name, const Side& ours, const Side& theirs, Data& data)
@@ -87,10 +88,11 @@ class Rewrite {
     if (!ours.type && !theirs.type) return "";
     const Type type = theirs.type ? *theirs.type : *ours.type;
     const bool has_cells = type != Type::list && type != Type::stream;
-    // Cells are written one by one: the other site may remove some before it hears of this.
+    // A value with cells is written cell by cell, because the other site may remove some cells
+    // before it receives this write.
     if (is_only_ours && (!has_cells || ours.type != type)) return whole_commands(key_, entry);
     if (ours.type.value_or(type) != type) {
-      lose(Conflict::Kind::type, {});
+      report_conflict(Conflict::Kind::type, {});
       return *ours.type > type ? whole_commands(key_, entry) : "";
     }
     if (!has_cells && !theirs.type) return whole_commands(key_, entry);
@@ -110,7 +112,7 @@ class Rewrite {
 
  private:
   void add(const Command& words) { resp::append_command(commands_, words); }
-  void lose(Conflict::Kind kind, const Edit::Cell& cell) {
+  void report_conflict(Conflict::Kind kind, const Edit::Cell& cell) {
     data_.on_conflict({.kind = kind,
                        .database = name_.first,
                        .key = name_.second,
@@ -126,7 +128,8 @@ class Rewrite {
       if (ours.find(name) == nullptr) merge_cell(type, name, nullptr, &value);
   }
 
-  // One side's value, with the sum of the other on top. True: it is ours.
+  // Chooses one side's value, and adds the other side's increments to it. Returns true if it chose
+  // ours.
   bool merge_cell(Type type, Bytes name, const Bytes* our_value, const Bytes* their_value) {
     const Traces::Changes ours = our_value ? ours_.changes(name_, name) : Traces::Changes();
     const Traces::Changes theirs = their_value ? theirs_.changes(name_, name) : Traces::Changes();
@@ -134,12 +137,12 @@ class Rewrite {
         our_value == nullptr || (ours.sum && parse_long_double(*our_value) == ours.sum);
     const bool takes_ours = ours.put != 0 || theirs.put != 0 ? ours.put > theirs.put : was_removed;
     if (ours.put > 1 && theirs.put > 1 && *our_value != *their_value)
-      lose(Conflict::Kind::value, {name, takes_ours ? *their_value : *our_value});
+      report_conflict(Conflict::Kind::value, {name, takes_ours ? *their_value : *our_value});
     if (ours.put > 1 && theirs.put == 1 && ours.put < theirs_.untraced_until(name_) &&
         *our_value != *their_value)
-      lose(Conflict::Kind::uncertain, {name, *their_value});
+      report_conflict(Conflict::Kind::uncertain, {name, *their_value});
     if (our_value == nullptr && theirs.put == 1 && theirs_.other_removals.time_of(name_, name) != 0)
-      lose(Conflict::Kind::uncertain, {name});
+      report_conflict(Conflict::Kind::uncertain, {name});
     if (takes_ours && our_value == nullptr) {
       add(remove_command(type, key_, name));
     } else if (takes_ours) {
@@ -179,7 +182,7 @@ class Rewrite {
   std::string commands_;
 };
 
-// The same for equal values, whatever order the members have in a table.
+// Equal values have the same digest, whatever the order of their members in a hash table.
 std::uint64_t key_digest(unsigned database, const store::Entry& entry, Bytes commands,
                          const HashSecret& secret) {
   const HashSecret keyed{hash_bytes(entry.key(), {secret.a + database, secret.b}), secret.b};
@@ -196,8 +199,8 @@ std::uint64_t key_digest(unsigned database, const store::Entry& entry, Bytes com
   return sum;
 }
 
-// Calls visit(database, entry, its commands) for the keys of the first slots, until these are about
-// so many bytes, or a large slot comes. Returns those slots.
+// Calls visit(database, entry, its commands) for the keys of the first slots. It stops after about
+// `bytes` bytes, or in front of a large slot. Returns the slots that it has visited.
 template <class Visit>
 Slots visit_first_slots(const Slots& slots, std::size_t bytes, Data& data, const Visit& visit) {
   Slots taken;
@@ -220,7 +223,7 @@ Slots visit_first_slots(const Slots& slots, std::size_t bytes, Data& data, const
   return taken;
 }
 
-// Takes the keys of a copy, and returns what this site has to write again.
+// Stores the keys of a copy, and returns the commands that this site has to write again.
 Merge::Answers take_keys(Copy& copy, const Side& ours, const Side& theirs, Block& out) {
   Data& data = out.data();
   Merge::Answers rewrites;
@@ -252,9 +255,10 @@ Merge::Answers take_keys(Copy& copy, const Side& ours, const Side& theirs, Block
   return rewrites;
 }
 
-// About what one step can turn into commands in 30 ms.
+// One step can turn about this much into commands in 30 ms.
 constexpr std::size_t kLargeBytes = 6 * 1024 * 1024, kLargeSlotKeys = 30'000;
-constexpr std::size_t kLargeSamples = 16;  // elements that tell the size of a collection
+// Elements that are sampled to estimate the size of a collection.
+constexpr std::size_t kLargeSamples = 16;
 
 }  // namespace
 
@@ -296,7 +300,8 @@ std::string make_copy(const Site& site, const Slots& slots, Bytes digests, std::
   Unpacker in(digests);
   const Slots offered = slots.only(Progress::unpack(in));
   const HashSecret secret{in.number(), in.number()};
-  std::unordered_map<std::uint64_t, std::size_t> numbers;  // from 1 on
+  // The number of each digest, starting at 1.
+  std::unordered_map<std::uint64_t, std::size_t> numbers;
   for (std::size_t number = 1; !in.is_at_end(); ++number) numbers.emplace(in.number(), number);
   Packer keys;
   const auto add = [&](unsigned database, const store::Entry& entry, Bytes commands) {

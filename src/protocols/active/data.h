@@ -1,5 +1,5 @@
-// Data: the keys of a site, as the merge reads and changes them; and Block, which gathers the
-// commands that it runs for one entry of the log.
+// Data: the keys of a site, as the merge reads and changes them. Block: collects the commands that
+// the merge runs for one entry of the log.
 //
 // Threads   The caller is alone on the node.
 #pragma once
@@ -22,23 +22,25 @@ struct Conflict {
   Kind kind = Kind::value;
   unsigned database = 0;
   std::string key{}, cell{}, lost{};
-  std::string site{};  // that wrote what was lost
+  std::string site{};  // the site that wrote the lost value
 };
 
 class Data {
  public:
-  // Without logging it, and without expiring anything. False: it answers with an error.
+  // Runs a command without logging it, and without expiring any key. Returns false if the command
+  // replies with an error.
   virtual bool run(unsigned database, std::span<const Bytes> words) = 0;
-  // One transaction of the log. Site::read() must get it before this returns.
+  // Appends one transaction to the log. It must be passed to Site::read() before this returns.
   virtual void log(unsigned first_database, Bytes commands, unsigned last_database) = 0;
   // Adds a key that does not exist, without logging it.
   virtual void insert(unsigned database, persist::OwnedEntry entry) = 0;
   virtual store::Keyspace& keyspace() = 0;
   virtual UnixMs now() const = 0;
   virtual void on_conflict(Conflict conflict) = 0;
-  virtual bool is_home_of(Bytes key) const = 0;  // no other site may write it
+  // True if no other site may write the key.
+  virtual bool is_home_of(Bytes key) const = 0;
 
-  // Also one whose time is over.
+  // Also returns a key whose expiry time has passed.
   const store::Entry* find(unsigned database, Bytes key);
   const values::StreamValue* find_stream(unsigned database, Bytes key);
   void prefetch(const SomeKeys& keys);
@@ -54,20 +56,23 @@ class Block {
   explicit Block(Data& data) : data_(data) {}
 
   Data& data() { return data_; }
-  // It is logged if it succeeds.
+  // Runs a command, and logs it if it succeeds.
   bool run(unsigned database, std::span<const Bytes> words);
   bool run(unsigned database, std::initializer_list<Bytes> words) {
     return run(database, std::span(words.begin(), words.size()));
   }
-  // All of these, with their notes.
+  // Runs all of these commands, and logs them with their notes.
   void run_all(unsigned database, Bytes commands);
-  void set_deadline(unsigned database, Bytes key, UnixMs deadline);  // if it has another one
+  // Does nothing if the key already has this deadline.
+  void set_deadline(unsigned database, Bytes key, UnixMs deadline);
   void note(unsigned database, Note kind, Bytes content);
-  // What has run already, or need not run. `last_database`: selected at their end.
+  // Logs commands that have already run, or need not run. `last_database` is the database that is
+  // selected at their end.
   void add(unsigned database, Bytes commands, unsigned last_database);
   void add(Block& other);
 
-  // Behind an outcome, in its transaction: by database, what this site writes because of it.
+  // Runs the writes that this site makes in response to the outcome of a merge, each in its
+  // database. They follow that outcome in the same transaction.
   void run_own(std::span<const std::pair<unsigned, std::string>> writes);
 
   void commit();
@@ -80,12 +85,14 @@ class Block {
   unsigned first_database_ = 0, last_database_ = 0;
 };
 
-// The commands that make a key hold what `entry` does, whatever it held. Null: it is deleted.
+// Returns the commands that give a key the value of `entry`, whatever it held before. If `entry` is
+// null, they delete the key.
 std::string whole_commands(Bytes key, const store::Entry* entry);
-// The commands that give a field of this hash its value and deadline again. Empty if it is missing.
+// Returns the commands that restore the value and deadline of a field of this hash. The result is
+// empty if the field is missing.
 std::string field_commands(const store::Entry& entry, Bytes name);
-// Of a stream, all that sites agree on beside its entries: its groups, their positions, and the
-// consumer of each pending entry that exists. Empty for other types.
+// Describes what sites must agree on in a stream besides its entries: its groups, their positions,
+// and the consumer of each pending entry that exists. The result is empty for other types.
 std::string groups_text(const store::Entry& entry);
 
 inline values::StreamId stream_id_in(Bytes text) {

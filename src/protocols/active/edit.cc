@@ -12,14 +12,14 @@ namespace {
 
 using Action = Edit::Action;
 
-// How the words behind the key are read.
+// How the words after the key are parsed.
 enum class Shape : std::uint8_t {
-  nothing,   // or words that the merge does not look at
-  names,     // of cells
+  nothing,   // no words, or words that the merge ignores
+  names,     // the names of cells
   pairs,     // name, value
   scores,    // value, name
   fields,    // ... FIELDS count names
-  value,     // of the one cell
+  value,     // the value of the only cell
   expiring,  // value [PXAT milliseconds]
   one,       // adds 1
   amount,
@@ -36,7 +36,7 @@ struct Reading {
   Change change = Change::other;
 };
 
-// All that site_rules.cc lets into the log, by name.
+// All commands that site_rules.cc lets into the log, sorted by name.
 constexpr Reading kReadings[] = {
     {"append", Action::change},
     {"bf.add", Action::change, Type::filter, Shape::nothing, 3, Change::items},
@@ -144,7 +144,7 @@ void read_cells(Shape shape, std::span<const Bytes> rest, Edit& edit) {
   }
 }
 
-// What the shapes do not say.
+// Parses the details that the shapes do not cover.
 void read_particulars(const Write& write, Edit& edit) {
   const std::vector<Bytes>& words = write.words;
   switch (write.name) {
@@ -158,7 +158,7 @@ void read_particulars(const Write& write, Edit& edit) {
     case short_name("restore"):
       edit.cells[0].value = words[3];
       return;
-    case short_name("xadd"):  // key [MAXLEN 0] id ...: that makes an empty stream
+    case short_name("xadd"):  // key [MAXLEN 0] id ...; MAXLEN 0 creates an empty stream
       edit.cells = {{words[2], write.raw}};
       edit.is_addition = true;
       if (!equals_ignoring_case(words[2], "MAXLEN")) return;
@@ -219,7 +219,8 @@ bool is_list_write(const Write& write) {
 }
 
 bool is_obeyed(const Write& write) {
-  // Sentinels find each other by this channel, and those of two sites must not meet.
+  // Sentinels discover each other through this channel, and the Sentinels of two sites must stay
+  // apart.
   if (write.is_message()) return write.words.size() > 1 && write.words[1] != "__sentinel__:hello";
   return write.is_flush() || write.is_function() || reading_of(write) != nullptr;
 }

@@ -1,8 +1,8 @@
-// Edit: what a write does to one key, in words that sites can merge.
+// Edit: the effect of a write on one key, in a form that sites can merge.
 //
-// Vocabulary   A *cell* is what merges alone: a string, a field of a hash, a member of a set or a
-//              sorted set, an entry of a stream. A *put* gives it a value. A *change* makes its
-//              value from the one that it had.
+// Vocabulary   A *cell* is the unit of merging: a string, a field of a hash, a member of a set or a
+//              sorted set, or an entry of a stream. A *put* gives a cell a value. A *change*
+//              computes the cell's new value from its old one. A *deadline* is an expiry time.
 // Threads      None; values, and views of the write.
 #pragma once
 
@@ -15,27 +15,27 @@ class Entry;
 
 namespace banyan::active {
 
-// Of two values of different types that had not seen each other, the later one in this list stays.
+// If concurrent writes give a key different types, the type that comes later in this list wins.
 enum class Type : std::uint8_t { set, hash, sorted_set, list, stream, filter, string };
 inline constexpr std::size_t kTypes = 7;
 Type type_of(const store::Entry& entry);
 
-// Sums and bits come out the same in any order, and so do most items (bloom_additions.h).
+// Sums and bits give the same result in any order, and so do most items (bloom_additions.h).
 enum class Change : std::uint8_t { sum, bit, items, real_sum, field_deadline, other };
 inline constexpr std::size_t kChanges = 6;
 
 struct Edit {
   enum class Action : std::uint8_t {
-    none,  // not understood, and not run
+    none,  // the write is not understood, and is not run
     put,
     change,
-    remove,      // the cells
-    remove_key,  // and all its cells
-    deadline,    // only
+    remove,      // removes the cells
+    remove_key,  // removes the key with all its cells
+    deadline,    // changes only the deadline
     repair,
     list,   // list_history.h reads the write
-    trim,   // a stream, below the ID that is the name of its cell
-    group,  // of a stream
+    trim,   // trims a stream below the ID that is the name of the cell
+    group,  // changes a consumer group of a stream
   };
   struct Cell {
     Bytes name{};  // empty for a string or a filter
@@ -47,24 +47,25 @@ struct Edit {
   Bytes key{};
   std::vector<Cell> cells{};
   bool replaces = false;             // a put that removes the key first
-  std::optional<UnixMs> deadline{};  // kNoExpiry: it persists
+  std::optional<UnixMs> deadline{};  // kNoExpiry makes the key persistent
   Change change = Change::other;
-  long double amount = 0;    // of a sum, exact for every 64-bit integer; or a field's deadline
-  std::size_t whole = 0;     // Note::whole
+  // The increment of a sum, which is exact for every 64-bit integer, or the deadline of a field.
+  long double amount = 0;
+  std::size_t whole = 0;     // the number of bytes given by Note::whole
   bool is_expiry = false;    // the server removed the key or field, not a client
-  bool is_addition = false;  // it makes the key if that is missing
+  bool is_addition = false;  // the write creates the key if it is missing
 
   bool removes_key() const { return replaces || action == Action::remove_key; }
 };
 
-// `word`: one of Write::keys().
+// `word` is the index of one of the keys that Write::keys() describes.
 Edit read_edit(const Write& write, std::size_t word);
 bool is_list_write(const Write& write);
-// Whether a site runs such a write of another one.
+// Returns true if a site runs this kind of write when it comes from another site.
 bool is_obeyed(const Write& write);
 
 using Command = std::vector<Bytes>;
-// A string keeps its deadline.
+// For a string, the command keeps the key's deadline.
 Command put_command(Type type, Bytes key, const Edit::Cell& cell);
 Command remove_command(Type type, Bytes key, Bytes cell);
 Command add_command(Type type, Bytes key, const Edit::Cell& cell, bool is_real);

@@ -86,7 +86,8 @@ void GroupHistory::apply(const Write& write, const Author& by, bool is_shown) {
       delivery.claims.clear();
     }
   } else if (write.name == short_name("xclaim") || write.name == short_name("xnack")) {
-    // A release is a claim for nobody. Each names one entry.
+    // XNACK releases an entry, which is treated as a claim without a consumer. Each of these
+    // commands names one entry.
     Delivery& delivery = delivery_of(words[write.name == short_name("xnack") ? 6 : 5]);
     if (!by.has_seen(delivery.acknowledgements)) return;
     std::erase_if(delivery.claims, [&](const Claim& claim) { return by.has_seen(claim.dot); });
@@ -133,7 +134,8 @@ std::pair<GroupHistory::Id, GroupHistory::Id> GroupHistory::show(const KeyPlace&
   show_consumers(place, name);
   const bool has_moved = std::exchange(has_moved_, false) && !positions_.empty();
   if (group == nullptr) return {};
-  // Without ENTRIESREAD: each site has counted in a stream that lacked entries of the others.
+  // ENTRIESREAD is not set, because each site has counted in a stream that lacked the entries of
+  // the others.
   const Id to =
       has_moved ? std::ranges::max(positions_, {}, &std::pair<Author, Id>::second).second : from;
   if (from != to || find_group(place, name)->last_id != to)
@@ -141,7 +143,8 @@ std::pair<GroupHistory::Id, GroupHistory::Id> GroupHistory::show(const KeyPlace&
   return {from, to};
 }
 
-// An XACK before DELCONSUMER names the entries that it had seen. With others the consumer stays.
+// DELCONSUMER is preceded by an XACK for the pending entries that its author had seen. If the
+// consumer has other pending entries, it is not deleted.
 void GroupHistory::show_consumers(const KeyPlace& place, Bytes name) {
   for (const Bytes command : std::exchange(consumer_writes_, {})) {
     Writes writes(command, 0, 0);

@@ -1,9 +1,9 @@
 // GroupHistory: one consumer group of a stream while sites change it at the same time.
 //
-// The rule     XGROUP DESTROY, and a removal of the key, remove the group that they had seen, with
-//              all that was done to it meanwhile; a concurrent CREATE stays. Of concurrent
-//              positions the furthest counts, of deliveries the latest, and an acknowledgement
-//              beats a concurrent delivery.
+// The rule     XGROUP DESTROY, or a removal of the key, removes the group that its author had seen,
+//              together with all concurrent changes to that group. A concurrent CREATE survives. Of
+//              concurrent positions the furthest wins, and of concurrent deliveries the latest. An
+//              acknowledgement wins over a concurrent delivery.
 // Threads      None. It holds views of the journal.
 #pragma once
 
@@ -17,7 +17,7 @@
 
 namespace banyan::active {
 
-// Where a history shows its outcome.
+// The key to which a history applies its outcome, and the block that collects the commands.
 struct KeyPlace {
   unsigned database;
   Bytes key;
@@ -29,16 +29,18 @@ class GroupHistory {
   using Id = values::StreamId;
   static std::optional<Bytes> group_of(const Write& write);
 
-  // `knows_key`: its author had seen all removals of the key.
+  // `knows_key` means that the author of the write had seen all removals of the key.
   void take(const Write& write, const Author& by, bool knows_key, bool is_shown);
-  // With what is at rest.
+  // Removes the matching writes, together with everything that is at rest.
   void remove_if(const std::function<bool(const Dot&)>& is_removed, bool is_shown);
-  // An entry that was missing may be back, and a delivery of it is valid again.
+  // Called when a missing entry may have returned, which makes a delivery of it valid again.
   void on_entry(Id id);
 
-  // Returns the IDs that the group has passed by this: behind the first, up to the second.
+  // Updates the group in the keyspace. Returns the range of IDs that the group has passed as a
+  // result, which excludes the first ID and includes the second.
   std::pair<Id, Id> show(const KeyPlace& place, Bytes name);
-  // Whether the group stands behind an entry that was added unseen, and never gave it out.
+  // Returns true if the group has moved past an entry without having seen it, and has never
+  // delivered it.
   bool has_missed(Id id, const Dot& added) const;
 
  private:
@@ -47,7 +49,7 @@ class GroupHistory {
     Bytes command;
   };
   struct Claim {
-    bool is_delivery;  // else it only marks the entry as late
+    bool is_delivery;  // otherwise the claim only marks the entry as late
     Dot dot;
     Bytes command;
     friend auto operator<=>(const Claim&, const Claim&) = default;
@@ -63,12 +65,12 @@ class GroupHistory {
 
   std::deque<Kept> writes_;
   Seen destructions_;
-  // What follows from writes_.
+  // The state that is derived from writes_.
   std::vector<Dot> creations_;
   std::vector<std::pair<Author, Id>> positions_;
   std::map<Id, Delivery> deliveries_;
 
-  // What the keyspace lacks.
+  // The changes that have not been applied to the keyspace yet.
   bool is_changed_ = false, is_removed_ = false, has_moved_ = false;
   std::set<Id> changed_;
   std::vector<Bytes> consumer_writes_;

@@ -2,7 +2,7 @@
 
 namespace banyan::active {
 
-// What a write does to a key; there may be several, as in MSET a 1 a 2.
+// Returns the edits that a write makes to a key. There may be several, as in MSET a 1 a 2.
 static std::vector<Edit> edits_of(const Write& write, Bytes key) {
   if (write.is_flush()) return {{.action = Edit::Action::remove_key, .key = key}};
   std::vector<Edit> edits;
@@ -33,7 +33,7 @@ Journal::Number Histories::last_taken(const KeyName& name, const ListHistory& li
   return journal_.last_with(list.taken(), store::slot_of(name.second));
 }
 
-// Also begins the search for the writes that it has still to read.
+// Finds or creates the history, and begins the search for the writes that it has still to read.
 Histories::Kept& Histories::open(const KeyName& name, const Need& need) {
   const auto& [database, key] = name;
   if (!serves(name, need)) {
@@ -60,8 +60,8 @@ Histories::Kept& Histories::open(const KeyName& name, const Need& need) {
   return kept;
 }
 
-// Goes on with the search, for as long as it takes to read `most` writes. False if it has not
-// ended.
+// Continues the search for about as long as it takes to read `most` writes. Returns false if the
+// search has not finished.
 bool Histories::find_unread(const KeyName& name, Kept& kept, std::size_t most) {
   constexpr std::size_t kFoundPerRead = 16;
   if (!kept.search) return true;
@@ -82,7 +82,8 @@ bool Histories::read(const KeyName& name, Need need, std::size_t most) {
   Findings earlier;
   for (bool goes_on = true; goes_on;) {
     const auto found = kept_.find(name);
-    goes_on = found != kept_.end() && found->second.is_being_read();  // more may have come since
+    // More writes may have arrived since an unfinished read began, so another pass follows it.
+    goes_on = found != kept_.end() && found->second.is_being_read();
     Kept& kept = open(name, need);
     if (!find_unread(name, kept, most)) return false;
     kept.history.set_shown_type(entry != nullptr ? std::optional(type_of(*entry)) : std::nullopt);
@@ -124,10 +125,11 @@ void Histories::take(Kept& kept, const Write& write, const Edit& edit, const Aut
   bytes_ += kept.bytes;
 }
 
-// ---- Their end.
+// ---- Dropping histories.
 
-// A site that lags needs much of it now and then, so the writes of some time decide. When histories
-// take half of the backlog, those of moderate length are read again for each write instead.
+// A lagging site occasionally needs much of a history, so the decision to drop it is based on many
+// writes. When histories take half of the backlog, those of moderate length are dropped, and read
+// again for each write.
 void Histories::release(const KeyName& name) {
   constexpr std::size_t kWritesBetweenMin = 256, kBytesAlwaysAllowed = 32 * 1024 * 1024;
   Kept& kept = kept_.at(name);

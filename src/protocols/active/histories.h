@@ -1,10 +1,11 @@
-// Histories: those of keys with concurrent writes (key_history.h). Each is read from the journal as
-// far back as a write needs, and kept while more such writes may come.
+// Histories: the histories of keys with concurrent writes (key_history.h). Each is read from the
+// journal as far back as a write needs, and is kept while more such writes may arrive.
 //
-// Invariants   They can be read anew at any time. Only the history of a list cannot, once some of
-//              its concurrent writes are trimmed: it begins with the journal, lasts until all that
-//              it has taken is trimmed, and replicas keep it, too.
-//              The writes that a list's history has not taken had seen all that it has.
+// Invariants   A history can be read again from the journal at any time. The exception is the
+//              history of a list, once some of its concurrent writes are trimmed. That history
+//              therefore starts at the beginning of the journal, is kept until all its writes are
+//              trimmed, and is kept by replicas too. A write that a list's history has not taken
+//              had seen all writes that the history has.
 // Cost         Constant for each write, on average, however long the journal is.
 // Threads      None.
 #pragma once
@@ -23,50 +24,58 @@ class Histories {
   Histories(std::string site, const Journal& journal) : site_(std::move(site)), journal_(journal) {}
 
   struct Need {
-    Journal::Number from = 0;          // the writes in the sections from there on
-    Journal::Ref before = UINT64_MAX;  // that the keyspace has had
+    Journal::Number from = 0;          // the history must cover the sections from this one on
+    Journal::Ref before = UINT64_MAX;  // the keyspace has had the writes before this one
     bool list = false;
-    Data* data = nullptr;  // none on a replica
+    Data* data = nullptr;  // null on a replica
   };
   bool has(const KeyName& name) const { return kept_.contains(name); }
   KeyHistory& at(const KeyName& name) { return kept_.at(name).history; }
   std::size_t length(const KeyName& name) const { return kept_.at(name).writes; }
-  // False: read() would begin anew, and lose what the history has not shown.
+  // Returns false if read() would start the history again, and so lose the changes that it has not
+  // yet applied to the keyspace.
   bool serves(const KeyName& name, const Need& need) const;
-  // Up to `most` writes; false if more are left.
+  // Reads up to `most` writes. Returns false if more are left.
   bool read(const KeyName& name, Need need, std::size_t most = SIZE_MAX);
-  // The write at `need.before`, after read().
+  // Adds the write at `need.before` to the history. read() must have finished first.
   void take(const KeyName& name, const Need& need, const Write& write, const Edit& edit,
             const Author& by, Findings& found);
-  // After it was shown: it goes if it is short, or much longer than recent writes have needed.
+  // Called after the history was applied to the keyspace. The history is dropped if it is short, or
+  // much longer than recent writes have needed.
   void release(const KeyName& name);
 
-  // False if that has undone the work of a read() that has not ended.
+  // Drops the histories that a trim has made obsolete. Returns false if that has discarded the work
+  // of an unfinished read().
   bool after_trim(const Progress& trimmed);
   const Lists& lists() const { return lists_; }
   void replace(const Slots& slots, Lists lists);
   std::size_t memory_bytes() const { return bytes_ + garbage_.bytes; }
 
-  // Long ones that have ended, for another thread to free. Otherwise the next trim does that.
+  // Long histories that were dropped, for another thread to free. If they are not taken, the next
+  // trim frees them.
   struct Garbage {
     std::vector<std::shared_ptr<void>> all;
     std::size_t bytes = 0;
   };
   Garbage take_garbage() { return std::exchange(garbage_, {}); }
 
-  static constexpr std::size_t kWritesMin = 8;  // a shorter one is read again when it is needed
+  // A shorter history is not kept, but read again when it is needed.
+  static constexpr std::size_t kWritesMin = 8;
 
  private:
   struct Kept {
     KeyHistory history;
-    Journal::Number from = 0, first = 0;  // the sections that it covers, and of its first write
+    // The first section that the history covers, and the section of its first write.
+    Journal::Number from = 0, first = 0;
     bool knows_keyspace = false;
-    std::vector<Journal::Ref> unread{};      // the latest first
-    std::optional<Journal::Chain> search{};  // for earlier ones, which must be read before those
+    std::vector<Journal::Ref> unread{};  // the latest first
+    // The search for earlier writes, which must be read before those in `unread`.
+    std::optional<Journal::Chain> search{};
     Journal::Ref last = 0;
     Dot last_dot{};  // a write has a ref for each time that it names the key
     std::size_t writes = 0, bytes = 0;
-    // What was needed since its length was last judged, and when that is due again.
+    // The earliest section that was needed since the length of the history was last checked, and
+    // the number of writes at which the next check is due.
     Journal::Number needed = UINT64_MAX;
     std::size_t judged_at = 0;
 
@@ -84,7 +93,7 @@ class Histories {
   const Journal& journal_;
   std::map<KeyName, Kept> kept_;
   Lists lists_;
-  // To be looked at when that section is trimmed.
+  // Each history is examined again when the section with this number is trimmed.
   std::set<std::pair<Journal::Number, KeyName>> kept_until_, lists_until_;
   std::size_t bytes_ = 0;
   Garbage garbage_;

@@ -1,5 +1,5 @@
-// HomeMoves: the homes that operators have named with ACTIVE HOME. Sites tell each other of them,
-// and of two moves of one pattern the later one counts.
+// HomeMoves: the homes that operators have set with ACTIVE HOME. Sites send them to each other, and
+// of two moves of one pattern the later one wins.
 //
 // Threads   None; a value.
 #pragma once
@@ -15,17 +15,17 @@ namespace banyan::active {
 struct HomeMoves {
   struct Move {
     Time time = 0;
-    std::string site;  // empty: the keys have no home any more
+    std::string site;  // empty if the keys no longer have a home
     friend auto operator<=>(const Move&, const Move&) = default;
   };
   std::map<std::string, Move> by_pattern;
 
-  // True if that has changed something.
+  // Merges `other` into this object. Returns true if anything has changed.
   bool add(const HomeMoves& other);
 
   friend bool operator==(const HomeMoves&, const HomeMoves&) = default;
-  // They stand at the end of a message or a snapshot, where earlier versions neither write nor
-  // read.
+  // The moves are stored at the end of a message or snapshot, where earlier versions neither write
+  // nor read anything.
   void pack(Packer& out) const;
   static HomeMoves unpack(Unpacker& in);
 };

@@ -1,4 +1,4 @@
-// How a KeyHistory takes writes. key_outcome.cc makes the keyspace follow.
+// How a KeyHistory takes writes. key_outcome.cc applies the result to the keyspace.
 #include "protocols/active/key_history.h"
 
 #include "resp/request_writer.h"
@@ -31,25 +31,26 @@ void KeyHistory::take(const Write& write, const Edit& edit, const Author& by, bo
   }
   const bool is_gone = is_shown && edit.type < shown_type_;
   const bool applies = !is_void && !is_gone && take_type(edit, by, found);
-  if (is_void && type_ != edit.type) lose(Conflict::Kind::type, edit.cells[0], by.site, found);
-  // Void or not, it makes the concurrent additions of a lower type void.
+  if (is_void && type_ != edit.type)
+    report_conflict(Conflict::Kind::type, edit.cells[0], by.site, found);
+  // Even a void addition makes the concurrent additions of a lower type void.
   if (is_void && !is_gone && edit.is_addition && type_ && *type_ < edit.type)
     (void)take_type(edit, by, found);
-  // The list must know all that its authors saw, also what is void.
+  // The list history must know every element that the authors saw, so it also takes void writes.
   if (edit.action == Edit::Action::list) {
     if (is_new_to_list_ && list_->take(write, by, beaten) > 0)
-      lose(Conflict::Kind::pop, {}, by.site, found);
+      report_conflict(Conflict::Kind::pop, {}, by.site, found);
   } else if (applies && edit.type == Type::stream) {
     stream_cells_ += std::max<std::size_t>(edit.cells.size(), 1);
     if (stream_ == nullptr) stream_ = std::make_unique<StreamHistory>();
     if (const auto lost = stream_->take(write, edit, by, by.has_seen(removals_), is_shown))
-      lose(Conflict::Kind::value, {lost->cell, lost->lost}, lost->site, found);
+      report_conflict(Conflict::Kind::value, {lost->cell, lost->lost}, lost->site, found);
   } else if (applies) {
     for (const Edit::Cell& cell : edit.cells) take_cell(write, edit, cell, by, found);
   }
 }
 
-// The figures include the nodes of the containers, and are rather too high than too low.
+// The figures include the nodes of the containers, and err on the high side.
 std::size_t KeyHistory::memory_bytes() const {
   return cells_.size() * (sizeof(Cell) + 400) + additions_.size() * 320 + stream_cells_ * 400 +
          (stream_ != nullptr ? 2048 : 0) + (typed_.size() + wholes_.size() + items_.size()) * 100;
@@ -64,7 +65,7 @@ void KeyHistory::follow_expiry(const Edit& edit, const Author& by, Findings& fou
     const std::string answer = restoration_->take(edit, by);
     if (!is_shown_) found.answer += answer;
   }
-  // A key may expire in several sites. The first expiry that arrives is the one that is answered.
+  // A key may expire in several sites. Only the first expiry that arrives is answered.
   if (!edit.is_expiry || !edit.removes_key() || !by.has_seen(removals_)) return;
   std::set<Writer> extenders;
   for (const Deadline& each : deadlines_)
@@ -72,7 +73,7 @@ void KeyHistory::follow_expiry(const Edit& edit, const Author& by, Findings& fou
   restoration_ = std::make_unique<Restoration>(by.dot, std::move(extenders));
 }
 
-// What this site has added, and no write has removed.
+// Returns the additions of this site that no write has removed.
 std::vector<Restoration::Addition> KeyHistory::own_additions() const {
   std::vector<Restoration::Addition> additions;
   for (const auto& [name, cell] : cells_) {
@@ -106,7 +107,7 @@ void KeyHistory::remove_key(const Edit& edit, const Author& by) {
     touch(key.second);
     addition = additions_.upper_bound(key);
   }
-  // Repairs that are concurrent with it are void.
+  // Repairs that are concurrent with the removal are void.
   for (const Bytes name : std::exchange(repaired_, {})) {
     cells_[name].repaired = {};
     touch(name);
@@ -116,7 +117,7 @@ void KeyHistory::remove_key(const Edit& edit, const Author& by) {
   if (edit.whole == 0) return;
   if (list_ == nullptr)
     std::erase_if(wholes_, [&](const Whole& each) { return is_seen(each.dot); });
-  std::map<Order, Whole> beaten;  // by their ends
+  std::map<Order, Whole> beaten;  // ordered by their end positions
   for (const Whole& whole : wholes_)
     if (!is_seen(whole.dot) && whole.dot < by.dot)
       beaten.insert(beaten.end(), {{whole.dot.writer, whole.end}, whole});
@@ -128,7 +129,7 @@ void KeyHistory::remove_key(const Edit& edit, const Author& by) {
   wholes_.push_back({by.dot, by.dot.position + edit.whole});
 }
 
-// Requires: what is at rest is gone.
+// Requires that the data that are at rest have already been removed.
 void KeyHistory::remove_if(const IsRemoved& is_removed, const Author& by) {
   for (auto& [name, cell] : cells_) {
     std::erase_if(cell.values, [&](const Value& value) { return is_removed(value.dot); });
@@ -143,7 +144,7 @@ void KeyHistory::remove_if(const IsRemoved& is_removed, const Author& by) {
   is_removed_ = is_removed_ || !is_shown_;
 }
 
-// The concurrent writes that make this one void: of each writer the first.
+// Returns the concurrent writes that make this one void. Only the first of each writer is included.
 std::vector<Dot> KeyHistory::beaten_by(const Edit& edit, const Author& by) const {
   std::vector<Dot> dots;
   const auto own = std::ranges::find_if(wholes_.rbegin(), wholes_.rend(), [&](const Whole& whole) {
@@ -159,7 +160,8 @@ std::vector<Dot> KeyHistory::beaten_by(const Edit& edit, const Author& by) const
     for (const Dot& last : added_[type].dots()) {
       if (by.has_seen(last)) continue;
       auto first = typed_.upper_bound({Type(type), {last.writer, by.had->of(last.writer)}});
-      while (edit.type == Type::list && by.has_seen(first->second)) ++first;  // below the floor
+      // Skips the additions below the floor, which count as seen.
+      while (edit.type == Type::list && by.has_seen(first->second)) ++first;
       dots.push_back(edit.type == Type::list ? first->second : last);
     }
   return dots;
@@ -171,13 +173,13 @@ bool KeyHistory::has_content() const {
          (stream_ != nullptr && stream_->exists());
 }
 
-// False: the write concerns a type that the key does not have any more.
+// Returns false if the write concerns a type that the key no longer has.
 bool KeyHistory::take_type(const Edit& edit, const Author& by, Findings& found) {
   if (!type_) type_ = edit.type;
   if (!edit.is_addition) return type_ == edit.type;
   if (type_ != edit.type) {
     const bool is_lost = has_content() || !by.has_seen(added_[static_cast<std::size_t>(*type_)]);
-    if (is_lost) lose(Conflict::Kind::type, {}, type_site_, found);
+    if (is_lost) report_conflict(Conflict::Kind::type, {}, type_site_, found);
     cells_.clear();
     additions_.clear();
     repaired_.clear();
@@ -203,7 +205,7 @@ void KeyHistory::touch(Bytes cell) {
   if (!is_shown_) touched_.insert(cell);
 }
 
-// Requires: with a write, the earlier ones of its writer are removed, too.
+// If `is_removed` is true for a write, it must also be true for the earlier writes of that writer.
 void KeyHistory::remove_from(Bytes name, const IsRemoved& is_removed) {
   Cell& cell = cells_[name];
   for (const Value& value : cell.values)
@@ -242,7 +244,7 @@ void KeyHistory::take_cell(const Write& write, const Edit& edit, const Edit::Cel
   for (const Value& other : cell.values) {
     const Value& lost = other.dot < value.dot ? other : value;
     if (other.text != value.text)
-      lose(Conflict::Kind::value, {given.name, lost.text}, lost.site, found);
+      report_conflict(Conflict::Kind::value, {given.name, lost.text}, lost.site, found);
   }
   cell.values.push_back(value);
   additions_[{{by.dot.writer, by.dot.position}, given.name}] = by.dot;
@@ -280,8 +282,8 @@ void KeyHistory::take_change(const Write& write, const Edit& edit, Bytes name, c
     steps_.push_back({is_deadline ? cell.longest_deadline() : write.raw, name, std::nullopt});
 }
 
-void KeyHistory::lose(Conflict::Kind kind, const Edit::Cell& cell, Bytes site,
-                      Findings& found) const {
+void KeyHistory::report_conflict(Conflict::Kind kind, const Edit::Cell& cell, Bytes site,
+                                 Findings& found) const {
   if (is_shown_) return;
   found.conflicts.push_back({.kind = kind,
                              .database = database_,

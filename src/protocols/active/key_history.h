@@ -1,19 +1,25 @@
-// KeyHistory: the writes to one key that are not at rest, and what the key holds because of them.
+// KeyHistory: the writes to one key that are not at rest, and the value that results from them. To
+// *show* a history is to apply that value to the keyspace. An *answer* is a write that this site
+// must make in response to a write of another site. A *void* write has no effect.
 //
-// The rule     A write replaces, and a removal removes, what its author had seen. What it had not
-//              seen stays. So a cell holds the latest put that no other write has removed, and on
-//              top of it all changes that none has removed. That does not depend on the order in
-//              which the writes come, as long as each comes behind all that its author had seen.
-// Changes      run as they come. Where their order matters (APPEND, sums of reals), a site that has
-//              met concurrent ones writes a *repair*: the value that it has. The latest repair
-//              counts, with the changes on top that it had not seen. It is void if a put or a
-//              removal is concurrent with it, so it never brings back what was deleted.
-// Types        An addition is void if one of a higher type is concurrent with it. Of concurrent
-//              whole values (RENAME, SORT STORE) the latest stays.
-// Deadlines    merge as a cell of their own, of which the longest counts. So do those of fields.
-//              What survives a removal keeps the deadline that the key had where it was added.
-// Trimming     may have taken writes that are concurrent with the first ones here. So only the
-//              keyspace knows its type, and a removal that it has had may have left something.
+// The rule     A write replaces, and a removal removes, only what its author had seen. Everything
+//              else survives. A cell therefore holds the latest put that no other write has
+//              removed, with all changes applied that no write has removed. The result does not
+//              depend on the order in which writes arrive, as long as each arrives after all that
+//              its author had seen.
+// Changes      They run in the order of their arrival. Where the order matters (APPEND, sums of
+//              reals), a site that has met concurrent changes writes a *repair*, which repeats the
+//              value that the site has. The latest repair wins, and the changes that it had not
+//              seen are applied to it. A repair is void if a put or a removal is concurrent with
+//              it, so it never brings back deleted data.
+// Types        An addition is void if an addition of a higher type is concurrent with it. Of
+//              concurrent whole values (RENAME, SORT STORE), the latest wins.
+// Deadlines    The deadline of a key or field merges as a separate cell, in which the longest
+//              lifetime wins. Data that survive a removal keep the deadline that the key had in the
+//              site where they were added.
+// Trimming     The journal may have lost writes that are concurrent with the first ones here. Only
+//              the keyspace therefore knows the type of the key, and a removal that the keyspace
+//              has already had may have left some data.
 // Threads      None. It holds views of the journal.
 #pragma once
 
@@ -28,32 +34,35 @@
 
 namespace banyan::active {
 
-// What is left to do about a key, beside its outcome.
+// The work that remains for a key in addition to applying its outcome.
 struct Findings {
   std::vector<Conflict> conflicts;
-  std::vector<std::string> repairs;  // cells
+  std::vector<std::string> repairs;  // the names of the cells that need a repair
   bool repairs_deadline = false;
   std::string answer;  // commands that this site must write at once
 };
 
 class KeyHistory {
  public:
-  // `list` may be null until a write is one to a list. `site`: this one.
+  // `list` may be null as long as no write concerns a list. `site` is the name of this site.
   KeyHistory(unsigned database, Bytes key, Bytes site, ListHistory* list)
       : database_(database), key_(key), site_(site), list_(list) {}
 
-  // Of the key in the keyspace, before writes are taken that it has had.
+  // Sets the type that the key has in the keyspace. Call this before taking writes that the
+  // keyspace has already had.
   void set_shown_type(std::optional<Type> type) { shown_type_ = type; }
-  // `is_shown`: the keyspace has had the write already.
+  // `is_shown` means that the write has already been applied to the keyspace.
   void take(const Write& write, const Edit& edit, const Author& by, bool is_shown, Findings& found);
-  // Before take() of a removal by expiry: what this site must write behind it.
+  // Call this before take() of a removal by expiry. Returns the commands that this site must write
+  // after that removal.
   std::string answer_to_expiry(const Edit& edit, const Author& by, Data& data) const;
   // Call this before take() of any other write. The result is empty unless that write removes the
   // key. It is then the command that restores the expiry time, which the site writes only if a part
   // of the key remains.
   std::string answer_to_removal(const Edit& edit, const Author& by, Data& data) const;
-  // Lists and streams may be shown once for many writes, and so may a value that has to be built
-  // anew from many additions. All else is shown after each write. `entry` is that of the keyspace.
+  // Returns true if show() may be postponed, so that one call covers many writes. That is allowed
+  // for lists, for streams, and for a value that has to be rebuilt from many additions. Everything
+  // else is shown after each write. `entry` is the key's entry in the keyspace.
   bool may_wait(const Edit& edit, const store::Entry* entry) const;
   void show(Block& out, Findings& found);
 
@@ -81,7 +90,8 @@ class KeyHistory {
     std::array<std::size_t, kChanges> counts{};  // by kind
     std::map<Change, Seen> changed;
     std::map<Bytes, Dot> bits;
-    std::vector<Changed> deadlines;  // of a field: those that no other had seen
+    // The deadlines of a field that no later deadline had seen.
+    std::vector<Changed> deadlines;
     Seen resets;
     Dot repaired;
     void count(const Changed& change, int times);
@@ -103,7 +113,8 @@ class KeyHistory {
       return other.writer == dot.writer && other.position > dot.position && other.position <= end;
     }
   };
-  // What the keyspace lacks, beside whole cells.
+  // A command that has yet to be applied to the keyspace, for a cell that is not rewritten as a
+  // whole.
   struct Step {
     Bytes command, cell;
     std::optional<Author> repairer;
@@ -123,7 +134,8 @@ class KeyHistory {
   void remove_from(Bytes name, const IsRemoved& is_removed);
   void touch(Bytes cell);
   bool has_content() const;
-  void lose(Conflict::Kind kind, const Edit::Cell& cell, Bytes site, Findings& found) const;
+  void report_conflict(Conflict::Kind kind, const Edit::Cell& cell, Bytes site,
+                       Findings& found) const;
 
   void show_cells(Block& out, Findings& found);
   void show_cell(Bytes name, Block& out, Findings& found);
@@ -138,30 +150,31 @@ class KeyHistory {
   const std::string key_;
   const Bytes site_;
 
-  std::optional<Type> type_;  // of all that is kept below
+  std::optional<Type> type_;  // the type of all data in the members below
   std::optional<Type> shown_type_;
-  bool knows_all_ = false;  // that the keyspace has
-  Bytes type_site_;         // that added to it last
+  bool knows_all_ = false;  // the history covers everything that the keyspace has
+  Bytes type_site_;         // the site that last added data of this type
   std::map<Bytes, Cell> cells_;
-  std::map<std::pair<Order, Bytes>, Dot> additions_;  // to cells, with their names
+  // The additions to cells, by order and cell name.
+  std::map<std::pair<Order, Bytes>, Dot> additions_;
   std::set<Bytes> repaired_;
   ListHistory* list_;
   std::unique_ptr<StreamHistory> stream_;
-  std::size_t stream_cells_ = 0;  // that it has taken
+  std::size_t stream_cells_ = 0;  // the number of stream cells that were taken
   BloomAdditions items_;
-  std::unique_ptr<Restoration> restoration_;  // since another site has expired the key
+  std::unique_ptr<Restoration> restoration_;  // set once another site has expired the key
   std::vector<Deadline> deadlines_;
   std::vector<Whole> wholes_;
-  // If there is a list: all additions of higher types, and the list's own that each writer of
-  // those has made void.
+  // These two are used only if there is a list. They hold all additions of higher types, and for
+  // each writer of those, the additions to the list that it has made void.
   std::map<std::pair<Type, Order>, Dot> typed_;
   std::map<Writer, Seen> made_void_;
   std::array<Seen, kTypes> added_;
   Seen removals_, own_additions_;
 
-  // The present write.
+  // The state of the current write.
   bool is_shown_ = true, is_new_to_list_ = false;
-  // What the keyspace lacks.
+  // The changes that have not been applied to the keyspace yet.
   bool is_removed_ = false, has_new_deadline_ = false;
   std::set<Bytes> touched_;
   std::vector<Step> steps_;

@@ -1,4 +1,4 @@
-// How the keyspace follows a KeyHistory.
+// How the outcome of a KeyHistory is applied to the keyspace.
 #include <cmath>
 #include <limits>
 #include <ranges>
@@ -20,7 +20,7 @@ bool KeyHistory::may_wait(const Edit& edit, const store::Entry* entry) const {
          entry != nullptr && !entry->has_expiry() && deadline() == kNoExpiry;
 }
 
-// A key, or a field, whose time is over on another site.
+// Handles a key or field that has expired in another site.
 std::string KeyHistory::answer_to_expiry(const Edit& edit, const Author& by, Data& data) const {
   const store::Entry* const entry = data.find(database_, key_);
   if (entry == nullptr || !by.has_seen(removals_)) return "";
@@ -30,7 +30,8 @@ std::string KeyHistory::answer_to_expiry(const Edit& edit, const Author& by, Dat
   const auto is_ours = [&](const Deadline& each) { return each.is_ours && is_unseen(each); };
   if (std::ranges::any_of(deadlines_, is_unseen) && !entry->is_expired(data.now()))
     return std::ranges::any_of(deadlines_, is_ours) ? whole_commands(key_, entry) : "";
-  // What was added in a life that is over would stay without a deadline.
+  // This site has added data to a key whose lifetime has since ended. Those data would survive
+  // without a deadline, so they are deleted.
   if (by.has_seen(own_additions_) || !entry->has_expiry()) return "";
   return resp::encode_command({resp::by_server("DEL"), key_});
 }
@@ -57,8 +58,8 @@ std::string KeyHistory::answer_to_field_expiry(Bytes name, const Author& by,
   return commands;
 }
 
-// The removal takes the deadline with it. What this site has added meanwhile was written to a key
-// that would expire, so it must not stay for ever.
+// The removal also removes the deadline. The data that this site has added concurrently were
+// written to a key that was going to expire, so they must not stay for ever.
 std::string KeyHistory::answer_to_removal(const Edit& edit, const Author& by, Data& data) const {
   if (edit.action != Edit::Action::remove_key || edit.whole != 0 || by.has_seen(own_additions_))
     return "";
@@ -69,7 +70,7 @@ std::string KeyHistory::answer_to_removal(const Edit& edit, const Author& by, Da
   return resp::encode_command({"PEXPIREAT", key_, std::to_string(entry->expiry())});
 }
 
-// The longest. That of a SET counts only with its value.
+// Returns the longest deadline. The deadline of a SET counts only if the value of that SET wins.
 UnixMs KeyHistory::deadline() const {
   const auto cell = type_ == Type::string ? cells_.find({}) : cells_.end();
   const auto has_lost = [&](const Dot& dot) {
@@ -108,12 +109,14 @@ void KeyHistory::show(Block& out, Findings& found) {
 
   entry = out.data().find(database_, key_);
   const bool is_new = !existed && entry != nullptr;
-  // A deadline that came while the key was missing has had an effect on other sites only.
+  // A deadline that arrived while the key was missing here has taken effect only in other sites, so
+  // it needs a repair.
   if (!deadlines_.empty() && (is_new || entry == nullptr) && !(type_ == Type::string && is_removal))
     found.repairs_deadline = true;
   out.set_deadline(database_, key_,
                    std::exchange(has_new_deadline_, false) || is_new ? deadline() : before);
-  // Sites that have more of it learn that its deadline is gone.
+  // The key has become empty here. Sites that still have some of its elements must learn that its
+  // deadline is gone.
   if (existed && entry == nullptr && !is_removal && before != kNoExpiry)
     found.answer = resp::encode_command({"DEL", key_});
 }
@@ -141,8 +144,9 @@ void KeyHistory::show_cell(Bytes name, Block& out, Findings& found) {
   replay(name, nullptr, out, found);
 }
 
-// All changes of a cell in one or two commands, or false. For reals and deadlines that may come out
-// a little differently than on other sites, so it takes a repair, and is worth it only for many.
+// Applies all changes of a cell in one or two commands, or returns false if it cannot. For reals
+// and deadlines the result may differ slightly from that in other sites. A repair is then needed,
+// which is worthwhile only if there are many changes.
 bool KeyHistory::replay_sum(Bytes name, Block& out, Findings& found) {
   constexpr std::size_t kMany = 4;
   constexpr auto kSumMax = static_cast<long double>(std::numeric_limits<std::int64_t>::max());
@@ -161,7 +165,8 @@ bool KeyHistory::replay_sum(Bytes name, Block& out, Findings& found) {
   return true;
 }
 
-// The changes of a cell: all, or those that an author had not seen.
+// Runs the changes of a cell again. If `unseen_by` is given, only those that this author had not
+// seen are run.
 void KeyHistory::replay(Bytes name, const Author* unseen_by, Block& out, Findings& found) {
   const Cell& cell = cells_[name];
   if (cell.changes.empty() || (unseen_by == nullptr && replay_sum(name, out, found))) return;
@@ -179,7 +184,7 @@ void KeyHistory::replay(Bytes name, const Author* unseen_by, Block& out, Finding
     (void)run_change(cell.longest_deadline(), name, out, found);
 }
 
-// False: it has had no effect.
+// Returns false if the change had no effect.
 bool KeyHistory::run_change(Bytes command, Bytes name, Block& out, Findings& found) const {
   Writes writes(command, database_, 0);
   const Write& write = *writes.next();
@@ -192,7 +197,8 @@ bool KeyHistory::run_change(Bytes command, Bytes name, Block& out, Findings& fou
     return true;
   }
   if (out.run(database_, write.words)) return true;
-  // Another site may have made a fraction of an integer. Sums of reals depend on their order.
+  // The integer increment may have failed because another site has made the value fractional. It is
+  // then added as a real, and needs a repair because sums of reals depend on their order.
   const Edit edit = read_edit(write, write.keys().first);
   if (edit.change == Change::sum &&
       out.run(database_,
@@ -200,7 +206,7 @@ bool KeyHistory::run_change(Bytes command, Bytes name, Block& out, Findings& fou
     found.repairs.emplace_back(name);
     return true;
   }
-  // A filter that both sites have made is no loss.
+  // If both sites have created the same filter, nothing is lost, so no conflict is reported.
   if (edit.type != Type::filter)
     found.conflicts.push_back({.kind = Conflict::Kind::increment,
                                .database = database_,

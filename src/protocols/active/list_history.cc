@@ -10,7 +10,7 @@ namespace {
 
 constexpr std::size_t kLengthMax = std::size_t{1} << 40;
 
-// Note::list: the length, then places in ascending order.
+// Parses Note::list, which holds the length and then indexes in ascending order.
 std::vector<std::size_t> places_in(const Write& write) {
   std::vector<std::size_t> numbers;
   if (!write.note || write.note->kind != Note::list) return numbers;
@@ -32,7 +32,8 @@ void push_all(Block& out, unsigned database, Command words, std::span<const std:
   }
 }
 
-// A list as it should be is a series of these: elements that the keyspace has, and then new ones.
+// The desired list is a series of stretches. Each consists of elements that the keyspace already
+// has, followed by new ones.
 struct Stretch {
   Range kept{};
   std::vector<Bytes> added{};
@@ -169,7 +170,8 @@ void ListHistory::remove_if(const Author& by, const std::function<bool(const Dot
 
 // ---- The list in the keyspace.
 
-// The longest run of elements that is right stays; the rest is trimmed, and pushed anew.
+// The longest run of elements that is already correct stays in place. The rest is trimmed and
+// pushed again.
 void ListHistory::show(unsigned database, Bytes key, Block& out) {
   const store::Entry* entry = out.data().find(database, key);
   if (entry != nullptr && type_of(*entry) != Type::list) entry = nullptr;
@@ -201,21 +203,22 @@ void ListHistory::show(unsigned database, Bytes key, Block& out) {
   const auto staying =
       std::ranges::max_element(stretches, {}, [](const Stretch& each) { return each.kept.count; });
   const Range longest = std::exchange(staying->kept, {});
-  std::vector<std::string> before, behind;
+  std::vector<std::string> before, after;
   add_elements(entry, {stretches.begin(), staying}, before);
-  add_elements(entry, {staying, stretches.end()}, behind);
-  // The key keeps its deadline as long as it is never empty.
+  add_elements(entry, {staying, stretches.end()}, after);
+  // The commands are ordered so that the list is never empty in between, because the key would then
+  // lose its deadline.
   if (longest.count > 0 && longest.count < length)
     out.run(database, {"LTRIM", key, std::to_string(longest.first),
                        std::to_string(longest.first + longest.count - 1)});
   std::ranges::reverse(before);
   push_all(out, database, {"LPUSH", key}, before);
-  push_all(out, database, {"RPUSH", key}, behind);
+  push_all(out, database, {"RPUSH", key}, after);
   if (longest.count == 0 && length > 0)
     out.run(database, {"LTRIM", key, std::to_string(length), "-1"});
 }
 
-// ---- Rest.
+// ---- Putting writes to rest.
 
 bool ListHistory::rest(const Seen& seen, std::vector<std::shared_ptr<void>>& garbage) {
   pieces_.rest(seen, garbage);

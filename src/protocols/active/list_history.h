@@ -1,14 +1,14 @@
 // ListHistory: the order of a list's elements while sites change it at the same time.
 //
-// How it works Elements have no names. A write says which places it changed in the list as its
-//              author saw it. The history knows which write added, and which removed, each element
-//              (list_pieces.h), so it can count through the list as any author saw it. Pushes stand
-//              in the order of their times; an inserted element stands behind the one before it,
-//              and behind later ones that were inserted there.
-// Cost         A write takes logarithmic time for each piece that it changes. show() also writes
-//              the elements again that lie between a change and the nearer end of the list.
+// How it works Elements have no names. A write states which indexes it changed in the list as its
+//              author saw it. The history knows which write added each element and which removed it
+//              (list_pieces.h), so it can count through the list as any author saw it. Pushes are
+//              ordered by their times. An inserted element comes after its predecessor, and after
+//              later elements that were inserted at the same place.
+// Cost         A write takes logarithmic time for each piece that it changes. show() also rewrites
+//              the elements between a change and the nearer end of the list.
 // Threads      None.
-// Failure      Places that the list does not have are passed over.
+// Failure      Indexes that are outside the list are ignored.
 #pragma once
 
 #include "protocols/active/data.h"
@@ -22,11 +22,11 @@ class ListHistory {
   ListHistory() = default;
   ListHistory(const ListHistory&) = delete;
 
-  // False: it has taken this write before. Otherwise the write that comes next is that one.
-  // `is_shown`: the list in the keyspace has had it already.
+  // Begins a write, to which the following calls refer. Returns false if the history has already
+  // taken it. `is_shown` means that it has already been applied to the list in the keyspace.
   bool begin(const Author& by, bool is_shown);
-  // `beaten_by`: writes that remove at once what it adds. Returns how many of the elements that it
-  // removes another site had removed, too.
+  // `beaten_by` holds the writes that immediately remove what this write adds. Returns how many of
+  // the elements that this write removes were also removed by another site.
   std::size_t take(const Write& write, const Author& by, std::span<const Dot> beaten_by);
   void remove_seen(const Author& by);
   void remove_if(const Author& by, const std::function<bool(const Dot& added)>& is_removed);
@@ -34,11 +34,12 @@ class ListHistory {
   bool has_new_elements() const { return pieces_.has_new_elements(); }
   const Seen& taken() const { return taken_; }
   std::size_t memory_bytes() const { return pieces_.size() * (sizeof(Piece) + 88); }
-  // Makes the list in the keyspace, or its absence, what the history says.
+  // Updates, creates or deletes the list in the keyspace so that it matches the history.
   void show(unsigned database, Bytes key, Block& out);
-  void hide() { pieces_.hide(); }  // the key has another type
+  void hide() { pieces_.hide(); }  // for a key that now has another type
 
-  // All writes that will still come have seen these. False: nothing is left that is not at rest.
+  // Puts the writes in `seen` to rest, which requires that all future writes have seen them.
+  // Returns false if the whole history is then at rest.
   bool rest(const Seen& seen, std::vector<std::shared_ptr<void>>& garbage);
   void pack(Packer& out) const;
   void unpack(Unpacker& in);
@@ -53,7 +54,7 @@ class ListHistory {
 
   ListPieces pieces_{{Piece{.is_open = true}}};
   Seen taken_;
-  bool is_shown_ = true;  // the present write
+  bool is_shown_ = true;  // refers to the current write
 };
 
 }  // namespace banyan::active

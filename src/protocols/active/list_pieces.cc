@@ -10,7 +10,7 @@ namespace {
 
 using Pieces = std::vector<ListPieces::Piece>;
 
-constexpr std::size_t kNodeWidthMax = 16;  // pieces or children
+constexpr std::size_t kNodeWidthMax = 16;  // the limit on a node's pieces or children
 
 // Moves the items from `first` on to the end of `to`.
 template <class Item>
@@ -27,7 +27,7 @@ void insert_piece(Pieces& pieces, std::size_t at, ListPieces::Piece piece) {
   pieces.insert(pieces.begin() + static_cast<std::ptrdiff_t>(at), std::move(piece));
 }
 
-// If the piece has more than `kept` elements, the others become a new piece behind it.
+// If the piece has more than `kept` elements, the others become a new piece that follows it.
 void split_piece(Pieces& pieces, std::size_t at, std::size_t kept) {
   ListPieces::Piece& first = pieces[at];
   if (kept >= first.count) return;
@@ -40,8 +40,8 @@ void split_piece(Pieces& pieces, std::size_t at, std::size_t kept) {
   insert_piece(pieces, at + 1, std::move(second));
 }
 
-// A piece that is gone leaves an empty one. Otherwise what was inserted behind it would count as
-// inserted behind the piece before.
+// A removed piece is replaced by an empty one. Otherwise the elements that were inserted after it
+// would count as inserted after the previous piece.
 void put_to_rest(ListPieces::Piece& piece, const Seen& seen) {
   if (seen.has(piece.replaced)) piece.replaced = {};
   if (!seen.has(piece.added)) return;
@@ -73,7 +73,7 @@ bool ListPieces::Piece::is_in(const Seen& view) const {
   return view.has(added) && std::ranges::none_of(removed, [&](auto& dot) { return view.has(dot); });
 }
 
-// ---- What a node knows of the pieces below it.
+// ---- A node's summary of the pieces below it.
 
 void ListPieces::Bounds::add(const Span& span) {
   for (Span& each : spans_) {
@@ -178,8 +178,8 @@ void ListPieces::for_each(const Node& node, const std::function<void(const Piece
 
 // ---- The list as the viewer saw it.
 
-// A write keeps `visible` up to date, but drops the views of its nodes. The next period finds these
-// anew, so periods are short even if the viewer stays the same.
+// A write keeps `visible` up to date, but drops the views of the nodes that it changes. The next
+// period recomputes those views, so periods are kept short even if the viewer stays the same.
 void ListPieces::begin_write(const Dot& dot, const Seen& had) {
   constexpr unsigned kWritesInPeriodMax = 256;
   const Writer before = std::exchange(write_, dot).writer;
@@ -367,7 +367,7 @@ void ListPieces::hide() {
   });
 }
 
-// ---- Rest.
+// ---- Putting writes to rest.
 
 void ListPieces::rest(const Seen& seen, std::vector<std::shared_ptr<void>>& garbage) {
   rest(root_, seen, garbage);

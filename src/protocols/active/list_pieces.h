@@ -2,11 +2,11 @@
 // that are removed. It counts through them as any author saw them.
 //
 // Vocabulary   A *piece* is a run of elements that the same writes have added and removed. The
-//              *viewer* is the author of the present write. The *open* piece holds the elements
-//              that are at rest, until a write tells how many they are.
+//              *viewer* is the author of the current write. The *open* piece holds the elements
+//              that are at rest, until a write reveals their number.
 // How it works The pieces are the leaves of a tree. Each node knows the first and the last write of
 //              each writer below it, so it can answer at once for a viewer that had seen all of
-//              them or none. For other viewers it remembers the count that it found last.
+//              them or none. For other viewers it caches the count that it computed last.
 // Cost         An operation takes logarithmic time for each piece that it changes. A viewer that
 //              has seen more than before also pays for the pieces that this makes visible.
 // Threads      None.
@@ -24,14 +24,14 @@ class ListPieces {
  public:
   enum class End : std::uint8_t { none, head, tail };
   struct Piece {
-    Dot added{};  // time 0: at rest
+    Dot added{};  // the time is 0 if the addition is at rest
     std::size_t count = 0;
-    End pushed = End::none;  // for the first piece of a push
+    End pushed = End::none;  // set only in the first piece of a push
     bool is_open = false;
-    bool is_shown = true;  // the keyspace has it
+    bool is_shown = true;  // the keyspace has these elements
     std::vector<Dot> removed{};
-    Dot replaced{};               // by LSET
-    std::vector<Bytes> values{};  // that the keyspace lacks
+    Dot replaced{};               // the LSET that has replaced the element
+    std::vector<Bytes> values{};  // the values that the keyspace lacks
 
     bool is_in(const Seen& view) const;
   };
@@ -44,12 +44,12 @@ class ListPieces {
   bool has_new_elements() const { return root_.totals.has_new; }
   void for_each(const std::function<void(const Piece&)>& visit) const;
 
-  // ---- What the present write sees and does.
+  // ---- Operations of the current write.
   void begin_write(const Dot& dot, const Seen& had);
   const Seen& viewer() const { return viewer_; }
   std::size_t length() { return visible(root_); }
-  // A push goes to its end, in the order of the times. Any other piece goes behind the first
-  // `index` elements, and behind later pieces that were inserted at that place.
+  // A push goes to its end of the list, where pushes are ordered by time. Any other piece goes
+  // after the first `index` elements, and after later pieces that were inserted at that place.
   void insert(Piece piece, std::size_t index);
   // Visits the pieces that hold `count` elements from `index` on. A piece that holds other elements
   // too is split first.
@@ -58,11 +58,12 @@ class ListPieces {
   void change_open(const Visit& visit);
   void change_all(const Visit& visit);
 
-  // ---- Between writes.
-  // Gives the open piece this many elements, if `is_meant` says so.
+  // ---- Operations between writes.
+  // Gives the open piece this many elements, if `is_meant` returns true for it.
   void close(std::size_t count, const std::function<bool(const Piece&)>& is_meant);
   // Goes through the list in order. It visits the pieces in which the keyspace differs, and some of
-  // their neighbours. Of all others it tells `pass` how many elements the keyspace has.
+  // their neighbours. For all others, it calls `pass` with the number of elements that the keyspace
+  // has.
   void show(const Visit& visit, const std::function<void(std::size_t)>& pass);
   void hide();  // the keyspace has none of the elements
   // Joins the pieces whose writes are all in `seen`. If it has taken large parts out of the tree,
@@ -85,7 +86,7 @@ class ListPieces {
     void add(const Span& span);
     std::vector<Span> spans_;
   };
-  // How many elements any viewer finds that had seen the one set of writes and not the other.
+  // The number of elements that any viewer finds who had seen all of `seen` and none of `unseen`.
   struct View {
     Writer found_by = 0;
     Bounds seen{}, unseen{};
@@ -93,11 +94,12 @@ class ListPieces {
   };
   struct Totals {
     std::size_t pieces = 0;
-    std::size_t present = 0, shown = 0;  // elements that no write has removed, and in the keyspace
-    Dot earliest{.time = UINT64_MAX};    // addition
+    // The elements that no write has removed, and the elements that the keyspace has.
+    std::size_t present = 0, shown = 0;
+    Dot earliest{.time = UINT64_MAX};  // the earliest addition
     Dot latest_at_tail{};
     bool has_new = false, has_open = false, has_values = false;
-    bool differs = false;  // from the keyspace
+    bool differs = false;  // some piece differs from the keyspace
 
     static Totals of(const Piece& piece);
     void add(const Totals& other);
@@ -108,13 +110,13 @@ class ListPieces {
     std::vector<Node> children{};
     Totals totals{};
     Bounds writes{};
-    std::vector<View> views{};     // a leaf keeps none
-    std::uint64_t counted_in = 0;  // the period in which `visible` holds
+    std::vector<View> views{};     // empty in a leaf
+    std::uint64_t counted_in = 0;  // the period in which `visible` is valid
     std::size_t visible = 0;
 
     bool is_leaf() const { return children.empty(); }
     void sum_up();
-    void rebuild();  // also finds `writes` anew
+    void rebuild();  // also recomputes `writes`
     Node split_off();
     void adopt(Node child);
   };
@@ -135,7 +137,7 @@ class ListPieces {
 
   Node root_;
   Dot write_;
-  Seen had_, viewer_;  // the second also has all writes of the viewer's own writer
+  Seen had_, viewer_;  // viewer_ also includes all writes of the viewer's own writer
   // A period ends when the viewer changes, and after a number of writes.
   std::uint64_t period_ = 1;
   unsigned writes_in_period_ = 0;

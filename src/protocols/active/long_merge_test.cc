@@ -22,7 +22,7 @@ void write_apart(TestSites& sites, Bytes commands, std::size_t times) {
 std::size_t waiting_after_one_section(TestSites& sites) {
   Block out(sites[0]);
   Site& site = sites[0].site();
-  while (site.take(sites[1].sections().front(), Slots::all(), out) == Site::Verdict::busy) {
+  while (site.take(sites[1].sections().front(), Slots::all(), out) == Site::TakeResult::busy) {
   }
   const std::size_t bytes = site.waiting_bytes();
   site.finish(out);

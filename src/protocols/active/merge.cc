@@ -17,9 +17,9 @@ bool is_plain_set(const Write& write) {
   return write.name == short_name("set") && !write.note && write.words.size() >= 3;
 }
 
-// A list or stream can only be changed at its ends, so all of it may have to be written again. A
-// string is built anew from the writes of its history. The first kilobytes do not count, because
-// they cost little more than a write does.
+// Estimates the cost of applying a history. A list or stream can be changed only at its ends, so
+// all of it may have to be rewritten. A string is rebuilt from the writes of its history. The first
+// kilobytes do not count, because they cost little more than a write does.
 std::size_t bytes_to_show(const store::Entry& entry, std::size_t writes) {
   constexpr std::size_t kCommandBytes = 64, kWordBytes = 6, kFreeBytes = 4096, kSamples = 5;
   std::size_t bytes = writes * kCommandBytes;
@@ -32,15 +32,16 @@ std::size_t bytes_to_show(const store::Entry& entry, std::size_t writes) {
   return bytes - std::min(bytes, kFreeBytes);
 }
 
-// The command that says which deadline a key has. If the key is missing here, a site that has more
-// of it must learn that the deadline is gone, because the next write here makes a key without one.
+// Returns the command that repeats the deadline of a key. If the key is missing here, a site that
+// still has some of its elements must learn that the deadline is gone, because the next write here
+// creates the key without one.
 std::string deadline_command(Bytes key, const store::Entry* entry) {
   if (entry == nullptr) return resp::encode_command({"DEL", key});
   if (!entry->has_expiry()) return resp::encode_command({"PERSIST", key});
   return resp::encode_command({"PEXPIREAT", key, std::to_string(entry->expiry())});
 }
 
-// The command that says what a cell holds; empty if there is no such cell.
+// Returns the command that repeats the value of a cell, or an empty string if the cell is missing.
 std::string repair_command(const store::Entry& entry, Bytes cell) {
   const Bytes key = entry.key();
   const std::string deadline = std::to_string(std::max<UnixMs>(entry.expiry(), 0));
@@ -92,7 +93,7 @@ Merge::Taken Merge::take_last(const Progress& had, Block* out, bool may_be_busy)
   }
   may_read_ahead_ = true;
   if (out != nullptr) out->data().prefetch(some_keys_);
-  // As long as all runs as it is, the section itself will stand in the log.
+  // As long as every write runs unchanged, the section itself will be written to the log.
   const char* const begin = section.bytes.data();
   Writes writes(section);
   while (const Write* const write = writes.next()) {
@@ -100,17 +101,17 @@ Merge::Taken Merge::take_last(const Progress& had, Block* out, bool may_be_busy)
     if (out != nullptr) run.out = &outcome.emplace(out->data());
     std::string restoration = out != nullptr ? answer_to_early_expiry(*write, run) : "";
     if (is_indexed && write->is_function()) journal_.add_function(*write);
-    Way way = Way::done;
+    Handling handling = Handling::done;
     if (is_indexed && write->is_flush())
       take_flush(*write, journal_.add_flush(*write), had.without(*section.had).empty(), run);
     else if (write->is_function() && out != nullptr && run.lacks)
       take_function(*write, run);
     else
-      way = is_indexed ? take(*write, run) : Way::as_it_is;
+      handling = is_indexed ? take(*write, run) : Handling::as_it_is;
     if (out == nullptr) continue;
-    const bool has_run =
-        way != Way::done && is_obeyed(*write) && out->data().run(write->database, write->words);
-    if (!has_run && way == Way::as_it_is_or_merged) merge(*write, run);
+    const bool has_run = handling != Handling::done && is_obeyed(*write) &&
+                         out->data().run(write->database, write->words);
+    if (!has_run && handling == Handling::as_it_is_or_merged) merge(*write, run);
     if (!has_run && std::exchange(run.taken.is_verbatim, false))
       out->add(section.database, Bytes(begin, write->raw.data()), write->database);
     if (has_run && !run.taken.is_verbatim) out->add(write->database, write->raw, write->database);
@@ -125,8 +126,9 @@ Merge::Taken Merge::take_last(const Progress& had, Block* out, bool may_be_busy)
   return run.taken;
 }
 
-// A key with a home expires by the clock of that site. If a site whose clock is ahead has removed
-// it, the home writes it again. An eviction, which comes before the deadline, is obeyed.
+// A key with a home expires by the clock of its home site. If a site whose clock is ahead has
+// removed it, the home writes it again. An eviction, which happens before the deadline, is applied
+// as usual.
 std::string Merge::answer_to_early_expiry(const Write& write, const Run& run) const {
   if (write.words.size() < 2 || !resp::is_by_server(write.words[0])) return "";
   Data& data = run.out->data();
@@ -146,7 +148,8 @@ std::string Merge::answer_to_early_expiry(const Write& write, const Run& run) co
   return field && is_early(field->expiry) ? field_commands(*entry, write.words.back()) : "";
 }
 
-// A section is merged in one step, so long histories are read before. True if more is left.
+// A section is merged in one step, so long histories are read beforehand, a part at a time. Returns
+// true if more remains to be read.
 bool Merge::read_ahead(const Run& run) {
   constexpr std::size_t kWritesAtOnce = 512;
   if (!may_read_ahead_) return false;
@@ -171,10 +174,10 @@ bool Merge::read_ahead(const Run& run) {
   return false;
 }
 
-Merge::Way Merge::take(const Write& write, Run& run) {
+Merge::Handling Merge::take(const Write& write, Run& run) {
   using Unseen = Journal::Unseen;
   const Write::Keys keys = write.is_message() ? Write::Keys() : write.keys();
-  if (keys.first == 0) return Way::as_it_is;
+  if (keys.first == 0) return Handling::as_it_is;
   // The keys of one command may lie in slots of several nodes.
   const bool is_ours =
       keys.first + keys.step >= write.words.size() || run.section.had->is_one_span_of_all();
@@ -193,13 +196,14 @@ Merge::Way Merge::take(const Write& write, Run& run) {
                  : journal_.unseen_by(write, by, refs_.back(), run.window.unseen);
     if (unseen == Unseen::none) journal_.mark_has_seen_all();
   }
-  if (unseen == Unseen::none) return Way::as_it_is;
-  if (unseen == Unseen::commuting) return Way::as_it_is_or_merged;  // a sum may overflow
+  if (unseen == Unseen::none) return Handling::as_it_is;
+  // A sum that overflows must be merged.
+  if (unseen == Unseen::commuting) return Handling::as_it_is_or_merged;
   if (is_plain_set(write) && !waits(write.words[1]))
     if (const auto wins = is_latest_set(write, refs_[0], run))
-      return *wins ? Way::as_it_is : Way::done;
+      return *wins ? Handling::as_it_is : Handling::done;
   merge(write, run);
-  return Way::done;
+  return Handling::done;
 }
 
 std::optional<Merge::LatestSet> Merge::latest_set(std::span<const Journal::Ref> rivals,
@@ -216,8 +220,8 @@ std::optional<Merge::LatestSet> Merge::latest_set(std::span<const Journal::Ref> 
   return latest;
 }
 
-// The usual conflict needs no history, because among SETs alone the latest one counts. Returns
-// whether that is the one at `ref`, or nothing if the key has other writes.
+// The usual conflict needs no history, because if a key has only SETs, the latest one wins. Returns
+// whether the write at `ref` is the latest, or nullopt if the key has other kinds of writes.
 std::optional<bool> Merge::is_latest_set(const Write& write, Journal::Ref ref, const Run& run) {
   const Bytes key = write.words[1];
   const Author by = author_of(run.section, write, key);
@@ -279,14 +283,14 @@ void Merge::show(const KeyName& name, Block& out, Answers& answers) {
   Findings found;
   histories_.at(name).show(out, found);
   // A replica does not run this step, but must write these repairs if it is promoted.
-  const auto tell = [&](const MergeState::Repair& repair) {
+  const auto log_repair = [&](const MergeState::Repair& repair) {
     if (!repairs_.insert(repair).second) return;
     Packer packed;
     repair.pack(packed);
     out.note(name.first, Note::due, packed.bytes);
   };
-  for (const std::string& cell : found.repairs) tell({name, cell});
-  if (found.repairs_deadline) tell({name, std::nullopt});
+  for (const std::string& cell : found.repairs) log_repair({name, cell});
+  if (found.repairs_deadline) log_repair({name, std::nullopt});
   note(name, found, &out, answers);
   histories_.release(name);
   if (const auto waited = waiting_.extract(name)) waiting_bytes_ -= waited.mapped();
@@ -303,9 +307,10 @@ void Merge::finish(Block& out, Answers& answers) {
   while (!waiting_.empty()) show(KeyName(waiting_.begin()->first), out, answers);
 }
 
-// ---- Libraries of functions have no keys: their writes count in the order of their times.
+// ---- Function libraries have no keys, so their writes take effect in the order of their times.
 
-// The later commands run again behind this one. Of equal ones, only the last has an effect.
+// Commands with later times are run again after this one. Of identical commands, only the last has
+// an effect.
 void Merge::take_function(const Write& write, Run& run) {
   const Dot dot{run.section.time, run.section.writer, write.position};
   std::map<Bytes, Dot> latest{{write.raw, dot}};
@@ -328,7 +333,7 @@ void Merge::take_function(const Write& write, Run& run) {
   }
 }
 
-// ---- Later.
+// ---- Repairs, trimming and saved state.
 
 void Merge::write_repairs(Data& data, std::size_t bytes) {
   Block out(data);
@@ -346,7 +351,7 @@ void Merge::write_repairs(Data& data, std::size_t bytes) {
 }
 
 void Merge::after_trim(const Progress& trimmed) {
-  repairs_.clear();  // the primary has written them
+  repairs_.clear();  // the primary wrote them before it trimmed
   may_read_ahead_ = histories_.after_trim(trimmed) && may_read_ahead_;
 }
 

@@ -1,6 +1,6 @@
-// Merge: runs the writes of other sites. One that meets no write to its keys which its author had
-// not seen runs as on a replica; so does one that commutes with all of those. For any other, the
-// history of the key (histories.h) says what to run instead.
+// Merge: applies the writes of other sites. A write runs unchanged, as on a replica, if its author
+// had seen all other writes to its keys, or if it commutes with those that were not seen. For any
+// other write, the history of the key (histories.h) determines what to run instead.
 //
 // Threads      None.
 #pragma once
@@ -9,17 +9,17 @@
 
 namespace banyan::active {
 
-// What a merge knows beside the journal.
+// The state of a merge that is not in the journal.
 struct MergeState {
   struct Repair {
     KeyName key;
-    std::optional<std::string> cell;  // none: the deadline
+    std::optional<std::string> cell;  // nullopt if the repair is for the deadline
     friend auto operator<=>(const Repair&, const Repair&) = default;
     void pack(Packer& out) const;
-    static std::optional<Repair> unpack(Unpacker& in);  // none at the end of a list
+    static std::optional<Repair> unpack(Unpacker& in);  // returns nullopt at the end of a list
   };
   Lists lists;
-  std::set<Repair> repairs;  // that this site has still to write
+  std::set<Repair> repairs;  // the repairs that this site has still to write
 
   static MergeState unpack(Unpacker& in);
 };
@@ -29,31 +29,34 @@ class Merge {
   Merge(std::string site, Journal& journal)
       : journal_(journal), histories_(std::move(site), journal) {}
 
-  // Commands that this site must write as its own, before it takes more.
+  // Commands that this site must log as its own writes before it merges any more.
   using Answers = std::vector<std::pair<unsigned, std::string>>;
   struct Taken {
-    bool is_busy = false;     // nothing of it is taken: some of a long history was read instead
-    bool is_verbatim = true;  // all of it has run as it is; `out` has nothing of it
+    // Nothing was merged, because a part of a long history had to be read first.
+    bool is_busy = false;
+    // The whole section ran unchanged, and nothing was added to `out`.
+    bool is_verbatim = true;
     unsigned last_database = 0;
-    Answers answers{};  // then the section was cut behind the write that needs them
+    // If there are answers, the section was truncated after the write that needs them.
+    Answers answers{};
   };
-  // The last section of the journal. `had`: what this site had before it, in all its slots.
-  // Without `out`, as on a replica, nothing is run.
+  // Merges the last section of the journal. `had` is what this site had before that section, in all
+  // its slots. If `out` is null, as on a replica, no commands are run.
   Taken take_last(const Progress& had, Block* out, bool may_be_busy);
-  // Shows what has waited for more writes.
+  // Applies to the keyspace the outcomes that were postponed until more writes had arrived.
   void finish(Block& out, Answers& answers);
-  // About how many bytes of commands finish() may have to run, however few writes were taken.
+  // Estimates how many bytes of commands finish() may have to run, however few writes were merged.
   std::size_t waiting_bytes() const { return waiting_bytes_; }
   std::size_t memory_bytes() const { return histories_.memory_bytes() + repairs_.size() * 128; }
 
-  // Writes some of the repairs, about so many bytes.
+  // Writes about `bytes` bytes of the pending repairs.
   void write_repairs(Data& data, std::size_t bytes);
   Histories::Garbage take_garbage() { return histories_.take_garbage(); }
   void add_repair(MergeState::Repair repair) { repairs_.insert(std::move(repair)); }
   bool has_repairs() const { return !repairs_.empty(); }
 
   void after_trim(const Progress& trimmed);
-  void pack(Packer& out, const Slots& slots) const;  // a MergeState
+  void pack(Packer& out, const Slots& slots) const;  // writes a MergeState
   void replace(const Slots& slots, MergeState state);
 
  private:
@@ -61,10 +64,10 @@ class Merge {
     const Section& section;
     Block* out;
     Journal::Window window;
-    bool lacks;  // its author, some of the journal
+    bool lacks;  // the section's author had not seen all of the journal
     Taken taken{};
   };
-  enum class Way : std::uint8_t { done, as_it_is, as_it_is_or_merged };
+  enum class Handling : std::uint8_t { done, as_it_is, as_it_is_or_merged };
   struct LatestSet {
     Dot dot;
     Bytes value, site;
@@ -72,8 +75,9 @@ class Merge {
 
   std::string answer_to_early_expiry(const Write& write, const Run& run) const;
   bool read_ahead(const Run& run);
-  Way take(const Write& write, Run& run);
-  // Returns nothing unless there are rivals, and all of them are plain SETs of this key.
+  Handling take(const Write& write, Run& run);
+  // *Rivals* are other writes to the key (Journal::rival_sets()). Returns the latest of them, or
+  // nullopt unless there are rivals and all of them are plain SETs of this key.
   std::optional<LatestSet> latest_set(std::span<const Journal::Ref> rivals, unsigned database,
                                       Bytes key) const;
   std::optional<bool> is_latest_set(const Write& write, Journal::Ref ref, const Run& run);
@@ -91,11 +95,12 @@ class Merge {
   Journal& journal_;
   Histories histories_;
   std::set<MergeState::Repair> repairs_;
-  std::map<KeyName, std::size_t> waiting_;  // with the share of each in waiting_bytes_
+  // The keys whose outcome is postponed, each with its share of waiting_bytes_.
+  std::map<KeyName, std::size_t> waiting_;
   std::size_t waiting_bytes_ = 0;
-  bool may_read_ahead_ = true;      // unless trims keep undoing that
-  SomeKeys some_keys_;              // of the present section
-  std::vector<Journal::Ref> refs_;  // of the present write
+  bool may_read_ahead_ = true;      // false if trims keep discarding what was read ahead
+  SomeKeys some_keys_;              // the keys of the current section
+  std::vector<Journal::Ref> refs_;  // the refs of the current write
 };
 
 }  // namespace banyan::active

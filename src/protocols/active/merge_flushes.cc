@@ -1,4 +1,4 @@
-// How a Merge takes FLUSHDB and FLUSHALL, which count as a removal of each key.
+// How a Merge handles FLUSHDB and FLUSHALL, which count as a removal of each key.
 #include "data/persist/value_commands.h"
 #include "protocols/active/merge.h"
 #include "resp/request_writer.h"
@@ -7,9 +7,11 @@ namespace banyan::active {
 
 namespace {
 
-constexpr std::size_t kSizeSamples = 5;  // elements that tell how large a collection is
+// Elements that are sampled to estimate the size of a collection.
+constexpr std::size_t kSizeSamples = 5;
 
-// The commands that make a key. Empty if it is missing, or too large to be compared in one step.
+// Returns the commands that create a key. The result is empty if the key is missing, or too large
+// to be compared in one step.
 std::string commands_if_small(const store::Entry* entry) {
   constexpr std::size_t kBytesMax = 1024 * 1024;
   std::string commands;
@@ -79,8 +81,8 @@ void Merge::flush_key(const Write& flush, Bytes key, Journal::Ref ref, Run& run)
     out.add(outcome);
 }
 
-// The author has flushed before, in the section `earlier`, and has seen nothing of other sites
-// since. So only the keys that were written in between can change.
+// The author has flushed before, in the section `earlier`, and has received nothing from other
+// sites since. Only the keys that were written in between can therefore change.
 void Merge::repeat_flush(const Write& write, Journal::Ref ref, Journal::Number earlier, Run& run) {
   std::set<KeyName> names;
   for (Journal::Number number = earlier; number < journal_.end(); ++number)

@@ -240,7 +240,7 @@ std::string disagreement(TestSites& sites, std::uint64_t seed, unsigned family, 
         continue;
       story += fmt::format("{} takes of {}", number, other);
       (void)site.take(sites[other], rng.chance(0.5) ? SIZE_MAX : rng.below(3) + 1);
-      if (site.verdict != Site::Verdict::taken) return story + " and cannot";
+      if (site.verdict != Site::TakeResult::taken) return story + " and cannot";
     } else {
       story += fmt::format("{} {}", number, what == 19 ? "fails over" : "expires and trims");
       what == 19 ? site.fail_over() : (site.expire(), site.maintain());
@@ -339,7 +339,7 @@ TEST(Merge, a_long_history_is_read_in_steps_while_clients_go_on) {
   for (std::size_t i = 0; i < 3000; ++i) call_all(sites, 0, "INCR k");
   call_all(sites, 1, "SET k 10000");
   int steps = 0;
-  for (auto verdict = Site::Verdict::busy; verdict == Site::Verdict::busy; ++steps) {
+  for (auto verdict = Site::TakeResult::busy; verdict == Site::TakeResult::busy; ++steps) {
     call_all(sites, 0, "INCR k");
     Block out(sites[0]);
     verdict = sites[0].site().take(sites[1].site().journal().last(), Slots::all(), out);

@@ -45,7 +45,7 @@ Standing Standing::unpack(Unpacker& in) {
   Standing standing{Progress::unpack(in), Progress::unpack(in), Progress::unpack(in),
                     Progress::unpack(in), Progress::unpack(in), Progress::unpack(in),
                     in.number()};
-  // Version 1 names no versions.
+  // Version 1 of the protocol does not send version numbers.
   for (unsigned* const version : {&standing.oldest_protocol, &standing.newest_protocol})
     *version = in.is_at_end() ? 1 : static_cast<unsigned>(in.number(UINT16_MAX));
   return standing;
@@ -66,8 +66,8 @@ Plan make_plan(const Standing& asking, const Standing& asked, bool has_later_nam
     lacks.add(other_lacks);
     other_lacks = lacks;
   }
-  // What is at rest has left no traces: only a site that has it can tell what the other one
-  // changed.
+  // Writes that are at rest have left no traces. Only a site that has those writes can therefore
+  // work out what the other site has changed.
   const Slots both = lacks.only(other_lacks);
   const Slots is_new = both.only(asking.has.lacking(asked.rested)).only(asked.filled);
   const Slots other_is_new = both.only(asked.has.lacking(asking.rested)).only(asking.filled);
@@ -75,7 +75,9 @@ Plan make_plan(const Standing& asking, const Standing& asked, bool has_later_nam
     return std::tuple(asking.followed, ours.bytes_beyond(theirs), !has_later_name) <
            std::tuple(asked.followed, theirs.bytes_beyond(ours), has_later_name);
   });
-  less.add(asking.copying);  // it goes on, though what it writes again makes it the busier one
+  // A site that has begun to copy continues, even though the writes that it repeats make it the
+  // site with more writes.
+  less.add(asking.copying);
   Plan plan{.shared = shared,
             .follow = slots.without(lacks).without(other_lacks),
             .copy = lacks.without(other_lacks),
@@ -87,7 +89,7 @@ Plan make_plan(const Standing& asking, const Standing& asked, bool has_later_nam
 
 // ---- Reports.
 
-bool Peers::hear(const std::string& from, const Report& report) {
+bool Peers::on_report(const std::string& from, const Report& report) {
   has_[from].replace(report.has);
   if (!site_.has().has(report.has)) return !report.is_complete;
   for (const auto& [name, kept] : report.kept)
@@ -97,8 +99,9 @@ bool Peers::hear(const std::string& from, const Report& report) {
 
 Progress Peers::has(const std::string& name) const {
   Progress progress = site_.rested();
-  for (const auto* const told : {&has_, &kept_})
-    if (const auto found = told->find(name); found != told->end()) progress.add(found->second);
+  for (const auto* const reported : {&has_, &kept_})
+    if (const auto found = reported->find(name); found != reported->end())
+      progress.add(found->second);
   return progress;
 }
 

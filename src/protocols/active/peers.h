@@ -1,11 +1,11 @@
-// Peers: what a primary knows of the other sites, and what follows from it: which sections can
-// leave the journal, and whether another site can follow this one or must copy it.
+// Peers: what a primary knows about the other sites. From that it decides which sections can leave
+// the journal, and whether another site can follow this one or must copy it.
 //
-// Vocabulary   A site *keeps* the writes that a failover there would not lose. A write is *stable*
-//              when all sites keep it, and this one has all that they had by then: nothing that is
-//              concurrent with it will come any more.
-// Invariants   A stable section stays until all that are concurrent with it are stable, too: they
-//              may be void because of it (key_history.h).
+// Vocabulary   A site *keeps* the writes that a failover in that site would not lose. A write is
+//              *stable* when all sites keep it, and this site has everything that they had at that
+//              point. No write that is concurrent with a stable one can still arrive.
+// Invariants   A stable section stays in the journal until all sections that are concurrent with it
+//              are stable too, because it may make their writes void (key_history.h).
 // Threads      None.
 #pragma once
 
@@ -13,31 +13,31 @@
 
 namespace banyan::active {
 
-// The versions of the protocol between sites that this program speaks. Two sites use the newest one
-// that both speak. Version 2 adds the uses of keys, and sends large slots in parts.
+// The versions of the protocol between sites that this program supports. Two sites use the newest
+// one that both support. Version 2 adds the uses of keys, and sends large slots in parts.
 inline constexpr unsigned kOldestProtocol = 1, kNewestProtocol = 2;
 
-// What a primary says behind the sections that it sends.
+// The progress that a primary reports after the sections that it sends.
 struct Report {
   Progress has{};
-  std::map<std::string, Progress> kept{};  // by site, its own among them
-  bool is_complete = false;                // it has sent all that it has
+  std::map<std::string, Progress> kept{};  // by site, including the sender's own
+  bool is_complete = false;                // the sender has sent everything that it has
 
   friend bool operator==(const Report&, const Report&) = default;
   void pack(Packer& out) const;
   static Report unpack(Unpacker& in);
 };
 
-// How far a primary is in the slots that it shares with one of another site.
+// The state of a primary in the slots that it shares with a primary of another site.
 struct Standing {
   Progress has{}, trimmed{}, rested{};
-  Slots filled{};            // may have keys
-  Slots too_old{};           // it cannot merge what the other one sends
-  Slots copying{};           // it is about to replace them
-  std::size_t followed = 0;  // how many third sites it is in step with
+  Slots filled{};            // slots that may have keys
+  Slots too_old{};           // slots in which it cannot merge what the other site sends
+  Slots copying{};           // slots that it is about to replace by copies
+  std::size_t followed = 0;  // the number of third sites that it is following
   unsigned oldest_protocol = kOldestProtocol, newest_protocol = kNewestProtocol;
 
-  // The version to use with the site that has sent this; none if there is no common one.
+  // Returns the version to use with the site that sent this, or nullopt if there is no common one.
   std::optional<unsigned> protocol() const;
 
   static Standing of(const Site& site, const Slots& slots, Data& data);
@@ -45,14 +45,16 @@ struct Standing {
   static Standing unpack(Unpacker& in);
 };
 
-// What the asking site does with each slot. In the others it waits until it is copied.
+// What the requesting site does with each slot. For a shared slot that is in none of the other
+// sets, it waits until the other site has copied that slot.
 struct Plan {
-  Slots shared{};  // that both serve
+  Slots shared{};  // the slots that both primaries serve
   Slots follow{}, copy{};
-  Slots refused{};  // each has data at rest that the other never had
+  Slots refused{};  // slots in which each site has data at rest that the other never had
 };
-// Of two sites that each lack what the other has trimmed, exactly one copies. Where it can
-// be, that is the one that was cut off: what it writes again has reached no third site before.
+// If each of two sites lacks writes that the other has trimmed, exactly one of them copies. Where
+// possible, it is the site that was disconnected, because the writes that it repeats after the copy
+// have not reached any third site.
 Plan make_plan(const Standing& asking, const Standing& asked, bool has_later_name);
 
 class Peers {
@@ -60,23 +62,25 @@ class Peers {
   explicit Peers(const Site& site) : site_(site) {}
 
   void set_names(std::vector<std::string> names) { names_ = std::move(names); }
-  const std::vector<std::string>& names() const { return names_; }  // of the other sites
+  // The names of the other sites.
+  const std::vector<std::string>& names() const { return names_; }
 
-  // False: this site lacks what it should have by now.
-  bool hear(const std::string& from, const Report& report);
-  bool was_heard(const std::string& name) const {
+  // Records a report from another site. Returns false if this site lacks writes that it should have
+  // received by now.
+  bool on_report(const std::string& from, const Report& report);
+  bool has_reported(const std::string& name) const {
     return has_.contains(name) || kept_.contains(name);
   }
-  // Told by that site, or through others.
+  // Returns the writes that the site has, as reported by that site itself or through others.
   Progress has(const std::string& name) const;
   Report report(const Slots& slots, const Progress& kept) const;
   Progress kept_by_all(const std::set<std::string>& but = {}) const;
 
   struct Limit {
-    std::size_t bytes;         // beyond them the journal is trimmed though sites lack it
-    Time spared = UINT64_MAX;  // but for what is later than this
+    std::size_t bytes;  // beyond this size, the journal is trimmed even if sites lack its writes
+    Time spared = UINT64_MAX;  // sections later than this are exempt from that
   };
-  // One step; true if there is more to do at once.
+  // Does one step of trimming. Returns true if more work is ready.
   bool trim(const Limit& limit, Data& data);
 
  private:

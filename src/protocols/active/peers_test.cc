@@ -130,7 +130,7 @@ TEST(Sections, one_is_not_taken_before_what_its_writer_had_seen) {
   write_all(sites, 1, {{"APPEND", "k", "b"}});
   Block out(sites[2]);
   EXPECT_EQ(sites[2].site().take(sites[1].site().journal().last(), Slots::all(), out),
-            Site::Verdict::early);
+            Site::TakeResult::early);
 }
 
 // As a promoted replica has: it may have ended the section elsewhere than its primary did.
@@ -144,7 +144,7 @@ TEST(Sections, of_one_whose_beginning_is_here_only_the_rest_is_taken) {
   for (int count = 1; count <= 2; ++count) {
     section.bytes = bytes += increment;
     section.to = section.bytes.size();
-    EXPECT_EQ(sites[0].site().take(section, Slots::all(), out), Site::Verdict::taken);
+    EXPECT_EQ(sites[0].site().take(section, Slots::all(), out), Site::TakeResult::taken);
   }
   sites[0].site().finish(out);
   EXPECT_EQ(sites[0].content(), (Keys{{"k", "2"}}));

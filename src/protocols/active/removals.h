@@ -1,8 +1,8 @@
 // Removals: the keys and cells that the clients of a site have removed by name, and when.
 //
-// A copy (copy.h) usually infers a removal from a value that only one side has. That fails where
-// the copying site lacks writes that are at rest, because any value of the other site may then be
-// new. There it asks for the removals in its own journal.
+// A copy (copy.h) usually infers a removal from a value that only one side has. That fails if the
+// copying site lacks writes that are at rest, because any value of the other site may then be new.
+// In that case the site looks up the removals in its own journal.
 //
 // Threads   None; a value.
 #pragma once
@@ -17,8 +17,9 @@ namespace banyan::active {
 
 class Removals {
  public:
-  // Only writes that `known` lacks, in the slots of `known`, are added. Expiry is left out, and so
-  // are flushes and the DEL behind the removal of a last member: these name no data.
+  // Adds the removals that `known` lacks, in the slots of `known`. Expiries are skipped. So are
+  // flushes and the DEL that follows the removal of a last member, because they do not name the
+  // data that they remove.
   void add(const Section& section, const Progress& known);
 
   bool mentions(const KeyName& name) const { return keys_.contains(name); }

@@ -37,8 +37,8 @@ std::string Restoration::take(const Edit& edit, const Author& by) {
   return answer;
 }
 
-// The deadline of a string goes with its value, so the longer one is set again, unless a client has
-// replaced the key.
+// The winning value of a string brings its own deadline. If ours was longer, it is set again,
+// unless a client has replaced the key.
 std::string Restoration::answer_to_winner(const Edit& edit, const Author& by) {
   std::string commands;
   for (const Addition& addition : std::exchange(covered_, {}))

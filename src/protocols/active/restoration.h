@@ -1,11 +1,12 @@
 // Restoration: what a site must write again when its restoration of a key loses to another one.
 //
-// Vocabulary   A key may expire in one site while others extend its life. Each of those then
-//              *restores* it, by writing its whole value again. The later restoration wins.
+// Vocabulary   A key may expire in one site while other sites extend its lifetime. Each of those
+//              sites then *restores* it by writing its whole value again. The later restoration
+//              wins.
 // The rule     A restoration replaces the additions that its site had made. If it loses, the site
-//              makes those again that the winner had not seen.
+//              repeats those additions that the winner had not seen.
 // Threads      None. It holds views of the journal.
-// Failure      Additions to lists and streams are not made again.
+// Failure      Additions to lists and streams are not repeated.
 #pragma once
 
 #include <set>
@@ -27,21 +28,23 @@ class Restoration {
   Restoration(const Dot& expiry, std::set<Writer> extenders)
       : expiry_(expiry), extenders_(std::move(extenders)) {}
 
-  // Whether this write, which comes next, restores the key.
+  // Returns true if this write, which is taken next, restores the key.
   bool is_made_by(const Edit& edit, const Author& by) const;
-  // Before take() of the restoration of this site.
+  // Records this site's own restoration and the additions that it replaces. Call this before take()
+  // of that write.
   void cover(const Edit& edit, const Author& by, std::vector<Addition> additions);
-  // Takes each later write to the key. Returns the commands that this site must write behind it.
+  // Takes each later write to the key. Returns the commands that this site must write after it.
   std::string take(const Edit& edit, const Author& by);
 
  private:
   std::string answer_to_winner(const Edit& edit, const Author& by);
 
   Dot expiry_;
-  std::set<Writer> extenders_;  // that have not written since they saw the expiry
+  // The extenders that have not written since they saw the expiry.
+  std::set<Writer> extenders_;
   std::optional<Dot> own_;
   Position own_end_ = 0;
-  std::optional<UnixMs> own_deadline_;  // of a string
+  std::optional<UnixMs> own_deadline_;  // set only for a string
   std::vector<Addition> covered_;
 };
 

@@ -1,8 +1,8 @@
-// SavedSite: the state of a site at the cut of a snapshot, which is written in pieces while the
-// site goes on. Site::load_part() reads it.
+// SavedSite: the state of a site at the start of a snapshot. It is written in pieces while the site
+// keeps running, and Site::load_part() reads it.
 //
-// Cost      Making it takes no time for the journal, but copies the traces and the lists.
-// Threads   Those of the site.
+// Cost      Creating it takes no time for the journal, but copies the traces and the lists.
+// Threads   The same as for the site.
 #pragma once
 
 #include <memory>
@@ -15,7 +15,7 @@ namespace banyan::active {
 
 class SavedSite final : public persist::LongAux {
  public:
-  // The sections of `journal`, narrowed to `slots`, stand between `head` and `tail`.
+  // The sections of `journal`, narrowed to `slots`, are written between `head` and `tail`.
   SavedSite(std::string head, SectionList journal, Slots slots, std::string tail);
 
   bool append_piece(std::string& out) override;
@@ -31,7 +31,8 @@ class SavedSite final : public persist::LongAux {
   std::size_t tail_done_ = 0;
 };
 
-// One item of the list of sections in a SlotState; nothing if the section has none of the slots.
+// Packs one item of the list of sections in a SlotState. It writes nothing if the section has none
+// of the slots.
 void pack_listed(const Section& section, const Slots& slots, Packer& out);
 
 }  // namespace banyan::active

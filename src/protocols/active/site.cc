@@ -1,4 +1,5 @@
-// How a Site follows from its log. site_writes.cc has what a primary puts there.
+// How a Site is derived from its log. site_writes.cc has the code that writes to the log on a
+// primary.
 #include "protocols/active/site.h"
 
 #include "base/number.h"
@@ -8,9 +9,10 @@ namespace banyan::active {
 
 namespace {
 
-// Another site merges a section in one piece.
+// Sections are kept small, because another site merges each of them in one step.
 constexpr std::size_t kSectionBytes = 4096;
-constexpr Time kClockStepMax = 60'000 * kTimePerMs;  // more may be a jump of the wall clock
+// A larger step may be a jump of the wall clock.
+constexpr Time kClockStepMax = 60'000 * kTimePerMs;
 
 }  // namespace
 
@@ -21,9 +23,9 @@ Bytes Site::read(Bytes entries, std::optional<std::size_t> bytes) {
   const std::size_t left_at_end =
       entries.size() - std::min(entries.size(), bytes.value_or(SIZE_MAX));
   Write write;
-  Bytes remark;  // a note that belongs to the next write
+  Bytes pending_note;  // a note that belongs to the next write
   while (!entries.empty()) {
-    const bool may_end_section = (!is_in_transaction_ || is_in_outcome_) && remark.empty();
+    const bool may_end_section = (!is_in_transaction_ || is_in_outcome_) && pending_note.empty();
     if (may_end_section && entries.size() < left_at_end) return end_own(), entries;
     if (may_end_section && open_bytes_.size() >= kSectionBytes) end_own();
     write.words.clear();
@@ -49,19 +51,20 @@ Bytes Site::read(Bytes entries, std::optional<std::size_t> bytes) {
         continue;
       case short_name("ping"):
         if (const auto note = active::read_note(write.words)) {
-          const bool is_remark = note->kind == Note::list || note->kind == Note::below ||
-                                 note->kind == Note::whole || note->kind == Note::repair;
-          if (is_remark)
-            remark = raw;
+          const bool belongs_to_write = note->kind == Note::list || note->kind == Note::below ||
+                                        note->kind == Note::whole || note->kind == Note::repair;
+          if (belongs_to_write)
+            pending_note = raw;
           else if (!read_note(*note, raw, entries, bytes.has_value()))
             return {raw.data(), entries.end()};
         }
         continue;
       default:
-        // The keys of other slots arrive here by a migration, or are deleted after one.
+        // Writes to other slots are not own writes. Such keys arrive here by a migration, or are
+        // deleted after one.
         if (!is_in_outcome_ && (own_slots_.is_one_span_of_all() || write.concerns(own_slots_)))
-          add_own(remark.empty() ? raw : Bytes(remark.data(), raw.end()));
-        remark = {};
+          add_own(pending_note.empty() ? raw : Bytes(pending_note.data(), raw.end()));
+        pending_note = {};
     }
   }
   end_own();
@@ -69,13 +72,13 @@ Bytes Site::read(Bytes entries, std::optional<std::size_t> bytes) {
   return {};
 }
 
-bool Site::read_note(const NoteView& note, Bytes raw, Bytes behind, bool may_be_busy) {
+bool Site::read_note(const NoteView& note, Bytes raw, Bytes following, bool may_be_busy) {
   if (note.kind == Note::gap || (note.kind == Note::floor && is_in_outcome_)) return true;
   end_own();
   Unpacker in(note.content);
   if (note.kind == Note::stamp) read_stamp(note.content);
   if (note.kind == Note::slots) read_own_slots(in);
-  if (note.kind == Note::merged) return read_merged(in, behind, may_be_busy);
+  if (note.kind == Note::merged) return read_merged(in, following, may_be_busy);
   if (note.kind == Note::own) is_in_outcome_ = false;
   if (note.kind == Note::trimmed) read_trim(in);
   if (note.kind == Note::given_up) given_up_ = unpack_names(in);
@@ -103,16 +106,19 @@ void Site::read_stamp(Bytes text) {
   const auto ms = parse_unsigned(text.substr(std::min(colon + 1, text.size())));
   if (!writer || !ms) return;
   const Time before = std::exchange(stamp_, std::min<Time>(*ms, Time{1} << 48) * kTimePerMs);
-  // A time that is ahead of the wall clock must not stand still until that has caught up.
+  // If the site's clock is ahead of the wall clock, it must not stand still until the wall clock
+  // has caught up. It advances at half speed instead.
   if (clock_ > stamp_ && stamp_ > before) clock_ += std::min(stamp_ - before, kClockStepMax) / 2;
   if (std::exchange(writer_, *writer) == *writer) return;
   position_ = own_database_ = 0;
   has_seen_more_ = true;
-  // The writes of a node that is no site cannot be merged. So its keys are of a past of their own.
+  // The writes of a node that is not a site cannot be merged, so the state is discarded, and the
+  // node's keys count as a separate history.
   if (writer_ == 0) replace({.slots = Slots::all()});
 }
 
-// The time does not depend on where sections end: a replica ends them elsewhere.
+// The time of a write must not depend on where sections end, because a replica ends them at other
+// places.
 void Site::add_own(Bytes raw) {
   if (!open_) {
     if (writer_ == 0 || own_slots_.empty()) return;
@@ -158,7 +164,7 @@ void Site::read_own_slots(Unpacker in) {
   for (Progress* const progress : {&has_, &trimmed_, &rested_}) progress->add(added);
 }
 
-// ---- What the primary has done.
+// ---- Replaying the primary's merges and trims.
 
 void Site::add_last() {
   const Section section = journal_.last();
@@ -167,17 +173,19 @@ void Site::add_last() {
   has_seen_more_ = true;
 }
 
-bool Site::read_merged(Unpacker in, Bytes behind, bool may_be_busy) {
+bool Site::read_merged(Unpacker in, Bytes following, bool may_be_busy) {
   is_in_outcome_ = true;
   if (!has_merged_) {
     Section section = Section::unpack(in);
-    if (const std::size_t size = in.number(behind.size())) section.bytes = behind.substr(0, size);
+    if (const std::size_t size = in.number(following.size()))
+      section.bytes = following.substr(0, size);
     if (!in.is_good()) return true;
     journal_.append(section);
     if (merge_.take_last(has_, nullptr, may_be_busy).is_busy) return journal_.drop_last(), false;
     add_last();
   }
-  clock_ = std::max(clock_, merged_time_);  // not before the stamp, on the primary either
+  // The clock advances only after the stamp has been read, on the primary as on its replicas.
+  clock_ = std::max(clock_, merged_time_);
   return true;
 }
 

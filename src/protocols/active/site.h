@@ -1,13 +1,16 @@
-// Site: what a node of an active site knows of all sites' writes. It follows from a snapshot and
-// the replication log behind it, so a primary, its replicas and its append-only file have the same.
+// Site: what a node of an active site knows about the writes of all sites. This state is derived
+// from a snapshot and the replication log after it, so it is the same for a primary, its replicas
+// and its append-only file.
 //
 // Vocabulary   The site *has* writes (progress.h). Those that have left the journal are *trimmed*.
-//              Of these, those that all sites have are *at rest*; the others have left traces.
-//              Own writes belong to the *own slots*; in a cluster, a node may know of more.
-// Invariants   rested <= trimmed <= has. Each section of the journal comes behind all that its
-//              writer had seen. One is merged only if its writer had seen all that is trimmed.
+//              A trimmed write is *at rest* if all sites have it, and has left a trace otherwise.
+//              This site's writes belong to its *own slots*. In a cluster, a node may also have
+//              state for other slots.
+// Invariants   rested <= trimmed <= has. Each section of the journal comes after everything that
+//              its writer had seen. A section is merged only if its writer had seen all trimmed
+//              writes.
 // Threads      None.
-// Failure      Notes that cannot be read are passed over.
+// Failure      Notes that cannot be read are ignored.
 #pragma once
 
 #include "protocols/active/home_moves.h"
@@ -17,11 +20,11 @@
 
 namespace banyan::active {
 
-// All that is known of some slots.
+// The complete state of some slots.
 struct SlotState {
-  Slots slots{};  // those that `has` lacks are forgotten
+  Slots slots{};  // the state of those that `has` lacks is discarded
   Progress has{}, trimmed{}, rested{};
-  std::vector<Section> sections{};  // views of what was unpacked
+  std::vector<Section> sections{};  // these hold views of the unpacked input
   MergeState merge{};
   Traces traces{};
 
@@ -46,7 +49,7 @@ class Site {
   bool is_at_rest() const {
     return journal_.empty() && !merge_.has_repairs() && rested_ == trimmed_;
   }
-  // What it takes beside the shelf.
+  // Returns the memory that the site uses outside the shelf.
   std::size_t heap_bytes() const {
     return journal_.heap_bytes() + merge_.memory_bytes() + traces_.memory_bytes();
   }
@@ -54,56 +57,62 @@ class Site {
   Time time_at(UnixMs now) const { return std::max(clock_, static_cast<Time>(now) * kTimePerMs); }
   Dot last_own() const { return {own_time_, writer_, position_}; }
 
-  // ---- From the log. `entries`: whole ones.
-  // With `bytes`, it stops after about that many, or when it has read a part of a long history. It
-  // returns the entries that are left, with which the next call must begin.
+  // ---- Reading the log.
+  // `entries` must be complete entries. If `bytes` is given, reading stops after about that many,
+  // or after a part of a long history has been read. Returns the entries that are left, with which
+  // the next call must begin.
   Bytes read(Bytes entries, std::optional<std::size_t> bytes = std::nullopt);
-  // A replica that has no room for its journal turns some of it into traces, without its primary.
+  // Turns a part of the journal into traces. A replica that has no room for its journal does this
+  // independently of its primary.
   void trim_alone();
-  // Some of what will be needed when a site returns. True if there is more to do.
+  // Builds a part of the index that will be needed when a site reconnects. Returns true if there is
+  // more to do.
   bool index_some(std::size_t bytes = 16 * 1024) { return !journal_.index(journal_.end(), bytes); }
   Histories::Garbage take_garbage() { return merge_.take_garbage(); }
 
-  // ---- In snapshots (site_saving.cc).
+  // ---- Saving and loading (site_saving.cc).
   std::shared_ptr<SavedSite> begin_saving() const;
-  std::string save() const;  // all of that at once
-  // A new Site takes what was saved in parts, each of which has whole pieces. If one of these
-  // returns false, the Site is of no use.
+  std::string save() const;  // returns the whole saved state at once
+  // A new Site loads the saved state in parts, each of which consists of whole pieces. If one of
+  // these functions returns false, the Site is unusable.
   bool load_part(Bytes part);
   bool end_loading();
   bool load(Bytes saved) { return load_part(saved) && end_loading(); }
-  std::string pack(const Slots& slots) const;  // a SlotState
+  std::string pack(const Slots& slots) const;  // returns a packed SlotState
 
-  // ---- On a primary, which has read all of its log. What these write, it reads.
+  // ---- For a primary that has read all of its log. It also reads back what these functions write.
   static std::string stamp_text(Writer writer);  // for Log::stamp_with()
-  // `has_keys`: if nothing is known of the slots, these are of a past that no other site has.
+  // `has_keys` means that the new slots contain keys. If the site has no state for those slots, the
+  // keys count as a history that no other site has.
   static void write_own_slots(const Slots& slots, bool has_keys, Data& data);
   static void write_forget(const Slots& slots, Data& data);
   static void write_given_up(const std::set<std::string>& sites, Data& data);
-  // Writes nothing unless one of them is later than the move that this site knows.
+  // Writes nothing unless one of the moves is later than the one that this site knows.
   void write_home_moves(const HomeMoves& moves, Data& data) const;
-  // The journal loses the sections that `to` has. `stable`: what all sites have.
+  // Removes the sections that `to` has from the journal. `stable` is what all sites have.
   static void write_trim(const Progress& to, const Progress& stable, Data& data);
-  // If that lets it forget a writer. `kept`: by all sites, also those that were given up.
+  // Raises the floor if that allows the site to forget a writer. `kept` is what all sites keep,
+  // including those that were forgotten.
   void write_floor(const Progress& kept, Data& data) const;
-  // True if some are left.
+  // Returns true if some repairs are left.
   bool write_repairs(Data& data, std::size_t bytes);
 
-  enum class Verdict : std::uint8_t {
-    taken,    // or it was here already
-    busy,     // it has read some of a long history that this one needs: call again
-    early,    // this site lacks something that comes before it
-    too_old,  // its writer had not seen all that is trimmed here
+  enum class TakeResult : std::uint8_t {
+    taken,    // the section was merged, or the site already had it
+    busy,     // a part of a long history that the section needs was read; call again
+    early,    // this site lacks a write that precedes the section
+    too_old,  // the section's writer had not seen all writes that are trimmed here
   };
-  // What it says of these slots. Call finish() before `out` goes, or anything else is written.
-  Verdict take(const Section& section, const Slots& slots, Block& out);
+  // Merges the section's writes to these slots. Call finish() before `out` is destroyed, and before
+  // anything else is written.
+  TakeResult take(const Section& section, const Slots& slots, Block& out);
   void finish(Block& out);
   std::size_t waiting_bytes() const { return merge_.waiting_bytes(); }
 
  private:
   // These two return false if the merge is busy, so that the note must be read again.
-  bool read_note(const NoteView& note, Bytes raw, Bytes behind, bool may_be_busy);
-  bool read_merged(Unpacker in, Bytes behind, bool may_be_busy);
+  bool read_note(const NoteView& note, Bytes raw, Bytes following, bool may_be_busy);
+  bool read_merged(Unpacker in, Bytes following, bool may_be_busy);
   void read_stamp(Bytes text);
   void read_own_slots(Unpacker in);
   void read_trim(Unpacker in);
@@ -111,7 +120,7 @@ class Site {
   void replace(SlotState state);
   bool load_head(Unpacker& in);
   void pack_before_sections(const Slots& slots, Packer& out) const;
-  void pack_behind_sections(const Slots& slots, Packer& out) const;
+  void pack_after_sections(const Slots& slots, Packer& out) const;
   void add_own(Bytes raw);
   void end_own();
   void add_last();
@@ -126,15 +135,15 @@ class Site {
   Slots own_slots_;
   std::set<std::string> given_up_;
   HomeMoves home_moves_;
-  Time clock_ = 0;  // the latest that it has, or later
+  Time clock_ = 0;  // at least the time of the latest write that the site has
   Time merged_time_ = 0;
 
-  // The own writer.
+  // The state of this site's own writer.
   Writer writer_ = 0;
   Position position_ = 0;
   Time stamp_ = 0, own_time_ = 0;
   unsigned own_database_ = 0;
-  bool has_seen_more_ = true;  // since its last write
+  bool has_seen_more_ = true;  // the site has merged writes since its own last write
   std::shared_ptr<const Progress> had_;
   std::optional<Section> open_;
   std::string open_bytes_;
@@ -143,10 +152,10 @@ class Site {
   Loading loading_ = Loading::head;
   std::string loaded_tail_;
 
-  // The log.
+  // The state of the log reader.
   unsigned database_ = 0;
   bool is_in_transaction_ = false, is_in_outcome_ = false;
-  bool has_merged_ = false;  // what it reads now is what take() wrote
+  bool has_merged_ = false;  // the entries being read are those that take() wrote
   resp::RequestParser parser_;
 };
 

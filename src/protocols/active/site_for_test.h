@@ -94,11 +94,12 @@ class TestSite final : public Data {
       Unpacker in(packed.bytes);
       const Section sent = Section::unpack(in);
       do verdict = site_->take(sent, Slots::all(), out);
-      while (verdict == Site::Verdict::busy);
-      if (verdict != Site::Verdict::taken) break;
+      while (verdict == Site::TakeResult::busy);
+      if (verdict != Site::TakeResult::taken) break;
     }
     site_->finish(out);
-    (void)peers_->hear(other.site().name(), other.peers().report(Slots::all(), other.site().has()));
+    (void)peers_->on_report(other.site().name(),
+                            other.peers().report(Slots::all(), other.site().has()));
     return site_->has() != before;
   }
   void maintain(std::size_t journal_bytes = SIZE_MAX) {
@@ -176,7 +177,7 @@ class TestSite final : public Data {
   std::size_t replica_pauses = 0;
   std::size_t lookups = 0;       // about three for each time that the merge finds a key
   std::size_t commands_run = 0;  // by the merge
-  Site::Verdict verdict = Site::Verdict::taken;  // of the last section
+  Site::TakeResult verdict = Site::TakeResult::taken;  // of the last section
 
  private:
   static constexpr std::size_t kReplicaStepBytes = 512;

@@ -20,7 +20,7 @@ void log(Call& call, const Words& words) {
   call.effects().instead(Command(words.begin(), words.end()));
 }
 
-// Runs the handler; true if it has changed something.
+// Runs the handler, and returns true if it has changed any data.
 Result<bool> changes(Call& call) {
   TRY_DO(run_handler(call));
   return call.effects().dirty() > 0;
@@ -36,13 +36,14 @@ std::vector<Words> all_logged(const Call& call) {
   return all;
 }
 
-// The last of them.
+// Returns the last of those commands.
 Words logged(const Call& call) {
   std::vector<Words> all = all_logged(call);
   return all.empty() ? Words() : std::move(all.back());
 }
 
-// Other sites may have more of it; but what this one had is gone, with its deadline.
+// Logs a DEL if the key has become empty. Other sites may have further elements, but those that
+// this site had are gone, together with the deadline.
 void log_if_gone(Call& call, Bytes key) {
   if (call.db.peek(call.db.key(key)) != nullptr) return;
   if (call.effects().verbatim()) call.effects().instead(call.words);
@@ -56,7 +57,8 @@ Result<> shrink(Call& call, const Rules&) {
   return {};
 }
 
-// Also if nothing has changed: a concurrent write had not seen it.
+// The command is logged even if it changed nothing, because it must survive a concurrent write that
+// had not seen it.
 Result<> add_members(Call& call, const Rules&) {
   TRY(const bool has_changed, changes(call));
   const bool has_options = call.spec.name == "zadd" && !parse_double(call.arg(2));
@@ -64,7 +66,8 @@ Result<> add_members(Call& call, const Rules&) {
   return {};
 }
 
-// Other sites expect that each item was new here (bloom_additions.h).
+// Only the new items are logged, because other sites expect that each item was new here
+// (bloom_additions.h).
 Result<> add_items(Call& call, const Rules&) {
   const store::Entry* const entry = call.db.peek(call.key());
   if (entry == nullptr || entry->type() != values::Type::bloom_filter) return run_handler(call);
@@ -94,7 +97,7 @@ Result<> move_member(Call& call, const Rules&) {
   return {};
 }
 
-// Conditions are judged here.
+// Conditions such as NX and GT are evaluated here, and only the resulting deadline is logged.
 Result<> set_deadline(Call& call, const Rules&) {
   TRY(const bool has_changed, changes(call));
   const store::Entry* const entry = has_changed ? call.db.peek(call.key()) : nullptr;
@@ -146,7 +149,7 @@ const store::Entry* find_list(Call& call, Bytes key) {
   return entry != nullptr && entry->type() == values::Type::list ? entry : nullptr;
 }
 
-// For Note::list, before the command runs.
+// Returns the indexes for Note::list. It must be called before the command runs.
 std::string places_of(Call& call, const values::ListView& list) {
   const auto size = static_cast<std::int64_t>(list.size());
   const std::int64_t number = parse_int(call.arg(call.size() > 2 ? 2 : 1)).value_or(0);
@@ -189,7 +192,8 @@ Result<> change_list(Call& call, const Rules&) {
     return log(call, words), Result<>();
   }
   std::size_t length = lengths[words[1]];
-  // A move pushes first: a list that turns on itself is never empty.
+  // A move is logged with its push first, so that a list that is rotated onto itself is never
+  // empty.
   if (name == short_name("lmove") || equals_ignoring_case(words[0], "rpoplpush")) {
     const bool from_head = words.size() > 3 && equals_ignoring_case(words[3], "left");
     const bool to_head = words.size() < 5 || equals_ignoring_case(words[4], "left");
@@ -217,8 +221,9 @@ const values::StreamValue* find_stream_value(Call& call) {
 
 std::string id_text(values::StreamId id) { return std::string(values::StreamIdText(id).text()); }
 
-// Not as MINID: on a replica of Redis that stops at a deleted entry with a higher ID, which the
-// merge leaves before one that it has inserted (stream_history.h).
+// The trim is logged with MAXLEN instead of MINID. On a Redis replica, MINID stops at a deleted
+// entry with a higher ID, and the merge leaves such entries in front of one that it has inserted
+// (stream_history.h).
 void log_trim(Call& call, const values::StreamValue& stream) {
   values::StreamReader reader(stream, values::kStreamIdMin, values::kStreamIdMax);
   const values::StreamId first =
@@ -229,8 +234,8 @@ void log_trim(Call& call, const values::StreamValue& stream) {
     call.effects().instead({"XDEL", call.arg(1), id_text(first)});
 }
 
-// Takes back what XADD or XTRIM has logged, and logs `first`. What they have logged about groups,
-// producers and single entries follows it.
+// Discards what XADD or XTRIM has logged, and logs `first` instead. Their commands about groups,
+// producers and single entries are logged again after it.
 void log_stream_parts(Call& call, const Command& first) {
   const std::vector<Words> parts = all_logged(call);
   call.effects().take_back();
@@ -247,7 +252,7 @@ Result<> trim_stream(Call& call, const Rules&) {
   return {};
 }
 
-// "$" is another ID on other sites.
+// The actual ID is logged, because "$" means a different ID in other sites.
 Result<> place_group(Call& call, const Rules&) {
   TRY_DO(run_handler(call));
   Words words(call.words.begin(), call.words.end());
@@ -257,7 +262,8 @@ Result<> place_group(Call& call, const Rules&) {
   return {};
 }
 
-// Its pending entries go with it: other sites may give it more meanwhile.
+// The consumer's pending entries are logged in an XACK, because other sites may concurrently
+// deliver more entries to it.
 Result<> remove_consumer(Call& call, const Rules&) {
   const values::StreamValue* const stream = find_stream_value(call);
   const auto* const group = stream != nullptr ? stream->find_group(call.arg(3)) : nullptr;
@@ -316,7 +322,8 @@ Result<> Rules::add_entry(Call& call, const Rules& rules) {
   return {};
 }
 
-// With its deadline: other sites may have another one to keep.
+// SET with KEEPTTL is logged with the actual deadline, because the key may have a different one in
+// other sites.
 Result<> Rules::set(Call& call, const Rules& rules) {
   if (call.size() == 3) return run_handler(call);
   TRY(const bool has_changed, changes(call));
@@ -362,7 +369,7 @@ Rules::Form Rules::form_of(const commands::CommandSpec& spec) {
   const std::string name = " " + std::string(spec.name) + " ";
   for (const auto& [form, names] : forms)
     if (names.contains(name)) return form;
-  // Filters, functions and groups of streams are logged as they are.
+  // Commands for filters, functions and consumer groups are logged unchanged.
   const bool is_plain = name.contains('|') || (name.contains('.') && spec.name != "cms.merge");
   return has(spec.flags, commands::Flag::write) && !is_plain ? write_whole : nullptr;
 }

@@ -1,10 +1,11 @@
 // Rules: how commands run on an active site, so that their effects can be merged.
 //
-// What they do A command that makes a value from other keys is logged as that value. One that
-//              removes the last member also logs DEL. Changes of lists say how long the list was.
-//              Increments of reals stay increments. IDs of stream entries name the site: their
-//              sequence number, divided by eight, leaves the site's number. SWAPDB is refused.
-// Threads      Any worker runs commands; the rest alone on the node.
+// What they do A command that computes a value from other keys is logged as that value. A command
+//              that removes the last member also logs DEL. A change of a list logs how long the
+//              list was. Increments of reals are logged as increments. The ID of a stream entry
+//              identifies its site, because its sequence number modulo eight is the site's number.
+//              SWAPDB is refused.
+// Threads      Any worker may run commands. For the other calls, it must be alone on the node.
 #pragma once
 
 #include <functional>
@@ -18,14 +19,14 @@ inline constexpr unsigned kSitesMax = 8;
 
 class Rules final : public commands::SiteRules {
  public:
-  // `on_lock`: called by any worker for a SET NX with a lifetime, which may be a lock.
+  // `on_lock` is called, on any worker, for a SET NX with an expiry time, which may be a lock.
   Rules(const commands::Registry& registry, std::function<void(Bytes key)> on_lock);
 
   void set_site_number(unsigned number);
-  // Another site may have the same number. Until the number is set again, the sequence numbers of
-  // new entries are large, and also depend on the name of this site.
+  // Call this if another site may have the same number. Until the number is set again, the sequence
+  // numbers of new entries are large, and also depend on the name of this site.
   void add_name_to_ids(Bytes name);
-  // Commands of this session run as they are, and are not logged.
+  // Commands of this session run unchanged, and are not logged.
   void set_unlogged(const commands::Session& session) { unlogged_ = &session; }
 
   Result<> run(commands::Call& call, std::size_t id) const override;
@@ -36,7 +37,7 @@ class Rules final : public commands::SiteRules {
   static Result<> set(commands::Call& call, const Rules& rules);
   static Result<> add_entry(commands::Call& call, const Rules& rules);
 
-  std::vector<Form> forms_;  // by command; null: logged as on any primary
+  std::vector<Form> forms_;  // by command id; null if it is logged as on any primary
   std::function<void(Bytes)> on_lock_;
   // The sequence number of a new entry leaves this remainder when it is divided by the step.
   std::uint64_t sequence_remainder_ = 0, sequence_step_ = kSitesMax;

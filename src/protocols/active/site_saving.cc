@@ -11,7 +11,7 @@ void Site::pack_before_sections(const Slots& slots, Packer& out) const {
     progress->only(slots).pack(out);
 }
 
-void Site::pack_behind_sections(const Slots& slots, Packer& out) const {
+void Site::pack_after_sections(const Slots& slots, Packer& out) const {
   out.number(0);
   merge_.pack(out, slots);
   traces_.pack(out, slots);
@@ -22,7 +22,7 @@ std::string Site::pack(const Slots& slots) const {
   pack_before_sections(slots, out);
   for (Journal::Number number = journal_.first(); number < journal_.end(); ++number)
     pack_listed(journal_.at(number), slots, out);
-  pack_behind_sections(slots, out);
+  pack_after_sections(slots, out);
   return std::move(out.bytes);
 }
 
@@ -53,7 +53,7 @@ std::shared_ptr<SavedSite> Site::begin_saving() const {
   for (const unsigned number : {own_database_, database_, has_seen_more_ ? 1U : 0U})
     out.number(number);
   pack_before_sections(has_, out);
-  pack_behind_sections(has_, tail);
+  pack_after_sections(has_, tail);
   home_moves_.pack(tail);
   return std::make_shared<SavedSite>(std::move(out.bytes), journal_.sections(), has_.slots(),
                                      std::move(tail.bytes));

@@ -1,14 +1,16 @@
-// What the primary of a site writes to its log, beside the writes of its clients.
+// What the primary of a site writes to its log in addition to the writes of its clients.
 #include "protocols/active/site.h"
 
 namespace banyan::active {
 
 namespace {
 
-// A write that is so much older than one at rest will not come any more, not even from a primary
-// that was replaced without knowing it. Nodes agree on multiples of it, so their spans can join.
+// A write that is this much older than a write at rest is assumed never to arrive, not even from a
+// primary that was replaced without knowing it. The floor is a multiple of this step, so that nodes
+// choose the same floor and their spans can be joined.
 constexpr Time kFloorStep = 600'000 * kTimePerMs;
-// Each section names all writers above the floor. While nodes keep restarting, the step is shorter.
+// Each section lists all writers above the floor, and each restart adds a writer. The step
+// therefore shrinks while nodes keep restarting.
 constexpr Time kFloorStepMin = kFloorStep / 16;
 constexpr std::ptrdiff_t kWritersMax = 16;
 
@@ -57,7 +59,8 @@ void Site::write_trim(const Progress& to, const Progress& stable, Data& data) {
   write_note(Note::trimmed, out.bytes, data);
 }
 
-// All sites have seen these writes, so all that they will still write is later.
+// All sites have seen the writes that are at rest, so all their future writes will have later
+// times.
 void Site::write_floor(const Progress& kept, Data& data) const {
   const Progress rested = rested_.only(own_slots_).common(kept), has = has_.only(own_slots_);
   Time latest = UINT64_MAX;
@@ -86,33 +89,34 @@ bool Site::write_repairs(Data& data, std::size_t bytes) {
 
 // ---- The writes of other sites.
 
-Site::Verdict Site::take(const Section& section, const Slots& slots, Block& out) {
+Site::TakeResult Site::take(const Section& section, const Slots& slots, Block& out) {
   const Progress lacking = has_.only(section.lacking_in(has_).only(slots));
-  // This site may have the beginning of it, and in some slots more than in others.
+  // This site may already have the beginning of the section, and more of it in some slots than in
+  // others.
   std::map<Position, Slots> parts;
   for (const Progress::Span& span : lacking.spans())
     parts[std::max(section.from, span.seen.of(section.writer))].append({span.first, span.last});
   for (const auto& [from, part_slots] : parts) {
     const Section part = section.narrowed(part_slots, from);
     const Progress needed = part.needed();
-    if (!has_.has(needed)) return Verdict::early;
-    if (!needed.has(trimmed_.only(part_slots))) return Verdict::too_old;
+    if (!has_.has(needed)) return TakeResult::early;
+    if (!needed.has(trimmed_.only(part_slots))) return TakeResult::too_old;
     std::optional<Position> end = take_part(part, out);
-    if (!end) return Verdict::busy;
+    if (!end) return TakeResult::busy;
     while (*end < section.to)
       end = take_part(section.narrowed(part_slots, *end), out).value_or(*end);
   }
-  return Verdict::taken;
+  return TakeResult::taken;
 }
 
-// Returns the position up to which it has taken it; none if the merge is busy.
+// Returns the position up to which the part was merged, or nullopt if the merge is busy.
 std::optional<Position> Site::take_part(const Section& part, Block& out) {
   journal_.append(part);
   Block outcome(out.data());
   Merge::Taken taken = merge_.take_last(has_, &outcome, true);
   if (taken.is_busy) return journal_.drop_last(), std::nullopt;
   add_last();
-  const Section section = journal_.last();  // the merge may have cut it
+  const Section section = journal_.last();  // the merge may have truncated it
   Packer note;
   section.pack(note, !taken.is_verbatim);
   note.number(taken.is_verbatim ? section.bytes.size() : 0);

@@ -14,7 +14,7 @@ using values::StreamValue;
 
 std::string text_of(StreamId id) { return std::string(values::StreamIdText(id).text()); }
 
-// By ID, from this one on.
+// Returns the XADD command of each entry, by ID, starting at `from`.
 std::map<StreamId, std::string> entries_as_commands(const StreamValue& stream, Bytes key,
                                                     StreamId from) {
   std::map<StreamId, std::string> commands;
@@ -45,7 +45,8 @@ void make_empty(const KeyPlace& place) {
   out.run(database, {"XGROUP", "DESTROY", key, streams::kLateConsumer});
 }
 
-// Groups that stand behind an inserted entry no longer know how many they have read.
+// A group whose position is at or after an inserted entry no longer knows how many entries it has
+// read, so its counter is reset.
 void forget_counts(const KeyPlace& place, StreamId inserted) {
   const auto& [database, key, out] = place;
   const StreamValue* const stream = out.data().find_stream(database, key);
@@ -58,7 +59,7 @@ void forget_counts(const KeyPlace& place, StreamId inserted) {
     out.run(database, {"XGROUP", "SETID", key, name, text_of(id)});
 }
 
-// The words behind its ID.
+// Returns the words that follow the ID in an XADD command.
 std::string fields_of(Bytes command) {
   Writes writes(command, 0, 0);
   return fmt::format("{}", fmt::join(std::span(writes.next()->words).subspan(3), " "));
@@ -72,7 +73,7 @@ std::optional<Conflict> StreamHistory::take(const Write& write, const Edit& edit
                                             bool knows_key, bool is_shown) {
   const auto remove_seen = [&](auto entry) {
     const auto is_seen = [&](const Kept& kept) { return by.has_seen(kept.dot); };
-    // That may uncover another entry with this ID.
+    // The removal may uncover another entry with the same ID.
     if (std::erase_if(entry->second, is_seen) > 0 && !entry->second.empty() && !is_shown)
       changed_.insert(entry->first);
     return entry->second.empty() ? entries_.erase(entry) : std::next(entry);
@@ -189,7 +190,7 @@ void StreamHistory::show_removals(const KeyPlace& place) {
 void StreamHistory::show_entries(const KeyPlace& place) {
   const auto& [database, key, out] = place;
   std::map<Id, std::string> commands;
-  Id last;  // also of entries that are deleted again
+  Id last;  // includes the IDs of entries that were deleted again
   for (const Id id : changed_)
     if (const auto entry = entries_.find(id); entry != entries_.end())
       commands[id] = std::ranges::max(entry->second, {}, &Kept::dot).command;
@@ -200,23 +201,23 @@ void StreamHistory::show_entries(const KeyPlace& place) {
   const StreamValue* stream = out.data().find_stream(database, key);
   const std::map<Id, std::string> added = commands;
   StreamValue::Counters counters = stream != nullptr ? stream->counters() : StreamValue::Counters();
-  const bool is_behind =
+  const bool inserts_before_end =
       stream != nullptr && !added.empty() && added.begin()->first <= stream->last_id();
-  if (is_behind) {
+  if (inserts_before_end) {
     std::vector<Id> later;
     for (auto& [id, command] : entries_as_commands(*stream, key, added.begin()->first)) {
       later.push_back(id);
       commands[id] = std::move(command);
     }
     delete_entries(out, database, key, later);
-    // The last ID can only go down to the highest deleted one.
+    // XSETID cannot lower the last ID below the highest deleted ID, so that is lowered first.
     out.run(database, {"XSETID", key, text_of(counters.last_id), "MAXDELETEDID", "0-1"});
     out.run(database, {"XSETID", key, text_of(added.begin()->first.previous().value_or(Id()))});
   }
   for (const auto& [id, command] : commands) out.run_all(database, command);
   stream = out.data().find_stream(database, key);
   const std::uint64_t count = counters.entries_added + new_entries_;
-  if (stream != nullptr && (is_behind || stream->counters().entries_added != count))
+  if (stream != nullptr && (inserts_before_end || stream->counters().entries_added != count))
     out.run(database,
             {"XSETID", key, text_of(std::max(counters.last_id, stream->last_id())), "ENTRIESADDED",
              std::to_string(count), "MAXDELETEDID", text_of(counters.max_deleted_id)});
@@ -224,10 +225,10 @@ void StreamHistory::show_entries(const KeyPlace& place) {
     out.run(database, {"XADD", key, "MAXLEN", "0", text_of(last), "x", "y"});
   if (stream != nullptr && stream->last_id() < last)
     out.run(database, {"XSETID", key, text_of(last)});
-  if (is_behind) forget_counts(place, added.begin()->first);
+  if (inserts_before_end) forget_counts(place, added.begin()->first);
 }
 
-// Returns the commands that mark its late entries.
+// Applies the group to the keyspace, and returns the commands that mark its late entries.
 std::string StreamHistory::show_group(const KeyPlace& place, Bytes name, GroupHistory& group) {
   for (const Id id : changed_) group.on_entry(id);
   const auto [from, to] = group.show(place, name);

@@ -1,9 +1,9 @@
 // StreamHistory: the entries and groups of a stream while sites change it at the same time.
 //
-// How it works Entries merge as cells. One that belongs before the end of the stream is put there
-//              by deleting what follows it and adding that again. An entry that a group
-//              (group_history.h) has passed without seeing it waits for the group as a *late* one:
-//              this site writes that it is pending for streams::kLateConsumer.
+// How it works Entries merge as cells. To insert an entry before the end of the stream, the entries
+//              after it are deleted and added again. If a group (group_history.h) has passed an
+//              entry without seeing it, the entry is *late*. This site then logs it as pending for
+//              streams::kLateConsumer, so that the group can still receive it.
 // Threads      None.
 #pragma once
 
@@ -13,16 +13,17 @@ namespace banyan::active {
 
 class StreamHistory {
  public:
-  // `knows_key`: its author had seen all removals of the key. `is_shown`: the stream in the
-  // keyspace has had the write already. Returns the entry that is lost to another one with its ID.
+  // `knows_key` means that the write's author had seen all removals of the key, and `is_shown` that
+  // the write has already been applied to the keyspace. If two entries have the same ID, returns
+  // the one that loses.
   std::optional<Conflict> take(const Write& write, const Edit& edit, const Author& by,
                                bool knows_key, bool is_shown);
-  // With what is at rest.
+  // Removes the matching writes, together with everything that is at rest.
   void remove_if(const std::function<bool(const Dot&)>& is_removed, bool is_shown);
 
   bool exists() const { return !additions_.empty(); }
-  // Makes the stream in the keyspace, or its absence, what the history says. Returns what this site
-  // must write.
+  // Updates, creates or deletes the stream in the keyspace so that it matches the history. Returns
+  // the commands that this site must write in response.
   std::string show(const KeyPlace& place);
 
  private:
@@ -38,16 +39,17 @@ class StreamHistory {
   std::string show_group(const KeyPlace& place, Bytes name, GroupHistory& group);
 
   std::map<Id, std::vector<Kept>> entries_;
-  std::deque<std::pair<Dot, Id>> additions_;  // that make the stream exist
-  std::vector<Kept> last_ids_;                // writes that set it, and no entry
+  std::deque<std::pair<Dot, Id>> additions_;  // the writes that make the stream exist
+  std::vector<Kept> last_ids_;                // writes that set the last ID without adding an entry
   std::map<Bytes, GroupHistory> groups_;
-  // The last trim. Another one that had seen the same finds nothing to remove below its ID.
+  // The last trim. Another trim that had seen the same writes finds nothing to remove below this
+  // ID.
   std::optional<std::pair<Author, Id>> trim_;
 
-  // What the keyspace lacks.
+  // The changes that have not been applied to the keyspace yet.
   bool is_removed_ = false, is_made_ = false;
   std::set<Id> changed_;
-  std::uint64_t new_entries_ = 0;  // also those that are gone again
+  std::uint64_t new_entries_ = 0;  // includes entries that were deleted again
   Id trimmed_below_;
   std::vector<Bytes> new_last_ids_;
 };

@@ -3,8 +3,8 @@
 // How it works The stream begins with the state of the slot, as a text (packing.h). An RDB file
 //              with the keys of the slot and all functions follows it. Large values are built here,
 //              so that taking the copy only has to put them into the keyspace.
-// Threads      One at a time, which need not be that of the site.
-// Failure      add() and finish() report what the stream lacks.
+// Threads      One thread at a time, which need not be the site's thread.
+// Failure      add() and finish() return an error if the stream is incomplete or damaged.
 #pragma once
 
 #include "data/persist/rdb_loader.h"
@@ -20,7 +20,7 @@ class StreamedCopy final : private persist::RdbSink {
   // The first part must contain all of the state.
   Result<> add(Bytes part);
   Result<> finish() { return loader_.finish(); }
-  Copy& copy() { return copy_; }  // it holds views of this object
+  Copy& copy() { return copy_; }  // the copy holds views of this object
 
  private:
   Result<> on_aux(Bytes, Bytes) override { return {}; }

@@ -10,10 +10,10 @@ namespace {
 
 constexpr Time kEarlyTime = 10'000 * kTimePerMs;
 constexpr unsigned kDatabaseBits = 16;
-// In the first number of a record, above its kind.
+// The first number of a record holds its kind in the low bits, and these flags above them.
 constexpr std::uint64_t kKindBits = 7, kHasKey = 8, kHasCell = 16, kIsReal = 32, kIsEarlier = 64;
 
-// The same on all sites.
+// This hash is the same in all sites.
 std::uint64_t trace_hash(Bytes text, std::uint64_t seed = 0) {
   return hash_bytes(text, {0x9E3779B97F4A7C15 ^ seed, 0xD1B54A32D192ED03});
 }
@@ -37,7 +37,7 @@ void Traces::SlotTraces::add(const Record& record) {
   const bool is_earlier = record.dot.time < since;
   if (has_key && record.kind > Kind::remove_key) ++keys;
   if (records.capacity() < records.size() + 64) {
-    std::string larger;  // reserve() would double it
+    std::string larger;  // reserve() on `records` would double its capacity
     larger.reserve(records.size() * 9 / 8 + 64);
     records.swap(larger += records);
   }
@@ -235,7 +235,7 @@ Traces Traces::unpack(Unpacker& in) {
   return all;
 }
 
-// ---- Questions.
+// ---- Queries.
 
 const Traces::KeyTraces* Traces::find(const Question& question, Bytes site) const {
   const auto slot = slots_.find(store::slot_of(question.key));

@@ -1,13 +1,15 @@
-// Traces: what is remembered of writes that left the journal before all sites had them: which keys
-// and cells each site changed, and the sum of what it added. Copies (copy.h) need that.
+// Traces: a summary of the writes that left the journal before all sites had them. It records which
+// keys and cells each site changed, and the sum of its increments. Copies (copy.h) need that
+// information.
 //
 // How it works Each slot has a string of *records* of about 22 bytes, one for each cell that was
-//              written. When it has grown by half, those that later ones make void are left out.
-// Invariants   A removal leaves no trace, so traces are bounded by the data that exist.
-//              The increments of the first seconds are kept one by one: a site may have got some of
-//              them without saying so.
+//              written. When the string has grown by half, the records that later ones supersede
+//              are removed.
+// Invariants   A removal leaves no trace, so the size of the traces is bounded by the existing
+//              data. The increments of the first seconds are kept individually, because a site may
+//              have received some of them without acknowledging them.
 // Threads      None.
-// Failure      A record that cannot be read ends those of its slot.
+// Failure      If a record cannot be read, the remaining records of its slot are ignored.
 #pragma once
 
 #include <map>
@@ -19,26 +21,27 @@ namespace banyan::active {
 
 class Traces {
  public:
-  // `known`: writes that it has are left out.
+  // Writes that `known` has are skipped.
   void add(const Section& section, const Progress& known = {});
   void erase(const Slots& slots);
   Traces only(const Slots& slots) const;
-  void merge(Traces other);  // of other slots
-  std::size_t keys() const;  // about
+  void merge(Traces other);  // `other` must have different slots
+  std::size_t keys() const;  // an estimate
   std::size_t memory_bytes() const { return bytes_; }
 
   struct Changes {
-    Time put = 0;  // when it was given a value; 0: it was only added to
+    Time put = 0;  // when the cell was given a value; 0 if it was only incremented
     std::optional<long double> sum{};
     bool is_real = false;
   };
   struct Question {
     std::span<const std::string> sites;
-    const Seen& known;  // only writes that it lacks count
+    const Seen& known;  // only the writes that this lacks are considered
     unsigned database;
     Bytes key;
   };
-  // The slots that these were asked about take ten times the memory from then on.
+  // These functions unpack the records of the key's slot, which takes ten times the memory from
+  // then on.
   bool has_key(const Question& question) const;
   Changes of_cell(const Question& question, Bytes cell) const;
 
@@ -51,21 +54,24 @@ class Traces {
     Kind kind = Kind::flush;
     std::uint64_t owner = 0;  // the site and the database
     Dot dot{};
-    std::uint64_t key = 0, cell = 0;  // hashes; 0: all databases, the one cell of a string
+    // Hashes. A `cell` of 0 means all databases in a flush, and otherwise the only cell of a
+    // string.
+    std::uint64_t key = 0, cell = 0;
     long double amount = 0;
     bool is_real = false;
   };
   struct SlotTraces {
     Time since = 0;
-    std::vector<std::pair<Writer, std::uint64_t>> sources{};  // with the owner
+    // Each writer with its Record::owner.
+    std::vector<std::pair<Writer, std::uint64_t>> sources{};
     std::string records{};
-    std::uint64_t last_key = 0;  // the next record need not repeat it
+    std::uint64_t last_key = 0;  // the next record omits its key if it is the same
     std::size_t keys = 0, compacted_size = 0;
 
     void add(const Record& record);
     std::size_t memory_bytes() const;
   };
-  // What records come to.
+  // The combined effect of the records of one cell.
   struct Trace {
     Dot last, put;
     long double sum = 0;

@@ -46,7 +46,7 @@ void Journal::trim_front() {
   slots_ = {};
 }
 
-// Stored sections cannot change, so all of them are stored anew, under the same numbers.
+// Stored sections are immutable, so all of them are stored again under the same numbers.
 void Journal::forget(const Slots& slots) {
   if (slots_.only(slots).empty()) return;
   drop_index();
@@ -62,7 +62,7 @@ void Journal::forget(const Slots& slots) {
 
 // ---- Windows.
 
-// end() if there is none.
+// Returns the first section of `writer` that goes beyond `position`, or end() if there is none.
 Journal::Number Journal::first_beyond(Writer writer, Position position) const {
   const auto ends = by_writer_.find(writer);
   if (ends == by_writer_.end()) return end();
@@ -71,8 +71,9 @@ Journal::Number Journal::first_beyond(Writer writer, Position position) const {
   return found != ends->second.end() ? ends->second[found].number : end();
 }
 
-// Of each writer, the first section that the author of `section` lacks. Its later ones have seen
-// more, in the slots of that one; if these are not all, the first of the journal stands in.
+// Adds, for each writer, the first section that the author of `section` lacks. The writer's later
+// sections have seen more than that one, but only in its slots. If it does not cover all slots in
+// question, the first section of the journal is added as well.
 void Journal::add_lacked(const Section& section, const Progress& has,
                          std::vector<Number>& numbers) const {
   const auto add = [&](Number number) {
@@ -94,8 +95,9 @@ void Journal::add_lacked(const Section& section, const Progress& has,
       }
 }
 
-// A concurrent write may make an unseen one void. Whether it does may depend on what it had not
-// seen itself, as with XGROUP DESTROY and the CREATE of the group that the unseen one has used.
+// A concurrent write may make an unseen write void. Whether it does may depend on writes that it
+// had not seen itself, so the search goes three levels deep. An example is XGROUP DESTROY, and the
+// CREATE of the group that the unseen write has used.
 Journal::Window Journal::window(const Progress& has) const {
   std::vector<Number> numbers{end() - 1};
   Window window{};

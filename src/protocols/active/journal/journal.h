@@ -1,12 +1,12 @@
-// Journal: the sections that are not at rest, own ones and others, in the order in which this site
-// got them; and an index that finds the writes to a key in them.
+// Journal: the sections that are not at rest, from this site and from others, in the order in which
+// this site received them. An index finds the writes to a key in them.
 //
-// Vocabulary   Sections have *numbers*, which go on when the front is trimmed. A *ref* numbers a
-//              write in the index, once for each of its keys.
-// Cost         The index is made when it is first asked, so writes that no other site is concurrent
-//              with never enter it. It takes 24 bytes a write, and 11 to 21 a key. The part for the
-//              keys stays in memory. The rest can be moved to disk (shelf.h), and adding a write
-//              reads the disk only for a merge with what lies there.
+// Vocabulary   Sections have *numbers*, which do not change when the front is trimmed. A *ref* is
+//              the number of a write in the index. A write has one ref for each of its keys.
+// Cost         The index is built on first use, so writes without concurrent writes from other
+//              sites never enter it. It takes 24 bytes for each write, and 11 to 21 for each key.
+//              The part for the keys stays in memory. The rest can be moved to disk (shelf.h).
+//              Adding a write reads the disk only if it is merged with writes that are there.
 // Threads      None.
 #pragma once
 
@@ -19,13 +19,13 @@
 
 namespace banyan::active {
 
-// A write as the merge meets it.
+// The origin of a write, and what its writer had seen.
 struct Author {
   Bytes site;
-  std::shared_ptr<const Seen> had;  // in the slot of the key
+  std::shared_ptr<const Seen> had;  // what the writer had seen in the slot of the key
   Dot dot;
 
-  // Of writes before this one in the journal.
+  // These are valid only for writes that precede this one in the journal.
   bool has_seen(const Dot& other) const { return other.writer == dot.writer || had->has(other); }
   bool has_seen(const Seen& all) const {
     return std::ranges::all_of(all.dots(), [&](const Dot& each) { return has_seen(each); });
@@ -51,68 +51,71 @@ class Journal {
   std::size_t index_bytes() const {
     return (places_.end() - places_.first()) * sizeof(Place) + bucket_bytes_;
   }
-  // What it takes beside the shelf.
+  // Returns the memory that the journal uses outside the shelf.
   std::size_t heap_bytes() const;
 
   void append(const Section& section);
-  // The last section ends with this write.
+  // Shortens the last section so that it ends with this write.
   void cut_last(const Write& write);
-  void drop_last();  // the index must not have it
+  void drop_last();  // the section must not be in the index
   void trim_front();
-  // Sections say nothing more of these slots. All refs and views end.
+  // Removes these slots from all sections. This invalidates all refs and views.
   void forget(const Slots& slots);
 
-  // From where on the journal matters to its last section. What comes before counts as if at rest.
+  // The part of the journal that is relevant to the merge of its last section. Earlier sections are
+  // treated as if they were at rest.
   struct Window {
-    Number unseen;   // its author had seen all sections before this one
-    Number context;  // the first that is concurrent with an unseen one, or with one of those
+    Number unseen;  // the author had seen all sections before this one
+    // The first section that is concurrent with an unseen one, directly or through one more
+    // section.
+    Number context;
   };
-  // `has`: all writes before that section.
+  // `has` holds all writes before the last section.
   Window window(const Progress& has) const;
-  // The last section that has one of these dots in that slot, or one before it.
+  // Returns the last section that has one of these dots in `slot`, or an earlier section.
   Number last_with(const Seen& dots, Slot slot) const;
 
-  // Indexes sections up to `end`, until about `bytes` of them are done; true if all are.
+  // Indexes about `bytes` bytes of the sections up to `end`. Returns true if all are indexed.
   bool index(Number end, std::size_t bytes = SIZE_MAX);
-  // How much older than the last section the first one is that the index lacks.
+  // Returns how much older the first unindexed section is than the last section.
   Time unindexed_time() const;
-  // The caller indexes the last section itself, in order: all before it must be done. Its author
-  // had seen the sections before `unseen`.
+  // Declares that the caller will index the writes of the last section itself, in order. All
+  // earlier sections must be indexed. The section's author had seen those before `unseen`.
   void take_over_last(Number unseen);
   Ref add(const Write& write, Bytes key) { return add(end() - 1, write, key); }
-  void mark_has_seen_all() { places_.pushed().has_seen_all = 1; }  // of the last ref
+  void mark_has_seen_all() { places_.pushed().has_seen_all = 1; }  // marks the last ref
   Ref add_flush(const Write& write) { return add_flush(end() - 1, write); }
   void add_function(const Write& write) { functions_.push_back(add_place(end() - 1, write, {})); }
 
-  // What add() reads for these keys, and their last writes in the sections `from` on. False if none
-  // has more than a few.
+  // Prefetches what add() reads for these keys, and their last writes in the sections starting at
+  // `from`. Returns false if no key has more than a few writes.
   bool prefetch(const SomeKeys& keys, Number from) const;
   Ref last_of(unsigned database, Bytes key) const;
   bool has_writes(unsigned database, Bytes key) const {
     return last_of(database, key) != 0 || !flushes_.empty();
   }
   bool is_kept(Ref ref) const { return ref >= places_.first(); }
-  // If the flush at `ref` repeats the flush before it, the section of that one.
+  // If the flush at `ref` repeats the previous flush, returns the section of the previous one.
   std::optional<Number> repeated_flush(Ref ref) const;
   const std::deque<Ref>& functions() const { return functions_; }  // FUNCTION commands
 
-  // These look at the writes to one key up to `last`, in the sections `from` on. Rarely, some are
-  // to another key.
+  // The following functions examine the writes to one key up to `last`, in the sections starting at
+  // `from`. In rare hash collisions, some of those writes are to another key.
   bool has_many(Ref last, Number from) const;
   enum class Unseen : std::uint8_t { none, commuting, other };
-  // What the author of `write` had not seen of them, and of the flushes.
+  // Classifies those of the writes and flushes that the author of `write` had not seen.
   Unseen unseen_by(const Write& write, const Author& by, Ref last, Number from) const;
-  // A search for those behind `after` and before `end`, and for the flushes between them.
+  // A search for the writes between `after` and `end`, and for the flushes among them.
   struct Chain {
     Ref last, after, end;
     Number from;
     unsigned database;
   };
-  // Appends up to `most` of them, the latest first, and returns false if more are left. A flush is
-  // left out if its neighbours repeat it.
+  // Appends up to `most` results of the search, the latest first, and returns false if more are
+  // left. A flush is omitted if its neighbours repeat it.
   bool follow(Chain& chain, std::size_t most, std::vector<Ref>& refs) const;
-  // If all are plain SETs, a few of them, among which the latest one is. Otherwise it is empty.
-  // A flush counts as another write, unless it is `flush`.
+  // If all the writes are plain SETs, returns a few of them, including the latest. Otherwise the
+  // result is empty. A flush other than `flush` counts as a write that is not a SET.
   std::vector<Ref> rival_sets(Ref last, Number from, unsigned database, Ref flush = 0) const;
   Ref before(Ref ref) const { return place(ref).previous != 0 ? ref - place(ref).previous : 0; }
 
@@ -122,18 +125,20 @@ class Journal {
  private:
   struct Place {
     std::uint32_t section, offset;
-    std::uint32_t begin;  // its position, less `from` of the section
-    // How far back the write before it to its key is; 0: none. All writes between this one and
-    // `other` are of the same writer.
+    std::uint32_t begin;  // the position of the write, relative to the section's `from`
+    // `previous` is the distance back to the previous write to this key, or 0 if there is none. All
+    // writes between this one and the one at distance `other` have the same writer.
     std::uint32_t previous, other;
-    // Kind 0 has nothing in common. All writes to its key in so many sections up to its own are of
-    // its kind; 0: an earlier one in its own section is not.
+    // Writes of kind 0 have nothing in common. All writes to this key in the last `alike` sections,
+    // including this one, are of this kind. `alike` is 0 if an earlier write in this section is
+    // not.
     std::uint32_t kind : 3, alike : 28;
-    std::uint32_t has_seen_all : 1;  // the earlier writes to its key; 0 if that is not known
+    // 1 if the author is known to have seen all earlier writes to this key.
+    std::uint32_t has_seen_all : 1;
   };
   struct Bucket {
     std::uint32_t tag : 29 = 0;
-    std::uint32_t kind : 3 = 0;  // of all writes to the key; 0 if they differ
+    std::uint32_t kind : 3 = 0;  // the kind of all writes to the key; 0 if they differ
     std::uint32_t ref = 0;
   };
   struct Shard {
@@ -142,18 +147,19 @@ class Journal {
   };
   struct Flush {
     Ref ref;
-    std::optional<unsigned> database;  // none: all
-    // Flushes that follow each other form a *run* if they are of the same databases and writer, and
-    // that had seen the same of the others. This is the ref of the first one.
+    std::optional<unsigned> database;  // nullopt: all databases
+    // Consecutive flushes form a *run* if they have the same databases and the same writer, and
+    // that writer had seen the same writes of others. This is the ref of the first flush of the
+    // run.
     Ref run;
     bool empties(unsigned number) const { return database.value_or(number) == number; }
   };
-  // A section of some writer, with the furthest position of that writer up to there.
+  // A section of some writer, with the furthest position that the writer has reached up to it.
   struct End {
     Position position;
     Number number;
   };
-  static constexpr std::size_t kShards = 1024;  // one of them grows at a time
+  static constexpr std::size_t kShards = 1024;  // the index grows by one shard at a time
 
   void add_lacked(const Section& section, const Progress& has, std::vector<Number>& numbers) const;
   Number first_beyond(Writer writer, Position position) const;
@@ -182,7 +188,7 @@ class Journal {
   const std::shared_ptr<Shelf> shelf_;
   Appender section_room_{*shelf_}, index_room_{*shelf_};
   SectionList sections_;
-  Slots slots_;  // of all sections, and perhaps more
+  Slots slots_;  // includes the slots of all sections
   std::map<Writer, ShelvedQueue<End, 256>> by_writer_;
   Number indexed_ = 0;
   Number linked_from_ = 0;  // add() does not read the disk for sections before this one

@@ -9,7 +9,7 @@ namespace banyan::active {
 constexpr std::uint32_t kAlikeMax = (1U << 28) - 1, kTagMax = (1U << 29) - 1;
 constexpr std::uint32_t kPlainSet = 4;
 
-// Writes of the same kind from 1 to 3 commute.
+// Two writes commute if they have the same kind, and that kind is 1, 2 or 3.
 static std::uint32_t kind_of(const Write& write) {
   switch (write.name) {
     case short_name("incr"):
@@ -78,7 +78,7 @@ bool Journal::is_on_disk_before(Ref ref, Number from) const {
   return bound != nullptr && number_of(*bound) < from;
 }
 
-// One key in two databases never has one tag.
+// The same key name never has the same tag in two databases.
 std::pair<std::size_t, std::uint32_t> Journal::hash_of(unsigned database, Bytes key) const {
   const std::uint64_t hash = hash_bytes(key, secret_);
   return {(hash >> 32) % kShards, (static_cast<std::uint32_t>(hash) + database) & kTagMax};
@@ -91,7 +91,7 @@ Journal::Ref Journal::ref_in(const Bucket& bucket) const {
   return is_used ? places_.end() - back : 0;
 }
 
-// Keys whose writes were all trimmed stay until then.
+// Keys whose writes were all trimmed stay in a shard until it grows, and are removed here.
 void Journal::grow(Shard& shard) {
   bucket_bytes_ -= shard.buckets.size() * sizeof(Bucket);
   std::erase_if(shard.buckets, [&](const Bucket& each) { return ref_in(each) == 0; });
@@ -106,7 +106,7 @@ void Journal::grow(Shard& shard) {
   shard.buckets = std::move(buckets);
 }
 
-// Step by step for all keys, so that their waits for memory overlap.
+// Each step is done for all keys before the next one, so that their cache misses overlap.
 bool Journal::prefetch(const SomeKeys& keys, Number from) const {
   if (shards_.empty()) return false;
   for (const auto& [database, key] : keys) {
@@ -185,7 +185,8 @@ std::optional<Journal::Number> Journal::repeated_flush(Ref ref) const {
   return number_of(std::prev(flush)->ref);
 }
 
-// Calls visit(ref) for the last flush of each run in the sections `from` on, until it returns true.
+// Calls visit(ref) for the last flush of each run in the sections starting at `from`, until it
+// returns true.
 template <class Visit>
 bool Journal::any_last_of_runs(Number from, unsigned database, const Visit& visit) const {
   for (auto end = flushes_.end(); end != flushes_.begin();) {
@@ -197,8 +198,8 @@ bool Journal::any_last_of_runs(Number from, unsigned database, const Visit& visi
   return false;
 }
 
-// Adds the first and the last flush of each run between two refs, the latest first. The others
-// remove nothing from a key that has no write there.
+// Adds the first and the last flush of each run between two refs, the latest first. The key has no
+// write between these refs, so the other flushes remove nothing from it.
 void Journal::add_flushes(Ref after, Ref before, Number from, unsigned database,
                           std::vector<Ref>& refs) const {
   const auto begin = std::ranges::partition_point(
@@ -223,7 +224,7 @@ Journal::Ref Journal::add_place(Number number, const Write& write, const Bucket&
               .kind = kind_of(write) & 7,
               .alike = kAlikeMax,
               .has_seen_all = 0};
-  // In a bucket, 0 means that it is empty.
+  // A ref whose low bits are 0 is skipped, because 0 marks an empty bucket.
   if (static_cast<std::uint32_t>(places_.end()) == 0) places_.push_back(added, index_room_);
   if (previous != 0) {
     added.previous = added.other = static_cast<std::uint32_t>(places_.end() - previous);
@@ -245,7 +246,7 @@ Journal::Ref Journal::add_place(Number number, const Write& write, const Bucket&
   return places_.end() - 1;
 }
 
-// Of the first byte of the write, which a site has exactly if it has the write.
+// Returns the dot of the write's first byte. A site has that dot if and only if it has the write.
 Dot Journal::dot_of(Ref ref) const {
   const SectionList::Header& section = sections_.header(number_of(ref));
   return {section.time, section.writer, section.from + place(ref).begin + 1};
@@ -268,7 +269,7 @@ Journal::Unseen Journal::unseen_by(const Write& write, const Author& by, Ref las
                                    Number from) const {
   if (any_last_of_runs(from, write.database, [&](Ref ref) { return !by.has_seen(dot_of(ref)); }))
     return Unseen::other;
-  // With the last write of a writer it had seen the earlier ones.
+  // An author that had seen the last write of some writer had also seen that writer's earlier ones.
   for (Ref ref = last; is_within(ref, from); ref -= place(ref).other) {
     if (!by.has_seen(dot_of(ref))) {
       const bool are_alike = number_of(last) < from + place(last).alike;
@@ -294,7 +295,7 @@ bool Journal::follow(Chain& chain, std::size_t most, std::vector<Ref>& refs) con
   return true;
 }
 
-// Of the writes that one writer made in a row, only the last can be the latest.
+// Among consecutive writes of one writer, only the last can be the latest of all.
 std::vector<Journal::Ref> Journal::rival_sets(Ref last, Number from, unsigned database,
                                               Ref flush) const {
   constexpr std::size_t kRivalsMax = 16;

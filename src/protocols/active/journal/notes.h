@@ -1,5 +1,5 @@
-// Notes: what an active site says in its replication log beside the writes. A note is the argument
-// of a PING, which replicas and loaders of every make pass over.
+// Notes: the metadata that an active site writes to its replication log along with the writes. A
+// note is the argument of a PING, which the replicas and loaders of every product ignore.
 //
 // Threads   None; pure functions.
 #pragma once
@@ -13,22 +13,30 @@
 namespace banyan::active {
 
 enum class Note : char {
-  // What changes the state of the site (site.h).
-  stamp = 't',     // "writer:milliseconds" of the own writes behind it; 0: the node is no site
-  slots = 's',     // that own writes belong to from here on
-  merged = 'm',    // a section of another writer; the rest of the transaction is its outcome
-  replaced = 'x',  // all that is known of some slots; the rest of the transaction are their keys
-  own = 'o',       // ends what these two began: own writes follow, which must not be lost alone
+  // These notes change the state of the site (site.h).
+  stamp = 't',  // "writer:milliseconds" of the own writes that follow; writer 0: not a site
+  slots = 's',  // the slots that own writes belong to from here on
+  // A section of another writer. The rest of the transaction is the outcome of its merge.
+  merged = 'm',
+  // The complete state of some slots. The rest of the transaction holds their keys.
+  replaced = 'x',
+  // Ends the outcome that `merged` or `replaced` began. Own writes follow in the same transaction,
+  // because they must not be lost separately.
+  own = 'o',
   trimmed = 'r',   // the journal was trimmed
-  given_up = 'f',  // the sites for which nothing is kept
-  homes = 'h',     // that have moved (home_moves.h)
-  due = 'd',       // a repair that the primary will write, and that only its keyspace has shown
-  // Parts of sections (section.h).
-  gap = 'g',     // writes to other slots are left out: the next one begins at this position
-  floor = 'c',   // raises the floor (progress.h)
-  list = 'l',    // the next write: the length of the list before it, and the places that it changed
-  below = 'b',   // the next write, XTRIM MAXLEN, has removed the entries below this ID
-  whole = 'w',   // the next write, a DEL, and so many bytes behind it are one value
+  given_up = 'f',  // the sites for which no writes are kept
+  homes = 'h',     // the homes that have moved (home_moves.h)
+  // A repair that the primary will write. Replicas cannot derive it, because the need showed only
+  // when the primary changed its keyspace.
+  due = 'd',
+  // These notes are parts of sections (section.h).
+  gap = 'g',    // writes to other slots are omitted; the next write begins at this position
+  floor = 'c',  // raises the floor (progress.h)
+  // The length of the list before the next write, and the indexes that the write changed.
+  list = 'l',
+  below = 'b',  // the next write, XTRIM MAXLEN, has removed the entries below this ID
+  // The next write, a DEL, and this many bytes after it together write one value.
+  whole = 'w',
   repair = 'p',  // the next write repeats a value, and replaces nothing (key_history.h)
 };
 
@@ -45,7 +53,7 @@ struct NoteView {
   Bytes content;
 };
 
-// `words`: of a PING.
+// `words` are the words of a PING command.
 inline std::optional<NoteView> read_note(std::span<const Bytes> words) {
   if (words.size() != 2 || words[1].size() <= kNotePrefix.size() ||
       !words[1].starts_with(kNotePrefix))

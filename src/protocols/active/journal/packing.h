@@ -1,8 +1,9 @@
-// Numbers and texts as bytes: the format of all that sites send to each other and store.
+// Packer and Unpacker: the encoding of numbers and texts in everything that sites store and send to
+// each other.
 //
 // Threads   None.
-// Failure   An Unpacker that meets the end of its input, or a number that is too large, gives zeros
-//           and empty texts from then on; is_good() tells.
+// Failure   If an Unpacker meets the end of its input, or a number that is too large, it returns
+//           zeros and empty texts from then on, and is_good() returns false.
 #pragma once
 
 #include <cstdint>
@@ -18,7 +19,7 @@ struct Packer {
     for (; value >= 0x80; value >>= 7) bytes += static_cast<char>(value | 0x80);
     bytes += static_cast<char>(value);
   }
-  void hash(std::uint64_t value) {  // all of its bits are in use
+  void hash(std::uint64_t value) {  // fixed size, because a hash uses all its bits
     for (int left = 8; left > 0; --left, value >>= 8) bytes += static_cast<char>(value);
   }
   void text(Bytes value) {
@@ -54,7 +55,7 @@ class Unpacker {
     rest_.remove_prefix(8);
     return value;
   }
-  // Of items that follow, each of at least one byte.
+  // Reads the number of the items that follow, each of which takes at least one byte.
   std::size_t count() { return number(rest_.size()); }
   Bytes text() {
     const std::size_t size = count();

@@ -4,7 +4,7 @@
 
 namespace banyan::active {
 
-// Far from where sums of them overflow.
+// This limit is low enough that sums of times or positions cannot overflow.
 static constexpr std::uint64_t kDotNumberMax = std::uint64_t{1} << 60;
 
 void Dot::pack(Packer& out) const {

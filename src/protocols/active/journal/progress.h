@@ -1,12 +1,14 @@
 // Progress: which writes a site has, for each slot.
 //
-// Vocabulary   A *writer* is one stretch of one primary: a start and a promotion begin a new one,
-//              so that writes which a site has lost are never confused with later ones. A *dot*
-//              names a write: its writer, and its *position*, the bytes that the writer has written
-//              up to its end. Its *time* follows the wall clock, and is later than all that the
-//              writer had seen. All writes up to the *floor*, a time, count as seen: that is how
-//              writers of the past are forgotten.
-// Invariants   Spans ascend and do not overlap; neighbours with the same Seen are one span.
+// Vocabulary   A *writer* is one primary during one period of service. Each start and each
+//              promotion creates a new writer, so that writes which a site has lost are never
+//              confused with later ones. A *dot* identifies a write by its writer and its
+//              *position*, which is the number of bytes that the writer has written up to the end
+//              of the write. The dot's *time* follows the wall clock, and is later than everything
+//              that the writer had seen. The *floor* is a time up to which all writes count as
+//              seen, which allows past writers to be forgotten.
+// Invariants   Spans are in ascending order and do not overlap. Adjacent spans with the same Seen
+//              are joined.
 // Threads      None; values.
 #pragma once
 
@@ -24,10 +26,11 @@ using Position = std::uint64_t;
 using Time = std::uint64_t;
 using Slot = std::uint32_t;
 
-inline constexpr Time kTimePerMs = 1024;  // the rest orders what happens within a millisecond
+// The low bits order the events within one millisecond.
+inline constexpr Time kTimePerMs = 1024;
 inline constexpr Slot kSlots = 16384;
 
-// Of two concurrent writes the greater one is the later one.
+// Of two concurrent writes, the one with the greater dot counts as the later one.
 struct Dot {
   Time time = 0;
   Writer writer = 0;
@@ -38,7 +41,7 @@ struct Dot {
   static Dot unpack(Unpacker& in);
 };
 
-// The writes of each writer up to a dot.
+// A set of writes, which holds for each writer all its writes up to some dot.
 class Seen {
  public:
   Position of(Writer writer) const {
@@ -50,7 +53,8 @@ class Seen {
   const std::vector<Dot>& dots() const { return dots_; }
   Time floor() const { return floor_; }
   Time latest() const;
-  std::uint64_t bytes_beyond(const Seen& other) const;  // of writes that `other` lacks
+  // Returns the size of the writes that this set has and `other` lacks.
+  std::uint64_t bytes_beyond(const Seen& other) const;
 
   void add(const Dot& dot);
   void add(const Seen& other);
@@ -63,11 +67,11 @@ class Seen {
 
  private:
   Time floor_ = 0;
-  std::vector<Dot> dots_;  // by writer; all above the floor
+  std::vector<Dot> dots_;  // sorted by writer; all are above the floor
 };
 
 class Progress;
-// A set of slots: a Progress whose Seen are empty, or of no account.
+// A set of slots is a Progress whose Seen values are empty or ignored.
 using Slots = Progress;
 
 class Progress {
@@ -79,7 +83,7 @@ class Progress {
   };
   static Progress of(Slot first, Slot last);
   static Progress all() { return of(0, kSlots - 1); }
-  // Behind all that it has.
+  // The span must come after all existing spans.
   void append(Span span);
 
   const std::vector<Span>& spans() const { return spans_; }
@@ -87,10 +91,11 @@ class Progress {
   bool is_one_span_of_all() const {
     return spans_.size() == 1 && spans_[0].first == 0 && spans_[0].last == kSlots - 1;
   }
-  const Seen* at(Slot slot) const;  // null: nothing is said of it
+  const Seen* at(Slot slot) const;  // null if no span contains the slot
 
-  // What change() makes of each span of this one, cut where `other` changes. It gets what `other`
-  // has there, or an empty Seen; a span for which it returns false is left out.
+  // map() splits the spans of this object wherever `other` changes, and applies change() to each
+  // part. `theirs` is what `other` has there, or an empty Seen. A part for which change() returns
+  // false is omitted from the result.
   using Change = std::function<bool(Seen& ours, const Seen& theirs)>;
   Progress map(const Progress& other, const Change& change) const;
   bool is_one_span_like(const Progress& other) const {
@@ -100,12 +105,13 @@ class Progress {
   Progress slots() const;
   Progress only(const Progress& slots) const;
   Progress without(const Progress& slots) const;
-  Progress common(const Progress& other) const;  // in the slots of this one
-  // The slots in which `other` has writes that this one has not.
+  // The result has the slots of this object.
+  Progress common(const Progress& other) const;
+  // Returns the slots in which `other` has writes that this object lacks.
   Progress lacking(const Progress& other) const;
   bool has(const Progress& other) const { return lacking(other).empty(); }
 
-  // These also take slots that only `other` has.
+  // These functions also add the slots that only their argument has.
   void add(const Progress& other);
   void add(const Slots& slots, const Dot& dot, Time floor);
   void replace(const Progress& other);

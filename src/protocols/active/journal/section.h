@@ -1,10 +1,11 @@
-// Section: writes of one writer that follow each other, have one time, and had seen the same. It is
-// what sites keep, and send to each other.
+// Section: consecutive writes of one writer that have the same time and had seen the same writes.
+// Sections are the unit that sites keep and send to each other.
 //
-// Invariants   Its bytes are commands as the log has them, without MULTI and EXEC; a transaction
-//              lies in one section. Each of them concerns one of its slots, or none at all.
+// Invariants   The bytes of a section are commands in the form of the log, without MULTI and EXEC.
+//              A transaction is never split between sections. Each command concerns one of the
+//              section's slots, or no slot at all.
 // Threads      None. A section holds views of its site and its bytes.
-// Failure      Bytes that are no commands end a walk over the writes.
+// Failure      An iteration over the writes ends at bytes that are not a valid command.
 #pragma once
 
 #include <memory>
@@ -16,40 +17,43 @@
 namespace banyan::active {
 
 struct Section {
-  static constexpr std::size_t kHeaderBytes = 104;  // that the journal needs beside the commands
+  // What the journal needs for a section in addition to its commands.
+  static constexpr std::size_t kHeaderBytes = 104;
 
-  Bytes site{};  // of the writer
+  Bytes site{};  // the site of the writer
   Writer writer = 0;
   Time time = 0;
   Position from = 0, to = 0;
-  // Its slots, and what the writer had seen in each. Sections share it while only their own writer
-  // goes on: then `previous` is the time of the write that ends at `from`, else 0.
+  // The section's slots, and what the writer had seen in each. Consecutive sections share this
+  // object while the writer receives nothing from others. In that case `previous` is the time of
+  // the write that ends at `from`; otherwise it is 0.
   std::shared_ptr<const Progress> had{};
   Time previous = 0;
-  Time floor = 0;         // that it raises
-  unsigned database = 0;  // of its first write
+  Time floor = 0;         // the time to which this section raises the floor
+  unsigned database = 0;  // the database of the first write
   Bytes bytes{};
-  std::shared_ptr<const std::string> owner{};  // of the bytes, if narrowed() has made them
+  std::shared_ptr<const std::string> owner{};  // owns the bytes if narrowed() has made them
 
   Dot last() const { return {time, writer, to}; }
-  Progress needed() const;  // all that must come before it
+  Progress needed() const;  // all writes that must be merged before this section
   void add_to(Progress& progress) const { progress.add(*had, last(), floor); }
   bool is_in(const Progress& progress) const {
     return had->is_one_span_like(progress) ? progress.spans()[0].seen.has(last())
                                            : lacking_in(progress).empty();
   }
-  // Its slots in which `progress` lacks its end.
+  // Returns the section's slots in which `progress` lacks the section's last write.
   Slots lacking_in(const Progress& progress) const;
-  // With the writes to `slots` only that end behind `position`.
+  // Returns a section with only those writes that concern `slots` and end after `position`.
   Section narrowed(const Slots& slots, Position position = 0) const;
   std::size_t memory_bytes() const { return kHeaderBytes + bytes.size(); }
 
   void pack(Packer& out, bool with_bytes = true) const;
-  // The result views the input. `before` shares its `had`, if that is equal.
+  // The result holds views of the input. It shares `had` with `before` if the two are equal.
   static Section unpack(Unpacker& in, const Section* before = nullptr);
 };
 
-// A command's name in small letters, as a number; 0 for one of more than eight.
+// Packs the name of a command, in lower case, into a number. Returns 0 for a name with more than
+// eight characters.
 constexpr std::uint64_t short_name(Bytes name) {
   if (name.size() > 8) return 0;
   std::uint64_t packed = 0;
@@ -63,7 +67,7 @@ struct Write {
   std::vector<Bytes> words;
   std::uint64_t name = 0;  // short_name()
   std::optional<NoteView> note;
-  Bytes raw;  // with the note before it
+  Bytes raw;  // includes the note in front of the command
   unsigned database = 0;
   Position position = 0;
 
@@ -72,7 +76,8 @@ struct Write {
   bool is_message() const {
     return name == short_name("publish") || name == short_name("spublish");
   }
-  // Its keys are every `step`th word from `first` on; a channel counts as one. None: first is 0.
+  // The keys are every `step`th word, starting at `first`. A channel counts as a key. `first` is 0
+  // if there are no keys.
   struct Keys {
     std::size_t first = 0, step = SIZE_MAX / 2;
   };
@@ -80,11 +85,11 @@ struct Write {
   bool concerns(const Slots& slots) const;
 };
 
-// The first keys of a section with their databases, to fetch what they need into the cache.
+// The first keys of a section with their databases, which are used for prefetching.
 using SomeKeys = std::vector<std::pair<unsigned, Bytes>>;
 void find_some_keys(const Section& section, SomeKeys& keys);
 
-// Walks over the writes in some bytes of a section.
+// Iterates over the writes in some bytes of a section.
 class Writes {
  public:
   explicit Writes(const Section& section) : Writes(section.bytes, section.database, section.from) {}
@@ -92,7 +97,8 @@ class Writes {
     write_.database = database;
   }
 
-  // Null at the end. Valid until the next call; its views as long as the bytes.
+  // Returns null at the end. The result is valid until the next call, and its views are valid as
+  // long as the bytes are.
   const Write* next();
 
  private:

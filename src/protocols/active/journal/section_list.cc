@@ -49,7 +49,7 @@ std::size_t SectionList::section_bytes_on_disk() const {
 
 void SectionList::push_back(const Section& section, Appender& appender) {
   Header added = may_share_view_ ? header(end() - 1) : Header();
-  headers_.push_back(added, appender);  // which may allocate
+  headers_.push_back(added, appender);  // done first, because it may allocate
   bool shares = may_share_view_ && runs_.back().volume == appender.volume() &&
                 appender.has_room(section.bytes.size());
   if (shares) {

@@ -1,8 +1,8 @@
 // SectionList: sections in order, stored on the shelf (shelf.h).
 //
 // Invariants   The views of a stored section stay valid as long as some list has that section.
-// Cost         A copy shares the volumes, so a snapshot can hold one while the original goes on. A
-//              section takes about 90 bytes beside its commands.
+// Cost         A copy shares the volumes, so a snapshot can hold one while the original changes. A
+//              section takes about 90 bytes in addition to its commands.
 // Threads      None.
 #pragma once
 
@@ -17,18 +17,18 @@ class SectionList {
  public:
   using Number = std::uint64_t;
 
-  // All of a section but its site and what it had seen, which take time to unpack.
+  // All fields of a section except for its site and `had`, which take time to unpack.
   struct Header {
     Writer writer;
     Time time, previous, floor;
     Position from, to;
     const char* commands;
     std::size_t size;
-    const char* view;  // the site and `had`, packed; neighbours share them
+    const char* view;  // the site and `had`, packed; adjacent sections share them
     std::uint64_t view_number;
     std::uint32_t view_size;
     std::uint16_t database;
-    bool has_all_slots;  // in one span
+    bool has_all_slots;  // `had` is a single span of all slots
     bool is_latest;      // no earlier section of the list has a later write
 
     Bytes bytes() const { return {commands, size}; }
@@ -57,8 +57,8 @@ class SectionList {
   void cut_back(std::size_t size, Position to, Appender& appender);
   void pop_back(Appender& appender);
   void pop_front();
-  // A reader that goes through the list calls this behind each section, so that the following
-  // volumes are read ahead, and those that it has read do not stay in the memory of the process.
+  // A sequential reader calls this after each section. The following volumes are then read ahead,
+  // and those that it has finished do not stay in the memory of the process.
   void pass(Number number) const;
 
  private:
@@ -82,8 +82,9 @@ class SectionList {
   std::size_t bytes_ = 0;
   Dot latest_;
   std::uint64_t views_made_ = 0;
-  bool may_share_view_ = false;                            // of the last section
-  mutable std::unordered_map<std::uint64_t, View> views_;  // some that are unpacked, by number
+  bool may_share_view_ = false;  // the next section may share the view of the last one
+  // A cache of unpacked views, by number.
+  mutable std::unordered_map<std::uint64_t, View> views_;
 };
 
 }  // namespace banyan::active

@@ -17,7 +17,7 @@ std::size_t& Shelf::bytes_of_kind(const Volume& volume) {
   return volume.pages == nullptr ? heap_bytes_ : volume.is_on_disk() ? disk_bytes_ : page_bytes_;
 }
 
-// A volume that is made for one large section has some room left, because a merge may take back the
+// A volume that is made for one large section gets some spare room, because a merge may remove the
 // end of the section and append it again.
 std::shared_ptr<Volume> Shelf::open_volume(std::size_t least) {
   sweep();

@@ -1,9 +1,9 @@
 // Shelf: the memory of a node's journal, in volumes that can be moved to disk.
 //
-// How it works An Appender fills one volume after the other. The first volumes come from the heap,
-//              so a short journal costs no system calls. Further ones are Pages (base/pages.h),
-//              which keep their address when they are moved, so views of them stay valid. The shelf
-//              frees a volume when nobody else holds it.
+// How it works An Appender fills one volume after another. The first volumes come from the heap, so
+//              a short journal costs no system calls. Further ones are Pages (base/pages.h), which
+//              keep their address when they are moved, so views of them stay valid. The shelf frees
+//              a volume when it holds the only reference to it.
 // Threads      None. The owner may move and release Pages on another thread.
 // Failure      A volume that cannot be moved stays in memory.
 #pragma once
@@ -30,7 +30,8 @@ struct Volume {
   State state = State::open;
   unsigned rounds_left = 0;  // calls of Shelf::take_idle() until it counts as idle
   bool is_walked = false;    // a reader has gone through it in order since Shelf::take_upcoming()
-  bool is_upcoming = false;  // Shelf::take_upcoming() has returned it, and it was not idle since
+  // Shelf::take_upcoming() has returned the volume, and it has not been idle since.
+  bool is_upcoming = false;
 };
 using Volumes = std::vector<std::shared_ptr<Volume>>;
 
@@ -43,23 +44,26 @@ class Shelf {
   std::size_t limit() const { return limit_; }
 
   std::size_t heap_bytes() const { return heap_bytes_; }
-  std::size_t page_bytes() const { return page_bytes_; }  // that are still in memory
+  // Counts only the pages that are still in memory.
+  std::size_t page_bytes() const { return page_bytes_; }
   std::size_t disk_bytes() const { return disk_bytes_; }
 
-  // The bytes that should be moved. `other_bytes` is memory that counts for the limit too.
+  // Returns how many bytes should be moved. `other_bytes` is other memory that counts towards the
+  // limit.
   std::size_t excess(std::size_t other_bytes) const;
   // Returns the oldest volume that can be moved, or null. The caller moves it, and then calls
   // end_move().
   std::shared_ptr<Volume> begin_move();
   void end_move(Volume& volume, bool has_moved);
 
-  // Frees the volumes that nobody holds. Those with Pages are left for take_garbage().
+  // Frees the volumes that are no longer referenced. Those with Pages are left for take_garbage().
   void sweep();
   Volumes take_garbage() { return std::exchange(garbage_, {}); }
-  // The volumes on disk that were read some calls ago, and not since. The caller releases them.
+  // Returns the volumes on disk that have not been read during the last few calls, but were before.
+  // The caller releases their memory.
   Volumes take_idle();
-  // The volumes on disk that a reader who goes in order will need soon. The caller has them read
-  // ahead, so that the reader does not wait for the disk.
+  // Returns the volumes on disk that a sequential reader will need soon. The caller starts a
+  // read-ahead for them, so that the reader does not wait for the disk.
   Volumes take_upcoming();
 
  private:
@@ -72,7 +76,7 @@ class Shelf {
   std::list<std::shared_ptr<Volume>> volumes_;  // the oldest first
   Volumes garbage_;
   std::size_t heap_bytes_ = 0, page_bytes_ = 0, disk_bytes_ = 0;
-  std::size_t movable_bytes_ = 0;  // of page_bytes_
+  std::size_t movable_bytes_ = 0;  // the part of page_bytes_ that can be moved
 };
 
 class Appender {

@@ -1,7 +1,7 @@
-// ShelvedQueue: a queue of plain values, which lie in volumes (shelf.h) except for the last ones.
+// ShelvedQueue: a queue of plain values. All but the last few are stored in volumes (shelf.h).
 //
-// Vocabulary   Items have *numbers*, which go on when the front is removed. A *chunk* is a run of
-//              items that lie together.
+// Vocabulary   Items have *numbers*, which do not change when the front is removed. A *chunk* is a
+//              run of items that are stored together.
 // Cost         A copy shares the volumes, and takes time for each chunk.
 // Threads      None.
 #pragma once
