@@ -1,7 +1,7 @@
 """Follows a guide as its reader would, but on one machine and without privileges.
 
-Each machine of the guide is a folder and a loopback address, and each port is a free one. The file
-`systemctl` in this folder starts the services, and Nodes.close() ends them."""
+Each machine of the guide is a folder and a loopback address, and each port is a free one. The
+files `systemctl` and `apt` in this folder start the services, and Nodes.close() ends them."""
 import os
 import re
 import shutil
@@ -15,6 +15,11 @@ from lib.wait import wait_until
 TIMEOUT_S = 120  # for one step; generous, because the machine may be saturated
 # Saves the variables and functions of a shell for the next block.
 SAVE_SHELL = "{ export -p; declare -f; } >shell"
+PORTS = ("6379", "26379", "7001", "7002", "7003", "6380", "8080", "22223")  # that the guides name
+
+
+def environment() -> dict[str, str]:
+    return {"PATH": f"{Path(__file__).parent}:{server_path().parent}:{os.environ['PATH']}"}
 
 
 class Reader:
@@ -22,7 +27,7 @@ class Reader:
         if not server_path().exists() or not shutil.which("redis-cli"):
             raise Skip("needs banyan-server and redis-cli")
         self.folder = nodes.folder
-        self.ports = {port: str(free_port()) for port in ("6379", "26379", "7001", "7002", "7003")}
+        self.ports = {port: str(free_port()) for port in PORTS}
 
     def with_real_addresses(self, text: str) -> str:
         text = re.sub(r"\b\d+\b", lambda number: self.ports.get(number[0], number[0]), text)
@@ -44,23 +49,30 @@ class Machine:
         for name in ("banyan.conf", "sentinel.conf"):
             packaged = (ROOT / "packaging" / name).read_text()
             (self.folder / "etc" / name).write_text(self.adapted(f"{packaged}bind {address}\n"))
+        shutil.copy(ROOT / "packaging/backup.conf", self.folder / "etc")
         (self.folder / "shell").touch()
         self.run(variables.replace("10.0.0.1", address))
 
     def adapted(self, text: str) -> str:
         text = self.reader.with_real_addresses(text).replace("-o banyan -g banyan ", "")
+        text = text.replace("/mnt/backups", f"{self.folder}/backups")
         return re.sub(r"(?:/var)?/(etc|lib|log)/banyan\b", rf"{self.folder}/\1", text)
 
     def shell(self, commands: str) -> subprocess.CompletedProcess[str]:
-        path = f"{Path(__file__).parent}:{server_path().parent}:{os.environ['PATH']}"
         return subprocess.run(
             ["bash", "-ec", f". ./shell\n{self.adapted(commands)}\n{SAVE_SHELL}"], cwd=self.folder,
-            env={"PATH": path}, stdin=subprocess.DEVNULL, capture_output=True, text=True,
+            env=environment(), stdin=subprocess.DEVNULL, capture_output=True, text=True,
             timeout=TIMEOUT_S)
 
     def run(self, commands: str) -> None:
         done = self.shell(commands)
         assert done.returncode == 0, f"{done}{self.reader.logs()}"
+
+    def launch(self, command: str) -> None:
+        """Starts a program that the reader would leave running in a terminal of its own."""
+        with open(self.folder / "log" / command.split()[0], "a") as log:
+            subprocess.Popen(["bash", "-c", self.adapted(command)], cwd=self.folder,
+                             env=environment(), stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
     def repeat(self, command: str, output: str) -> None:
         """Repeats a command until it prints the output, as the guides tell their reader to do."""
