@@ -50,7 +50,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
       break;
     case 1:
       (void)make_plan(Standing::unpack(in), Standing::unpack(in), true);
-      (void)site.peers().hear("b", Report::unpack(in));
+      (void)site.peers().on_report("b", Report::unpack(in));
       (void)uncompressed(std::string(input));
       (void)read_copy(input, {});
       (void)StreamedCopy({}).add(input);

@@ -132,7 +132,7 @@ def group_url(deployment: Deployment, site: Site, group: Group) -> str:
     if site.sentinels:
         return url(deployment, site.sentinels, "+sentinel", f"/{group.name}")
     if deployment.is_sharded and deployment.plan.has("from-previous-banyan"):
-        return url(deployment, group.servers)  # as docs/upgrading.md asks
+        return url(deployment, group.servers)  # as docs/changelog.md asks
     return url(deployment, group.servers[:1])
 
 

@@ -12,9 +12,9 @@ PAGE = Path(__file__).resolve().parents[2] / "docs/promises.md"
 class Loss(Enum):
     """The acknowledged writes that the failure of a primary may take, in the words of the table."""
     nothing = "none"
-    unsaved = "those that only its memory had"
-    lease = "those of its last moment and its lease"
-    unreplicated = "those that no replica had yet"
+    unsaved = "those that were only in its memory"
+    lease = "those from the last second until its lease expires"
+    unreplicated = "those that no replica had received"
 
 
 @dataclass(frozen=True)

@@ -269,4 +269,4 @@ def test_a_write_is_answered_when_it_is_on_the_disk(nodes: Nodes):
     assert client.call("WAITAOF", 1, 0, 1) == [1, 0]
     assert client.call("EVAL", "return redis.call('INCR', 'k')", 0) == 2
     node.call("CONFIG", "SET", "appendfsync", "no")
-    assert "needs an append-only file" in error_of(client, "SET", "k", 3)
+    assert "needs 'appendonly yes'" in error_of(client, "SET", "k", 3)

@@ -73,7 +73,7 @@ def test_the_library_asks_for_certain_writes(nodes: Nodes):
         assert driver.ask("get k") == "2"  # on a new connection
         assert "NOREPLICAS" in driver.ask("set k 3")
     with Driver(url_of(primary), "--quorum-of", "1", "ask") as driver:
-        assert "a group has 2 to 1000 nodes" in driver.ask("set k 4")
+        assert "must be between 2 and 1000" in driver.ask("set k 4")
     assert primary.call("GET", "k") == b"2"
 
 

@@ -66,7 +66,7 @@ def test_the_page_is_served_with_https_and_takes_up_a_new_certificate(nodes: Nod
     wait_until(lambda: is_presented(renewed), "the new certificate is presented")
     Path(tls.path("server.key")).write_text("damaged")
     page.process.send_signal(signal.SIGHUP)
-    wait_until(lambda: "old ones stay in use: Failed to load private key" in page.log(),
+    wait_until(lambda: "old ones stay in use: Cannot load the private key" in page.log(),
                page.log)
     assert is_presented(renewed)
 
@@ -174,7 +174,7 @@ def test_wrong_tls_options_are_refused(nodes: Nodes):
     for error, words in {
         "--tls-listen needs --tls-cert-file": https,
         "must be used together": [*https, *presenting(tls)[:2]],
-        "Failed to load private key": [*https, *presenting(tls)[:2], *presenting(other)[2:]],
+        "Cannot load the private key": [*https, *presenting(tls)[:2], *presenting(other)[2:]],
         "Failed to load certificate: no": [*https, *presenting(tls), "--tls-cert-file", "no"],
         "add --password-file": [*https, *presenting(tls), "--tls-listen", "0.0.0.0:1"],
         "would not be used": ["redis://127.0.0.1:1", *trusting(tls)],

@@ -50,7 +50,7 @@ def test_a_server_takes_its_passwords_from_a_file_and_never_copies_them(nodes: N
     wait_until(lambda: "passwords were not reloaded" in primary.log(), "the empty file is refused")
     assert accepts(primary.port, "second-word")
     replica.stop()
-    assert "has no password in it" in " ".join(replica.start_in_vain())
+    assert "does not contain a password" in " ".join(replica.start_in_vain())
     assert "Both requirepass and" in " ".join(replica.start_in_vain("--requirepass", "x"))
 
 

@@ -78,7 +78,7 @@ def test_debians_unit_and_configuration_run_our_program(nodes: Nodes):
         assert "appendonly yes" in service.file("/etc/redis/redis.conf").read_text()
         client.call("BGSAVE")
         client.call("REPLICAOF", "localhost", 1)  # asks the resolver
-        wait_until(lambda: "Connecting to MASTER localhost:1" in log.read_text(), "it tries")
+        wait_until(lambda: "to the primary localhost:1" in log.read_text(), "it tries")
         client.call("REPLICAOF", "NO", "ONE")
         wait_until(lambda: info(client, "persistence")["rdb_bgsave_in_progress"] == "0", "saved")
         dump = service.file("/var/lib/redis/dump.rdb").stat()

@@ -11,7 +11,7 @@ from pathlib import Path
 from devkit.kubernetes import NODE, Kubernetes
 from devkit.kubernetes_use import CORE, NEXT_IMAGE, Banyan, install_operator, load_images, timed
 from lib import peers
-from lib.machine import PACKAGES
+from lib.machine import PACKAGES, fenced
 from lib.nodes import ROOT, Nodes, server_path
 from lib.resp import Client, ReplyError, info
 from lib.tls import Certificates
@@ -139,8 +139,11 @@ def check_rest(banyan: Banyan):
 @proof(limit_s=900)
 def test_clients_of_a_cluster_notice_no_operation(nodes: Nodes):
     with started(nodes) as kubernetes:
-        install_operator(kubernetes, PACKAGES)
-        kubernetes.kubectl("apply -f", ROOT / "examples/kubernetes/quorum-cluster.yaml")
+        commands, resource = fenced("kubernetes.md", "Installing")
+        assert (ROOT / "examples/kubernetes/quorum-cluster.yaml").read_text().endswith(resource)
+        load_images(kubernetes, PACKAGES)
+        kubernetes.run("bash", "-ec", commands.replace("examples/", f"{ROOT}/examples/")
+                       .replace("build/packages", str(PACKAGES)))
         shop = Banyan(kubernetes, "shop").wait_ready()
         assert kubernetes.kubectl("get banyan --no-headers").split()[:4] == \
             ["shop", "cluster", "True", "False"]

@@ -146,9 +146,9 @@ def test_it_takes_over_debians_redis_and_gives_it_back(nodes: Nodes):
         assert "  banyan takeover /etc/redis/redis.conf\n" in machine.shell("banyan doctor || true")
         with machine.space.inside(), Writer(At(6379)) as writer:
             wait_until(lambda: len(writer.acknowledged) > 500, "writes", 20)
-            for words, server in (("/etc/redis/redis.conf --yes", "banyan"),
-                                  ("--back /etc/redis/redis.conf --yes", "redis")):
-                said = machine.shell(f"banyan takeover {words}")
+            take_over, go_back = fenced("migration.md", "One server")
+            for commands, server in (take_over, "banyan"), (go_back, "redis"):
+                said = machine.shell(commands)
                 assert ("systemctl disable --now redis-server\n" in said) == (server == "banyan")
                 info = machine.call(6379, "INFO", "server")
                 assert (b"banyan_version" in info) == (server == "banyan")

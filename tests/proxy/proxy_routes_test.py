@@ -100,7 +100,7 @@ def test_reads_from_replicas_alone(nodes: Nodes):
         assert reads(primary) == 0
         replica.kill()
         error = proxy.error_of("GET", "k")
-        assert "no replica is reachable, and current enough" in error, error
+        assert "no replica is both reachable and sufficiently up to date" in error, error
         assert client.call("SET", "k", "w") == "OK"
 
 
@@ -151,7 +151,7 @@ def test_groups_by_prefix(nodes: Nodes):
             assert server.call("KEYS", "*") == [key.encode()]
         assert client.call("DBSIZE") == client.call("DEL", *keys) == 3
         error = proxy.error_of("RENAME", "a", "user:1")
-        assert error == "CROSSSLOT The keys belong to different servers, by their prefixes", error
+        assert error == "CROSSSLOT The prefixes of these keys are routed to different servers", error
         assert client.call("SUNIONSTORE", "user:1", "user:2", "user:3") == 0
 
 

@@ -27,7 +27,7 @@ INDIRECT_AREAS = {"programs", "packages"}
 SHORT_NAMES = {"banyan-proxy": "prox"}
 ALL_PROGRAMS = {"manual_test", "dependencies_test", "install_test"}
 # Files that tests read or run, but that are neither compiled nor imported.
-DATA = {"docs/proxy/applications.md": {"proxy"},
+DATA = {"docs/proxy/applications.md": {"proxy"}, "tests/guides/": {"guides"},
         "web/": {"dashboard"}, "packaging/": {"packages", "proxy"}, "dev": {"programs"},
         "tools/devkit/": {"programs"}, "tools/install": {"programs"},
         "tests/clients/": {"interop", "proxy", "chaos"}, "tests/chaos/": {"chaos", "quorum"},

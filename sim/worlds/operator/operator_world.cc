@@ -82,7 +82,7 @@ class OperatorWorld {
     deploy::Wire wire =
         make_wire([&] { return std::exchange(has_observed, true) ? may_act() : effects_left > 0; });
     const auto log = [&](const std::string& line) {
-      if (!line.contains("killed") && !line.contains("not asked")) note("  " + line);
+      if (!line.contains("killed") && !line.contains("request was not sent")) note("  " + line);
     };
     const std::optional<Duration> pause = kubernetes::run_pass(
         {world_.env(outside_), api, wire, {.image = "first"}, log, {}}, "shop");

@@ -150,7 +150,7 @@ TEST_F(AdviceTest, old_backups_are_named) {
   node.info["backup_log_age_seconds"] = "3";
   EXPECT_EQ(problems(), "");
   node.info["backup_log_age_seconds"] = "600";
-  EXPECT_TRUE(problems().contains("the writes of the last 10 minutes are in no backup"));
+  EXPECT_TRUE(problems().contains("the writes of the last 10 minutes have not been backed up"));
   EXPECT_FALSE(problems().contains("no full backup"));
   node.info["backup_age_seconds"] = "108000";
   EXPECT_TRUE(problems().contains("no full backup has been verified for 30 hours"));

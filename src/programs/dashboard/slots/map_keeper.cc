@@ -400,7 +400,7 @@ void MapKeeper::forget_silent(const std::string& server) {
                    if (!name.starts_with("client ")) continue;
                    auto& [reported, since] = client_reports_[{server, name}];
                    if (std::exchange(reported, text) != text) since = loop_.now();
-                   if (loop_.now() - since < client::SlotLeases::kPatience) continue;
+                   if (loop_.now() - since < client::SlotLeases::kFollowerTimeout) continue;
                    client_reports_.erase({server, name});
                    caller_.call(server,
                                 {{"EVAL", kForget, "1", std::string(SlotMap::kKey), name, text}},

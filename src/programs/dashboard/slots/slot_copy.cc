@@ -45,7 +45,7 @@ SlotCopy::SlotCopy(Env& env, Route route, Listener listener)
                  copier_.follow("", route_.source);
                },
            .on_difference = [this](const std::string& why) { listener_.on_failed(why, true); },
-           .on_hopeless = [this](const std::string& why) { fail(why); },
+           .on_fatal_error = [this](const std::string& why) { fail(why); },
            .on_step = [this] { on_step(); }}),
       source_line_(loop_, route_.login, kServerTimeout),
       target_line_(loop_, route_.login, kServerTimeout),

@@ -81,7 +81,7 @@ void SlotTransfer::on_clients(const Clients& event, Instant now, Actions& out) {
     ClientReport& reported = clients_[name];
     if (reported.text != text) reported = {.text = text, .since = now};
     const auto followed = parse_unsigned(Bytes(text).substr(0, text.find(' ')));
-    const bool is_silent = now - reported.since >= client::SlotLeases::kPatience;
+    const bool is_silent = now - reported.since >= client::SlotLeases::kFollowerTimeout;
     have_all = have_all && (is_silent || followed.value_or(0) >= version_);
   }
   if (!have_all || version_ == 0) return;

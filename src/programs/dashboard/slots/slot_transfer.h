@@ -11,7 +11,7 @@
 //   any --failure--> resting --kRetryPause--> clearing, up to kTriesMax times
 //
 // Vocabulary   A client is *silent* when it has not reported its map version for
-//              SlotLeases::kPatience. Its lease has then expired.
+//              SlotLeases::kFollowerTimeout. Its lease has then expired.
 // Invariants   The source owns the slots until it records the new owner, and until then the copy
 //              has no effect. Requests wait for at most kPauseMax, plus the time to record the new
 //              owner. The transfer waits at most kWaitMax for a primary, and at most kHurryMax for

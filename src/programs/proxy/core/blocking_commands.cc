@@ -118,7 +118,7 @@ class BlockingCall final : public Client::Wait, private client::Answer {
     unknown_ids_.clear();
     client::Command command = make_command(client_.login().router(), &facts_, words(), options_);
     command.timeout = kForever;
-    command.is_patient = true;
+    command.is_resumable = true;
     send(std::move(command));
   }
 
