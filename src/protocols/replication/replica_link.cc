@@ -412,6 +412,10 @@ void ReplicaLink::handle(const SnapshotLoaded& event, Instant now, Actions& out)
       out);
   if (has_socket_) return begin_streaming(now, out);
   state_ = State::connect;
+  say(Level::notice,
+      fmt::format("The connection to the primary {} broke while its snapshot was being loaded.",
+                  host_and_port(*primary_)),
+      out);
   retry(now, out);
 }
 

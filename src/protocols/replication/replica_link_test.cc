@@ -114,6 +114,7 @@ TEST_F(ReplicaLinkTest, a_link_lost_while_loading_does_not_waste_the_snapshot) {
   EXPECT_EQ(find<AdoptSnapshot>()->position, (Position{kIdA, 500}));
   EXPECT_FALSE(find<ResumeStream>());
   EXPECT_TRUE(find<Connect>());
+  EXPECT_TRUE(link.link_error().ends_with("broke while its snapshot was being loaded."));
   EXPECT_EQ(link.position(), (Position{kIdA, 500}));
 }
 
