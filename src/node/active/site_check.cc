@@ -47,7 +47,10 @@ SiteCheck::SiteCheck(SiteContext& context, SitePeer& peer, const DeferredReply& 
 
 bool SiteCheck::step() {
   for (Target& target : targets_) {
-    if (target.connection.has_failed()) return cancel(), false;
+    if (target.connection.has_failed()) {
+      answer_error(client_, "ERR The other site does not respond.");
+      return false;
+    }
     if (target.connection.awaited() > 0) return true;
   }
   if (database_ < context_.node.keyspace().database_count() && found_.size() < kKeysPerStep) {

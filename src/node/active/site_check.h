@@ -16,7 +16,9 @@ class SiteCheck {
   // slightly more.
   SiteCheck(SiteContext& context, SitePeer& peer, const DeferredReply& client);
   bool step();  // returns false when the check has ended
-  void cancel() { answer_error(client_, "ERR The other site does not respond."); }
+  void cancel() {
+    answer_error(client_, "ERR The comparison was cancelled: this node is no longer a primary.");
+  }
 
   // Returns the keys of a COMPARE request that differ on this node, in the format of the request.
   static std::string compare(SiteContext& context, Bytes question);
