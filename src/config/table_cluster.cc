@@ -39,8 +39,10 @@ constexpr Setting kTable[] = {
     {.name = "cluster-ping-interval",
      .kind = integer<In<&Cluster::ping_interval>>(0, kMillisecondsMax),
      .flags = Flag::hidden,
-     .summary = "Milliseconds between pings to the same node. A third of `cluster-node-timeout` is "
-                "used if the value is 0 or larger than that."},
+     .summary =
+         "Milliseconds between pings to the same node, at most a third of `cluster-node-timeout`. "
+         "With 0, the interval is that third, but the nodes of a large cluster are pinged in turn "
+         "and less often: with the default timeout, at least every ten seconds."},
     {.name = "cluster-manual-failover-timeout",
      .kind = integer<In<&Cluster::manual_failover_timeout>>(1, kIntMax),
      .extreme = {1000, 5000},
