@@ -56,10 +56,11 @@ Result<> read_open_slots(Reader& data, std::vector<OpenSlot>& open_slots) {
   const auto other = data.id();
   const bool is_importing = data.number<std::uint16_t>() != 0;
   const std::size_t count = data.number<std::uint16_t>();
-  if (!other || count * sizeof(Slot) > data.rest()) return refuse("open slots that are cut off");
+  if (!other || count * sizeof(Slot) > data.rest())
+    return refuse("the list of open slots is truncated or has no valid node id");
   for (std::size_t i = 0; i < count; ++i) {
     const auto slot = data.number<Slot>();
-    if (slot >= kSlots) return refuse("an open slot that does not exist");
+    if (slot >= kSlots) return refuse("the number of an open slot is out of range");
     open_slots.push_back({slot, is_importing, *other});
   }
   return {};
@@ -68,7 +69,7 @@ Result<> read_open_slots(Reader& data, std::vector<OpenSlot>& open_slots) {
 Result<> read_ended(Reader& data, std::vector<NodeId>& ended) {
   while (data.rest() > 0) {
     const auto id = data.id();
-    if (!id) return refuse("an ended node without an id");
+    if (!id) return refuse("the list of terminated nodes has an invalid node id");
     ended.push_back(*id);
   }
   return {};
@@ -166,7 +167,7 @@ Result<> read_extension(Reader& in, bool is_from_ours, Gossip& gossip) {
   const auto type = ExtensionType{in.number<std::uint16_t>()};
   in.number<std::uint16_t>();
   if (length % 8 != 0 || length < kExtensionHeadBytes || length - kExtensionHeadBytes > in.rest())
-    return refuse("an extension of a wrong length");
+    return refuse("an extension has an invalid length");
   const Bytes bytes = in.bytes(length - kExtensionHeadBytes);
   read_label(type, bytes, is_from_ours, gossip);
   gossip.has_our_numbers = is_from_ours;
@@ -176,16 +177,17 @@ Result<> read_extension(Reader& in, bool is_from_ours, Gossip& gossip) {
   if (type == ExtensionType::replica) {
     gossip.priority = static_cast<int>(data.number<std::uint32_t>() & 0x7fffffff);
     const auto feeder = data.id(true);
-    if (!feeder || !data.is_whole()) return refuse("a replica that says nothing of itself");
+    if (!feeder || !data.is_whole())
+      return refuse("the replica extension is truncated or has an invalid node id");
     gossip.feeder = *feeder;
   }
   if (type != ExtensionType::forgotten && type != ExtensionType::shard) return {};
   const auto id = data.id();
-  if (!id) return refuse("an extension without an id");
+  if (!id) return refuse("an extension has no valid node id");
   if (type == ExtensionType::shard) gossip.shard = *id;
   if (type == ExtensionType::forgotten)
     gossip.forgotten.push_back({*id, data.number<std::uint64_t>()});
-  return data.is_whole() ? Result<>{} : refuse("an extension that is too short");
+  return data.is_whole() ? Result<>{} : refuse("an extension is too short for its type");
 }
 
 }  // namespace banyan::cluster

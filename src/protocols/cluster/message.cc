@@ -80,11 +80,12 @@ Marks to_marks(unsigned bits) {
 Result<Gossip> read_gossip(Reader& in, std::size_t count, std::size_t extensions,
                            bool is_from_ours) {
   Gossip gossip;
-  if (count * kGossipBytes > in.rest()) return refuse("more gossip than bytes");
+  if (count * kGossipBytes > in.rest())
+    return refuse("the message is too short for its gossip entries");
   gossip.entries.reserve(count);
   for (; count > 0; --count) {
     const auto id = in.id();
-    if (!id) return refuse("gossip about a node without an id");
+    if (!id) return refuse("a gossip entry has no valid node id");
     GossipEntry& entry = gossip.entries.emplace_back(GossipEntry{.id = *id});
     entry.ping_sent_s = in.number<std::uint32_t>();
     entry.pong_received_s = in.number<std::uint32_t>();
@@ -102,7 +103,8 @@ Result<Gossip> read_gossip(Reader& in, std::size_t count, std::size_t extensions
 
 Result<Publication> read_publication(Reader& in) {
   const std::size_t channel = in.number<std::uint32_t>(), message = in.number<std::uint32_t>();
-  if (channel + message != in.rest()) return refuse("a publication of a wrong length");
+  if (channel + message != in.rest())
+    return refuse("the lengths in a PUBLISH message do not match its size");
   return Publication{std::string(in.bytes(channel)), std::string(in.bytes(message))};
 }
 
@@ -110,7 +112,8 @@ Result<Ownership> read_ownership(Reader& in) {
   const auto epoch = in.epoch();
   const auto id = in.id();
   const Bytes slots = in.bytes(SlotSet::kBytes);
-  if (!epoch || !id || !in.is_whole()) return refuse("an update without a node");
+  if (!epoch || !id || !in.is_whole())
+    return refuse("an UPDATE message is truncated or has an invalid epoch or node id");
   return Ownership{*epoch, *id, SlotSet::from_bytes(slots)};
 }
 
@@ -135,7 +138,7 @@ Result<> read_body(Reader& in, std::size_t count, std::size_t extensions, Messag
       return put(read_gossip(in, count, extensions, message.header.unpacks));
     case MessageType::fail: {
       const auto id = in.id();
-      if (!id) return refuse("a failure without a node");
+      if (!id) return refuse("a FAIL message has no valid node id");
       message.body = Failure{*id};
       return {};
     }
@@ -151,7 +154,7 @@ Result<> read_body(Reader& in, std::size_t count, std::size_t extensions, Messag
     case MessageType::module:
       return put(read_module(in));
   }
-  return refuse("an unknown type");
+  return refuse("the message type is unknown");
 }
 
 }  // namespace
@@ -161,23 +164,28 @@ Result<std::size_t> frame_bytes(Bytes start) {
   Reader in(start);
   const Bytes signature = in.bytes(kSignature.size());
   const bool is_packed = signature == kPackedSignature;
-  if (signature != kSignature && !is_packed) return refuse("no message of a cluster");
+  if (signature != kSignature && !is_packed)
+    return refuse("the message does not begin with the cluster bus signature");
   const std::size_t length = in.number<std::uint32_t>();
   if (length < (is_packed ? kPackedHeaderBytes : kHeaderBytes))
-    return refuse("a message shorter than its header");
+    return refuse("the message is shorter than its header");
   return length;
 }
 
 Result<Message> decode(Bytes frame) {
   if (frame.starts_with(kPackedSignature) && frame.size() >= kPackedHeaderBytes) {
     TRY(const std::string unpacked, unpack(frame));
-    return unpacked.starts_with(kSignature) ? decode(unpacked) : refuse("packed twice");
+    return unpacked.starts_with(kSignature)
+               ? decode(unpacked)
+               : refuse("a compressed message does not contain a plain message");
   }
-  if (frame.size() < kHeaderBytes) return refuse("a message shorter than its header");
+  if (frame.size() < kHeaderBytes) return refuse("the message is shorter than its header");
   TRY(const std::size_t length, frame_bytes(frame));
-  if (length != frame.size()) return refuse("a message of another length than it says");
+  if (length != frame.size())
+    return refuse("the message size differs from the length in its header");
   Reader in(frame.substr(kFrameStartBytes));
-  if (in.number<std::uint16_t>() != kVersion) return refuse("a message of another version");
+  if (in.number<std::uint16_t>() != kVersion)
+    return refuse("the message has an unsupported protocol version");
   Message message;
   Header& header = message.header;
   header.address.port = in.port();
@@ -188,8 +196,9 @@ Result<Message> decode(Bytes frame) {
   const auto sender = in.id();
   header.slots = SlotSet::from_bytes(in.bytes(SlotSet::kBytes));
   const auto primary = in.id(true);
-  if (!current_epoch || !config_epoch) return refuse("an epoch that no cluster reaches");
-  if (!sender || !primary) return refuse("a sender without an id");
+  if (!current_epoch || !config_epoch)
+    return refuse("an epoch in the message header is out of range");
+  if (!sender || !primary) return refuse("the id of the sender or of its primary is invalid");
   header.current_epoch = *current_epoch;
   header.config_epoch = *config_epoch;
   header.sender = *sender;
@@ -214,7 +223,8 @@ Result<Message> decode(Bytes frame) {
   in.bytes(2);
   const bool has_extensions = (header.message_flags & kHasExtensions) != 0;
   TRY_DO(read_body(in, count, has_extensions ? extensions : 0, message));
-  if (!in.is_whole() || in.rest() > 0) return refuse("a body of a wrong length");
+  if (!in.is_whole() || in.rest() > 0)
+    return refuse("the message body has the wrong length for its type");
   return message;
 }
 

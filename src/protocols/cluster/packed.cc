@@ -82,10 +82,11 @@ std::string pack(std::string frame) {
 Result<std::string> unpack(Bytes packed) {
   CHECK(packed.size() >= kPackedHeaderBytes);
   const std::size_t size = std::byteswap(load<std::uint32_t>(packed.data() + 8));
-  if (size > kUnpackedMax) return fail(Errc::corrupt, "a packed message that is too long");
+  if (size > kUnpackedMax)
+    return fail(Errc::corrupt, "a compressed message exceeds the size limit when unpacked");
   std::string frame(size, '\0');
   if (!unpack_lzf(packed.substr(kPackedHeaderBytes), frame))
-    return fail(Errc::corrupt, "a packed message that is damaged");
+    return fail(Errc::corrupt, "a compressed message is corrupt");
   return frame;
 }
 
