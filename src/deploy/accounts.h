@@ -2,8 +2,9 @@
 //
 // Vocabulary   An *account* is a user with the hashes of all passwords that are accepted for it.
 //              Each account has one more hash, its *mark*, which is made from its rules and which
-//              no known password has. The mark tells our accounts from users that a person has
-//              created, and shows whether a server has the present rules, however it prints them.
+//              no known password has. The mark distinguishes our accounts from users that a person
+//              has created, and shows whether a server has the present rules, however it prints
+//              them.
 // Threads      None; pure functions.
 #pragma once
 
@@ -26,7 +27,7 @@ struct Account {
   std::vector<std::string> rules() const;  // all of them, for a user that has been reset
 };
 
-// Rules may only grant and deny: they must leave the passwords alone.
+// Rules may only grant and deny: they must not change the passwords.
 Result<> check_rules(const std::vector<std::string>& rules);
 Hashes hashes_of(const std::vector<std::string>& passwords);
 

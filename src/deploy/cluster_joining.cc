@@ -71,7 +71,7 @@ const Seen* primary_of_shard(const View& view, int shard) {
 NextStep form_shard(const View& view, int shard) {
   const Seen* const primary = primary_of_shard(view, shard);
   if (primary == nullptr) return std::nullopt;
-  // A server that is away may be the one that leads.
+  // A server that is unreachable may be the leader.
   if (!owns_slots(*primary) && wait_for_absent(view)) return std::nullopt;
   for (const Seen* server : servers_of_shard(view, shard)) {
     const Seen* const followed = member_by_id(view, server->self.primary_id);
@@ -150,7 +150,7 @@ NextStep assign_slots(const View& view, const Seen& teller) {
 
 NextStep join_cluster(const View& view) {
   const Seen* const teller = teller_of(view);
-  // A server that is away may belong to a cluster that has slots.
+  // A server that is unreachable may belong to a cluster that has slots.
   if (teller == nullptr || is_new_cluster(*teller))
     if (NextStep step = wait_for_absent(view)) return step;
   if (NextStep step = meet(view, *teller)) return step;

@@ -135,7 +135,7 @@ NextStep reshape_cluster(const View& view) {
   const auto leavers = members_where(view, [](const Seen& member) { return !member.is_wanted; });
   for (auto leaver = leavers.rbegin(); leaver != leavers.rend(); ++leaver)
     if (!is_in_wanted_shard(view, **leaver)) return removal_of(**leaver);
-  // A leaver that does not answer is not known by its id, and would be taken for a ghost.
+  // The id of a leaver that does not answer is unknown, so it would be mistaken for a ghost.
   if (!leavers.empty() && !leavers.back()->is_up()) return removal_of(*leavers.back());
   if (std::ranges::all_of(leavers, &Seen::is_up))
     if (NextStep step = forget_cluster_ghosts(view)) return step;

@@ -1,4 +1,4 @@
-// Questions about the view of a cluster that its steps and its health share.
+// Queries on the view of a cluster, which the steps and the health check share.
 //
 // Vocabulary   The *teller* is the member whose CLUSTER NODES stands for the cluster.
 // Threads      None; pure functions. The pointers lead into the view.

@@ -2,8 +2,8 @@
 //
 // Vocabulary   The *described file* of a member is what these functions return. The member's *own
 //              file* is the one that it starts with and rewrites. It is made from the described
-//              file, and also holds the member's *state*: whom it follows, the voters, and all that
-//              a Sentinel has learned.
+//              file, and also holds the member's *state*: which primary it follows, the voters, and
+//              all that a Sentinel has learned.
 // Invariants   No result contains a password, or names a primary. A member without state serves no
 //              client until it has been joined to the others.
 // Threads      None.

@@ -139,7 +139,8 @@ NextStep join_group(const View& view) {
   if (primary == nullptr)
     return wait_for_absent(view).value_or(
         Step{Step::Kind::wait, "Waiting for the Sentinels to agree on a primary."});
-  // A Sentinel that is away may know a later primary. A new one would outvote it.
+  // An unreachable Sentinel may know of a later primary, and a newly configured Sentinel would help
+  // to outvote it.
   const bool are_all_here = first_where(view, [](const Seen& member) {
                               return member.is_sentinel && member.is_wanted && !member.is_up();
                             }) == nullptr;

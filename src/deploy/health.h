@@ -1,6 +1,6 @@
 // Health: whether a deployment serves, and whether it would go on after the loss of any machine.
-// Unlike the dashboard's verdict, it knows the machine of each member from the platform, since the
-// address of a pod does not tell it.
+// Unlike the dashboard's health check, it learns the machine of each member from the platform,
+// since the address of a pod does not identify its machine.
 //
 // Threads   None; a pure function.
 #pragma once

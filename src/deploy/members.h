@@ -11,7 +11,7 @@ namespace banyan::deploy {
 
 struct Member {
   std::string name = {};  // for people: "10.0.0.1:7000", or the name of its pod
-  std::string host = {};  // by which the other members know it, also after a restart
+  std::string host = {};  // the name that other members use for it, also after a restart
   int port = 0;
   bool is_sentinel = false;
   int shard = 0;
@@ -19,7 +19,7 @@ struct Member {
   bool is_wanted = true;
 
   // What the platform knows of its process.
-  std::string reach = {};    // the address at which we can call it; empty: it has none now
+  std::string reach = {};    // the address to connect to; empty if it has none now
   bool is_outdated = false;  // it has to be restarted
   std::string trouble = {};  // why its process does not run, if that is known
 

@@ -1,8 +1,8 @@
 // What the steps need to know of the two modes, a group and a cluster, and what both modes share.
 //
 // Vocabulary   Members are *settled* if each wanted one is up, has its role, is in step and is
-//              known to those who would promote it. A *ghost* is a server or a Sentinel that the
-//              members still list although it is gone.
+//              known to the nodes that would promote it. A *ghost* is a server or a Sentinel that
+//              the members still list although it is gone.
 // Threads      None; pure functions.
 #pragma once
 

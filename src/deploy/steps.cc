@@ -134,7 +134,8 @@ void add_once(std::vector<std::string>& sentences, std::string sentence) {
 
 Step next_step(const View& view) {
   if (NextStep step = check_durability(view)) return *step;
-  // An update that has broken a member is undone by the next one, so that must not wait for it.
+  // If an update has broken a member, the next update repairs it, and so must not wait for that
+  // member to come up.
   if (const Seen* broken = first_where(view, [](const Seen& member) {
         return member.is_outdated && !member.is_up() && !member.trouble.empty();
       }))

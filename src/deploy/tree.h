@@ -19,7 +19,7 @@ namespace banyan::deploy {
 struct Tree {
   enum class Kind : std::uint8_t { nothing, text, list, map };
   Kind kind = Kind::nothing;
-  std::string key = {};  // under which its map has it
+  std::string key = {};  // its key in the enclosing map
   std::string text = {};
   std::vector<Tree> items = {};
   int line = 0;  // 0: it did not come from a file

@@ -1,5 +1,5 @@
-// Wire: sends commands to members and waits for the replies, so that a caller can be written in
-// straight lines. The programs wait on a thread beside the loop, and the simulator on a fiber.
+// Wire: sends commands to members and waits for the replies, so that the caller can be sequential
+// code. The programs wait on a thread beside the loop, and the simulator on a fiber.
 //
 // Threads   The caller's, which is not the loop's.
 // Failure   A call that gets no replies has an error. Its commands may have run.
@@ -9,7 +9,7 @@
 
 namespace banyan::deploy {
 
-// Runs a piece of work on the loop, and returns when that has called its argument.
+// Runs a piece of work on the loop, and returns when the work has called `done`.
 using Await = std::function<void(std::move_only_function<void(Task done)> work)>;
 
 class Wire {
@@ -23,7 +23,7 @@ class Wire {
 
   Wire(Loop& loop, Await await) : loop_(loop), await_(std::move(await)) {}
 
-  // As the internal user.
+  // Makes later calls log in as the internal user.
   void log_in(std::string password, bool is_encrypted);
   // Makes all calls at the same time, each on a new connection.
   std::vector<Replies> call(const std::vector<Call>& calls);

@@ -137,7 +137,8 @@ Result<Tree> read_yaml(Bytes bytes) {
   TreeBuilder builder;
   try {
     YAML::Parser parser(stream);
-    // The number of documents is limited, because the parser takes a stray comma for endless ones.
+    // The number of documents is limited, because the parser reads a stray comma as an endless
+    // series of documents.
     for (int left = 4; left > 0 && parser.HandleNextDocument(builder);) --left;
   } catch (const YAML::Exception& error) {
     return fail_in_line(

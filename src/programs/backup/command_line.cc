@@ -314,7 +314,8 @@ Result<> take_servers(Variables& given) {
     return fail("the source must be reached over TCP");
   if (told.tls.client_certificate_file.empty() != told.tls.client_key_file.empty())
     return fail("--tls-cert-file and --tls-key-file must be given together");
-  // Anybody can get a certificate for some name from the authorities of the system.
+  // Anyone can get a certificate for some name from the system's certificate authorities, so they
+  // prove nothing without the name check.
   if (!told.checks_tls_names && told.tls.ca_certificate_file.empty())
     return fail("--tls-skip-name-check needs --tls-ca-cert-file");
   if (!given.sentinels.user.empty() && given.sentinels.password.empty())

@@ -173,7 +173,7 @@ void Service::tick() {
     return end(fail("the source has repeatedly aborted its snapshot; its log may say why"));
   if (!is_single()) {
     if (const UnixMs time = loop_.unix_ms(); time >= renews_at_) {
-      // A backup that is still under way must not be begun anew, or it might never end.
+      // A backup that is still under way must not be restarted, or it might never end.
       if (newest_ && newest_->oldest_base_time() >= renewed_at_) {
         recorder_.renew_bases(time);
         renewed_at_ = time;
@@ -196,7 +196,7 @@ void Service::show_progress() {
   progress_->set(keys->first, keys->second);
 }
 
-// A trouble is logged when it appears, and again each minute while it lasts.
+// A problem is logged when it appears, and again each minute while it lasts.
 void Service::watch_troubles(const std::vector<std::string>& troubles) {
   constexpr Duration kRepeatPause = 60s, kSinglePatience = 15s;
   const Instant now = loop_.now();

@@ -1,5 +1,5 @@
 // Service: runs a Recorder for the commands create and run. It asks for full backups on schedule,
-// has them verified, applies retention, and tells the user how things stand.
+// has them verified, applies retention, and reports the status to the user.
 //
 // Threads     The main loop's.
 // Failure     create gives up at the first error of the destination, and after the source has been

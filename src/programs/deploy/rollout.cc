@@ -137,7 +137,8 @@ class Rollout {
     }
   }
 
-  // The change is in effect, so no later step would notice that a restart will undo it.
+  // Whether a change was applied but could not be saved. The change is in effect, so no later step
+  // would notice that a restart will undo it.
   static bool is_lasting(const Result<>& taken) {
     const Bytes text = taken.error().text();
     return text.contains("refuses CONFIG REWRITE") || text.contains("refuses ACL SAVE");

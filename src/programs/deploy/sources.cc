@@ -24,7 +24,8 @@ std::vector<std::string> fixed_keys_of(const Description& description) {
           fmt::format("groupName: {}\n", description.group_name)};
 }
 
-// A server whose files had another value would fail at its next start, so none may be rendered.
+// These keys cannot change. A server whose files had another value would fail at its next start, so
+// such files must not be rendered.
 Result<> check_fixed_keys(const Sources& sources) {
   for (const std::string& line : fixed_keys_of(sources.description))
     if (!sources.record.empty() && !sources.record.contains(line))

@@ -1,7 +1,7 @@
 // Inventory: the objects that Kubernetes has for one resource, as one pass has listed them.
 //
-// Invariants   Only objects that the resource owns are changed or deleted. An object of somebody
-//              else that has one of our names is an error.
+// Invariants   Only objects that the resource owns are changed or deleted. An object with another
+//              owner that has one of our names is an error.
 // Threads      None.
 // Failure      The errors of the API server.
 #pragma once
@@ -10,7 +10,7 @@
 
 namespace banyan::kubernetes {
 
-// Is told a sentence after each change.
+// Called with a sentence after each change.
 using Log = std::function<void(const std::string& line)>;
 
 class Inventory {
@@ -21,7 +21,7 @@ class Inventory {
   Result<> read();
   const std::vector<Object>& all(const Kind& kind) const { return objects_.at(kind.plural); }
   const Object* find(const Kind& kind, Bytes name) const;
-  // The members with what their pods tell.
+  // Returns the members, with the state that their pods report.
   std::vector<deploy::Member> members(const std::vector<Set>& sets, Bytes password) const;
 
   // Writes the object unless it is as wanted.

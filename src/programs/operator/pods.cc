@@ -32,7 +32,7 @@ struct Pod {
   Bytes readiness_page = {};
   bool has_pages = true;
   bool is_job = false;
-  int linger_s = 0;  // it goes on serving for so long, while the Services stop sending it clients
+  int linger_s = 0;  // it goes on serving for this long, while the Services stop sending it clients
   std::string start_only = {};  // what it reads at its start, beside the template
 };
 

@@ -27,7 +27,7 @@ inline constexpr Bytes kPasswordKey = "password";
 using Texts = std::map<std::string, std::string, std::less<>>;
 json::Fragment fragment_of(const Texts& texts);
 
-// What the operator is told for all resources.
+// The operator's options that apply to all resources.
 struct Defaults {
   std::string image = {}, cluster_domain = "cluster.local";
 };

@@ -26,7 +26,7 @@ std::string from_base64(Bytes text) {
   return bytes;
 }
 
-// The resource version makes the write fail if another one has come between.
+// The resource version makes the write fail if the Secret has changed since it was read.
 Result<> write_secret(const Api& api, const Object& present, const json::Fragment& metadata,
                       const Texts& plain) {
   Texts texts;

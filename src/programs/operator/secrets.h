@@ -22,7 +22,7 @@ struct Passwords {
 };
 
 // Generates what is missing and brings the internal Secret up to date, unless the resource is
-// paused. `on_write` is told of each Secret that was written.
+// paused. `on_write` is called for each Secret that was written.
 Result<Passwords> keep_passwords(Env& env, const Api& api, const Resource& resource,
                                  const std::function<void(const std::string&)>& on_write);
 

@@ -62,7 +62,8 @@ Result<> add_event(const Api& api, const Object& resource, bool is_warning, Byte
            {"source", json::object({{"component", "banyan-operator"}})}}));
 }
 
-// Waiting is only in the status. A condition gets an event when it is lost.
+// A step that only waits appears in the status but gets no event. A condition gets an event when it
+// changes from true to false.
 Result<> add_events(const Api& api, const Object& resource, const Report& report,
                     const std::vector<Condition>& conditions, UnixMs now) {
   if (report.kind != StepKind::wait && report.text != at(resource, "status.message").text)

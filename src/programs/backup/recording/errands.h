@@ -1,4 +1,4 @@
-// Errands: a thread that runs blocking works in order, for a loop that must not wait.
+// Errands: a thread that runs blocking tasks in order, for a loop that must not wait.
 //
 // Threads     It is made, used and destroyed on the loop's thread.
 // Callbacks   `done` runs on the loop after its work, unless the Errands have been destroyed.
@@ -16,7 +16,7 @@ namespace banyan::backup {
 class Errands {
  public:
   explicit Errands(Loop& loop);
-  ~Errands();  // waits for all works
+  ~Errands();  // waits for all tasks
   Errands(const Errands&) = delete;
   Errands& operator=(const Errands&) = delete;
 

@@ -1,10 +1,10 @@
 // Feed: one replication link to a shard. It stores each snapshot that it gets as a base.
 //
 // How it works  A feed without a position asks a replica, so that the primary is spared the
-//               snapshot. It turns to the primary when it has caught up, and at once if the replica
-//               fails it.
+//               snapshot. It switches to the primary when it has caught up, or at once if the
+//               replica fails.
 // Threads       The loop's.
-// Failure       The link tries again by itself, and trouble() says why it has to.
+// Failure       The link retries by itself, and trouble() returns the reason.
 #pragma once
 
 #include "changes/follower.h"

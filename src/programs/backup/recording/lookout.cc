@@ -18,7 +18,7 @@ Bytes part_named(Bytes list, Bytes name) {
   return {};
 }
 
-// What has no port is a tool, such as this one.
+// A replica without a port is a tool, such as this program.
 std::optional<Address> best_replica(Bytes info) {
   std::optional<Address> best;
   std::int64_t best_offset = -1;
@@ -108,7 +108,7 @@ Result<> Lookout::take(const changes::Replies& replies, Sighting sighting) {
     if (reply.is_error()) return fail(reply.text);
   const std::size_t first = layout_.slots != 0 ? 1 : 0;
   const Bytes info = replies[first].text;
-  // Only a URL that names a single replica makes that the server which is followed.
+  // A replica is accepted as the source only if the URL names that single server.
   if (!info.contains("role:master") && (first != 0 || !info.contains("master_link_status:up")))
     return fail(asked_.to_string() + " is not a primary");
   sighting.position = changes::position_in(info);

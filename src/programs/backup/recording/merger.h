@@ -28,8 +28,9 @@ class Merger {
   const Repository& repository_;
   const std::uint64_t writer_;
   Segment merged_;
-  std::vector<std::string> parts_;                        // the names of what `merged_` consists of
-  std::deque<std::pair<Instant, std::string>> replaced_;  // and when each may be removed
+  std::vector<std::string> parts_;  // the names of the segments in `merged_`
+  // Merged parts, with the time at which each may be removed.
+  std::deque<std::pair<Instant, std::string>> replaced_;
   bool is_storing_ = false, is_removing_ = false;
   Errands errands_;
 };

@@ -14,7 +14,7 @@ class Outbox {
   struct Parcel {
     Segment segment{};
     std::optional<Backup> description{};  // if the segment has the first point of a backup
-    std::vector<std::shared_ptr<const Base>> bases{};  // of that, which retention must spare
+    std::vector<std::shared_ptr<const Base>> bases{};  // its bases, which retention must keep
   };
   struct Listener {
     std::function<void(const Parcel& parcel)> on_stored;
@@ -48,7 +48,7 @@ class Outbox {
   Instant stores_since_{}, retries_at_{}, renews_at_;
   std::string trouble_, claim_trouble_;
   Merger merger_;
-  Errands storing_, renewing_;  // they end before what their works use
+  Errands storing_, renewing_;  // they are destroyed before the members that their tasks use
 };
 
 }  // namespace banyan::backup

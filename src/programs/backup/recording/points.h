@@ -20,7 +20,7 @@ namespace banyan::backup {
 struct SlotView {
   changes::Claim claim{};
   changes::SlotSet assigned{};  // the slots that have an owner, as far as this primary knows
-  std::size_t primaries = 0;    // that it knows of; zero unless it is in a cluster
+  std::size_t primaries = 0;    // how many primaries it knows; zero unless it is in a cluster
   bool operator==(const SlotView&) const = default;
 };
 
@@ -31,7 +31,8 @@ struct Sighting {
   std::shared_ptr<const SlotView> slots{};  // null if the source is one group
 };
 
-// A sighting whose offset is known to lie on the timeline of `base`, at or behind that.
+// A sighting whose offset is known to lie on the timeline of `base`, at or after the offset of that
+// base.
 struct PlacedSighting {
   std::string shard{};
   std::shared_ptr<const Base> base{};

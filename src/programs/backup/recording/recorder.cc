@@ -72,7 +72,7 @@ void Recorder::follow(const std::string& shard, const Address& primary) {
   if (is_new) asks_at_ = {};
 }
 
-// The points that are still to come may need its last writes.
+// Keeps the last writes of the shard, because later points may need them.
 void Recorder::drop(const std::string& shard) {
   const auto gone = shards_.find(shard);
   if (gone == shards_.end()) return;
@@ -155,7 +155,7 @@ void Recorder::step() {
                                 now >= stop_asked_->second + kLastPointPatience));
   const bool is_full = waiting_bytes() - outbox_.waiting_bytes() >= kSegmentBytes ||
                        open_.segment.points.size() >= kSegmentPointsMax;
-  // While the destination is behind, segments grow instead of piling up.
+  // While uploads lag, the open segment grows, so that small segments do not pile up.
   const bool is_due = outbox_.is_empty() && (now >= closes_at_ || open_.description);
   if (is_closed_ || is_full || is_due) close_segment();
   if (is_full) wake();
@@ -247,7 +247,8 @@ void Recorder::add_point(const Round& round, const Result<Point>& point) {
 void Recorder::close_segment() {
   Segment& segment = open_.segment;
   closes_at_ = loop_.now() + settings_.segment_period;
-  // A segment without news is left out, but the stretches must go on where the last one ended.
+  // A segment without points or writes is skipped, but the stretches must continue where the last
+  // stored segment ended.
   const bool has_writes = waiting_bytes() > outbox_.waiting_bytes() || !segment.stretches.empty();
   if (segment.points.empty() && !has_writes) return;
   for (auto& [name, shard] : shards_) shard.take_stretches(segment.stretches);
@@ -257,7 +258,7 @@ void Recorder::close_segment() {
   outbox_.add(std::exchange(open_, std::move(next)));
 }
 
-// ---- What others ask.
+// ---- Queries.
 
 std::optional<std::pair<std::uint64_t, std::uint64_t>> Recorder::snapshot_progress() const {
   std::pair<std::uint64_t, std::uint64_t> keys;

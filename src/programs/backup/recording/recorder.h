@@ -5,7 +5,7 @@
 //              exact points of a segment serve one unbroken range of time. The writes that wait for
 //              the destination are bounded; beyond that, the primaries have to keep them.
 // Threads      The main loop's.
-// Failure      It tries again for ever, and troubles() says why it has to.
+// Failure      It retries indefinitely, and troubles() returns the reasons.
 // Callbacks    They never destroy the Recorder.
 #pragma once
 
@@ -20,7 +20,7 @@ namespace banyan::backup {
 // Where a writer begins.
 struct Start {
   std::uint64_t segment = 1;
-  std::optional<Backup> backup{};    // that it continues
+  std::optional<Backup> backup{};    // the backup that the writer continues
   std::vector<Stretch> stretches{};  // of the last segment, if it continues a backup
 };
 
@@ -33,7 +33,7 @@ class Recorder final : private changes::ShardReader, private ShardRecorder::Owne
     bool ends_with_first_backup = false;
   };
   struct Listener {
-    std::function<void(const Backup& backup)> on_backup;  // it is stored
+    std::function<void(const Backup& backup)> on_backup;  // called when a backup is stored
     std::function<void(const Error& why)> on_store_failure;
     std::function<void(const Error& why)> on_claim_lost;
   };
@@ -44,9 +44,10 @@ class Recorder final : private changes::ShardReader, private ShardRecorder::Owne
   Recorder(const Recorder&) = delete;
   Recorder& operator=(const Recorder&) = delete;
 
-  // Has the bases from before `time` replaced. The new ones begin one backup together.
+  // Requests new bases in place of those from before `time`. Together, the new bases begin one
+  // backup.
   void renew_bases(UnixMs time) { renew_before_ = time; }
-  // The primaries are told this every few seconds.
+  // This report is sent to the primaries every few seconds.
   void set_report(const BackupAges& ages) { report_ = ages; }
   // Records up to this moment if it can, and then nothing more.
   void stop();
@@ -104,7 +105,7 @@ class Recorder final : private changes::ShardReader, private ShardRecorder::Owne
 
   Instant asks_at_{}, closes_at_{};
   bool is_round_open_ = false;
-  std::deque<Sightings> rounds_;  // that the log has not reached yet
+  std::deque<Sightings> rounds_;  // rounds that the log has not reached yet
   std::optional<Round> earlier_;  // it has moving slots, and waits for a round that follows it
   std::string point_trouble_;
   Instant point_made_at_{};
@@ -118,7 +119,7 @@ class Recorder final : private changes::ShardReader, private ShardRecorder::Owne
   TimerId tick_timer_ = TimerId::none, step_timer_ = TimerId::none;
 
   Outbox outbox_;
-  std::array<Errands, 2> packers_;  // so many snapshots are asked for at a time
+  std::array<Errands, 2> packers_;  // their number limits the concurrent snapshots
   std::map<std::string, ShardRecorder> shards_;
   std::unique_ptr<changes::Source> source_;
 };

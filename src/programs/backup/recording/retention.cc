@@ -19,7 +19,8 @@ Removals choose_removals(const Catalog& catalog, const RetentionRule& rule) {
     if (mark == Mark::expired) removals.backups.push_back(id);
   for (std::size_t i = 0; i < first_kept; ++i) removals.backups.push_back(backups[i].id);
   for (const auto& [id, error] : catalog.unreadable) {
-    // Nobody knows what such a backup needs, so nothing is removed until it has expired itself.
+    // It is unknown which objects an unreadable backup needs, so nothing is removed until that
+    // backup has expired.
     if (!rule.keeps_from || backups.empty() || id > backups[first_kept].id ||
         backups[first_kept].id > *rule.keeps_from ||
         catalog.mark_of(backups[first_kept].id) != Mark::verified)
@@ -38,7 +39,7 @@ Removals choose_removals(const Catalog& catalog, const RetentionRule& rule) {
       removals.objects.push_back(name);
   for (const SegmentEntry& entry : catalog.segments)
     if (entry.last < first_segment) removals.objects.push_back(entry.object.name);
-  // The present writer removes the segments that it has merged when readers have had their time.
+  // The present writer removes the segments that it has merged after a delay for readers.
   for (const SegmentEntry& entry : catalog.ignored)
     if (entry.last < first_segment || entry.writer < rule.last_base.first)
       removals.objects.push_back(entry.object.name);

@@ -51,7 +51,7 @@ void ShardRecorder::end_timeline() {
 }
 
 void ShardRecorder::advance(std::uint64_t segment, std::size_t room) {
-  constexpr std::size_t kRememberedSegments = 300;  // by which a replica may lag behind
+  constexpr std::size_t kRememberedSegments = 300;  // how far a replica may lag, in segments
   if (second_link_) second_link_->advance([] { return false; });
   if (second_link_end_) {
     candidate_ = {second_link_->take_upload(), *std::exchange(second_link_end_, std::nullopt)};
@@ -120,7 +120,7 @@ void ShardRecorder::tick(UnixMs renew_before, bool may_begin_snapshot) {
   if (second_link_ && !second_link_end_) second_link_->tick(*primary_, lookout_);
   const BaseUpload* const upload = second_link_ ? second_link_->upload() : log_.upload();
   if (upload == nullptr || !upload->outcome() || *upload->outcome()) return;
-  // The log's own link reads its snapshot to the end, because the writes follow behind that.
+  // The log's own link reads its snapshot to the end, because the writes come after it.
   const Error why = upload->outcome()->error();
   if (base_trouble_ != why.describe() || second_link_) give_up_base(why);
 }

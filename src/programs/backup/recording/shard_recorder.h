@@ -49,7 +49,8 @@ class ShardRecorder {
   bool is_behind(const Sighting& sighting) const;
   // Returns the sighting if it lies on the timeline, or else the last one that did.
   const std::optional<PlacedSighting>& place(const std::optional<Sighting>& sighting);
-  // Whether it has a base from `time` on. If that is not yet in use, renew() makes it so.
+  // Whether it has a base from `time` or later. If that base is not in use yet, renew() switches to
+  // it.
   bool can_renew(UnixMs time) const;
   void renew();
 
@@ -58,7 +59,7 @@ class ShardRecorder {
   changes::SlotRuns slots() const;
   bool is_taking_snapshot() const;
   bool has_base() const { return base_ != nullptr; }
-  std::uint64_t snapshot_keys() const;  // that have arrived, of the snapshot under way
+  std::uint64_t snapshot_keys() const;  // the keys of the current snapshot that have arrived
   std::string trouble() const;
 
  private:

@@ -77,7 +77,8 @@ Result<WriterClaim> WriterClaim::take(const Repository& repository) {
     own.last_segment = last->last_segment;
   }
   TRY_DO(destination.put_if_absent(writer_name(own.number), to_bytes(own)));
-  // Reading it back also finds the loser on most servers that ignore the condition.
+  // Some servers ignore the condition of the write. On most of them, reading the record back still
+  // reveals that another writer has won.
   TRY(const std::optional<WriterRecord> stored, read_last_writer(destination));
   if (!stored) return fail(Errc::io, "the destination does not list what was just stored in it");
   if (stored != own) return held_by(*stored, "is writing to");

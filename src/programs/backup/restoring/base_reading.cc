@@ -79,7 +79,7 @@ Result<> load_base(const Repository& repository, const Base& base, Progress& pro
   });
   const Result<> read =
       read_base(repository, base, progress, [&](Bytes bytes) { return unpacker.add(bytes); });
-  // A key that does not fit looks like a damaged header, but the checksum tells them apart.
+  // A wrong decryption key looks like a damaged header, but the checksum distinguishes the two.
   if (!read && read.error().code() == Errc::no_auth && !repository.keys.empty())
     TRY_DO(check_base(repository, base, progress));
   TRY_DO(read);

@@ -37,7 +37,7 @@ class DirectoryTarget final : public Target {
   std::string pending_, chunk_;
   persist::RdbEncoder encoder_;
   std::optional<unsigned> database_;
-  int version_ = persist::kRdbVersionWritten;  // that the values need
+  int version_ = persist::kRdbVersionWritten;  // the version that the values need
 };
 
 }  // namespace banyan::backup

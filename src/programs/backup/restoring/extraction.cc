@@ -72,7 +72,7 @@ class Extraction {
   const UnixMs now_;
   const std::int64_t shift_;
   LogSpool spool_;
-  changes::SlotSet owned_, moving_;  // by the present shard, and in any shard
+  changes::SlotSet owned_, moving_;  // slots that this shard owns, and that move in any shard
   std::set<changes::Key> unmoved_;   // keys of moving slots that their owners still had
   std::map<changes::Key, persist::OwnedEntry> late_;
   std::map<std::string, std::string> functions_;

@@ -19,7 +19,7 @@ class Target {
  public:
   virtual ~Target() = default;
 
-  // `expiry` stands in for that of the entry.
+  // `expiry` replaces the expiry time of the entry.
   virtual Result<> add_key(unsigned database, const store::Entry& entry, UnixMs expiry) = 0;
   virtual Result<> add_function(const std::string& name, Bytes code) = 0;
   virtual Result<> finish() = 0;

@@ -35,7 +35,7 @@ Result<unsigned> checked_database(std::optional<std::int64_t> number) {
   return fail(fmt::format("only the databases 0 to {} can be restored", Replay::kDatabases - 1));
 }
 
-// The keys are those of somebody's clients, so the hash function needs a secret as in a server.
+// The keys were chosen by clients, so the hash function needs a secret, as it does in a server.
 HashSecret random_secret() {
   HashSecret secret;
   os::fill_random({reinterpret_cast<char*>(&secret), sizeof secret});

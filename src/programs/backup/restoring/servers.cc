@@ -40,7 +40,7 @@ void Servers::send(Request& request, std::size_t index) {
   const std::vector<client::Place> places =
       request.key ? std::vector{router.place_of(*request.key)} : router.all_places();
   if (places.empty()) answers_ = fail("the primaries of the deployment are not known");
-  // A large value needs time for its way and for its loading.
+  // A large value takes time to transfer and to load.
   const Duration timeout = request.timeout + std::chrono::microseconds(request.command.size());
   for (const client::Place place : places) {
     ++awaited_;
@@ -76,7 +76,8 @@ Result<client::Deployment> find_shape(Env& env, client::Deployment deployment) {
   if (deployment.is_cluster) return deployment;
   deployment.is_cluster = info.text.contains("cluster_enabled:1");
   if (deployment.is_cluster) return deployment;
-  // A proxy refuses this key, and stands for all of its groups.
+  // A proxy refuses access to this key. It then counts as one server, which represents all of its
+  // groups.
   TRY(const resp::Value map, servers.ask({"HGET", topology::SlotMap::kKey, "map"}));
   if (map.is_error() || map.is_null()) return deployment;
   TRY_IN(const topology::SlotMap slots, topology::parse_slot_map(map.text),

@@ -3,7 +3,7 @@
 //
 // Threads   Any. The calls block.
 // Failure   An error means that the verification could not be completed, for example because the
-//           destination is out of reach. Damage is no error but a part of the verdict.
+//           destination is out of reach. Damage is not an error; it is reported in the result.
 #pragma once
 
 #include "programs/backup/store/repository.h"

@@ -211,7 +211,7 @@ Result<> AgeEncryptor::seal(bool is_last) {
   return out_(sealed_);
 }
 
-// Takes the bytes of the header and of the nonce behind it out of `bytes`.
+// Takes the bytes of the header and of the nonce after it out of `bytes`.
 Result<> AgeDecryptor::read_header(Bytes& bytes) {
   constexpr std::size_t kTailBytes =
       kAgeHeaderEnd.size() + kEncodedDigestBytes + 2 + kAgeNonceBytes;

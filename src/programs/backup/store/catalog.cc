@@ -339,7 +339,7 @@ Result<> read_segments(Destination& destination, const Identities& keys,
                        std::span<const SegmentEntry> entries, const OnSegment& on_segment) {
   std::vector<StoredObject> objects;
   for (const SegmentEntry& entry : entries) objects.push_back(entry.object);
-  // An object that cannot be read ends read_objects(), which then goes on behind it.
+  // An object that cannot be read ends read_objects(), which then resumes after that object.
   for (std::size_t done = 0; done < entries.size();) {
     std::string packed;
     Result<> taken;

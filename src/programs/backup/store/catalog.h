@@ -33,7 +33,8 @@ struct WriterRecord {
   std::uint64_t number = 0;
   std::string host{}, process{};  // for people, and for other processes on the same machine
   std::uint64_t beats = 0;
-  std::uint64_t last_segment = 0;  // that is stored, together with the description that it needs
+  // The last one that is stored, with the description that it needs.
+  std::uint64_t last_segment = 0;
   bool has_ended = false;
   bool operator==(const WriterRecord&) const = default;
 };
@@ -47,8 +48,8 @@ struct Catalog {
   std::map<UnixMs, Mark> marks{};
   std::map<UnixMs, Error> unreadable{};  // descriptions
   std::map<std::string, std::uint64_t> base_sizes{};
-  std::vector<SegmentEntry> segments{};  // in the order of their numbers
-  std::vector<SegmentEntry> ignored{};   // that were merged, or are of a writer that was replaced
+  std::vector<SegmentEntry> segments{};      // in the order of their numbers
+  std::vector<SegmentEntry> ignored{};       // merged segments, and those of a replaced writer
   std::set<std::string> damaged_segments{};  // as the last verification has found
 
   void add_segments(const std::vector<StoredObject>& objects);
@@ -56,14 +57,14 @@ struct Catalog {
   Mark mark_of(UnixMs id) const { return marks.contains(id) ? marks.at(id) : Mark::none; }
   // The number of the last segment that must exist.
   std::uint64_t last_segment() const;
-  // Whether its writer may not have come to store the description that it needs.
+  // Whether the segment's writer may not have stored the description that the segment needs.
   bool is_unfinished(const SegmentEntry& segment) const;
   // Fails if one of these segments is missing.
   Result<std::span<const SegmentEntry>> find_segments(std::uint64_t first,
                                                       std::uint64_t last) const;
   // Fails if an object that the backup needs is missing or has a wrong size.
   Result<> check_objects(const Backup& backup) const;
-  // Fails unless the backup and all of the log behind it are intact, as far as is known.
+  // Fails unless the backup and all of the log after it are intact, as far as is known.
   Result<> check_continuable(const Backup& backup) const;
   Result<> check_segment(const SegmentEntry& entry) const;
   // The objects that are missing or cannot be read, whichever backup needs them.

@@ -1,5 +1,5 @@
-// Console: what a backup program tells its user on standard error, and whether that user has asked
-// it to stop. Progress: one long step, with its share that is done and the time that is left.
+// Console: writes a backup program's messages to standard error, and records whether the user has
+// asked it to stop. Progress: shows how much of one long step is done, and how much time is left.
 //
 // Threads   A Console may be used by any thread, and a Progress by one.
 #pragma once
@@ -28,7 +28,7 @@ class Console {
   std::chrono::milliseconds progress_interval{10'000};
   // Long steps end when this is set. What has begun is still stored or cleaned up.
   std::atomic<bool> is_stopping = false;
-  // The time for that is over, so requests to a destination fail at once.
+  // The time allowed for stopping is over, so requests to a destination fail at once.
   std::atomic<bool> is_overdue = false;
 
  private:

@@ -33,10 +33,10 @@ struct TimeRange {
 
 struct Base {
   std::string object{}, shard{}, timeline{};
-  std::string server{};  // that has sent it
+  std::string server{};  // the server that sent it
   UnixMs time = 0;
   std::int64_t offset = 0;
-  std::uint64_t first_segment = 0;  // the writes behind `offset` begin in this one, or later
+  std::uint64_t first_segment = 0;  // the writes after `offset` begin in this one, or later
   std::uint64_t keys = 0, functions = 0, bytes = 0;
   std::uint64_t checksum = 0;  // CRC-64 of the stored bytes
   bool operator==(const Base&) const = default;
@@ -46,7 +46,7 @@ struct Backup {
   UnixMs id = 0;  // the time of its first point
   std::string source{};
   std::uint32_t slots = 0;    // zero if the source is one group
-  std::uint64_t segment = 0;  // that has its first point
+  std::uint64_t segment = 0;  // the segment that has its first point
   std::vector<Base> bases{};
 
   std::uint64_t first_segment() const;
@@ -60,7 +60,7 @@ struct Point {
     std::int64_t offset = 0;
     // The keys that have left the `moving` slots of other shards are here by this offset.
     std::int64_t late_offset = 0;
-    changes::SlotRuns slots{}, moving{};  // the second are some of the first
+    changes::SlotRuns slots{}, moving{};  // `moving` is a subset of `slots`
     bool operator==(const Shard&) const = default;
   };
 
@@ -99,7 +99,7 @@ std::string to_bytes(const Segment& segment);
 Result<Backup> parse_backup(Bytes bytes);
 Result<Segment> parse_segment(Bytes bytes);
 
-// A *record* is one command, with the offset behind it or behind its transaction.
+// A *record* is one command, with the offset after it or after its transaction.
 void append_records(std::string& records, const changes::Change& change);
 using OnRecord = std::function<Result<>(std::int64_t offset, const changes::Command& command)>;
 Result<> read_records(Bytes records, const OnRecord& on_record);

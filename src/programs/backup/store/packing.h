@@ -40,7 +40,8 @@ class Packer {
 
 class Unpacker {
  public:
-  // `name` is that of the object. It tells whether that is encrypted, and errors begin with it.
+  // `name` is the name of the object. It shows whether the object is encrypted, and errors begin
+  // with it.
   Unpacker(std::string name, const Identities& keys, OnBytes out);
   ~Unpacker();
   Unpacker(const Unpacker&) = delete;

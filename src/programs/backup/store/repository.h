@@ -1,4 +1,4 @@
-// Repository: a destination, with what all work on it needs.
+// Repository: a destination, together with everything that is needed to work on it.
 //
 // Threads   Any.
 #pragma once
