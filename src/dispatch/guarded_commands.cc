@@ -5,7 +5,8 @@ namespace banyan::dispatch {
 using commands::Flag;
 using commands::has;
 
-// A script that has declared its flags has `write` or nothing in the place of `may_replicate`.
+// For a script that has declared its flags, `may_replicate` has been replaced by `write` or
+// removed.
 bool may_write(const commands::CommandSpec& spec, Flag flags) {
   return has(flags, Flag::write) ||
          (spec.group == commands::Group::scripting && has(flags, Flag::may_replicate));
@@ -21,7 +22,7 @@ void begin_guarded(commands::Session& session, const commands::CommandSpec& spec
   state.guarded = {.may_write = is_guarded(state, spec), .wrote_before = session.last_write_offset};
 }
 
-// Some commands that are no writes add to the log as well, such as PUBLISH.
+// Some commands that are not writes append to the log as well, such as PUBLISH.
 bool pass_reply(commands::Session& session, Bytes reply, resp::Output& output) {
   ClientState* const state = find_state(session);
   const auto command = state == nullptr ? std::nullopt : std::exchange(state->guarded, {});

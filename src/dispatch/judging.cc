@@ -1,4 +1,4 @@
-// Dispatcher: what is asked of a command before it runs.
+// The checks that Dispatcher applies to a command before it runs.
 #include <algorithm>
 
 #include "dispatch/admission.h"
@@ -20,7 +20,7 @@ Result<> Dispatcher::redirect(Result<> judged) {
   return judged;
 }
 
-// In a cluster: what a command asks for. EXEC does for all that it runs.
+// Describes a command for routing in a cluster. For EXEC, the result covers all queued commands.
 Routes::Question Dispatcher::question_of(const Session& session, const Request& request) {
   Routes::Question question{.keys = batch_.keys(request),
                             .flags = spec_of(request).flags,
@@ -37,8 +37,9 @@ Routes::Question Dispatcher::question_of(const Session& session, const Request& 
   return question;
 }
 
-// Everything that is asked of a command before it runs. Where it holds what it runs under, the
-// answer stays right until it is over. What concerns all clients alike is also asked by service.cc.
+// Applies all checks to a command before it runs. If the caller already holds the locks that the
+// command needs, the result stays valid until the command has finished. service.cc repeats the
+// checks that are the same for all clients.
 Result<Dispatcher::Verdict> Dispatcher::judge(Session& session, const Request& request) {
   if (session.close_asap) return Verdict::gone;
   is_redirected_ = false;
@@ -83,7 +84,8 @@ const CommandSpec& Dispatcher::spec_of(const Request& request) {
   return scripts_->spec_of(request.found, batch_.words(request));
 }
 
-// Nothing that needs a hold: the script has that, and is in the middle of its work.
+// While a script is busy, only commands that need no locks may run, because the script holds its
+// locks and is in the middle of its work.
 Result<> Dispatcher::judge_urgent(const Session& session, const Request& request) const {
   const Flag flags = request.found.spec->flags;
   const ClientState* state = find_state(session);
@@ -96,15 +98,16 @@ Result<> Dispatcher::judge_urgent(const Session& session, const Request& request
   return busy_with_script(shared_);
 }
 
-// What is queued takes memory, whatever it does. A script is told of the lack, and stopped at its
-// first write.
+// A queued command takes memory, whatever it does. A script is allowed to start when memory is
+// full, and is stopped at its first write.
 Result<> Dispatcher::judge_memory(const Session& session, Flag flags, bool is_queued) {
   scripts_->set_memory_full(false);
   const bool needs_memory = is_queued || has(flags, Flag::deny_oom);
   if (!lacks_memory(needs_memory || has(flags, Flag::may_replicate) ? Flag::deny_oom : flags))
     return {};
-  // The keys of a slot that moves here are taken in any case, and cannot be evicted yet. When no
-  // other key may go, the next search is the periodic one, instead of one for each of these keys.
+  // The keys of a slot that is being imported are always accepted, and cannot be evicted yet. If no
+  // other key can be evicted, leave the next search to the periodic one instead of searching for
+  // each imported key.
   if (session.imports_slots && shared_.memory_limit->is_full(host_.host_loop().now())) return {};
   if (shared_.memory_limit->make_room(*this)) return {};
   if (needs_memory && session.is_client()) return fail(Errc::oom);
@@ -112,7 +115,8 @@ Result<> Dispatcher::judge_memory(const Session& session, Flag flags, bool is_qu
   return {};
 }
 
-// Of a slot that moves: its keys are here or there. The locks of the command's keys are held.
+// Checks on which node the command's keys are while their slot is migrating. The caller holds the
+// locks of these keys.
 Result<> Dispatcher::judge_moving(const Session& session, const Request& request) {
   if (!shared_.routes.is_on()) return {};
   return redirect(judge_moved_keys(shared_, question_of(session, request), session.database,

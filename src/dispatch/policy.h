@@ -1,4 +1,5 @@
-// Policy: what dispatch must obey beyond the command's own spec: role, loading, limits.
+// Policy: the state of the node that restricts commands in addition to their specs, such as its
+// role, loading and limits.
 //
 // Invariants   `restricted` is true whenever any rule could refuse or hold back a command that its
 //              spec allows; refresh() keeps it so. In the usual case dispatch tests this one bool,
@@ -20,8 +21,8 @@ enum class PauseKind : std::uint8_t { none, write, all };
 // The clients that a primary serves in a group with leases (replication::Leadership).
 enum class Standing : std::uint8_t {
   leads,   // serves all clients
-  asks,    // which node leads: data commands are refused meanwhile
-  behind,  // and it wants to be replaced
+  asks,    // is finding out which node leads, and refuses data commands meanwhile
+  behind,  // also refuses them, and wants to be replaced
 };
 
 // Whether the disk keeps replies waiting (storage::DiskWatch).
@@ -31,7 +32,7 @@ enum class Disk : std::uint8_t {
   hangs,   // writes are refused, and reads are answered without the disk
 };
 
-// Until when a primary may take writes, and say that it took them. Any thread.
+// The time until which a primary may accept and acknowledge writes. Any thread.
 class WriteLease {
  public:
   static constexpr Instant kForEver = Instant::max();
@@ -56,8 +57,8 @@ struct Policy {
   bool replica_read_only = true;
   bool link_is_up = true;  // replica: in step with its primary
   bool serve_stale_data = true;
-  bool lacks_data = false;            // replica: it has not had those of its primary yet
-  std::string failed_write = {};      // replica: why its data are no copy of its primary's
+  bool lacks_data = false;            // replica: it has not received its primary's data yet
+  std::string failed_write = {};      // replica: why its data differ from its primary's
   bool save_failed = false;           // stop-writes-on-bgsave-error is in force
   std::string aof_error = {};         // why the append-only file cannot be written
   bool lacks_good_replicas = false;   // min-replicas-to-write is not met
@@ -67,7 +68,7 @@ struct Policy {
   bool imports = false;     // import-mode
   Disk disk = Disk::works;
   Standing standing = Standing::leads;
-  bool is_monitored = false;           // a client shows all commands (MONITOR)
+  bool is_monitored = false;           // a client is running MONITOR
   bool debug_command_allowed = false;  // for this node; else only with enable-debug-command local
 
   std::vector<Home> other_homes = {};
@@ -75,9 +76,10 @@ struct Policy {
 
   bool restricted = false;
   WriteLease lease = {};
-  // From then on a replica lags by more than replica-max-lag, unless it hears its primary before.
+  // The time at which a replica's lag will exceed replica-max-lag, unless it hears from its primary
+  // before then.
   std::atomic<Instant> fresh_until = Instant::max();
-  std::atomic<bool> has_replicas = false;  // that are in step, and so could replace this node
+  std::atomic<bool> has_replicas = false;  // some replica is in step and could take over
   // In quorum mode: reads are admitted, but their replies wait for a majority that is missing.
   std::atomic<bool> lacks_confirmation = false;
   void refresh() {

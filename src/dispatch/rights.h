@@ -8,8 +8,8 @@
 
 namespace banyan::dispatch {
 
-// Hot: whether that is certain for a command of a limited user with one key. If not, check_rights()
-// knows.
+// The fast path for a command with one key from a user with limited rights. Returns true if the
+// command is certainly allowed. Otherwise check_rights() must decide.
 inline bool has_rights(const commands::Session& session, const commands::Found& found,
                        std::span<const store::Key> keys) {
   return found.only_key != 0 && users::user_of(session).rights().allows(found, keys[0].text);

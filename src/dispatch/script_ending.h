@@ -1,4 +1,4 @@
-// Ends scripts from outside.
+// Terminates running scripts on behalf of another client or of a shutdown.
 //
 // Threads   Any worker's, inside the gate.
 #pragma once
@@ -7,9 +7,10 @@
 
 namespace banyan::dispatch {
 
-// SCRIPT KILL and FUNCTION KILL: ends what runs on any worker of the node.
+// SCRIPT KILL and FUNCTION KILL: terminates the scripts or functions that run on any worker of the
+// node.
 Result<> end_script(Shared& shared, bool is_function);
-// For a node that ends without saving its data.
+// Used when the node shuts down without saving its data.
 void end_all_scripts(Shared& shared);
 
 }  // namespace banyan::dispatch

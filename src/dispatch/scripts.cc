@@ -36,7 +36,8 @@ std::unexpected<Error> function_not_found(const scripts::FunctionLibraries& libr
 
 }  // namespace
 
-// What the node has forgotten, this worker forgets before it runs the next script.
+// Before it runs the next script, this worker drops the scripts and functions that the node has
+// removed.
 void Scripts::forget_old() {
   if (generation_ != shared_.script_cache.generation()) {
     generation_ = shared_.script_cache.generation();
@@ -85,7 +86,7 @@ Result<const Scripts::Program*> Scripts::find_function(const std::string& name) 
   return &functions_.at(name);
 }
 
-// The program is about to run, and has its hold.
+// Called when the program is about to run and its locks are held.
 Result<scripts::Interpreter::Reference> Scripts::prepare(const Program& program) {
   if (!program.is_function) {
     shared_.script_cache.note_use(*program.script);
@@ -157,7 +158,7 @@ Result<scripts::Library> Scripts::load_library(Bytes text, bool is_stored) {
   TRY(scripts::LibrarySource source, scripts::read_library(text));
   begin(scripts::RunningScript::Kind::library);
   auto functions = interpreter().load_library(source.code);
-  const bool was_stopped = state_.is_overdue() || state_.is_being_ended();  // no fault of its code
+  const bool was_stopped = state_.is_overdue() || state_.is_being_ended();  // not a code error
   end();
   if (functions) {
     for (const auto& function : *functions) interpreter().forget(function.reference);
@@ -170,7 +171,8 @@ Result<scripts::Library> Scripts::load_library(Bytes text, bool is_stored) {
   return library;
 }
 
-// Programs that say what they do are admitted by that; the others are asked command by command.
+// A program that declares flags is admitted according to those flags. Other programs are checked
+// command by command.
 const CommandSpec& Scripts::spec_of(const Found& found, std::span<const Bytes> words) {
   const auto program = find(found, words);
   if (!program || has((*program)->traits, Trait::undeclared)) return *found.spec;
@@ -240,13 +242,13 @@ Result<> Scripts::run(Call& call) {
               .words = call.words,
               .began = context.now});
   if (shared_.routes.is_on() && !call.keys.empty()) running_->slot = call.key().table;
-  session.last_command = call.spec.name;  // for what is reported of the client meanwhile
+  session.last_command = call.spec.name;  // shown for the client in the meantime
   const unsigned database = session.database;
   const bool may_wait = std::exchange(context.may_wait, false);
   context.in_script = true;
   const std::span<BlobPtr> apart = std::exchange(context.apart, {});
   const Ticks began = runner_.last_ticks();
-  const bool is_part = runner_.is_gathering();  // of a transaction
+  const bool is_part = runner_.is_gathering();  // the script runs inside a transaction
   if (!is_part) runner_.gather();
   const auto keys = static_cast<std::size_t>(*count);
   begin(program->is_function ? scripts::RunningScript::Kind::function
@@ -261,7 +263,7 @@ Result<> Scripts::run(Call& call) {
   end();
   if (!is_part)
     if (const std::int64_t end = runner_.end_block(); end != 0) session.last_write_offset = end;
-  context.effects.begin(false);  // all is told: EVAL itself has none
+  context.effects.begin(false);  // the script's effects are logged, and EVAL has none of its own
   context.may_wait = may_wait;
   context.in_script = false;
   context.apart = apart;
@@ -293,8 +295,8 @@ Result<> Scripts::admit_command(const Found& found, std::span<const Bytes> words
   return has(spec->flags, Flag::write | Flag::readonly) ? admit_access(*spec) : Result<>();
 }
 
-// A command that reads or writes data. Once it has written, a program is not stopped by the state
-// of the node, but only by the keys that it uses.
+// Checks a command that reads or writes data. Once a program has written, the state of the node no
+// longer stops it, and only its keys are checked.
 Result<> Scripts::admit_access(const CommandSpec& spec) {
   const Policy& policy = shared_.policy;
   if (running_->has_written)
@@ -328,8 +330,9 @@ Result<> Scripts::admit_keys(const CommandSpec& spec) {
   return is_held ? Result<>() : stop_for_all_keys();
 }
 
-// The program's text did not show that it uses other keys (declared_keys.h). From now on it runs
-// alone, also this time if nothing has happened yet.
+// The program uses an undeclared key, although its text did not suggest that (declared_keys.h).
+// From now on it runs alone on the node. The current call is restarted that way if it has not
+// written yet.
 Result<> Scripts::stop_for_all_keys() {
   by_digest_.at(running_->name).declares_keys = false;
   if (running_->has_written)
@@ -436,7 +439,8 @@ std::optional<Scripts::LongScript> Scripts::long_script(UnixMs now) const {
   return script;
 }
 
-// Those that wait for what the script holds have clients to answer.
+// Marks the script as busy, and wakes the workers that wait for its locks, so that they can answer
+// their clients.
 void Scripts::begin_long() {
   if (std::exchange(is_long_, true)) return;
   const std::span<const Bytes> words = running_->words;
@@ -458,7 +462,7 @@ Result<> Scripts::on_interrupt() {
   if (must_restart_)
     return fail("the script is being restarted with exclusive access to the server");
   if (state_.is_being_ended()) return was_ended();
-  if (!state_.is_overdue()) return {};  // that was the one before
+  if (!state_.is_overdue()) return {};  // the interrupt was meant for the previous script
   if (state_.is_library()) return fail("FUNCTION LOAD timeout");
   if (shared_.script_host == nullptr) return {};
   begin_long();

@@ -1,12 +1,14 @@
-// Scripts: runs EVAL, FCALL and their like for the clients of one worker. What a script calls runs
-// as the commands of a transaction do: under one hold, with one block of the log.
+// Scripts: runs EVAL, FCALL and related commands for the clients of one worker. The commands that a
+// script calls run like those of a transaction: the locks are held throughout, and the writes form
+// one block in the log.
 //
 // Vocabulary   A *program* is a script, which is compiled for this worker, or a function, which
 //              is compiled once for the node and always runs alone.
-// Invariants   A program runs under the locks of the keys that its caller names only if it
-//              seems to use no others; else alone on the node (needs_all_keys). If it uses another
-//              one all the same, it is run again, alone.
-//              What a program calls is checked as if its client had sent it.
+// Invariants   If a program appears to use only the keys that its caller names, it runs under the
+//              locks of those keys. Otherwise it runs alone on the node (needs_all_keys). A program
+//              that uses another key after all is restarted alone, or fails if it has already
+//              written.
+//              Each command that a program calls is checked as if its client had sent it.
 // Threads      One per worker, inside the gate; interrupt(): any.
 #pragma once
 
@@ -35,26 +37,28 @@ class Scripts final : private scripts::Host {
         worker_(worker),
         interpreter_(worker) {}
 
-  // EVAL and its like: commands whose second word names a program.
+  // Whether this is a command like EVAL, whose second word identifies a program.
   static bool is_call(const commands::CommandSpec& spec) {
     return spec.group == commands::Group::scripting &&
            spec.keys[0].begin != commands::KeySpec::Begin::none;
   }
-  // The spec of such a command, with the flags that its program asks for.
+  // The spec of such a command, with the flags that its program declares.
   const commands::CommandSpec& spec_of(const commands::Found& found, std::span<const Bytes> words);
   bool needs_all_keys(const commands::Found& found, std::span<const Bytes> words);
-  // Whether there was memory when the command came: a program that has written goes on in any case.
+  // Records whether memory was full when the command arrived. A program that has already written
+  // continues in any case.
   void set_memory_full(bool is_full) { is_memory_full_ = is_full; }
 
   Result<> run(commands::Call& call);
-  // After run(): it wrote no reply, since the program needs all keys. Run the command again.
+  // Whether run() wrote no reply because the program needs all keys. The caller must then run the
+  // command again.
   bool must_restart() const { return must_restart_; }
   bool take_restart() { return std::exchange(must_restart_, false); }
   bool is_running() const { return running_.has_value(); }
   scripts::RunningScript& state() { return state_; }
   // DEBUG SET-DISABLE-DENY-SCRIPTS: scripts may run all commands. Alone on the node.
   void allow_all_commands(bool allow) { allows_all_ = allow; }
-  // FUNCTION STATS: a script that runs for long. Any thread.
+  // FUNCTION STATS: describes a long-running script. Any thread.
   struct LongScript {
     std::string name;
     std::vector<std::string> words;
@@ -62,22 +66,23 @@ class Scripts final : private scripts::Host {
   };
   std::optional<LongScript> long_script(UnixMs now) const;
 
-  // SCRIPT LOAD: the digest.
+  // SCRIPT LOAD. Returns the digest.
   Result<std::string> load(Bytes text);
-  // FUNCTION LOAD, up to the library's place among the others. `is_stored`: see
-  // function_libraries.h.
+  // Compiles a library for FUNCTION LOAD, but does not add it to the other libraries. See
+  // function_libraries.h for `is_stored`.
   Result<scripts::Library> load_library(Bytes text, bool is_stored);
   // Frees the variables of libraries that were replaced or deleted. Alone on the node.
   void forget_old_libraries();
   // After SCRIPT FLUSH, on this worker's thread.
   void free_flushed();
 
-  // Any thread: the running script asks soon whether to go on.
+  // Makes the running script check soon whether it may continue. Any thread.
   void interrupt() {
     interpreter_.interrupt();
     if (state_.is_function()) shared_.compiled_functions.interpreter().interrupt();
   }
-  // Any thread: of the interpreter. The main worker also counts that of the functions.
+  // Returns the memory of the interpreter. The main worker adds that of the interpreter for
+  // functions. Any thread.
   std::size_t memory_bytes() const {
     return interpreter_.memory_bytes() +
            (worker_ == 0 ? shared_.compiled_functions.interpreter().memory_bytes() : 0);
@@ -86,9 +91,9 @@ class Scripts final : private scripts::Host {
  private:
   struct Program {
     std::shared_ptr<const scripts::CachedScript> script;
-    std::shared_ptr<const scripts::Library> library = {};  // of a function,
-    std::size_t place = 0;                                 // and which of its functions it is
-    scripts::Interpreter::Reference reference = 0;         // of a script
+    std::shared_ptr<const scripts::Library> library = {};  // for a function: its library
+    std::size_t place = 0;                                 // for a function: its index there
+    scripts::Interpreter::Reference reference = 0;         // for a script
     scripts::Trait traits = scripts::Trait::undeclared;
     bool is_function = false;
     bool declares_keys = false;
@@ -100,7 +105,7 @@ class Scripts final : private scripts::Host {
     scripts::Trait traits;
     bool is_read_only;
     bool is_alone;
-    store::LockSet locks;  // unless it is alone
+    store::LockSet locks;  // unused if it runs alone
     std::span<const Bytes> words;
     UnixMs began;
     bool has_written = false;
@@ -149,16 +154,16 @@ class Scripts final : private scripts::Host {
   Invalidations& invalidations_;
   unsigned worker_;
   scripts::LazyInterpreter interpreter_;
-  std::uint64_t generation_ = 0;                  // of the cache, that the maps hold
-  std::unordered_map<Bytes, Program> by_digest_;  // the names are in the scripts
+  std::uint64_t generation_ = 0;                  // the cache generation that the maps reflect
+  std::unordered_map<Bytes, Program> by_digest_;  // the keys point into the cached scripts
   std::unordered_map<Bytes, const Program*> by_text_;
   std::uint64_t function_generation_ = 0;
   std::unordered_map<std::string, Program> functions_;  // by name, in lower case
   std::optional<Running> running_;
-  bool is_long_ = false;  // and counted in Shared::long_scripts
+  bool is_long_ = false;  // the running script is counted in Shared::long_scripts
   bool allows_all_ = false;
   mutable Yielding<std::mutex> long_script_mutex_;
-  std::optional<LongScript> long_script_;  // `milliseconds`: when it began
+  std::optional<LongScript> long_script_;  // here, `milliseconds` is the start time
   scripts::RunningScript state_;
   bool is_memory_full_ = false;
   bool must_restart_ = false;

@@ -11,7 +11,8 @@ constexpr commands::CommandSpec kImaginedRead{
 constexpr commands::CommandSpec kImaginedWrite{
     .name = "set", .summary = {}, .complexity = {}, .since = {}, .flags = commands::Flag::write};
 
-// Asks for a slot of this node or its primary. A node without any only redirects clients.
+// Checks the routing for a slot of this node or its primary. A node without slots only redirects
+// clients.
 Result<> try_own_slot(const Routes& routes, commands::Flag flags, Instant now) {
   std::uint32_t slot = 0;
   while (slot < kClusterSlots && !routes.is_ours(slot)) ++slot;
@@ -25,7 +26,7 @@ Result<> try_own_slot(const Routes& routes, commands::Flag flags, Instant now) {
   return routes.must_wait(question) ? Result<>() : routes.judge(question);
 }
 
-// In the order of Dispatcher::judge().
+// Applies the checks in the same order as Dispatcher::judge().
 Result<> try_admission(const Shared& shared, const commands::CommandSpec& spec, Instant now) {
   const Policy& policy = shared.policy;
   const commands::Session client{.authenticated = true, .reads_replica = true};
@@ -47,7 +48,7 @@ Result<> try_admission(const Shared& shared, const commands::CommandSpec& spec, 
 Service service_of(const Shared& shared, Instant now) {
   Service service{.reads = try_admission(shared, kImaginedRead, now),
                   .writes = try_admission(shared, kImaginedWrite, now)};
-  // As in Redis, such a replica answers, but it answers that keys do not exist.
+  // As in Redis, such a replica accepts reads, but it replies that the keys do not exist.
   if (service.reads && shared.policy.is_replica && shared.policy.lacks_data)
     service.reads =
         fail(Errc::custom, "LOADING This replica has not received the data of its primary yet.");

@@ -1,8 +1,8 @@
-// Service: whether this node serves reads and writes, and why not. It is found by putting a read
-// and a write of an imagined client to the checks that real commands pass, without running them.
+// Service: whether this node serves reads and writes, and if not, why. To find out, a read and a
+// write of a fictitious client go through the same checks as real commands, without being run.
 //
-// Invariants   What concerns only some clients or keys does not count: rights, CLIENT DURABILITY,
-//              the homes of keys, slots of other nodes.
+// Invariants   Restrictions that affect only some clients or keys are ignored. These are rights,
+//              CLIENT DURABILITY, the home sites of keys, and slots of other nodes.
 // Threads      Any worker's, inside the gate.
 #pragma once
 
@@ -10,10 +10,10 @@
 
 namespace banyan::dispatch {
 
-// Clients are merely delayed by a shorter pause, such as that of a handover.
+// A pause shorter than this, such as that of a handover, only delays clients and does not count.
 inline constexpr Duration kShortPauseMax = 1500ms;
 
-// An error is the one that clients get, or else it says what they wait for.
+// Each error is the one that clients would get, or else it describes what they would wait for.
 struct Service {
   Result<> reads, writes;
 };

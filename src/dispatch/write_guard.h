@@ -1,5 +1,6 @@
-// WriteGuard: what a client has asked for beyond its writes themselves (CLIENT DURABILITY): they
-// are refused when it cannot be had, and their replies are held until it is.
+// WriteGuard: enforces the durability that a client has requested for its writes (CLIENT
+// DURABILITY). Writes are refused if that durability is unavailable, and their replies are held
+// back until it is reached.
 //
 // Threads   The client's worker's, inside the gate; admit(): any worker's.
 #pragma once
@@ -14,8 +15,8 @@ class WriteGuard {
  public:
   virtual ~WriteGuard() = default;
   virtual Result<> admit() const = 0;  // before a command that may write
-  // The client is blocked until the guard answers it: with `reply`, when all that the log has now
-  // is confirmed.
+  // Blocks the client until the guard answers it. The guard sends `reply` when everything that is
+  // in the log now has been confirmed.
   virtual void hold(std::string reply) = 0;
 };
 

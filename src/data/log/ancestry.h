@@ -4,10 +4,10 @@
 // Vocabulary   A *position* is an offset in a history; as text it is "id:offset". An *ancestor* is
 //              a position up to which the data contain all writes of that history. In the stream, a
 //              primary names an ancestor in a *note*: a PING with "past:id:offset".
-// Invariants   An ancestor never claims too much, but it may claim too little: a replica that
-//              learns of a promotion while it lags knows only how far it had come itself. Ancestors
-//              stay true as long as the data are only changed by the log, so they travel with each
-//              snapshot. Only the latest kAncestorsMax are kept.
+// Invariants   An ancestor never claims too much, but it may claim too little, because a replica
+//              that learns of a promotion while it lags knows only its own offset. Ancestors remain
+//              valid as long as only the log changes the data, so each snapshot includes them. Only
+//              the latest kAncestorsMax are kept.
 // Threads      None; a value.
 #pragma once
 
@@ -32,7 +32,7 @@ class Ancestry {
  public:
   static constexpr std::size_t kAncestorsMax = 64;
 
-  // Leaves out what is not a position.
+  // Skips items that are not valid positions.
   static Ancestry parse(Bytes text);
   std::string text() const;  // the ancestors, oldest first, with commas between them
 
@@ -41,7 +41,7 @@ class Ancestry {
   const std::vector<Position>& ancestors() const { return ancestors_; }  // the oldest first
 
   static std::string note(const Position& ancestor);
-  // nullopt: the PING with this text is no note.
+  // Returns nullopt if the text of this PING is not a note.
   static std::optional<Position> parse_note(Bytes text);
 
  private:

@@ -1,7 +1,7 @@
 // SpinningMutex: a mutex for sections that take some dozens of nanoseconds.
 //
-// A thread that finds a std::mutex locked goes to sleep at once. That and waking it again take a
-// hundred times as long as such a section, so this mutex first tries for a few microseconds.
+// A thread that finds a std::mutex locked goes to sleep at once. Sleeping and waking up take a
+// hundred times as long as such a section, so this mutex first spins for a few microseconds.
 //
 // Threads   Any; not recursive.
 #pragma once

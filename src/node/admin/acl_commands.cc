@@ -16,7 +16,8 @@ UserChanges changes_by(Call& call) {
   return {node_of(call), dispatch::dispatcher_of(call), call.session.id};
 }
 
-// The client is answered before it is closed. Until then it is the default user.
+// If the change disconnects the calling client, that client gets its reply first. Until then it has
+// the rights of the default user.
 void finish(Call& call, const UserChanges& changes) {
   if (!changes.closes_client()) return;
   call.session.close_after_reply = true;
@@ -59,7 +60,7 @@ Result<std::string> acl_file_of(const Node& node) {
       "configuration file set) in order to store users in the Redis configuration.");
 }
 
-// On the main loop: all users, or none when the file is in error.
+// Runs on the main loop. Replaces all users, or none if the file has an error.
 void take_users(Node& node, const DeferredReply& client, const Result<std::string>& text,
                 const std::string& path) {
   const Worker::Inside inside(node.main_worker());
@@ -85,7 +86,7 @@ void take_users(Node& node, const DeferredReply& client, const Result<std::strin
       closes);
 }
 
-// The disk may be slow: clients go on meanwhile.
+// The file is read in the background, so that a slow disk does not block other clients.
 Result<> load_file(Call& call) {
   Node& node = node_of(call);
   TRY(const std::string path, acl_file_of(node));

@@ -146,7 +146,8 @@ Result<std::vector<scripts::Library>> read_payload(Call& call, Bytes payload) {
   return libraries;
 }
 
-// Replicas of another kind refuse the version of the payload, although they can read its content.
+// Replicas that run another product would reject the version of the payload, although they can read
+// its content. The payload is therefore logged with an older version.
 void log_old_payload(Call& call) {
   if (persist::dump_version(call.arg(2)) <= persist::kRdbVersionWritten) return;
   std::string payload(persist::dump_content(call.arg(2), false).value());

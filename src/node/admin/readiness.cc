@@ -21,7 +21,7 @@ dispatch::Service readiness_of(Node& node) {
   return service;
 }
 
-// A primary whose memory is full must keep its clients: they can still read, and only their
+// A primary whose memory is full must keep its clients, because they can still read, and only their
 // deletions can make room.
 Result<> judge_health(Node& node) {
   const dispatch::Service service = readiness_of(node);

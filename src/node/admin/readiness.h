@@ -1,5 +1,5 @@
-// Readiness: the node's one answer to whether it can serve, as INFO, /metrics and /health give it.
-// `banyan doctor` and the dashboard read it from INFO.
+// Readiness: whether the node can serve clients. INFO, /metrics and /health all report this same
+// result. `banyan doctor` and the dashboard read it from INFO.
 //
 // Threads   Any worker's, inside the gate.
 #pragma once
@@ -11,7 +11,7 @@
 
 namespace banyan::node {
 
-// That of dispatch, unless the node is shutting down.
+// Returns the dispatch::Service of the node, unless the node is shutting down.
 dispatch::Service readiness_of(Node& node);
 // Whether a load balancer should send clients here: reads are served, and on a primary writes too.
 Result<> judge_health(Node& node);

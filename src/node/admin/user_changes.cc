@@ -35,7 +35,8 @@ void store_line(Node& node, Bytes name, bool is_new_line_wanted = true) {
   }
 }
 
-// A password that is not asked for would be a trap at the next start.
+// If the default user no longer needs a password, clear requirepass. The next start would otherwise
+// fail because the two contradict each other.
 void on_default_user(Node& node) {
   if (node.shared().users.default_user()->rights().takes_any_password())
     node.config().edit().security.password.clear();
@@ -85,8 +86,8 @@ Result<> load_users(Node& node) {
           name);
     users.set(name, std::move(rights));
   }
-  // Redis lets everyone in then, in silence. CONFIG REWRITE of Redis leaves such a user line in the
-  // files of servers without a password.
+  // If requirepass is set and the default user has `nopass`, Redis silently admits every client.
+  // Redis's CONFIG REWRITE leaves such a user line in the files of servers without a password.
   if (security.password.empty() || !users.default_user()->rights().takes_any_password()) return {};
   const auto line = std::ranges::find_if(security.users, is_of(users::kDefaultName));
   return fail(
@@ -124,7 +125,8 @@ bool UserChanges::remove(Bytes name) {
 
 void UserChanges::replace_all(users::RightsByName all) {
   Users& users = node_.shared().users;
-  // What Redis leaves open: a default user that the file does not mention still has its password.
+  // If the file does not mention the default user, that user keeps the password from requirepass.
+  // Redis would leave it without a password.
   Rights first = Rights::unlimited(users.grammar());
   first.set_password(node_.settings().security.password);
   all.try_emplace(std::string(users::kDefaultName), std::move(first));

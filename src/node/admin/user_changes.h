@@ -12,24 +12,25 @@
 
 namespace banyan::node {
 
-// At the start: the password of the default user, then `user` lines or the ACL file.
+// Loads the users at the start. It applies the password of the default user first, and then the
+// `user` lines or the ACL file.
 Result<> load_users(Node& node);
 // The setting `requirepass` was changed.
 void follow_password(Node& node);
 
-// What one order changes.
+// The changes that one command makes.
 class UserChanges {
  public:
-  // `client` gave the order. `by` is the dispatcher of the worker that carries it out.
+  // `client` sent the command. `by` is the dispatcher of the worker that runs it.
   UserChanges(Node& node, dispatch::Dispatcher& by, std::uint64_t client)
       : node_(node), by_(by), client_(client) {}
 
   void set(Bytes name, users::Rights rights);
   bool remove(Bytes name);
-  // ACL LOAD: these are all users. Clients of users that have changed are closed, too.
+  // Replaces all users, for ACL LOAD. Clients of users that have changed are closed too.
   void replace_all(users::RightsByName all);
 
-  // The client that gave the order is to be closed, after its reply.
+  // Whether the client that sent the command must be closed after its reply.
   bool closes_client() const { return closes_client_; }
 
  private:

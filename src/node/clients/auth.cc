@@ -6,7 +6,7 @@ namespace banyan::node {
 
 namespace {
 
-// After so many failures, a client that guesses passwords must reconnect.
+// After this many failures, a client that guesses passwords must reconnect.
 constexpr unsigned kFailedLoginsMax = 8;
 
 void log_in(ClientSession& session, std::shared_ptr<const users::User> user) {

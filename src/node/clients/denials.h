@@ -1,7 +1,7 @@
-// Denials: what users were refused, for ACL LOG and INFO.
+// Denials: records the requests that were denied to users, for ACL LOG and INFO.
 //
-// Threads   Any, inside the gate: a mutex guards the log, since refusals that are alike are counted
-//           together whichever worker they come from.
+// Threads   Any, inside the gate. A mutex protects the log, because similar denials from all
+//           workers are counted in one entry.
 #pragma once
 
 #include <mutex>
@@ -17,7 +17,7 @@ class Denials final : public dispatch::Refusals {
   explicit Denials(Env& env) : env_(env) {}
 
   void on_refused(const dispatch::Refusal& refusal) override;
-  // A wrong password, or a user that does not exist or is off. `command`: AUTH or HELLO.
+  // A wrong password, or a user that does not exist or is off. `command` is AUTH or HELLO.
   void on_failed_login(const commands::Call& call, Bytes user, Bytes command);
 
   template <class Fn>
@@ -34,7 +34,7 @@ class Denials final : public dispatch::Refusals {
   users::DenialLog log_;
 };
 
-// A server reports its refusals to one of these.
+// In a server, Shared::refusals is always a Denials.
 inline Denials& denials_of(Node& node) { return static_cast<Denials&>(*node.shared().refusals); }
 
 }  // namespace banyan::node

@@ -13,16 +13,18 @@ namespace banyan::node {
 
 class Durability {
  public:
-  // Called with false if what was promised will not come true: the replies must not be sent.
+  // It is called with false if the promised durability cannot be reached. The replies must then not
+  // be sent.
   using Release = std::move_only_function<void(bool is_safe)>;
 
-  // How often this node has ceased to lead its voters. It changes only while no other worker runs
-  // commands. What clients were to be told before must not leave any more.
+  // The number of times that this node has stopped being the leader of its voters. It changes only
+  // while no other worker runs commands. Replies from before a change must no longer be sent.
   virtual std::uint64_t terms_over() const { return 0; }
 
   // For any worker, at the end of its turn.
   virtual bool is_on() const = 0;
-  // Some replies of this turn show data. The caller is inside the gate, so the role stays the same.
+  // Called if some replies of this turn contain data. The caller is inside the gate, so the role
+  // cannot change.
   virtual void before_data_leave(Loop& /*loop*/) {}
   // Writes to the append-only file what must be written before replies, and waits a short time for
   // the sync if the policy promises one. Returns whose replies must wait for when_safe(). While the

@@ -9,7 +9,7 @@ namespace banyan::node {
 namespace {
 
 constexpr Duration kLookMin = 1ms, kLookMax = 100ms;
-// So often a script that takes too long lets clients be answered.
+// A long-running script is interrupted at this interval, so that other clients can be answered.
 constexpr Duration kBetweenInterrupts = 3ms;
 constexpr Duration kLibraryMax = 500ms;
 
@@ -38,7 +38,7 @@ void LongScripts::look() {
     is_one_long |= look_at(worker);
     does_one_run |= seen_[worker].number != 0;
   }
-  // Without scripts there is nothing to look at: the next one says so.
+  // Stop polling while no script runs. The next script starts it again in on_begin().
   if (!does_one_run && !has_run_.exchange(false, std::memory_order_relaxed)) {
     is_watching_.store(false);
     return;
@@ -49,7 +49,7 @@ void LongScripts::look() {
       [this] { look(); });
 }
 
-// True if its script is to be interrupted again soon.
+// Returns true if the worker's script must be interrupted again soon.
 bool LongScripts::look_at(unsigned worker) {
   dispatch::Scripts& scripts = shared_.dispatchers[worker]->scripts();
   const std::uint32_t number = scripts.state().number();

@@ -1,11 +1,11 @@
-// LongScripts: looks after scripts that run for longer than busy-reply-threshold: from then on
-// clients are answered BUSY, and the script can be ended.
+// LongScripts: detects scripts that run for longer than busy-reply-threshold. From then on, other
+// clients get BUSY replies, and the script can be killed.
 //
-// How it works  A thread of its own looks now and then for how long each worker's script has run.
-//               One that takes too long is interrupted between two of its instructions, every few
-//               milliseconds, and its worker then answers clients that are ready. Workers that wait
-//               for the script do the same (base/long_wait.h).
-// Threads       As each member says.
+// How it works  A separate thread checks periodically how long each worker's script has been
+//               running. A script that takes too long is interrupted between two instructions every
+//               few milliseconds, and its worker then answers the clients that are ready. Workers
+//               that wait for the script do the same (base/long_wait.h).
+// Threads       See the comment of each member.
 #pragma once
 
 #include <atomic>
@@ -19,12 +19,12 @@ class LongScripts final : public dispatch::ScriptHost {
  public:
   LongScripts(dispatch::Shared& shared, Logger& logger) : shared_(shared), logger_(logger) {}
 
-  // The main worker's, once, before any script runs. `loop`: of a thread of its own.
+  // The main worker calls this once, before any script runs. `loop` belongs to the separate thread.
   void start(Loop& loop);
-  // Any thread. 0: scripts may take as long as they like.
+  // Any thread. With 0, there is no threshold.
   void set_threshold(std::chrono::milliseconds threshold) { threshold_ = threshold; }
 
-  // dispatch::ScriptHost: the script's worker.
+  // dispatch::ScriptHost. These are called by the script's worker.
   void on_begin() override;
   void log_of_script(LogLevel level, Bytes text) override;
   Result<> on_long_script(unsigned worker) override;
@@ -35,18 +35,18 @@ class LongScripts final : public dispatch::ScriptHost {
   bool look_at(unsigned worker);
 
   struct Seen {
-    std::uint32_t number = 0;  // RunningScript's
+    std::uint32_t number = 0;  // from RunningScript::number()
     Instant since{};
     bool is_long = false;
   };
 
   dispatch::Shared& shared_;
   Logger& logger_;
-  std::vector<Seen> seen_;  // by worker; the loop's
+  std::vector<Seen> seen_;  // by worker; used only on loop_
   Loop* loop_ = nullptr;
   std::atomic<std::chrono::milliseconds> threshold_{std::chrono::milliseconds(5000)};
-  std::atomic<bool> is_watching_ = false;  // the next look() is set
-  std::atomic<bool> has_run_ = false;      // a script began since the last one
+  std::atomic<bool> is_watching_ = false;  // the next look() is scheduled
+  std::atomic<bool> has_run_ = false;      // a script has begun since the flag was last cleared
 };
 
 }  // namespace banyan::node

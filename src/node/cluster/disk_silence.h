@@ -1,6 +1,7 @@
-// A primary whose disk does not answer cannot acknowledge writes, but the cluster replaces only
-// nodes that are silent. So it holds back its messages on the bus, as if it were frozen, until the
-// disk answers or a replica has taken over. That works with nodes of Redis and Valkey, too.
+// A primary whose disk hangs cannot acknowledge writes, but the cluster replaces only nodes that
+// are silent. Such a primary therefore holds back its messages on the bus, as if it were frozen,
+// until the disk responds or a replica has taken over. This also works with nodes of Redis and
+// Valkey.
 //
 // Threads   The main worker's.
 #pragma once

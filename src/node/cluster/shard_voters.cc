@@ -42,7 +42,7 @@ void ShardVoters::tick() {
   const Worker::Inside inside(member_.node().main_worker());
   if (quorum().is_named_by_cluster()) {
     leave_other_group();
-    tell_names();
+    update_names();
     keep_roster();
   } else {
     join_own_shard();
@@ -74,7 +74,8 @@ bool ShardVoters::is_in_shard(const cluster::Node& node) const {
   return !node.has(cluster::kHandshake) && state.shard_of(node) == state.shard_of(state.self());
 }
 
-// The cluster may only seem to have moved a voter, so the voter's own word is needed too.
+// Our view of the cluster may be wrong about a voter having moved, so the voter itself must confirm
+// that it has left the group.
 bool ShardVoters::has_left(const std::string& voter) {
   const cluster::Node* const node = node_named(member_.state(), voter);
   if (node == nullptr) return true;
@@ -82,13 +83,13 @@ bool ShardVoters::has_left(const std::string& voter) {
   const quorum_mode::Voter& core = quorum().core();
   const auto* const its = core.peers().recent_answer(voter, member_.now().instant);
   return (its != nullptr && its->roster && its->roster->group.empty()) ||
-         quorum().probe_for_stranger(voter);
+         quorum().probe_for_other_group(voter);
 }
 
-// ---- Written lists.
+// ---- Voters that are listed in repl-voters.
 
-// If the list does not even know this node by its address in the cluster, it names nodes in another
-// way, and nothing can be told from it.
+// If the list does not even contain this node under its cluster address, then it names nodes in
+// some other way, and the check is impossible.
 Result<> ShardVoters::check_primary(const cluster::Node& primary) const {
   const cluster::State& state = member_.state();
   if (!quorum().is_voter() || quorum().is_named_by_cluster() || voter_name(state.self()).empty() ||
@@ -143,7 +144,7 @@ bool ShardVoters::must_ask_for_slots() const {
 
 void ShardVoters::ask_for_slots(Task then) {
   for (const std::string& voter : quorum().core().voters())
-    (void)quorum().probe_for_stranger(voter);
+    (void)quorum().probe_for_other_group(voter);
   await_answers(member_.now().instant, std::move(then));
 }
 
@@ -161,7 +162,8 @@ void ShardVoters::await_answers(Instant asked_at, Task then) {
       });
 }
 
-// redis-cli --cluster create goes on when CLUSTER REPLICATE is refused. The list leaves no choice.
+// redis-cli --cluster create continues when CLUSTER REPLICATE is refused. The list allows only one
+// primary, so this node joins that primary by itself.
 void ShardVoters::join_own_shard() {
   const cluster::State& state = member_.state();
   if (!quorum().is_voter() || !state.self().is_primary() || !state.self().slots.empty()) return;
@@ -178,8 +180,8 @@ void ShardVoters::join_own_shard() {
 
 // ---- Voters that are named by the cluster.
 
-// A primary that is not in our roster may have joined while this node was down, so only its own
-// word says that it is of another group.
+// A primary that is not in our roster may have joined the group while this node was down. Only its
+// own answer shows that it belongs to another group.
 void ShardVoters::leave_other_group() {
   const cluster::State& state = member_.state();
   const quorum_mode::Electorate& electorate = quorum().core().electorate();
@@ -187,17 +189,18 @@ void ShardVoters::leave_other_group() {
   const std::string primary = state.self().primary.str();
   const bool has_moved = !primary.empty() && !electorate.has(primary) &&
                          (electorate.voters() == quorum_mode::Names{state.id.str()} ||
-                          quorum().probe_for_stranger(primary));
+                          quorum().probe_for_other_group(primary));
   if (!has_moved && electorate.seat().name == state.id.text()) return;
   quorum().leave_group();
-  tell_names();
+  update_names();
   if (!primary.empty()) quorum().attach();
 }
 
-// Without a roster, a primary needs the promises of its whole shard, which may have one. With a
-// roster, CLUSTER FORGET is the operator's word that a voter is gone for good. A replica does not
-// give up the voters that have moved, since its shard may have gone on without it.
-void ShardVoters::tell_names() {
+// A primary without a roster needs the promises of its whole shard, because another node may have a
+// roster. Once there is a roster, CLUSTER FORGET is the operator's statement that a voter is
+// permanently gone. A replica does not remove voters that have moved, because its shard may have
+// continued without it.
+void ShardVoters::update_names() {
   const cluster::State& state = member_.state();
   quorum_mode::Names shard, remaining;
   for (const auto& [id, node] : state.nodes)
@@ -210,9 +213,9 @@ void ShardVoters::tell_names() {
   quorum().set_names(state.id.str(), std::move(shard), std::move(remaining));
 }
 
-// One change at a time; one that is refused is tried again at the next tick. A replica becomes a
+// Makes one change at a time, and retries a refused change at the next tick. A replica becomes a
 // voter when it has the data, so that no write waits for its first synchronisation. In an empty
-// shard it does at once, so that no write is confirmed by the primary alone.
+// shard it becomes a voter at once, so that no write is confirmed by the primary alone.
 void ShardVoters::keep_roster() {
   const cluster::State& state = member_.state();
   if (!quorum().leads() || !state.self().is_primary()) return;
@@ -239,9 +242,9 @@ void ShardVoters::keep_roster() {
 
 // ---- Leading.
 
-// A voter stops trying to lead when it hears of another leader, such as the one that fresh voters
-// elect before the shard exists. If the cluster makes this node the primary all the same, no
-// election would ever tell it to lead.
+// A voter stops trying to lead when it hears of another leader, such as the one that new voters
+// elect before the shard exists. If the cluster then makes this node the primary, there is no
+// cluster election that would order it to lead, so it must ask again here.
 void ShardVoters::want_to_lead() {
   const cluster::State& state = member_.state();
   if (!quorum().core().is_voter() || quorum().leads() || !state.self().is_primary() || state.is_fed)
@@ -252,7 +255,7 @@ void ShardVoters::want_to_lead() {
   if (has_shard || quorum().core().voters().size() == 1) quorum().want_to_lead();
 }
 
-// A primary that answers as a voter will ask for itself.
+// If the primary still answers as a voter, it will stand for election itself.
 bool ShardVoters::needs_help() const {
   const cluster::State& state = member_.state();
   const quorum_mode::Voter& core = quorum().core();
@@ -289,8 +292,8 @@ void ShardVoters::help_shard() {
                                     taken.error().text());
 }
 
-// A replica that has fetched from another voter, and then lost the election, still follows that
-// one.
+// A replica that has fetched from another voter and then lost the election still follows that
+// voter. Point it back to the source that the cluster has assigned to it.
 void ShardVoters::follow_source() {
   const cluster::State& state = member_.state();
   const cluster::Node* const source = state.find(state.fed_by);
@@ -324,7 +327,8 @@ Result<> ShardVoters::check_candidate(cluster::HandoverKind kind) const {
       "FAILOVER TAKEOVER, which loses the writes that only they had");
 }
 
-// A primary that does not lead has the slots already, and lacks only the voters.
+// A primary that does not lead already has the slots, so it only needs to take over among the
+// voters.
 Result<> ShardVoters::fail_over(cluster::HandoverKind kind) {
   TRY_DO(check_candidate(kind));
   const cluster::State& state = member_.state();
@@ -339,8 +343,8 @@ Result<> ShardVoters::fail_over(cluster::HandoverKind kind) {
   });
 }
 
-// A majority that has restarted may need the missing voters, too. That is known only when the
-// election is overdue.
+// Even a majority may need the missing voters if its members have restarted. That shows only when
+// the election is overdue.
 void ShardVoters::report_missing_voters() {
   constexpr Duration kReportAfter = 5s, kOverdue = 10s, kReportPause = 60s;
   const cluster::State& state = member_.state();

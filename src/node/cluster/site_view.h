@@ -1,5 +1,5 @@
-// SiteView: tells an active site (node/active) which slots this cluster node has, and where the
-// others are.
+// SiteView: reports to an active site (node/active) which slots this cluster node has, and which
+// nodes have the other slots.
 //
 // Threads   The main worker's, inside the gate.
 #pragma once
@@ -13,7 +13,7 @@ class SiteView {
  public:
   SiteView(Membership& member, const MigrationTarget& target) : member_(member), target_(target) {}
 
-  // After each step of the core, before clients are routed by it.
+  // Called after each step of the core, before the result is used to route clients.
   void refresh();
 
  private:

@@ -8,7 +8,7 @@ namespace banyan::node {
 
 namespace {
 
-constexpr log::ReplyGate::ReaderId kDisk = 0;  // feeds count from 1
+constexpr log::ReplyGate::ReaderId kDisk = 0;  // the ids of feeds begin at 1
 
 }  // namespace
 

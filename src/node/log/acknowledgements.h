@@ -1,7 +1,8 @@
 // Acknowledgements: the offsets that replicas and the local disk have acknowledged, and the clients
 // that wait for them (WAIT, WAITAOF).
 //
-// Vocabulary   A *reader* acknowledges: a replica, by the id of its feed, or the local disk.
+// Vocabulary   A *reader* is a source of acknowledgements. It is either a replica, identified by
+//              the id of its feed, or the local disk.
 // Invariants   Each wait is answered exactly once, unless it is cancelled.
 // Threads      The main worker's. Other workers post to the main loop; INFO reads alone.
 #pragma once
@@ -23,7 +24,7 @@ class Acknowledgements {
 
   // `done` gets the number of replicas that were reached. One wait per token at a time.
   void wait(const log::Need& need, std::uint64_t token, Done done);
-  bool cancel(std::uint64_t token);  // false when it does not wait
+  bool cancel(std::uint64_t token);  // returns false if the token is not waiting
   log::Release reached(const log::Need& need) const {
     return {.copies = gate_.count_acked(need.offset, need.copies_on_disk),
             .on_local_disk = gate_.on_local_disk(need.offset)};
@@ -36,10 +37,10 @@ class Acknowledgements {
   // Called for each position that the local disk reaches.
   void set_on_disk(std::function<void(log::Offset)> hook) { on_disk_ = std::move(hook); }
 
-  // True for its first acknowledgement.
+  // Returns true for the replica's first acknowledgement.
   bool on_replica(std::uint64_t feed, log::Offset applied, log::Offset fsynced);
   void remove_replica(std::uint64_t feed);
-  // This node is a replica now: no replica acknowledges to it any more.
+  // Ends all waits, because this node has become a replica and gets no more acknowledgements.
   void release_all();
 
   // Asks the replicas to acknowledge at the end of this turn, or at once.
@@ -53,7 +54,7 @@ class Acknowledgements {
 
   Node& node_;
   log::ReplyGate gate_;
-  std::set<std::uint64_t> replicas_;  // that the gate knows
+  std::set<std::uint64_t> replicas_;  // those that are registered with gate_
   std::map<std::uint64_t, Done> waiters_;
   std::function<void(log::Offset)> on_disk_ = [](log::Offset) {};
   bool is_wanted_ = false;

@@ -14,12 +14,14 @@ void CertainReplies::end() {
   if (!leads_.exchange(false)) return;
   ++terms_over_;
   for (Replies& replies : std::exchange(waiting_, {})) refuse(std::move(replies));
-  // Workers that sleep would take the next replies for ones of this term.
+  // Wake the workers. One that slept through this change would attribute its next replies to the
+  // term that has ended.
   for (const auto& worker : node_.workers()) worker->loop().post([] {});
 }
 
-// A majority that has this, and so has written nothing for a later leader, has confirmed that this
-// node led when it read. The log of a replica is its primary's: nothing may be added there.
+// For linearizable reads, append a record after the read. A majority that confirms the record has
+// accepted nothing from a later leader, which proves that this node was the leader when it read. A
+// replica must not append anything, because its log is a copy of its primary's.
 void CertainReplies::before_data_leave(Loop& loop) {
   if (leads_ && node_.settings().replication.linearizable_reads)
     node_.log().append({.time = loop.unix_ms()},
@@ -56,16 +58,15 @@ void CertainReplies::set_certain(log::Offset certain) {
   waiting_ = std::move(left);
 }
 
-void CertainReplies::give_up_after(Duration patience) {
+void CertainReplies::give_up_after(Duration timeout) {
   std::vector<Replies> left;
   for (Replies& replies : std::exchange(waiting_, {}))
-    node_.main_worker().loop().now() - replies.since > patience
-        ? refuse(std::move(replies))
-        : left.push_back(std::move(replies));
+    node_.main_worker().loop().now() - replies.since > timeout ? refuse(std::move(replies))
+                                                               : left.push_back(std::move(replies));
   waiting_ = std::move(left);
 }
 
-// The file may have promised something, too.
+// The replies may still have to wait for the append-only file.
 void CertainReplies::release(Replies replies) {
   if (file_.is_on())
     return file_.when_safe(*replies.loop, std::move(replies.release), replies.are_writers);

@@ -1,8 +1,10 @@
-// CertainReplies: holds the replies of a node until what they tell is *certain*: a majority of the
-// voters has it (protocols/quorum_mode). Until then another node could lead without it.
+// CertainReplies: holds back the replies of a node until the writes that they reflect are
+// *certain*, which means that a majority of the voters has them (protocols/quorum_mode). Until
+// then, another node could become the leader without these writes.
 //
-// How it works A worker asks at the end of its turn, as for the append-only file, whose promises
-//              stay in force. Replies to reads wait, too, since they may show such a write.
+// How it works Each worker calls it at the end of its turn, as it would call the append-only file,
+//              whose guarantees still apply. Replies to reads wait too, because they may reflect a
+//              write that is not certain yet.
 // Threads      The functions of Durability: any worker's; the rest the main worker's.
 // Failure      When this node stops leading, or no majority confirms in time, the clients that wait
 //              get -UNCERTAIN.
@@ -21,12 +23,13 @@ class CertainReplies final : public Durability {
  public:
   CertainReplies(Node& node, Durability& file) : node_(node), file_(file) {}
 
-  // This node leads: its replies wait until they are certain. Alone on the node, as the end.
+  // From begin() until end(), this node leads and its replies wait until they are certain. Both are
+  // called alone on the node.
   void begin();
   void end();
   void set_certain(log::Offset certain);
-  // Answers clients that have waited for longer than `patience`.
-  void give_up_after(Duration patience);
+  // Fails the replies that have waited for longer than `timeout`.
+  void give_up_after(Duration timeout);
   std::size_t waiting() const { return waiting_.size(); }
 
   std::uint64_t terms_over() const override { return terms_over_; }
@@ -57,7 +60,7 @@ class CertainReplies final : public Durability {
   std::atomic<bool> leads_ = false;
   std::atomic<std::uint64_t> terms_over_ = 0;
   std::atomic<log::Offset> certain_ = log::Offset();
-  std::vector<Replies> waiting_;  // in the order of their ends
+  std::vector<Replies> waiting_;  // ordered by `end`
 };
 
 }  // namespace banyan::node

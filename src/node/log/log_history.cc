@@ -59,7 +59,7 @@ bool LogHistory::has(const log::Position& position) const {
   return ancestry_.contains(position);
 }
 
-// While the log is inactive, its end stands for all writes.
+// While the log is inactive, writes do not advance the offset, so its end represents all of them.
 log::Position LogHistory::position_of(const ClientSession& client) const {
   const EarlierWrite* const earlier = client.earlier_write.get();
   const bool is_last = earlier != nullptr && earlier->last_write_offset == client.last_write_offset;
@@ -67,7 +67,8 @@ log::Position LogHistory::position_of(const ClientSession& client) const {
   return {history_.id, log_.active() ? log::Offset(client.last_write_offset) : log_.next()};
 }
 
-// While the log is inactive, its end stands for all writes. No other node has the present id then.
+// While the log is inactive, its end represents all writes. That is safe because no other node has
+// the present id then.
 std::optional<log::Position> LogHistory::last_write() const {
   if (!log_.active() && count_changes(node_) != changes_when_logged_)
     return log::Position{history_.id, log_.next()};
@@ -77,7 +78,7 @@ std::optional<log::Position> LogHistory::last_write() const {
   return end > 0 ? log::Position{history_.id, log::Offset(end)} : last_write_;
 }
 
-// Before the id changes: the workers know only offsets.
+// Must be called before the id changes, because the workers record only offsets.
 void LogHistory::collect_last_write() {
   last_write_ = last_write();
   for (const auto& worker : node_.workers()) worker->dispatcher().stats().last_write = 0;
@@ -100,8 +101,8 @@ quorum::History LogHistory::describe_alone() const {
   return history;
 }
 
-// Without a log, the present id also stands for later writes, which the snapshot lacks. So the
-// snapshot gets an id of its own, which all servers that load it have in common.
+// Without an active log, the present id also covers later writes, which the snapshot lacks. The
+// snapshot therefore gets an id of its own, which all servers that load it have in common.
 void LogHistory::describe_cut(persist::RdbInfo& info) {
   const std::optional<log::Position> last = last_write();
   if (info.replication) {
@@ -119,8 +120,9 @@ void LogHistory::inherit(const log::Ancestry& ancestry,
   if (last_write && last_write->history.is_none()) last_write_ = {history_.id, log_.next()};
 }
 
-// A write records only its offset, to cost nothing more. Its history is added here, before that
-// changes. Any client may have made the writes that no log has counted.
+// To keep writes cheap, a client's session records only the offset of its last write. This function
+// adds the history before the id changes. Writes that were made while the log was inactive may have
+// come from any client.
 void LogHistory::remember_writes() {
   const bool has_uncounted = !log_.active() && count_changes(node_) != changes_when_logged_;
   for (const auto& worker : node_.workers()) {
@@ -133,7 +135,7 @@ void LogHistory::remember_writes() {
   }
 }
 
-// The data stay, and are about to get another id.
+// Called when the data are kept but are about to get another id.
 void LogHistory::leave_history() {
   remember_writes();
   collect_last_write();
@@ -145,7 +147,8 @@ void LogHistory::learn(const log::Position& ancestor) {
   node_.main_worker().alone([&] { ancestry_.add(ancestor); });
 }
 
-// Such a replica takes our id at once, and receives the rest of the old history under that id.
+// A replica that lags behind our promotion adopts our new id at once, and receives the rest of the
+// old history under that id. It needs a note to learn where the old history ended.
 void LogHistory::on_psync(const replication::PsyncRequest& request) {
   if (history_.previous_id.is_none() || !history_.previous_id.matches(request.replid) ||
       request.first_wanted >= history_.previous_valid_up_to.number())
@@ -170,7 +173,8 @@ void LogHistory::restore(const Restored& restored) {
     return inherit(restored.is_from_aof ? log::Ancestry() : restored.ancestry, restored.last_write);
   }
   const log::Offset end = restored.position->offset;
-  // Replicas with our bytes up to here may continue. New bytes belong to another history.
+  // Replicas that have our stream up to this offset may resume. New writes belong to another
+  // history.
   history_ = {.id = restored.position->history};
   log::Offset at = end;
   for (const Restored::Piece& piece : restored.tail)
@@ -216,7 +220,7 @@ void LogHistory::activate() {
     collect_last_write();
     ancestry_.add({history_.id, log_.next()});
     history_.adopt(fresh_id());
-    remember_writes();  // under the new id, which is the one that replicas of any version know
+    remember_writes();  // under the new id, which replicas of any version will know
     on_change();
     log_.activate(log_.next());
     if (observer_ != nullptr) observer_->on_log();
@@ -300,7 +304,7 @@ void LogHistory::promote(const std::optional<replication::Position>& position) {
 }
 
 void LogHistory::take_old_id() {
-  if (!log_.active() || told_id_ == history_.id ||
+  if (!log_.active() || sent_id_ == history_.id ||
       history_.previous_valid_up_to != log::byte_after(log_.next()))
     return;
   leave_history();

@@ -1,9 +1,9 @@
 // LogHistory: the history of this node's log, and whether the log is active.
 //
 // Vocabulary   The log is *active* while it has readers: replicas, the append-only file, a
-//              migration of slots. Otherwise writes do not move the offset.
-//              With replica-max-lag, PINGs are *marks*: they come three times in that time, and
-//              say when they were sent.
+//              migration of slots. Otherwise writes do not move the offset. With replica-max-lag,
+//              PINGs are *marks*: they are sent three times within that period, and contain the
+//              time of sending.
 // Invariants   A history keeps its id as long as its bytes are the same on all nodes. Data that no
 //              other node has get a new id. When the data stay and the id changes, the old history
 //              joins the ancestry.
@@ -27,19 +27,20 @@ namespace banyan::node {
 
 struct ClientSession;
 
-// Keeps a state that follows from a snapshot and the log behind it. Alone on the node, or loading.
+// Maintains a state that is derived from a snapshot and the log after it. It is called alone on the
+// node, or during loading.
 class HistoryObserver {
  public:
-  // The state that a snapshot has, while it is loaded beside the one in use.
+  // The state in a snapshot, which is loaded while the previous state is still in use.
   class Loaded {
    public:
     virtual ~Loaded() = default;
     virtual void add(Bytes part) = 0;
   };
   virtual std::unique_ptr<Loaded> begin_loading() = 0;
-  virtual void on_snapshot(std::unique_ptr<Loaded> state) = 0;  // null: the snapshot has none
-  virtual void on_record(Bytes commands) = 0;                   // of the append-only file
-  virtual void on_log() = 0;  // it goes on behind the data, from its present end
+  virtual void on_snapshot(std::unique_ptr<Loaded> state) = 0;  // null if the snapshot has none
+  virtual void on_record(Bytes commands) = 0;                   // from the append-only file
+  virtual void on_log() = 0;  // from its present end on, the log continues the loaded data
   // Any thread. Env::allocated_bytes() includes the first figure, but not the second.
   virtual std::size_t memory_bytes() const = 0;
   virtual std::size_t page_bytes() const = 0;
@@ -50,7 +51,7 @@ class HistoryObserver {
 
 class LogHistory {
  public:
-  static constexpr Duration kLagMaxMin = 500ms;  // of replica-max-lag
+  static constexpr Duration kLagMaxMin = 500ms;  // the lowest effective replica-max-lag
 
   explicit LogHistory(Node& node);
 
@@ -62,12 +63,13 @@ class LogHistory {
   const log::Ancestry& ancestry() const { return ancestry_; }
   // Whether the data are known to contain all writes up to this position.
   bool has(const log::Position& position) const;
-  // For comparisons with other copies. Alone on the node.
+  // Describes the history for comparisons with other copies. Alone on the node.
   quorum::History describe() const;
-  quorum::History describe_alone() const;  // for the main worker, which takes the node alone
-  // What a snapshot that is cut now says about its history. Alone on the node.
+  // The same for the main worker, which obtains exclusive access for the call.
+  quorum::History describe_alone() const;
+  // Fills in the history fields of a snapshot that is taken now. Alone on the node.
   void describe_cut(persist::RdbInfo& info);
-  // Behind the client's last write, in the history that it was written in.
+  // The position after the client's last write, in the history in which it was written.
   log::Position position_of(const ClientSession& client) const;
 
   // The loaded data belong to this history. A primary then begins a new one.
@@ -81,21 +83,24 @@ class LogHistory {
   void keep_active(bool on);
   // DEBUG CHANGE-REPL-ID.
   void change_id();
-  // Ids have no lineage, like those of Redis, until a promotion or a primary gives them one. Before
-  // the log is active.
+  // Makes new ids carry no lineage, like those of Redis, until a promotion or a primary provides
+  // one. It must be called before the log is active.
   void drop_lineage();
 
-  // New data from a primary, at `position` (nullopt: without a history). Alone on the node.
+  // The data were replaced by those of a primary, at `position`, which is nullopt if they have no
+  // history. Alone on the node.
   void begin(const std::optional<replication::Position>& position);
-  // Right after that: what came with the data, as in Restored.
+  // Called right after begin(), with the ancestry and the last write that came with the data, as in
+  // Restored.
   void inherit(const log::Ancestry& ancestry, const std::optional<log::Position>& last_write);
-  // The data are a backup that a person has chosen. That counts as a write which no other node has.
+  // The data are a backup that an administrator has restored. That counts as a write which no other
+  // node has.
   void note_restore() { last_write_ = {history_.id, log_.next()}; }
-  // A note in the stream of our primary.
+  // Records an ancestor from a note in our primary's stream.
   void learn(const log::Position& ancestor);
-  // A replica asks to continue. If it lags behind our promotion, it needs a note.
+  // A replica asks to resume. If it lags behind our promotion, it needs a note.
   void on_psync(const replication::PsyncRequest& request);
-  // The primary continues under a new id. False if nothing has changed.
+  // The primary continues under a new id. Returns false if nothing has changed.
   bool follow(const std::string& id);
   // Ids from now on name this epoch and group (protocols/quorum_mode).
   void set_epoch(std::uint64_t epoch, std::string group) {
@@ -108,7 +113,7 @@ class LogHistory {
   HistoryObserver* observer() const { return observer_; }
   void set_observer(HistoryObserver& observer) { observer_ = &observer; }
   // A replica has learned the present id.
-  void note_told() { told_id_ = history_.id; }
+  void note_id_sent() { sent_id_ = history_.id; }
   // Called before this node becomes a replica. If it has written nothing since it became a primary,
   // and no replica knows its new id, its data still belong to the old history, and a partial resync
   // is possible after a restart. Alone on the node.
@@ -119,7 +124,7 @@ class LogHistory {
   void still(bool on) { this->on(replication::primary_clock::StreamPaused{on}); }
 
  private:
-  // A new id, in the group and the term of the present one unless `lineage` says otherwise.
+  // Returns a new id with the group and term of the present one, or with those of `lineage`.
   log::ReplicationId fresh_id(std::optional<quorum::Lineage> lineage = std::nullopt);
   void carry_out(const replication::primary_clock::Actions& actions);
   void leave_history();
@@ -139,7 +144,7 @@ class LogHistory {
   std::uint64_t changes_when_logged_ = 0;  // count_changes() when the log was last active
   std::uint64_t epoch_ = 0;
   std::string group_;
-  log::ReplicationId told_id_{};  // the last that a replica has heard
+  log::ReplicationId sent_id_{};  // the last id that was sent to a replica
   HistoryObserver* observer_ = nullptr;
   bool stays_active_ = false;
   bool lacks_lineage_ = false;

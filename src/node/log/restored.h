@@ -19,23 +19,24 @@ struct ExpiredKey {
 };
 
 struct Restored {
-  std::optional<persist::AofPosition> position = std::nullopt;  // none: of no history
-  std::int64_t stream_db = 0;  // that the stream has selected there
+  std::optional<persist::AofPosition> position = std::nullopt;  // nullopt if there is no history
+  std::int64_t stream_db = 0;  // the database that the stream has selected at that position
   // Keys left out because they had expired. Other nodes with the same history still have them.
   std::vector<ExpiredKey> expired = {};
-  // The last bytes of the log before the position, as far as they are known: replicas that lag a
-  // little can continue from there.
+  // The last bytes of the log before the position, as far as they are known. Replicas that lag a
+  // little can resume from there.
   struct Piece {
     std::string bytes;
-    std::uint16_t database = 0;  // that is selected where it begins
+    std::uint16_t database = 0;  // the database that is selected at its start
   };
   std::deque<Piece> tail = {};
   log::Ancestry ancestry = {};
-  // nullopt: nothing was ever written. A position without an id: the files do not tell.
+  // It is nullopt if nothing was ever written, and has no id if the files do not record the last
+  // write.
   std::optional<log::Position> last_write = std::nullopt;
   bool is_from_aof = false;
-  bool was_watched = false;  // by Sentinels
-  bool is_backup = false;    // which a person has put in the place of this primary's files
+  bool was_watched = false;  // Sentinels were monitoring this node
+  bool is_backup = false;    // an administrator has replaced this primary's files with a backup
 };
 
 }  // namespace banyan::node

@@ -1,4 +1,5 @@
-// Arrivals: clients that wait until this replica has a write that they know of (CLIENT READ-AFTER).
+// Arrivals: the clients that are waiting until this replica has received a given write (CLIENT
+// READ-AFTER).
 //
 // Threads   The main worker's.
 #pragma once
@@ -17,7 +18,7 @@ class Arrivals {
 
   explicit Arrivals(Node& node) : node_(node) {}
 
-  // Calls `done` when the log has come to this offset, of whatever history, or at the deadline.
+  // Calls `done` when the log has reached this offset, in any history, or at the deadline.
   void wait(log::Offset offset, Instant deadline, std::uint64_t token, Done done);
   void on_turn();
 

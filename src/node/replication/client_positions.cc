@@ -1,4 +1,5 @@
-// CLIENT POSITION, READ-AFTER: a replica shows what the client has written.
+// CLIENT POSITION and CLIENT READ-AFTER, with which a client can read its own writes from a
+// replica.
 #include <fmt/core.h>
 
 #include "dispatch/handlers.h"
@@ -12,7 +13,8 @@ using commands::Call;
 
 namespace {
 
-// A replica whose log is long enough may still be about to learn that the history is its own.
+// A replica whose log has reached the offset may not have learned yet that its data contain that
+// history, so it keeps checking for a while.
 constexpr Duration kHistoryNewsMax = 1s, kHistoryLookPeriod = 10ms;
 
 Error lacks_position(Node& node) {
@@ -26,7 +28,7 @@ Error lacks_position(Node& node) {
           "write may have been lost"};
 }
 
-// On the main worker, as the next function.
+// This function and the next one run on the main worker.
 void answer_position(Node& node, const DeferredReply& client, const log::Position& position,
                      Instant deadline) {
   const Worker::Inside inside(node.main_worker());
@@ -49,7 +51,8 @@ void await_position(Node& node, const DeferredReply& client, const log::Position
   node.replication().arrivals().wait(position.offset, deadline, client.id, settle);
 }
 
-// A connection without a write may have repeated one of another connection, and changed nothing.
+// A connection that has written nothing may have repeated the write of another connection, without
+// any effect. It therefore gets the end of the log.
 std::string position_text(Node& node, const ClientSession& client) {
   const LogHistory& history = node.log_history();
   if (client.last_write_offset == 0 && client.earlier_write == nullptr && !node.policy().is_replica)
@@ -77,19 +80,19 @@ Result<> client_read_after(Call& call) {
   if (call.size() > 4) return too_many_arguments(call);
   const std::optional<log::Position> position = log::Position::parse(call.arg(2));
   if (!position) return fail("invalid position: pass a value that CLIENT POSITION returned");
-  Duration patience = 1s;
+  Duration timeout = 1s;
   if (call.size() == 4) {
-    TRY(patience, parse_patience(call.arg(3)));
+    TRY(timeout, parse_patience(call.arg(3)));
   }
   Node& node = node_of(call);
   if (node.log_history().has(*position)) {
     call.reply.ok();
     return {};
   }
-  if (!node.policy().is_replica || patience == 0ms) return std::unexpected(lacks_position(node));
+  if (!node.policy().is_replica || timeout == 0ms) return std::unexpected(lacks_position(node));
   TRY(const DeferredReply client, defer_reply(call));
   const Instant now = client.worker->loop().precise_now();
-  const Instant deadline = client.part == 0 ? now + patience : now;  // EXEC does not wait
+  const Instant deadline = client.part == 0 ? now + timeout : now;  // EXEC does not wait
   node.env().main_loop().post([&node, client, position = *position, deadline] {
     await_position(node, client, position, deadline);
   });

@@ -10,8 +10,8 @@ namespace {
 constexpr std::int64_t kGroupMax = 1000;  // nodes
 }
 
-// Replicas that have gone still belong to the group: they may be the majority on the other side
-// of a partition.
+// Replicas that have disconnected still count as members of the group, because they may be the
+// majority on the other side of a partition.
 std::size_t ConfirmedWrites::copies() const {
   if (!wish_.on_majority) return 0;
   const std::size_t seen = 1 + std::max<std::size_t>(node_.replication().replicas().good_max(), 1);
@@ -42,7 +42,7 @@ void ConfirmedWrites::hold(std::string reply) {
   const log::Need need{.offset = end,
                        .copies = copies(),
                        .local_disk = wish_.on_disk,
-                       .deadline = worker.loop().precise_now() + wish_.patience};
+                       .deadline = worker.loop().precise_now() + wish_.timeout};
   node_.env().main_loop().post([&node = node_, client, need, reply = std::move(reply)]() mutable {
     node.acknowledgements().wait(
         need, client.id, [client, reply = std::move(reply)](const log::Release& release) mutable {
@@ -65,8 +65,8 @@ Result<> client_durability(commands::Call& call) {
   for (std::size_t i = 3; i < call.size(); i += 2) {
     if (i + 1 == call.size()) return fail(Errc::syntax);
     if (call.is(i, "timeout") && (is_quorum || is_fsync)) {
-      TRY(wish.patience, parse_patience(call.arg(i + 1)));
-      if (wish.patience == 0ms) return fail("timeout must be greater than 0");
+      TRY(wish.timeout, parse_patience(call.arg(i + 1)));
+      if (wish.timeout == 0ms) return fail("timeout must be greater than 0");
     } else if (call.is(i, "nodes") && is_quorum) {
       const auto nodes = parse_int(call.arg(i + 1));
       if (!nodes || *nodes < 2 || *nodes > kGroupMax)

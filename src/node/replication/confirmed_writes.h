@@ -14,10 +14,10 @@ namespace banyan::node {
 class ConfirmedWrites final : public dispatch::WriteGuard {
  public:
   struct Wish {
-    bool on_majority = false;  // of the group
-    std::size_t nodes = 0;     // of the group; 0: the client has not said it
-    bool on_disk = false;      // of this node
-    Duration patience = 1s;
+    bool on_majority = false;  // wait for a majority of the group
+    std::size_t nodes = 0;     // the size of the group; 0 if the client has not given it
+    bool on_disk = false;      // wait for this node's disk
+    Duration timeout = 1s;
   };
   ConfirmedWrites(Node& node, ClientSession& session, Wish wish)
       : node_(node), session_(session), wish_(wish) {}

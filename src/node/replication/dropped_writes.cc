@@ -23,12 +23,12 @@ constexpr std::int64_t kSelectBytesMax = 64;
 
 struct LogTail {
   log::Offset start;
-  int database = 0;  // that is selected there
+  int database = 0;  // the database that is selected at `start`
   std::string bytes;
 };
 
-// Returns the end of the log from the first complete entry: before that there may be the rest of
-// one, a command without its SELECT.
+// Returns the tail of the log, beginning with a complete entry. The bytes before that entry may be
+// the rest of another one, such as a command without its SELECT.
 LogTail tail_from(log::Log& log, log::Offset common) {
   const log::Window window = log.window();
   const log::Offset near = std::max(window.first, common - kSelectBytesMax);
@@ -72,7 +72,8 @@ void DroppedWrites::tick() {
   look_at_files("");
 }
 
-// A person may have removed some. `newest`: the name of a file that has just been written, if any.
+// Lists the files again, because an administrator may have removed some. `newest` is the name of a
+// file that has just been written, or empty.
 void DroppedWrites::look_at_files(const std::string& newest) {
   struct Names {
     std::vector<std::string> removed, left;
@@ -128,7 +129,8 @@ void DroppedWrites::on_offer(std::span<const replication::Position> theirs) {
         "Writes that the primary does not have will be lost, because dropped-writes-max-size is "
         "0.");
   Part part{*own.last_write, common(theirs)};
-  // A write without a length is one that no log has seen.
+  // If the last write does not extend beyond the common offset, it was never logged, and only a
+  // snapshot can save it.
   if (!node_.log().active() || part.common >= log::Offset(part.last_write.offset))
     part.common.reset();
   if (part_ && part_->last_write == part.last_write && part_->common <= part.common) return;
@@ -139,7 +141,7 @@ void DroppedWrites::on_offer(std::span<const replication::Position> theirs) {
   save_snapshot();
 }
 
-// False if the log does not hold them all.
+// Returns false if the log no longer holds all of the writes.
 bool DroppedWrites::save_writes(log::Offset common) {
   struct Work {
     LogTail tail;
@@ -190,7 +192,7 @@ void DroppedWrites::save_snapshot() {
   if (!started) error_ = kCannotSave + started.error().describe();
 }
 
-// `what`: the text for the log, behind the count and with a place for the name.
+// `what` is the log message that follows the count, with a placeholder for the file name.
 void DroppedWrites::finish(const Result<std::string>& name, std::uint64_t count, Bytes what) {
   is_saving_ = false;
   if (!name) {

@@ -4,7 +4,8 @@
 //
 // Vocabulary   *Common* is the offset up to which both nodes have the same bytes
 //              (protocols/replication/dropped.h). A Banyan primary reports it. For a Redis whose
-//              history we do not share, it is what a replica acknowledged while this node led.
+//              history we do not share, it is the offset that a replica acknowledged while this
+//              node was the primary.
 // Invariants   The data stay until the file is on the disk. There is one file for each end of a
 //              history, even if the synchronisation starts several times.
 // Threads      The main worker's; the file is made in the background. INFO reads alone.
@@ -33,15 +34,18 @@ class DroppedWrites {
   void tick();
   // This node is the primary of this history, and a replica has it up to `end`.
   void on_copied(const log::ReplicationId& own, log::Offset end);
-  // A person moves this replica while it is in step, so its present primary has all its writes.
+  // An administrator points this replica to another primary while it is in step, so its present
+  // primary has all its writes.
   void on_transfer();
-  void on_settled() { error_.clear(); }  // it leads, or is in step
-  // A snapshot will replace our data. `theirs`: the ends of the primary's histories, newest first.
+  void on_settled() { error_.clear(); }  // this node is now a primary, or is in step
+  // A snapshot will replace our data. `theirs` has the ends of the primary's histories, newest
+  // first.
   void on_offer(std::span<const replication::Position> theirs);
 
   bool is_saving() const { return is_saving_; }
   const std::string& error() const { return error_; }
-  std::uint64_t count() const { return count_; }  // since the start; of a snapshot, its keys
+  // The number of writes that were saved since the start. A snapshot counts with its keys.
+  std::uint64_t count() const { return count_; }
   const std::vector<std::string>& files() const { return files_; }  // in `dir`, the oldest first
 
  private:
@@ -60,11 +64,11 @@ class DroppedWrites {
   };
 
   Node& node_;
-  log::ReplicationId copied_of_;  // the history that copied_ counts in
+  log::ReplicationId copied_of_;  // the history to which copied_ refers
   log::Offset copied_;
   std::optional<Part> part_;
   bool is_saving_ = false, awaits_turn_ = false;
-  std::vector<replication::Position> later_offer_;  // one that came while a file was written
+  std::vector<replication::Position> later_offer_;  // an offer that arrived during a save
   std::string error_;
   std::uint64_t count_ = 0;
   std::vector<std::string> files_;

@@ -39,7 +39,8 @@ void FullSyncs::forget(const Feed& feed) { tell(plan::ReplicaGone{feed.id()}); }
 
 void FullSyncs::tick() { tell(plan::OtherWalk{node_.snapshots().is_running()}); }
 
-// Any event may make the plan start a walk, and there is only one at a time.
+// Any event may make the plan start a snapshot, and only one can run at a time, so the plan first
+// learns whether one is running.
 void FullSyncs::tell(const plan::Event& event) {
   const Instant now = node_.main_worker().loop().now();
   plan_.on(plan::OtherWalk{node_.snapshots().is_running()}, now, actions_);
@@ -56,8 +57,8 @@ void FullSyncs::carry_out() {
                    [&](const LogLine& a) { node_.logger().write(a); },
                    [&](const plan::StartSnapshot& a) { start(a); },
                    [&](const plan::JoinSnapshot& a) { join(a.id); },
-                   // A walk into sockets goes on to its end without output, since no replica takes
-                   // it.
+                   // A snapshot into sockets is not cancelled. It runs to its end without output,
+                   // since no replica reads it.
                    [&](const plan::CancelSnapshot&) { node_.snapshots().cancel_file(); },
                },
                action);
@@ -81,19 +82,21 @@ void FullSyncs::start(const plan::StartSnapshot& action) {
   sharing_ = action.replicas;
   if (target_ == replication::SnapshotTarget::file) {
     (void)node_.snapshots().start_file(
-        [this](bool ok, std::int64_t bytes) { on_file_over(ok, bytes); }, [this] { tell_start(); });
+        [this](bool ok, std::int64_t bytes) { on_file_over(ok, bytes); },
+        [this] { report_start(); });
     return;
   }
   std::vector<RdbTarget*> targets;
   RdbFormat format = node_.settings().persistence.rdb_format;
   if (action.filter.is_for_other_family)
     format = format == RdbFormat::valkey ? RdbFormat::redis_7 : RdbFormat::valkey;
-  node_.snapshots().start_sockets(targets, *this, [&] { targets = tell_start(); },
+  node_.snapshots().start_sockets(targets, *this, [&] { targets = report_start(); },
                                   {.with_keys = !action.filter.exclude_data, .format = format});
 }
 
-// Called at the cut. Returns the replicas that get the snapshot through their sockets.
-std::vector<RdbTarget*> FullSyncs::tell_start() {
+// Called at the moment that the snapshot captures. Returns the replicas that get the snapshot
+// through their sockets.
+std::vector<RdbTarget*> FullSyncs::report_start() {
   std::vector<RdbTarget*> targets;
   cut_ = history_.position();
   extensions_ = replicas_.extensions();
@@ -107,7 +110,7 @@ std::vector<RdbTarget*> FullSyncs::tell_start() {
       mark = random_hex(node_.env(), replication::kReplidSize);
     feed->set_mark(mark);
     feed->on(feed::SnapshotStarted{cut_, target_, mark, sharing_.size() > 1});
-    if (replicas_.find(id) != nullptr) targets.push_back(feed);  // telling it may have ended it
+    if (replicas_.find(id) != nullptr) targets.push_back(feed);  // the event may have ended it
   }
   return targets;
 }

@@ -22,9 +22,9 @@ class FullSyncs final : private SocketSnapshotOwner {
 
   void on_settings();
   void request(Feed& feed);
-  void forget(const Feed& feed);  // it has gone
+  void forget(const Feed& feed);  // the replica has disconnected
   void tick();
-  // Stops a snapshot into sockets that has become useless: its replicas will ask again.
+  // Stops a snapshot into sockets that has become useless. Its replicas will ask again.
   void stop_socket_snapshot(Bytes reason);
 
  private:
@@ -34,7 +34,7 @@ class FullSyncs final : private SocketSnapshotOwner {
   void carry_out();
   void start(const replication::plan::StartSnapshot& action);
   void join(std::uint64_t id);
-  std::vector<RdbTarget*> tell_start();
+  std::vector<RdbTarget*> report_start();
 
   Node& node_;
   LogHistory& history_;
@@ -45,7 +45,7 @@ class FullSyncs final : private SocketSnapshotOwner {
   std::vector<std::uint64_t> sharing_;
   replication::SnapshotTarget target_ = replication::SnapshotTarget::socket;
   replication::Position cut_;
-  std::vector<replication::Extension> extensions_;  // at the cut
+  std::vector<replication::Extension> extensions_;  // those in use when the snapshot began
 };
 
 }  // namespace banyan::node

@@ -8,8 +8,8 @@ namespace banyan::node {
 
 Instant Guardian::now() const { return node_.main_worker().loop().now(); }
 
-// The append-only file of a Redis does not say which group its data belong to, so this node must
-// not present them as those of a new one.
+// An append-only file from Redis does not record which group its data belong to, so this node must
+// not present them as the data of a new group.
 void Guardian::on_loaded(const Restored& restored) {
   was_watched_ = restored.was_watched;
   is_backup_ = restored.is_backup;
@@ -42,12 +42,12 @@ void Guardian::tick() {
   if (node_.shared().has_heard_sentinel.exchange(false) || settings.cluster.enabled ||
       settings.replication.primary_lease > 0ms)
     core_.on_watched(now());
-  if (settings.cluster.enabled || lease_.has_sentinel()) core_.on_verdict_pending(now());
+  if (settings.cluster.enabled || lease_.has_sentinel()) core_.on_order_pending(now());
   if (!lease_.is_behind()) successors_.clear();
 }
 
 // Files without a position cannot be compared with the data of the primary.
-void Guardian::tell_history() {
+void Guardian::report_history() {
   quorum::History history = node_.log_history().describe_alone();
   if (lacks_history_ && core_.has_only_loaded()) history.last_write.reset();
   core_.set_history(std::move(history));
@@ -71,8 +71,9 @@ void Guardian::hear_replica(const replication::ReplicaFeed& replica,
     if (!profile.claimed_write) return;
     if (theirs.is_guess) theirs.last_write = {request.replid, *profile.claimed_write};
   } else {
-    // A Redis claims nothing, so we do it in its place. A person may have sent it here from another
-    // group, which must not cost this node any keys. What has no port is a tool, such as the relay.
+    // A Redis replica makes no claim, so we make one on its behalf. An administrator may have moved
+    // it here from another group, and that must not cost this node any keys. A replica without a
+    // port is a tool, such as the relay.
     tick();
     const bool may_be_member =
         quorum::Lineage::of(request.replid).is_marked || lease_.is_in_doubt();

@@ -1,5 +1,5 @@
-// Guardian: the driver of replication::Safekeeping. It tells the core this node's history and
-// whether a failover could follow, and makes a restarted primary step down for a better replica.
+// Guardian: the driver of replication::Safekeeping. It reports this node's history and whether a
+// failover is possible to the core, and makes a restarted primary step down for a better replica.
 //
 // Threads   The main worker's. INFO reads alone.
 #pragma once
@@ -25,12 +25,13 @@ class Guardian {
   void start(bool is_primary);
   void tick();
   // Before each handshake with a primary.
-  void tell_history();
+  void report_history();
   void hear_replica(const replication::ReplicaFeed& replica,
                     const replication::PsyncRequest& request);
 
   quorum::Tenure tenure() const;  // alone on the node
-  // The replicas for which this primary has stepped down. None contains one before it.
+  // The replicas for which this primary has stepped down. No replica in the list has all the writes
+  // of an earlier one and more.
   struct Successor {
     replication::Address address;
     quorum::History history;
@@ -43,7 +44,7 @@ class Guardian {
   Node& node_;
   replication::Safekeeping& core_;
   PrimaryLease& lease_;
-  bool was_watched_ = false, is_backup_ = false;  // the files
+  bool was_watched_ = false, is_backup_ = false;  // according to the loaded files
   bool lacks_history_ = false;
   std::vector<Successor> successors_;
 };

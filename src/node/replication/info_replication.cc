@@ -138,7 +138,7 @@ std::string replication_info(Node& node) {
   const bool active = figures.window.active;
   const std::vector<std::string>& dropped = replication.dropped_writes().files();
   return out + fmt::format(
-                   "replicas_waiting_psync:0\r\n"  // the same
+                   "replicas_waiting_psync:0\r\n"  // another field of Redis that is always 0 here
                    "master_failover_state:{}\r\n"
                    "master_replid:{}\r\n"
                    "master_replid2:{}\r\n"

@@ -12,7 +12,7 @@ LogOnDisk::LogOnDisk(Loop& loop, Files& files, const std::string& path,
   auto opened = files.open_read(path);
   if (opened) source_ = *std::move(opened);
   has_failed_ = target_ == nullptr || source_ == nullptr;
-  (void)files.remove(path);  // it lasts as long as it is open
+  (void)files.remove(path);  // the file exists until it is closed
 }
 
 void LogOnDisk::take(log::Reader& reader, std::int64_t left, Task done) {

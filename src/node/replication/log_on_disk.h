@@ -1,11 +1,13 @@
-// LogOnDisk: what a replica still has to get of the log, in a temporary file. A replica that loads
-// a snapshot for minutes would otherwise need ever more memory, or have to start over.
+// LogOnDisk: a temporary file with the part of the log that a replica has not received yet. A
+// replica that loads a snapshot for minutes would otherwise make this node use more and more
+// memory, or would have to start over.
 //
-// How it works The bytes in front of a reader are copied and appended to the file in the
-//              background; the reader moves on. The replica gets the file first, then the log.
+// How it works The bytes that a reader has not read yet are copied and appended to the file in the
+//              background, and the reader advances past them. The replica receives the file first,
+//              and then the log.
 // Threads      The main worker's; one background task at a time writes.
-// Failure      has_failed(): the disk takes no more, or gives nothing back. The replica must start
-//              over.
+// Failure      has_failed() means that the file could not be written or read. The replica must then
+//              start over.
 #pragma once
 
 #include <memory>
@@ -19,7 +21,7 @@ namespace banyan::node {
 
 class LogOnDisk {
  public:
-  static constexpr std::size_t kWriteMax = 4UL * 1024 * 1024 - 1;  // at once; a string of 4 MiB
+  static constexpr std::size_t kWriteMax = 4UL * 1024 * 1024 - 1;  // per write; a string of 4 MiB
 
   LogOnDisk(Loop& loop, Files& files, const std::string& path,
             std::shared_ptr<store::TransferMemory> memory);
@@ -28,7 +30,8 @@ class LogOnDisk {
   LogOnDisk& operator=(const LogOnDisk&) = delete;
 
   // Moves up to kWriteMax bytes from the reader to the file, if it has more than `left` and no
-  // write is under way. `done` runs when that write has ended, well or not, unless this is gone.
+  // write is under way. `done` runs when that write has succeeded or failed, unless this object has
+  // been destroyed.
   void take(log::Reader& reader, std::int64_t left, Task done);
   bool has_failed() const { return has_failed_; }
   bool is_empty() const { return !is_writing_ && read_ == written_; }

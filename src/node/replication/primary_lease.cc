@@ -30,11 +30,11 @@ PrimaryLease::Answer PrimaryLease::hear(const std::string& sentinel, std::size_t
   if (node_.settings().replication.needs_quorum()) return {now, {}};
   const std::scoped_lock lock(mutex_);
   leadership_.hear(sentinel, voters, stamp, now);
-  tell_workers();
+  publish_lease();
   return {now, leadership_.binds()};
 }
 
-void PrimaryLease::tell_workers() {
+void PrimaryLease::publish_lease() {
   node_.policy().lease.set(leadership_.is_on() ? leadership_.until()
                                                : dispatch::WriteLease::kForEver);
 }
@@ -48,7 +48,7 @@ void PrimaryLease::change(const Change& apply) {
     const std::scoped_lock lock(mutex_);
     apply(now);
     leadership_.tick(now, lines);
-    tell_workers();
+    publish_lease();
   }
   for (const LogLine& line : lines) node_.logger().write(line);
   dispatch::Policy& policy = node_.policy();

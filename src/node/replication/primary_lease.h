@@ -20,7 +20,7 @@ class PrimaryLease {
   using Cause = replication::Leadership::Cause;
   struct Answer {
     Instant stamp;
-    Duration length;  // for which the Sentinel is bound; 0: not at all
+    Duration length;  // how long the Sentinel is bound; 0 if it is not bound
   };
 
   explicit PrimaryLease(Node& node) : node_(node) {}
@@ -31,13 +31,14 @@ class PrimaryLease {
   void on_settings();
   void lead(Cause cause);
   void follow();
-  // The node begins as a primary. `was_watched`: by Sentinels, before its restart.
+  // The node starts as a primary. `was_watched` means that Sentinels monitored it before its
+  // restart.
   void restart(bool was_watched) { lead(was_watched ? Cause::rejoin : Cause::restart); }
   void step_down();
   bool is_behind() const { return leadership_.state() == replication::Leadership::State::behind; }
   // Whether one of Banyan's Sentinels regards this node as the primary, or knows of its refusal.
   bool has_sentinel() const;
-  // No replica may take data from this node.
+  // Whether this primary is unsure of its role, so that no replica may copy its data.
   bool is_in_doubt() const { return node_.policy().standing != dispatch::Standing::leads; }
   void tick();
 
@@ -46,12 +47,12 @@ class PrimaryLease {
  private:
   template <class Change>
   void change(const Change& apply);
-  void tell_workers();
+  void publish_lease();
 
   Node& node_;
-  std::mutex mutex_;  // of the core
+  std::mutex mutex_;  // protects leadership_
   replication::Leadership leadership_;
-  std::atomic<Instant> heard_at_{};  // a Sentinel
+  std::atomic<Instant> heard_at_{};  // when a Sentinel last sent LEASE
 };
 
 }  // namespace banyan::node

@@ -1,4 +1,4 @@
-// QUORUM: what the voters of a group ask each other (repl-ack-mode quorum).
+// QUORUM: the requests that the voters of a group send to each other (repl-ack-mode quorum).
 #include "node/clients/deferred.h"
 #include "node/families.h"
 #include "node/replication/quorum_group.h"
@@ -10,7 +10,7 @@ using namespace commands;
 
 namespace {
 
-// The core is the main worker's.
+// Passes the request to the main worker, which owns the core.
 Result<> ask(Call& call, quorum_mode::Event question, bool is_short) {
   Node& node = node_of(call);
   if (!node.replication().quorum().is_on())

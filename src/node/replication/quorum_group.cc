@@ -22,12 +22,14 @@ using quorum_mode::Voter;
 
 namespace {
 
-// So long PING gets no error: a short search for a leader needs no other primary.
+// PING returns no error for this long, because a short election is no reason to replace the
+// primary.
 constexpr Duration kSearchMax = 3s;
-// A disk that takes longer for a promise is not slow, but hangs.
+// A disk that takes longer than this to persist a promise counts as hung rather than slow.
 constexpr Duration kSlownessMax = 5s;
 
-// Where data that have gone on without quorum mode left the histories of this group.
+// For data that were changed without quorum mode, returns the last rank that they had in this
+// group.
 quorum_mode::Rank last_rank_in(const log::Ancestry& ancestry, Bytes group) {
   quorum_mode::Rank last;
   for (const log::Position& ancestor : ancestry.ancestors()) {
@@ -132,7 +134,7 @@ quorum_mode::Data QuorumGroup::data() const {
 Voter::Circumstances QuorumGroup::circumstances() const {
   const config::Replication& settings = node_.settings().replication;
   Voter::Circumstances now{
-      .patience = settings.ack_timeout,
+      .ack_timeout = settings.ack_timeout,
       .slowness = std::min(kSlownessMax, std::max(files_.store_time(), links_.promise_time())),
       .stands_unasked = node_.cluster_driver() == nullptr && settings.priority != 0};
   if (const auto& primary = owner_.link().primary())
@@ -175,7 +177,7 @@ void QuorumGroup::add(quorum_mode::Actions actions) {
   carry_out();
 }
 
-// In their order; what follows Persist waits for the disk.
+// Carries out the actions in order. Those after a Persist wait for the disk.
 void QuorumGroup::carry_out() {
   if (std::exchange(is_busy_, true)) return;
   while (!actions_.empty() && !files_.is_storing()) {
@@ -184,7 +186,7 @@ void QuorumGroup::carry_out() {
     carry_out(action);
   }
   is_busy_ = false;
-  // Only the disk can delay the answer to a question.
+  // Only the disk can delay the reply to a request.
   DCHECK(files_.is_storing() || clients_.empty());
   publish();
 }
@@ -216,7 +218,7 @@ VoterFiles::Content QuorumGroup::content() const {
           seat.roster.has_stamp() ? seat : quorum_mode::Seat{}};
 }
 
-// Stores what is true now, which includes every earlier promise.
+// Stores the current state, which covers every earlier promise.
 void QuorumGroup::store() {
   --stores_due_;
   if (VoterFiles::Content now = content(); now != files_.stored())
@@ -226,7 +228,7 @@ void QuorumGroup::store() {
     });
 }
 
-// ---- Questions and answers.
+// ---- Requests and replies.
 
 void QuorumGroup::send(const quorum_mode::Names& voters, VoterQuestion question) {
   if (question.kind == VoterQuestion::Kind::state) question.claim.candidate = core_->self();
@@ -258,7 +260,7 @@ void QuorumGroup::reply(const quorum_mode::Reply& action) {
         action.answer.promised.epoch < core_->promise().epoch);
   quorum_mode::Answer now = action.answer;
   const quorum_mode::Data ours = data();
-  now.rank = ours.rank;  // since the question came, it may have taken more
+  now.rank = ours.rank;  // more data may have arrived since the request
   if (ours.is_foreign) now.is_sure = false;
   now.has_slots = has_slots_ && has_slots_();
   if (found->second.is_short) now.roster.reset();
@@ -279,11 +281,11 @@ void QuorumGroup::on_answer(const std::string& voter, const resp::Value& value) 
       tell(quorum_mode::FoundSelf{voter});
     return;
   }
-  if (!answer->roster || !core_->electorate().is_stranger(*answer->roster)) {
-    strangers_.erase(voter);
+  if (!answer->roster || !core_->electorate().is_other_group(*answer->roster)) {
+    other_group_voters_.erase(voter);
   } else if (answer->roster->is_bound) {
     links_.doubt(voter);
-    if (strangers_.insert(voter).second)
+    if (other_group_voters_.insert(voter).second)
       node_.logger().warning(
           "{} is a voter of the group {}, but this node belongs to the group {}, so they exchange "
           "neither votes nor data. Check repl-voters.",
@@ -303,7 +305,7 @@ void QuorumGroup::on_refusal(const std::string& voter, Bytes error) {
   if (is_foreign) tell(quorum_mode::CannotVote{voter});
 }
 
-// One of the voters is this node: the one that answers with our own run id.
+// Finds this node's name by asking all voters. The one that replies with our run id is this node.
 void QuorumGroup::find_self() {
   asked_for_self_at_ = node_.main_worker().loop().now();
   if (!is_named_by_cluster_) send(core_->electorate().known(), {});
@@ -311,8 +313,8 @@ void QuorumGroup::find_self() {
 
 // ---- The data.
 
-// To be named is not enough: a server that is not in quorum mode promises nothing, and no
-// candidate would fetch what only it has confirmed.
+// Being in the list is not enough. A server that is not in quorum mode makes no promises, so no
+// candidate would fetch the writes that only that server has confirmed.
 const std::string* QuorumGroup::voter_of(const replication::ReplicaFeed& replica) const {
   if (!is_on() || !replica.profile().capa_quorum) return nullptr;
   if (is_named_by_cluster_) {
@@ -332,7 +334,7 @@ void QuorumGroup::on_confirmed(const replication::ReplicaFeed& replica) {
     tell(quorum_mode::Confirmed{*voter, replica.acked()});
 }
 
-// Acknowledgements that repeat the last one are no news, but signs of life.
+// An acknowledgement that repeats the previous offset still shows that the voter is alive.
 void QuorumGroup::hear_silent_replicas(Instant now) {
   constexpr Duration kAlive = 1500ms;
   for (const auto& [id, feed] : replicas_.all()) {
@@ -360,7 +362,8 @@ void QuorumGroup::on_data() {
   note_progress();
 }
 
-// A voter that is not sure keeps its mark: after another restart, that is still what it lacks.
+// A voter that is not sure keeps its old mark, so that it still knows after another restart which
+// data it lacks.
 void QuorumGroup::note_progress() {
   if (!acks_disk() || !core_->is_sure() || !node_.aof().is_complete()) return;
   files_.note_progress({data_epoch_, node_.log().next().bytes()}, node_.aof().safe().bytes());
@@ -383,7 +386,8 @@ bool QuorumGroup::has_majority() const {
 std::uint64_t QuorumGroup::epoch_min() const {
   if (!is_on()) return 0;
   if (is_detached_) return number(quorum_mode::kLastEpoch);
-  // The data of a node that has yet to join a shard are of the group that it has left.
+  // A node that has not joined a shard yet has the data of the group that it left, so their epoch
+  // does not count.
   if (is_named_by_cluster_ && !core_->electorate().roster().has_stamp() && fetches_to() == 0)
     return number(core_->promise().epoch);
   return number(core_->epoch_min(data()));
@@ -408,7 +412,7 @@ void QuorumGroup::on_follow() {
 void QuorumGroup::begin_leading(quorum_mode::Epoch epoch) {
   CHECK(epoch <= core_->promise().epoch);
   DCHECK(is_busy_ && !files_.is_storing() && !acts_itself_);
-  if (!leads() || epoch != core_->promise().epoch) return;  // it has given up while the disk worked
+  if (!leads() || epoch != core_->promise().epoch) return;  // it gave up during the disk write
   led_epoch_ = epoch;
   is_detached_ = false;
   acts_itself_ = true;
@@ -417,7 +421,7 @@ void QuorumGroup::begin_leading(quorum_mode::Epoch epoch) {
   tell(quorum_mode::MarkerWritten{marker_end_});
 }
 
-// What workers have read or written while this node led must not be sent any more.
+// Replies that workers produced while this node was the leader must no longer be sent.
 void QuorumGroup::leave_leader() {
   const bool led = !node_.policy().is_replica;
   node_.main_worker().alone([&] {
@@ -434,8 +438,8 @@ void QuorumGroup::leave_leader() {
   node_.log_history().on(replication::primary_clock::RoleChanged{.is_primary = false});
 }
 
-// The cluster says which node to follow. That one may have refused the link while it did not lead
-// yet, so try again at once.
+// In a cluster, the cluster determines which node to follow. That node may have refused the link
+// before it became the leader, so try again at once.
 void QuorumGroup::follow_leader(const std::string& leader) {
   if (node_.cluster_driver() == nullptr) return follow(leader);
   if (const auto primary = owner_.link().primary()) owner_.follow_voter(*primary);
@@ -463,7 +467,7 @@ dispatch::Standing QuorumGroup::standing() const {
 
 void QuorumGroup::publish() {
   const Instant now = node_.main_worker().loop().now();
-  if (leads())  // the only voter is a majority by itself
+  if (leads())  // a sole voter is a majority by itself
     node_.certain_replies().set_certain(log::Offset(
         core_->voters().size() == 1 ? std::numeric_limits<std::int64_t>::max() : core_->certain()));
   note_progress();

@@ -24,15 +24,15 @@
 
 namespace banyan::node {
 
-// The consequences for the role of the node.
+// The interface through which QuorumGroup changes the role of the node.
 class QuorumOwner {
  public:
   // The voters have agreed that this node leads. Its history begins with the epoch's marker.
   virtual void lead_epoch(std::uint64_t epoch, const std::string& group) = 0;
   virtual void follow_voter(const replication::Address& voter) = 0;
-  // Takes nothing more from primaries of earlier epochs.
+  // Accepts no more data from primaries of earlier epochs.
   virtual void leave_primary() = 0;
-  // What the link to a primary must know of this voter may have changed.
+  // The properties of this voter that the link to the primary depends on may have changed.
   virtual void on_group_changed() = 0;
   virtual const replication::ReplicaLink& link() const = 0;  // to our primary
 
@@ -44,7 +44,8 @@ class QuorumGroup {
  public:
   QuorumGroup(Node& node, QuorumOwner& owner, Replicas& replicas);
 
-  // The data were loaded. Call once, before anything else, if the settings say so.
+  // Call this once after the data were loaded and before any other function, if quorum mode is
+  // configured.
   Result<> begin(std::uint64_t data_epoch, bool is_from_aof);
   bool is_on() const { return core_ != nullptr; }
   void tick();
@@ -55,53 +56,55 @@ class QuorumGroup {
   // CONFIG SET repl-voters.
   Result<> change_voters(const quorum_mode::Names& voters);
 
-  // In a cluster: what the other voters are told about this node's slots.
+  // In a cluster, the other voters are informed whether this node has slots.
   void set_has_slots(std::function<bool()> has_slots) { has_slots_ = std::move(has_slots); }
 
   // ---- Voters that are named by the cluster.
   bool is_named_by_cluster() const { return is_named_by_cluster_; }
-  // This node's id, the voters until there is a roster, and those that remain of the roster.
+  // Sets this node's id, the voters to assume until there is a roster, and the voters of the roster
+  // that should remain.
   void set_names(const std::string& self, quorum_mode::Names assumed, quorum_mode::Names wish);
-  // Forgets the group and all promises, as if the disk were new. Takes no data until it is told to
-  // follow, leads, or attach() is called.
+  // Forgets the group and all promises, as if the disk were new. The node accepts no data until it
+  // is ordered to follow, leads, or attach() is called.
   void leave_group();
   void attach();
-  // As change_voters(), for a leader.
+  // Like change_voters(), for a leader.
   Result<> order_voters(const quorum_mode::Names& voters);
-  // Asks that node, which need not be a voter; returns whether its last answer was a stranger's.
-  bool probe_for_stranger(const std::string& name);
+  // Asks that node, which need not be a voter, for its state. Returns whether its last reply showed
+  // that it belongs to another group.
+  bool probe_for_other_group(const std::string& name);
 
   // ---- Orders from outside.
   void lead();
   void take_over() { tell(quorum_mode::TakeoverOrdered{}); }
-  void want_to_lead();  // as soon as no other voter does
+  void want_to_lead();  // stands for election as soon as no other voter leads
   void cancel_wanting() { tell(quorum_mode::LeadCancelled{}); }
-  void on_follow();  // this node has been told to follow another one
-  // A question of another voter.
+  void on_follow();  // this node has been ordered to follow another one
+  // Handles a request from another voter.
   void ask(const DeferredReply& client, quorum_mode::Event question, bool is_short);
 
   // ---- What happens to the data.
   void on_confirmed(const replication::ReplicaFeed& replica);
-  void on_marker(std::uint64_t epoch);    // a record in the stream: the epoch has begun
-  void on_snapshot(std::uint64_t epoch);  // of the history of the new data
+  void on_marker(std::uint64_t epoch);    // the marker of this epoch has arrived in the stream
+  void on_snapshot(std::uint64_t epoch);  // a snapshot of this epoch has replaced the data
   void on_data();
   // Writes the marker of our own epoch. Alone on the node.
   void write_marker();
 
-  // This node has found itself in the roster.
+  // Whether this node has found itself in the roster.
   bool is_voter() const;
-  // Whether a replica that says that it is a voter of this group may have our data.
+  // Fails if the replica reports that it is a voter of another group, and so must not get our data.
   Result<> admit_replica(const replication::ReplicaProfile& replica) const;
-  // The name in repl-voters of this replica of ours; null: it is no voter.
+  // Returns the name of this replica among the voters, or null if it is not a voter.
   const std::string* voter_of(const replication::ReplicaFeed& replica) const;
   bool leads() const { return core_->state() == quorum_mode::Voter::State::leading; }
-  // It has everything that it ever confirmed.
+  // Whether this node has every write that it has ever confirmed.
   bool is_complete() const { return core_->is_sure(); }
-  // While it leads: a majority follows.
+  // Whether this node leads and a majority follows it.
   bool has_majority() const;
   // For the link to our primary.
   std::uint64_t epoch_min() const;
-  std::string bound_group() const;  // empty: it may take the data of any group
+  std::string bound_group() const;  // empty if it may accept the data of any group
   std::string name_for_primary() const { return is_named_by_cluster_ ? core_->self() : ""; }
   std::int64_t fetches_to() const { return is_on() ? core_->offset_min() : 0; }
   bool acks_disk() const;
@@ -141,18 +144,18 @@ class QuorumGroup {
   std::function<bool()> has_slots_;
   std::unique_ptr<quorum_mode::Voter> core_;
   std::deque<quorum_mode::Action> actions_;
-  std::size_t stores_due_ = 0;  // Persists among them
+  std::size_t stores_due_ = 0;  // the number of Persist actions in actions_
   bool is_busy_ = false;
   bool is_named_by_cluster_ = false;
   bool is_detached_ = false;  // see leave_group()
-  bool acts_itself_ = false;  // a change of the role is ours, no order from outside
+  bool acts_itself_ = false;  // the current change of role was not ordered from outside
   bool had_majority_ = false;
   quorum_mode::Epoch data_epoch_{}, led_epoch_{};
   std::int64_t marker_end_ = 0;
   std::optional<Instant> without_leader_since_{};
   Instant asked_for_self_at_{};
-  std::set<std::string> refusing_;  // voters whose error is in the log
-  std::set<std::string> strangers_;
+  std::set<std::string> refusing_;  // voters whose error has been logged
+  std::set<std::string> other_group_voters_;
   std::uint64_t last_token_ = 0;
   struct Asker {
     DeferredReply client;

@@ -1,4 +1,4 @@
-// Who belongs to a QuorumGroup: changes of its voters, and the line between it and other groups.
+// The membership of a QuorumGroup: changes of its voters, and its separation from other groups.
 #include <fmt/format.h>
 
 #include "node/clients/worker.h"
@@ -6,7 +6,7 @@
 
 namespace banyan::node {
 
-// Among voters that the cluster names, only a leader makes a voter.
+// If the cluster names the voters, a node is a voter only when a leader has put it into a roster.
 bool QuorumGroup::is_voter() const {
   return is_on() && core_->is_voter() && !core_->is_left_out() &&
          (!is_named_by_cluster_ || core_->electorate().roster().has_stamp());
@@ -74,7 +74,7 @@ void QuorumGroup::leave_group() {
     answer_error(asker.client, "LOADING This node has just left its group.");
   actions_.clear();
   stores_due_ = 0;
-  strangers_.clear();
+  other_group_voters_.clear();
   core_ = std::make_unique<Voter>(
       quorum_mode::Promise{}, false,
       quorum_mode::Electorate({}, {}, random_hex(node_.env(), quorum_mode::kGroupDigits)));
@@ -89,9 +89,9 @@ void QuorumGroup::attach() {
   follow_leader("");
 }
 
-bool QuorumGroup::probe_for_stranger(const std::string& name) {
+bool QuorumGroup::probe_for_other_group(const std::string& name) {
   send({name}, {});
-  return strangers_.contains(name);
+  return other_group_voters_.contains(name);
 }
 
 }  // namespace banyan::node

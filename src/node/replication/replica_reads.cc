@@ -24,7 +24,7 @@ bool holds_any_key(store::Keyspace& keyspace) {
 
 }  // namespace
 
-// The end of the freshness is also kept on a primary, so that it holds from the moment in which
+// The freshness deadline is also maintained on a primary, so that it applies from the moment when
 // this node becomes a replica.
 void publish_freshness(Node& node, Upstream& upstream) {
   replication::Freshness& freshness = upstream.freshness();

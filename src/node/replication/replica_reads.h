@@ -1,5 +1,5 @@
-// The driver of replication::Freshness: what a replica knows about its data becomes a part of the
-// policy, which admission applies to every read, and of the snapshots that it passes on.
+// The driver of replication::Freshness. It puts the age and the state of a replica's data into the
+// policy, which is checked for every read, and into the snapshots that the replica passes on.
 //
 // Threads   The main worker's.
 #pragma once

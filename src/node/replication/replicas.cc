@@ -15,7 +15,7 @@ namespace feed = replication::feed;
 namespace {
 
 constexpr Duration kRefusalLogPeriod = 10min;
-// So far a replica may be over its limit while the disk takes what it needs.
+// A replica may exceed its limit by this much while its part of the log is being moved to disk.
 constexpr std::int64_t kDiskLagBytesMax = 256 * 1024 * 1024;
 
 }  // namespace
@@ -45,7 +45,7 @@ void Replicas::remove(Feed& feed) {
   feeds_.erase(found);
   note_change();
   over_soft_limit_.erase(feed.id());
-  (void)node_.log().trim();  // what only it still needed
+  (void)node_.log().trim();  // frees the part that only this replica needed
 }
 
 Feed* Replicas::find(std::uint64_t id) const {
@@ -103,7 +103,8 @@ void Replicas::check_extensions(Feed& feed, std::span<const replication::Extensi
 void Replicas::note_extensions() {
   const std::vector<replication::Extension> before = std::exchange(in_use_, extensions());
   const std::int64_t end = node_.log().next().bytes();
-  for (auto& [extension, offset] : used_until_) offset = std::min(offset, end);  // another history
+  // After a new history.
+  for (auto& [extension, offset] : used_until_) offset = std::min(offset, end);
   for (const replication::Extension extension : before) used_until_[extension] = end;
 }
 
@@ -133,7 +134,8 @@ void Replicas::tick() {
   if (!refused_.empty()) review_refused();
 }
 
-// Sentinels must not promote a replica that is refused, so they hear of each change at once.
+// Sentinels must not promote a replica that is refused, so they are notified of each change at
+// once.
 void Replicas::review_refused() {
   const Instant now = node_.main_worker().loop().now();
   const std::size_t before = refused_.size();
@@ -145,8 +147,9 @@ void Replicas::review_refused() {
   if (std::exchange(has_refusal_news_, false) || refused_.size() != before) node_.wake_sentinels();
 }
 
-// client-output-buffer-limit replica: disconnects a replica that lags too far. One that is not in
-// sync yet would only start over: what it needs goes to the disk instead, if that keeps up.
+// Applies client-output-buffer-limit replica, by disconnecting replicas that lag too far. A replica
+// that is not in sync yet would only start over, so its part of the log is moved to disk instead,
+// as long as the disk keeps up.
 void Replicas::enforce_output_limits() {
   config::OutputLimit limit = node_.settings().limits.replica_output;
   // One half of the budget is for the lag, and the other for the time that the disk needs.
@@ -195,7 +198,7 @@ void Replicas::refresh_policy() {
   const replication::GoodReplicasRule rule{
       .replicas_min = static_cast<int>(s.min_replicas_to_write), .lag_max = s.min_replicas_max_lag};
   const int good = count_good();
-  // What has no port is a tool, such as banyan-relay: it keeps no copy.
+  // A replica without a port is a tool, such as banyan-relay, and keeps no copy of the data.
   std::vector<const replication::ReplicaFeed*> servers;
   for (const auto& [id, feed] : feeds_)
     if (feed->core().profile().listening_port != 0) servers.push_back(&feed->core());

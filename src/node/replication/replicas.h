@@ -25,30 +25,32 @@ class Replicas {
   Feed& add(FeedOwner& owner, Connection::Handover client);
   // Removes the feed, which lives until the next turn.
   void remove(Feed& feed);
-  Feed* find(std::uint64_t id) const;  // null: it has gone
+  Feed* find(std::uint64_t id) const;  // null if the feed has ended
   const std::map<std::uint64_t, std::unique_ptr<Feed>>& all() const { return feeds_; }
   // `act` may end feeds.
   void for_each(const std::function<void(Feed&)>& act);
 
   void close_all(Bytes reason);
-  // Closes the links of replicas that wait for a snapshot or receive one: they will ask again.
+  // Closes the links of replicas that wait for a snapshot or receive one. They will ask again.
   void close_syncing(Bytes reason);
 
   // The extensions that our data use now.
   std::vector<replication::Extension> extensions() const;
   // Ends the feed if the replica cannot hold one of them.
   void check_extensions(Feed& feed, std::span<const replication::Extension> used);
-  // These replicas, by name, until they are in step again or have not come for a while.
+  // Replicas that were refused for that reason are listed by name, until they are in step again or
+  // have not connected for a while.
   struct Refused {
-    std::string address;         // as INFO has it
-    Instant logged_at, seen_at;  // they come each second
+    std::string address;         // in the format of INFO
+    Instant logged_at, seen_at;  // a refused replica reconnects each second
   };
   const std::map<std::string, Refused>& refused() const { return refused_; }
-  // The part of `window` from which this replica may continue: behind the last commands that may
-  // have used an extension that it cannot hold. It would skip those, with their transactions.
+  // Returns the part of `window` from which this replica may resume. It begins after the last
+  // commands that may have used an extension that the replica cannot hold, because the replica
+  // would skip those commands and their transactions.
   replication::LogWindow window_for(const Feed& feed, replication::LogWindow window);
 
-  void on_turn();  // pumps the log to them
+  void on_turn();  // sends new parts of the log to the replicas
   void tick();
   // A replica has connected or gone: min-replicas-to-write is checked again before the next write.
   void note_change() { has_changed_ = true; }
@@ -56,7 +58,7 @@ class Replicas {
   int count_good() const;
   std::size_t good() const { return good_; }          // as last counted; any thread
   std::size_t good_max() const { return good_max_; }  // since the start; any thread
-  // How old the oldest write is that a replica has not acknowledged.
+  // The age of the oldest write that a replica has not acknowledged.
   std::int64_t lag_ms(const replication::ReplicaFeed& replica) const;
   void refresh_policy();
   // With repl-ack-mode quorum: no majority of the voters follows, so writes are refused.
@@ -76,10 +78,10 @@ class Replicas {
   std::uint64_t last_id_ = 0;
   bool has_changed_ = false, lacks_majority_ = false;
   std::atomic<std::size_t> good_ = 0, good_max_ = 0;
-  std::map<std::uint64_t, Instant> over_soft_limit_;  // since when
+  std::map<std::uint64_t, Instant> over_soft_limit_;  // when each feed exceeded the limit
   std::map<std::string, Refused> refused_;
   bool has_refusal_news_ = false;
-  std::vector<replication::Extension> in_use_;                 // at the last look
+  std::vector<replication::Extension> in_use_;                 // at the last check
   std::map<replication::Extension, std::int64_t> used_until_;  // offsets of the log
 };
 

@@ -136,8 +136,9 @@ void Replication::lead_epoch(std::uint64_t epoch, const std::string& group) {
 void Replication::follow_voter(const replication::Address& voter) {
   upstream_.set_settings(link_settings());
   if (upstream_.link().primary() == voter) return upstream_.on(link::PrimaryReady{});
-  // Sentinels close the clients of a primary that they demote, but this one needs no order. A
-  // client that only reads or publishes would get no error, and stay.
+  // Sentinels disconnect the clients of a primary that they demote, but this node steps down
+  // without them. A client that only reads or publishes would get no error, and would stay
+  // connected to a replica.
   if (!is_replica() && upstream_.safekeeping().was_watched() && !node_.settings().cluster.enabled)
     node_.main_worker().loop().post([&node = node_] {
       const Worker::Inside inside(node.main_worker());
@@ -181,18 +182,19 @@ void Replication::change_primary(const std::optional<replication::Address>& prim
         primary->host, primary->port);
     return;
   }
-  // REPLICAOF NO ONE for a primary makes it serve, whatever it lacks.
+  // REPLICAOF NO ONE makes a primary serve clients, even if it may lack data.
   if (!primary && !present && lease_.is_in_doubt()) lease_.lead(PrimaryLease::Cause::order);
   if (!primary && !present) return;
   std::optional<replication::Position> own;
   upstream_.set_settings(link_settings());
   if (primary) become_replica(*primary, by, !present, hands_over, own);
   upstream_.on(link::TopologyChanged{primary, own, hands_over});
-  if (!hands_over) failover_.on_other_role();  // its pause would hold up the new primary's stream
+  if (!hands_over) failover_.on_other_role();  // its pause would block the new primary's stream
   if (!primary && !by.empty()) node_.logger().notice("This server is now a primary ({}).", by);
 }
 
-// `own`: the position of a node that was a primary: a partial resync may be possible from there.
+// If this node was a primary, `own` is set to its position, from which a partial resync may be
+// possible.
 void Replication::become_replica(const replication::Address& primary, Bytes by, bool was_primary,
                                  bool hands_over, std::optional<replication::Position>& own) {
   quorum_.on_follow();
@@ -209,7 +211,8 @@ void Replication::become_replica(const replication::Address& primary, Bytes by, 
     end_waiting(node_);
   });
   if (history_.now().id != before) replicas_.close_all("the previous replication id was restored");
-  // Its data may be about to be replaced, and so must not replace those of others.
+  // This node's data may be about to be replaced, so they must not replace the data of its
+  // replicas.
   if (was_primary && !hands_over) replicas_.close_syncing("this server is no longer a primary");
   lease_.follow();
   acknowledgements_.release_all();
@@ -241,7 +244,7 @@ void Replication::become_primary(const std::optional<replication::Position>& pos
   if (node_.log().active()) history_.on(primary_clock::BacklogCreated{});
 }
 
-// PSYNC ... FAILOVER: our primary hands its role to us. The stream that it sent before comes first.
+// PSYNC ... FAILOVER: our primary hands its role to us. The rest of its stream is applied first.
 Result<> Replication::take_over(const std::vector<std::string>& words,
                                 const Connection::Handover& client) {
   const Result<replication::PsyncRequest> request =
@@ -285,7 +288,8 @@ void Replication::adopt(Connection::Handover client) {
   if (!leads) return added.refuse(leads.error());
   if (const Result<> is_ours = quorum_.admit_replica(added.core().profile()); !is_ours)
     return added.refuse(is_ours.error());
-  // The voters are being asked. When they agree, all links end, and it asks again.
+  // The election is still running, so the request gets no reply. When this node has won, it closes
+  // all links, and the replica sends its request again.
   if (quorum_.is_on() && !quorum_.leads() && words.size() == 4) return;
   answer(added, std::move(words));
 }
@@ -304,12 +308,12 @@ void Replication::answer(Feed& added, std::vector<std::string> words) {
   if (!request) return added.close(request.error().text());
   if (!is_replica()) guardian_.hear_replica(added.core(), *request);
   if (lease_.is_behind()) refusal = feed::Refusal::behind;
-  history_.note_told();
+  history_.note_id_sent();
   history_.on_psync(*request);
   const replication::Verdict verdict =
       replication::judge(*request, replicas_.window_for(added, history_.window()));
-  // The replica has newer data than we, and a full resync would delete them: it must wait until our
-  // primary has sent them to us, too.
+  // The replica has newer data than this node, and a full resync would delete them. It must wait
+  // until our primary has sent those data to this node too.
   const bool is_ahead = verdict.answer == replication::Continuation::not_held &&
                         request->first_wanted > verdict.window.next;
   if (is_replica() && is_ahead && refusal == feed::Refusal::no) refusal = feed::Refusal::behind;
@@ -380,8 +384,9 @@ void Replication::forget_own_keys() {
   for (const auto& worker : node_.workers()) worker->dispatcher().context().own_expiring.clear();
 }
 
-// Files and snapshots tell the epoch of their data by the id. So a voter keeps its id until the
-// marker of the new epoch is here: or it would outrank voters that have more than it.
+// Files and snapshots record the epoch of their data in the replication id. A voter therefore keeps
+// its old id until the marker of the new epoch has arrived. Otherwise it would outrank voters that
+// have more data.
 void Replication::adopt_id(const std::string& id) {
   const std::uint64_t epoch = quorum::epoch_of(id);
   if (quorum_.is_on() && epoch > quorum_.data_epoch()) {
@@ -407,7 +412,7 @@ bool Replication::is_link_up() const {
 
 void Replication::on_link_state() {
   if (upstream_.link().state() == replication::ReplicaLink::State::ping_sent)
-    guardian_.tell_history();
+    guardian_.report_history();
   node_.snapshots().set_torn(upstream_.link().is_torn());
   if (upstream_.link().is_torn())
     replicas_.close_syncing("this server has applied only part of a transaction");
@@ -421,7 +426,7 @@ void Replication::on_link_state() {
   node_.main_worker().alone([&] { node_.policy().link_is_up = up; });
   if (!up) return;
   if (node_.shared().other_nodes != nullptr) node_.shared().other_nodes->on_in_step();
-  node_.wake_sentinels();  // they promote no replica that they have not seen with its data
+  node_.wake_sentinels();  // Sentinels promote only replicas that they have seen in step
 }
 
 void Replication::kill_link() {

@@ -47,8 +47,8 @@ class Replication final : private UpstreamOwner,
   void tick();
   void on_turn();
 
-  // nullopt: become a primary. `by` is for the log: "user request from '...'", or empty. CONFIG
-  // REWRITE will save it.
+  // Follows `primary`, or becomes a primary if that is nullopt. `by` is for the log, and is "user
+  // request from '...'" or empty. CONFIG REWRITE will save the new role.
   void follow(const std::optional<replication::Address>& primary, Bytes by,
               replication::Order order = replication::Order::failover);
   // A client has become a replica, by PSYNC or SYNC.

@@ -26,8 +26,8 @@ Upstream::Upstream(Worker& worker, Logger& logger, log::Log& log, UpstreamOwner&
 Upstream::~Upstream() { worker_.loop().cancel(early_ack_); }
 
 void Upstream::on(const link::Event& event) {
-  // The core sends no Disconnect for a link that is already closed. What is left of it must not
-  // stay in the log when this node is promoted.
+  // The core sends no Disconnect for a link that is already closed. An incomplete command from that
+  // link must not stay in the log when this node is promoted.
   if (std::holds_alternative<link::Closed>(event)) disconnect();
   link_.on(event, worker_.loop().now(), actions_);
   carry_out();
@@ -35,7 +35,7 @@ void Upstream::on(const link::Event& event) {
 
 void Upstream::tick() {
   if (is_paused_) {
-    on(link::SnapshotProgress{0});  // the stall is ours: we read nothing
+    on(link::SnapshotProgress{0});  // we paused reading, so the primary is not at fault
     resume();
   }
   link_.tick(worker_.loop().now(), actions_);
@@ -55,7 +55,7 @@ void Upstream::on_connect_failed(const Error& error) {
   on(link::ConnectFailed{error.describe()});
 }
 
-// Actions may cause events, and these more actions, which run after the present ones.
+// Actions may cause events, which may cause more actions. Those run after the present ones.
 void Upstream::carry_out() {
   if (carrying_out_) return;
   carrying_out_ = true;
@@ -157,7 +157,7 @@ void Upstream::read_rest() {
   }
 }
 
-// False if there was nothing to read, or the link has ended.
+// Returns false if there was nothing to read, or the link has ended.
 bool Upstream::read_more() {
   std::span<char> room = worker_.read_buffer();
   if (payload_)

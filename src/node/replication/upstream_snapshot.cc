@@ -94,7 +94,7 @@ void Upstream::handle(const link::LoadSnapshot& action) {
 }
 
 void Upstream::handle(const link::AdoptSnapshot& action) {
-  CHECK(rdb_ == nullptr && !payload_);  // it is whole
+  CHECK(rdb_ == nullptr && !payload_);  // the snapshot is complete
   owner_.adopt_snapshot(*loader_, action.position);
   set_database(loader_->origin().stream_db);
   freshness_.on_sign(loader_->origin().as_of_ms, worker_.loop().now());

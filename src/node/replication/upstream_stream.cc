@@ -136,7 +136,7 @@ void Upstream::go_on() {
   if (worker_.shared().policy.pause < held_by_ && !stream_.empty()) apply_stream();
 }
 
-// False if the link that these bytes came from has been replaced.
+// Returns false if the link that these bytes came from has been replaced.
 bool Upstream::apply_command(std::span<const Bytes> words, std::size_t size) {
   const auto is = [&](Bytes name) {
     return !words.empty() && equals_ignoring_case(words[0], name);
@@ -173,7 +173,8 @@ bool Upstream::apply_command(std::span<const Bytes> words, std::size_t size) {
   return socket_.get() == socket;
 }
 
-// What a primary says in its pings: its time (LogHistory), an ancestor, or that its epoch begins.
+// Handles the argument of a PING from the primary, which is its time (see LogHistory), an ancestor,
+// or the marker of a new epoch.
 void Upstream::hear(Bytes text) {
   constexpr Bytes kEpoch = "epoch:";
   if (!text.starts_with(kEpoch)) {
@@ -191,7 +192,7 @@ void Upstream::end_stream(const std::string& why) {
   if (socket_.get() == socket) on(link::Closed{why});
 }
 
-// What can be refused before any command of a transaction has run.
+// Detects the errors that can be found before any command of a transaction has run.
 Result<> Upstream::foresee(std::span<const Bytes> words) {
   if (const auto fits = check_databases(words, worker_.shared().keyspace.database_count()); !fits) {
     logger_.warning("Cannot apply the replication stream of the primary: {}", fits.error().text());

@@ -52,10 +52,11 @@ Duration VoterFiles::store_time() const {
   return std::max(last_store_time_, now - storing_since_.value_or(now));
 }
 
-// voter.conf comes first: a new seat must not be found beside an old "complete yes".
+// voter.conf is written first, so that a crash cannot leave a new Seat together with an old
+// "complete yes".
 void VoterFiles::write(Content content, Task done) {
   struct Work {
-    std::string voter, seat;  // empty: unchanged
+    std::string voter, seat;  // empty if the file is unchanged
     Result<> result;
   };
   const auto work =

@@ -1,14 +1,16 @@
 // VoterFiles: the files in `dir` that make this node a voter (protocols/quorum_mode/voter_file.h).
 //
-// Vocabulary   voter.conf has the last promise, and whether the data on this disk are *complete*:
-//              everything that this node has ever confirmed. voter-group.conf has the seat.
-//              voter.mark has a rank that the append-only file has reached: data that are below it
-//              at the start have been replaced by older ones.
-// Invariants   The mark is never ahead of what is synced. It is not synced itself: after a power
-//              cut it may be lower, which only makes it notice less.
+// Vocabulary   voter.conf has the last promise, and records whether the data on this disk are
+//              *complete*, which means that they contain every write that this node has ever
+//              confirmed. voter-group.conf has the Seat. voter.mark has a rank that the append-only
+//              file has reached. If the data have a lower rank at the start, they have been
+//              replaced by older ones.
+// Invariants   The mark is never ahead of the synced data. It is not synced itself, so it may be
+//              too low after a loss of power. The only consequence is that a replacement of the
+//              data may go unnoticed.
 // Threads      The main worker's. The files are written on a thread of their own, so that an
 //              election waits for no snapshot and no CONFIG REWRITE.
-// Failure      store() tries again until it succeeds, and logs why it does not.
+// Failure      store() retries until it succeeds, and logs each failure.
 #pragma once
 
 #include <memory>
@@ -42,7 +44,7 @@ class VoterFiles {
 
   // The data have this rank, and the append-only file has them up to the offset `synced`.
   void note_progress(quorum_mode::Rank rank, std::int64_t synced);
-  // The data were replaced: offsets that were noted mean nothing in the new ones.
+  // The data were replaced, so the offsets that were noted earlier no longer apply.
   void forget_progress() { coming_mark_.reset(); }
 
  private:
@@ -55,7 +57,7 @@ class VoterFiles {
   std::optional<Instant> storing_since_;
   Duration last_store_time_{};
   quorum_mode::Rank mark_{};
-  std::optional<quorum_mode::Rank> coming_mark_;  // when it is synced
+  std::optional<quorum_mode::Rank> coming_mark_;  // becomes the mark when it is synced
   std::shared_ptr<std::unique_ptr<File>> mark_file_ = std::make_shared<std::unique_ptr<File>>();
   bool is_marking_ = false, has_mark_failed_ = false;
   Instant marked_at_{};

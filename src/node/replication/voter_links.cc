@@ -84,9 +84,9 @@ void VoterLinks::ask(const std::string& voter, const VoterQuestion& question) {
   const Instant now = node_.main_worker().loop().now();
   std::unique_ptr<Link>& link = links_[voter];
   if (link != nullptr && link->connection.awaited() > 0 &&
-      now - link->asked_at > kPatience + (link->connection.is_open() ? 2 * promise_time_ : 0s))
+      now - link->asked_at > kReplyTimeout + (link->connection.is_open() ? 2 * promise_time_ : 0s))
     link.reset();
-  if (link != nullptr && link->is_doubted && now - link->opened_at > kPatience) link.reset();
+  if (link != nullptr && link->is_doubted && now - link->opened_at > kReplyTimeout) link.reset();
   if (link == nullptr) {
     link = std::make_unique<Link>(*this, voter, *address);
     link->opened_at = link->asked_at = now;  // it may await the reply to AUTH already

@@ -1,11 +1,11 @@
 // VoterLinks: the connections to the other voters of a group (repl-ack-mode quorum).
 //
-// Invariants   A question is sent on a connection that is opened when it is needed, and once more
-//              in the short form if the voter does not know the long one. The core asks again if no
-//              answer comes.
+// Invariants   A request is sent on a connection that is opened on demand. It is sent again in the
+//              short form if the voter does not support the long form. The core repeats requests
+//              that get no reply.
 // Threads      The main worker's.
-// Failure      A connection that fails, or does not answer for kPatience and twice promise_time(),
-//              is replaced at the next question.
+// Failure      A connection that fails, or does not answer for kReplyTimeout and twice
+//              promise_time(), is replaced at the next request.
 #pragma once
 
 #include <functional>
@@ -23,9 +23,9 @@ namespace banyan::node {
 
 class VoterLinks {
  public:
-  static constexpr Duration kPatience = 1s;
+  static constexpr Duration kReplyTimeout = 1s;
   using OnAnswer = std::function<void(const std::string& voter, const resp::Value& answer)>;
-  // Where the node with this id is, if the cluster knows it.
+  // Returns the address of the node with this id, if the cluster knows it.
   using FindNode = std::function<std::optional<replication::Address>(const std::string& id)>;
 
   VoterLinks(Node& node, OnAnswer on_answer) : node_(node), on_answer_(std::move(on_answer)) {}
@@ -37,11 +37,11 @@ class VoterLinks {
   bool is_same(const std::string& voter, const std::string& replica) const;
   // How long the slowest of the recent promises took.
   Duration promise_time() const { return promise_time_; }
-  // Another server may have answered. The voter's address is looked up again for a later question.
+  // Another server may have answered. The voter's address is looked up again for a later request.
   void doubt(const std::string& voter);
   void close_all() { links_.clear(); }
   // While a node of a cluster is silent because of its disk (disk_silence.h), it sends nothing to
-  // the other voters and refuses their questions, so that they can elect another leader.
+  // the other voters and refuses their requests, so that they can elect another leader.
   void set_silent(bool is_silent) { is_silent_ = is_silent; }
   bool is_silent() const { return is_silent_; }
 
@@ -56,7 +56,7 @@ class VoterLinks {
 
     VoterLinks& owner;
     const std::string voter;
-    Instant asked_at{};  // or answered last, if more answers are awaited
+    Instant asked_at{};  // or the time of the last reply, if more replies are outstanding
     Instant opened_at{};
     bool wants_short_form = false, is_doubted = false;
     client::Connection connection;
@@ -67,7 +67,8 @@ class VoterLinks {
   FindNode find_node_;
   std::map<std::string, std::unique_ptr<Link>> links_;
   std::map<std::string, std::string> resolved_;
-  // Since when a voter owes a promise, over all connections that timed out.
+  // When each voter was first asked for an outstanding promise, even if connections have timed out
+  // since then.
   std::map<std::string, Instant> promise_asked_;
   Duration promise_time_{};
   bool is_silent_ = false;

@@ -1,9 +1,9 @@
-// The questions and answers of voters as RESP (docs/protocols/quorum.md).
+// The requests and replies of voters as RESP (docs/protocols/quorum.md).
 //
-// Vocabulary   A question in the *short* form has no roster, and its answer has eight items: that
-//              is all that versions before rosters understand.
+// Vocabulary   A request in the *short* form has no roster, and its reply has eight items. Versions
+//              that predate rosters understand only that form.
 // Threads      None.
-// Failure      An answer that does not have the form is nullopt.
+// Failure      parse_voter_answer() returns nullopt for a malformed reply.
 #pragma once
 
 #include "protocols/quorum_mode/voter.h"
@@ -15,8 +15,8 @@ namespace banyan::node {
 struct VoterQuestion {
   enum class Kind : std::uint8_t { state, promise, leads };
   Kind kind = Kind::state;
-  quorum_mode::Promise claim{};  // with `state`, only the name of the asker
-  std::int64_t end = 0;          // of the leader's log
+  quorum_mode::Promise claim{};  // for `state`, it has only the name of the sender
+  std::int64_t end = 0;          // the end of the leader's log
   quorum_mode::Roster roster{};
 
   std::vector<std::string> words(bool is_short) const;

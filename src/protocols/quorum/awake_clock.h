@@ -1,9 +1,10 @@
 // AwakeClock: measures the time in which this process was running. It does not advance while the
 // process was suspended, or so busy that it was late.
 //
-// A process that did not run received nothing, which says nothing about the other nodes. So their
-// timeouts are measured in awake time. What other nodes measure, such as the end of our own rights,
-// is compared with the real clock; the types keep the two apart.
+// A process that was not running could not receive anything, so that time is no evidence against
+// other nodes. Their timeouts are therefore measured in awake time. Deadlines that other nodes
+// measure, such as the end of our own lease, are compared with the real clock. The two kinds of
+// time have different types, so that they cannot be mixed up.
 //
 // Vocabulary   A *gap* is the time between two calls of advance(). Of each gap, at most kGapMax
 //              counts.
@@ -39,7 +40,7 @@ class AwakeClock {
     return now_;
   }
   AwakeInstant now() const { return now_; }
-  Duration gap() const { return gap_; }  // before the last call
+  Duration gap() const { return gap_; }  // between the last two calls
 
  private:
   Instant last_call_;

@@ -1,8 +1,8 @@
 // EpochReserve: the epochs in which a node may vote while its disk refuses writes.
 //
-// Vocabulary   The file names an epoch well above the current one. After a restart, a node votes
-//              only in later epochs. So a vote up to that epoch cannot be given twice, even if the
-//              process ends before the vote is on disk.
+// Vocabulary   The node's file names an epoch well above the current one. After a restart, the node
+//              votes only in epochs after that one. It therefore cannot vote twice in an epoch of
+//              the reserve, even if the process ends before the vote is on disk.
 // Invariants   has() is true only for epochs that the file covers, and stays true for them.
 // Threads      None.
 #pragma once

@@ -1,5 +1,5 @@
-// Guesses about servers that do not tell their history: Redis, Valkey and earlier versions of
-// Banyan. They name at most two replication ids, and cannot tell writes from pings.
+// Guesses about servers that do not report their history, namely Redis, Valkey and earlier versions
+// of Banyan. They report at most two replication ids, and do not distinguish writes from pings.
 //
 // Threads   None; pure functions.
 #pragma once
@@ -19,7 +19,7 @@ inline History guess_history(const Position& previous, const Position& present, 
   return history;
 }
 
-// Guesses how a primary came to its role. If it has no keys, it has probably restarted without its
+// Guesses how a primary obtained its role. If it has no keys, it has probably restarted without its
 // files.
 inline Tenure guess_tenure(bool has_keys, bool has_started_empty, bool is_behind, Duration uptime) {
   if (!has_keys || (has_started_empty && (is_behind || uptime < kYoung))) return Tenure::blank;

@@ -12,7 +12,7 @@
 namespace banyan::quorum {
 namespace {
 
-constexpr std::size_t kLineSizeMax = 100;  // what a peer may make us remember
+constexpr std::size_t kLineSizeMax = 100;  // limits the memory that a peer's message can take
 constexpr std::array kTenureNames = {"settled", "restarted", "blank", "ordered"};
 
 std::optional<Position> parse_position(Bytes text) {
@@ -28,8 +28,9 @@ bool reaches(const History& history, Bytes replid, std::int64_t offset) {
   });
 }
 
-// A write is also part of every stream that has continued its own. If the line does not go back to
-// the write's id, that is the whole line, and its offsets may have begun again.
+// Whether `history` contains the last write of `of`. A write is also part of every stream that
+// continues the stream in which it was made. If the line of `of` does not go back to the write's
+// id, every stream in that line continues it, and their offsets may have started again from zero.
 bool has_last_write(const History& history, const History& of) {
   if (!of.last_write) return true;
   const auto& [replid, offset] = *of.last_write;

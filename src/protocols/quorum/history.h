@@ -1,12 +1,13 @@
 // History: which writes a copy of the data has. Every decision about which of two copies wins
 // compares their histories (docs/protocols/replication.md).
 //
-// Vocabulary   A *position* is a replication id and an offset in the stream with that id. Data get
-//              a new id at each promotion and restart, and their *line* lists how far they have
-//              come under each. Pings and messages move offsets too, so what must be kept is only
-//              the stream up to the *last write*.
-// Invariants   A line may claim too little, and a last write may be too late. The result is then
-//              `diverged` in place of `contains`, which costs a needless file but no data.
+// Vocabulary   A *position* is a replication id and an offset in the stream with that id. The data
+//              get a new id at each promotion and restart, and their *line* lists the offset that
+//              they reached under each id. Pings and messages advance the offset too, so only the
+//              stream up to the *last write* must be preserved.
+// Invariants   A line may claim too little, and the recorded last write may be later than the real
+//              one. A comparison then yields `diverged` instead of `contains`, which causes a
+//              needless file of dropped writes but loses no data.
 // Threads      None; values and pure functions.
 #pragma once
 
@@ -59,7 +60,7 @@ enum class Tenure : std::uint8_t {
   settled,    // a failover has chosen it, or it has taken writes
   restarted,  // it has taken no write since its start
   blank,      // it has started without any history, less than kYoung ago
-  ordered,    // a person has chosen it, or its data
+  ordered,    // an administrator has chosen it, or its data
 };
 inline constexpr Duration kYoung = 30s;
 

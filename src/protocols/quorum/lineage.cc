@@ -15,7 +15,7 @@ constexpr std::size_t kIdDigits = 40, kGroupDigits = 12, kTermDigits = 6;
 constexpr std::size_t kTermAt = kIdDigits - kTermDigits, kGroupAt = kTermAt - kGroupDigits;
 constexpr std::size_t kMarkAt = kGroupAt - kLineageMark.size();
 constexpr std::uint32_t kTermMax = (1U << (4 * kTermDigits)) - 1;
-// Versions before groups of voters have random digits in the place of the second mark.
+// Versions that predate group ids have random digits in place of the second mark.
 constexpr Bytes kEpochMark = "e90c0001", kVotersMark = "90c001";
 constexpr std::size_t kEpochDigits = 12, kVotersMarkAt = 20, kVotersDigits = 8;
 

@@ -1,7 +1,8 @@
-// Refusals: evidence that the process of another node has ended: its machine refuses connections.
+// Refusals: records that the machine of another node refuses connections, which is evidence that
+// the node's process has ended.
 //
-// A process that hangs, or is only slow, refuses none. One node alone may be refused, for example
-// by a firewall; so the evidence counts when a majority has it.
+// Connections to a process that hangs or is only slow are not refused. A single node may be refused
+// for other reasons, for example by a firewall, so the evidence counts only when a majority has it.
 //
 // Vocabulary   A process that is restarted at once, as systemd does, is back within kRestartMax.
 // Threads      None.
@@ -15,7 +16,7 @@
 namespace banyan::quorum {
 
 inline constexpr Duration kRestartMax = 200ms;
-inline constexpr Duration kRefusalFresh = 500ms;  // later the process may have been started again
+inline constexpr Duration kRefusalFresh = 500ms;  // after that, the process may have restarted
 
 class Refusals {
  public:
@@ -23,10 +24,10 @@ class Refusals {
     if (!first_) first_ = at;
     last_ = at;
   }
-  void end() { first_.reset(); }  // something else happened, or may have
+  void end() { first_.reset(); }  // an attempt had, or may have had, another outcome
 
   bool is_on() const { return first_.has_value(); }
-  // From the first to the last of an unbroken row of them.
+  // The time from the first to the last refusal of an unbroken series.
   Duration length() const { return first_ ? last_ - *first_ : Duration{}; }
   AwakeInstant last() const { return last_; }  // also after end()
 

@@ -1,20 +1,24 @@
 // Vanishing: evidence that the machine of another node has lost its power or its network. Sentinels
-// and cluster nodes both judge by it.
+// and cluster nodes both use it.
 //
 //   within reach --nothing is acknowledged, or the link breaks--> out of reach
 //   out of reach --for kVanishedAfter, although new connections were tried--> vanished
 //
-// The kernel of a process that is busy or stopped goes on acknowledging, so such a process stays
-// within reach. TCP repeats a lost segment ever more rarely, so an old connection stays silent for
-// longer than a fault of the network lasts. It is therefore replaced before the verdict.
+// The kernel keeps acknowledging segments for a process that is busy or stopped, so such a process
+// stays within reach. TCP retransmits a lost segment at growing intervals, so an old connection
+// stays silent for longer than a network fault lasts. The connection is therefore replaced before
+// the node is declared vanished.
 //
-// Vocabulary   Stream::unacknowledged_for() is the kernel's *report*. It reaches back to before the
-//              last request if the connection was idle, so only the time since the first report of
-//              an unbroken row counts. A node is *excused* for the time in which we have lost the
-//              majority of the voters as well, because the fault may be in our own network.
-// Invariants   A node that was never reached is not out of reach: it may not have started yet.
+// Vocabulary   Stream::unacknowledged_for() is the kernel's *report*. If the connection was idle,
+//              the reported time begins before the last request, so only the time since the first
+//              report of an unbroken series counts. A node is *excused* for the time in which a
+//              majority of the voters is out of reach as well, because the fault may be in our own
+//              network.
+// Invariants   A node that was never reached does not count as out of reach, because it may not
+//              have started yet.
 // Threads      None.
-// Failure      A kernel that reports nothing leaves every node within reach until its link breaks.
+// Failure      If the kernel reports nothing, every node counts as within reach until its link
+//              breaks.
 #pragma once
 
 #include <algorithm>
@@ -26,7 +30,7 @@ namespace banyan::quorum {
 
 // In this time TCP sends a segment at least four times on a local network.
 inline constexpr Duration kVanishedAfter = 1500ms;
-// By then TCP has repeated a segment that was lost.
+// Within this time, TCP has retransmitted a lost segment.
 inline constexpr Duration kMissedAfter = 300ms;
 
 class Vanishing {
@@ -36,12 +40,13 @@ class Vanishing {
     if (unacknowledged <= Duration{}) return end();
     since_ = std::max(since_.value_or(now), now - unacknowledged);
   }
-  // The report for a link that is being opened. A full listen queue leaves it unanswered, too, so
-  // it cannot put a node out of reach. One that is accepted may still fail in its TLS handshake.
+  // The report for a link that is being opened. A full listen queue also leaves an attempt
+  // unanswered, so this report cannot put a node out of reach. An attempt that is accepted may
+  // still fail in its TLS handshake.
   void report_attempt(Duration unacknowledged) {
     if (since_ && unacknowledged <= Duration{}) since_ = now_;
   }
-  // The link has broken, or it has led to another node.
+  // The link has broken, or a different node has answered on it.
   void lose_link(AwakeInstant now) { since_ = since_.value_or(now); }
   // The node has sent something, or a new link is open.
   void end() { since_.reset(); }
@@ -52,7 +57,7 @@ class Vanishing {
   Duration out_of_reach_for() const { return now_ - std::min(since_.value_or(now_), now_); }
   bool is_missed() const { return out_of_reach_for() >= kMissedAfter; }
   bool has_vanished() const { return unexcused_for() >= kVanishedAfter; }
-  // Whether a link, or an attempt to open one, that began at `linked_at` must give way to a new
+  // Whether a link, or an attempt to open one, that began at `linked_at` must be replaced by a new
   // one.
   bool needs_new_link(AwakeInstant linked_at) const {
     const bool is_deciding = unexcused_for() >= kTryAfter && !has_vanished();

@@ -18,11 +18,12 @@ Names Electorate::known() const {
   return all;
 }
 
-bool Electorate::is_stranger(const Roster& theirs) const {
+bool Electorate::is_other_group(const Roster& theirs) const {
   return roster().is_bound && !theirs.group.empty() && theirs.group != roster().group;
 }
 
-// A group that is not bound may have been founded twice. Only one of the two can become bound.
+// A group that is not bound yet may have been founded twice, under two ids. Only one of the two ids
+// can become bound.
 bool Electorate::is_behind(const Roster& theirs) const {
   if (theirs.group == roster().group) return theirs.is_newer_than(roster());
   return !roster().is_bound && (theirs.is_bound || theirs.is_newer_than(roster()));
@@ -53,7 +54,7 @@ bool Electorate::hear(const Roster& theirs, bool names_us) {
   return true;
 }
 
-void Electorate::decree(Epoch epoch, Names voters) {
+void Electorate::issue_roster(Epoch epoch, Names voters) {
   Roster& ours = seat_.roster;
   set_list(std::move(voters));
   if (ours.group.empty()) ours.group = new_group_;

@@ -1,13 +1,13 @@
-// Electorate: what one node knows of the voters of its group: the roster in force, and the list
-// that the operator wants instead. It decides which rosters replace ours; Voter decides when a
-// leader may make one.
+// Electorate: one node's record of the voters of its group. It has the roster that is in force, and
+// the list that the operator wants instead. Electorate decides which rosters replace ours, and
+// Voter decides when a leader may create one.
 //
-// Vocabulary   A *wish* is a list that this node's settings name and that is not in force. It is
-//              *ordered* if it came by CONFIG SET, and not from a file that was edited. *Former*
-//              lists were in force once: a configuration file that names one is merely outdated.
-//              A *stranger* has another group than ours, which is bound.
-// Invariants   A bound group never changes, and within it the stamp only grows. A wish ends when
-//              the list in force changes.
+// Vocabulary   A *wish* is a list of voters that this node's settings name but that is not in
+//              force. A wish is *ordered* if it came from CONFIG SET rather than from an edited
+//              file. *Former* lists were in force earlier, so a configuration file that names one
+//              of them is outdated and does not express a wish.
+// Invariants   The id of a bound group never changes, and the stamp of its roster only increases. A
+//              wish is discarded when the list in force changes.
 // Threads      None.
 #pragma once
 
@@ -15,44 +15,45 @@
 
 namespace banyan::quorum_mode {
 
-// What outlasts a restart.
+// The membership data that a voter keeps across restarts.
 struct Seat {
-  std::string name{};  // under which this node has voted and confirmed
+  std::string name{};  // the name under which this node has voted and confirmed writes
   Roster roster{};
-  std::vector<Names> former{};  // the latest last
+  std::vector<Names> former{};  // the oldest first
   friend bool operator==(const Seat&, const Seat&) = default;
 };
 
 class Electorate {
  public:
   Electorate() = default;
-  // `setting`: repl-voters at the start. `new_group`: a random id, for a group that this node
-  // founds.
+  // `setting` is the value of repl-voters at the start. `new_group` is a random id, which is used
+  // if this node founds a group.
   Electorate(Seat stored, const Names& setting, std::string new_group);
 
   const Seat& seat() const { return seat_; }
   const Roster& roster() const { return seat_.roster; }
   const Names& voters() const { return seat_.roster.voters; }
-  const Names& wish() const { return wish_; }  // empty: none
+  const Names& wish() const { return wish_; }  // empty if there is no wish
   bool is_ordered() const { return is_ordered_; }
   const Names& setting() const { return wish_.empty() ? voters() : wish_; }
   std::size_t majority() const { return voters().size() / 2 + 1; }
   bool has(Bytes name) const { return has_name(voters(), name); }
   bool knows(Bytes name) const { return has(name) || has_name(wish_, name); }
   Names known() const;
-  bool is_stranger(const Roster& theirs) const;
-  // Whether `theirs` is of a later history than ours.
+  // Whether our group is bound and `theirs` belongs to a different one.
+  bool is_other_group(const Roster& theirs) const;
+  // Whether `theirs` supersedes our roster.
   bool is_behind(const Roster& theirs) const;
 
   void take_seat(std::string name) { seat_.name = std::move(name); }
-  // The list until a leader makes one.
+  // Sets the voters that apply until a leader creates a roster.
   void assume(Names voters);
   void set_wish(Names voters, bool is_ordered);
-  // Adopts the roster of another node if it is later. A node joins a group only as one of its
-  // voters (`names_us`). True if anything has changed.
+  // Adopts the roster of another node if it supersedes ours. A node joins a group only as one of
+  // its voters (`names_us`). Returns whether anything has changed.
   bool hear(const Roster& theirs, bool names_us);
-  // The leader of `epoch` has these voters.
-  void decree(Epoch epoch, Names voters);
+  // Creates the next roster of the leader of `epoch`, with these voters.
+  void issue_roster(Epoch epoch, Names voters);
   void bind() { seat_.roster.is_bound = true; }
 
  private:

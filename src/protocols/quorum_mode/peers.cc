@@ -18,8 +18,8 @@ const Answer* Peers::recent_answer(const std::string& voter, Instant now) const 
   return now - peer->second.answered_at <= silence_max() ? &*peer->second.answer : nullptr;
 }
 
-// Its answer shows that we can connect to the voter, and its question that it can connect to us.
-// It needs the second connection to replicate from this node.
+// The voter's answer shows that we can connect to it, and its request shows that it can connect to
+// us. The voter needs that second direction to replicate from this node.
 bool Peers::is_in_touch(const std::string& voter, Instant now) const {
   if (recent_answer(voter, now) == nullptr) return false;
   const auto asked_at = std::max(peers_.at(voter).asked_at, asked_namelessly_at_);

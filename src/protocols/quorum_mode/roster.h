@@ -1,12 +1,12 @@
-// Roster: which voters a group has, and which group that is. Leaders make rosters, and voters store
-// them and pass them on.
+// Roster: the membership record of a group, with its id and its voters. Leaders create rosters, and
+// voters store them and pass them on.
 //
-// Vocabulary   The *name* of a voter is its address in repl-voters or, in a cluster without written
-//              lists, its node id. The *stamp* of a roster is the epoch of the leader that made it,
-//              and a version. A roster without a stamp is only what the settings say. The first
-//              leader invents the id of the *group*; it is *bound* once a majority has stored it,
-//              and never changes from then on.
-// Invariants   Names and epochs from outside pass is_voter_name() and parse_voter_epoch().
+// Vocabulary   The *name* of a voter is its address in repl-voters or, in a cluster without that
+//              setting, its node id. The *stamp* of a roster consists of the epoch of the leader
+//              that created it and a version number. A roster without a stamp only reflects the
+//              settings. The first leader chooses a random id for the *group*. That id is *bound*
+//              once a majority has stored it, and never changes from then on.
+// Invariants   Names and epochs from outside must pass is_voter_name() and parse_voter_epoch().
 // Threads      None; values.
 #pragma once
 
@@ -27,7 +27,7 @@ inline constexpr Epoch kLastEpoch{(std::uint64_t{1} << 48) - 1};
 inline constexpr std::size_t kGroupDigits = 8;
 
 struct Roster {
-  std::string group{};  // empty: not known
+  std::string group{};  // empty if it is not known
   bool is_bound = false;
   Epoch epoch{};
   std::uint64_t version = 0;
@@ -41,7 +41,7 @@ struct Roster {
 };
 
 bool has_name(const Names& names, Bytes name);
-// How many names only one of the lists has.
+// Returns the number of names that are in only one of the two lists.
 std::size_t count_changes(const Names& a, const Names& b);
 inline bool are_same(const Names& a, const Names& b) { return count_changes(a, b) == 0; }
 
@@ -49,7 +49,7 @@ bool is_node_id(Bytes name);
 bool is_voter_name(Bytes name);
 std::optional<Epoch> parse_voter_epoch(Bytes text);
 
-// One line of words.
+// The text form is one line of words, separated by spaces.
 std::string to_text(const Names& names);
 std::string to_text(const Roster& roster);
 std::optional<Names> parse_names(Bytes text);

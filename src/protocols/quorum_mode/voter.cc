@@ -53,9 +53,10 @@ Answer Voter::answer(const Data& data) const {
           .is_candidate = wants_to_lead_ || state_ == State::asking};
 }
 
-// While this process stood still it could hear nothing, which says nothing about the others.
+// If this process was suspended or busy, it could not receive anything. That time therefore does
+// not count as silence of the other voters.
 void Voter::pass_time(const Data& data, Instant now) {
-  // A primary without epochs announces nothing.
+  // A primary that is not in quorum mode has no epochs and sends no announcements.
   const bool has_plain_primary = data.is_linked && number(data.leader) == 0;
   if (!now_ || state_ == State::leading || has_plain_primary) leader_heard_at_ = now;
   if (now_ && now - *now_ > kAnnounce) {
@@ -77,12 +78,12 @@ void Voter::on(const Event& event, const Data& data, Instant now, Actions& out) 
 #endif
   pass_time(data, now);
   std::visit([&](const auto& e) { handle(e, data, now, out); }, event);
-  // An epoch is promised to one candidate, and every new promise goes to the disk.
+  // An epoch is promised to only one candidate, and every new promise is persisted.
   DCHECK(promise_ == promised || promise_.epoch > promised.epoch);
   DCHECK(promise_ == promised ||
          std::any_of(out.begin() + earlier_actions, out.end(),
                      [](const Action& action) { return std::holds_alternative<Persist>(action); }));
-  // Only the beginning of a leadership, which has no marker yet, takes the certain offset back.
+  // The certain offset decreases only when a new leader starts and has not written its marker yet.
   DCHECK(certain_ >= was_certain || !marker_end_);
   DCHECK(state_ == State::leading || !marker_end_);
   DCHECK(state_ != State::leading || marker_end_ || certain_ == 0);
@@ -99,10 +100,11 @@ void Voter::tick(const Data& data, Instant now, Actions& out) {
     case State::asking:
       if (now - asked_at_ < kRepeat) return;
       if (seen_ > promise_.epoch) return ask(data, now, out);
-      // Perhaps neither candidate gets a majority. If none leads then, ask for a later epoch.
+      // The vote may be split so that neither candidate gets a majority. Give the rival time, and
+      // ask for a later epoch if no leader emerges.
       if (peers_.has_rival_of(promise_)) {
         yield_turn(now, out);
-        asked_at_ = now + split_patience();
+        asked_at_ = now + split_vote_delay();
         return;
       }
       asked_at_ = now;
@@ -110,7 +112,7 @@ void Voter::tick(const Data& data, Instant now, Actions& out) {
       return decide(data, now, out);
     case State::fetching:
       if (data.is_receiving) linked_at_ = now;
-      if (now - linked_at_ > kFetchPatience) return ask(data, now, out);  // the other one is gone
+      if (now - linked_at_ > kFetchTimeout) return ask(data, now, out);  // the source is gone
       if (now - asked_at_ < kRepeat) return;
       asked_at_ = now;
       out.emplace_back(AskState{{source_}});
@@ -125,7 +127,7 @@ void Voter::tick_following(const Data& data, Instant now, Actions& out) {
     adrift_since_.reset();
   } else if (!adrift_since_) {
     adrift_since_ = now;
-  } else if (now - *adrift_since_ > kAdrift + 2 * split_patience()) {
+  } else if (now - *adrift_since_ > kAdrift + 2 * split_vote_delay()) {
     out.emplace_back(LogLine{LogLevel::warning,
                              "The group has no leader, and no voter was ordered to lead, so this "
                              "voter starts an election."});
@@ -138,7 +140,8 @@ void Voter::tick_following(const Data& data, Instant now, Actions& out) {
   out.emplace_back(AskState{others()});
 }
 
-// Sentinels replace a primary that is gone, but may find no way out when voters follow each other.
+// Whether the group has no leader and no election is in sight. Sentinels replace a primary that is
+// gone, but may be unable to act when the voters follow each other.
 bool Voter::is_adrift(Instant now) const {
   if (!circumstances_.stands_unasked || wants_to_lead_ || !is_voter() ||
       leaderless_for() <= peers_.silence_max())
@@ -159,7 +162,7 @@ void Voter::handle(const LeadOrdered&, const Data& data, Instant now, Actions& o
     out.emplace_back(LogLine{LogLevel::warning,
                              "This node cannot lead: its address is not in repl-voters, or it has "
                              "not yet recognised its address there."});
-    wants_to_lead_ = true;  // as soon as it is found
+    wants_to_lead_ = true;  // it will stand when it has found its own name
     return;
   }
   ask(data, now, out);
@@ -189,7 +192,7 @@ void Voter::give_up(Actions& out) {
   marker_end_.reset();
 }
 
-// Another candidate has its turn.
+// Stands back for a while, so that another candidate can finish its election.
 void Voter::yield_turn(Instant now, Actions& out) {
   const bool wanted = wants_to_lead_ || state_ != State::following;
   give_up(out);
@@ -216,7 +219,8 @@ void Voter::ask(const Data& data, Instant now, Actions& out) {
       LogLevel::notice,
       fmt::format("Requesting the votes of the other voters for epoch {}.", number(seen_))});
   out.emplace_back(LeaveLeader{});
-  // All disks work at the same time. Our own vote is used only by actions behind Persist.
+  // Send the requests before Persist, so that all voters write to their disks at the same time. Our
+  // own vote is used only by actions that come after Persist.
   out.emplace_back(AskPromise{others(), promise_});
   out.emplace_back(Persist{promise_});
   votes_[self_] = answer(data);
@@ -253,29 +257,30 @@ void Voter::handle(const StateAsked& event, const Data& data, Instant now, Actio
 void Voter::handle(const Answered& event, const Data& data, Instant now, Actions& out) {
   if (!electorate_.knows(event.voter) || event.voter == self_) return;
   const std::optional<Roster>& roster = event.answer.roster;
-  if (roster && electorate_.is_stranger(*roster)) return void(peers_.all().erase(event.voter));
+  if (roster && electorate_.is_other_group(*roster)) return void(peers_.all().erase(event.voter));
   Peer& peer = peers_.note_answer(event.voter, event.answer, now);
-  // The files of another voter do not have what this one has confirmed.
+  // The voter has started with the files of another voter, which may lack writes that it has
+  // confirmed.
   if (!event.answer.name.empty() && event.answer.name != event.voter) peer.answer->is_sure = false;
   if (roster ? hear_roster(*roster, has_name(roster->voters, self_), out)
              : hear_list_of_old_leader(event))
     out.emplace_back(Persist{promise_});
-  if (roster && electorate_.is_behind(*roster)) return;  // of a group that does not name us
+  if (roster && electorate_.is_behind(*roster)) return;  // its group does not name us
   if (event.answer.promised.epoch > seen_) {
     seen_ = event.answer.promised.epoch;
     if (state_ == State::leading) asked_at_ = now;
   }
   if (state_ == State::leading && event.answer.promised.epoch > promise_.epoch &&
       event.answer.has_leader)
-    return give_up(out);  // another one leads
+    return give_up(out);  // another voter is the leader
   if (state_ == State::asking && event.answer.promised == promise_) {
     votes_[event.voter] = *peer.answer;
     decide(data, now, out);
     // NOLINTNEXTLINE(bugprone-branch-clone): it asks again for two different reasons
   } else if (state_ == State::fetching && event.voter == source_ && event.answer.rank < wanted_) {
-    ask(data, now, out);  // it has restarted with less
+    ask(data, now, out);  // the source has restarted with less data
   } else if (state_ == State::leading) {
-    find_certain(data, now);  // it may have confirmed before it promised
+    find_certain(data, now);  // the voter may have confirmed writes before it promised
   } else if (state_ == State::following && wants_to_lead_ && may_start(now)) {
     ask(data, now, out);
   }
@@ -285,27 +290,30 @@ void Voter::handle(const CannotVote& event, const Data& data, Instant now, Actio
   if (state_ == State::asking && cannot_vote_.insert(event.voter).second) decide(data, now, out);
 }
 
-// Each candidate has another one, so that they do not ask at the same time again.
-Duration Voter::split_patience() const {
+// The delay after a split vote. It differs for each candidate, so that they do not ask at the same
+// time again.
+Duration Voter::split_vote_delay() const {
   return kRepeat * (std::ranges::find(voters(), self_) - voters().begin());
 }
 
-// Of a leader: it has our marker, and has promised no later epoch.
+// Whether this node leads, and the voter with this answer has our marker and has promised no later
+// epoch.
 bool Voter::follows_us(const Answer& answer) const {
   return state_ == State::leading && answer.rank.epoch == promise_.epoch &&
          answer.promised.epoch <= promise_.epoch;
 }
 
-// If no order says that this node leads, it does not take the place of another one.
+// Whether this node may start an election without having been ordered to. It must not displace
+// another leader.
 bool Voter::may_start(Instant now) const {
   if (now < listens_until_) return false;
   std::size_t without_leader = 1;
   for (const auto& [voter, peer] : peers_.all()) {
     const Answer* const its = peers_.recent_answer(voter, now);
     if (its == nullptr) continue;
-    if (its->has_leader && !follows_us(*its)) return false;  // which will announce itself
-    // A follower that has lost its link for a moment says that it has no leader, and its answer may
-    // arrive before that of the leader.
+    if (its->has_leader && !follows_us(*its)) return false;  // that leader will announce itself
+    // A follower that has lost its link for a moment reports that it has no leader, and its answer
+    // may arrive before the leader's.
     const std::string& last = its->promised.candidate;
     if (last != self_ && electorate_.has(last) && peers_.may_answer_soon(last, now)) return false;
     if (electorate_.has(voter) && (!has_stepped_down_ || peers_.is_in_touch(voter, now)))
@@ -347,7 +355,7 @@ void Voter::decide(const Data& data, Instant now, Actions& out) {
 
 void Voter::handle(const DataChanged&, const Data& data, Instant now, Actions& out) {
   if (state_ == State::fetching && data.rank >= wanted_)
-    // The other voter may have followed a later leader meanwhile.
+    // The source may have followed a later leader in the meantime.
     return data.rank.epoch < promise_.epoch ? lead(now, out) : ask(data, now, out);
   be_sure_if_complete(data);
 }
@@ -363,8 +371,9 @@ void Voter::lead(Instant now, Actions& out) {
   for (auto& [voter, peer] : peers_.all()) peer.confirmed = 0;
   certain_ = 0;
   led_at_ = certain_at_ = followed_at_ = replicated_at_ = now;
-  // The stamp of this epoch outranks every change that an earlier leader has left unfinished.
-  electorate_.decree(promise_.epoch, elected_by_);
+  // A roster with the stamp of this epoch supersedes every change that an earlier leader left
+  // unfinished.
+  electorate_.issue_roster(promise_.epoch, elected_by_);
   roster_from_.reset();
   was_settled_ = false;
   earlier_voters_.clear();
@@ -391,14 +400,15 @@ void Voter::handle(const LeaderHeard& event, const Data& data, Instant now, Acti
       complete_from_ = Rank{event.leader.epoch, event.end};
     if (data.leader != event.leader.epoch) out.emplace_back(Follow{event.leader.candidate});
     be_sure_if_complete(data);
-    if (event.leader.epoch > promise_.epoch) promise_ = event.leader;  // elected without this voter
+    if (event.leader.epoch > promise_.epoch) promise_ = event.leader;  // we missed the election
   }
   if (promise_ != promised || electorate_.roster() != known) out.emplace_back(Persist{promise_});
   out.emplace_back(Reply{event.token, answer(data)});
 }
 
 void Voter::be_sure_if_complete(const Data& data) {
-  // Of a primary without epochs, nothing was ever certain.
+  // This voter follows a primary that is not in quorum mode, and has never voted. No write has been
+  // certain yet, so it cannot have lost one.
   if (data.is_linked && number(data.leader) == 0 && promise_ == Promise{}) is_sure_ = true;
   if (is_sure_ || !complete_from_ || data.leader != complete_from_->epoch ||
       data.rank < *complete_from_)

@@ -1,38 +1,44 @@
-// Voter: one node's part in a group whose writes are *certain* when a majority of its voters has
-// them (repl-ack-mode quorum). It decides which voter may lead, and which writes are certain.
+// Voter: the state machine of one node in quorum mode (repl-ack-mode quorum). A write is *certain*,
+// or committed, when a majority of the voters has it. Voter decides which node may lead, and which
+// writes are certain. docs/protocols/quorum.md describes the protocol.
 //
-//   following  takes the writes of a leader, or waits for one
-//   asking     has been told to lead, and asks the other voters for their promise
-//   fetching   has a majority, and takes from another voter what that one has more
-//   leading    serves clients; a write is answered when it is certain
+//   following  replicates from a leader, or waits for one
+//   asking     is a candidate, and asks the other voters for their promises
+//   fetching   has won a majority, and copies the writes that it lacks from another voter
+//   leading    serves clients, and replies to a write when that write is certain
 //
 // Vocabulary   An *epoch* has at most one leader. A voter that *promises* an epoch to a candidate
-//              takes nothing more from leaders of earlier epochs. The *rank* of a voter says how
-//              far its data go. The first record of an epoch is its *marker*. A voter that may have
-//              lost data it had confirmed (it restarted) is not *sure*, until it has again what
-//              the leader had after the restart.
-// Invariants   What was certain once is in the data of every later leader: any two majorities share
-//              a voter, and the leader of an epoch begins with the highest rank of a majority.
-//              Nothing becomes certain before the marker of its leader's epoch is.
-//              Confirmations count from voters that have promised the epoch: one that loses its
-//              data must not become sure again with those of an earlier leader.
-//              A leader changes the roster (roster.h) by one voter, so that the majorities before
-//              and after share a voter, too. It does so only when the roster is *settled*: a
-//              majority has it with the stamp of this epoch, and has all that was certain before.
-//              No vote counts from a voter with a later roster than the candidate's. So a candidate
-//              that is two changes behind learns of it from its own majority.
-//              Nothing is promised to a node outside the roster, and strangers count for nothing.
-//              Without a majority of sure voters, a leader needs the promises of all that can vote,
-//              and of a majority: then no data can be more complete. The operator can *force* a
-//              list without the voters that are gone, by making it the wish of all that it names,
-//              or by ordering a *takeover*: the list is then that of the voters that answer.
+//              accepts no more data from leaders of earlier epochs. The *rank* of a voter is the
+//              position that its data have reached. The first record of an epoch is its *marker*. A
+//              voter that has restarted may have lost writes that it had confirmed. It is not
+//              *sure* until it has caught up with the data that the leader had after the restart.
+// Invariants   A write that has become certain is in the data of every later leader, because any
+//              two majorities share a voter, and a new leader starts with the highest rank in a
+//              majority. No write becomes certain before the marker of its leader's epoch does.
+//              Only the confirmations of voters that have promised the epoch count. Otherwise a
+//              voter that loses its data could become sure again with the data of an earlier
+//              leader.
+//              A leader changes the roster (roster.h) by one voter at a time, so that the old and
+//              the new majorities share a voter too. It does so only when the roster is *settled*,
+//              which means that a majority has stored it with the stamp of this epoch and has all
+//              writes that were certain before.
+//              The vote of a voter whose roster is later than the candidate's does not count. A
+//              candidate that has missed two changes therefore learns of them from its own
+//              majority.
+//              A voter promises nothing to a node outside its roster, and ignores other groups.
+//              Without a majority of sure voters, a candidate needs the promises of all voters that
+//              can vote, and these must be a majority. No voter can then have more complete data.
+//              The operator can *force* a list without the voters that are gone, either by making
+//              it the wish of all voters that it names, or by ordering a *takeover*. After a
+//              takeover, the list consists of the voters that answered.
 // Threads      None.
-// Failure      Lost messages are repeated by tick(). A voter that cannot store its promise does not
-//              give it: Persist is a barrier.
+// Failure      tick() repeats messages that were lost. A voter that cannot persist its promise does
+//              not give it, because later actions wait for Persist.
 //
-// The driver   carries out the actions in order, and what follows Persist when the disk has it. It
-//              follows only primaries whose epoch is at least epoch_min(). After Fetch it takes no
-//              snapshot with less than that voter told of: it may have restarted since.
+// The driver   carries out the actions in order. Actions after a Persist wait until the data are on
+//              disk. The driver follows only primaries whose epoch is at least epoch_min(). After
+//              Fetch, it refuses a snapshot with less data than that voter reported, because the
+//              voter may have restarted since then.
 #pragma once
 
 #include <cstdint>
@@ -50,15 +56,17 @@
 
 namespace banyan::quorum_mode {
 
-// What the core must know of the node's data when it is called.
+// The state of the node's data, which the driver passes with each call.
 struct Data {
   Rank rank{};
-  Epoch leader{};          // of the primary whose stream arrives now; 0: none, or it has no epochs
-  bool is_linked = false;  // to the primary that it follows, and has all of its data
-  bool is_receiving = false;  // from that primary, perhaps a snapshot
-  bool is_foreign = false;    // they are of another group, and their rank is 0
+  // The epoch of the primary whose stream is arriving; 0 if there is none or it has no epochs.
+  Epoch leader{};
+  bool is_linked = false;     // it is connected to its primary and has synchronised with it
+  bool is_receiving = false;  // it is receiving the stream or a snapshot from that primary
+  bool is_foreign = false;    // the data belong to another group, so their rank is 0
   bool is_stored = true;      // every Persist so far is on the disk
-  // Data that went on without quorum mode have epoch 0, but contain the group's up to this rank.
+  // If the node has run without quorum mode, its data have epoch 0. They still contain the group's
+  // writes up to this rank.
   Rank continued{};
 
   bool has_all_of(Rank other) const {
@@ -68,61 +76,61 @@ struct Data {
 
 // ---- Events.
 struct LeadOrdered {};      // REPLICAOF NO ONE, or an election of the cluster
-struct LeadWanted {};       // started as a primary: leads if no other node does
+struct LeadWanted {};       // the node started as a primary, and leads if no other node does
 struct FollowOrdered {};    // REPLICAOF
-struct LeadCancelled {};    // takes LeadWanted back, unless the voters are being asked already
-struct TakeoverOrdered {};  // as LeadOrdered, but the voters that stay silent are given up
-struct FoundSelf {          // this name in the lists is ours
+struct LeadCancelled {};    // cancels LeadWanted, unless the election has already begun
+struct TakeoverOrdered {};  // like LeadOrdered, but voters that stay silent are removed
+struct FoundSelf {          // this node has found its own name in the list of voters
   std::string name;
 };
-struct VotersOrdered {  // CONFIG SET repl-voters; requires that objection_to() has none
+struct VotersOrdered {  // CONFIG SET repl-voters; objection_to() must have accepted the list
   Names voters;
 };
-// Questions and answers of versions before rosters have none.
+// Requests and answers from versions that predate rosters carry no roster.
 struct PromiseAsked {
-  std::uint64_t token = 0;  // for the answer
+  std::uint64_t token = 0;  // identifies the request in the Reply
   Promise wanted;
   std::optional<Roster> roster{};
 };
-// Another voter says that it leads.
+// Another voter announces that it is the leader.
 struct LeaderHeard {
   std::uint64_t token = 0;
   Promise leader;
-  std::int64_t end = 0;  // of its log when it said so
+  std::int64_t end = 0;  // the end of its log at the time of the announcement
   std::optional<Roster> roster{};
 };
 struct StateAsked {
   std::uint64_t token = 0;
-  std::optional<std::string> asker{};  // nullopt: it does not say
+  std::optional<std::string> asker{};  // nullopt if the request does not name its sender
   std::optional<Roster> roster{};
 };
 struct Answered {
   std::string voter;
   Answer answer;
 };
-// The server at this address does not know the questions (Redis). Its confirmations do not count,
-// so it has no more to give than a voter that has lost all data.
+// The server at this address, such as a Redis, does not know the QUORUM command. Its confirmations
+// never count, so it is treated like a voter that has lost all its data.
 struct CannotVote {
   std::string voter;
 };
 struct MarkerWritten {  // after Lead
   std::int64_t end = 0;
 };
-struct Confirmed {  // a voter has our log so far
+struct Confirmed {  // a voter has our log up to this offset
   std::string voter;
   std::int64_t offset = 0;
 };
-struct DataChanged {};  // of a voter that follows or fetches
+struct DataChanged {};  // this voter has received data while following or fetching
 using Event = std::variant<LeadOrdered, LeadWanted, FollowOrdered, LeadCancelled, TakeoverOrdered,
                            FoundSelf, VotersOrdered, PromiseAsked, LeaderHeard, StateAsked,
                            Answered, CannotVote, MarkerWritten, Confirmed, DataChanged>;
 
 // ---- Actions.
-struct Persist {  // and the seat
+struct Persist {  // store this promise and the current Seat
   Promise promise;
 };
-struct LeaveLeader {
-};  // take nothing more from the primary we follow; if we lead, serve no clients
+// Accept no more data from our primary. If this node leads, stop serving clients.
+struct LeaveLeader {};
 struct Reply {
   std::uint64_t token = 0;
   Answer answer;
@@ -134,11 +142,11 @@ struct AskPromise {
 struct AskState {
   std::vector<std::string> voters;
 };
-struct Announce {  // that we lead
+struct Announce {  // announce that this node is the leader
   std::vector<std::string> voters;
   Promise leader;
 };
-struct Fetch {  // follow this voter until its data are ours
+struct Fetch {  // replicate from this voter until we have its data
   std::string voter;
 };
 struct Lead {  // begin a new history with this epoch, write its marker, serve clients
@@ -154,42 +162,47 @@ using Actions = std::vector<Action>;
 class Voter {
  public:
   enum class State : std::uint8_t { following, asking, fetching, leading };
-  static constexpr Duration kRepeat = 200ms;  // of questions without an answer
-  static constexpr Duration kAnnounce = 1s;   // of a leader; others ask as often how all are
-  static constexpr Duration kFetchPatience = 3s;
-  // A voter that gave up for another candidate asks again if that one does not lead by then.
+  static constexpr Duration kRepeat = 200ms;  // between repeats of an unanswered request
+  // The interval between a leader's announcements. Other voters poll each other just as often.
+  static constexpr Duration kAnnounce = 1s;
+  static constexpr Duration kFetchTimeout = 3s;
+  // A voter that has yielded to another candidate stands again if that candidate does not lead
+  // within this time.
   static constexpr Duration kTurn = 2s;
-  // Without any order, a voter stands after so long without a leader: if the voter that it follows
-  // is there and has none either, or else.
+  // A voter stands for election unasked after this long without a leader. kAdrift applies if the
+  // voter that it follows answers and has no leader either, and kAbandoned applies otherwise.
   static constexpr Duration kAdrift = 3s, kAbandoned = 60s;
-  // An order to take over must not give up voters that fall silent much later.
+  // A takeover expires after this time, so that it cannot remove voters that fall silent much
+  // later.
   static constexpr Duration kTakeoverLasts = 10s;
-  // The files of an only voter may be a backup from before others joined. After its start it waits
-  // so long for their questions, which bring the later roster.
+  // The files of a sole voter may be a backup from before other voters joined. After its start, it
+  // waits this long for their requests, which would carry the later roster.
   static constexpr Duration kListen = 2 * kAnnounce;
 
-  // So long a leader waits for a majority that answers it to begin to replicate from it.
+  // If a majority answers the leader but does not replicate from it, the leader steps down after
+  // this time.
   static constexpr Duration kUnfollowed = 10s;
 
   struct Circumstances {
-    Duration patience = 1s;       // repl-ack-timeout
-    Duration slowness{};          // how long a promise takes to reach a disk, here or elsewhere
+    Duration ack_timeout = 1s;    // repl-ack-timeout
+    Duration slowness{};          // how long this or another voter takes to persist a promise
     bool stands_unasked = false;  // see kAdrift
-    std::string upstream{};       // the voter that this node is told to follow
-    std::size_t linked = 0;       // the voters that have a replication link to this node
+    std::string upstream{};       // the voter that this node is configured to follow
+    std::size_t linked = 0;       // how many voters have a replication link to this node
   };
 
-  // `stored`: the last promise on the disk. `is_sure`: all that this node ever confirmed is there.
+  // `stored` is the last promise on disk. `is_sure` means that this node still has every write that
+  // it has ever confirmed.
   Voter(Promise stored, bool is_sure, Electorate electorate = {})
       : electorate_(std::move(electorate)), promise_(std::move(stored)), is_sure_(is_sure) {}
 
-  // The name of this node, and the voters until a leader has made a roster.
+  // Sets the name of this node, and the voters that apply until a leader has created a roster.
   void set_voters(std::string self, Names voters);
-  // As if the configuration file named these voters.
+  // Has the same effect as naming these voters in the configuration file.
   void set_wish(Names voters) { electorate_.set_wish(std::move(voters), false); }
   void set_circumstances(Circumstances now);
   const Circumstances& circumstances() const { return circumstances_; }
-  // Why the voters may not be changed to these now; empty: they may.
+  // Returns why the voters cannot be changed to this list now, or an empty string if they can.
   std::string objection_to(const Names& voters, const Data& data, Instant now) const;
 
   void on(const Event& event, const Data& data, Instant now, Actions& out);
@@ -200,30 +213,32 @@ class Voter {
   bool is_sure() const { return is_sure_; }
   const std::string& self() const { return self_; }
   bool is_voter() const { return electorate_.has(self_); }
-  // Only its own settings name it: the others have a roster without it.
+  // Whether only this node's own settings name it as a voter, while the others have a roster
+  // without it.
   bool is_left_out() const;
   const Names& voters() const { return electorate_.voters(); }
   const Electorate& electorate() const { return electorate_; }
-  // It led, lost touch with the majority, and has heard of no leader since.
+  // Whether this node was the leader, lost touch with the majority, and has not heard of a leader
+  // since.
   bool has_stepped_down() const { return has_stepped_down_; }
-  // For how long no leader has announced itself, not counting the time that this process stood
-  // still.
+  // The time since a leader last announced itself, excluding any time in which this process was not
+  // running.
   Duration leaderless_for() const { return now_ ? *now_ - leader_heard_at_ : Duration{}; }
-  // What this node may follow.
+  // The lowest epoch of a primary that this node may follow.
   Epoch epoch_min(const Data& data) const {
     return state_ == State::fetching ? wanted_.epoch : std::max(promise_.epoch, data.rank.epoch);
   }
-  // Of a snapshot of that epoch; 0 unless it fetches.
+  // The lowest acceptable offset of a snapshot of that epoch. It is 0 unless this node is fetching.
   std::int64_t offset_min() const { return state_ == State::fetching ? wanted_.offset : 0; }
-  // Up to this offset, the writes of the present leader, this node, are certain.
+  // While this node leads, its writes are certain up to this offset.
   std::int64_t certain() const { return certain_; }
-  // While leading: a majority confirms, and has confirmed all that is older than `patience`. A new
-  // leader has that much time until the others have found it.
-  bool has_majority(const Data& data, Duration patience, Instant now) const;
+  // Whether this node leads and a majority keeps confirming, with no write unconfirmed for longer
+  // than `ack_timeout`. A new leader is allowed the same time for the others to connect to it.
+  bool has_majority(const Data& data, Duration ack_timeout, Instant now) const;
   const Peers& peers() const { return peers_; }
 
  private:
-  friend struct VoterMemory;  // of the model, which compares states
+  friend struct VoterMemory;  // used by the model test to compare states
   void handle(const LeadOrdered& event, const Data& data, Instant now, Actions& out);
   void handle(const LeadWanted& event, const Data& data, Instant now, Actions& out);
   void handle(const FollowOrdered& event, const Data& data, Instant now, Actions& out);
@@ -247,11 +262,11 @@ class Voter {
   void tick_following(const Data& data, Instant now, Actions& out);
   void tick_leading(const Data& data, Instant now, Actions& out);
   bool is_adrift(Instant now) const;
-  bool is_forsaken(Instant now);
+  bool has_lost_majority(Instant now);
   void announce(Instant now, Actions& out);
   void give_up(Actions& out);
   void yield_turn(Instant now, Actions& out);
-  Duration split_patience() const;
+  Duration split_vote_delay() const;
   bool follows_us(const Answer& answer) const;
   bool may_start(Instant now) const;
   void ask(const Data& data, Instant now, Actions& out);
@@ -262,7 +277,7 @@ class Voter {
   void find_certain(const Data& data, Instant now);
   Answer answer(const Data& data) const;
 
-  // Rosters: voter_rosters.cc.
+  // The functions for rosters are in voter_rosters.cc.
   bool admits(const Promise& claim, const std::optional<Roster>& roster, bool is_leader,
               Actions& out);
   // These two return whether our roster has changed.
@@ -272,11 +287,11 @@ class Voter {
   bool is_wish_shared(Instant now) const;
   bool is_wish_forced(Instant now) const;
   bool takes_over(Instant now) const { return now < takeover_until_; }
-  Names forced_voters(Instant now) const;  // empty: no list is forced
+  Names forced_voters(Instant now) const;  // empty if no list is forced
   void keep_roster(const Data& data, Instant now, Actions& out);
   void change_roster(Names voters, Instant now, Actions& out);
 
-  std::string self_;  // empty: not found yet
+  std::string self_;  // empty until this node has found its name
   Electorate electorate_;
   Circumstances circumstances_;
   State state_ = State::following;
@@ -284,30 +299,31 @@ class Voter {
   bool is_sure_;
   bool wants_to_lead_ = false;
   bool has_stepped_down_ = false;
-  std::optional<Instant> now_{};  // of the last call
+  std::optional<Instant> now_{};  // the time of the last call
   Instant leader_heard_at_{};
   std::optional<Instant> adrift_since_{};
   Instant takeover_until_{};
   Instant listens_until_{};
-  Epoch seen_{};                         // the highest that any voter has promised
+  Epoch seen_{};                         // the highest epoch that any voter has promised
   std::map<std::string, Answer> votes_;  // while asking
   std::set<std::string> cannot_vote_;    // while asking
   Names elected_by_;                     // the list in which the votes were counted
-  Rank wanted_{};                        // while fetching,
-  std::string source_;                   // from this voter
+  Rank wanted_{};                        // while fetching: the rank to reach
+  std::string source_;                   // while fetching: the voter that has that rank
   Instant stood_at_{}, asked_at_{}, linked_at_{}, led_at_{};
-  // While not sure: what the leader had after our restart.
+  // While this voter is not sure: the rank that the leader had after our restart.
   std::optional<Rank> complete_from_{};
-  // While leading.
+  // The following members are used while this node leads.
   std::optional<std::int64_t> marker_end_{};
   std::int64_t certain_ = 0;
-  Instant certain_at_{};  // when it moved, or nothing was left to confirm
+  Instant certain_at_{};  // when certain_ last advanced, or nothing was left to confirm
   Instant announced_at_{};
-  Instant followed_at_{};                      // by a majority
-  Instant replicated_at_{};                    // likewise
-  bool was_settled_ = false;                   // the present roster
-  std::optional<std::int64_t> roster_from_{};  // what earlier rosters made certain ends before this
-  Names earlier_voters_;                       // before the last change in this epoch
+  Instant followed_at_{};     // when a majority was last in touch
+  Instant replicated_at_{};   // when a majority last had replication links
+  bool was_settled_ = false;  // whether the present roster has been settled
+  // The writes that became certain under earlier rosters end at or before this offset.
+  std::optional<std::int64_t> roster_from_{};
+  Names earlier_voters_;  // the voters before the last change in this epoch
   Peers peers_;
 };
 

@@ -1,10 +1,11 @@
-// The files of a voter: what it has promised and whether the data on its disk are complete; its
-// seat in its group; and its *mark*, a rank that the data on its disk have reached. They are three
-// because versions before rosters read the first one, and refuse words that they do not know.
+// The formats of a voter's three files. The first has its promise, and records whether the data on
+// its disk are complete. The second has its Seat. The third has its *mark*, a rank that the data on
+// its disk have reached. The files are separate because versions that predate rosters read the
+// first one, and reject words that they do not know.
 //
 // Threads   None; a value and pure functions.
-// Failure   An unknown word is an error: a later version may mean something that this one must
-// obey.
+// Failure   An unknown word is an error, because a later version may have written something that
+//           must not be ignored.
 #pragma once
 
 #include "base/result.h"
@@ -24,7 +25,8 @@ Result<VoterFile> parse_voter_file(Bytes text);
 std::string to_text(const Seat& seat);
 Result<Seat> parse_seat(Bytes text);
 
-// Of one length, so that it can be overwritten in place. A mark that cannot be read is rank 0.
+// The text has a fixed length, so that it can be overwritten in place. A mark that cannot be parsed
+// counts as rank 0.
 std::string to_mark(Rank rank);
 Rank parse_mark(Bytes text);
 

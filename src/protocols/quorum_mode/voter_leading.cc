@@ -8,7 +8,7 @@ namespace banyan::quorum_mode {
 
 void Voter::tick_leading(const Data& data, Instant now, Actions& out) {
   find_certain(data, now);
-  if (is_forsaken(now)) {
+  if (has_lost_majority(now)) {
     out.emplace_back(LogLine{LogLevel::warning,
                              "This leader cannot reach a majority of the voters, and steps down. "
                              "It will start an election if they return without another leader."});
@@ -16,10 +16,11 @@ void Voter::tick_leading(const Data& data, Instant now, Actions& out) {
     wants_to_lead_ = has_stepped_down_ = true;
     return;
   }
-  // Where voters do not stand by themselves, no other one would take the place of this leader.
+  // This rule applies only if voters stand for election by themselves. Otherwise no other voter
+  // would replace this leader.
   if (!circumstances_.stands_unasked || circumstances_.linked + 1 >= majority())
     replicated_at_ = now;
-  if (now - replicated_at_ > std::max(circumstances_.patience, kUnfollowed)) {
+  if (now - replicated_at_ > std::max(circumstances_.ack_timeout, kUnfollowed)) {
     out.emplace_back(LogLine{
         LogLevel::warning,
         "Most voters answer this leader, but do not replicate from it. It steps down, so that "
@@ -28,7 +29,8 @@ void Voter::tick_leading(const Data& data, Instant now, Actions& out) {
     has_stepped_down_ = true;
     return;
   }
-  // A voter that has promised a later epoch cannot follow us. If no other one leads, ask again.
+  // A voter that has promised a later epoch cannot follow us. If no other voter leads, start a new
+  // election.
   if (seen_ > promise_.epoch && now - asked_at_ > kTurn + 2 * circumstances_.slowness &&
       may_start(now))
     return ask(data, now, out);
@@ -36,9 +38,9 @@ void Voter::tick_leading(const Data& data, Instant now, Actions& out) {
   if (now - announced_at_ >= kAnnounce) announce(now, out);
 }
 
-// A voter that is in touch and confirms nothing may be receiving a snapshot, which a change of the
-// leader would only interrupt.
-bool Voter::is_forsaken(Instant now) {
+// A voter that is in touch but confirms nothing still counts. It may be receiving a snapshot, which
+// a change of leader would only interrupt.
+bool Voter::has_lost_majority(Instant now) {
   const auto present = std::ranges::count_if(voters(), [&](const std::string& voter) {
     const auto peer = peers_.all().find(voter);
     return voter == self_ || peers_.is_in_touch(voter, now) ||
@@ -46,7 +48,7 @@ bool Voter::is_forsaken(Instant now) {
             now - peer->second.confirmed_at <= Peers::kSilence);
   });
   if (static_cast<std::size_t>(present) >= majority()) followed_at_ = now;
-  return now - followed_at_ > std::max(circumstances_.patience, peers_.silence_max());
+  return now - followed_at_ > std::max(circumstances_.ack_timeout, peers_.silence_max());
 }
 
 void Voter::announce(Instant now, Actions& out) {
@@ -90,10 +92,10 @@ void Voter::find_certain(const Data& data, Instant now) {
   if (certain_ >= data.rank.offset) certain_at_ = now;
 }
 
-bool Voter::has_majority(const Data& data, Duration patience, Instant now) const {
+bool Voter::has_majority(const Data& data, Duration ack_timeout, Instant now) const {
   if (state_ != State::leading) return false;
-  if (now - led_at_ <= patience) return true;
-  if (certain_ < data.rank.offset && now - certain_at_ > patience) return false;
+  if (now - led_at_ <= ack_timeout) return true;
+  if (certain_ < data.rank.offset && now - certain_at_ > ack_timeout) return false;
   const auto present = std::ranges::count_if(peers_.all(), [&](const auto& each) {
     return electorate_.has(each.first) && now - each.second.confirmed_at <= Peers::kSilence;
   });

@@ -34,14 +34,15 @@ void Voter::handle(const FoundSelf& event, const Data&, Instant, Actions& out) {
   out.emplace_back(Persist{promise_});
 }
 
-// Whether a candidate or leader is one of our group. Its roster may be the first to say so.
+// Returns whether a candidate or leader belongs to our group. We may learn that only from the
+// roster in its request.
 bool Voter::admits(const Promise& claim, const std::optional<Roster>& roster, bool is_leader,
                    Actions& out) {
-  // One wrong message must not use up all epochs.
+  // A single faulty message must not use up all epoch numbers.
   constexpr std::uint64_t kLeapMax = std::uint64_t{1} << 32;
   const Epoch highest = std::max(claim.epoch, roster ? roster->epoch : Epoch{});
   if (number(highest) > number(std::max(seen_, promise_.epoch)) + kLeapMax) return false;
-  if (claim.candidate == self_ || (roster && electorate_.is_stranger(*roster))) return false;
+  if (claim.candidate == self_ || (roster && electorate_.is_other_group(*roster))) return false;
   // A leader announces itself only to its voters.
   if (roster && (roster->group == electorate_.roster().group || electorate_.knows(claim.candidate)))
     hear_roster(*roster, is_leader || has_name(roster->voters, self_), out);
@@ -60,14 +61,14 @@ bool Voter::hear_roster(const Roster& theirs, bool names_us, Actions& out) {
   if (!are_same(before.voters, roster.voters))
     out.emplace_back(LogLine{LogLevel::notice, "The voters are " + to_text(voters())});
   const bool is_overtaken = roster.is_newer_than(before) && roster.epoch >= promise_.epoch;
-  if (state_ != State::following && (!is_same || is_overtaken)) {  // its votes were of another list
+  if (state_ != State::following && (!is_same || is_overtaken)) {  // our votes are for an old list
     give_up(out);
     wants_to_lead_ = true;
   }
   return true;
 }
 
-// A leader of a version before rosters only tells its list.
+// A leader whose version predates rosters reports only its list of voters.
 bool Voter::hear_list_of_old_leader(const Answered& event) {
   const Answer& its = event.answer;
   if (state_ != State::following || event.voter != promise_.candidate || its.promised != promise_ ||
@@ -75,7 +76,7 @@ bool Voter::hear_list_of_old_leader(const Answered& event) {
       electorate_.roster().epoch > promise_.epoch)
     return false;
   electorate_.assume(its.voters);
-  if (electorate_.roster().has_stamp()) electorate_.decree(promise_.epoch, its.voters);
+  if (electorate_.roster().has_stamp()) electorate_.issue_roster(promise_.epoch, its.voters);
   return true;
 }
 
@@ -89,7 +90,7 @@ bool Voter::is_left_out() const {
 
 // ---- Wishes.
 
-// All voters that our wish names, this one among them, have the same.
+// Whether our wish names this node, and all voters that it names have the same wish.
 bool Voter::is_wish_shared(Instant now) const {
   const Names& wish = electorate_.wish();
   return has_name(wish, self_) && std::ranges::all_of(wish, [&](const std::string& voter) {
@@ -98,7 +99,8 @@ bool Voter::is_wish_shared(Instant now) const {
          });
 }
 
-// They have all promised, too, and the voters that they want to do without are silent.
+// Whether the wish is shared, all voters that it names have promised, and the voters that it leaves
+// out are silent.
 bool Voter::is_wish_forced(Instant now) const {
   const auto agrees = [&](const std::string& voter) {
     return has_name(electorate_.wish(), voter) ? votes_.contains(voter)
@@ -114,7 +116,7 @@ void Voter::handle(const TakeoverOrdered&, const Data& data, Instant now, Action
   if (state_ == State::following) ask(data, now, out);
 }
 
-// A takeover does not pass over a voter that answers, because that one may have more data.
+// A takeover never leaves out a voter that answers, because that voter may have more data.
 Names Voter::forced_voters(Instant now) const {
   if (is_wish_forced(now)) return electorate_.wish();
   if (!takes_over(now) || now - stood_at_ <= peers_.silence_max()) return {};
@@ -140,7 +142,7 @@ std::string Voter::objection_to(const Names& wanted, const Data& data, Instant n
     return fmt::format("{} is the leader; hand its role to another voter before you remove it",
                        promise_.candidate);
   if (!leads) return "";
-  // To take a change back brings no third list into play.
+  // Undoing the last change is safe before it has settled, because no third list is involved.
   if (!is_settled(data, wanted) && !are_same(wanted, earlier_voters_))
     return "a majority of the voters has a different list or lacks data; wait until the last "
            "change or election has reached them";
@@ -162,11 +164,12 @@ void Voter::handle(const VotersOrdered& event, const Data&, Instant now, Actions
 
 // ---- Leading.
 
-// Voters of a version before rosters store none: their list is what the operator has set there,
-// which may be the `next` one already. They count only for such a change.
+// Voters whose version predates rosters do not store them. They report the list that the operator
+// has set on them, which may already be `next`. They count only when a change to `next` is being
+// checked.
 bool Voter::is_settled(const Data& data, const Names& next) const {
   if (certain_ == 0 || !roster_from_ || !data.is_stored) return false;
-  if (was_settled_) return true;  // a voter that has left the group since does not undo that
+  if (was_settled_) return true;  // even if a voter has left the group since then
   const Roster& ours = electorate_.roster();
   const auto holders = std::ranges::count_if(voters(), [&](const std::string& voter) {
     if (voter == self_) return true;
@@ -183,7 +186,8 @@ bool Voter::is_settled(const Data& data, const Names& next) const {
 }
 
 void Voter::keep_roster(const Data& data, Instant now, Actions& out) {
-  // Not at the change itself: until the driver has seen it, replies leave by the earlier roster.
+  // The offset is not recorded at the change itself, because the driver releases replies under the
+  // earlier roster until it has seen the change.
   if (!roster_from_ && marker_end_) roster_from_ = data.rank.offset;
   was_settled_ = was_settled_ || is_settled(data, {});
   if (!electorate_.roster().is_bound && !electorate_.roster().group.empty() &&
@@ -206,9 +210,10 @@ void Voter::keep_roster(const Data& data, Instant now, Actions& out) {
 }
 
 void Voter::change_roster(Names wanted, Instant now, Actions& out) {
-  // After a change that was taken back, the list in between must not come again unchecked.
+  // If this change undoes the previous one, forget the list in between, so that it cannot be
+  // restored without the check.
   earlier_voters_ = are_same(wanted, earlier_voters_) ? Names() : voters();
-  electorate_.decree(promise_.epoch, std::move(wanted));
+  electorate_.issue_roster(promise_.epoch, std::move(wanted));
   roster_from_.reset();
   was_settled_ = false;
   followed_at_ = replicated_at_ = now;

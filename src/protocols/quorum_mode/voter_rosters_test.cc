@@ -208,7 +208,7 @@ TEST_F(RosterTest, a_voter_takes_the_list_of_a_leader_without_rosters) {
 
 TEST(Electorate, a_former_list_in_the_configuration_is_no_wish) {
   Electorate electorate({"a", kThree}, kThree.voters, "");
-  electorate.decree(Epoch{3}, {"a", "b"});
+  electorate.issue_roster(Epoch{3}, {"a", "b"});
   EXPECT_TRUE(Electorate(electorate.seat(), kThree.voters, "").wish().empty());
   EXPECT_EQ(Electorate(electorate.seat(), {"a", "d"}, "").wish(), (Names{"a", "d"}));
 }

@@ -1,5 +1,5 @@
-// Writes that a node must drop because its new primary never had them, as a text for `redis-cli
-// --pipe`.
+// Formats the writes that a node must drop, because its new primary never had them, as input for
+// `redis-cli --pipe`.
 //
 // Vocabulary   *Common* is the end of the last whole command, or whole transaction, that both nodes
 //              have. Everything after it is dropped.

@@ -1,22 +1,23 @@
-// Leadership: whether a primary may serve: after a restart, and in a group whose Sentinels give it
-// *leases*.
+// Leadership: decides whether a primary may serve clients after a restart, and in a group whose
+// Sentinels grant it *leases*.
 //
-//   off      leases are switched off: everything is as in Redis
-//   asking   restarted in a group: serves no clients before its replicas have had time to connect
-//            and a majority of the Sentinels has answered; without leases, before either
-//   behind   it has given way to a replica (safekeeping.h), and waits for that one's promotion.
-//            It asks again when no replica has claimed the role for kClaimLasts.
+//   off      leases are turned off, and the primary behaves like Redis
+//   asking   the primary has restarted in a group. It serves no clients until its replicas have had
+//            time to connect and a majority of the Sentinels has answered. Without leases, either
+//            of the two is enough.
+//   behind   it has stepped down for a replica (safekeeping.h), and waits for its promotion. It
+//            returns to `asking` when no replica has claimed the role for kClaimLasts.
 //   leading  writes are acknowledged as long as the lease lasts
 //
-// Vocabulary   A *stamp* is a time on our own clock. A Sentinel gets one with each of our answers,
-//              and returns it with its next request: this proves that it heard us after that time.
-//              From the time it hears us, a Sentinel is *bound* for the length of a lease: it does
-//              not report us as down, and gives no other server a lease.
+// Vocabulary   A *stamp* is a time on our own clock. Each of our replies gives the Sentinel a
+//              stamp, which it returns with its next request to prove that it heard us after that
+//              time. From the moment when it hears us, a Sentinel is *bound* for the length of a
+//              lease: it does not report us as down, and grants no lease to another server.
 // Invariants   A lease ends one length after the latest stamp that a majority has returned. That is
 //              before another primary can have a lease, or can be elected because we are silent.
 // Threads      None.
-// Failure      Without requests of the Sentinels the lease ends. No answer can extend it beyond its
-//              length.
+// Failure      The lease expires if the Sentinels send no requests. No message can extend it by
+//              more than its length.
 #pragma once
 
 #include <map>
@@ -37,21 +38,23 @@ class Leadership {
     restart,   // another node may be the primary by now
     rejoin,    // the same, and its files show that Sentinels have watched it
     order,     // REPLICAOF NO ONE: it writes as soon as the Sentinels regard it as the primary
-    handover,  // the last primary stopped, and gave it the role with what was left of its lease
+    handover,  // the previous primary stopped, and handed over the role with its lease
   };
   // How long replicas may take to reconnect and report their offsets.
   static constexpr Duration kAskMin = 1500ms;
-  // Longer than a lease: until the Sentinels are free to give a new one, and have done so.
+  // After a handover, the first lease is longer by this much. That covers the time until the
+  // Sentinels are free to grant a new lease and have done so.
   static constexpr Duration kHandoverMore = 2s;
   static constexpr Duration kClaimLasts = 15s;
 
-  // 0: no leases.
+  // A length of 0 turns leases off.
   void set_length(Duration length, Instant now);
   // The node is a primary.
   void lead(Cause cause, Instant now);
   void follow();
 
-  // A Sentinel, one of `voters`, regards us as the primary; the answer to it is the stamp `now`.
+  // A Sentinel, one of `voters`, regards us as the primary. Our reply to it carries the stamp
+  // `now`.
   void hear(const std::string& sentinel, std::size_t voters, Instant stamp, Instant now);
   void step_down(Instant now);
   void tick(Instant now, std::vector<LogLine>& out);
@@ -59,7 +62,7 @@ class Leadership {
   State state() const { return state_; }
   bool is_on() const { return is_primary_ && length_ > Duration{}; }  // it needs leases
   Duration length() const { return length_; }
-  Instant until() const { return until_; }  // of the lease
+  Instant until() const { return until_; }  // the end of the lease
   // For how long a Sentinel that hears us now is bound. Zero while we serve no clients.
   Duration binds() const {
     return state_ == State::asking || state_ == State::leading ? length_ : Duration{};
@@ -76,10 +79,10 @@ class Leadership {
   Duration length_{};
   bool is_primary_ = false;
   State state_ = State::off;
-  Instant since_{};  // stamps of before are those of another life
+  Instant since_{};  // earlier stamps date from before this node last became a primary
   Instant until_{};
   Instant claimed_at_{};
-  State told_ = State::off;  // in the log
+  State told_ = State::off;  // the state that was last logged
   bool told_lease_ = false;
   std::map<std::string, Heard> heard_;
 };

@@ -25,7 +25,8 @@ struct SnapshotFilter {
   bool is_for_other_family = false;  // for Valkey while files are for Redis, or the reverse
   bool operator==(const SnapshotFilter&) const = default;
   bool is_filtered() const { return exclude_data || exclude_functions; }
-  // The file would replace the one that the operator expects.
+  // Such a snapshot must not go through a file, which would replace the snapshot that the operator
+  // expects.
   bool needs_socket() const { return is_filtered() || is_for_other_family; }
 };
 
@@ -41,21 +42,22 @@ struct ReplicaProfile {
   std::string version{};
   bool capa_eof = false;
   bool capa_psync2 = false;
-  bool capa_history = false;  // ours only: wants to know which history we were in before
-  bool fetches = false;       // a voter that is to lead takes what we have more, though we do not
-  bool capa_filters = false;  // ours only: knows keys of RedisBloom's types
-  bool capa_rdb_14 = false;   // ours only: reads all formats of Redis 8.8 and Valkey 9.1
+  bool capa_history = false;  // Banyan only: it wants to know our previous histories
+  bool fetches = false;       // an elected voter that copies our data although we do not lead
+  bool capa_filters = false;  // Banyan only: it supports RedisBloom's types
+  bool capa_rdb_14 = false;   // Banyan only: it reads all formats of Redis 8.8 and Valkey 9.1
   bool is_redis_8 = false;    // it has offered a second channel for the snapshot
-  bool capa_quorum = false;   // ours only: it has repl-ack-mode quorum, and keeps its promises
-  // Ours only (safekeeping.h). A replica that claims the role tells where its last write ends.
+  bool capa_quorum = false;   // Banyan only: it is in quorum mode, and keeps its promises
+  // Banyan only (safekeeping.h). A replica that claims the primary's role reports where its last
+  // write ends.
   bool tells_claims = false;
   std::optional<std::int64_t> claimed_write{};
   std::optional<quorum::History> history{};
   bool rdb_only = false;
   SnapshotFilter filter;
-  std::string group{}, voter{};  // of a voter: see ReplicaLink::Settings
+  std::string group{}, voter{};  // sent by voters; see ReplicaLink::Settings
 
-  // What has no port is a tool, which only passes on what it gets.
+  // A replica without a port is a tool, which only passes on what it receives.
   bool keeps_no_keys() const { return rdb_only || filter.exclude_data || listening_port == 0; }
   bool can_hold(Extension extension) const {
     return keeps_no_keys() ||

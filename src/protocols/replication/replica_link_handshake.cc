@@ -58,7 +58,7 @@ void ReplicaLink::handle(const ReplyLine& event, Instant now, Actions& out) {
     case State::version_sent:
       break;
   }
-  if (line.empty()) return;  // does not count as life: it is no answer
+  if (line.empty()) return;  // an empty line is not a reply, so the timeout keeps running
   last_io_ = now;
   if (state_ == State::ping_sent) return on_ping_reply(line, now, out);
   if (line[0] == '-') {
@@ -91,8 +91,8 @@ void ReplicaLink::handle(const LineTooLong&, Instant now, Actions& out) {
 }
 
 void ReplicaLink::on_ping_reply(const std::string& line, Instant now, Actions& out) {
-  // Errors that only ask for authentication mean that the primary is alive. One that has stepped
-  // down must go on hearing our claim, or it would serve again.
+  // Errors that only ask for authentication mean that the primary is alive. A primary that has
+  // stepped down (-STALE) must keep receiving our claim, or it would serve clients again.
   if (line[0] != '+' && !line.starts_with("-NOAUTH") && !line.starts_with("-NOPERM") &&
       !line.starts_with("-STALE") && !line.starts_with("-ERR operation not permitted")) {
     say(Level::warning,
@@ -198,8 +198,9 @@ void ReplicaLink::take_step(State step, Actions& out) {
   out.emplace_back(std::move(psync));
 }
 
-// A replica that became a primary has a new replication id. One that does not know PSYNC ...
-// FAILOVER stays a replica, and offers us our own history, as to any replica of a replica.
+// A replica that has become a primary has a new replication id. A server that does not know PSYNC
+// ... FAILOVER stays a replica, and offers us our own history, as it would to any replica of its
+// own.
 bool ReplicaLink::has_new_history(Bytes line) const {
   for (const Bytes answer : {Bytes("+CONTINUE "), Bytes("+FULLRESYNC ")}) {
     if (!line.starts_with(answer)) continue;
@@ -209,7 +210,7 @@ bool ReplicaLink::has_new_history(Bytes line) const {
   return false;
 }
 
-// The answer to PSYNC ... FAILOVER. True when there is no more to be done with it here.
+// Handles the reply to PSYNC ... FAILOVER. Returns true if the reply needs no further processing.
 bool ReplicaLink::ends_hand_over(const std::string& line, Instant now, Actions& out) {
   const HandOver before = std::exchange(hand_over_, HandOver::no);
   const bool leads = has_new_history(line);
@@ -245,7 +246,7 @@ void ReplicaLink::on_psync_reply(const std::string& line, Instant now, Actions& 
                     printable(line)),
         out);
   }
-  // SYNC would tell neither the epoch nor the offset.
+  // A voter cannot fall back to SYNC, whose reply has neither the epoch nor the offset.
   if (settings_.epoch_min > 0 || settings_.fetches_to > 0) return retry(now, out);
   if (!accepts({Position{}}, false, now, out)) return retry(now, out);
   say(Level::notice, "Falling back to the older command SYNC.", out);
@@ -276,7 +277,7 @@ bool ReplicaLink::is_outdated(Bytes replid, Actions& out) const {
 void ReplicaLink::on_continue(const std::string& line, Instant now, Actions& out) {
   const Bytes rest = Bytes(line).substr(9);
   const Bytes replid = rest.empty() ? rest : rest.substr(1);
-  // CONTINUE is no valid answer to "? -1", and an invalid id must not get into our replicas and
+  // CONTINUE is not a valid reply to "? -1", and an invalid id must not get into our replicas and
   // files.
   if (!position_ || !fault_.empty() || (!rest.empty() && (rest[0] != ' ' || !is_replid(replid)))) {
     say(Level::warning,

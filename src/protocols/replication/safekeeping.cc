@@ -17,7 +17,7 @@ void Safekeeping::start(const quorum::History& loaded, bool is_primary, Instant 
 }
 
 void Safekeeping::on_order(Order order, bool is_to_lead) {
-  verdict_ = is_to_lead ? Order::none : order;
+  follow_order_ = is_to_lead ? Order::none : order;
   is_ordered_ = order == Order::person;
   has_restarted_ = false;
   has_only_loaded_ = has_only_loaded_ && !is_to_lead;
@@ -30,26 +30,26 @@ void Safekeeping::on_repeated_order(Order order) {
 
 void Safekeeping::on_in_step() {
   has_only_loaded_ = false;
-  verdict_ = Order::none;
+  follow_order_ = Order::none;
   refusal_.reset();
 }
 
 bool Safekeeping::claims(Instant now) const {
-  return started_at_ && history_.last_write && verdict_ != Order::person && may_lead_ &&
+  return started_at_ && history_.last_write && follow_order_ != Order::person && may_lead_ &&
          is_watched(now);
 }
 
-bool Safekeeping::may_get_verdict(Instant now) const {
-  if (!started_at_ || verdict_ != Order::none) return false;
+bool Safekeeping::may_get_order(Instant now) const {
+  if (!started_at_ || follow_order_ != Order::none) return false;
   if (!watched_at_) return has_only_loaded_ && now - *started_at_ < kFoundWithin;
-  return !refusal_ || now - std::max(refusal_->since, pending_at_) < kPatience;
+  return !refusal_ || now - std::max(refusal_->since, pending_at_) < kFailoverTimeout;
 }
 
 bool Safekeeping::refuses(const quorum::History& offer, bool is_ordered, Instant now,
                           std::vector<LogLine>& out) {
-  if (is_ordered || !may_get_verdict(now) || quorum::has_all_of(offer, history_) ||
+  if (is_ordered || !may_get_order(now) || quorum::has_all_of(offer, history_) ||
       (!refusal_ && quorum::may_continue(offer, history_))) {
-    if (std::exchange(refusal_, std::nullopt)) verdict_ = Order::failover;
+    if (std::exchange(refusal_, std::nullopt)) follow_order_ = Order::failover;
     return false;
   }
   const bool is_other = quorum::compare(offer, history_) == quorum::Relation::unrelated;

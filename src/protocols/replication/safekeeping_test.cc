@@ -66,11 +66,11 @@ TEST_F(SafekeepingTest, it_refuses_only_as_long_as_a_verdict_can_come) {
   now += 1h;  // it was cut off from everything
   for (int second = 0; second < 150; ++second, now += 1s) {
     ASSERT_TRUE(refuses(stranger));
-    keeping.on_verdict_pending(now);
+    keeping.on_order_pending(now);
   }
   EXPECT_EQ(lines.size(), 1U);
   EXPECT_TRUE(keeping.refusal()->is_of_other_group);
-  now += Safekeeping::kPatience;
+  now += Safekeeping::kFailoverTimeout;
   keeping.on_watched(now);  // by Sentinels that give no verdicts
   EXPECT_FALSE(refuses(stranger));
   EXPECT_FALSE(refuses(stranger)) << "a synchronisation that fails does not begin a new refusal";

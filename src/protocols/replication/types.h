@@ -37,16 +37,16 @@ inline std::string host_and_port(const Address& address) {
 // The progress of handing our role to the node at the other end of the link.
 enum class HandOver : std::uint8_t { no, wanted, asked, accepted, refused };
 
-// Who has given a node its role (safekeeping.h).
+// The origin of the order that gave a node its role (safekeeping.h).
 enum class Order : std::uint8_t {
-  none,      // nobody since the node was last in step, or since it started
+  none,      // there was no order since the node was last in step, or since it started
   failover,  // a Sentinel, the cluster, or the node itself when it handed its role over
   person,    // an administrator
 };
 
 using Level = LogLevel;
 
-// 40 letters and digits. (Ids are hexadecimal, but tools and tests in the field invent others.)
+// 40 letters and digits. (Ids are hexadecimal, but tools and tests in use make up other ids.)
 bool is_replid(Bytes text);
 // A decimal offset in [0, kOffsetMax].
 std::optional<std::int64_t> parse_offset(Bytes text);
