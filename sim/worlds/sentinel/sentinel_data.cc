@@ -218,7 +218,7 @@ resp::Value DataNode::run(WireId wire, const Words& words) {
 
 resp::Value DataNode::hear_lease(const Words& words) {
   const Instant now = scheduler_.now();
-  safekeeping_.on_verdict_pending(now);
+  safekeeping_.on_order_pending(now);
   const auto number = [&](std::size_t at) { return parse_int(words[at]).value(); };
   leadership_.hear(words[1], static_cast<std::size_t>(number(2)), Instant(Duration(number(3))),
                    now);
