@@ -151,7 +151,7 @@ def test_groups_by_prefix(nodes: Nodes):
             assert server.call("KEYS", "*") == [key.encode()]
         assert client.call("DBSIZE") == client.call("DEL", *keys) == 3
         error = proxy.error_of("RENAME", "a", "user:1")
-        assert error == "CROSSSLOT The prefixes of these keys are routed to different servers", error
+        assert error == "CROSSSLOT The prefixes of these keys are routed to different servers"
         assert client.call("SUNIONSTORE", "user:1", "user:2", "user:3") == 0
 
 

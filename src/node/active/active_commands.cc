@@ -55,7 +55,7 @@ void answer_sites(const DeferredReply& client, const log::Release& reached) {
 Result<> waitsites(Call& call) {
   Node& node = node_of(call);
   TRY(const std::int64_t sites, call.int_arg(1));
-  TRY(const Duration timeout, parse_patience(call.arg(2)));
+  TRY(const Duration timeout, parse_wait_ms(call.arg(2)));
   if (node.settings().replication.active.name.empty() || node.policy().is_replica)
     return fail("WAITSITES requires a primary on which active-site is set.");
   TRY(const DeferredReply client, defer_reply(call));

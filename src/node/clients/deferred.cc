@@ -61,7 +61,7 @@ void answer(const DeferredReply& client, WriteReply reply, bool closes) {
   });
 }
 
-Result<Duration> parse_patience(Bytes word) {
+Result<Duration> parse_wait_ms(Bytes word) {
   constexpr std::int64_t kMax = std::int64_t{1} << 42;
   const auto timeout_ms = parse_int(word);
   if (!timeout_ms || *timeout_ms > kMax) return fail("timeout is not an integer or out of range");

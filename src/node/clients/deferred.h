@@ -34,7 +34,7 @@ DeferredReply take_over(const DeferredReply& client, ClientSession& session);
 // gone. `closes`: closes the connection afterwards.
 void answer(const DeferredReply& client, WriteReply reply, bool closes = false);
 // The milliseconds that a client is ready to wait.
-Result<Duration> parse_patience(Bytes word);
+Result<Duration> parse_wait_ms(Bytes word);
 void answer_error(const DeferredReply& client, std::string line, bool closes = false);
 
 }  // namespace banyan::node

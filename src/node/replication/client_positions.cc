@@ -82,7 +82,7 @@ Result<> client_read_after(Call& call) {
   if (!position) return fail("invalid position: pass a value that CLIENT POSITION returned");
   Duration timeout = 1s;
   if (call.size() == 4) {
-    TRY(timeout, parse_patience(call.arg(3)));
+    TRY(timeout, parse_wait_ms(call.arg(3)));
   }
   Node& node = node_of(call);
   if (node.log_history().has(*position)) {

@@ -65,7 +65,7 @@ Result<> client_durability(commands::Call& call) {
   for (std::size_t i = 3; i < call.size(); i += 2) {
     if (i + 1 == call.size()) return fail(Errc::syntax);
     if (call.is(i, "timeout") && (is_quorum || is_fsync)) {
-      TRY(wish.timeout, parse_patience(call.arg(i + 1)));
+      TRY(wish.timeout, parse_wait_ms(call.arg(i + 1)));
       if (wish.timeout == 0ms) return fail("timeout must be greater than 0");
     } else if (call.is(i, "nodes") && is_quorum) {
       const auto nodes = parse_int(call.arg(i + 1));

@@ -156,7 +156,7 @@ bool DroppedWrites::save_writes(log::Offset common) {
   node_.env().main_loop().offload(
       [work, common, ending, folder = folder(), now = node_.env().unix_ms()] {
         const LogTail& tail = work->tail;
-        const replication::Dropped dropped = replication::dropped_behind(
+        const replication::Dropped dropped = replication::dropped_after(
             common.bytes(), tail.bytes, tail.start.bytes(), tail.database);
         work->writes = dropped.writes;
         if (dropped.writes == 0) return;

@@ -9,7 +9,7 @@
 
 namespace banyan::replication {
 
-Dropped dropped_behind(std::int64_t common, Bytes stream, std::int64_t start, int database) {
+Dropped dropped_after(std::int64_t common, Bytes stream, std::int64_t start, int database) {
   Dropped dropped;
   std::string selected = std::to_string(database);
   resp::RequestParser parser;

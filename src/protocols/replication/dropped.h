@@ -23,6 +23,6 @@ struct Dropped {
 
 // `stream` begins with a whole command at the offset `start`, with `database` selected. An
 // incomplete command at its end is left out.
-Dropped dropped_behind(std::int64_t common, Bytes stream, std::int64_t start, int database);
+Dropped dropped_after(std::int64_t common, Bytes stream, std::int64_t start, int database);
 
 }  // namespace banyan::replication
