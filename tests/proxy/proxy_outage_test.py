@@ -215,7 +215,7 @@ def test_subscribing_at_a_frozen_server_ends_with_the_timeout(nodes: Nodes):
     servers[1].pause()
     with proxy.client(timeout_s=8) as client:
         assert "timed out waiting for the server to confirm the subscription" in str(
-        client.pipeline([("PSUBSCRIBE", "*")])[0])
+            client.pipeline([("PSUBSCRIBE", "*")])[0])
 
 
 def test_all_clients_follow_an_ejection_and_a_return(nodes: Nodes):
