@@ -95,6 +95,13 @@ void Output::free_segment(const Segment& segment) {
   segment.blob->drop();
 }
 
+std::size_t Output::shared_bytes() const {
+  std::size_t bytes = 0;
+  for (std::size_t i = sealed_first_; i < sealed_.size(); ++i)
+    if (sealed_[i].blob != nullptr) bytes += sealed_[i].blob->capacity;
+  return bytes;
+}
+
 std::size_t Output::pieces(std::span<Bytes> pieces) const {
   std::size_t count = 0;
   for (std::size_t i = sealed_first_; i < sealed_.size() && count < pieces.size(); ++i) {

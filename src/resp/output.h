@@ -53,6 +53,8 @@ class Output {
   // What it holds of the allocator's memory, for output buffer limits and INFO. A shared blob
   // counts in full, because this output may become its only holder.
   std::size_t memory_bytes() const { return chunk_bytes_ + sealed_.capacity() * sizeof(Segment); }
+  // The part of memory_bytes() that is in shared blobs. Takes time in proportion to the segments.
+  std::size_t shared_bytes() const;
 
   void append(Bytes bytes) {
     if (bytes.size() <= room()) [[likely]] {

@@ -68,11 +68,13 @@ TEST(OutputTest, sends_a_shared_text_from_its_blob_which_it_holds_until_then) {
     ASSERT_EQ(output.pieces(first), 1U);
     EXPECT_EQ(first[0].data(), blob->data());
     EXPECT_GT(output.memory_bytes(), 2 * text.size());
+    EXPECT_EQ(output.shared_bytes(), 2 * text.size());
     EXPECT_TRUE(blob->is_shared());
     if (step == 7) blob.reset();
     EXPECT_EQ(sent_in_pieces_of(step, output), text + "|" + text.substr(5));
     EXPECT_TRUE(blob == nullptr || !blob->is_shared());
     EXPECT_LT(output.memory_bytes(), text.size());
+    EXPECT_EQ(output.shared_bytes(), 0U);
   }
 }
 

@@ -36,6 +36,18 @@ def test_a_reply_that_waits_keeps_the_value_that_was_read(nodes: Nodes):
             assert reader.answer() == value, change[0]
 
 
+def test_a_value_that_is_being_sent_still_counts_as_data(nodes: Nodes):
+    node = nodes.banyan()
+    node.call("SET", "k", os.urandom(SIZE))
+    with node.client() as first, node.client() as second:
+        for reader in (first, second):
+            reader.send("GET", "k")
+        wait_until(lambda: waiting_replies(node) == 2, "both replies wait")
+        memory = node.info("memory")
+        assert int(memory["mem_clients_normal"]) >= 2 * SIZE
+        assert SIZE <= int(memory["used_memory_dataset"]) < int(memory["used_memory"]) < 2 * SIZE
+
+
 def check_reads_between_writes(client: Client) -> None:
     """In each request the key changes after a read, before the reply can have been sent."""
     value = os.urandom(1 << 20)

@@ -21,8 +21,8 @@ std::uint64_t MemoryFigures::tables() const {
 }
 
 std::uint64_t MemoryFigures::overhead() const {
-  return startup + backlog + clients_replicas + clients_normal + cluster_links + scripts +
-         functions + transfers + tracking + site + tables();
+  return startup + backlog + clients_replicas + (clients_normal - clients_shared) + cluster_links +
+         scripts + functions + transfers + tracking + site + tables();
 }
 
 double MemoryFigures::dataset_percent() const {
@@ -79,6 +79,7 @@ MemoryFigures memory_figures(Node& node) {
     for (const auto& [id, connection] : worker->connections()) {
       ++figures.clients;
       figures.clients_normal += connection->memory_bytes();
+      figures.clients_shared += connection->output().shared_bytes();
     }
   }
   for (unsigned number = 0; number < node.keyspace().database_count(); ++number) {

@@ -18,6 +18,7 @@ struct MemoryFigures {
   std::uint64_t resident = 0, total_of_machine = 0;
 
   std::uint64_t backlog = 0, replication_buffers = 0, clients_replicas = 0, clients_normal = 0;
+  std::uint64_t clients_shared = 0;  // of clients_normal: values that are sent without a copy
   std::uint64_t aof_buffer = 0, cluster_links = 0;
   std::uint64_t transfers = 0, tracking = 0, receipts = 0, site = 0;
   std::uint64_t scripts = 0, functions = 0;  // their texts
