@@ -7,8 +7,9 @@ from pathlib import Path
 
 from lib.digest import first_difference
 from lib.load import fill, fill_filters
-from lib.nodes import Nodes, Skip, server_path
+from lib.nodes import Node, Nodes, Skip, server_path
 from lib.resp import encode
+from lib.wait import wait_until
 
 
 def program(name: str = "banyan-check") -> Path:
@@ -161,3 +162,41 @@ def test_what_can_be_read_of_a_damaged_rdb_file_is_saved(nodes: Nodes):
     shutil.copy(path, other.folder / "dump.rdb")
     other.start()
     assert first_difference(node.client(), other.client()) == ""
+
+
+def replica_with_keys(nodes: Nodes, **settings) -> tuple[Node, Node]:
+    primary, replica = nodes.banyan(repl_diskless_sync_delay=0), nodes.banyan(**settings)
+    primary.call("MSET", *(word for number in range(1000) for word in (f"key:{number}", number)))
+    replica.follow(primary)
+    return primary, replica
+
+
+def check_return_after_repair(nodes: Nodes, primary: Node, replica: Node, path: Path) -> None:
+    path.write_bytes(path.read_bytes()[:3000])
+    code, said = run(program(), "rdb", "--fix", path, answer="y\n")
+    assert code == 0, said
+    replica.start("--replicaof", "127.0.0.1", str(primary.port))
+    replica.wait_link_up()
+    nodes.wait_in_step(primary, replica)
+    assert first_difference(primary.client(), replica.client()) == ""
+    assert primary.info("stats")["sync_full"] == "2"
+
+
+def test_a_replica_with_a_repaired_snapshot_copies_its_primary_again(nodes: Nodes):
+    primary, replica = replica_with_keys(nodes)
+    replica.call("SAVE")
+    replica.kill()
+    check_return_after_repair(nodes, primary, replica, replica.folder / "dump.rdb")
+
+
+def test_a_replica_with_a_repaired_base_copies_its_primary_again(nodes: Nodes):
+    primary, replica = replica_with_keys(nodes, appendonly="yes")
+
+    def bases() -> list[Path]:
+        return list((replica.folder / "appendonlydir").glob("*.base.rdb"))
+    wait_until(lambda: [path.stat().st_size > 3000 for path in bases()] == [True], "it has a base")
+    with primary.client(timeout_s=60) as client:
+        client.call("SET", "in the increment", 1)
+        assert client.call("WAITAOF", 0, 1, 0)[1] == 1
+    replica.kill()
+    check_return_after_repair(nodes, primary, replica, bases()[0])

@@ -20,6 +20,7 @@ inline constexpr Bytes kAuxAncestry = "banyan-ancestry";
 inline constexpr Bytes kAuxLastWrite = "banyan-last-write";
 inline constexpr Bytes kAuxWatched = "banyan-watched";
 inline constexpr Bytes kAuxAsOfMs = "banyan-as-of-ms";
+inline constexpr Bytes kAuxRepaired = "banyan-repaired";  // by banyan-check: keys may be missing
 
 struct RdbHead {
   std::optional<std::int64_t> created_unix_seconds;

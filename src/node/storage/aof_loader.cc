@@ -135,6 +135,7 @@ void AofLoader::adopt_snapshot() {
   });
   if (loaded->origin().has_site_state) on_past_as_site();
   restored_ = restored_by(*loaded);
+  has_repaired_base_ = loaded->origin().was_repaired;
   loaded_to_ = restored_.position;
   loaded->report(node_.logger());
   session_.database = static_cast<unsigned>(restored_.stream_db);
@@ -291,7 +292,10 @@ Restored AofLoader::take_restored() {
   CHECK(next_ == files_.size() && reader_ == nullptr);
   restored_.stream_db = session_.database;
   restored_.is_from_aof = true;
-  if (has_unplaced_write_) restored_.last_write.emplace();
+  if (has_unplaced_write_ || has_repaired_base_) restored_.last_write.emplace();
+  // The records name a position, but without the keys that the repair left out, these data are
+  // not those of that position.
+  if (has_repaired_base_) restored_.position.reset();
   if (!restored_.position || restored_.position->offset != tail_end_) restored_.tail.clear();
   return std::move(restored_);
 }

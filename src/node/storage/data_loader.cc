@@ -30,6 +30,7 @@ constexpr Bytes kKnownAux[] = {persist::kAuxSite,
                                "slot-info",
                                "cluster-asm-task",
                                persist::kAuxLastWrite,
+                               persist::kAuxRepaired,
                                persist::kAuxWatched};
 constexpr std::size_t kUnknownAuxMax = 16;  // that are named in the log
 }  // namespace
@@ -54,6 +55,7 @@ Result<> DataLoader::on_aux(Bytes key, Bytes value) {
   if (key == persist::kAuxAncestry) origin_.ancestry = log::Ancestry::parse(value);
   if (key == persist::kAuxLastWrite) origin_.last_write = log::Position::parse(value);
   if (key == persist::kAuxWatched) origin_.was_watched = true;
+  if (key == persist::kAuxRepaired) origin_.was_repaired = true;
   if (key == persist::kAuxAsOfMs) origin_.as_of_ms = parse_int(value).value_or(0);
   if (std::ranges::find(kKnownAux, key) == std::end(kKnownAux) &&
       unknown_aux_.size() < kUnknownAuxMax)

@@ -55,6 +55,7 @@ class DataLoader final : private persist::RdbSink {
     log::Ancestry ancestry;
     std::optional<log::Position> last_write;  // as in Restored
     bool was_watched = false;
+    bool was_repaired = false;
     std::optional<UnixMs> as_of_ms;  // see persist::RdbInfo
   };
   const Origin& origin() const { return origin_; }

@@ -208,7 +208,7 @@ TEST_F(CheckTest, every_key_that_can_be_read_is_saved) {
   EXPECT_FALSE(RdbCheck(console).check(path("a.rdb")).value());
   ASSERT_TRUE(fix_rdb(console, path("a.rdb")));
   EXPECT_EQ(read("a.rdb.damaged.1"), text);
-  EXPECT_TRUE(has_said("Left out: the ")) << said;
+  EXPECT_TRUE(has_said("Left out: all keys from byte ")) << said;
   EXPECT_TRUE(RdbCheck(console).check(path("a.rdb")).value()) << said;
   said.clear();
   EXPECT_TRUE(print_rdb_as_json(console, path("a.rdb")));

@@ -2,8 +2,10 @@
 
 #include <algorithm>
 
+#include "data/persist/long_aux.h"
 #include "data/persist/rdb_encoder.h"
 #include "data/persist/rdb_file.h"
+#include "data/persist/rdb_head.h"
 #include "data/persist/rdb_loader.h"
 #include "data/persist/values.h"
 #include "programs/check/file_parts.h"
@@ -12,6 +14,12 @@ namespace banyan::check {
 namespace {
 
 constexpr std::size_t kChunkBytes = 1 << 20;
+
+// These fields state which writes the data contain, which is no longer true after a repair. With
+// them, a server would resume replication and stay incomplete without any sign of it.
+constexpr Bytes kPositionFields[] = {
+    "repl-id",           "repl-offset",     persist::kAuxAncestry,     persist::kAuxLastWrite,
+    persist::kAuxAsOfMs, persist::kAuxSite, persist::kAuxSiteContinued};
 
 // Writes what it is given to a new file, in the old one's own bytes; only whole values.
 class Salvage final : public persist::RdbSink {
@@ -26,6 +34,7 @@ class Salvage final : public persist::RdbSink {
 
   Result<> begin() {
     encoder_.pass(head_);
+    encoder_.aux(persist::kAuxRepaired, "1");
     return file_.append(head_);
   }
   Result<> end() {
@@ -36,7 +45,8 @@ class Salvage final : public persist::RdbSink {
   std::uint64_t lost() const { return lost_; }
 
   Result<> on_aux(Bytes key, Bytes value) override {
-    encoder_.aux(key, value);
+    if (std::ranges::find(kPositionFields, key) == std::end(kPositionFields))
+      encoder_.aux(key, value);
     return {};
   }
   Result<> on_select(std::uint64_t db) override {
@@ -115,8 +125,8 @@ Result<> fix_rdb(const Console& console, const std::string& path) {
   });
   if (!read && read.error().code() == Errc::io) return read;
   if (!loader.done())
-    console.say("Left out: the {} bytes from offset {} on: {}", size - loader.offset(),
-                loader.offset(), read ? "the file ends too early" : read.error().describe());
+    console.say("Left out: all keys from byte {} on, whose number is unknown: {}", loader.offset(),
+                read ? "the file ends too early" : read.error().describe());
   else if (salvage.lost() == 0)
     console.say(
         "Checksum mismatch: every key loads, but some data is corrupt, and the checksum cannot "
@@ -124,6 +134,9 @@ Result<> fix_rdb(const Console& console, const std::string& path) {
   TRY_DO(salvage.end());
   console.say("{} keys can be kept; {} more were found but cannot be read.", salvage.kept(),
               salvage.lost());
+  console.say(
+      "The repaired file has no replication position, so a replica that starts from it copies its "
+      "primary again.");
   if (!console.may_continue()) return fail("Aborting...");
   const std::string kept = free_name(console.files, path, "damaged");
   TRY_DO(copy_part(console.files, path, 0, size, kept));
