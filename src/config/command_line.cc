@@ -52,8 +52,7 @@ options::Section source_options(CommandLine& told) {
                .set = options::store(told.config_file)},
               {.name = options::kAnySetting,
                .more = "VALUE",
-               .help = "Any setting of redis.conf, with its values. The first value may begin with "
-                       "dashes.",
+               .help = "Any setting of redis.conf, with its values.",
                .set = add_given_setting(told)},
               {.name = "--save",
                .help = "Without a value, turn automatic snapshots off.",
@@ -71,32 +70,33 @@ options::Section source_options(CommandLine& told) {
 
 options::Program declare_server(CommandLine& told) {
   using Mode = CommandLine::Mode;
-  return {.name = "banyan-server",
-          .alias = "banyan-sentinel",
-          .summary = "in-memory data store that speaks Redis's protocols",
-          .version = fmt::format("{} redis={} bits={}", options::version_of("server"),
-                                 kRedisVersion, sizeof(void*) * 8),
-          .forms = {"banyan-server [FILE.conf] [--SETTING VALUE...]... [-]",
-                    "banyan-server FILE.conf --sentinel [--SETTING VALUE...]...",
-                    "banyan-sentinel FILE.conf [--SETTING VALUE...]..."},
-          .description =
-              "banyan-server runs one node. It reads the configuration file first, then standard "
-              "input if the argument - is given, and then the settings on the command line. The "
-              "man page banyan.conf(5) describes all settings, and banyan-commands(7) describes "
-              "the commands that clients can send.\nbanyan-sentinel watches a primary and its "
-              "replicas together with other Sentinels, and replaces the primary when it fails. It "
-              "records what it learns in its configuration file.",
-          .table = {source_options(told),
-                    sentinel_options(told),
-                    {.title = "Options that must be the first argument",
-                     .options = {options::help_option(options::assign(told.mode, Mode::help)),
-                                 options::version_option(options::assign(told.mode, Mode::version)),
-                                 {.name = "--check-system",
-                                  .help = "Report that this server has no system checks, and exit "
-                                          "with status 1. Use banyan doctor instead.",
-                                  .set = options::assign(told.mode, Mode::check_system),
-                                  .takes_rest = true}}}},
-          .examples = {"banyan-server /etc/redis.conf --port 6380 --loglevel verbose"}};
+  return {
+      .name = "banyan-server",
+      .alias = "banyan-sentinel",
+      .summary = "in-memory data store that speaks Redis's protocols",
+      .version = fmt::format("{} redis={} bits={}", options::version_of("server"), kRedisVersion,
+                             sizeof(void*) * 8),
+      .forms = {"banyan-server [FILE.conf] [--SETTING VALUE...]... [-]",
+                "banyan-server FILE.conf --sentinel [--SETTING VALUE...]...",
+                "banyan-sentinel FILE.conf [--SETTING VALUE...]..."},
+      .description =
+          "banyan-server runs one node. It reads the configuration file first, then standard "
+          "input if the argument - is given, and then the settings on the command line. The "
+          "man page banyan.conf(5) describes all settings, and banyan-commands(7) describes "
+          "the commands that clients can send.\nbanyan-sentinel watches a primary and its "
+          "replicas together with other Sentinels, and replaces the primary when it fails. It "
+          "records what it learns in its configuration file.",
+      .table = {source_options(told),
+                sentinel_options(told),
+                {.title = "Options that must be the first argument",
+                 .options = {options::help_option(options::assign(told.mode, Mode::help)),
+                             options::version_option(options::assign(told.mode, Mode::version)),
+                             {.name = "--check-system",
+                              .help =
+                                  "Not supported; exits with status 1. Use banyan doctor instead.",
+                              .set = options::assign(told.mode, Mode::check_system),
+                              .takes_rest = true}}}},
+      .examples = {"banyan-server /etc/redis.conf --port 6380 --loglevel verbose"}};
 }
 
 // Returns the position in `line` of the first word after which a password may follow. The word

@@ -215,9 +215,11 @@ Result<> ConfigReader::finish(std::vector<std::string>& warnings) {
   if (is_cluster && !into_.replication.primary_host.empty())
     return fail(fatal(places_["replicaof"] + ": replicaof directive not allowed in cluster mode"));
   if (is_cluster && into_.limits.databases != into_.cluster.databases) {
-    warnings.push_back(
-        fmt::format("WARNING: Changing databases number from {} to {} since we are in cluster mode",
-                    into_.limits.databases, into_.cluster.databases));
+    if (places_.contains("databases"))
+      warnings.push_back(
+          fmt::format("The setting databases {} is ignored in cluster mode, where "
+                      "cluster-databases sets the number to {}.",
+                      into_.limits.databases, into_.cluster.databases));
     into_.limits.databases = into_.cluster.databases;
   }
   into_.process.hz = std::clamp(into_.process.hz, kHzMin, kHzMax);

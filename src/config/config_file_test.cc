@@ -163,9 +163,14 @@ TEST_F(ConfigFileTest, what_does_not_fit_together_is_an_error) {
 TEST_F(ConfigFileTest, a_cluster_node_has_one_database) {
   EXPECT_EQ(error("cluster-enabled yes\n"), "no error");
   EXPECT_EQ(settings.limits.databases, 1);
+  EXPECT_TRUE(warnings.empty());
+}
+
+TEST_F(ConfigFileTest, a_cluster_node_warns_if_more_databases_were_asked_for) {
+  EXPECT_EQ(error("cluster-enabled yes\ndatabases 16\n"), "no error");
+  EXPECT_EQ(settings.limits.databases, 1);
   ASSERT_EQ(warnings.size(), 1u);
-  EXPECT_EQ(warnings[0],
-            "WARNING: Changing databases number from 16 to 1 since we are in cluster mode");
+  EXPECT_TRUE(warnings[0].starts_with("The setting databases 16 is ignored in cluster mode"));
 }
 
 TEST_F(ConfigFileTest, hz_is_moved_into_its_range) {

@@ -103,11 +103,12 @@ bool is_high(const MemoryFigures::Waste& waste, double ratio) {
 }
 
 std::string diagnosis(const MemoryFigures& m) {
-  if (m.used < 5 * 1024 * 1024)
+  const bool is_full = m.limit != 0 && m.used > m.limit / 100 * 99 + m.not_counted;
+  if (m.used < 5 * 1024 * 1024 && !is_full)
     return "Hi Sam, this instance is empty or is using very little memory, so there is nothing to "
            "report yet.\n";
   std::string report;
-  if (m.limit != 0 && m.used > m.limit / 100 * 99 + m.not_counted)
+  if (is_full)
     report += fmt::format(
         " * Memory limit reached: {} of maxmemory {} are in use, so keys are evicted or writes are "
         "refused, depending on maxmemory-policy. Keys and values take {}, their tables {}, client "

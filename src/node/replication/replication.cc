@@ -3,7 +3,6 @@
 #include <fmt/core.h>
 
 #include "node/clients/all_workers.h"
-#include "node/clients/client_info.h"
 #include "node/clients/durability.h"
 #include "node/log/certain_replies.h"
 #include "node/storage/persistence.h"
@@ -254,11 +253,7 @@ Result<> Replication::take_over(const std::vector<std::string>& words,
                         replication::printable(request->replid));
   TRY_DO(replication::check_failover(*request, !is_replica(), history_.now().id.text()));
   upstream_.read_rest();
-  const ClientFigures figures{.local_address = client.stream->local().to_string(),
-                              .descriptor = client.stream->descriptor()};
-  follow(std::nullopt,
-         fmt::format("handed over by the former primary '{}'",
-                     describe_client(client.session, figures, node_.main_worker().loop().now())));
+  follow(std::nullopt, "handed over by the former primary on " + client.stream->peer().host);
   lease_.lead(PrimaryLease::Cause::handover);
   return {};
 }

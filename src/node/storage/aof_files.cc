@@ -107,8 +107,8 @@ Result<AofFiles::Sizes> AofFiles::open_last() {
   const bool is_new = manifest_.increments.empty();
   if (is_new) manifest_.increments.push_back(manifest_.next_increment(folder_->stem()));
   const persist::AofFile& last = manifest_.increments.back();
-  node_.logger().notice("{} {}, the increment of the append-only file that receives new writes.",
-                        is_new ? "Creating" : "Opening", last.name);
+  node_.logger().notice("{} {}, to which new writes are appended.", is_new ? "Creating" : "Opening",
+                        last.name);
   TRY(std::unique_ptr<File> file, files.open_append(folder_->path_of(last)));
   TRY(const std::uint64_t size, file->size());
   if (is_new) TRY_DO(folder_->write(manifest_));

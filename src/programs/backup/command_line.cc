@@ -52,8 +52,8 @@ options::Section recording_options(Variables& into) {
               {.name = "--keep",
                .value = "PERIOD",
                .help = "Remove the backups that are not needed to restore the last PERIOD, such as "
-                       "36h or 14d. The last verified backup is never removed. With this option, "
-                       "create verifies its backup. Without it, all backups are kept.",
+                       "36h or 14d. By default, all backups are kept. The last verified backup is "
+                       "never removed, and create verifies its new backup before it removes any.",
                .set = store_parsed(into.told.keep_ms, parse_period)},
               {.name = "--new-source",
                .help = "Accept that the last backup in DEST was taken from another URL. The "
@@ -105,7 +105,8 @@ options::Section restoring_options(Variables& into) {
   return {
       .title = "What is restored, and where",
       .options = {
-          operand("DEST", "The destination that holds the backups.", told.destination),
+          operand("DEST", "The folder or S3 location where the backups are stored.",
+                  told.destination),
           {.name = "--dir",
            .value = "DIR",
            .help = "Write all keys to DIR/dump.rdb, from which a single server can start.",
@@ -165,8 +166,8 @@ options::Section destination_options(CommandLine& told) {
           .options = {
               {.name = "--key-file",
                .value = "FILE",
-               .help = "A file that age-keygen has made. Its first key encrypts the data, and all "
-                       "of its keys are tried to decrypt them.",
+               .help = "A file of keys that age-keygen has made. All of its keys are tried to "
+                       "decrypt backups, and the first one encrypts new backups.",
                .set = options::store(told.key_file)},
               {.name = "--s3-endpoint",
                .value = "URL",
@@ -217,7 +218,7 @@ options::Section server_options(Variables& into) {
                .help = "The user for the Sentinels.",
                .set = options::store(into.sentinels.user)},
               {.name = "--sentinel-password",
-               .value = "WORD",
+               .value = "PASSWORD",
                .help = "The password for the Sentinels. The one in a URL is only for the servers.",
                .set = options::store(into.sentinels.password),
                .is_secret = true},

@@ -83,7 +83,7 @@ options::Section aof_options(Arguments& into) {
 }
 
 options::Section lone_options(Arguments& into) {
-  return {.title = "Instead of the options and the file",
+  return {.title = "General options",
           .options = {options::version_option(options::assign(into.what, What::version))}};
 }
 

@@ -163,39 +163,42 @@ options::Section server_options(Variables& into) {
 
 options::Section page_options(Variables& into) {
   CommandLine& config = into.config;
-  return {.title = "The page and its users",
-          .options = {
-              {.name = "--listen",
-               .value = "HOST:PORT",
-               .help = "The address of the page. The default is 127.0.0.1:8080. An address that "
-                       "other machines can reach requires --password-file or --users-file.",
-               .set = options::store(into.listen)},
-              {.name = "--password-file",
-               .value = "FILE",
-               .help = "A file whose first line is the password of the user admin, or its hash.",
-               .set = options::store(config.password_file)},
-              {.name = "--users-file",
-               .value = "FILE",
-               .help = "Instead of --password-file, a file with a line NAME ROLE PASSWORD for each "
-                       "user. The roles are look, read, edit and operate. Make the lines with "
-                       "--hash-password.",
-               .set = options::store(config.users_file)},
-              {.name = "--hash-password",
-               .value = "NAME ROLE",
-               .help = "Read a password from standard input, print a line for the users file with "
-                       "a salted scrypt hash of that password, and exit.",
-               .set = [&config](const options::Given& given) -> Result<> {
-                 TRY_IN(config.hashed_user, parse_user(given.values[0], given.values[1]),
-                        "--hash-password");
-                 return {};
-               },
-               .needs = "a name and a role"},
-              {.name = "--audit-file",
-               .value = "FILE",
-               .help = "The file that records who changed what, as lines of JSON. The default is "
-                       "standard output.",
-               .set = options::store(config.audit_file)},
-          }};
+  return {
+      .title = "The page and its users",
+      .options = {
+          {.name = "--listen",
+           .value = "HOST:PORT",
+           .help = "The address of the page. The default is 127.0.0.1:8080. An address that "
+                   "other machines can reach requires --password-file or --users-file.",
+           .set = options::store(into.listen)},
+          {.name = "--password-file",
+           .value = "FILE",
+           .help = "A file whose first line is the password of the user admin, or its hash.",
+           .set = options::store(config.password_file)},
+          {.name = "--users-file",
+           .value = "FILE",
+           .help =
+               "Instead of --password-file, a file with a line NAME ROLE PASSWORD for each "
+               "user. The roles are look (see the servers), read (also see the data), edit (also "
+               "change the data) and operate (also reconfigure the servers). Make the lines with "
+               "--hash-password.",
+           .set = options::store(config.users_file)},
+          {.name = "--hash-password",
+           .value = "NAME ROLE",
+           .help = "Read a password from standard input, print a line for the users file with "
+                   "a salted scrypt hash of that password, and exit.",
+           .set = [&config](const options::Given& given) -> Result<> {
+             TRY_IN(config.hashed_user, parse_user(given.values[0], given.values[1]),
+                    "--hash-password");
+             return {};
+           },
+           .needs = "a name and a role"},
+          {.name = "--audit-file",
+           .value = "FILE",
+           .help = "The file that records who changed what, as lines of JSON. The default is "
+                   "standard output.",
+           .set = options::store(config.audit_file)},
+      }};
 }
 
 options::Section tls_options(Variables& into) {

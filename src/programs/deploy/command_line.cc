@@ -43,7 +43,8 @@ options::Section description_options(CommandLine& told) {
                .set = options::store(told.passwords)},
               {.name = "--local",
                .help = "Run everything on this machine: each machine becomes a loopback address, "
-                       "and keeps its files below the folder of --out.",
+                       "and keeps its files below the folder of --out. This is meant for ./dev up "
+                       "--file, which also starts the servers.",
                .set = options::assign(told.is_local, true)},
           }};
 }
@@ -102,7 +103,7 @@ options::Program declare_deploy(CommandLine& told) {
       .version = options::version_of("deploy"),
       .forms = {"banyan-deploy render FILE --out DIR [OPTION...]",
                 "banyan-deploy apply|restart FILE [OPTION...]",
-                "banyan-deploy prepare DESCRIBED OWN [--run PROGRAM]"},
+                "banyan-deploy prepare FILE.described FILE.conf [--run PROGRAM]"},
       .description =
           "FILE is a description in YAML, which names the machines, the mode, the "
           "number of copies and more. /usr/share/doc/banyan/deployment.md lists its "

@@ -306,7 +306,7 @@ options::Section basic_options(Listeners& listeners) {
            .set = [&pools](const Given& given) { return add_pool(pools, given); },
            .needs = "an address and a URL"},
           {.name = "--ring",
-           .value = "WAY[:HASH]",
+           .value = "METHOD[:HASH]",
            .help = "How the ring of the preceding --listen distributes keys: ketama (the "
                    "default), modula, rendezvous or jedis. The first two take one of "
                    "Twemproxy's hashes, by default fnv1a_64.",
@@ -318,7 +318,7 @@ options::Section basic_options(Listeners& listeners) {
                "two characters, for example {}. This changes the server of keys that contain them.",
            .set = for_last_pool(pools, set_hash_tag)},
           {.name = "--password",
-           .value = "WORD",
+           .value = "PASSWORD",
            .help = "The password that clients of the preceding --listen must send with AUTH.",
            .set = for_last_pool(pools, set_password),
            .is_secret = true},
@@ -377,7 +377,7 @@ options::Section pool_options(std::vector<Pool>& pools) {
                .help = "The user with which the proxy logs in to the Sentinels.",
                .set = for_last_pool(pools, set_sentinel_user)},
               {.name = "--sentinel-password",
-               .value = "WORD",
+               .value = "PASSWORD",
                .help = "The password with which the proxy logs in to the Sentinels.",
                .set = for_last_pool(pools, set_sentinel_password),
                .is_secret = true},
@@ -389,7 +389,7 @@ options::Section read_options(std::vector<Pool>& pools) {
       .title = "Where the reads of the preceding --listen go",
       .options = {
           {.name = "--reads",
-           .value = "WAY",
+           .value = "POLICY",
            .help = "Which servers answer reads: primary, replica, prefer-replica or nearest. "
                    "With prefer-replica, the primary answers while no replica is suitable. "
                    "With nearest, any server may answer, and those in the zone of the proxy "

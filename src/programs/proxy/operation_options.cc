@@ -103,7 +103,7 @@ options::Section operation_options(Operation& operation) {
                .set = store_drain(operation.drain)},
               {.name = "--no-coalescing",
                .help = "Never delay a request. By default, a worker with many busy clients sleeps "
-                       "for about 0.1 ms between its turns, which saves processor time.",
+                       "for about 0.1 ms between batches of requests, which saves processor time.",
                .set = [&operation](const Given&) -> Result<> {
                  operation.coalesces = false;
                  return {};

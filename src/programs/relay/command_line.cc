@@ -185,7 +185,7 @@ options::Section sentinel_options(Variables& into) {
                .help = "The user with which the relay logs in to the Sentinels of the source.",
                .set = options::store(into.sentinels.user)},
               {.name = "--sentinel-password",
-               .value = "WORD",
+               .value = "PASSWORD",
                .help = "The password with which the relay logs in to the Sentinels of the source. "
                        "The password in a URL is only for the servers.",
                .set = options::store(into.sentinels.password),
@@ -195,7 +195,7 @@ options::Section sentinel_options(Variables& into) {
                .help = "The user with which the relay logs in to the Sentinels of the target.",
                .set = options::store(into.target_sentinels.user)},
               {.name = "--target-sentinel-password",
-               .value = "WORD",
+               .value = "PASSWORD",
                .help = "The password with which the relay logs in to the Sentinels of the target.",
                .set = options::store(into.target_sentinels.password),
                .is_secret = true},

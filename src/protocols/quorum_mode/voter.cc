@@ -341,7 +341,7 @@ void Voter::decide(const Data& data, Instant now, Actions& out) {
     out.emplace_back(LogLine{LogLevel::notice,
                              "No majority of the voters is sure to have all confirmed writes, so "
                              "this node takes the most complete data among these voters (" +
-                                 to_text(elected_by_) + ")."});
+                                 to_text(elected_by_) + "). This is normal when a group is new."});
   const auto best =
       std::ranges::max_element(votes_, {}, [](const auto& vote) { return vote.second.rank; });
   if (data.has_all_of(best->second.rank)) return lead(now, out);

@@ -93,8 +93,8 @@ void Leadership::report(Instant now, std::vector<LogLine>& out) {
   if (std::exchange(told_, state_) != state_) {
     if (state_ == State::asking)
       out.push_back({Level::notice,
-                     "This server has restarted as a member of a group, and is checking which node "
-                     "is the primary."});
+                     "This server may belong to a group, so it checks which node is the primary "
+                     "before it serves clients."});
     if (state_ == State::behind)
       out.push_back({Level::warning,
                      "A replica holds newer data than this restarted primary, so this server "

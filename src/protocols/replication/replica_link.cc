@@ -193,7 +193,9 @@ void ReplicaLink::become_primary(Actions& out) {
   leave(last_io_, out);
   if (position_)
     say(Level::notice,
-        "This server gives up its position in the former primary's replication stream.", out);
+        fmt::format("Replication ends at offset {}, because this server becomes a primary.",
+                    position_->offset),
+        out);
   out.emplace_back(BecomePrimary{is_torn_ ? std::nullopt : position_});
   fault_.clear();
   load_error_.clear();
@@ -229,7 +231,7 @@ void ReplicaLink::leave(Instant now, Actions& out) {
         out);
     if (position_)
       say(Level::notice,
-          fmt::format("Keeping the replication offset {}, to resume from there.",
+          fmt::format("This server has applied the replication stream up to offset {}.",
                       position_->offset),
           out);
     down_since_ = now;
@@ -401,7 +403,7 @@ void ReplicaLink::handle(const SnapshotLoaded& event, Instant now, Actions& out)
   fault_.clear();
   is_torn_ = false;
   if (position_)
-    say(Level::notice, "The snapshot replaces the previous replication position.", out);
+    say(Level::verbose, "The snapshot replaces the previous replication position.", out);
   position_ = incoming_;
   fsynced_.reset();  // it counted bytes of the other history
   out.emplace_back(AdoptSnapshot{position_});

@@ -101,6 +101,11 @@ void ReplicaLink::on_ping_reply(const std::string& line, Instant now, Actions& o
         out);
     return retry(now, out);
   }
+  if (line.starts_with("-NOAUTH") && step_after(State::ping_sent) != State::auth_sent)
+    say(Level::warning,
+        fmt::format("The primary {} requires a password, but masterauth is not set.",
+                    host_and_port(*primary_)),
+        out);
   say(Level::notice,
       fmt::format("The primary {} responds; continuing the handshake.", host_and_port(*primary_)),
       out);

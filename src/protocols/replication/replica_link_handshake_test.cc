@@ -100,6 +100,13 @@ TEST_F(ReplicaLinkTest, a_wrong_password_is_logged_and_tried_again) {
   expect_retry_after_pause();
 }
 
+TEST_F(ReplicaLinkTest, names_a_missing_password) {
+  follow();
+  after(Connected{});
+  after_line("-NOAUTH Authentication required.");
+  EXPECT_TRUE(said("requires a password, but masterauth is not set"));
+}
+
 TEST_F(ReplicaLinkTest, a_primary_that_knows_no_replconf_is_still_a_primary) {
   link.set_settings({.announce_ip = "1.2.3.4", .version = "7.2.5"});
   follow();

@@ -348,10 +348,10 @@ void start_failover_if_needed(Group& group, Step& step) {
   failover.is_delay_told = true;
   const auto left = std::chrono::ceil<std::chrono::seconds>(failover.not_before - step.now);
   step.out.push_back(LogLine{
-      Level::warning,
-      fmt::format(
-          "This Sentinel will wait before it attempts another failover of {}, for {} seconds.",
-          group.settings.name, left.count())});
+      Level::warning, fmt::format("This Sentinel starts no failover of {} itself for up to {} "
+                                  "seconds, because it has voted for another Sentinel or its own "
+                                  "attempt has failed. It still votes for the others.",
+                                  group.settings.name, left.count())});
 }
 
 void start_failover(Group& group, const Order& order, Step& step) {

@@ -18,7 +18,8 @@ std::unexpected<Error> refuse_time(const Catalog& catalog, UnixMs time) {
     text += fmt::format(", because it lies in a gap; the nearest times are {} and {}",
                         time_text(before), time_text(after));
   else if (before != 0)
-    text += "; the latest time is " + time_text(before);
+    text += "; the latest time is " + time_text(before) +
+            " (a running backup extends it within seconds)";
   else if (after != 0)
     text += "; the earliest time is " + time_text(after);
   for (const std::string& problem : catalog.problems()) text += "; " + problem;

@@ -69,10 +69,14 @@ void advise_on_cluster(const Node& node, Advices& to) {
     if (each.has_slots) ++voters[each.host], ++all;
   for (const auto& [host, count] : voters)
     if (all > 1 && 2 * count >= all)
-      to.push_back({fmt::format("{} of {} primaries run on {}. If that machine fails, no majority "
-                                "is left to replace them.",
-                                count, all, host),
-                    "redis-cli -h ... CLUSTER FAILOVER     # to a replica on another machine"});
+      to.push_back(
+          {fmt::format("{} of {} primaries run on {}. If that machine fails, no majority "
+                       "is left to replace them{}.",
+                       count, all, host,
+                       field(node.settings, "repl-ack-mode") == "quorum"
+                           ? " quickly, so their shards stop for at least cluster-node-timeout"
+                           : ""),
+           "redis-cli -h ... CLUSTER FAILOVER     # to a replica on another machine"});
   for (const ClusterNode& primary : nodes) {
     if (!primary.has_slots) continue;
     const bool is_safe = std::ranges::any_of(nodes, [&](const ClusterNode& replica) {

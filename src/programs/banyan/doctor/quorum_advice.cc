@@ -27,6 +27,13 @@ std::string in_configuration_of(const std::string& name) {
 
 std::string cli(const Voter& voter) { return Node{.address = voter.address}.cli(); }
 
+// A server on another port than the usual one is probably an instance of the service.
+std::string restart_of(const Voter& voter) {
+  const std::string port = voter.name.substr(voter.name.rfind(':') + 1);
+  return "systemctl restart banyan     # on the machine of " + voter.name +
+         (port == "6379" ? "" : "; the service may be named banyan@" + port);
+}
+
 // Returns the value of repl-voters that most voters have.
 Names common_list(const std::vector<Voter>& voters) {
   Names found;
@@ -58,7 +65,7 @@ void advise_on_unreachable(const std::vector<Voter>& voters, Advices& to) {
                               voter.failure, answering, voters.size(), majority, effect),
                   wants_login
                       ? "masterauth ...     # the password of " + voter.name + ", on all voters"
-                      : "systemctl restart banyan     # on the machine of " + voter.name});
+                      : restart_of(voter)});
   }
 }
 
