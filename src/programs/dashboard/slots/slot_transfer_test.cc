@@ -100,11 +100,11 @@ class Counter : public std::enable_shared_from_this<Counter> {
   void look() {
     if (!leases_.is_following() && under_way_ == 0) leases_.follow();
     for (std::size_t i = 0; i < servers_.size(); ++i)
-      at(i, [this, i, asked = world_.now, reported = leases_.tell()] {
+      at(i, [this, i, asked = world_.now, reported = leases_.next_report()] {
         if (!reported.empty()) servers_[i].reported[leases_.name()] = reported;
-        here([this, i, asked, map = servers_[i].map, has_told = !reported.empty()] {
+        here([this, i, asked, map = servers_[i].map, has_reported = !reported.empty()] {
           if (leases_.is_outdated(map.version)) return void(leases_.adopt(map));
-          if (const auto until = leases_.judge(map.version, asked, has_told))
+          if (const auto until = leases_.lease_end(map.version, asked, has_reported))
             leased_until_[i] = std::max(leased_until_[i], *until);
         });
       });
