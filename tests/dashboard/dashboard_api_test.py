@@ -91,7 +91,7 @@ def test_the_console_asks_for_the_role_that_a_command_needs(nodes: Nodes):
     assert run("bob", "b", "GET", "k") == (200, '"secret"')
     for words in (["FLUSHALL"], ["CONFIG", "GET", "*"], ["EVAL", "return 1", "1", "k"],
                   ["MIGRATE", "h", "1", "k", "0", "9"]):
-        assert run("bob", "b", *words) == (403, "this needs the role operate")
+        assert run("bob", "b", *words) == (403, "this command requires the role operate")
     assert run("eve", "c", "DBSIZE") == (200, ":1")
     assert run("eve", "c", "SUBSCRIBE", "c")[0] == run("eve", "c", "BLPOP", "l", "0")[0] == 400
     assert run("eve", "c", "FLUSHALL") == (200, "+OK")

@@ -175,7 +175,7 @@ def test_wrong_tls_options_are_refused(nodes: Nodes):
         "--tls-listen needs --tls-cert-file": https,
         "must be used together": [*https, *presenting(tls)[:2]],
         "Cannot load the private key": [*https, *presenting(tls)[:2], *presenting(other)[2:]],
-        "Failed to load certificate: no": [*https, *presenting(tls), "--tls-cert-file", "no"],
+        "Cannot load the certificate no": [*https, *presenting(tls), "--tls-cert-file", "no"],
         "add --password-file": [*https, *presenting(tls), "--tls-listen", "0.0.0.0:1"],
         "would not be used": ["redis://127.0.0.1:1", *trusting(tls)],
         "needs --tls-ca-cert-file": ["rediss://127.0.0.1:1", "--tls-skip-name-check"],

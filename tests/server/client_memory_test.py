@@ -33,7 +33,7 @@ def test_clients_that_use_most_are_closed_first_whichever_worker_they_have(nodes
     node.call("CONFIG", "SET", "maxmemory-clients", 11 * MB)
     assert {"c1", "c2", "c3", "c4"} == {name for name in clients_of(node) if name}
     assert node.info("stats")["evicted_clients"] == "2"
-    assert node.log().index("Evicting client: id=") < node.log().index(" name=c6 ")
+    assert node.log().index("maxmemory-clients allows: id=") < node.log().index(" name=c6 ")
     assert node.log().index(" name=c6 ") < node.log().index(" name=c5 ")
     kept[0].send_raw(b"x" * MB)  # by growing, too
     wait_until(lambda: "c4" not in clients_of(node), "the largest makes room")

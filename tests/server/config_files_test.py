@@ -33,7 +33,7 @@ def test_any_editor_may_have_saved_the_file(nodes: Nodes):
 def test_typed_lines_are_read_or_named(nodes: Nodes):
     node = node_with(nodes, "timeout=77\nsave '' # none\nrequirepass “x”\n".encode()).start()
     assert "line 1 of " in node.log() and "an equals sign" in node.log()
-    assert "'requirepass' has curly quotes" in node.log()
+    assert "'requirepass' contains curly quotes" in node.log()
     client = node.client()
     client.call("AUTH", "“x”")
     client.call("CONFIG", "SET", "timeout", 78)

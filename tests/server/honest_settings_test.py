@@ -106,7 +106,8 @@ def test_an_error_names_the_line_also_when_it_is_found_late(nodes: Nodes):
         said = refusal(nodes, line)
         assert f"line 2 of {nodes.nodes[-1].config}: {reason}" in said, said
     said = unstarted(nodes).start_in_vain("--dir", "/none")
-    assert len(said) == 1 and "of the command line: Can't chdir to '/none'" in said[0], said
+    assert len(said) == 1, said
+    assert "of the command line: Cannot change to the directory '/none'" in said[0], said
 
 
 def test_a_server_that_would_listen_nowhere_does_not_start(nodes: Nodes):

@@ -156,7 +156,7 @@ await browse(async (open, shot) => {
   await shot(page, "data-stream");
   await value.getByRole("button", { name: "Consumer groups" }).click();
   await value.getByRole("button", { name: "Settle" }).click();
-  await value.getByRole("textbox", { name: "give it to" }).fill("bob");
+  await value.getByRole("textbox", { name: "Consumer to receive the entry" }).fill("bob");
   await shot(page, "data-consumers");
   await value.getByRole("button", { name: "Claim" }).click();
   await value.getByRole("row", { name: /^1-1 bob/ }).waitFor();

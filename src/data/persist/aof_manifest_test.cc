@@ -32,7 +32,8 @@ TEST(AofManifestTest, no_name_is_given_again_while_its_file_may_be_there) {
       .history = {{"a.1.incr.aof", 1}, {"a.1.base.rdb", 1}, {"a.2.incr.aof", 2}},
       .increments = {}};
   EXPECT_EQ(manifest.next_increment("a").name, "a.3.incr.aof");
-  EXPECT_EQ(complaint_about("file a seq 9223372036854775807 type i\n").substr(0, 7), "Invalid");
+  EXPECT_TRUE(complaint_about("file a seq 9223372036854775807 type i\n")
+                  .starts_with("The manifest of the append-only file has a malformed line"));
 }
 
 TEST(AofManifestTest, names_with_blanks_are_quoted) {

@@ -208,7 +208,7 @@ TEST(RdbParserTest, says_what_is_wrong_and_where) {
        "1 compressed bytes cannot expand to 89 bytes (at byte 14)"},
       {kHeader + b("\x00\xc3\x00\x00"), "0 compressed bytes cannot expand to 0 bytes (at byte 13)"},
       {kHeader + b("\x00\xc3\x03\x20\xe0\x00\x00\x01v"),
-       "invalid LZF compressed string (at byte 16)"},
+       "a string cannot be decompressed with LZF (at byte 16)"},
       {kHeader + b("\x03\x01k\x01\x01x\xfd"), "a score is not a number (at byte 16)"},
       {kHeader + b("\x07\x01k\x09\x06"), "module data contain the unknown opcode 6 (at byte 14)"},
   };

@@ -80,7 +80,7 @@ TEST(Description, names_the_line_and_the_cause_of_a_mistake) {
       {"memory:", "line 3: memory: the value is missing"},
       {"name: again", "line 3: name: this key already appears in line 1"},
       {"settings:\n\ttimeout: 5", "line 4: the line is indented with a tab"},
-      {"settings:\n  timeout 5", "line 3: settings: lines of the form 'name: value'"},
+      {"settings:\n  timeout 5", "line 3: settings: expected lines of the form 'name: value'"},
       {"settings:\n  timeout: soon", "line 4: settings.timeout: argument couldn't be parsed"},
       {"settings:\n  maxmemory: 1gb", "line 4: settings.maxmemory: use the key 'memory'"},
       {"settings:\n  requirepass: secret", "line 4: settings.requirepass: passwords are not"},

@@ -85,7 +85,8 @@ TEST_F(NodeCommandsTest, a_port_that_cannot_be_had_leaves_the_old_one) {
 
 TEST_F(NodeCommandsTest, the_directory_becomes_an_absolute_path) {
   EXPECT_EQ(ask("CONFIG SET dir /nosuch"),
-            "-ERR CONFIG SET failed (possibly related to argument 'dir') - Changing directory: No "
+            "-ERR CONFIG SET failed (possibly related to argument 'dir') - Cannot change the "
+            "directory: No "
             "such file or directory\r\n");
   EXPECT_EQ(ask("CONFIG GET dir"), "*2\r\n$3\r\ndir\r\n$5\r\n/data\r\n");
 }

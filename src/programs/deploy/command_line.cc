@@ -43,8 +43,8 @@ options::Section description_options(CommandLine& told) {
                .set = options::store(told.passwords)},
               {.name = "--local",
                .help = "Run everything on this machine: each machine becomes a loopback address, "
-                       "and keeps its files below the folder of --out. This is meant for ./dev up "
-                       "--file, which also starts the servers.",
+                       "and keeps its files below the folder of --out. This is meant for ./dev up, "
+                       "which also starts the servers.",
                .set = options::assign(told.is_local, true)},
           }};
 }

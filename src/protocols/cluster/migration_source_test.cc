@@ -150,7 +150,8 @@ TEST_F(MigrationSourceTest, different_data_are_sent_anew) {
   tell(Digested{"d"});
   tell(Replied{Value::of_text(Value::Kind::bulk, "e")});
   EXPECT_TRUE(find<Stop>());
-  EXPECT_EQ(migration.message, "the data differ: digest d here, e there");
+  EXPECT_EQ(migration.message,
+            "the data differ: the digest is d on the source and e on the target");
   tick();
   EXPECT_TRUE(out.empty());
   tick(MigrationSource::kRetryPause);

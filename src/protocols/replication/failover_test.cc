@@ -66,7 +66,7 @@ TEST_F(FailoverTest, ends_without_taking_the_role_back_when_an_election_overtake
 TEST_F(FailoverTest, holds_writers_and_then_hands_over_to_a_replica_that_has_everything) {
   EXPECT_EQ(begin({}), "");
   EXPECT_TRUE(find<PauseWrites>());
-  EXPECT_TRUE(said("FAILOVER requested to any replica."));
+  EXPECT_TRUE(said("FAILOVER begins to hand the primary role to any replica."));
   after(WritesPaused{});
   EXPECT_TRUE(find<RequestAcks>()) << "the next acknowledgement may be a second away";
   EXPECT_FALSE(find<Follow>()) << "no replica has everything";

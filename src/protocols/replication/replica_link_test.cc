@@ -269,7 +269,7 @@ TEST_F(ReplicaLinkTest, reconnects_at_once_when_a_good_link_breaks) {
   now += 10s;
   after(StreamApplied{800});
   after(Closed{});
-  EXPECT_TRUE(said("Keeping the replication offset"));
+  EXPECT_TRUE(said("has applied the replication stream up to offset"));
   EXPECT_TRUE(said("Reconnecting to the primary 10.0.0.1:6379"));
   EXPECT_TRUE(find<Connect>());
   EXPECT_EQ(link.down_since(), now);

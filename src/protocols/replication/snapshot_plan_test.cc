@@ -52,13 +52,15 @@ struct SnapshotPlanTest : testing::Test {  // drives one plan by hand
 
 TEST_F(SnapshotPlanTest, waits_for_company_before_it_fills_sockets) {
   arrives(1);
-  EXPECT_TRUE(said("Waiting up to repl-diskless-sync-delay"));
+  EXPECT_TRUE(
+      said("Waiting up to repl-diskless-sync-delay for more replicas to share the snapshot."));
   after(3s);
   arrives(2);
   after(1999ms);
   EXPECT_FALSE(find<StartSnapshot>());
   after(1ms);
-  EXPECT_TRUE(said("streamed directly to the replicas"));
+  EXPECT_TRUE(
+      said("Starting a snapshot for a full synchronisation, streamed directly to the replicas."));
   expect_start(SnapshotTarget::socket, {1, 2});
 }
 
@@ -73,7 +75,7 @@ TEST_F(SnapshotPlanTest, starts_at_once_when_enough_are_there) {
 TEST_F(SnapshotPlanTest, starts_at_once_through_a_file) {
   plan.set_settings({.diskless = false});
   arrives(1);
-  EXPECT_TRUE(said("saved to disk first"));
+  EXPECT_TRUE(said("Starting a snapshot for a full synchronisation, saved to disk first."));
   expect_start(SnapshotTarget::file, {1});
 }
 
@@ -87,7 +89,7 @@ TEST_F(SnapshotPlanTest, a_late_replica_joins_a_file_but_not_a_socket) {
   plan.set_settings({.diskless = false});
   arrives(1);
   arrives(2);
-  EXPECT_TRUE(said("will receive the snapshot that is already being saved"));
+  EXPECT_TRUE(said("The replica will receive the snapshot that is already being saved."));
   EXPECT_EQ(find<JoinSnapshot>()->id, 2);
   EXPECT_EQ(plan.running_for(), (Ids{1, 2}));
   after(SnapshotFinished{true});
@@ -95,7 +97,9 @@ TEST_F(SnapshotPlanTest, a_late_replica_joins_a_file_but_not_a_socket) {
   arrives(3);
   expect_start(SnapshotTarget::socket, {3});
   arrives(4);
-  EXPECT_TRUE(said("is already being streamed to other replicas"));
+  EXPECT_TRUE(
+      said("The current snapshot is already being streamed to other replicas, so the replica waits "
+           "for the next one."));
   after(SnapshotFinished{true});
   expect_start(SnapshotTarget::socket, {4});
 }
@@ -104,7 +108,8 @@ TEST_F(SnapshotPlanTest, no_replica_joins_a_file_if_the_stream_was_not_kept) {
   plan.set_settings({.diskless = false});
   after(ReplicaWaiting{.id = 1, .capa_eof = true, .rdb_only = true, .filter = {}});
   arrives(2);
-  EXPECT_TRUE(said("cannot use the snapshot that is being saved"));
+  EXPECT_TRUE(
+      said("The replica cannot use the snapshot that is being saved, and waits for the next one."));
   after(ReplicaWaiting{.id = 3, .capa_eof = true, .rdb_only = true, .filter = {}});
   EXPECT_TRUE(find<JoinSnapshot>()) << "it wants no stream";
   after(SnapshotFinished{true});
@@ -132,7 +137,9 @@ TEST_F(SnapshotPlanTest, waits_while_another_walk_runs) {
   plan.set_settings({.diskless = false});
   after(OtherWalk{true});
   arrives(1);
-  EXPECT_TRUE(said("Another background save or rewrite is running"));
+  EXPECT_TRUE(
+      said("Another background save or rewrite is running, so the snapshot for the replica starts "
+           "after it."));
   after(100s);
   EXPECT_TRUE(actions.empty());
   after(OtherWalk{false});
