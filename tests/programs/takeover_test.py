@@ -7,8 +7,10 @@ import socket
 from pathlib import Path
 
 from programs.doctor_test import banyan
+from lib import peers
 from lib.digest import content
 from lib.load import Writer, fill, fill_types
+from lib.machine import fenced
 from lib.nodes import Node, Nodes, Skip, redis_path
 from lib.wait import wait_until
 
@@ -87,6 +89,27 @@ def test_redis_is_taken_over_and_gets_its_place_back_without_losing_a_write(node
             assert f"port {port}" in old.ours.read_text()
         finally:
             old.end()
+
+
+@peers.needs("valkey")
+def test_the_commands_of_the_manual_take_over_valkey_and_give_it_back(nodes: Nodes):
+    old = Old(nodes, program=peers.server("valkey"))
+    fill(old.redis)
+    fill_types(old.redis)
+    before = lasting(old.redis)
+    try:
+        for commands, is_ours in zip(fenced("migration.md", "One server"), (True, False),
+                                     strict=True):
+            for line in commands.splitlines():
+                words = line.partition("#")[0].split()
+                words.remove("/etc/redis/redis.conf")
+                assert words[:2] == ["banyan", "takeover"], line
+                old.take_over(*words[2:])
+            assert ("banyan_version" in old.redis.info("server")) == is_ours
+            assert lasting(old.redis) == before
+        assert "valkey_version" in old.redis.info("server")
+    finally:
+        old.end()
 
 
 def test_users_settings_and_renamed_commands_pass_in_both_directions(nodes: Nodes):
