@@ -96,8 +96,6 @@ std::int64_t Runner::append(unsigned database, std::span<const Bytes> words, Byt
   if (is_verbatim && (raw.starts_with('*') || is_long) && !gathering_ &&
       !shared_.registry.has_renames()) {
     const log::EntryInfo info{.database = static_cast<std::uint16_t>(database),
-                              .slot = log::kNoSlot,
-                              .origin = 0,
                               .time = context_.now};
     if (!is_long) return stats_.last_write = shared_.log.append(info, raw).bytes();
     std::string headers;

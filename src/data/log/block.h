@@ -19,6 +19,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <utility>
 #include <vector>
 
 #include "data/log/marks.h"
@@ -67,18 +68,14 @@ class BlockChain {
   void unpin(Block* block) { release(block); }
 
   void mark(Block* block, std::uint16_t start, const EntryInfo& info) {
-    mark_bytes_ += block->marks.add(start, info);
+    if (!block->marks.covers(info)) mark_bytes_ += block->marks.add(start, info);
   }
 
   std::size_t bytes_in_use() const { return in_use_ * sizeof(Block) + mark_bytes_; }
   std::size_t spare_bytes() const { return spare_count_ * sizeof(Block) + garbage_bytes_; }
 
   // Unlinks what waits to be freed; hand it to destroy() after unlocking.
-  Block* take_garbage() {
-    Block* garbage = garbage_;
-    garbage_ = nullptr;
-    return garbage;
-  }
+  Block* take_garbage() { return garbage_ == nullptr ? nullptr : std::exchange(garbage_, nullptr); }
   void destroy(Block* garbage);
 
  private:

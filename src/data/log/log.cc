@@ -11,6 +11,10 @@ namespace banyan::log {
 namespace {
 // As good as unlimited, and can be added to any offset.
 constexpr std::int64_t kMaxBacklogBytes = std::int64_t{1} << 61;
+
+Entry entry_of(const Block& block, const Marks::Mark& mark) {
+  return {block.base + mark.start, {.database = mark.database, .time = mark.time}};
+}
 }  // namespace
 
 Log::Log(std::int64_t backlog_size_bytes) { set_backlog_size(backlog_size_bytes); }
@@ -167,7 +171,7 @@ Window Log::window() const {
   return window_locked();
 }
 
-std::optional<Entry> Log::entry_at_or_after(Offset at) const {
+std::optional<Entry> Log::mark_at_or_after(Offset at) const {
   std::lock_guard lock(mutex_);
   const Window window = window_locked();
   if (at >= window.next) return std::nullopt;
@@ -175,8 +179,21 @@ std::optional<Entry> Log::entry_at_or_after(Offset at) const {
   for (std::size_t i = chain_.find(at); i < chain_.size(); ++i) {
     const Block* block = chain_.at(i);
     const auto from = at > block->base ? static_cast<std::size_t>(at - block->base) : 0;
-    if (const auto found = block->marks.at_or_after(from))
-      return Entry{block->base + found->start, found->info};
+    if (const Marks::Mark* found = block->marks.at_or_after(from)) return entry_of(*block, *found);
+  }
+  return std::nullopt;
+}
+
+std::optional<Entry> Log::mark_at_or_before(Offset at) const {
+  std::lock_guard lock(mutex_);
+  const Window window = window_locked();
+  if (!window.active || at < window.first) return std::nullopt;
+  at = std::min(at, window.next);
+  for (std::size_t i = chain_.find(at) + 1; i-- > 0;) {
+    const Block* block = chain_.at(i);
+    if (const Marks::Mark* found =
+            block->marks.at_or_before(static_cast<std::size_t>(at - block->base)))
+      return entry_of(*block, *found);
   }
   return std::nullopt;
 }

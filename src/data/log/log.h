@@ -32,7 +32,7 @@
 #include "data/log/block.h"
 #include "data/log/marks.h"
 #include "data/log/offset.h"
-#include "data/log/spinning_mutex.h"
+#include "data/log/spin_lock.h"
 
 namespace banyan::log {
 
@@ -117,9 +117,10 @@ class Log {
 
   Offset next() const { return Offset(published_.load(std::memory_order_acquire)); }
   Window window() const;
-  // The first entry in the window that starts at `at` or later: what comes first in the window may
-  // be the rest of an entry. O(log entries), but for entries larger than a block.
-  std::optional<Entry> entry_at_or_after(Offset at) const;
+  // The nearest marked entry in the window (marks.h). The first entry of each block is marked; the
+  // bytes in front of it are the rest of an earlier entry.
+  std::optional<Entry> mark_at_or_after(Offset at) const;
+  std::optional<Entry> mark_at_or_before(Offset at) const;
   Figures figures() const;
 
  private:
@@ -160,19 +161,22 @@ class Log {
   bool trim_locked(std::size_t blocks);  // at most so many
   void restart_at(Offset next);
 
-  mutable Yielding<SpinningMutex> mutex_;
-  BlockChain chain_;
-  Offset written_;  // >= published_; the difference is unfinished
-  std::int64_t backlog_size_bytes_ = 0;
-  Offset trim_from_;                     // no use in trying while next() is less
+  // Every append writes to this cache line, so it moves between the workers' cores. All other
+  // members change only now and then, and stay in the caches of all cores.
+  alignas(64) mutable Yielding<SpinLock> mutex_;
+  bool armed_ = false;
   std::int32_t selected_database_ = -1;  // -1 = unknown to the stream's readers
+  Offset written_;                       // >= published_; the difference is unfinished
+  std::atomic<std::int64_t> published_ = 0;
+
+  alignas(64) BlockChain chain_;
+  std::int64_t backlog_size_bytes_ = 0;
+  Offset trim_from_;  // no use in trying while next() is less
   std::string stamp_;
   UnixMs stamped_at_ = 0;
-  bool armed_ = false;
   std::size_t readers_ = 0;
   Task on_append_;
 
-  std::atomic<std::int64_t> published_ = 0;
   // Every command reads this, so it must not share a cache line with what appends write.
   alignas(64) std::atomic<bool> active_ = false;
   // Raised before published_ moves to another history: a reader that sees the new offset sees that

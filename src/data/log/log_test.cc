@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <map>
+
 #include "base/rng.h"
 #include "data/log/reader.h"
 #include "data/log/stream_for_test.h"
@@ -22,7 +24,7 @@ TEST_F(LogTest, is_inactive_until_asked_and_offsets_stand_still) {
   log.deactivate();
   EXPECT_FALSE(log.trim());
   EXPECT_EQ(Reader::open(log, Offset(0)), nullptr);
-  EXPECT_EQ(log.entry_at_or_after(Offset(0)), std::nullopt);
+  EXPECT_EQ(log.mark_at_or_after(Offset(0)), std::nullopt);
   EXPECT_EQ(log.window(), (Window{Offset(0), Offset(0), false}));
   EXPECT_EQ(log.figures().held_bytes, 0U);
 }
@@ -82,34 +84,40 @@ TEST_F(LogTest, selects_anew_after_bytes_from_upstream) {
   EXPECT_EQ(take(*reader), "*2\r\n$6\r\nSELECT\r\n$1\r\n1\r\nb");
 }
 
-TEST_F(LogTest, finds_entries_and_what_is_known_of_them) {
+TEST_F(LogTest, a_mark_starts_an_entry_and_describes_those_up_to_the_next_mark) {
   log.activate(Offset(100));
-  std::vector<Entry> entries;
+  std::map<Offset, EntryInfo> entries;
   Rng rng(1);
   for (int i = 0; i < 20'000; ++i) {
-    const EntryInfo info{.database = kNoDatabase,
-                         .slot = static_cast<std::uint16_t>(rng.below(16384)),
-                         .origin = static_cast<std::uint32_t>(rng.below(50) / 49),
-                         .time = 1'700'000'000'000 + i * 40 - (rng.chance(0.01) ? 5000 : 0)};
-    entries.push_back({log.next(), info});
-    append_pattern(log, 0);
+    const EntryInfo info{.database = rng.chance(0.01) ? kNoDatabase : std::uint16_t{3},
+                         .time = 1'700'000'000'000 + i / 40 - (rng.chance(0.01) ? 5000 : 0)};
+    entries[log.next()] = info;
     log.append(info, std::string(1 + rng.below(rng.chance(0.001) ? 200'000 : 60), 'x'));
   }
   const Offset first = log.window().first;
   ASSERT_GT(first, Offset(100));
-  for (std::size_t i = 0; i < entries.size(); ++i) {
-    if (entries[i].start < first) continue;
-    const auto exact = log.entry_at_or_after(entries[i].start);
-    ASSERT_TRUE(exact);
-    ASSERT_EQ(exact->start, entries[i].start);
-    ASSERT_EQ(exact->info, entries[i].info);
-    if (i + 1 == entries.size()) break;
-    const auto following = log.entry_at_or_after(entries[i].start + 1);
-    ASSERT_TRUE(following);
-    ASSERT_EQ(following->start, entries[i + 1].start);
+  std::size_t seen = 0, marked = 0;
+  for (auto entry = entries.lower_bound(first); entry != entries.end(); ++entry, ++seen) {
+    const auto before = log.mark_at_or_before(entry->first);
+    ASSERT_TRUE(before && entries.contains(before->start));
+    ASSERT_EQ(before->info, entry->second);
+    ASSERT_LT(entry->first - before->start, kBlock);
+    marked += before->start == entry->first ? 1U : 0U;
+    const auto after = log.mark_at_or_after(before->start + 1);
+    ASSERT_TRUE(!after || (after->start > entry->first && entries.contains(after->start)));
   }
-  EXPECT_EQ(log.entry_at_or_after(entries.back().start + 1), std::nullopt);
-  EXPECT_GE(log.entry_at_or_after(Offset(0))->start, first);
+  EXPECT_LT(marked, seen / 5);
+  EXPECT_EQ(log.mark_at_or_after(entries.rbegin()->first + 1), std::nullopt);
+  EXPECT_GE(log.mark_at_or_after(Offset(0))->start, first);
+  EXPECT_EQ(log.mark_at_or_before(first - 1), std::nullopt);
+}
+
+TEST_F(LogTest, finds_the_mark_of_an_entry_that_spans_blocks) {
+  log.activate(Offset(0));
+  log.append({.time = 1}, "a");
+  log.append({.time = 2}, std::string(2 * kBlockBytes, 'b'));
+  EXPECT_EQ(log.mark_at_or_before(Offset(2 * kBlock))->start, Offset(1));
+  EXPECT_EQ(log.mark_at_or_before(log.next() + 5)->info.time, 2);
 }
 
 TEST_F(LogTest, hides_a_half_received_command_and_can_drop_it) {
@@ -119,11 +127,11 @@ TEST_F(LogTest, hides_a_half_received_command_and_can_drop_it) {
   log.append_raw(Bytes(whole).substr(0, 2 * kBlockBytes));
   EXPECT_EQ(look(*reader), "");
   EXPECT_EQ(log.figures().unfinished_bytes, 2 * kBlock);
-  log.finish({.slot = 9}, Offset(10));
+  log.finish({.database = 9}, Offset(10));
   EXPECT_EQ(take(*reader), whole.substr(0, 10));
-  log.finish({.slot = 8}, Offset(kBlock));
-  EXPECT_EQ(log.entry_at_or_after(Offset(1))->start, Offset(10));
-  EXPECT_EQ(log.entry_at_or_after(Offset(1))->info.slot, 8);
+  log.finish({.database = 8}, Offset(kBlock));
+  EXPECT_EQ(log.mark_at_or_after(Offset(1))->start, Offset(10));
+  EXPECT_EQ(log.mark_at_or_after(Offset(1))->info.database, 8);
   log.truncate_tail(Offset(kBlock));
   EXPECT_EQ(log.figures().unfinished_bytes, 0);
 

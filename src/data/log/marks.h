@@ -1,13 +1,13 @@
-// Marks: where the entries of one block start, and what is known about each.
+// Marks: the starts of some entries of one block, with their database and time.
 //
-// Vocabulary   A *run* is a stretch of entries with the same database and origin, close in time; a
-//              mark holds only what differs within its run. Six bytes an entry in the usual case.
-// Invariants   Starts are added in ascending order, each below 2^16.
-// Threads      None; guarded by the log's lock.
+// Invariants   An entry gets a mark if it is the first in its block, or if its database or its
+//              millisecond differs from that of the last mark. A mark therefore also describes the
+//              entries up to the next mark, and most appends write nothing here that the other
+//              workers' caches would have to fetch. Starts ascend, and each is below 2^16.
+// Threads      The log's lock guards the marks.
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <vector>
 
 #include "base/time.h"
@@ -15,47 +15,42 @@
 namespace banyan::log {
 
 inline constexpr std::uint16_t kNoDatabase = 0xffff;  // PING and the like: true in any database
-inline constexpr std::uint16_t kNoSlot = 0xffff;      // no key, or keys of several slots
 
 struct EntryInfo {
   std::uint16_t database = kNoDatabase;
-  std::uint16_t slot = kNoSlot;
-  std::uint32_t origin = 0;  // which site wrote it first; 0 = this one
   UnixMs time = 0;
   friend bool operator==(const EntryInfo&, const EntryInfo&) = default;
 };
 
 class Marks {
  public:
-  // Returns by how many bytes its memory grew: 0, but for the first rounds of a new block.
-  std::size_t add(std::uint16_t start, const EntryInfo& info);
-
-  struct Found {
-    std::uint16_t start;
-    EntryInfo info;
-  };
-  // The first entry that starts at `start` or later. O(log entries).
-  std::optional<Found> at_or_after(std::size_t start) const;
-
-  void clear();  // keeps its memory
-  std::size_t memory_bytes() const;
-
- private:
   struct Mark {
     std::uint16_t start;
-    std::uint16_t slot;
-    std::uint16_t ms_into_run;
-  };
-  struct Run {
-    std::uint32_t first_mark;
-    std::uint32_t origin;
-    UnixMs time;
     std::uint16_t database;
+    UnixMs time;
   };
-  bool fits_last_run(const EntryInfo& info) const;
 
+  // Whether the last mark also describes an entry with `info`. Workers read the clock at different
+  // moments, so a time that is slightly earlier counts as the same.
+  bool covers(const EntryInfo& info) const {
+    constexpr UnixMs kStepBackMin = 1000;
+    if (marks_.empty()) return false;
+    const Mark& last = marks_.back();
+    return last.database == info.database && info.time <= last.time &&
+           info.time > last.time - kStepBackMin;
+  }
+  // Returns the number of bytes by which the memory of the marks has grown.
+  std::size_t add(std::uint16_t start, const EntryInfo& info);
+
+  // These return null if there is no such mark.
+  const Mark* at_or_after(std::size_t start) const;
+  const Mark* at_or_before(std::size_t start) const;
+
+  void clear() { marks_.clear(); }  // keeps its memory
+  std::size_t memory_bytes() const { return marks_.capacity() * sizeof(Mark); }
+
+ private:
   std::vector<Mark> marks_;
-  std::vector<Run> runs_;
 };
 
 }  // namespace banyan::log

@@ -83,8 +83,7 @@ void append_all(Log& log, int appender) {
   Rng rng(static_cast<std::uint64_t>(appender));
   for (int i = 0; i < kEntriesEach; ++i) {
     const std::size_t padding = rng.below(rng.chance(0.002) ? 2 * kBlockBytes : 100);
-    log.append({.slot = static_cast<std::uint16_t>(appender), .time = i},
-               entry_text(appender, i, padding));
+    log.append({.time = i}, entry_text(appender, i, padding));
   }
 }
 
@@ -123,7 +122,7 @@ TEST(LogThreads, readers_see_every_entry_whole_and_in_order_while_others_append)
       while (!done.load()) {
         log.set_backlog_size(static_cast<std::int64_t>(rng.below(20 * kBlockBytes)));
         const Window window = log.window();
-        const auto entry = log.entry_at_or_after(window.first);
+        const auto entry = log.mark_at_or_after(window.first);
         if (const auto late = Reader::open(log, entry ? entry->start : window.next)) {
           std::array<Bytes, 4> pieces;
           if (late->read(pieces, 10) > 0 && entry) {

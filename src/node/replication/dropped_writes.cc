@@ -19,7 +19,6 @@ namespace {
 
 constexpr const char* kCannotSave =
     "this replica has writes that its primary lacks, and cannot save them: ";
-constexpr std::int64_t kSelectBytesMax = 64;
 
 struct LogTail {
   log::Offset start;
@@ -27,17 +26,14 @@ struct LogTail {
   std::string bytes;
 };
 
-// Returns the tail of the log, beginning with a complete entry. The bytes before that entry may be
-// the rest of another one, such as a command without its SELECT.
+// Returns the tail of the log from a marked entry at or before `common`, where the database is
+// known. The tail is empty if the log no longer holds such an entry.
 LogTail tail_from(log::Log& log, log::Offset common) {
-  const log::Window window = log.window();
-  const log::Offset near = std::max(window.first, common - kSelectBytesMax);
-  std::optional<log::Entry> entry = log.entry_at_or_after(near);
-  if (!entry || entry->start > common) entry = log.entry_at_or_after(window.first);
-  if (!entry) return {window.next, 0, ""};
+  std::optional<log::Entry> entry = log.mark_at_or_before(common);
+  if (!entry) return {log.next(), 0, ""};
   LogTail tail{entry->start, 0, ""};
   while (entry && entry->info.database == log::kNoDatabase)
-    entry = log.entry_at_or_after(entry->start + 1);
+    entry = log.mark_at_or_after(entry->start + 1);
   if (entry) tail.database = entry->info.database;
   const auto reader = log::Reader::open(log, tail.start);
   CHECK(reader != nullptr);

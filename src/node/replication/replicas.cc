@@ -189,7 +189,10 @@ int Replicas::count_good() const {
 }
 
 std::int64_t Replicas::lag_ms(const replication::ReplicaFeed& replica) const {
-  const auto entry = node_.log().entry_at_or_after(log::Offset(replica.acked()));
+  const log::Offset acked(replica.acked());
+  if (acked >= node_.log().next()) return 0;
+  auto entry = node_.log().mark_at_or_before(acked);
+  if (!entry) entry = node_.log().mark_at_or_after(acked);
   return entry ? std::max<std::int64_t>(node_.env().unix_ms() - entry->info.time, 0) : 0;
 }
 

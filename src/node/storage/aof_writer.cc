@@ -111,7 +111,7 @@ std::size_t AofWriter::record_size() const {
   if (successor_.file != nullptr && from < cut_) size = std::min(size, cut_ - from);
   if (!coming_histories_.empty()) size = std::min(size, coming_histories_.front().first - from);
   if (size > kRecordBytes)
-    if (const auto entry = log_.entry_at_or_after(from + kRecordBytes))
+    if (const auto entry = log_.mark_at_or_after(from + kRecordBytes))
       size = std::min(size, entry->start - from);
   return static_cast<std::size_t>(size);
 }
