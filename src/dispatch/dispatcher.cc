@@ -102,9 +102,11 @@ Dispatcher::Outcome Dispatcher::run(Session& session, resp::RequestParser& parse
         outcome.needs_main = verdict == Verdict::needs_main;
         outcome.served_enough = !must_stop;
         ran ? parser.reset() : parser.give_again();
+        group_.end(session);
         return outcome;
       }
     }
+    group_.end(session);
   }
   parser.forget_apart();
   CHECK(outcome.consumed <= input.size());
@@ -153,11 +155,16 @@ Dispatcher::Verdict Dispatcher::run_one(Session& session, const Request& request
       session.reply_mode == ReplyMode::on && !shared_.policy.restricted && !lease_is_over_ &&
       (!shared_.routes.is_on() || is_at_hand(session, request)) &&
       (!session.is_limited() || has_rights(session, request.found, batch_.keys(request)));
-  if (!is_admitted || lacks_memory(request.found.spec->flags)) [[unlikely]]
+  if (!is_admitted || lacks_memory(request.found.spec->flags)) [[unlikely]] {
+    group_.end(session);
     return run_with_care(session, request, input, output);
-  const bool reads = has(request.found.spec->flags, Flag::shares_keys);
-  (void)perform_hot(session, request, reads ? read(session, request) : holds_.lock(request.locks),
-                    input, output);
+  }
+  Hold hold{.kind = Hold::Kind::group};
+  if (!shared_.keyspace.is_threaded() ||
+      !group_.join(session, request, &request != &batch_.requests().back()))
+    hold = has(request.found.spec->flags, Flag::shares_keys) ? read(session, request)
+                                                             : holds_.lock(request.locks);
+  (void)perform_hot(session, request, hold, input, output);
   return Verdict::runs;
 }
 
@@ -265,17 +272,19 @@ Result<> Dispatcher::perform_hot(Session& session, const Request& request, const
   const Invocation command{
       .found = request.found, .words = batch_.words(request), .keys = batch_.keys(request)};
   Result<> result = runner_.invoke_hot(session, command, output);
+  const bool is_grouped = hold.kind == Hold::Kind::group;
   if (context.effects.dirty() != 0 || context.effects.count() != 0) {
     const Bytes raw =
         input.empty() ? Bytes() : Bytes(input.data() + request.begin, request.end - request.begin);
-    const std::int64_t end = runner_.log(database, command.words, raw);
-    if (end != 0) session.last_write_offset = end;
+    if (!is_grouped || !group_.keep(session, raw))
+      if (const std::int64_t end = runner_.log(database, command.words, raw); end != 0)
+        session.last_write_offset = end;
   }
-  if (hold.kind != Hold::Kind::locks || context.aftermath) [[unlikely]] {
-    settle(session, request, hold);
+  if ((hold.kind != Hold::Kind::locks && !is_grouped) || context.aftermath) [[unlikely]] {
+    settle(session, request, is_grouped ? group_.close(session) : hold);
     return result;
   }
-  shared_.keyspace.unlock(hold.locks);
+  shared_.keyspace.unlock(hold.locks);  // none, if they are the group's
   runner_.count_hot(session, command);
   return result;
 }

@@ -25,6 +25,7 @@
 #include "dispatch/runner.h"
 #include "dispatch/transactions.h"
 #include "dispatch/waiting.h"
+#include "dispatch/write_group.h"
 
 namespace banyan::dispatch {
 
@@ -233,6 +234,7 @@ class Dispatcher final : public commands::EffectLog, private commands::ChangeObs
   Batch batch_;
   Holds holds_;
   Runner runner_;
+  WriteGroup group_{shared_, holds_, runner_};
   MessageDelivery message_delivery_;
   WaitingClients waiting_;
   Invalidations invalidations_;

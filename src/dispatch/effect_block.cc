@@ -10,6 +10,7 @@ namespace banyan::dispatch {
 
 namespace {
 constexpr std::size_t kBodyBytesKept = 1024 * 1024;
+}  // namespace
 
 // An active site logs writes that change nothing here, with a PING before them.
 bool begins_with_write(Bytes commands) {
@@ -18,7 +19,6 @@ bool begins_with_write(Bytes commands) {
   const Bytes name = take_until(commands, '\r');
   return name == "PING" || resp::is_client_write(name);
 }
-}  // namespace
 
 void EffectBlock::add(unsigned database, const commands::Effects& effects,
                       std::span<const Bytes> words) {
@@ -42,10 +42,7 @@ void EffectBlock::add(unsigned database, const commands::Effects& effects,
 
 log::Offset EffectBlock::append_to(log::Log& log, UnixMs now) {
   CHECK(count_ > 0 && !body_.empty());
-  const log::EntryInfo info{.database = static_cast<std::uint16_t>(first_database_),
-                            .slot = log::kNoSlot,
-                            .origin = 0,
-                            .time = now};
+  const log::EntryInfo info{.database = static_cast<std::uint16_t>(first_database_), .time = now};
   const log::Offset end =
       count_ > 1 ? log.append_block(info, body_, static_cast<std::uint16_t>(last_database_))
                  : log.append(info, body_);

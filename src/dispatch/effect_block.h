@@ -11,6 +11,9 @@
 
 namespace banyan::dispatch {
 
+// Whether the first of these encoded commands counts as a client's write.
+bool begins_with_write(Bytes commands);
+
 class EffectBlock {
  public:
   bool empty() const { return count_ == 0; }

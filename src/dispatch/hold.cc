@@ -29,6 +29,7 @@ Hold Holds::read(const Request& request, bool may_share) {
 void Holds::release(const Hold& hold) {
   switch (hold.kind) {
     case Hold::Kind::nothing:
+    case Hold::Kind::group:  // which releases its locks itself
       return;
     case Hold::Kind::locks:
       return keyspace_.unlock(hold.locks);

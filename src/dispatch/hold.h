@@ -15,7 +15,7 @@
 namespace banyan::dispatch {
 
 struct Hold {
-  enum class Kind : std::uint8_t { nothing, locks, alone, shared };
+  enum class Kind : std::uint8_t { nothing, locks, alone, shared, group };  // see write_group.h
   Kind kind = Kind::nothing;
   store::LockSet locks = 0;
 };
@@ -33,6 +33,14 @@ class Holds {
     if (serving_locks_.any()) [[unlikely]]
       set = lock_more(set);
     return {.kind = Hold::Kind::locks, .locks = set};
+  }
+  // Adds the lock of one partition to `held`, unless that would mean waiting or need more locks.
+  bool try_add(store::LockSet& held, store::LockSet one) {
+    if ((held & one) != 0) return true;
+    if (!keyspace_.try_lock(one)) return false;
+    const bool suffices = !serving_locks_.any() || serving_locks_.with_reach(one) == one;
+    suffices ? void(held |= one) : keyspace_.unlock(one);
+    return suffices;
   }
   Hold alone() {
     gate_.enter_alone(worker_);

@@ -38,8 +38,8 @@ struct LargePart {
   UnixMs time = 0;
 };
 
-// Hears of commands that took long. Called by the worker that ran it, inside the gate, without
-// locks.
+// Hears of commands that took long. Called by the worker that ran it, inside the gate. The
+// worker may hold the locks of partitions.
 class SlowCommands {
  public:
   virtual void on_slow(unsigned worker, const commands::Session& session,

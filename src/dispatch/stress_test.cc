@@ -6,6 +6,7 @@
 
 #include "data/log/stream_for_test.h"
 #include "dispatch/node_for_test.h"
+#include "resp/request_writer.h"
 
 namespace banyan::dispatch {
 namespace {
@@ -140,6 +141,66 @@ TEST(EngineStress, the_messages_of_a_transaction_are_one_block_here_and_in_the_l
   ASSERT_EQ(heard.size(), 2U * kWorkers * kRounds);
   EXPECT_EQ(heard, logged);
   for (std::size_t i = 0; i < heard.size(); i += 2) EXPECT_EQ(heard[i], heard[i + 1]) << i;
+}
+
+// Each worker counts up a key of its own, and reads the keys of all workers in the same pipeline.
+// Every value that it reads must be the one that the log shows for that key at that place.
+TEST(EngineStress, pipelined_reads_and_writes_have_the_order_of_the_log) {
+  TestNode node(kWorkers);
+  const auto key = [](unsigned number) { return "key" + std::to_string(number); };
+  for (unsigned number = 0; number < kWorkers; ++number) node.send(9, "SET " + key(number) + " 0");
+  const auto reader = log::Reader::open(node.log, node.log.next());
+  std::array<std::vector<std::string>, kWorkers> read;
+  on_all([&](unsigned number) {
+    for (int i = 0; i < 4 * kRounds; i += 2) {
+      std::string pipeline;
+      for (const int value : {i + 1, i + 2}) {
+        pipeline += resp::encode_command({"SET", key(number), std::to_string(value)});
+        for (unsigned other = 0; other < kWorkers; ++other)
+          pipeline += "GET " + key(other) + "\r\n";
+      }
+      for (const std::string& value : bulks(node.worker(number).send(number + 1, pipeline)))
+        read[number].push_back(value);
+    }
+  });
+  // A read comes after its worker's SET, and before that worker's next one.
+  const std::vector<std::string> logged = bulks(log::take(*reader));
+  ASSERT_EQ(logged.size(), 3U * kWorkers * 4 * kRounds);
+  std::array<int, kWorkers> now{};
+  for (std::size_t i = 0; i < logged.size(); i += 3) {
+    const auto writer = static_cast<unsigned>(logged[i + 1].back() - '0');
+    const auto seen = [&](int round, unsigned of) {
+      return std::stoi(read[writer].at(static_cast<std::size_t>(round) * kWorkers + of));
+    };
+    for (unsigned other = 0; other < kWorkers; ++other) {
+      ASSERT_GE(seen(now[writer], other), now[other]);
+      if (now[writer] > 0) {
+        ASSERT_LE(seen(now[writer] - 1, other), now[other]);
+      }
+    }
+    ASSERT_EQ(std::stoi(logged[i + 2]), ++now[writer]);
+  }
+}
+
+TEST(WriteGroups, keep_the_order_of_all_kinds_of_effects_and_release_their_locks) {
+  const auto set = [](const std::string& key, const std::string& value) {
+    return resp::encode_command({"SET", key, value});
+  };
+  const std::string pipeline = set("a", "1") + resp::encode_command({"SET", "b", "2", "EX", "10"}) +
+                               "SET c inline\r\n" + set("d", std::string(5000, 'x')) +
+                               set("a", "2") + "INCR c\r\n" + set("awaited", "v") + set("e", "1") +
+                               "SELECT 1\r\n" + set("a", "3") + set("b", "4") + "GET a";
+  const auto run = [&](unsigned workers) {
+    TestNode node(workers);
+    const auto reader = log::Reader::open(node.log, log::Offset(0));
+    EXPECT_EQ(node.send(2, "BMOVE awaited moved 0"), "");
+    std::string replies = node.send(1, pipeline);
+    EXPECT_EQ(node.worker().client(1).session.last_write_offset, node.log.next().bytes());
+    EXPECT_EQ(node.worker().dispatcher.stats().last_write, node.log.next().bytes());
+    replies += node.worker().take(2) + node.worker(workers - 1).send(3, "MGET a b c d e moved");
+    return std::tuple(replies, log::take(*reader), +node.worker().dispatcher.stats().dirty);
+  };
+  EXPECT_EQ(run(2), run(1));
 }
 
 TEST(EngineStress, no_client_sees_what_a_waiting_client_is_about_to_take) {

@@ -80,6 +80,14 @@ class Keyspace {
     if (reads_.concern(set)) [[unlikely]]
       lock_after_reads(set);
   }
+  // Locks one more partition, unless that would mean waiting. Only with several workers.
+  bool try_lock(LockSet one) {
+    yield_point();
+    if (!locks_[std::countr_zero(one)].try_lock()) return false;
+    if (!reads_.concern(one)) return true;
+    unlock(one);
+    return false;
+  }
   void unlock(LockSet set) {
     if (!threaded_) return;
     for (; set != 0; set &= set - 1) locks_[std::countr_zero(set)].unlock();

@@ -24,10 +24,10 @@ class PartitionLock {
     std::uint32_t expected = kFree;
     if (!state_.compare_exchange_strong(expected, kHeld, std::memory_order_seq_cst)) lock_slowly();
   }
-  // Only for callers that will not write: it does not exclude shared reads.
+  // A caller that will write must then look for shared reads, as after lock().
   bool try_lock() {
     std::uint32_t expected = kFree;
-    return state_.compare_exchange_strong(expected, kHeld, std::memory_order_acquire);
+    return state_.compare_exchange_strong(expected, kHeld, std::memory_order_seq_cst);
   }
   void unlock() {
     if (state_.exchange(kFree, std::memory_order_release) == kAwaited) state_.notify_one();
