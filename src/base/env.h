@@ -141,7 +141,7 @@ class Loop {
   virtual void post(Task task) = 0;
 
   // Runs `work` on a background thread of the Env, then `done` on this loop. For slow disk calls
-  // and for freeing large memory. Works of one loop run one at a time, in order.
+  // and for freeing large memory. Works of one loop run one at a time, in order. Any thread.
   virtual void offload(Task work, Task done) = 0;
 
   // Called once a turn, after all events and before waiting. Returns true when it has more to do at

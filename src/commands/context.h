@@ -137,6 +137,21 @@ struct Context {
   Bytes own_deletion = "DEL";
   // Of one of several active sites: the log then names each member that a command changes.
   const SiteRules* site = nullptr;
+
+  // Copies the time, and the members that follow from the node's settings, for a thread that runs
+  // commands in place of the owner of `other`.
+  void copy_settings(const Context& other) {
+    now = other.now;
+    lfu = other.lfu;
+    lrm = other.lrm;
+    lfu_decay_minutes = other.lfu_decay_minutes;
+    lfu_log_factor = other.lfu_log_factor;
+    interest = other.interest;
+    limits = other.limits;
+    memory_limit = other.memory_limit;
+    verifies_dumps = other.verifies_dumps;
+    reclaimer = other.reclaimer;
+  }
 };
 
 }  // namespace banyan::commands

@@ -12,6 +12,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/ticks.h"
@@ -75,6 +76,15 @@ struct CommandStats {
       latency = std::make_unique<LatencyHistogram>();
     latency->add(took);
   }
+  void add(const CommandStats& other) {
+    calls += other.calls;
+    ticks += other.ticks;
+    rejected += other.rejected;
+    failed += other.failed;
+    if (other.latency == nullptr) return;
+    if (latency == nullptr) latency = std::make_unique<LatencyHistogram>();
+    latency->add(*other.latency);
+  }
 };
 
 // What the commands on keys of one cluster slot cost.
@@ -107,6 +117,18 @@ struct WorkerStats {
   // From now on, of so many slots; 0: not at all.
   void count_slots(std::size_t count) {
     if (slots.size() != count) slots = std::vector<SlotStats>(count);
+  }
+  // Moves the counts of commands, errors and changes from `other` to these statistics.
+  void take(WorkerStats& other) {
+    for (std::size_t id = 0; id < by_command.size(); ++id)
+      if (other.by_command[id].calls != 0)
+        by_command[id].add(std::exchange(other.by_command[id], {}));
+    for (const auto& [code, count] : std::exchange(other.errors, {})) errors[code] += count;
+    error_replies += std::exchange(other.error_replies, 0);
+    commands += other.commands;
+    dirty += other.dirty;
+    other.commands.reset();
+    other.dirty.reset();
   }
   // CONFIG RESETSTAT; `dirty` is no statistic.
   void reset() {

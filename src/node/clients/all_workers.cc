@@ -20,6 +20,13 @@ std::vector<Loop*> loading_helpers(Node& node) {
   return helpers;
 }
 
+std::vector<Loop*> applying_helpers(Node& node) {
+  std::vector<Loop*> helpers;
+  const std::size_t count = std::min<std::size_t>(node.env().cpu_count(), node.workers().size());
+  for (std::size_t i = 1; i < count; ++i) helpers.push_back(&node.workers()[i]->loop());
+  return helpers;
+}
+
 void end_waiting(Node& node) {
   for (const auto& worker : node.workers())
     for (const auto& [id, connection] : worker->connections())

@@ -14,6 +14,9 @@ std::uint64_t count_changes(Node& node);
 // Loops whose background threads may help to load keys: so many that one core is left for the main
 // worker.
 std::vector<Loop*> loading_helpers(Node& node);
+// The loops whose background threads help a replica to apply writes. That of the main worker is not
+// among them, because it syncs the append-only file.
+std::vector<Loop*> applying_helpers(Node& node);
 // Ends the waiting of all clients for keys, because this node is now a replica. Alone on the node.
 void end_waiting(Node& node);
 // Closes the connections of all clients, so that they look for the primary again. Main worker,

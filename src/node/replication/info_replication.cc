@@ -52,6 +52,7 @@ std::string link_lines(Node& node, Instant now) {
       link.primary()->host, link.primary()->port, up ? "up" : "down",
       up ? seconds(now - link.last_io()) : -1, syncing ? 1 : 0,
       offset + (up ? figures.unfinished_bytes : 0), offset);
+  out += fmt::format("replica_parallel_writes:{}\r\n", replication.upstream().parallel_writes());
   if (syncing) out += sync_lines(link, now);
   if (const auto& refusal = link.safekeeping().refusal())
     out += fmt::format("master_copy_refused:{}\r\n",

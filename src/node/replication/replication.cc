@@ -27,7 +27,8 @@ Replication::Replication(Node& node)
                 {.link = link_settings(),
                  .loading = node.settings().persistence,
                  .replication = node.settings().replication,
-                 .dropped = dropped_}),
+                 .dropped = dropped_,
+                 .helpers = applying_helpers(node)}),
       failover_(node, *this),
       lease_(node),
       guardian_(node, upstream_.safekeeping(), lease_) {

@@ -8,6 +8,11 @@ namespace banyan::node {
 
 namespace link = replication::link;
 
+namespace {
+// A replica that lags reads this much at once. Its clients wait while it applies that.
+constexpr std::size_t kLargeReadBytes = 512UL * 1024;
+}  // namespace
+
 Upstream::Upstream(Worker& worker, Logger& logger, log::Log& log, UpstreamOwner& owner,
                    Options options)
     : worker_(worker),
@@ -18,7 +23,8 @@ Upstream::Upstream(Worker& worker, Logger& logger, log::Log& log, UpstreamOwner&
       loading_(options.loading),
       delay_(worker.loop(), loading_.key_load_delay, [this] { resume(); }),
       settings_(options.replication),
-      dropped_(options.dropped) {
+      dropped_(options.dropped),
+      parallel_(worker.dispatcher(), std::move(options.helpers)) {
   session_.kind = commands::SessionKind::primary;
   session_.authenticated = true;
 }
@@ -160,6 +166,7 @@ void Upstream::read_rest() {
 // Returns false if there was nothing to read, or the link has ended.
 bool Upstream::read_more() {
   std::span<char> room = worker_.read_buffer();
+  if (!large_buffer_.empty() && may_apply_in_parallel()) room = large_buffer_;
   if (payload_)
     room = room.first(
         std::min(room.size(), static_cast<std::size_t>(loading_.loading_events_interval_bytes)));
@@ -170,6 +177,7 @@ bool Upstream::read_more() {
     on(link::Closed{failed ? Error(Errc::io, std::strerror(got.error)).describe() : ""});
     return false;
   }
+  if (got.count == room.size() && may_apply_in_parallel()) large_buffer_.resize(kLargeReadBytes);
   bytes_in_ += got.count;
   session_.last_used = worker_.loop().now();
   consume(Bytes(room.data(), got.count));

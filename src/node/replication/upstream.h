@@ -19,6 +19,7 @@
 #include "node/clients/worker.h"
 #include "node/replication/dropped_writes.h"
 #include "node/replication/gathered_writes.h"
+#include "node/replication/parallel_writes.h"
 #include "node/storage/data_loader.h"
 #include "node/storage/key_delay.h"
 #include "node/storage/stream_databases.h"
@@ -57,6 +58,7 @@ class Upstream final : private StreamHandler {
     const config::Persistence& loading;      // how snapshots are loaded; outlives this
     const config::Replication& replication;  // outlives this too
     DroppedWrites& dropped;                  // likewise
+    std::vector<Loop*> helpers;              // for ParallelWrites
   };
   Upstream(Worker& worker, Logger& logger, log::Log& log, UpstreamOwner& owner, Options options);
   ~Upstream();
@@ -95,6 +97,7 @@ class Upstream final : private StreamHandler {
   HistoryObserver* site = nullptr;     // which takes its part of a snapshot
   // The number of commands of the stream that failed.
   std::uint64_t stream_errors() const { return errors_; }
+  std::uint64_t parallel_writes() const { return parallel_.applied_commands(); }
 
  private:
   void on_connected() override;
@@ -121,6 +124,8 @@ class Upstream final : private StreamHandler {
   void apply_stream();
   bool is_plain_write(std::span<const Bytes> words) const;
   bool apply_writes();
+  bool may_apply_in_parallel() const;
+  bool apply_in_parallel(std::size_t& at, std::size_t& next_attempt);
   void count_applied(std::span<const Bytes> words, std::size_t size);
   bool apply_command(std::span<const Bytes> words, std::size_t size);
   void hear(Bytes text);
@@ -173,6 +178,8 @@ class Upstream final : private StreamHandler {
   std::uint64_t bytes_in_ = 0;
   const config::Replication& settings_;
   DroppedWrites& dropped_;
+  ParallelWrites parallel_;
+  std::vector<char> large_buffer_;  // to read enough of the stream for a parallel run
   std::uint64_t errors_ = 0;
 };
 

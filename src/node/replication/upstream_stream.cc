@@ -2,6 +2,7 @@
 #include "dispatch/admission.h"
 #include "node/replication/upstream.h"
 #include "node/storage/replayed_writes.h"
+#include "protocols/quorum/lineage.h"
 #include "resp/client_write.h"
 
 namespace banyan::node {
@@ -31,7 +32,10 @@ void Upstream::apply_stream() {
   const Stream* const socket = socket_.get();
   const resp::Limits limits{
       .bulk_max = SIZE_MAX / 2, .arguments_max = INT32_MAX, .apart_min = 64UL * 1024};
+  // The first command may have been parsed in part, so no parallel run begins with it.
+  std::size_t next_attempt = may_apply_in_parallel() ? 1 : SIZE_MAX;
   while (at < stream_.size()) {
+    if (at >= next_attempt && !in_block_ && !apply_in_parallel(at, next_attempt)) return;
     words.clear();
     const auto parsed = parser_.parse(Bytes(stream_).substr(at), limits, words);
     if (parsed == resp::RequestParser::Outcome::command && is_plain_write(words)) {
@@ -110,6 +114,44 @@ bool Upstream::apply_writes() {
     ++next;
   }
   writes_.clear();
+  return true;
+}
+
+// If a write of a parallel run fails, the data correspond to no position any more. Another kind of
+// server may well send commands that fail here, and has only one thread that writes, so its stream
+// is applied in order. A replica that evicts keys must be able to do so between any two writes.
+bool Upstream::may_apply_in_parallel() const {
+  return parallel_.is_possible() && settings_.ignore_maxmemory &&
+         link_.state() == replication::ReplicaLink::State::streaming && link_.position() &&
+         quorum::Lineage::of(link_.position()->replid).is_marked;
+}
+
+// Applies the run of writes that begins at `at`, if it is long enough, and moves `at` past it.
+// Returns false if the link has ended meanwhile.
+bool Upstream::apply_in_parallel(std::size_t& at, std::size_t& next_attempt) {
+  constexpr std::size_t kRunBytesMin = 16UL * 1024;
+  next_attempt = SIZE_MAX;
+  if (stream_.size() - at < kRunBytesMin || !parallel_.is_possible()) return true;
+  if (!apply_writes()) return false;
+  const Stream* const socket = socket_.get();
+  const ParallelWrites::Outcome run = parallel_.apply(session_, Bytes(stream_).substr(at));
+  if (socket_.get() != socket) return false;
+  // The commands of a run that is too short are parsed twice, so the next attempt is postponed.
+  next_attempt = at + run.bytes + (run.is_applied ? 1 : 4 * (run.bytes + kRunBytesMin));
+  if (!run.is_applied) return true;
+  for (const ParallelWrites::Failure& failure : run.failures) {
+    const std::vector<Bytes> words(failure.words.begin(), failure.words.end());
+    if (const Result<> judged = judge(words, failure.error); !judged) {
+      is_block_begun_ = true;
+      return give_up(judged.error());
+    }
+    if (socket_.get() != socket) return false;
+  }
+  if (run.last_write_end > 0)
+    worker_.dispatcher().stats().last_write =
+        applied_ + static_cast<std::int64_t>(run.last_write_end);
+  count_applied({}, run.bytes);
+  at += run.bytes;
   return true;
 }
 

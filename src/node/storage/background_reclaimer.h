@@ -1,7 +1,7 @@
 // BackgroundReclaimer: frees large values, and the keys of whole databases, on the background
 // thread of a worker's loop.
 //
-// Threads   free_later(): the worker's.
+// Threads   free_later(): the worker's, or one that applies writes for it (ParallelWrites).
 #pragma once
 
 #include <memory>
