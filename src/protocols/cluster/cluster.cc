@@ -236,7 +236,12 @@ void Cluster::hear_gossip(const Received& event, Node* sender, Step& step) {
   const bool is_later = header.statement > sender->statement;
   on_claims(*sender, header, is_newest, step);
   // A new replica may tell a lower epoch than before. Only its answer to a ping proves that role.
-  if (is_later && header.primary != sender->primary) ping(*sender, step);
+  // If the ping was sent at the instant of its previous statement, the answer proves nothing, and
+  // we must ask again.
+  const bool is_unproven = header.type == MessageType::pong && !event.link.is_inbound &&
+                           !is_newest && header.statement != 0 &&
+                           header.statement == sender->statement;
+  if ((is_later || is_unproven) && header.primary != sender->primary) ping(*sender, step);
   on_vanished_marks(*sender, step);
   on_comeback_marks(*sender, step);
   const auto& gossip = std::get<Gossip>(event.message->body);
