@@ -275,7 +275,18 @@ def test_a_primary_that_is_told_to_end_hands_its_slots_over(nodes: Nodes):
     assert writer.pause_max_s < 1, writer.pause_max_s
     primaries[0].start()
     primaries[0].wait_link_up()
-    assert "to resume" in primaries[0].log()
+    assert replicas[0].info("stats")["sync_partial_ok"] == "1"
+    assert f"{my_id(replicas[0])} ({replicas[0].address})" in primaries[0].log()
+    assert "()" not in primaries[0].log()
+
+
+def test_a_stray_connection_to_the_bus_is_logged_once(nodes: Nodes):
+    node = nodes.banyan(cluster_enabled="yes")
+    for _ in range(3):
+        with Client(node.port + 10000) as stray:
+            stray.send_raw(b"GET /health HTTP/1.1\r\n\r\n")
+            assert stray.is_closed_by_peer(30)
+    assert node.log().count("Rejected a message from 127.0.0.1:") == 1
 
 
 def test_all_nodes_come_back_from_their_files(nodes: Nodes):

@@ -99,12 +99,14 @@ bool BusLinks::take_frame(Link& link) {
   if (link.input.size() < cluster::kFrameStartBytes) return false;
   const Result<std::size_t> length = cluster::frame_bytes(link.input);
   if (!length || (link.peer.is_none() && *length > kStrangerFrameMax)) {
+    report_rejected(link, length ? "it is too large for an unknown sender" : length.error().text());
     close(link.id);
     return false;
   }
   if (link.input.size() < *length) return false;
   Result<cluster::Message> message = cluster::decode(Bytes(link.input).substr(0, *length));
   link.input.erase(0, *length);
+  if (!message) report_rejected(link, message.error().text());
   if (!message || message->header.type == ignored_) return true;
   if (link.stream->is_encrypted()) cluster::exchange_ports(*message);
   const cluster::NodeId& sender = message->header.sender;
@@ -124,6 +126,15 @@ bool BusLinks::take_frame(Link& link) {
                         .local_host = link.local_host,
                         .message = std::make_shared<const cluster::Message>(std::move(*message))});
   return links_.contains(id);
+}
+
+void BusLinks::report_rejected(const Link& link, Bytes why) {
+  if (loop_.now() < next_report_) return;
+  next_report_ = loop_.now() + 60s;
+  logger_.warning(
+      "Rejected a message from {} on the cluster bus: {}. Check that only cluster nodes connect to "
+      "this port, and that they agree on tls-cluster. Further cases are not logged for a minute.",
+      link.stream->peer().to_string(), why);
 }
 
 void BusLinks::close_useless(std::size_t unsent_max) {

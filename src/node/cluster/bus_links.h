@@ -7,7 +7,8 @@
 //              frame, and one of at most kStrangerFrameMax bytes for a stranger.
 // Threads      The main loop's, but for figures().
 // Failure      Closed: the peer cannot be reached, has closed the link, or sends something other
-//              than frames. A frame with invalid content is ignored.
+//              than frames. A frame with invalid content is ignored. Both are logged, at most
+//              once a minute.
 #pragma once
 
 #include <array>
@@ -18,6 +19,7 @@
 #include <string>
 
 #include "base/env.h"
+#include "node/logger.h"
 #include "protocols/cluster/events.h"
 
 namespace banyan::node {
@@ -47,8 +49,11 @@ class BusLinks {
   using OnEvent = std::function<void(const cluster::Event&)>;
   using IsKnown = std::function<bool(const cluster::NodeId&)>;
 
-  BusLinks(Loop& loop, OnEvent on_event, IsKnown is_known)
-      : loop_(loop), on_event_(std::move(on_event)), is_known_(std::move(is_known)) {}
+  BusLinks(Loop& loop, Logger& logger, OnEvent on_event, IsKnown is_known)
+      : loop_(loop),
+        logger_(logger),
+        on_event_(std::move(on_event)),
+        is_known_(std::move(is_known)) {}
 
   void accept(std::unique_ptr<Stream> stream);
   void connect(const cluster::Connect& action, const ConnectOptions& options);
@@ -84,13 +89,15 @@ class BusLinks {
   void receive(Link& link);
   // False if there is no complete frame, or no link any more.
   bool take_frame(Link& link);
+  void report_rejected(const Link& link, Bytes why);
 
   Loop& loop_;
+  Logger& logger_;
   OnEvent on_event_;
   IsKnown is_known_;
   std::map<cluster::LinkId, std::unique_ptr<Link>> links_;
   std::uint64_t last_inbound_ = 0;
-  Instant next_review_{};
+  Instant next_review_{}, next_report_{};
   Counts counts_;
   Figures figures_;
   std::optional<cluster::MessageType> ignored_;

@@ -51,7 +51,7 @@ replication::Order order_of(Move move) {
 ClusterDriver::ClusterDriver(Node& node)
     : node_(node),
       links_(
-          node.env().main_loop(), [this](const Event& event) { tell(event); },
+          node.env().main_loop(), node.logger(), [this](const Event& event) { tell(event); },
           [this](const NodeId& id) {
             const cluster::Node* peer = state().find(id);
             return peer != nullptr && !peer->has(kHandshake);

@@ -175,7 +175,8 @@ void ShardVoters::join_own_shard() {
         return core.replicate(id, false, now, out);
       }))
     member_.node().logger().notice(
-        "This node becomes a replica of {}, which is in repl-voters and owns slots.", id.text());
+        "This node becomes a replica of {}, which is in repl-voters and owns slots.",
+        member_.state().label_of(id));
 }
 
 // ---- Voters that are named by the cluster.
@@ -363,6 +364,8 @@ void ShardVoters::report_missing_voters() {
       (has_majority && core.leaderless_for() < state.settings.node_timeout + kOverdue))
     return;
   reports_at_ = now + kReportPause;
+  for (std::string& voter : silent)
+    if (const auto id = cluster::NodeId::parse(voter)) voter = state.label_of(*id);
   member_.node().logger().warning(
       "This shard has no leader, and these voters do not answer: {}. Start them again. If they are "
       "permanently lost, {}. That loses the writes that only they had.",

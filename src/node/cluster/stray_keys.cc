@@ -1,5 +1,6 @@
 #include "node/cluster/stray_keys.h"
 
+#include "base/amounts.h"
 #include "base/check.h"
 #include "node/clients/worker.h"
 
@@ -36,8 +37,8 @@ void claim_stray_keys(Membership& member, const SlotKeys& keys, const LeftoverKe
     CHECK(keep_for(*owner, slot, member));
   }
   if (unassigned.empty()) return;
-  logger.notice("This node has keys in {} slots without an owner, and claims these slots.",
-                unassigned.count());
+  logger.notice("This node has keys in {} without an owner, and claims them.",
+                counted(unassigned.count(), "slot"));
   CHECK(member.run([&](cluster::Cluster& core, cluster::Time now, cluster::Actions& out) {
     return core.add_slots(unassigned, now, out);
   }));

@@ -198,7 +198,7 @@ void take_back(const Node& primary, Step& step) {
   step.log(Level::warning,
            fmt::format("The primary {} has restarted from outdated files and now follows this "
                        "replica, which therefore takes over the slots.",
-                       primary.id.text()));
+                       primary.label()));
   step.see_epoch(quorum::next(state.current_epoch));
   take_over(state.current_epoch, step);
 }
@@ -353,8 +353,8 @@ void on_lost(const SlotSet& lost, bool were_mine, Node& taker, Step& step) {
       step.state.settings.migrates_replicas && !step.state.settings.stays_in_shard;
   if (!may_leave_shard && !is_all_it_has && !to.succeeds(leader->id)) return drop();
   step.log(Level::notice, fmt::format("The slots of this node's shard have a new owner, so this "
-                                      "node becomes a replica of {} ({}).",
-                                      to.id.text(), to.labels.node_name));
+                                      "node becomes a replica of {}.",
+                                      to.label()));
   follow(to, step);
 }
 
@@ -416,8 +416,8 @@ void step_back(Step& step) {
   Node& me = step.self();
   Node& old = *step.state.find(me.predecessors.front());
   step.log(Level::warning,
-           fmt::format("The failover is cancelled: {} ({}) has returned and remains the primary.",
-                       old.id.text(), old.labels.node_name));
+           fmt::format("The failover is cancelled: {} has returned and remains the primary.",
+                       old.label()));
   const SlotSet slots = me.slots;
   slots.for_each([&](Slot slot) { change_owner(slot, &me, old, step); });
   follow(old, step);
@@ -438,7 +438,7 @@ void leave_sub_replica(Step& step) {
   step.log(Level::notice,
            fmt::format(
                "This node's primary has become a replica, so this node now follows the primary {}.",
-               above->id.text()));
+               above->label()));
   follow(*above, step);
 }
 

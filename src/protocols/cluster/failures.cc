@@ -75,10 +75,8 @@ bool is_in_touch(const Node& node, const Step& step) {
 }
 
 void on_end_report(Node& about, const Node& sender, Step& step) {
-  step.log(
-      Level::verbose,
-      fmt::format("Node {} ({}) reports that the process of {} ({}) has ended.", sender.id.text(),
-                  sender.labels.node_name, about.id.text(), about.labels.node_name));
+  step.log(Level::verbose, fmt::format("Node {} reports that the process of {} has ended.",
+                                       sender.label(), about.label()));
   about.end_reports.hear(sender.id, true, step.now);
   judge_failure(about, step);
 }
@@ -91,8 +89,7 @@ void on_report(Node& about, const Node& sender, bool is_silent, Step& step) {
   const Duration fresh = 2 * step.state.settings.node_timeout;
   if (about.reports.agrees(sender.id, step.now, fresh) != is_silent)
     step.log(Level::verbose,
-             fmt::format("Node {} ({}) reports that node {} ({}) is {}.", sender.id.text(),
-                         sender.labels.node_name, about.id.text(), about.labels.node_name,
+             fmt::format("Node {} reports that node {} is {}.", sender.label(), about.label(),
                          is_silent ? "unreachable" : "reachable again"));
   about.reports.hear(sender.id, is_silent, step.now);
   if (is_silent) judge_failure(about, step);
@@ -118,9 +115,8 @@ void believe_failure(Node& node, Step& step) {
 void judge_failure(Node& node, Step& step) {
   if (node.has(kFailed) || !is_agreed(node, step)) return;
   step.log(Level::notice,
-           fmt::format("A majority of the primaries agrees that node {} ({}) has failed{}.",
-                       node.id.text(), node.labels.node_name,
-                       node.has(kSilent) ? "" : ": its process has ended"));
+           fmt::format("A majority of the primaries agrees that node {} has failed{}.",
+                       node.label(), node.has(kSilent) ? "" : ": its process has ended"));
   declare_failed(node, step);
 }
 
@@ -130,8 +126,7 @@ void judge_recovery(Node& node, Step& step) {
                               : step.now - node.failed_at > 2 * step.state.settings.node_timeout;
   if (node.is_voter() && !has_waited) return;
   step.log(Level::notice,
-           fmt::format("Node {} ({}) is reachable again and no longer counts as failed.",
-                       node.id.text(), node.labels.node_name));
+           fmt::format("Node {} is reachable again and no longer counts as failed.", node.label()));
   node.set(kFailed, false);
   node.note_change(step.now);
   step.changed();

@@ -37,9 +37,8 @@ void keep_source(Step& step, Move move) {
   const Node& source = choose_source(*primary, step);
   if (source.id == state.fed_by && move == Move::none) return;
   if (&source != primary)
-    step.log(Level::notice,
-             fmt::format("Replicating the data of {} from its replica {} ({}).", primary->id.text(),
-                         source.id.text(), source.labels.node_name));
+    step.log(Level::notice, fmt::format("Replicating the data of {} from its replica {}.",
+                                        primary->label(), source.label()));
   state.fed_by = source.id;
   step.out.push_back(Follow{primary->id, source.address, move});
 }

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/amounts.h"
 #include "base/check.h"
 #include "protocols/cluster/claims.h"
 #include "protocols/cluster/failures.h"
@@ -34,8 +35,9 @@ void say_owner(const Node& to, const NodeId& owner, Epoch epoch, const SlotSet& 
 // Uses an epoch above that of the grant, so that a late claim of the target has no effect.
 void take_back(Step& step) {
   step.log(Level::warning,
-           fmt::format("This node takes {} slots back from {}, which did not accept them.",
-                       step.state.grant->slots.count(), step.state.grant->to.text()));
+           fmt::format("This node takes {} back from {}, which did not accept the transfer.",
+                       counted(step.state.grant->slots.count(), "slot"),
+                       step.state.label_of(step.state.grant->to)));
   step.self().released = {};
   step.state.grant.reset();
   raise_epoch(step);

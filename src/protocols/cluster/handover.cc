@@ -92,8 +92,7 @@ const Node* find_heir(const State& state) {
 bool offer_handover(Step& step) {
   const Node* best = find_heir(step.state);
   if (!step.self().is_voter() || !best) return false;
-  step.log(Level::notice, fmt::format("Asking replica {} ({}) to take over.", best->id.text(),
-                                      best->labels.node_name));
+  step.log(Level::notice, fmt::format("Asking replica {} to take over.", best->label()));
   step.send(*best, step.message(MessageType::handover));
   return true;
 }
@@ -111,11 +110,10 @@ void on_handover_request(const Node& sender, Step& step) {
   step.state.handover = {.until = step.real + pause, .replica = sender.id};
   step.out.push_back(PauseWrites{pause + kReserve});
   if (is_known) return;
-  step.log(
-      Level::notice,
-      fmt::format(
-          "Replica {} ({}) has requested a manual failover. Writes are paused until it takes over.",
-          sender.id.text(), sender.labels.node_name));
+  step.log(Level::notice,
+           fmt::format(
+               "Replica {} has requested a manual failover. Writes are paused until it takes over.",
+               sender.label()));
 }
 
 void on_paused(std::uint64_t offset, Step& step) {

@@ -125,8 +125,8 @@ void judge_end(Node& node, Step& step) {
   if (std::ranges::find(ended, node.id) == ended.end()) ended.push_back(node.id);
   if (step.now - node.end_told_at >= kEndPause) {
     node.end_told_at = step.now;
-    step.log(Level::verbose, fmt::format("Node {} ({}) refuses connections: its process has ended.",
-                                         node.id.text(), node.labels.node_name));
+    step.log(Level::verbose,
+             fmt::format("Node {} refuses connections: its process has ended.", node.label()));
     tell_end(node, step);
   }
   judge_failure(node, step);

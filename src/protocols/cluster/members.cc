@@ -39,9 +39,8 @@ void move_to(Node& node, const Address& address, Step& step) {
   node.note_change(step.now);
   node.set(kNoAddress, false);
   drop_link(node, step);
-  step.log(Level::notice,
-           fmt::format("Node {} ({}) has moved to the address {}:{}.", node.id.text(),
-                       node.labels.node_name, address.host, address.port));
+  step.log(Level::notice, fmt::format("Node {} has moved to the address {}:{}.", node.id.text(),
+                                      address.host, address.port));
   if (step.state.fed_by == node.id) step.out.push_back(Follow{step.self().primary, address});
   step.changed();
 }

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/amounts.h"
 #include "base/overloaded.h"
 
 namespace banyan::cluster::slot_migration {
@@ -126,8 +127,8 @@ void MigrationSource::judge_digests(Instant now, Actions& out) {
                             ours_, theirs_),
                 true, out);
   log(LogLevel::notice,
-      fmt::format("The {} slots have the same digest {} on this node and on {}.",
-                  migration_.slots.count(), ours_, migration_.target.text()),
+      fmt::format("The moving slots have the same digest {} on this node and on {}.", ours_,
+                  migration_.target.text()),
       out);
   await_replicas(now, out);
 }
@@ -165,7 +166,9 @@ void MigrationSource::begin(const View& view, Instant now, Actions& out) {
   if (now < *next_at_) return;
   if (!view.to) return fail("the target is no longer a known node", false, out);
   log(LogLevel::notice,
-      fmt::format("Moving {} slots to {}", migration_.slots.count(), migration_.target.text()),
+      fmt::format("Moving {} to {} ({}:{})", counted(migration_.slots.count(), "slot"),
+                  migration_.target.text(), view.to->host,
+                  view.to->client_port(view.to->port == 0)),
       out);
   active_at_ = now;
   enter(Stage::connecting);

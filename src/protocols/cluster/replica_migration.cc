@@ -68,7 +68,7 @@ void migrate_replica(Step& step) {
   step.log(Level::notice,
            fmt::format(
                "The primary {} has no working replica, so this spare replica moves to its shard.",
-               orphan->id.text()));
+               orphan->label()));
   follow(*orphan, step);
 }
 

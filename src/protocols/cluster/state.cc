@@ -1,10 +1,25 @@
 #include "protocols/cluster/state.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 
 #include "base/check.h"
 
 namespace banyan::cluster {
+
+std::string Node::label() const {
+  std::string known = labels.node_name;
+  if (!address.host.empty())
+    known += fmt::format("{}{}:{}", known.empty() ? "" : " at ", address.host,
+                         address.client_port(address.port == 0));
+  return known.empty() ? id.str() : fmt::format("{} ({})", id.text(), known);
+}
+
+std::string State::label_of(const NodeId& node) const {
+  const Node* const found = find(node);
+  return found != nullptr ? found->label() : node.str();
+}
 
 Node* State::find(const NodeId& node) {
   const auto found = nodes.find(node);

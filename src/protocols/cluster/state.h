@@ -48,6 +48,8 @@ struct Node {
     return std::ranges::find(predecessors, other) != predecessors.end();
   }
   bool is_working() const { return !has(kSilent | kFailed | kHandshake | kNoAddress); }
+  // For the log: its id, followed by its name and its address as far as they are known.
+  std::string label() const;
 
   NodeId id;
   Address address{};
@@ -168,6 +170,7 @@ struct State {
   const Node& self() const { return self_; }
   Node* find(const NodeId& node);
   const Node* find(const NodeId& node) const { return const_cast<State*>(this)->find(node); }
+  std::string label_of(const NodeId& node) const;  // only the id, if the node is unknown
   Node* owner(Slot slot);
   const Node* owner(Slot slot) const { return const_cast<State*>(this)->owner(slot); }
   Node* my_primary() { return find(self().primary); }

@@ -30,8 +30,8 @@ void judge_reach(Node& node, Step& step) {
   node.vanishing.advance(step.now);
   if (node.link != 0 && node.vanishing.needs_new_link(node.linked_at)) replace_link(node, step);
   if (had_vanished || !node.vanishing.has_vanished() || !node.is_voter()) return;
-  step.log(Level::notice, fmt::format("Node {} ({}) is unreachable: its machine does not respond.",
-                                      node.id.text(), node.labels.node_name));
+  step.log(Level::notice,
+           fmt::format("Node {} is unreachable: its machine does not respond.", node.label()));
   if (step.now < node.suspected_until) ping_replicas(node, step);
 }
 

@@ -69,8 +69,8 @@ bool lacks_slots(const Node& primary, const Header& header) {
 }
 
 void log_refusal(const Node& candidate, const Header& header, const char* why, Step& step) {
-  step.log(Level::warning, fmt::format("Refused to vote for {} in epoch {}: {}",
-                                       candidate.id.text(), number(header.current_epoch), why));
+  step.log(Level::warning, fmt::format("Refused to vote for {} in epoch {}: {}", candidate.label(),
+                                       number(header.current_epoch), why));
 }
 
 // False if the answer may change soon.
@@ -141,7 +141,7 @@ void tell_votes(Step& step) {
     message.header.current_epoch = vote.epoch;  // ours may have grown since
     step.send(*candidate, std::move(message));
     step.log(Level::notice, fmt::format("Voted for replica {} to become a primary in epoch {}.",
-                                        vote.candidate.text(), number(vote.epoch)));
+                                        candidate->label(), number(vote.epoch)));
     return true;
   });
 }

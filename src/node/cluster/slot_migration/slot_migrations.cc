@@ -1,5 +1,7 @@
 #include "node/cluster/slot_migration/slot_migrations.h"
 
+#include "base/amounts.h"
+
 namespace banyan::node {
 
 using cluster::Slot;
@@ -62,8 +64,9 @@ void SlotMigrations::end_first() {
   cluster::SlotMigration& migration = outgoing_.front();
   migration.updated = member_.now().wall;
   if (migration.state == MigrationState::success)
-    member_.node().logger().notice("Migrated {} slots to {}. Writes were paused for {} ms.",
-                                   migration.slots.count(), migration.target.text(),
+    member_.node().logger().notice("Migrated {} to {}. Writes were paused for {} ms.",
+                                   counted(migration.slots.count(), "slot"),
+                                   member_.state().label_of(migration.target),
                                    migration.pause / 1ms);
   remember(migration);
   outgoing_.pop_front();
