@@ -5,11 +5,14 @@ import shutil
 import subprocess
 from pathlib import Path
 
+from lib.aof import folder, wait_rewritten
+from lib.cluster import make_cluster, slot_of
 from lib.digest import first_difference
 from lib.load import fill, fill_filters
 from lib.nodes import Node, Nodes, Skip, server_path
 from lib.resp import encode
 from lib.wait import wait_until
+from sentinel.lease_test import Group
 
 
 def program(name: str = "banyan-check") -> Path:
@@ -171,10 +174,14 @@ def replica_with_keys(nodes: Nodes, **settings) -> tuple[Node, Node]:
     return primary, replica
 
 
-def check_return_after_repair(nodes: Nodes, primary: Node, replica: Node, path: Path) -> None:
+def damage_and_repair(path: Path) -> None:
     path.write_bytes(path.read_bytes()[:3000])
     code, said = run(program(), "rdb", "--fix", path, answer="y\n")
     assert code == 0, said
+
+
+def check_return_after_repair(nodes: Nodes, primary: Node, replica: Node, path: Path) -> None:
+    damage_and_repair(path)
     replica.start("--replicaof", "127.0.0.1", str(primary.port))
     replica.wait_link_up()
     nodes.wait_in_step(primary, replica)
@@ -200,3 +207,65 @@ def test_a_replica_with_a_repaired_base_copies_its_primary_again(nodes: Nodes):
         assert client.call("WAITAOF", 0, 1, 0)[1] == 1
     replica.kill()
     check_return_after_repair(nodes, primary, replica, bases()[0])
+
+
+def write_base_and_increment(node: Node) -> Path:
+    node.call("MSET", *(word for number in range(1000) for word in (f"{{b}}{number}", number)))
+    node.call("BGREWRITEAOF")
+    wait_rewritten(node)
+    node.call("SET", "{b}in the increment", 1)
+    return max(folder(node).glob("*.base.rdb"), key=lambda path: int(path.name.split(".")[2]))
+
+
+def test_writes_after_the_repair_of_a_base_survive_further_restarts(nodes: Nodes):
+    node = nodes.banyan(appendonly="yes")
+    base = write_base_and_increment(node)
+    node.call("SAVE")
+    node.stop()
+    snapshot = (node.folder / "dump.rdb").read_bytes()
+    damage_and_repair(base)
+    keys = node.start().call("DBSIZE")
+    assert 1 < keys < 1000 and node.call("GET", "{b}in the increment") == b"1"
+    assert "keys may be missing" in node.log() and base.exists()
+    assert [path.read_bytes() for path in node.folder.glob("dump.rdb.kept-*")] == [snapshot]
+    for more in range(1, 4):
+        node.call("SET", f"after {more}", 1)
+        node.kill()
+        assert node.start().call("DBSIZE") == keys + more
+    assert node.log().count("keys may be missing") == 1
+    assert run(program(), "aof", folder(node) / "appendonly.aof.manifest")[0] == 0
+
+
+def test_a_repaired_primary_of_a_cluster_steps_down_for_its_replica(nodes: Nodes):
+    primaries, replicas = make_cluster(nodes, appendonly="yes", cluster_node_timeout=3000)
+    primary, replica = primaries[0], replicas[0]
+    assert slot_of("{b}") < 5461
+    base = write_base_and_increment(primary)
+    nodes.wait_in_step(primary, replica)
+    replica.stop()
+    primary.stop()
+    damage_and_repair(base)
+    primary.start()
+    replica.start()
+    wait_until(lambda: primary.info("replication").get("master_link_status") == "up",
+               "the repaired node follows its former replica", 40)
+    assert primary.call("DBSIZE") == replica.call("DBSIZE") == 1001
+
+
+def test_a_repaired_primary_with_sentinels_steps_down_for_a_replica(nodes: Nodes):
+    group = Group(nodes, down_ms=60000)
+    primary = group.data[0]
+    primary.call("MSET", *(word for number in range(1000) for word in (f"key:{number}", number)))
+    keys = primary.call("DBSIZE")
+    wait_until(lambda: all(node.call("DBSIZE") == keys for node in group.data), "all have them", 30)
+    for node in group.sentinels:
+        node.pause()
+    primary.call("SAVE")
+    primary.kill()
+    damage_and_repair(primary.folder / "dump.rdb")
+    primary.start()
+    for node in group.sentinels:
+        node.resume()
+    wait_until(lambda: primary.info("replication").get("master_link_status") == "up",
+               "the repaired server follows a former replica", 40)
+    assert [node.call("DBSIZE") for node in group.data] == [keys] * 3

@@ -23,6 +23,7 @@ Result<RdbHead> read_rdb_head(Files& files, const std::string& path) {
     if (aux == nullptr) continue;
     if (aux->key == "ctime") head.created_unix_seconds = parse_int(aux->value);
     if (aux->key == kAuxCutMs) head.cut_ms = parse_int(aux->value);
+    if (aux->key == kAuxRepaired) head.is_repaired = true;
     if (aux->key == kAuxHadAof) head.had_aof = aux->value == "1";
   }
 }

@@ -26,6 +26,7 @@ struct RdbHead {
   std::optional<std::int64_t> created_unix_seconds;
   std::optional<UnixMs> cut_ms;
   std::optional<bool> had_aof;  // there was an append-only file at the cut, which was complete
+  bool is_repaired = false;
 
   std::optional<UnixMs> cut() const {
     if (cut_ms || !created_unix_seconds) return cut_ms;

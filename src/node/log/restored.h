@@ -35,6 +35,8 @@ struct Restored {
   // write.
   std::optional<log::Position> last_write = std::nullopt;
   bool is_from_aof = false;
+  bool is_repaired =
+      false;  // banyan-check has repaired the snapshot or base, so keys may be missing
   bool was_watched = false;  // Sentinels were monitoring this node
   bool is_backup = false;    // an administrator has replaced this primary's files with a backup
 };

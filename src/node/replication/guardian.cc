@@ -14,6 +14,7 @@ void Guardian::on_loaded(const Restored& restored) {
   was_watched_ = restored.was_watched;
   is_backup_ = restored.is_backup;
   lacks_history_ = !restored.position;
+  if (restored.is_repaired) core_.on_repaired_data();
   if (restored.is_from_aof && lacks_history_ && restored.last_write)
     node_.log_history().drop_lineage();
 }

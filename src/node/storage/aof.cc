@@ -120,10 +120,10 @@ void Aof::tick() {
 
 // --- Switching on and off.
 
-Result<> Aof::begin() {
+Result<> Aof::begin(bool needs_new_base) {
   TRY_DO(files_.open());
   node_.log_history().keep_active(true);
-  TRY(const AofFiles::Sizes sizes, files_.begin());
+  TRY(const AofFiles::Sizes sizes, files_.begin(needs_new_base));
   on_settings();
   tell(Opened{sizes.sealed_bytes, sizes.base_bytes});
   node_.acknowledgements().add_disk();

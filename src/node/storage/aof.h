@@ -34,7 +34,8 @@ class Aof final : public Durability {
   ~Aof();
 
   // At the start, after the data are loaded and before any client writes. Blocks on the disk.
-  Result<> begin();
+  // `needs_new_base`: the existing files cannot be continued.
+  Result<> begin(bool needs_new_base);
   // CONFIG SET appendonly.
   Result<> enable();
   void disable();

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "base/text_file.h"
 #include "node/node.h"
 #include "node/storage/aof_loader.h"
 
@@ -72,9 +73,13 @@ Result<> AofFiles::open() {
 
 // --- The start.
 
-Result<AofFiles::Sizes> AofFiles::begin() {
+Result<AofFiles::Sizes> AofFiles::begin(bool needs_new_base) {
   remove_leftovers();
-  if (!manifest_.base && manifest_.increments.empty()) TRY_DO(write_first_base());
+  if (!manifest_.base && manifest_.increments.empty()) {
+    TRY(manifest_.base, write_base());
+  } else if (needs_new_base) {
+    TRY_DO(replace_files());
+  }
   return open_last();
 }
 
@@ -91,13 +96,29 @@ void AofFiles::remove_leftovers() {
       (void)files.remove(folder_->path() + "/" + name);
 }
 
-Result<> AofFiles::write_first_base() {
+Result<persist::AofFile> AofFiles::write_base() {
   const bool is_rdb = has_rdb_base(node_.settings());
   const persist::AofFile base = manifest_.next_base(folder_->stem(), is_rdb);
   node_.logger().notice("Writing {}, the first base of the append-only file.", base.name);
   TRY_DO(node_.env().files().make_directories(folder_->path()));
   TRY_DO(node_.snapshots().write_base_now({folder_->path_of(base), !is_rdb}));
-  manifest_.base = base;
+  return base;
+}
+
+// New records cannot follow those of a repaired base, because the data no longer belong to that
+// history. The old files stay on the disk, for a recovery by hand.
+Result<> AofFiles::replace_files() {
+  TRY(const persist::AofFile base, write_base());
+  const persist::AofFile increment = manifest_.next_increment(folder_->stem());
+  persist::AofManifest next = manifest_.after_rewrite(base, &increment);
+  next.history = manifest_.history;
+  TRY_DO(write_whole_file(node_.env().files(), folder_->path_of(increment), ""));
+  TRY_DO(folder_->write(next));
+  manifest_ = std::move(next);
+  node_.logger().warning(
+      "The files in {} with lower numbers than {} are no longer used. Remove them when you no "
+      "longer need them.",
+      folder_->path(), base.name);
   return {};
 }
 

@@ -36,7 +36,7 @@ class AofFiles {
   struct Sizes {
     std::uint64_t sealed_bytes = 0, base_bytes = 0;  // of the other files, and of the base alone
   };
-  Result<Sizes> begin();
+  Result<Sizes> begin(bool needs_new_base);
   void remove_history();
 
   // --- A rewrite. `done` is not called for one that drop_rewrite() has ended.
@@ -70,7 +70,8 @@ class AofFiles {
   };
 
   void remove_leftovers();
-  Result<> write_first_base();
+  Result<persist::AofFile> write_base();
+  Result<> replace_files();
   Result<Sizes> open_last();
   void remove_increment();
 

@@ -1,5 +1,6 @@
 #include "node/storage/aof_loader.h"
 
+#include "base/amounts.h"
 #include "base/check.h"
 #include "node/clients/worker.h"
 #include "node/log/log_history.h"
@@ -135,13 +136,13 @@ void AofLoader::adopt_snapshot() {
   });
   if (loaded->origin().has_site_state) on_past_as_site();
   restored_ = restored_by(*loaded);
-  has_repaired_base_ = loaded->origin().was_repaired;
   loaded_to_ = restored_.position;
   loaded->report(node_.logger());
   session_.database = static_cast<unsigned>(restored_.stream_db);
   tail_database_ = static_cast<std::uint16_t>(session_.database);
-  node_.logger().notice("Read {} keys from the snapshot, and found {} expired keys.",
-                        loaded->keys_loaded(), loaded->expired().size());
+  node_.logger().notice("Read {} from the snapshot, and found {}.",
+                        counted(loaded->keys_loaded(), "key"),
+                        counted(loaded->expired().size(), "expired key"));
 }
 
 // The end of the last file with content may be missing: no client was told that those writes are
@@ -292,10 +293,10 @@ Restored AofLoader::take_restored() {
   CHECK(next_ == files_.size() && reader_ == nullptr);
   restored_.stream_db = session_.database;
   restored_.is_from_aof = true;
-  if (has_unplaced_write_ || has_repaired_base_) restored_.last_write.emplace();
+  if (has_unplaced_write_ || restored_.is_repaired) restored_.last_write.emplace();
   // The records name a position, but without the keys that the repair left out, these data are
   // not those of that position.
-  if (has_repaired_base_) restored_.position.reset();
+  if (restored_.is_repaired) restored_.position.reset();
   if (!restored_.position || restored_.position->offset != tail_end_) restored_.tail.clear();
   return std::move(restored_);
 }

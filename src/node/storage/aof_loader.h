@@ -75,8 +75,7 @@ class AofLoader final : private persist::AofSink {
   std::size_t waiting_ = 0;
   std::uint64_t bytes_total_ = 0, bytes_done_ = 0, keys_seen_ = 0;
   Instant file_started_{};
-  bool has_commands_ = false;  // the file that is open
-  bool has_repaired_base_ = false;
+  bool has_commands_ = false;        // the file that is open
   bool has_unplaced_write_ = false;  // since the last record
   std::uint64_t unsynced_from_ = 0;  // of the last one
   Restored restored_;

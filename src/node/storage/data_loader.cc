@@ -36,6 +36,10 @@ constexpr std::size_t kUnknownAuxMax = 16;  // that are named in the log
 }  // namespace
 
 void DataLoader::report(Logger& logger) const {
+  if (origin_.was_repaired)
+    logger.warning(
+        "These data come from a file that banyan-check has repaired, so keys may be missing, and "
+        "later writes to those keys may give wrong values.");
   for (const std::string& key : empty())
     logger.notice("The key {} was not loaded because its value is empty.", key);
   for (const std::string& key : maker_.figures().corrected)
@@ -121,6 +125,7 @@ Result<> DataLoader::on_end() {
 Restored restored_by(const DataLoader& loader) {
   Restored restored{.stream_db = 0, .expired = loader.expired()};
   restored.last_write = loader.origin().last_write;
+  restored.is_repaired = loader.origin().was_repaired;
   restored.was_watched = loader.origin().was_watched;
   // The stream continues in a database that this node lacks, so it cannot be followed from here.
   if (!loader.origin().has_stream_db) return restored;

@@ -22,8 +22,10 @@ CopyAges ages_of(Files& files, const std::string& snapshot, const persist::AofFo
     ages.had_aof = head->had_aof;
   }
   if (manifest.base)
-    if (const auto head = persist::read_rdb_head(files, folder.path_of(*manifest.base)))
+    if (const auto head = persist::read_rdb_head(files, folder.path_of(*manifest.base))) {
       ages.base_cut = head->cut_ms;
+      ages.is_base_repaired = head->is_repaired;
+    }
   if (const auto modified = files.modified(snapshot)) ages.snapshot_written = *modified;
   std::vector<std::string> paths;
   if (folder.place_of(manifest) != folder.path()) paths.push_back(folder.place_of(manifest));
@@ -104,7 +106,7 @@ Result<DataSource> choose_data(Node& node, bool has_backup) {
   // Without either setting no new file replaces it. The next start needs both copies to choose the
   // same again: without a snapshot it would load nothing.
   const bool is_saved = s.append_only || !s.save_points.empty();
-  if (is_saved && (newer == Newer::unknown || loads_aof != s.append_only))
+  if (is_saved && (newer == Newer::unknown || loads_aof != s.append_only || ages.is_base_repaired))
     TRY_DO(set_aside(node, other));
   return loads_aof ? DataSource::append_only_file : DataSource::snapshot;
 }

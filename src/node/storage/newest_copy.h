@@ -28,6 +28,7 @@ struct CopyAges {
   std::optional<UnixMs> base_cut = {};     // of the snapshot that the append-only file begins with
   std::optional<UnixMs> aof_written = {};  // when that file was written to last
   std::optional<UnixMs> snapshot_written = {};
+  bool is_base_repaired = false;  // the snapshot may then have keys that the newer copy lacks
 };
 // The file of the snapshot came after the last write to the append-only file. With appendonly no it
 // is then loaded even if its data are older: that is how administrators of Redis restore a backup.

@@ -1,5 +1,6 @@
 #include "node/storage/persistence.h"
 
+#include "base/amounts.h"
 #include "node/clients/all_workers.h"
 #include "node/node.h"
 #include "node/storage/aof.h"
@@ -123,14 +124,15 @@ void Persistence::finish_loading() {
   });
   loader_->report(node_.logger());
   const std::size_t empty = loader_->empty().size();
-  node_.logger().notice("Read {} keys from the snapshot, and found {} expired keys{}.",
-                        stats_.keys_loaded, stats_.keys_expired,
-                        empty == 0 ? "" : fmt::format(" and {} empty keys", empty));
+  node_.logger().notice("Read {} from the snapshot, and found {}{}.",
+                        counted(stats_.keys_loaded, "key"),
+                        counted(stats_.keys_expired, "expired key"),
+                        empty == 0 ? "" : " and " + counted(empty, "empty key"));
   node_.logger().notice("Loaded the snapshot in {:.3f} seconds.",
                         std::chrono::duration<double>(took).count());
   const std::unique_ptr<DataLoader> loader = std::move(loader_);
   Restored restored = restored_by(*loader);
-  restored.is_backup = directory_.has_backup() && directory_.was_primary();
+  restored.is_backup = directory_.has_backup() && directory_.was_primary() && !restored.is_repaired;
   // Until the next snapshot, another restart would not know of the restore.
   has_new_data_ = restored.is_backup;
   node_.on_loaded(restored);
@@ -198,9 +200,8 @@ void Persistence::tick() {
   const Duration elapsed = now - snapshots.stats().last_save;  // whatever happens to the clock
   for (const config::SavePoint& point : settings.save_points) {
     if (changes < point.changes || elapsed < std::chrono::seconds(point.seconds)) continue;
-    node_.logger().notice(
-        "Saving a snapshot, because the save point of {} changes and {} seconds is reached.",
-        point.changes, point.seconds);
+    node_.logger().notice("Saving a snapshot, because the save point of {} and {} is reached.",
+                          counted(point.changes, "change"), counted(point.seconds, "second"));
     (void)node_.snapshots().start_file({});
     return;
   }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/amounts.h"
 #include "data/persist/long_aux.h"
 #include "data/persist/rdb_encoder.h"
 #include "data/persist/rdb_file.h"
@@ -132,11 +133,13 @@ Result<> fix_rdb(const Console& console, const std::string& path) {
         "Checksum mismatch: every key loads, but some data is corrupt, and the checksum cannot "
         "show which.");
   TRY_DO(salvage.end());
-  console.say("{} keys can be kept; {} more were found but cannot be read.", salvage.kept(),
-              salvage.lost());
+  console.say("{} can be kept. {}", counted(salvage.kept(), "key"),
+              loader.done() ? counted(salvage.lost(), "key is", "keys are") + " lost."
+                            : "All others are lost.");
   console.say(
-      "The repaired file has no replication position, so a replica that starts from it copies its "
-      "primary again.");
+      "If another server has an intact copy, use that one instead. A primary that starts from the "
+      "repaired file replaces the data of its replicas, unless Sentinels or a cluster promote one "
+      "of them.");
   if (!console.may_continue()) return fail("Aborting...");
   const std::string kept = free_name(console.files, path, "damaged");
   TRY_DO(copy_part(console.files, path, 0, size, kept));

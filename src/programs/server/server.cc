@@ -291,7 +291,7 @@ Result<> Server::start_loading() {
     wake_main();
     return {};
   }
-  return begin_serving();
+  return begin_serving(/*needs_new_base=*/false);
 }
 
 void Server::on_loaded(const Restored& restored) {
@@ -300,7 +300,7 @@ void Server::on_loaded(const Restored& restored) {
   main_worker().alone([&] {
     replication_->restore(restored);
     snapshots_->stats().dirty_at_save = count_changes(*this);
-    if (const Result<> begun = begin_serving(); !begun) {
+    if (const Result<> begun = begin_serving(restored.is_repaired); !begun) {
       logger_.warning("{}", begun.error().text());
       return env_.stop(1);
     }
@@ -309,8 +309,8 @@ void Server::on_loaded(const Restored& restored) {
   });
 }
 
-Result<> Server::begin_serving() {
-  if (settings().persistence.append_only) TRY_DO(aof_.begin());
+Result<> Server::begin_serving(bool needs_new_base) {
+  if (settings().persistence.append_only) TRY_DO(aof_.begin(needs_new_base));
   TRY_DO(replication_->start());
   if (cluster_driver_ != nullptr) TRY_DO(cluster_driver_->start());
   active_site_.start();

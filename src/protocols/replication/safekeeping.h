@@ -32,6 +32,8 @@ class Safekeeping {
 
   // Without this call nothing is claimed or refused. `loaded` is the history of the node's files.
   void start(const quorum::History& loaded, bool is_primary, Instant now);
+  // The loaded data are incomplete, so as a primary this node ranks with one that started empty.
+  void on_repaired_data() { has_repaired_data_ = true; }
   void on_watched(Instant now) { watched_at_ = now; }
   void on_order_pending(Instant now) { pending_at_ = now; }
   void set_may_lead(bool may_lead) { may_lead_ = may_lead; }
@@ -74,6 +76,7 @@ class Safekeeping {
   std::optional<Refusal> refusal_;
   Order follow_order_ = Order::none;  // the last order to follow since the node was in step
   bool may_lead_ = true, has_only_loaded_ = false, has_restarted_ = false, is_ordered_ = false;
+  bool has_repaired_data_ = false;
 };
 
 }  // namespace banyan::replication
