@@ -52,6 +52,7 @@ Result<> rewrite(Call& call) {
   TRY(const DeferredReply client, defer_reply(call));
   node.env().main_loop().post([&node, client] {
     const Worker::Inside inside(node.main_worker());  // for the settings
+    node.replication().quorum().show_voters();
     struct Work {
       std::move_only_function<Result<>(Files&) const> write;
       Result<> written;

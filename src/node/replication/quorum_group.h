@@ -110,6 +110,8 @@ class QuorumGroup {
   bool acks_disk() const;
   // The epoch of the last byte of our data.
   std::uint64_t data_epoch() const { return quorum::number(data_epoch_); }
+  // Copies the current voters into the setting repl-voters. Each tick does that, too.
+  void show_voters();
   std::string info() const;  // lines of INFO replication: quorum_info.cc
 
  private:
@@ -127,7 +129,6 @@ class QuorumGroup {
   void find_self();
   quorum_mode::Voter::Circumstances circumstances() const;
   void note_progress();
-  void show_voters();
   void hear_silent_replicas(Instant now);
   void begin_leading(quorum_mode::Epoch epoch);
   void leave_leader();

@@ -34,6 +34,7 @@ Result<> QuorumGroup::order_voters(const quorum_mode::Names& voters) {
 
 // CONFIG GET and CONFIG REWRITE follow the roster.
 void QuorumGroup::show_voters() {
+  if (!is_on()) return;
   const quorum_mode::Names& voters = core_->electorate().setting();
   if (is_named_by_cluster_ || quorum_mode::are_same(voters, node_.settings().replication.voters))
     return;
