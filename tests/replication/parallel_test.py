@@ -7,15 +7,20 @@ from lib.digest import first_difference
 from lib.generate import Generator, read_table
 from lib.nodes import Node, Nodes, Skip
 from lib.wait import wait_until
+from quorum.quorum_test import Group
 
 DATA_GROUPS = {"string", "bitmap", "hyperloglog", "list", "set", "hash", "sorted-set", "geo",
                "stream", "generic"}
 KEYS = [f"key:{number}" for number in range(100)]
 
 
-def pair(nodes: Nodes, **settings) -> tuple[Node, Node]:
+def need_two_cores() -> None:
     if len(os.sched_getaffinity(0)) < 2:
         raise Skip("a replica uses no more threads than there are cores")
+
+
+def pair(nodes: Nodes, **settings) -> tuple[Node, Node]:
+    need_two_cores()
     primary = nodes.banyan(threads=2, repl_diskless_sync_delay=0, enable_debug_command="yes")
     replica = nodes.banyan(threads=2, repl_diskless_sync_delay=0, **settings)
     replica.follow(primary)
@@ -99,6 +104,22 @@ def test_clients_of_the_replica_see_the_writes_in_their_order(nodes: Nodes):
     assert any(has_all() for _ in range(100_000))
     assert in_parallel(replica) > count / 2
     assert replica.info("commandstats")["cmdstat_set"].startswith(f"calls={count - len(KEYS)},")
+
+
+def test_a_voter_catches_up_in_parallel(nodes: Nodes):
+    need_two_cores()
+    group = Group(nodes, threads=2)
+    leader = group.wait_leader()
+    group.wait_complete()
+    voter = next(node for node in group.nodes if node is not leader)
+
+    def has_caught_up_in_parallel() -> bool:  # a voter that was stopped for long gets a snapshot
+        with lagging(voter):
+            write(leader, counting(5000))
+        nodes.wait_in_step(leader, voter)
+        assert first_difference(leader.client(), voter.client()) == ""
+        return in_parallel(voter) > 0
+    assert any(has_caught_up_in_parallel() for _ in range(3))
 
 
 def test_a_client_that_waits_for_a_key_is_served(nodes: Nodes):

@@ -9,7 +9,7 @@
 //              worker is alone on the node meanwhile, so clients, snapshots and the log see all of
 //              a run or none of it. No run is applied while anything observes single changes.
 // Threads      The main worker calls this class. It takes partitions itself and waits only for
-//              those that a helper has begun, so a helper that is busy with the disk delays nothing.
+//              those that a helper has begun, so a helper that is busy elsewhere delays nothing.
 // Failure      A command that fails is reported, and the rest of the run is applied all the same.
 #pragma once
 

@@ -121,9 +121,11 @@ bool Upstream::apply_writes() {
 // server may well send commands that fail here, and has only one thread that writes, so its stream
 // is applied in order. A replica that evicts keys must be able to do so between any two writes.
 bool Upstream::may_apply_in_parallel() const {
-  return parallel_.is_possible() && settings_.ignore_maxmemory &&
-         link_.state() == replication::ReplicaLink::State::streaming && link_.position() &&
-         quorum::Lineage::of(link_.position()->replid).is_marked;
+  if (!parallel_.is_possible() || !settings_.ignore_maxmemory ||
+      link_.state() != replication::ReplicaLink::State::streaming || !link_.position())
+    return false;
+  const std::string& replid = link_.position()->replid;
+  return quorum::Lineage::of(replid).is_marked || quorum::epoch_of(replid) > 0;
 }
 
 // Applies the run of writes that begins at `at`, if it is long enough, and moves `at` past it.
