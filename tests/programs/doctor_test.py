@@ -4,6 +4,7 @@ import subprocess
 
 from lib.cluster import make_cluster
 from lib.nodes import Nodes, server_path
+from lib.sites import Sites
 from lib.switches import start_sentinel
 from lib.wait import wait_until
 from quorum.quorum_cluster_test import wait_voters
@@ -129,3 +130,20 @@ def test_doctor_asks_the_voters_that_a_cluster_names(nodes: Nodes):
     replicas[0].kill()
     said = banyan("doctor", "127.0.0.1", primary.port, status=1)
     assert "2 of 3 voters answer" in said and f"machine of {replicas[0].address}" in said, said
+
+
+def test_the_doctor_reports_a_site_without_a_link(nodes: Nodes):
+    sites = Sites(nodes)
+    ams, finding = sites.nodes[0], "no working link to the site fra"
+    assert finding not in banyan("doctor", ams.address, status=None)
+    sites.cut()
+    wait_until(lambda: ams.info("active")["active_state"] == "down", "the link is down", 30)
+    assert finding in banyan("doctor", ams.address, status=1)
+
+
+def test_the_doctor_quotes_why_a_replica_cannot_connect(nodes: Nodes):
+    primary, replica = nodes.banyan(), nodes.banyan(masterauth="wrong")
+    primary.call("CONFIG", "SET", "requirepass", "right")
+    replica.call("REPLICAOF", "127.0.0.1", primary.port)
+    wait_until(lambda: "master_link_error" in replica.info("replication"), "the login fails")
+    assert "rejected the login" in banyan("doctor", replica.address, status=1)

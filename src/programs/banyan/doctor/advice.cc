@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "base/amounts.h"
 #include "base/number.h"
 
 namespace banyan::doctor {
@@ -208,15 +209,20 @@ void advise_on_failures(const Node& node, Advices& to) {
          "REPLICAOF.",
          read_log});
   else if (is(info, "master_link_status", "down"))
-    to.push_back(
-        {fmt::format(
-             "This replica has no connection to its primary {}:{}, so its data are becoming stale.",
-             field(info, "master_host"), field(info, "master_port")),
-         read_log});
+    to.push_back({fmt::format("This replica has no connection to its primary {}:{}, so its data "
+                              "are becoming stale.{}",
+                              field(info, "master_host"), field(info, "master_port"),
+                              info.contains("master_link_error")
+                                  ? " Its last attempt ended with this message: " +
+                                        field(info, "master_link_error")
+                                  : ""),
+                  read_log});
   if (number(info, "rejected_connections") > 0)
     to.push_back(
-        {fmt::format("{} connections were refused because there were {} clients already.",
-                     number(info, "rejected_connections"), field(node.settings, "maxclients")),
+        {fmt::format(
+             "{} refused because there were {} clients already.",
+             counted(number(info, "rejected_connections"), "connection was", "connections were"),
+             field(node.settings, "maxclients")),
          set(node, "maxclients", std::to_string(2 * number(node.settings, "maxclients")))});
 }
 
@@ -255,6 +261,7 @@ void advise_on_node(const Machine& machine, const Node& node, Advices& to) {
   advise_on_access(node, to);
   advise_on_failures(node, to);
   advise_on_copies(machine, node, to);
+  advise_on_sites(node, log_command(node), to);
 }
 
 }  // namespace banyan::doctor

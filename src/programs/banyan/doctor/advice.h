@@ -57,6 +57,8 @@ void advise_on_address_conflict(const Node& node, Advices& to);
 void advise_on_machine(const Machine& machine, const Node& node, Advices& to);
 void advise_on_node(const Machine& machine, const Node& node, Advices& to);
 void advise_on_copies(const Machine& machine, const Node& node, Advices& to);
+// `read_log` is the command that shows the node's log.
+void advise_on_sites(const Node& node, const std::string& read_log, Advices& to);
 // The addresses of the node's voters: those in repl-voters, or those of its shard in a cluster.
 std::vector<std::string> voter_addresses(const Node& node);
 // `voters` are all voters that the node names.

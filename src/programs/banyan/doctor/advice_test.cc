@@ -49,6 +49,17 @@ TEST_F(AdviceTest, a_machine_in_order_needs_nothing) {
   EXPECT_EQ(of_node(), "");
 }
 
+TEST_F(AdviceTest, a_site_that_is_down_or_refused_is_a_problem_of_the_primary) {
+  node.info["active_peer0"] = "name=fra,state=catching_up,lag_ms=5";
+  node.info["active_peer1"] = "name=lon,state=indirect,lag_ms=0";
+  EXPECT_EQ(of_node(), "");
+  node.info["active_peer2"] = "name=sin,state=down,lag_ms=9000";
+  node.info["active_peer3"] = "name=nyc,state=refused,lag_ms=9000";
+  EXPECT_EQ(of_node(), node.cli() + " CONFIG GET active-peer\njournalctl -u banyan\n");
+  node.info["role"] = "slave";
+  EXPECT_EQ(of_node(), "");
+}
+
 TEST_F(AdviceTest, any_refusal_that_a_server_reports_is_a_problem_but_that_of_writes_on_a_replica) {
   node.info["writes_refusal"] = "NEWCODE of a later version";
   EXPECT_EQ(of_node(), "journalctl -u banyan\n");

@@ -6,6 +6,7 @@
 #include <map>
 #include <set>
 
+#include "base/amounts.h"
 #include "base/backup_ages.h"
 #include "base/number.h"
 #include "programs/banyan/doctor/advice.h"
@@ -164,9 +165,9 @@ void advise_on_sentinel(const Node& sentinel, const Watched& watched, Advices& t
                           : fmt::format("{} SENTINEL SET {} quorum {}     # on each Sentinel",
                                         sentinel.cli(), name, all / 2 + 1)});
   } else if (all < 3) {
-    to.push_back({fmt::format("There are only {} Sentinels for {}. If one fails, the rest are not "
-                              "a majority and cannot replace a failed primary.",
-                              all, name),
+    to.push_back({fmt::format("There {} only {} for {}. If one fails, no majority is left to "
+                              "replace a failed primary.",
+                              all == 1 ? "is" : "are", counted(all, "Sentinel"), name),
                   one_more});
   } else if (!watched.quorum_error.empty()) {
     to.push_back(

@@ -6,6 +6,7 @@
 #include <set>
 #include <sstream>
 
+#include "base/amounts.h"
 #include "programs/banyan/doctor/advice.h"
 
 namespace banyan::doctor {
@@ -144,9 +145,8 @@ void advise_on_quorum(const Node& node, const std::vector<Voter>& voters, Advice
     to.push_back({"This server is not in its own repl-voters, so it does not confirm writes.",
                   set_on_all(all, node.address.to_string())});
   if (voters.size() < 3)
-    to.push_back({fmt::format("There {} only {} voter{}, so writes are refused if one fails.",
-                              voters.size() == 1 ? "is" : "are", voters.size(),
-                              voters.size() == 1 ? "" : "s"),
+    to.push_back({fmt::format("There {} only {}, so writes are refused if one fails.",
+                              voters.size() == 1 ? "is" : "are", counted(voters.size(), "voter")),
                   is_named_by_cluster
                       ? "CLUSTER REPLICATE ...     # on a new node, with the id of the primary"
                       : set_on_all(all, "NEW:PORT")});
