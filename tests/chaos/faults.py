@@ -102,11 +102,14 @@ def lose_power_after_rejoining(scene: Scene) -> Iterator[None]:
     primary, = scene.blow.members
     replicas = [each for each in scene.deployment.site_of(primary).group_of(primary).servers
                 if each is not primary]
+
+    def has_rejoined(server: Member) -> bool:  # a failover at the same time may have promoted it
+        state = server.info("replication")
+        return state["role"] == "master" or state["master_link_status"] == "up"
     for replica in replicas:
         terminate(scene.deployment, [replica])
         replica.start()
-        insist(lambda: require(replica.info("replication").get("master_link_status") == "up",
-                               f"{replica} is not in step"), 30)
+        insist(lambda: require(has_rejoined(replica), f"{replica} is not in step"), 30)
     time.sleep(REJOINED_S)
     scene.blow.began = time.monotonic()
     with lose_power(scene):

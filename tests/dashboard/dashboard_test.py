@@ -3,7 +3,7 @@ import json
 import socket
 import subprocess
 
-from lib.cluster import make_cluster
+from lib.cluster import cluster_info, make_cluster
 from lib.dashboard import (BROWSER_LIMIT_S, Dashboard, dashboard_path, need_page_tools,
                            start_browser, start_dashboard, use_browser)
 from lib.nodes import ROOT, Node, Nodes, Skip
@@ -107,10 +107,14 @@ def test_a_cluster_fails_over(nodes: Nodes):
     primaries[1].call("CLUSTER", "FAILOVER")
     page.wait_headline("Serving; any one machine may fail.")
     assert [group["nodes"] for group in page.deployment()["groups"]] == places
-    primaries[0].call("CLUSTER", "DELSLOTS", 17)
-    for node in primaries[1:] + replicas:
-        node.call("CLUSTER", "DELSLOTS", 17)
-    page.wait_headline("Slot 17 has no owner.")
+
+    def is_unassigned() -> bool:  # a message that was under way may assign the slot again
+        knowing = [node for node in primaries + replicas
+                   if cluster_info(node)["cluster_slots_assigned"] == "16384"]
+        for node in knowing:
+            node.call("CLUSTER", "DELSLOTS", 17)
+        return not knowing and page.deployment()["headline"] == "Slot 17 has no owner."
+    wait_until(is_unassigned, lambda: page.deployment()["headline"], 30)
 
 
 test_a_cluster_fails_over.limit_s = 120

@@ -1,5 +1,6 @@
 """A Debian 12 with nothing on it, in a folder: for trying what people install. It takes packages
 from where this machine takes them. boot() starts its systemd, in a network of its own."""
+import fcntl
 import os
 import shlex
 import shutil
@@ -42,10 +43,13 @@ def base() -> Path:
     """Made once, by mmdebstrap."""
     if os.getuid() != 0:
         raise Skip("needs root")
-    if not CACHE.exists():
+    CACHE.parent.mkdir(parents=True, exist_ok=True)
+    with CACHE.with_suffix(".lock").open("w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)  # proofs run side by side
+        if CACHE.exists():
+            return CACHE
         if not shutil.which("mmdebstrap"):
             raise Skip("mmdebstrap is not installed")
-        CACHE.parent.mkdir(parents=True, exist_ok=True)
         part = CACHE.with_suffix(".part")
         sources = sorted(Path("/etc/apt/sources.list.d").glob("*.sources"))
         subprocess.run(["mmdebstrap", "--quiet", "--format=tar", "--variant=minbase",
