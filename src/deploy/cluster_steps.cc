@@ -1,5 +1,6 @@
 // The steps for a cluster whose members are settled. The dashboard's plans say which slots move,
 // and how a replica is promoted.
+#include "base/amounts.h"
 #include "deploy/cluster_view.h"
 #include "operations/plan.h"
 
@@ -77,8 +78,9 @@ NextStep move_slots(const View& view) {
   const Seen &source = *surveyed_member(view, move.from), &target = *surveyed_member(view, move.to);
   const int count = dashboard::count_slots(move.slots);
   if (NextStep step = check_room(source, target, count)) return step;
-  return sending(fmt::format("Moving {} slots from {} to {}.", count, source.name, target.name),
-                 {{source.reach, {plan->steps[0].orders[0].words}}});
+  return sending(
+      fmt::format("Moving {} from {} to {}.", counted(count, "slot"), source.name, target.name),
+      {{source.reach, {plan->steps[0].orders[0].words}}});
 }
 
 // All members are up here, so a node with another id is a ghost as soon as its link is down.

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "base/amounts.h"
 #include "operations/plan.h"
 
 namespace banyan::dashboard {
@@ -51,8 +52,8 @@ Result<> check_empty(const Survey& survey, const std::string& address, const Fac
 
 std::string copy_effect(const Survey& survey, const std::string& primary) {
   return fmt::format(
-      "The new replica receives the {} keys of {}, which creates a snapshot for that purpose.",
-      survey.nodes().at(primary).facts.keys, primary);
+      "The new replica receives the {} of {}, which creates a snapshot for that purpose.",
+      counted(survey.nodes().at(primary).facts.keys, "key"), primary);
 }
 
 Result<> check_leaver(const Survey& survey, const std::string& address, const Group& group) {

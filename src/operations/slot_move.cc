@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "base/amounts.h"
 #include "operations/plan.h"
 #include "operations/slot_balance.h"
 
@@ -106,8 +107,7 @@ Result<Plan> plan_moves(const Survey& survey, const std::vector<Wish>& wishes,
       add_steps(survey, move, is_one_step ? 1 : most, plan);
     }
   }
-  plan.title = fmt::format("Move {} slot{} to {}", moved, moved == 1 ? "" : "s",
-                           fmt::join(targets, " and "));
+  plan.title = fmt::format("Move {} to {}", counted(moved, "slot"), fmt::join(targets, " and "));
   plan.effects.emplace_back(
       survey.kind() == Survey::Kind::cluster
           ? "Clients are redirected. Writes to these slots wait for a moment when their owner "

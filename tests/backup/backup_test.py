@@ -205,7 +205,7 @@ def test_expiry_times_stay_absolute_or_are_shifted(nodes: Nodes):
     ends = wait_until(back_up_in_time, "a backup is quick", 40)
     wait_until(lambda: time.time() > ends, "the session has expired")
     target = nodes.banyan()
-    assert "1 keys have expired" in destination.succeed("restore", "--into", url(target))
+    assert "1 key has expired" in destination.succeed("restore", "--into", url(target))
     assert sorted(target.call("KEYS", "*")) == [b"hash", b"long"]
     assert target.call("HKEYS", "hash") == [b"lasting"]
     assert target.call("PEXPIRETIME", "long") == source.call("PEXPIRETIME", "long")

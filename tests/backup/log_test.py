@@ -1,4 +1,5 @@
 """The log between full backups: restores to a point in time, gaps, writers, and reports."""
+import re
 import subprocess
 import time
 from pathlib import Path
@@ -97,6 +98,7 @@ def test_a_source_that_has_lost_its_data_leaves_the_earlier_times_restorable(nod
     source.start().call("SET", "other", "after")
     recorder.wait_stored()
     assert "new snapshot" in recorder.log() and len(destination.states()) == 2
+    assert re.match(r"\d{4}-\d\d-\d\dT[\d:.]+Z banyan-backup: ", recorder.log()), recorder.log()
     assert destination.restored().call("KEYS", "*") == [b"other"]
     assert destination.restored("--until", f"{before:.3f}").call("KEYS", "*") == [b"k"]
 

@@ -72,7 +72,7 @@ def test_overwriting_needs_the_number_of_keys_and_is_audited(nodes: Nodes):
     for more in ({}, {"confirm": 3}):
         assert ask(page, RESTORE, {"plan": plan["plan"]} | more)[0] == 400
     job = wait_job(page, begin(page, RESTORE))
-    assert job["text"] == "1 keys were restored. 2 existed and were left as they are."
+    assert job["text"] == "1 key was restored. 2 existed and were left as they are."
     assert server.call("MGET", "a", "b", "c") == [b"new", b"new", b"old"]
     wait_job(page, begin(page, RESTORE, confirm=1, replace=1, pattern="a*"))
     assert server.call("MGET", "a", "b") == [b"old", b"new"]

@@ -274,6 +274,7 @@ def test_a_relay_does_not_hold_up_a_group_that_restarts_without_data(nodes: Node
         for node in group.data:
             node.launch()
         wait_until(lambda: "NOMASTERLINK" in relay.log(), relay.log)
+        assert "still checking whether it is the primary" in relay.log()
         for node in group.sentinels:
             node.launch("--sentinel")
         assert group.call(group.wait_whole(), "GET", "before") is None

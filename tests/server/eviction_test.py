@@ -57,7 +57,7 @@ def test_half_of_the_memory_is_given_back_while_clients_are_served(nodes: Nodes)
     write_from_all_sides(node, 400_000)
     limit = int(node.info("memory")["used_memory"]) // 2
     assert node.call("CONFIG", "SET", "maxmemory", limit) == "OK"
-    assert "bytes in use. Depending on maxmemory-policy" in node.log()
+    assert "MiB in use. Depending on maxmemory-policy" in node.log()
     assert node.call("SET", "written", "at once") == "OK"
     wait_until(lambda: int(node.info("memory")["used_memory"]) < limit * 1.02, "it is freed", 30)
     wait_until(lambda: node.info("stats")["current_eviction_exceeded_time"] == "0", "all of it")

@@ -33,6 +33,21 @@ class Cache:
             assert 0.98 <= keys / self.keys <= 1.05, (self.kind, keys, self.keys)
 
 
+def test_the_log_says_once_that_keys_are_evicted_and_that_writes_are_refused(nodes: Nodes):
+    node = nodes.banyan(**CACHE)
+    reached = "The memory limit of 40.0 MiB is reached"
+    assert reached not in node.log()
+    cache = Cache(node)
+    wait_until(lambda: reached + ", so this server evicts keys" in node.log(), "it logs evictions")
+    cache.stays_full(5)
+    node.call("CONFIG", "SET", "maxmemory-policy", "noeviction")
+    with node.client() as client:
+        replies = client.pipeline([("SET", f"more{number}", "x" * 2000) for number in range(3000)])
+    assert str(replies[-1]).startswith("OOM")
+    wait_until(lambda: reached + " and no key may be evicted" in node.log(), "it logs refusals")
+    assert node.log().count(reached) == 2
+
+
 def stalled_sync(node: Node):
     link = node.client()
     link.call("REPLCONF", "capa", "eof", "capa", "psync2")
@@ -200,7 +215,7 @@ def test_the_limit_can_follow_from_the_memory_of_the_machine(nodes: Nodes):
     node = nodes.banyan(maxmemory_auto="yes")
     total, derived = figure(node, "total_system_memory"), figure(node, "maxmemory")
     assert abs(derived - (total * 7 / 8 - 32 * MEGABYTE) / 2.3) < 100
-    assert f"the memory limit is {derived} bytes" in node.log()
+    assert f"iB ({derived} bytes)" in node.log()
     for given, limit in ((total, derived), (LIMIT, LIMIT), (0, derived)):
         node.call("CONFIG", "SET", "maxmemory", given)
         assert figure(node, "maxmemory") == limit

@@ -100,8 +100,9 @@ class Connection final : private StreamHandler {
   std::uint64_t bytes_sent() const { return bytes_sent_; }
   // When bytes were last sent or received, or when the attempt to connect began.
   Instant last_progress() const { return last_progress_; }
-  // Returns since when the peer has shown no activity: it has sent nothing, and has made no room in
-  // a full socket. The first write after a read restarts this time; further writes do not.
+  // Returns the time from which the peer counts as silent. That is the last time when it sent bytes
+  // or made room in a full socket, or the time of our first write since the last read if that is
+  // later, because a peer that has been asked nothing owes no answer.
   Instant silent_since() const { return silent_since_; }
   Address local() const { return stream_ ? stream_->local() : Address{}; }
   Stream* stream() { return stream_.get(); }  // null if the connection has ended

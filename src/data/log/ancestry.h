@@ -32,7 +32,7 @@ class Ancestry {
  public:
   static constexpr std::size_t kAncestorsMax = 64;
 
-  // Skips items that are not valid positions.
+  // Reads the form that text() writes. An item that is not a valid position is left out.
   static Ancestry parse(Bytes text);
   std::string text() const;  // the ancestors, oldest first, with commas between them
 

@@ -1,5 +1,6 @@
 #include "node/active/active_site.h"
 
+#include "base/amounts.h"
 #include "node/active/homes.h"
 #include "node/replication/replication.h"
 #include "node/storage/aof.h"
@@ -377,8 +378,9 @@ bool ActiveSite::maintain() {
   if (was_whole && !site.rested().has(site.trimmed()))
     node_.logger().warning(
         "The journal has dropped writes that another site lacks, so a full copy will be needed. "
-        "The journal takes {} bytes of memory and {} bytes of disk.",
-        data().journal_memory_bytes(), data().disk().shelf()->disk_bytes());
+        "The journal takes {} of memory and {} of disk.",
+        memory_text(data().journal_memory_bytes()),
+        memory_text(data().disk().shelf()->disk_bytes()));
   return context_->is_trimming;
 }
 

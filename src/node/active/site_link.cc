@@ -73,8 +73,9 @@ void SiteLink::take_plan(const resp::Value& reply) {
   if (context_.copier != this) to_copy_ = plan_->copy;
   is_exchanging_ = plan_->follow != plan_->shared;
   is_refused_ = !plan_->refused.empty();
-  failure_ = is_refused_ ? "both sites have data that the other never had; empty one of them with "
-                           "FLUSHALL, and it will copy the other"
+  failure_ = is_refused_ ? "both sites have data that the other never had, or one has lost its "
+                           "state, as after a repair of its files. Run FLUSHALL on the site whose "
+                           "data you want to discard, and it will copy the other"
                          : "";
   if (plan_->follow != slots_) connects_at_ = context_.now() + kPlanPeriod;
   pull();

@@ -96,7 +96,8 @@ class LogHistory {
   // The data are a backup that an administrator has restored. That counts as a write which no other
   // node has.
   void note_restore() { last_write_ = {history_.id, log_.next()}; }
-  // Records an ancestor from a note in our primary's stream.
+  // Our primary has sent a note, which is a PING that names an earlier history and the offset up to
+  // which its data contain that history (data/log/ancestry.h). Records that for our own data.
   void learn(const log::Position& ancestor);
   // A replica asks to resume. If it lags behind our promotion, it needs a note.
   void on_psync(const replication::PsyncRequest& request);

@@ -291,11 +291,12 @@ void Replication::adopt(Connection::Handover client) {
 }
 
 void Replication::answer(Feed& added, std::vector<std::string> words) {
-  auto refusal = failover_.core().is_on() ? feed::Refusal::failing_over
-                 : ((is_replica() && !is_link_up()) || lease_.is_in_doubt()) &&
-                         !(quorum_.is_on() && added.core().profile().fetches)
-                     ? feed::Refusal::not_connected_to_primary
-                     : feed::Refusal::no;
+  auto refusal =
+      failover_.core().is_on() ? feed::Refusal::failing_over
+      : ((is_replica() && !is_link_up()) || lease_.is_in_doubt()) &&
+              !(quorum_.is_on() && added.core().profile().fetches)
+          ? (is_replica() ? feed::Refusal::not_connected_to_primary : feed::Refusal::unconfirmed)
+          : feed::Refusal::no;
   if (refusal == feed::Refusal::no) check_extensions(added);
   if (added.is_over()) return;
   if (equals_ignoring_case(words[0], "SYNC")) return added.on(feed::Sync{refusal});
@@ -330,7 +331,8 @@ void Replication::on_acks(Feed& feed) {
 
 void Replication::on_feed_over(Feed& feed) {
   if (replicas_.find(feed.id()) == nullptr) return node_.snapshots().drop_target(feed);
-  node_.logger().notice("Replica {} is no longer connected.", feed.core().name());
+  if (feed.core().was_admitted())
+    node_.logger().notice("Replica {} is no longer connected.", feed.core().name());
   replicas_.remove(feed);
   acknowledgements_.remove_replica(feed.id());
   history_.on(primary_clock::ReplicasChanged{replicas_.all().size()});

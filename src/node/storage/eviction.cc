@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 
+#include "base/amounts.h"
 #include "commands/lfu.h"
 #include "dispatch/scripts.h"
 #include "node/clients/metrics.h"
@@ -67,9 +68,9 @@ void Eviction::on_new_limit() {
   if (limit == 0) return;
   if (const std::int64_t more = excess(); more > 0)
     node_.logger().warning(
-        "The new maxmemory of {} bytes is below the {} bytes in use. Depending on "
+        "The new maxmemory of {} is below the {} in use. Depending on "
         "maxmemory-policy, the server will evict keys or refuse writes.",
-        limit, limit + more);
+        memory_text(limit), memory_text(limit + more));
   stop();
   next_slice_ = node_.env().main_loop().call_after(kRestBetweenSlices, [this] { run_slice(); });
 }
@@ -166,9 +167,29 @@ bool Eviction::is_full(Instant now) const {
 
 void Eviction::tick() {
   guard_.tick();
+  report_limit();
   if (next_slice_ == TimerId::none) run_slice();
   if (!std::exchange(keeps_common_order_, false) && next_slice_ == TimerId::none)
     has_common_order_ = false;
+}
+
+// A cache is at its limit all the time, so a state is logged again only after a long pause in it.
+void Eviction::report_limit() {
+  const Instant now = node_.env().main_loop().now();
+  const auto begins = [now](bool holds, Instant& quiet_until) {
+    return holds && std::exchange(quiet_until, now + 10min) <= now;
+  };
+  if (begins(has_evicted_.exchange(false), evicting_until_))
+    node_.logger().notice(
+        "The memory limit of {} is reached, so this server evicts keys as maxmemory-policy "
+        "specifies.",
+        memory_text(budget_.limit));
+  if (begins(has_failed_, refusing_until_))
+    node_.logger().warning(
+        "The memory limit of {} is reached and no key may be evicted, so this server refuses "
+        "writes "
+        "that need memory. Delete data, raise maxmemory, or change maxmemory-policy.",
+        memory_text(budget_.limit));
 }
 
 void Eviction::use_common_order() { has_common_order_ = keeps_common_order_ = true; }
@@ -219,6 +240,7 @@ Eviction::Round Eviction::evict(dispatch::Dispatcher& dispatcher, std::int64_t e
       if (this->excess() > 0) round.outcome = Outcome::failed;
       break;
     }
+    if (!has_evicted_.load(std::memory_order_relaxed)) has_evicted_ = true;
     round.freed += freed;
     to_free -= freed;
     if (keys % kKeysBetweenLooks != 0) continue;

@@ -85,6 +85,7 @@ class Eviction final : public dispatch::MemoryLimit {
   std::uint64_t score(const store::Entry& entry, commands::Context& context) const;
   void note(Outcome outcome, Instant now);
   void run_slice();
+  void report_limit();
 
   Node& node_;
   const std::int64_t total_bytes_;  // of the machine, or the limit of the container
@@ -99,6 +100,8 @@ class Eviction final : public dispatch::MemoryLimit {
   TimerId next_slice_ = TimerId::none;
   std::atomic<bool> has_common_order_ = false;
   bool keeps_common_order_ = false;                  // beyond the next tick
+  std::atomic<bool> has_evicted_ = false;            // since the last tick
+  Instant evicting_until_{}, refusing_until_{};      // these states are not logged again before
   std::atomic<bool> has_failed_ = false;             // the last round found no key that may go
   std::atomic<std::int64_t> exceeded_since_us_ = 0;  // of the loops' clock; 0: it is not exceeded
   std::atomic<std::int64_t> exceeded_total_us_ = 0;  // without the present one

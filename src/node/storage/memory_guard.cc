@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/amounts.h"
 #include "node/clients/worker.h"
 
 namespace banyan::node {
@@ -58,9 +59,9 @@ void MemoryGuard::relieve() {
   if (const Instant now = node_.env().main_loop().now(); now >= next_warning_) {
     next_warning_ = now + kShortageLogPeriod;
     node_.logger().warning(
-        "The process uses {} % of the {} bytes available to it, and snapshots hold {} of these "
-        "bytes. Writes that need memory are refused from {} % on.",
-        percent_.load(), total_, held, kExhaustedPercent);
+        "The process uses {} % of the {} available to it, and snapshots hold {} of "
+        "that. Writes that need memory are refused from {} % on.",
+        percent_.load(), memory_text(total_), memory_text(held), kExhaustedPercent);
   }
   if (held > total_ / 16) return end_snapshots_();
   // A snapshot would keep the evicted keys.

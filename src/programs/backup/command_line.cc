@@ -246,6 +246,7 @@ options::Program declare_backup(Variables& into) {
           "  redis://[user:password@]host[:port]\n"
           "  redis+sentinel://s1[:port],s2/group\n"
           "  redis+cluster://node1[:port],node2\n"
+          "To keep the password out of the command line, end the URL with ?password-file=FILE.\n"
           "DEST is a folder, or s3://bucket/prefix.\n"
           "FILE.conf is a settings file for run, such as /etc/banyan/backup.conf. Each of its "
           "lines "

@@ -4,6 +4,7 @@
 #include <cerrno>
 #include <cstdio>
 
+#include "base/amounts.h"
 #include "json/writer.h"
 #include "os/descriptor.h"
 #include "programs/backup/actions.h"
@@ -92,8 +93,8 @@ Result<> print_result(Bytes text) {
 }
 
 std::string summary_of(const Backup& backup) {
-  return fmt::format("{} keys{}, {}{}", sum_of(backup, &Base::keys),
-                     backup.slots == 0 ? "" : fmt::format(" in {} shards", backup.bases.size()),
+  return fmt::format("{}{}, {}{}", counted(sum_of(backup, &Base::keys), "key"),
+                     backup.slots == 0 ? "" : " in " + counted(backup.bases.size(), "shard"),
                      size_text(sum_of(backup, &Base::bytes)),
                      is_encrypted(backup.bases.front().object) ? ", encrypted" : "");
 }

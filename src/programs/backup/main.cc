@@ -54,6 +54,7 @@ void stop_on_signals(Env& env, Console& console) {
 int run(const std::string& program, CommandLine told) {
   net::KernelEnv env;
   Console console(program);
+  console.shows_time = told.action == Action::run;
   if (told.prints_json) console.progress_interval = 1s;
   env.set_http_client_factory(curl::make_client);
   if (told.servers)

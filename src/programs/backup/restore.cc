@@ -1,6 +1,7 @@
 // The command restore.
 #include <fmt/core.h>
 
+#include "base/amounts.h"
 #include "json/writer.h"
 #include "programs/backup/actions.h"
 #include "programs/backup/restoring/directory_target.h"
@@ -24,12 +25,15 @@ void warn_of_stale_shards(Console& console, const Plan& plan) {
 std::string result_as_text(const CommandLine& told, const Plan& plan, const Extracted& totals,
                            std::uint64_t keys, Bytes place) {
   std::string text = fmt::format(
-      "{} {} keys{} as of {} into {}.\n", told.is_dry ? "Would restore" : "Restored", keys,
-      totals.functions == 0 ? "" : fmt::format(" and {} function libraries", totals.functions),
+      "{} {}{} as of {} into {}.\n", told.is_dry ? "Would restore" : "Restored",
+      counted(keys, "key"),
+      totals.functions == 0
+          ? ""
+          : " and " + counted(totals.functions, "function library", "function libraries"),
       time_text(plan.point.latest), place);
   if (totals.expired > 0)
-    text += fmt::format("{} keys have expired since then; --shift-expiry would restore them.\n",
-                        totals.expired);
+    text += fmt::format("{} expired since then; --shift-expiry restores expired keys.\n",
+                        counted(totals.expired, "key has", "keys have"));
   if (totals.strays > 0)
     text += fmt::format(
         "{} keys were left out, because they were in a shard that did not own their slot.\n",

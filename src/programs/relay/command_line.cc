@@ -228,6 +228,7 @@ options::Program declare_relay(Variables& into) {
           "  redis://[user:password@]host[:port]\n"
           "  redis+sentinel://s1[:port],s2/group\n"
           "  redis+cluster://node1[:port],node2\n"
+          "To keep a password out of the command line, end the URL with ?password-file=FILE.\n"
           "TARGET is a file or a pipe, which gets each change as a line of JSON; - stands for "
           "standard output. It may also be a Banyan or Redis server, with one of the first two "
           "URLs, or a Kafka topic:\n"

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/amounts.h"
 #include "changes/target_search.h"
 #include "programs/relay/relay.h"
 
@@ -158,7 +159,8 @@ void Verification::end() {
     print_(
         fmt::format("The relay did not catch up within {} seconds. It may be stopped or lagging.",
                     kCatchUpTimeout / 1s));
-  print_(fmt::format("{} keys were compared, and {} {}.", compared_ - changing, different,
+  print_(fmt::format("{} compared, and {} {}.",
+                     counted(compared_ - changing, "key was", "keys were"), different,
                      different == 1 ? "differs" : "differ"));
   done_(different == 0);
 }

@@ -1,5 +1,6 @@
 // What makes a changed setting take effect: the hooks of config::Config. They run alone on the
 // node, on the main loop's thread (config_commands.cc sees to it).
+#include "base/amounts.h"
 #include "config/password_files.h"
 #include "node/admin/user_changes.h"
 #include "node/cluster/cluster_driver.h"
@@ -182,12 +183,13 @@ void Server::add_aof_hooks() {
 void Server::check_memory_limit() {
   const std::int64_t limit = eviction_.budget().limit;
   if (settings().memory.is_automatic)
-    logger_.notice("With maxmemory-auto, the memory limit is {} bytes", limit);
+    logger_.notice("With maxmemory-auto, the memory limit is {} ({} bytes).", memory_text(limit),
+                   limit);
   if (limit > 0 && limit < 1024 * 1024)
     logger_.warning(
-        "maxmemory is only {} bytes, which is less than 1 MB. Check whether its value lacks a unit "
+        "maxmemory is only {}, which is less than 1 MB. Check whether its value lacks a unit "
         "such as mb or gb.",
-        limit);
+        counted(limit, "byte"));
 }
 
 void Server::add_settings_hooks() {

@@ -90,7 +90,11 @@ void Leadership::step_down(Instant now) {
 
 void Leadership::report(Instant now, std::vector<LogLine>& out) {
   const bool holds = state_ == State::leading && now < until_;
-  if (std::exchange(told_, state_) != state_) {
+  if (const State before = std::exchange(told_, state_); before != state_) {
+    if (before == State::asking && state_ == State::off && is_primary_)
+      out.push_back(
+          {Level::notice,
+           "This server has finished its check, remains the primary and serves clients."});
     if (state_ == State::asking)
       out.push_back({Level::notice,
                      "This server may belong to a group, so it checks which node is the primary "

@@ -54,6 +54,15 @@ TEST_F(LeadershipTest, the_count_of_a_sentinel_that_is_gone_holds_until_its_majo
   EXPECT_TRUE(may_write());
 }
 
+TEST_F(LeadershipTest, a_restarted_primary_without_leases_logs_the_end_of_its_wait) {
+  leadership.lead(Cause::rejoin, now);
+  heard_by(0, 1s);
+  ASSERT_EQ(logs.size(), 1U);
+  heard_by(0, 5s);
+  ASSERT_EQ(logs.size(), 2U);
+  EXPECT_TRUE(logs.back().text.contains("remains the primary and serves clients"));
+}
+
 TEST_F(LeadershipTest, a_restarted_primary_serves_no_clients_before_it_has_asked) {
   start(Cause::restart);
   heard_by(1, 5s);

@@ -50,9 +50,9 @@ std::string explain(const Verdict& verdict, const PsyncRequest& request, Bytes r
       return fmt::format("Replica {} requests a full synchronisation.", replica_name);
     case Continuation::unknown_id:
       return fmt::format(
-          "Replica {} needs a full synchronisation: its replication id '{}' is neither this "
-          "server's current id '{}' nor its previous id '{}'.",
-          replica_name, printable(request.replid), window.replid, window.second_replid);
+          "Replica {} needs a full synchronisation: it is new, or its data do not come from this "
+          "server's history. Its replication id is '{}', and this server's is '{}'.",
+          replica_name, printable(request.replid), window.replid);
     case Continuation::second_id_passed:
       return fmt::format(
           "Replica {} needs a full synchronisation: it requests offset {} of the previous history, "

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "base/amounts.h"
+
 namespace banyan::replication {
 
 using namespace feed;
@@ -191,6 +193,9 @@ bool ReplicaFeed::refuse(Refusal refusal, Actions& out) const {
     out.emplace_back(SendLine{"-NOMASTERLINK Can't SYNC while not connected with my master"});
   } else if (refusal == Refusal::failing_over) {
     out.emplace_back(SendLine{"-NOMASTERLINK Can't SYNC while failing over"});
+  } else if (refusal == Refusal::unconfirmed) {
+    out.emplace_back(
+        SendLine{"-NOMASTERLINK This server is still checking whether it is the primary"});
   } else if (refusal == Refusal::behind) {
     out.emplace_back(
         SendLine{"-NOMASTERLINK This server does not yet have all the writes of its replica"});
@@ -206,6 +211,7 @@ bool ReplicaFeed::refuse(Refusal refusal, Actions& out) const {
 void ReplicaFeed::handle(const Psync& event, Instant now, Actions& out) {
   if (state_ != State::handshake) return;  // a replica already: a reply would corrupt its stream
   if (refuse(event.refusal, out)) return;
+  was_admitted_ = true;
   say(Level::notice,
       fmt::format("Replica {} has connected and requests the replication stream.", name()), out);
   if (event.verdict.answer == Continuation::yes) return continue_stream(event, now, out);
@@ -241,6 +247,7 @@ void ReplicaFeed::handle(const Psync& event, Instant now, Actions& out) {
 void ReplicaFeed::handle(const Sync& event, Instant now, Actions& out) {
   if (state_ != State::handshake) return;
   if (refuse(event.refusal, out)) return;
+  was_admitted_ = true;
   say(Level::notice,
       fmt::format("Replica {} has connected and requests the replication stream.", name()), out);
   is_pre_psync_ = true;
@@ -253,9 +260,9 @@ void ReplicaFeed::continue_stream(const Psync& event, Instant now, Actions& out)
   out.emplace_back(KeepLog{stream_from_});
   out.emplace_back(SendLine{profile_.capa_psync2 ? "+CONTINUE " + window.replid : "+CONTINUE"});
   say(Level::notice,
-      fmt::format("Replica {} resumes with a partial synchronisation: {} bytes of the backlog "
+      fmt::format("Replica {} resumes with a partial synchronisation: {} of the backlog will "
                   "follow, from offset {}.",
-                  name(), window.next - stream_from_, stream_from_),
+                  name(), counted(window.next - stream_from_, "byte"), stream_from_),
       out);
   out.emplace_back(Count{Counter::sync_partial_ok});
   start_stream(now, out);

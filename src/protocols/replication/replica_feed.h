@@ -44,7 +44,13 @@ struct ReplConf {
   std::int64_t log_offset = 0;     // our log's end
 };
 // Why replicas cannot be served now; `no`: they can.
-enum class Refusal : std::uint8_t { no, not_connected_to_primary, failing_over, behind };
+enum class Refusal : std::uint8_t {
+  no,
+  not_connected_to_primary,
+  failing_over,
+  behind,
+  unconfirmed
+};
 struct Psync {
   PsyncRequest request;
   Verdict verdict;
@@ -132,6 +138,7 @@ class ReplicaFeed {
   void tick(Instant now, Duration timeout, feed::Actions& out);
 
   State state() const { return state_; }
+  bool was_admitted() const { return was_admitted_; }  // its PSYNC or SYNC was not refused
   const ReplicaProfile& profile() const { return profile_; }
   const std::string& ip() const {
     return profile_.ip_address.empty() ? peer_ip_ : profile_.ip_address;
@@ -172,6 +179,7 @@ class ReplicaFeed {
   State state_ = State::handshake;
   SnapshotTarget target_ = SnapshotTarget::file;
   bool shares_snapshot_ = false;
+  bool was_admitted_ = false;
   bool in_doubt_ = false;
   bool is_pre_psync_ = false;  // came with SYNC: knows no offsets, will never acknowledge
   std::string past_;           // for +FULLRESYNC: where our earlier histories ended

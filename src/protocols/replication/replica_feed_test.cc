@@ -141,7 +141,7 @@ TEST_F(ReplicaFeedTest, continues_from_the_first_wanted_byte) {
   EXPECT_TRUE(said("Replica 10.0.0.7:6380 has connected and requests the replication stream"));
   EXPECT_TRUE(
       said("Replica 10.0.0.7:6380 resumes with a partial synchronisation: 500 bytes of the backlog "
-           "follow, from offset 501."));
+           "will follow, from offset 501."));
 }
 
 TEST_F(ReplicaFeedTest, an_old_replica_gets_a_bare_continue) {
@@ -154,9 +154,9 @@ TEST_F(ReplicaFeedTest, says_why_it_cannot_continue) {
   const std::tuple<std::string, std::int64_t, std::string> cases[] = {
       {"?", -1, "Replica 10.0.0.7:6380 requests a full synchronisation."},
       {zero, 5,
-       "Replica 10.0.0.7:6380 needs a full synchronisation: its replication id '" + zero +
-           "' is neither this server's current id '" + kIdA + "' nor its previous id '" + kIdB +
-           "'."},
+       "Replica 10.0.0.7:6380 needs a full synchronisation: it is new, or its data do not come "
+       "from this server's history. Its replication id is '" +
+           zero + "', and this server's is '" + kIdA + "'."},
       {kIdB, 400,
        "Replica 10.0.0.7:6380 needs a full synchronisation: it requests offset 400 of the previous "
        "history, which this server shares only up to offset 301."},
@@ -181,7 +181,7 @@ TEST_F(ReplicaFeedTest, says_why_it_cannot_continue) {
 TEST_F(ReplicaFeedTest, what_a_stranger_asks_for_cannot_forge_log_lines) {
   introduce();
   after_psync("x\r\nfake line" + std::string(1000, 'y'), 1);
-  EXPECT_TRUE(said("its replication id 'x??fake line"));
+  EXPECT_TRUE(said("Its replication id is 'x??fake line"));
   for (const Action& action : actions) {
     const LogLine* log = std::get_if<LogLine>(&action);
     if (log == nullptr) continue;

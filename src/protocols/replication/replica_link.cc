@@ -172,7 +172,7 @@ void ReplicaLink::handle(const TopologyChanged& event, Instant now, Actions& out
     position_ = event.own;
     fsynced_.reset();
     down_since_ = now;
-    if (position_) {
+    if (position_ && position_->offset > 0) {
       say(Level::notice,
           "This server keeps its replication position, and will ask its new primary to resume from "
           "there.",

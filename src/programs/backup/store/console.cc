@@ -23,7 +23,9 @@ Console::Console(std::string program)
 void Console::say(Bytes text) {
   const std::scoped_lock lock(mutex_);
   const Bytes clear = std::exchange(has_open_line_, false) ? kClearLine : "";
-  write_error(fmt::format("{}{}: {}\n", clear, program_, text));
+  const auto now = std::chrono::system_clock::now().time_since_epoch();
+  const std::string time = shows_time ? time_text(now / 1ms) + " " : "";
+  write_error(fmt::format("{}{}{}: {}\n", clear, time, program_, text));
 }
 
 void Console::show_progress(Bytes text) {

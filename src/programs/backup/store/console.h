@@ -26,6 +26,8 @@ class Console {
 
   // Between two lines of progress, unless they go to a terminal. It is set before threads start.
   std::chrono::milliseconds progress_interval{10'000};
+  // Whether each line begins with the time. It is set before threads start.
+  bool shows_time = false;
   // Long steps end when this is set. What has begun is still stored or cleaned up.
   std::atomic<bool> is_stopping = false;
   // The time allowed for stopping is over, so requests to a destination fail at once.

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "base/amounts.h"
 #include "base/number.h"
 #include "base/take_until.h"
 #include "json/reader.h"
@@ -48,10 +49,14 @@ std::string restore_summary(const Plan& plan, Bytes output) {
   if (!result) return "The restore has ended, but its summary cannot be read.";
   const std::int64_t kept = figure_of(*result, "existing");
   const std::int64_t functions = figure_of(*result, "functions");
+  const std::int64_t restored = figure_of(*result, "keys") + functions - kept;
   std::string text =
-      fmt::format("{} keys{} were restored.", figure_of(*result, "keys") + functions - kept,
-                  functions > 0 ? " and libraries" : "");
-  if (kept > 0) text += fmt::format(" {} existed and were left as they are.", kept);
+      (functions > 0 ? counted(restored, "key or library was", "keys and libraries were")
+                     : counted(restored, "key was", "keys were")) +
+      " restored.";
+  if (kept > 0)
+    text +=
+        " " + counted(kept, "existed and was left as it is.", "existed and were left as they are.");
   return plan.loss ? text + " Those that existed were overwritten." : text;
 }
 
@@ -86,9 +91,10 @@ Result<Plan> plan_restore(const RestoreRequest& request, const ProgramReport& dr
   const std::int64_t keys = figure_of(found, "keys"), existing = figure_of(found, "existing");
   const std::int64_t functions = figure_of(found, "functions");
   Plan plan{.title = fmt::format("Restore the state of {} into {}", time, request.target),
-            .effects = {fmt::format(
-                "The backup has {} keys{} to restore.", keys,
-                functions > 0 ? fmt::format(" and {} libraries of functions", functions) : "")},
+            .effects = {fmt::format("The backup has {}{} to restore.", counted(keys, "key"),
+                                    functions > 0 ? " and " + counted(functions, "function library",
+                                                                      "function libraries")
+                                                  : "")},
             .program = "restore",
             .arguments = request.arguments};
   if (existing == 0) {
