@@ -106,6 +106,20 @@ def test_clients_of_the_replica_see_the_writes_in_their_order(nodes: Nodes):
     assert replica.info("commandstats")["cmdstat_set"].startswith(f"calls={count - len(KEYS)},")
 
 
+def test_the_buffers_are_freed_when_the_replica_has_caught_up(nodes: Nodes):
+    primary, replica = pair(nodes)
+
+    def used() -> int:
+        memory = replica.info("memory")
+        return int(memory["used_memory"]) - int(memory["mem_total_replication_buffers"])
+    before = used()
+    with lagging(replica):
+        write(primary, counting(100_000))
+    nodes.wait_in_step(primary, replica)
+    assert in_parallel(replica) > 0
+    wait_until(lambda: used() < before + 400_000, lambda: f"it frees {used() - before} bytes")
+
+
 def test_a_voter_catches_up_in_parallel(nodes: Nodes):
     need_two_cores()
     group = Group(nodes, threads=2)

@@ -90,6 +90,11 @@ ParallelWrites::Outcome ParallelWrites::apply(commands::Session& session, Bytes 
   return outcome;
 }
 
+void ParallelWrites::free_buffers() {
+  for (std::string& commands : partitions_) std::string().swap(commands);
+  std::vector<Write>().swap(unconfirmed_);
+}
+
 // Sorts the commands of the run into their partitions, and finds its end. MULTI and EXEC are left
 // out, because the whole run is atomic.
 ParallelWrites::Outcome ParallelWrites::gather(const commands::Session& session, Bytes stream) {

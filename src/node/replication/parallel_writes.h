@@ -45,10 +45,13 @@ class ParallelWrites {
   };
   // Applies the run with which `stream` begins. Call it inside the gate.
   Outcome apply(commands::Session& session, Bytes stream);
+  // Frees the buffers of the runs. After a promotion they would count towards maxmemory.
+  void free_buffers();
   std::uint64_t applied_commands() const { return applied_commands_; }
 
   // Waking the helpers takes about as long as a hundred SETs.
   static constexpr std::size_t kCommandsMin = 256;
+  static constexpr std::size_t kRunBytesMin = 16UL * 1024;  // less is not worth an attempt
 
  private:
   struct Lane;

@@ -39,7 +39,14 @@ void Upstream::on(const link::Event& event) {
   carry_out();
 }
 
+void Upstream::free_large_buffers() {
+  std::vector<char>().swap(large_buffer_);
+  parallel_.free_buffers();
+  if (stream_.empty()) std::string().swap(stream_);
+}
+
 void Upstream::tick() {
+  if (!std::exchange(has_read_much_, false) && !large_buffer_.empty()) free_large_buffers();
   if (is_paused_) {
     on(link::SnapshotProgress{0});  // we paused reading, so the primary is not at fault
     resume();
@@ -177,7 +184,10 @@ bool Upstream::read_more() {
     on(link::Closed{failed ? Error(Errc::io, std::strerror(got.error)).describe() : ""});
     return false;
   }
-  if (got.count == room.size() && may_apply_in_parallel()) large_buffer_.resize(kLargeReadBytes);
+  if (got.count >= ParallelWrites::kRunBytesMin && may_apply_in_parallel()) {
+    large_buffer_.resize(kLargeReadBytes);
+    has_read_much_ = true;
+  }
   bytes_in_ += got.count;
   session_.last_used = worker_.loop().now();
   consume(Bytes(room.data(), got.count));

@@ -137,6 +137,7 @@ class Upstream final : private StreamHandler {
   bool give_up(const Error& cause);
   bool must_wait(std::span<const Bytes> words) const;
   void forget_stream();
+  void free_large_buffers();
 
   Worker& worker_;
   Logger& logger_;
@@ -180,6 +181,7 @@ class Upstream final : private StreamHandler {
   DroppedWrites& dropped_;
   ParallelWrites parallel_;
   std::vector<char> large_buffer_;  // to read enough of the stream for a parallel run
+  bool has_read_much_ = false;      // since the last tick
   std::uint64_t errors_ = 0;
 };
 

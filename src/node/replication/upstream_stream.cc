@@ -131,7 +131,7 @@ bool Upstream::may_apply_in_parallel() const {
 // Applies the run of writes that begins at `at`, if it is long enough, and moves `at` past it.
 // Returns false if the link has ended meanwhile.
 bool Upstream::apply_in_parallel(std::size_t& at, std::size_t& next_attempt) {
-  constexpr std::size_t kRunBytesMin = 16UL * 1024;
+  constexpr std::size_t kRunBytesMin = ParallelWrites::kRunBytesMin;
   next_attempt = SIZE_MAX;
   if (stream_.size() - at < kRunBytesMin || !parallel_.is_possible()) return true;
   if (!apply_writes()) return false;
