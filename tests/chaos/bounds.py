@@ -89,8 +89,14 @@ class Bounds:
             self.with_disk_errors.add(member)
         if self.deployment.plan.has("full-cache") and member not in story.forgetful() and \
                 member in self.deployment.sites[0].groups[0].servers and member.leads() and \
-                member.info("persistence").get("loading") == "0":
+                member.info("persistence").get("loading") == "0" and not self.is_joining(member):
             self.cached.append(member.call("DBSIZE"))
+
+    def is_joining(self, member: Member) -> bool:
+        """A new node of a cluster is an empty primary without slots until it gets its role."""
+        return self.deployment.is_cluster and not any(
+            b"myself" in line and len(line.split()) > 8
+            for line in member.call("CLUSTER", "NODES").splitlines())
 
     def check_rates(self, story: Story) -> None:
         seconds = time.monotonic() - story.began
