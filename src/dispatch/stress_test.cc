@@ -203,6 +203,39 @@ TEST(WriteGroups, keep_the_order_of_all_kinds_of_effects_and_release_their_locks
   EXPECT_EQ(run(2), run(1));
 }
 
+// At each append to the log, notes which of the keys are locked.
+class LocksAtAppends final : public YieldScheduler {
+ public:
+  LocksAtAppends(store::Keyspace& keyspace, std::string keys)
+      : keyspace_(keyspace), keys_(std::move(keys)) {
+    yield_scheduler = this;
+  }
+  ~LocksAtAppends() { yield_scheduler = nullptr; }
+  void pass() override {}
+  void wait(const char* what, bool (*)(const void*), const void*) override {
+    if (Bytes(what) != "a mutex") return;
+    std::string& locked = appends.emplace_back();
+    for (const char& key : keys_) {
+      const store::LockSet lock = store::Keyspace::lock_of(keyspace_.key(Bytes(&key, 1)));
+      keyspace_.try_lock(lock) ? keyspace_.unlock(lock) : locked.push_back(key);
+    }
+  }
+  std::vector<std::string> appends;
+
+ private:
+  store::Keyspace& keyspace_;
+  const std::string keys_;
+};
+
+TEST(WriteGroups, hold_the_locks_of_writes_and_reads_until_their_one_append) {
+  if (!kYields) GTEST_SKIP() << "needs yield points";
+  TestNode node(2);
+  LocksAtAppends locks(node.keyspace, "abc");
+  (void)node.send(1, resp::encode_command({"SET", "a", "1"}) + "GET b\r\n" +
+                         resp::encode_command({"SET", "c", "1"}));
+  EXPECT_EQ(locks.appends, std::vector<std::string>{"abc"});
+}
+
 TEST(EngineStress, no_client_sees_what_a_waiting_client_is_about_to_take) {
   TestNode node(kWorkers);
   std::atomic<bool> done = false;
