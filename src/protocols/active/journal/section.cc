@@ -83,6 +83,7 @@ Section Section::unpack(Unpacker& in, const Section* before) {
 }
 
 Write::Keys Write::keys() const {
+  if (words.size() < 2) return {};  // a faulty site may send a command without its arguments
   switch (name) {
     case short_name("del"):
     case short_name("unlink"):
@@ -99,7 +100,7 @@ Write::Keys Write::keys() const {
     case short_name("ping"):
       return {};
     default:
-      return {words.size() > 1 ? 1U : 0U};
+      return {1};
   }
 }
 
