@@ -331,7 +331,7 @@ def test_sites_with_data_of_their_own_refuse_each_other(nodes: Nodes):
         node.call("SET", f"not:{name}", 1)
         wait_until(lambda: node.info("active")["active_fresh_bytes"] == "0", "it is at rest")
         node.call("CONFIG", "SET", "active-peer", f"{name} 127.0.0.1 {other.port}")
-    wait_until(lambda: "whose data you want to discard" in fra.log(), "they refuse each other")
+    wait_until(lambda: "want to discard" in fra.log(), "they refuse each other")
     fra.call("FLUSHALL")
     wait_until(lambda: fra.call("KEYS", "*") == [b"not:fra"], "the empty one copies", 30)
     wait_until(lambda: state_of(ams) == "online", "they are connected", 30)

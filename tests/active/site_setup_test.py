@@ -38,7 +38,7 @@ def test_a_server_that_was_no_site_for_a_while_is_not_linked_as_if_it_had_been(n
     fra.restart().call("RENAME", "a", "b")
     fra.settings = as_site
     fra.restart()
-    wait_until(lambda: "whose data you want to discard" in fra.log(), "the sites refuse each other", 30)
+    wait_until(lambda: "want to discard" in fra.log(), "the sites refuse each other", 30)
     assert (ams.call("KEYS", "*"), fra.call("KEYS", "*")) == ([b"a"], [b"b"])
     fra.call("FLUSHALL")
     sites.wait_equal()
