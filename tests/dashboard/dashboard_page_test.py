@@ -45,3 +45,12 @@ def test_real_figures_below_a_path_prefix_in_a_browser(nodes: Nodes):
 
 
 test_real_figures_below_a_path_prefix_in_a_browser.limit_s = BROWSER_LIMIT_S
+
+
+def test_a_page_that_was_opened_early_follows_the_groups_in_a_browser(nodes: Nodes):
+    page = start_dashboard(nodes, url_of(nodes.banyan()))
+    page.wait_for_primary()
+    use_browser(page, "early")
+
+
+test_a_page_that_was_opened_early_follows_the_groups_in_a_browser.limit_s = BROWSER_LIMIT_S

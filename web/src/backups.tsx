@@ -154,7 +154,9 @@ function Restore({ store, ...chosen }: Chosen & { store: Store }) {
   const { plan } = useContext(Session);
   const { slots, groups } = store.summary!;
   const isOneTarget = slots > 0 || groups.length === 1;
-  const [into, setInto] = useState<string | null>(isOneTarget ? null : ""); // null: this deployment
+  const [typed, setInto] = useState<string | null>(null); // null: this deployment
+  // The dashboard may find groups while the form is open, so the target follows from both.
+  const into = isOneTarget ? typed : (typed ?? "");
   const [pattern, setPattern] = useState("");
   const [replaces, setReplaces] = useState(false);
   const [shifts, setShifts] = useState(false);

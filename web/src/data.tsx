@@ -219,7 +219,8 @@ function KeyForm(props: { shown: Bytes | null; search: (words: string) => void }
 
 function Database({ place, groups }: { place: Place; groups: string[] }) {
   const [order, setOrder] = useState<Order>("name");
-  const [group, setGroup] = useState(groups[0] ?? "");
+  const [chosenGroup, setGroup] = useState("");
+  const group = groups.includes(chosenGroup) ? chosenGroup : (groups[0] ?? "");
   const [searched, setSearched] = useState({ words: "", number: 0 });
   const [changes, setChanges] = useState(0);
   const [reads, setReads] = useState(0);
