@@ -117,8 +117,8 @@ class Log {
 
   Offset next() const { return Offset(published_.load(std::memory_order_acquire)); }
   Window window() const;
-  // The nearest marked entry in the window (marks.h). The first entry of each block is marked; the
-  // bytes in front of it are the rest of an earlier entry.
+  // The log records the start, database and time of only some entries; such a record is a mark
+  // (marks.h). These functions return the nearest entry in the window that has one.
   std::optional<Entry> mark_at_or_after(Offset at) const;
   std::optional<Entry> mark_at_or_before(Offset at) const;
   Figures figures() const;

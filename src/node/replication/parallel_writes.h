@@ -8,8 +8,9 @@
 // Invariants   Each partition gets its writes in the order of the stream, from one thread. The main
 //              worker is alone on the node meanwhile, so clients, snapshots and the log see all of
 //              a run or none of it. No run is applied while anything observes single changes.
-// Threads      The main worker calls this class. It takes partitions itself and waits only for
-//              those that a helper has begun, so a helper that is busy elsewhere delays nothing.
+// Threads      Only the main worker calls this class. It and the helpers each take the next
+//              partition that nobody has taken. If a helper is busy with other work, the main
+//              worker applies that share too, so it waits only for partitions already begun.
 // Failure      A command that fails is reported, and the rest of the run is applied all the same.
 #pragma once
 
