@@ -8,6 +8,10 @@ from lib.nodes import Node, Nodes
 from lib.resp import Client, ReplyError, encode
 from lib.wait import wait_until
 
+READ = ("GET", "held")
+# If a script has locked the partition of READ's key, which is a matter of chance, READ may wait
+# for the end of the script instead of getting BUSY (docs/scripts.md, "Limits").
+WITHOUT_LOCK = ("PING",)
 FOR_EVER = "while true do end"
 SEARCH = "return string.find(('a'):rep(99), ('a?'):rep(99) .. ('a'):rep(99))"  # takes as long
 LIBRARY = """#!lua name=counters
@@ -20,15 +24,16 @@ def begin(node: Node, script: str, *keys: str) -> Client:
     """Starts a script, and returns when the server says that it is busy."""
     client = node.client()
     client.send("EVAL", script, len(keys), *keys)
-    wait_until(lambda: is_busy(node), "the script keeps the server busy")
+    probe = WITHOUT_LOCK if keys else READ
+    wait_until(lambda: is_busy(node, probe), "the script keeps the server busy")
     return client
 
 
-def is_busy(node: Node) -> bool:
+def is_busy(node: Node, probe: tuple[str, ...] = READ) -> bool:
     """As a new client finds it: some workers may have nothing to do with the script."""
     clients = [node.client() for _ in range(4)]
     try:
-        return any(error_of(client, "GET", "held").startswith("BUSY") for client in clients)
+        return any(error_of(client, *probe).startswith("BUSY") for client in clients)
     finally:
         for client in clients:
             client.close()
@@ -80,7 +85,7 @@ def test_a_script_may_outlast_a_full_sync_of_its_replica(nodes: Nodes):
         primary.kill()
         primary.restart()  # with another history
         primary.call("SET", "key", "new")
-        assert is_busy(replica)
+        assert is_busy(replica, WITHOUT_LOCK)
         assert replica.client().call("SCRIPT", "KILL") == "OK"
         assert "Script killed by user" in error_of(client, "PING")
         wait_until(lambda: replica.call("GET", "key") == b"new", "the replica has the new data", 30)
