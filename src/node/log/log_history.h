@@ -96,8 +96,9 @@ class LogHistory {
   // The data are a backup that an administrator has restored. That counts as a write which no other
   // node has.
   void note_restore() { last_write_ = {history_.id, log_.next()}; }
-  // Our primary has sent a note, which is a PING that names an earlier history and the offset up to
-  // which its data contain that history (data/log/ancestry.h). Records that for our own data.
+  // Called when our primary reports, in a PING of the stream, that its data contain all writes of
+  // an earlier replication id up to some offset (a "note", see data/log/ancestry.h). Our data
+  // follow the primary's, so this records that they contain those writes too.
   void learn(const log::Position& ancestor);
   // A replica asks to resume. If it lags behind our promotion, it needs a note.
   void on_psync(const replication::PsyncRequest& request);

@@ -8,9 +8,10 @@
 // Invariants   Each partition gets its writes in the order of the stream, from one thread. The main
 //              worker is alone on the node meanwhile, so clients, snapshots and the log see all of
 //              a run or none of it. No run is applied while anything observes single changes.
-// Threads      Only the main worker calls this class. It and the helpers each take the next
-//              partition that nobody has taken. If a helper is busy with other work, the main
-//              worker applies that share too, so it waits only for partitions already begun.
+// Threads      Only the main worker calls this class. To apply a run, the main worker and the
+//              helpers each repeatedly claim a partition and apply its writes. If a helper is busy
+//              with other work, the other threads claim more partitions. The main worker therefore
+//              waits only for a helper that has already claimed one.
 // Failure      A command that fails is reported, and the rest of the run is applied all the same.
 #pragma once
 

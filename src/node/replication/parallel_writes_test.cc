@@ -36,7 +36,7 @@ struct ParallelWritesTest : testing::Test {
     session.kind = commands::SessionKind::primary;
     session.authenticated = true;
   }
-  // Appends the digit to each of so many keys.
+  // Returns a replication stream of `keys` commands, which append `digit` to k0, k1 and so on.
   static std::string appends(std::size_t keys, char digit = '0') {
     std::string stream;
     for (std::size_t key = 0; key < keys; ++key)
