@@ -242,6 +242,7 @@ def test_a_repaired_primary_of_a_cluster_steps_down_for_its_replica(nodes: Nodes
     assert slot_of("{b}") < 5461
     base = write_base_and_increment(primary)
     nodes.wait_in_step(primary, replica)
+    wait_rewritten(replica)  # until then, its file lacks the data of the full synchronisation
     replica.stop()
     primary.stop()
     damage_and_repair(base)
