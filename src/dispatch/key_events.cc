@@ -68,7 +68,7 @@ void tell_subscribers(MessageDelivery& delivery, config::KeyEvents wanted, unsig
 }  // namespace
 
 void Dispatcher::on_change(unsigned database, Bytes text, EventKind kind, Bytes event) {
-  if (kind != EventKind::none && shared_.key_events.has(class_of(kind)))
+  if (kind != EventKind::none && shared_.key_events.has(class_of(kind)) && !shared_.policy.loading)
     tell_subscribers(message_delivery_, shared_.key_events, database, text, event);
   if (kind == EventKind::key_miss || kind == EventKind::overwritten ||
       kind == EventKind::type_changed)
@@ -88,7 +88,7 @@ void Dispatcher::on_change(unsigned database, Bytes text, EventKind kind, Bytes 
 void Dispatcher::on_fields(unsigned database, Bytes key, Bytes event,
                            std::span<const Bytes> fields) {
   const config::KeyEvents wanted = shared_.key_events;
-  if (fields.empty() || !wanted.has(KeyEvent::hash)) return;
+  if (fields.empty() || !wanted.has(KeyEvent::hash) || shared_.policy.loading) return;
   std::string list;
   for (const Bytes field : fields)
     list += fmt::format("{}{}:{}", list.empty() ? "" : ",", field.size(), field);

@@ -81,7 +81,7 @@ Result<> flush_all(Call& call) {
   Node& node = node_of(call);
   const bool counts = node.settings().persistence.save_points.empty();
   TRY_DO(flush(call, 0, node.keyspace().database_count(), counts));
-  save_nothing(node);
+  if (!node.policy().loading) save_nothing(node);
   return {};
 }
 

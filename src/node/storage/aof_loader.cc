@@ -22,6 +22,11 @@ bool is_for_replicas(Bytes name) {
   return equals_ignoring_case(name, "PING") || equals_ignoring_case(name, "REPLCONF");
 }
 
+// Subscribers got these when they were logged.
+bool is_message(Bytes name) {
+  return equals_ignoring_case(name, "PUBLISH") || equals_ignoring_case(name, "SPUBLISH");
+}
+
 constexpr std::size_t kTailPieceBytes = 64 * 1024;
 // To copy more than the backlog takes would be long, and for nothing.
 constexpr std::size_t kTailRecordBytesMax = 8 * 1024 * 1024;
@@ -211,11 +216,11 @@ Result<> AofLoader::on_command(std::span<const Bytes> words) {
     return {};
   }
   if (is_cluster_note(words)) return {};
-  if (resp::is_client_write(words[0])) {
-    has_unplaced_write_ = true;
-  } else if (words.size() == 3 && words[1] == "__sentinel__:hello") {
-    restored_.was_watched = true;
+  if (is_message(words[0])) {
+    if (words.size() == 3 && words[1] == "__sentinel__:hello") restored_.was_watched = true;
+    return {};
   }
+  if (resp::is_client_write(words[0])) has_unplaced_write_ = true;
   if (Result<> fits = check_databases(words, node_.keyspace().database_count()); !fits)
     return std::unexpected(
         std::move(fits).error().in("Cannot load the append-only file " + name()));

@@ -1,5 +1,5 @@
 // AofLoader: loads the append-only file into the node: the base, then the increments in their
-// order.
+// order. A replay changes the data and nothing else: it saves no file and publishes no message.
 //
 // Threads   The main worker's, inside the gate; no client is served data meanwhile.
 // Failure   Returns which file is damaged, where and why. What follows the damage must not be lost,

@@ -5,6 +5,7 @@
 #include "node/clients/all_workers.h"
 #include "node/clients/pause.h"
 #include "node/node.h"
+#include "node/storage/persistence.h"
 
 namespace banyan::node {
 
@@ -200,6 +201,7 @@ Result<> Snapshots::start_copy(const std::string& path, Over over) {
 }
 
 Result<std::unique_ptr<Snapshots::Output>> Snapshots::open(const Base& file) {
+  if (node_.persistence().is_loading()) return fail("this server has not loaded all its data yet");
   if (is_torn_ && kind_ != Kind::copy)
     return fail(
         "this replica has applied only part of a transaction, and cannot save until it has "
