@@ -20,6 +20,12 @@ void Runner::restrict_expiry(const Session& session) {
     context_.expiry = session.kind == SessionKind::normal ? ExpiryMode::hide : ExpiryMode::ignore;
 }
 
+void Runner::note_local_write() {
+  const Policy& policy = shared_.policy;
+  if (context_.effects.dirty() != 0 && policy.is_replica && !policy.replica_read_only)
+    stats_.has_local_write = true;
+}
+
 void Runner::begin_change() {
   client_ = 0;
   context_.expiry = ExpiryMode::remove;

@@ -56,7 +56,11 @@ class Runner {
   // offset behind it, 0 if there was nothing to log.
   std::int64_t log(unsigned database, std::span<const Bytes> words, Bytes raw) {
     stats_.dirty += context_.effects.dirty();
-    return context_.effects.wanted() ? append(database, words, raw) : 0;
+    if (context_.effects.wanted()) return append(database, words, raw);
+    // Expired keys are hidden only from the commands of clients, and not from those of a primary.
+    if (context_.expiry == commands::ExpiryMode::hide) [[unlikely]]
+      note_local_write();
+    return 0;
   }
 
   // Whose command it is; 0: no client's.
@@ -122,6 +126,7 @@ class Runner {
  private:
   void observe(const commands::Session& session, const Invocation& command,
                std::size_t reply_bytes);
+  void note_local_write();
   void restrict_expiry(const commands::Session& session);
   void end_slow(const commands::Session& session, const Invocation& command, Ticks took);
   std::int64_t append(unsigned database, std::span<const Bytes> words, Bytes raw);

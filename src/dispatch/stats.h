@@ -112,6 +112,7 @@ struct WorkerStats {
   std::uint64_t error_replies = 0;
   Counter dirty;                 // changes since start
   std::int64_t last_write = 0;   // its end in the log; 0: none since the node last asked
+  bool has_local_write = false;  // a client has written on this replica, which no log records
   std::vector<SlotStats> slots;  // by slot; none: they are not counted
 
   // From now on, of so many slots; 0: not at all.

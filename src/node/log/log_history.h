@@ -93,9 +93,8 @@ class LogHistory {
   // Called right after begin(), with the ancestry and the last write that came with the data, as in
   // Restored.
   void inherit(const log::Ancestry& ancestry, const std::optional<log::Position>& last_write);
-  // The data are a backup that an administrator has restored. That counts as a write which no other
-  // node has.
-  void note_restore() { last_write_ = {history_.id, log_.next()}; }
+  // The data have changed outside the log. That counts as a write which no other node has.
+  void note_unlogged_write() { last_write_ = {history_.id, log_.next()}; }
   // Called when our primary reports, in a PING of the stream, that its data contain all writes of
   // an earlier replication id up to some offset (a "note", see data/log/ancestry.h). Our data
   // follow the primary's, so this records that they contain those writes too.

@@ -27,7 +27,7 @@ void Guardian::start(bool is_primary) {
     node_.logger().warning(
         "The snapshot has been replaced since the shutdown. This primary treats it as a restored "
         "backup, and its replicas will copy it.");
-    node_.log_history().note_restore();
+    node_.log_history().note_unlogged_write();
     core_.on_order(replication::Order::person, true);
   }
   if (was_watched_) core_.on_watched(now());

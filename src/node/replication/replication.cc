@@ -5,6 +5,7 @@
 #include "node/clients/all_workers.h"
 #include "node/clients/durability.h"
 #include "node/log/certain_replies.h"
+#include "node/storage/aof.h"
 #include "node/storage/persistence.h"
 #include "protocols/replication/psync.h"
 
@@ -226,14 +227,25 @@ void Replication::become_replica(const replication::Address& primary, Bytes by, 
 
 void Replication::become_primary(const std::optional<replication::Position>& position) {
   node_.main_worker().alone([&] {
-    history_.promote(position);
+    // The log lacks the writes that clients made on this replica, so neither the files nor other
+    // replicas can continue with it.
+    const bool had_local_writes = forget_own_keys();
+    history_.promote(had_local_writes ? std::nullopt : position);
+    if (had_local_writes) {
+      node_.logger().notice(
+          "Clients have written to this server while it was a replica, so it saves all its data "
+          "again, and its replicas need a full synchronisation.");
+      history_.note_unlogged_write();
+      node_.durability().on_new_data();
+      node_.persistence().on_new_data();
+    }
+    node_.aof().on_promotion();
     lease_.lead(PrimaryLease::Cause::order);
     node_.policy().is_replica = false;
     if (quorum_.is_on()) {
       node_.policy().standing = dispatch::Standing::leads;
       quorum_.write_marker();  // before any write
     }
-    forget_own_keys();
     node_.policy().refresh();
   });
   node_.logger().set_role('M');
@@ -377,9 +389,14 @@ void Replication::adopt_snapshot(DataLoader& loader,
 }
 
 // Forgets the keys that clients wrote on this replica: the data were replaced, or this node is now
-// a primary.
-void Replication::forget_own_keys() {
-  for (const auto& worker : node_.workers()) worker->dispatcher().context().own_expiring.clear();
+// a primary. Returns whether there were any.
+bool Replication::forget_own_keys() {
+  bool had_any = false;
+  for (const auto& worker : node_.workers()) {
+    worker->dispatcher().context().own_expiring.clear();
+    if (std::exchange(worker->dispatcher().stats().has_local_write, false)) had_any = true;
+  }
+  return had_any;
 }
 
 // Files and snapshots record the epoch of their data in the replication id. A voter therefore keeps

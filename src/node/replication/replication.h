@@ -125,7 +125,7 @@ class Replication final : private UpstreamOwner,
                       bool hands_over, std::optional<replication::Position>& own);
   Result<> take_over(const std::vector<std::string>& words, const Connection::Handover& client);
   void answer(Feed& added, std::vector<std::string> words);
-  void forget_own_keys();
+  bool forget_own_keys();
   replication::ReplicaLink::Settings link_settings() const;
 
   Node& node_;

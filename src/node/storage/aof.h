@@ -54,6 +54,7 @@ class Aof final : public Durability {
   // BGREWRITEAOF, also while the file is off. False: it starts when the running snapshot has ended.
   Result<bool> rewrite();
   void on_new_data() override;
+  void on_promotion() { tell(storage::aof::Promoted{}); }
   void on_history(const log::ReplicationId& history) override { writer_->set_history(history); }
 
   void tick();

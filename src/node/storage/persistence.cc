@@ -192,7 +192,7 @@ void Persistence::tick() {
   if (std::exchange(has_new_data_, false) && !settings.save_points.empty() &&
       !settings.append_only) {
     node_.logger().notice(
-        "Saving a snapshot, because the data come from a full synchronisation or a restore.");
+        "Saving a snapshot, because this server has taken over data that its last one lacks.");
     return (void)node_.snapshots().start_file({});
   }
   const auto changes =

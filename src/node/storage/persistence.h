@@ -34,7 +34,7 @@ class Persistence {
   DataDirectory& directory() { return directory_; }
 
   void tick();
-  // A full synchronisation has replaced the data. No save point counts that as changes.
+  // The node has taken over data that its snapshot lacks, and must not wait for a save point.
   void on_new_data() { has_new_data_ = true; }
 
   struct LoadStats {

@@ -44,6 +44,7 @@ void AofPlan::on(const Event& event, const View& view, Instant now, Actions& out
                    is_recovering_ = false;  // of these data nothing is promised yet
                    start_anew(out);
                  },
+                 [&](const Promoted&) { promote(view, now, out); },
                  [&](const IncrementCreated& e) {
                    if (rewrite_ != Rewrite::creating_increment) return;
                    e.ok ? start_base(view, out) : fail_rewrite(now, out);
@@ -121,7 +122,7 @@ void AofPlan::watch_disk(const View& view, Instant now, Actions& out) {
 
 void AofPlan::judge_writes(const View& view, Actions& out) {
   out.emplace_back(TellWaiters{});
-  const bool ok = !promise().is_on || (!view.has_failed && !is_recovering_);
+  const bool ok = !promise().is_on || (!view.has_failed && !(is_recovering_ && has_disk_failed_));
   if (ok == stats_.last_write_ok) return;
   stats_.last_write_ok = ok;
   ok ? out.emplace_back(AcceptWrites{}) : out.emplace_back(RefuseWrites{});
@@ -161,12 +162,24 @@ void AofPlan::start_anew(Actions& out) {
 // The file cannot be used any more: new ones replace it.
 void AofPlan::recover(const View& view, Instant now, Actions& out) {
   const bool was_complete = state_ == State::complete;
+  has_disk_failed_ = true;
   if (was_complete) {
     safe_before_ = safe(view);
     is_recovering_ = true;
   }
   start_anew(out);
   if (!was_complete) retry_at_ = now + kRewriteRetryPause;
+}
+
+void AofPlan::promote(const View& view, Instant now, Actions& out) {
+  if (state_ != State::incomplete || is_recovering_) return;
+  if (is_always()) {
+    is_recovering_ = true;
+    has_disk_failed_ = false;
+    safe_before_ = view.log_end;
+    notice("The replies to writes wait until the append-only file has been rewritten.", out);
+  }
+  if (rewrite_ == Rewrite::none) request_rewrite(view, now, out);
 }
 
 // --- Rewriting.
@@ -238,6 +251,7 @@ void AofPlan::finish_rewrite(const View& view, Instant now, Actions& out) {
 
 void AofPlan::fail_rewrite(Instant now, Actions& out) {
   end_rewrite(false, now);
+  has_disk_failed_ = true;
   if (state_ != State::complete) out.emplace_back(CloseFile{});
   out.emplace_back(DropRewrite{});
   warning("The rewrite of the append-only file failed.", out);

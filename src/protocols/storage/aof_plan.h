@@ -12,7 +12,9 @@
 //              It is *waiting* while another snapshot runs.
 // Invariants   Nothing is promised while the files are incomplete, with one exception: after a
 //              failed sync the plan is *recovering*. What was promised before still is, and writes
-//              are refused until new files are complete.
+//              are refused until new files are complete. With appendfsync always, the plan also
+//              recovers on a node that is promoted with incomplete files, but there the replies to
+//              writes only wait, unless the rewrite fails.
 // Threads      None. Owned by one thread.
 // Failure      None of its own. A rewrite that fails is tried again: at once where writes wait for
 //              it, else after growing pauses.
@@ -57,6 +59,7 @@ struct Opened {  // at the start: the files hold all data
 struct Enabled {};
 struct Disabled {};
 struct DataReplaced {};  // by those of another history
+struct Promoted {};      // the node has become a primary, so no other node has its next writes
 struct IncrementCreated {
   bool ok = false;
 };
@@ -70,7 +73,7 @@ struct Committed {
 struct SyncEnded {};    // or another moment to look at its outcome
 struct RepliesWait {};  // for what appendfsync promises
 struct DiskAwaited {};  // by WAITAOF
-using Event = std::variant<Opened, Enabled, Disabled, DataReplaced, IncrementCreated, BaseWritten,
+using Event = std::variant<Opened, Enabled, Disabled, DataReplaced, Promoted, IncrementCreated, BaseWritten,
                            Committed, SyncEnded, RepliesWait, DiskAwaited>;
 
 // ---- Actions.
@@ -115,7 +118,7 @@ class AofPlan {
   struct Promise {
     bool is_on = false;          // writes are in the file before their replies leave
     bool syncs = false;          // and on the disk
-    bool is_recovering = false;  // writes are refused, and those in progress get no reply
+    bool is_recovering = false;  // writes get no reply until new files are complete
     log::Offset safe_before{};   // while it is recovering, only this is safe
   };
   struct Stats {
@@ -157,6 +160,7 @@ class AofPlan {
   void disable(const aof::View& view, aof::Actions& out);
   void start_anew(aof::Actions& out);
   void recover(const aof::View& view, Instant now, aof::Actions& out);
+  void promote(const aof::View& view, Instant now, aof::Actions& out);
   void begin_rewrite(const aof::View& view, Instant now, aof::Actions& out);
   void start_base(const aof::View& view, aof::Actions& out);
   void commit(std::uint64_t base_bytes, aof::Actions& out);
@@ -169,6 +173,7 @@ class AofPlan {
   Settings settings_;
   State state_ = State::off;
   bool is_recovering_ = false;
+  bool has_disk_failed_ = false;  // while it is recovering
   log::Offset safe_before_;
   Rewrite rewrite_ = Rewrite::none;
   Instant started_{};  // the rewrite
