@@ -184,6 +184,7 @@ def test_a_restore_overwrites_nothing_unless_it_is_told_to(nodes: Nodes):
     other.stop()
     destination.succeed("restore", "--dir", other.folder, "--replace")
     assert other.start("--appendonly", "yes").call("DBSIZE") == 3
+    assert "dump.rdb.restore declares" in other.log()
     other.stop()
     assert "append-only" in destination.fail("restore", "--dir", other.folder, "--replace")
 

@@ -217,10 +217,35 @@ def write_base_and_increment(node: Node) -> Path:
     return max(folder(node).glob("*.base.rdb"), key=lambda path: int(path.name.split(".")[2]))
 
 
+def test_a_snapshot_with_all_writes_wins_over_a_repaired_base(nodes: Nodes):
+    node = nodes.banyan(appendonly="yes", save=["3600", "1"])
+    base = write_base_and_increment(node)
+    node.stop()
+    damage_and_repair(base)
+    assert node.start().call("DBSIZE") == 1001
+
+
+def test_a_file_that_is_truncated_to_a_time_wins_over_a_later_snapshot(nodes: Nodes):
+    node = nodes.banyan(appendonly="yes", aof_timestamp_enabled="yes")
+    node.call("SET", "prices", "good")
+    second = int(node.call("TIME")[0])
+    wait_until(lambda: int(node.call("TIME")[0]) > second, "the next second has begun")
+    node.call("SET", "prices", "spoilt")
+    node.call("SAVE")
+    node.kill()
+    manifest = folder(node) / "appendonly.aof.manifest"
+    assert run(program(), "aof", "--truncate-to-timestamp", str(second), manifest)[0] == 0
+    for starts in (1, 2):
+        assert node.start().call("GET", "prices") == b"good"
+        assert node.call("INCR", "starts") == starts
+        node.kill()
+
+
 def test_writes_after_the_repair_of_a_base_survive_further_restarts(nodes: Nodes):
     node = nodes.banyan(appendonly="yes")
     base = write_base_and_increment(node)
     node.call("SAVE")
+    node.call("SET", "after the snapshot", 1)
     node.stop()
     snapshot = (node.folder / "dump.rdb").read_bytes()
     damage_and_repair(base)

@@ -1,6 +1,5 @@
-"""What an operator orders holds for the whole group, and a data directory has one server."""
+"""What an operator orders holds for the whole group."""
 import shutil
-import subprocess
 
 from lib.dropped import wait_saved
 from lib.nodes import Node, Nodes, server_path
@@ -75,18 +74,6 @@ def test_a_backup_with_its_old_date_is_loaded_in_place_of_the_append_only_file(n
     node.start("--appendonly", "no")
     assert node.call("GET", "k") == b"good"
     assert list(node.folder.glob("appendonlydir.kept-*"))
-
-
-def test_a_second_server_cannot_save_to_the_same_files(nodes: Nodes):
-    first = nodes.banyan(appendonly="yes", save=["3600", "1"])
-    for files in (["--save", "", "--appendonly", "yes"], ["--save", "60 1"]):
-        second = subprocess.run([server_path(), "--port", str(free_port()), "--dir", first.folder,
-                                 *files], capture_output=True, text=True, timeout=60)
-        assert second.returncode == 1 and "Another server keeps its data" in second.stdout
-    other = nodes.banyan(save=["3600", "1"], enable_protected_configs="yes")
-    assert "Another server" in other.error_of("CONFIG", "SET", "dir", str(first.folder))
-    first.kill()
-    assert other.call("CONFIG", "SET", "dir", str(first.folder)) == "OK"
 
 
 for test in [value for name, value in list(globals().items()) if name.startswith("test_")]:

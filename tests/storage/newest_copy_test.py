@@ -124,3 +124,34 @@ def test_of_the_files_of_redis_the_newer_one_is_loaded(nodes: Nodes):
             start_with(node, appendonly)
             assert node.call("MGET", "before", "since") == [b"1", b"2"], (newer, appendonly)
             node.stop()
+
+
+def with_a_later_snapshot(nodes: Nodes) -> tuple[Node, Path, int]:
+    """A node, its increment, and the size of that before a write which the snapshot has too."""
+    node = nodes.banyan(appendonly="yes", **SETTINGS)
+    node.call("SET", "early", 1)
+    increment = next((node.folder / "appendonlydir").glob("*.incr.aof"))
+    size = increment.stat().st_size
+    node.call("SET", "late", 1)
+    node.call("SAVE")
+    return node, increment, size
+
+
+def test_the_snapshot_wins_if_a_power_cut_took_the_end_of_the_file(nodes: Nodes):
+    node, increment, size = with_a_later_snapshot(nodes)
+    node.kill()
+    os.truncate(increment, size + 10)
+    for starts in (1, 2):
+        assert node.start().call("MGET", "early", "late") == [b"1", b"1"]
+        assert node.call("INCR", "starts") == starts
+        node.kill()
+
+
+def test_a_file_that_a_person_has_shortened_after_a_shutdown_is_loaded(nodes: Nodes):
+    node, increment, size = with_a_later_snapshot(nodes)
+    node.stop()
+    os.truncate(increment, size)
+    for _ in range(2):
+        assert node.start().call("MGET", "early", "late") == [b"1", None]
+        node.kill()
+    assert kept(node) == ["dump.rdb.kept"]

@@ -40,6 +40,8 @@ class AofSink {
   virtual void on_record(Bytes commands, const AofPosition& end) = 0;
   // When what follows was written, if the file says it.
   virtual Result<> on_time(std::int64_t unix_seconds) = 0;
+  // If false, records are verified but not parsed, and on_command() gets only plain commands.
+  virtual bool wants_commands() const { return true; }
 
  protected:
   ~AofSink() = default;

@@ -42,6 +42,7 @@ void RdbEncoder::begin(const RdbInfo& info) {
   if (info.cut_ms == 0) return;
   aux_int(kAuxCutMs, info.cut_ms);
   aux_int(kAuxHadAof, info.had_aof ? 1 : 0);
+  aux_int(kAuxStoresMembers, 1);
 }
 
 void RdbEncoder::aux(Bytes key, Bytes value) {

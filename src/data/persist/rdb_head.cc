@@ -5,7 +5,7 @@
 
 namespace banyan::persist {
 
-constexpr std::size_t kHeadBytesMax = 4096;  // more than the fields of any known writer
+constexpr std::size_t kHeadBytesMax = 8192;  // more than the fields of any known writer
 
 Result<RdbHead> read_rdb_head(Files& files, const std::string& path) {
   TRY(const std::unique_ptr<File> file, files.open_read(path));
@@ -14,6 +14,7 @@ Result<RdbHead> read_rdb_head(Files& files, const std::string& path) {
   Bytes rest = Bytes(bytes).substr(0, count);
   RdbParser parser;
   RdbHead head;
+  std::string id;
   while (true) {
     const Result<const RdbItem*> item = parser.next(rest);
     if (!item && parser.version() == 0) return std::unexpected(item.error());
@@ -24,6 +25,12 @@ Result<RdbHead> read_rdb_head(Files& files, const std::string& path) {
     if (aux->key == "ctime") head.created_unix_seconds = parse_int(aux->value);
     if (aux->key == kAuxCutMs) head.cut_ms = parse_int(aux->value);
     if (aux->key == kAuxRepaired) head.is_repaired = true;
+    if (aux->key == kAuxStoresMembers) head.stores_members = true;
+    if (aux->key == kAuxAncestry) head.ancestry = log::Ancestry::parse(aux->value);
+    if (aux->key == kAuxLastWrite) head.last_write = log::Position::parse(aux->value);
+    if (aux->key == "repl-id") id = aux->value;
+    if (aux->key == "repl-offset")
+      head.position = log::Position::parse(id + ':' + std::string(aux->value));
     if (aux->key == kAuxHadAof) head.had_aof = aux->value == "1";
   }
 }

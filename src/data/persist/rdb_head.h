@@ -1,4 +1,4 @@
-// What the head of an RDB file says of its age, without the rest being read.
+// What the head of an RDB file says of its age and history, without the rest being read.
 //
 // Threads   None. The call blocks on the disk.
 // Failure   Errc::io, or corrupt when the file does not begin as an RDB file does.
@@ -10,6 +10,7 @@
 #include "base/env.h"
 #include "base/result.h"
 #include "base/time.h"
+#include "data/log/ancestry.h"
 
 namespace banyan::persist {
 
@@ -19,6 +20,8 @@ inline constexpr Bytes kAuxHadAof = "banyan-had-aof";
 inline constexpr Bytes kAuxAncestry = "banyan-ancestry";
 inline constexpr Bytes kAuxLastWrite = "banyan-last-write";
 inline constexpr Bytes kAuxWatched = "banyan-watched";
+// The writer of the file stores the members of its group, if it has any, in a file of their own.
+inline constexpr Bytes kAuxStoresMembers = "banyan-stores-members";
 inline constexpr Bytes kAuxAsOfMs = "banyan-as-of-ms";
 inline constexpr Bytes kAuxRepaired = "banyan-repaired";  // by banyan-check: keys may be missing
 
@@ -27,6 +30,9 @@ struct RdbHead {
   std::optional<UnixMs> cut_ms;
   std::optional<bool> had_aof;  // there was an append-only file at the cut, which was complete
   bool is_repaired = false;
+  bool stores_members = false;
+  std::optional<log::Position> position, last_write;
+  log::Ancestry ancestry;
 
   std::optional<UnixMs> cut() const {
     if (cut_ms || !created_unix_seconds) return cut_ms;

@@ -18,6 +18,10 @@ dispatch::Service readiness_of(Node& node) {
       dispatch::service_of(node.shared(), node.main_worker().loop().precise_now());
   if (const std::string& error = node.replication().dropped_writes().error(); !error.empty())
     service.reads = fail(Errc::custom, "MISCONF " + error);
+  if (const std::string& awaited = node.replication().guardian().awaited(); !awaited.empty())
+    service.reads = service.writes = fail(
+        Errc::custom,
+        "LOADING This restarted primary waits for members that are loading their data: " + awaited);
   return service;
 }
 

@@ -10,7 +10,8 @@ using dispatch::PauseKind;
 
 namespace {
 constexpr std::string_view kReasons[] = {"client_pause", "shutdown_in_progress",
-                                         "failover_in_progress", "slot_migration_in_progress"};
+                                         "failover_in_progress", "slot_migration_in_progress",
+                                         "waiting_for_replicas"};
 }
 
 void Pause::begin(PausePurpose purpose, Instant now, Duration length, PauseKind kind) {

@@ -23,6 +23,7 @@ enum class PausePurpose : std::uint8_t {
   shutdown,
   failover,
   slot_migration,
+  restart,
 };
 
 class Pause {
@@ -59,7 +60,7 @@ class Pause {
   void on_timer();
 
   Node& node_;
-  std::array<One, 4> all_;
+  std::array<One, 5> all_;
   TimerId timer_ = TimerId::none;
 };
 

@@ -84,15 +84,22 @@ void LogHistory::collect_last_write() {
   for (const auto& worker : node_.workers()) worker->dispatcher().stats().last_write = 0;
 }
 
-quorum::History LogHistory::describe() const {
+quorum::History describe_history(const log::Ancestry& ancestry,
+                                 const std::optional<log::Position>& end,
+                                 const std::optional<log::Position>& last_write) {
   const auto plain = [](const log::Position& position) {
     return quorum::Position{std::string(position.history.text()), position.offset.bytes()};
   };
   quorum::History history;
-  for (const log::Position& end : ancestry_.ancestors()) history.line.push_back(plain(end));
-  history.line.push_back(position());
-  history.last_write = last_write().transform(plain);
+  for (const log::Position& ancestor : ancestry.ancestors())
+    history.line.push_back(plain(ancestor));
+  if (end) history.line.push_back(plain(*end));
+  history.last_write = last_write.transform(plain);
   return history;
+}
+
+quorum::History LogHistory::describe() const {
+  return describe_history(ancestry_, log::Position{history_.id, log_.next()}, last_write());
 }
 
 quorum::History LogHistory::describe_alone() const {
@@ -241,6 +248,15 @@ void LogHistory::change_id() {
   ancestry_ = {};
   history_.adopt(fresh_id());
   on_change();
+}
+
+// The epochs in a backup say nothing about the present voters.
+void LogHistory::begin_restored(Bytes former_id) {
+  leave_history();
+  if (node_.settings().replication.needs_quorum()) ancestry_ = {};
+  history_.adopt(fresh_id(quorum::Lineage::of(former_id.empty() ? history_.id.text() : former_id)));
+  log_.forget_database();
+  note_unlogged_write();
 }
 
 void LogHistory::drop_lineage() {

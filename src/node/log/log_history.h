@@ -49,6 +49,11 @@ class HistoryObserver {
   ~HistoryObserver() = default;
 };
 
+// Puts a history into the form in which copies are compared.
+quorum::History describe_history(const log::Ancestry& ancestry,
+                                 const std::optional<log::Position>& end,
+                                 const std::optional<log::Position>& last_write);
+
 class LogHistory {
  public:
   static constexpr Duration kLagMaxMin = 500ms;  // the lowest effective replica-max-lag
@@ -74,6 +79,9 @@ class LogHistory {
 
   // The loaded data belong to this history. A primary then begins a new one.
   void restore(const Restored& restored);
+  // Called after restore() if the data are a backup. They begin a history that no other copy has,
+  // in the group of `former_id`, or in their own group if that is empty.
+  void begin_restored(Bytes former_id);
   void on_settings();
   void tick();
 

@@ -35,10 +35,17 @@ struct Restored {
   // write.
   std::optional<log::Position> last_write = std::nullopt;
   bool is_from_aof = false;
-  bool is_repaired =
-      false;  // banyan-check has repaired the snapshot or base, so keys may be missing
-  bool was_watched = false;  // Sentinels were monitoring this node
-  bool is_backup = false;    // an administrator has replaced this primary's files with a backup
+  // Only `saved` data are those of their position. The others begin a history and files of their
+  // own.
+  enum class Origin : std::uint8_t {
+    saved,
+    salvage,  // what banyan-check could rescue, which ranks below every copy of the group
+    backup,   // what an administrator has restored, which ranks above them
+  };
+  Origin origin = Origin::saved;
+  // Earlier versions store no members (node/replication/stored_members.h). Their data files say
+  // whether Sentinels were monitoring the node, but a snapshot may be older than those.
+  bool was_watched = false, may_hide_group = false;
 };
 
 }  // namespace banyan::node

@@ -1,39 +1,62 @@
 #include "node/replication/guardian.h"
 
+#include "node/clients/pause.h"
 #include "node/clients/worker.h"
 #include "node/log/log_history.h"
+#include "node/storage/persistence.h"
 #include "protocols/quorum/guesses.h"
 
 namespace banyan::node {
 
 Instant Guardian::now() const { return node_.main_worker().loop().now(); }
 
-// An append-only file from Redis does not record which group its data belong to, so this node must
-// not present them as the data of a new group.
 void Guardian::on_loaded(const Restored& restored) {
+  const config::Settings& settings = node_.settings();
   was_watched_ = restored.was_watched;
-  is_backup_ = restored.is_backup;
+  may_hide_group_ = restored.may_hide_group;
+  origin_ = restored.origin;
   lacks_history_ = !restored.position;
-  if (restored.is_repaired) core_.on_repaired_data();
+  // Any voter may stand for election, so its configured role does not matter.
+  const bool is_backup = origin_ == Restored::Origin::backup;
+  if (is_backup && !settings.replication.voters.empty() && settings.replication.needs_quorum() &&
+      !settings.cluster.enabled)
+    node_.config().edit().replication.primary_host.clear();
+  is_restored_ = is_backup && settings.replication.primary_host.empty();
+  if (is_restored_) return node_.log_history().begin_restored(stored_.membership().replid());
+  // An append-only file from Redis does not record which group its data belong to, so this node
+  // must not present them as the data of a new group.
   if (restored.is_from_aof && lacks_history_ && restored.last_write)
     node_.log_history().drop_lineage();
 }
 
 void Guardian::start(bool is_primary) {
+  has_started_ = true;
   if (node_.settings().replication.needs_quorum()) return;  // the voters decide which data count
-  core_.start(node_.log_history().describe_alone(), is_primary, now());
-  const bool is_restored = is_primary && is_backup_;
-  if (is_restored) {
-    node_.logger().warning(
-        "The snapshot has been replaced since the shutdown. This primary treats it as a restored "
-        "backup, and its replicas will copy it.");
-    node_.log_history().note_unlogged_write();
+  const bool has_history = origin_ != Restored::Origin::salvage;
+  core_.start(has_history ? node_.log_history().describe_alone() : quorum::History(), is_primary,
+              now());
+  if (is_restored_) {
+    node_.logger().warning("This primary serves restored data, and its replicas will copy them.");
     core_.on_order(replication::Order::person, true);
   }
-  if (was_watched_) core_.on_watched(now());
-  tick();
+  const bool has_group = stored_.membership().has_group() || (was_watched_ && !is_restored_);
+  if (has_group) core_.on_watched(now());
   // A cluster has its own way to wait for the replicas.
-  if (is_primary) lease_.restart(was_watched_ && !is_restored && !node_.settings().cluster.enabled);
+  const bool may_be_behind = is_primary && !is_restored_ && !node_.settings().cluster.enabled;
+  if (is_primary) lease_.restart(may_be_behind && has_group);
+  if (may_be_behind && may_hide_group_ && !lease_.is_in_doubt()) hold_writes();
+  tick();
+}
+
+// Most servers with such a snapshot are in no group, so their clients must not get errors.
+void Guardian::hold_writes() {
+  node_.logger().notice(
+      "The snapshot does not say whether this server belongs to a group, so writes wait a moment "
+      "for replicas that may have newer data.");
+  node_.main_worker().alone([&] {
+    node_.pause().begin(PausePurpose::restart, node_.main_worker().loop().precise_now(),
+                        replication::Leadership::kAskMin, dispatch::PauseKind::write);
+  });
 }
 
 void Guardian::tick() {
@@ -45,6 +68,84 @@ void Guardian::tick() {
     core_.on_watched(now());
   if (settings.cluster.enabled || lease_.has_sentinel()) core_.on_order_pending(now());
   if (!lease_.is_behind()) successors_.clear();
+  if (!has_started_ || settings.replication.needs_quorum()) return;
+  remember_members();
+  await_members();
+  if (is_restored_ && stored_.membership().members().empty()) end_restore();
+}
+
+void Guardian::remember_members() {
+  replication::Membership& membership = stored_.membership();
+  // A node that has started empty has a lineage of its own, until it copies or leads the group.
+  const bool is_settled =
+      node_.policy().is_replica ? node_.policy().link_is_up : !lease_.is_in_doubt();
+  if (core_.is_watched(now()))
+    membership.see_group(is_settled || !membership.has_group()
+                             ? std::string(node_.log_history().now().id.text())
+                             : membership.replid(),
+                         now());
+  const config::Replication& settings = node_.settings().replication;
+  membership.see_member({settings.primary_host, settings.primary_port}, now());
+  for (const auto& [id, feed] : replicas_.all())
+    membership.see_member({feed->core().ip(), feed->core().profile().listening_port}, now());
+  stored_.tick(now());
+}
+
+void Guardian::await_members() {
+  const bool may_wait = lease_.is_in_doubt() && !is_restored_;
+  survey_.ask(may_wait ? stored_.membership().members() : std::vector<replication::Address>());
+  const std::string before = std::exchange(awaited_, survey_.loading());
+  if (awaited_.empty()) {
+    if (!before.empty()) node_.logger().notice("This server no longer waits for {}.", before);
+    return;
+  }
+  if (awaited_ != before)
+    node_.logger().warning(
+        "This restarted primary serves no clients while a member of its group is loading data "
+        "that may be newer ({}). To serve this server's data instead, send it REPLICAOF NO ONE.",
+        awaited_);
+  lease_.await_member();
+  core_.on_given_way(now());
+}
+
+// This primary may lack the file with its members, because it has lost its disk or ran an earlier
+// version. It begins to wait only if it could still step down, and no replica depends on it.
+void Guardian::hear_of_loading(const replication::Address& member) {
+  if (!has_started_ || node_.policy().is_replica || node_.settings().cluster.enabled) return;
+  replication::Membership& membership = stored_.membership();
+  if (std::ranges::count(membership.members(), member) > 0) return;
+  core_.on_watched(now());
+  membership.see_member(member, now());
+  const quorum::Tenure held = core_.tenure(node_.log_history().describe_alone(), now());
+  const bool is_new =
+      (held == quorum::Tenure::blank && !was_copied_) ||
+      (held == quorum::Tenure::restarted && node_.pause().is_on(PausePurpose::restart));
+  if (is_new && !lease_.is_in_doubt()) lease_.restart(true);
+}
+
+void Guardian::on_copied() {
+  was_copied_ = true;
+  end_restore();
+}
+
+void Guardian::on_follow(const replication::Address& primary) {
+  is_restored_ = false;
+  if (node_.pause().is_on(PausePurpose::restart))
+    node_.main_worker().alone([&] { node_.pause().end(PausePurpose::restart); });
+  if (!node_.persistence().directory().is_restoring()) return;
+  node_.logger().warning(
+      "The restore has no effect on the group, because this server is a replica of {} and takes "
+      "that server's data. To restore a group, stop it, and start the restored primary first.",
+      replication::host_and_port(primary));
+  end_restore();
+}
+
+void Guardian::end_restore() {
+  if (const Result<> ended = node_.persistence().directory().end_restore(); !ended)
+    node_.logger().warning(
+        "Cannot record the end of the restore: {}. Remove that file, or the next start will "
+        "replace the data of the group again.",
+        ended.error().describe());
 }
 
 // Files without a position cannot be compared with the data of the primary.

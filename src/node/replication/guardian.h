@@ -1,5 +1,6 @@
 // Guardian: the driver of replication::Safekeeping. It reports this node's history and whether a
-// failover is possible to the core, and makes a restarted primary step down for a better replica.
+// failover is possible to the core. It makes a restarted primary wait for the members of its group
+// and step down for a better one, unless its data are a restored backup.
 //
 // Threads   The main worker's. INFO reads alone.
 #pragma once
@@ -8,7 +9,10 @@
 
 #include "node/log/restored.h"
 #include "node/node.h"
+#include "node/replication/member_survey.h"
 #include "node/replication/primary_lease.h"
+#include "node/replication/replicas.h"
+#include "node/replication/stored_members.h"
 #include "protocols/replication/psync.h"
 #include "protocols/replication/replica_feed.h"
 #include "protocols/replication/safekeeping.h"
@@ -17,9 +21,16 @@ namespace banyan::node {
 
 class Guardian {
  public:
-  Guardian(Node& node, replication::Safekeeping& core, PrimaryLease& lease)
-      : node_(node), core_(core), lease_(lease) {}
+  Guardian(Node& node, replication::Safekeeping& core, PrimaryLease& lease,
+           const Replicas& replicas)
+      : node_(node),
+        core_(core),
+        lease_(lease),
+        replicas_(replicas),
+        stored_(node),
+        survey_(node) {}
 
+  void read_members() { stored_.read(); }  // before the data are loaded
   // Before start(), with the data of the node's files. Alone on the node.
   void on_loaded(const Restored& restored);
   void start(bool is_primary);
@@ -29,6 +40,17 @@ class Guardian {
   void hear_replica(const replication::ReplicaFeed& replica,
                     const replication::PsyncRequest& request);
 
+  // A member has copied the data of this primary, or the group needs no copy.
+  void on_copied();
+  // A Sentinel reports that this member is loading its files.
+  void hear_of_loading(const replication::Address& member);
+  // This node has become a replica of that primary.
+  void on_follow(const replication::Address& primary);
+
+  // Whether this node has started from a restored backup, and has not followed another node since.
+  bool is_restored() const { return is_restored_; }
+  // The loading members for which this primary waits, as in MemberSurvey::loading().
+  const std::string& awaited() const { return awaited_; }
   quorum::Tenure tenure() const;  // alone on the node
   // The replicas for which this primary has stepped down. No replica in the list has all the writes
   // of an earlier one and more.
@@ -40,11 +62,21 @@ class Guardian {
 
  private:
   Instant now() const;
+  void hold_writes();
+  void remember_members();
+  void await_members();
+  void end_restore();
 
   Node& node_;
   replication::Safekeeping& core_;
   PrimaryLease& lease_;
-  bool was_watched_ = false, is_backup_ = false;  // according to the loaded files
+  const Replicas& replicas_;
+  StoredMembers stored_;
+  MemberSurvey survey_;
+  std::string awaited_;
+  bool was_watched_ = false, may_hide_group_ = false;  // according to the loaded files
+  Restored::Origin origin_ = Restored::Origin::saved;
+  bool has_started_ = false, is_restored_ = false, was_copied_ = false;
   bool lacks_history_ = false;
   std::vector<Successor> successors_;
 };

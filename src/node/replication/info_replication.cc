@@ -111,6 +111,9 @@ std::string standing_lines(Replication& replication, Instant now) {
   std::string out = fmt::format("primary_started_empty:{:d}\r\nprimary_tenure:{}\r\n",
                                 replication.upstream().link().safekeeping().began_empty(),
                                 to_string(replication.guardian().tenure()));
+  if (replication.guardian().is_restored()) out += "primary_restored:1\r\n";
+  if (const std::string& awaited = replication.guardian().awaited(); !awaited.empty())
+    out += fmt::format("primary_waits_for_loading:{}\r\n", awaited);
   if (replication.lease().is_behind()) out += "primary_is_behind:1\r\n";
   for (const auto& [address, history] : replication.guardian().successors())
     out += fmt::format("better_replica:ip={},port={}\r\n", address.host, address.port);
@@ -129,6 +132,10 @@ std::string replication_info(Node& node) {
   const log::History& history = node.log_history().now();
   std::string out = fmt::format("role:{}\r\n", replication.is_replica() ? "slave" : "master");
   if (replication.is_replica()) out += link_lines(node, now);
+  // A server takes up its role only after the load, but a restarted primary needs to know this.
+  if (!replication.is_replica() && node.policy().loading &&
+      node.settings().replication.priority == 0)
+    out += "slave_priority:0\r\n";
   out += fmt::format("connected_slaves:{}\r\n", replication.replicas().all().size());
   const config::Replication& settings = node.settings().replication;
   if (settings.min_replicas_to_write > 0 && settings.min_replicas_max_lag.count() > 0)

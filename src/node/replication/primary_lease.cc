@@ -75,6 +75,10 @@ void PrimaryLease::follow() {
   change([&](Instant) { leadership_.follow(); });
 }
 
+void PrimaryLease::await_member() {
+  change([&](Instant now) { leadership_.await_member(now); });
+}
+
 void PrimaryLease::step_down() {
   change([&](Instant now) { leadership_.step_down(now); });
 }

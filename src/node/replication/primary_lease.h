@@ -34,6 +34,7 @@ class PrimaryLease {
   // The node starts as a primary. `was_watched` means that Sentinels monitored it before its
   // restart.
   void restart(bool was_watched) { lead(was_watched ? Cause::rejoin : Cause::restart); }
+  void await_member();
   void step_down();
   bool is_behind() const { return leadership_.state() == replication::Leadership::State::behind; }
   // Whether one of Banyan's Sentinels regards this node as the primary, or knows of its refusal.

@@ -3,6 +3,7 @@
 #include "node/families.h"
 #include "node/replication/quorum_group.h"
 #include "node/replication/replication.h"
+#include "node/storage/persistence.h"
 
 namespace banyan::node {
 
@@ -13,6 +14,10 @@ namespace {
 // Passes the request to the main worker, which owns the core.
 Result<> ask(Call& call, quorum_mode::Event question, bool is_short) {
   Node& node = node_of(call);
+  if (node.policy().loading) {
+    if (!node.persistence().directory().is_restoring()) return fail(Errc::loading);
+    return fail(Errc::custom, std::string(kVoterRestores));
+  }
   if (!node.replication().quorum().is_on())
     return fail("this server is not in quorum mode (see repl-ack-mode)");
   TRY(const DeferredReply client, defer_reply(call));
@@ -65,7 +70,8 @@ Result<> ask_in_group(Call& call) {
   return ask(call, quorum_mode::PromiseAsked{.wanted = heard.leader, .roster = roster}, false);
 }
 
-constexpr Flag kFlags = Flag::admin | Flag::no_script | Flag::no_multi | Flag::stale;
+constexpr Flag kFlags =
+    Flag::admin | Flag::no_script | Flag::no_multi | Flag::stale | Flag::loading;
 
 constexpr CommandSpec kSubcommands[] = {
     {.name = "quorum|group",

@@ -51,7 +51,7 @@ QuorumGroup::QuorumGroup(Node& node, QuorumOwner& owner, Replicas& replicas)
                           const resp::Value& answer) { on_answer(voter, answer); }),
       files_(node) {}
 
-Result<> QuorumGroup::begin(std::uint64_t data_epoch, bool is_from_aof) {
+Result<> QuorumGroup::begin(std::uint64_t data_epoch, bool is_from_aof, bool is_restored) {
   CHECK(!is_on());  // A second core would not know the promises that are on their way to the disk.
   TRY_DO(files_.load());
   const auto& [stored, seat] = files_.stored();
@@ -79,7 +79,7 @@ Result<> QuorumGroup::begin(std::uint64_t data_epoch, bool is_from_aof) {
         "This voter has run without quorum mode. The writes of that period are kept only if a "
         "voter that has them becomes the leader, and if no voter has earlier writes that these "
         "data lack.");
-  } else if (stored.is_complete && !is_kept) {
+  } else if (stored.is_complete && !is_kept && !is_restored) {
     node_.logger().warning(
         "The data files do not match the writes that this voter has confirmed; they may come from "
         "a backup. The voter counts as complete again when it has caught up with a leader.");
@@ -98,6 +98,7 @@ Result<> QuorumGroup::begin(std::uint64_t data_epoch, bool is_from_aof) {
     node_.policy().standing = standing();
     node_.policy().refresh();
   });
+  if (is_restored) tell(quorum_mode::DataRestored{});
   find_self();
   if (settings.primary_host.empty() && !is_named_by_cluster_) tell(quorum_mode::LeadWanted{});
   return {};
@@ -240,6 +241,15 @@ void QuorumGroup::ask(const DeferredReply& client, quorum_mode::Event question, 
   if (links_.is_silent())
     return answer(client,
                   [](resp::ReplyWriter& reply) { reply.error(dispatch::disk_is_silent()); });
+  // A voter finds its own name by a question without a name, so that question gets its answer.
+  const auto* const asked = std::get_if<quorum_mode::StateAsked>(&question);
+  const bool is_rivals = asked != nullptr
+                             ? asked->asker.value_or("-") != "-"
+                             : std::holds_alternative<quorum_mode::PromiseAsked>(question);
+  if (core_->is_restoring() && is_rivals)
+    return answer(client, [](resp::ReplyWriter& reply) {
+      reply.error(Error(Errc::custom, std::string(kVoterRestores)));
+    });
   const std::uint64_t token = ++last_token_;
   clients_.emplace(token, Asker{client, is_short});
   std::visit(overloaded{
@@ -295,6 +305,7 @@ void QuorumGroup::on_answer(const std::string& voter, const resp::Value& value) 
 }
 
 void QuorumGroup::on_refusal(const std::string& voter, Bytes error) {
+  if (error == kVoterRestores) tell(quorum_mode::RestoreHeard{voter});
   if (error.starts_with("LOADING")) return;
   links_.doubt(voter);
   const bool is_foreign = error.starts_with("ERR unknown command");

@@ -46,7 +46,7 @@ class QuorumGroup {
 
   // Call this once after the data were loaded and before any other function, if quorum mode is
   // configured.
-  Result<> begin(std::uint64_t data_epoch, bool is_from_aof);
+  Result<> begin(std::uint64_t data_epoch, bool is_from_aof, bool is_restored);
   bool is_on() const { return core_ != nullptr; }
   void tick();
   // Requires: is_on().

@@ -32,7 +32,7 @@ Replication::Replication(Node& node)
                  .helpers = applying_helpers(node)}),
       failover_(node, *this),
       lease_(node),
-      guardian_(node, upstream_.safekeeping(), lease_) {
+      guardian_(node, upstream_.safekeeping(), lease_, replicas_) {
   upstream_.site = node_.log_history().observer();
   upstream_.loader_options.keep_expired = true;
   upstream_.loader_options.helpers = loading_helpers(node_);
@@ -80,7 +80,8 @@ Result<> Replication::start() {
   on_settings();
   const config::Replication& s = node_.settings().replication;
   if (s.needs_quorum())
-    TRY_DO(quorum_.begin(quorum::epoch_of(history_.now().id.text()), is_from_aof_));
+    TRY_DO(quorum_.begin(quorum::epoch_of(history_.now().id.text()), is_from_aof_,
+                         guardian_.is_restored()));
   guardian_.start(s.primary_host.empty());
   dropped_.start();
   if (!s.primary_host.empty())
@@ -130,6 +131,7 @@ void Replication::follow(const std::optional<replication::Address>& primary, Byt
 
 void Replication::lead_epoch(std::uint64_t epoch, const std::string& group) {
   history_.set_epoch(epoch, group);
+  if (quorum_.core().voters().size() == 1) guardian_.on_copied();
   if (is_replica()) return change_primary(std::nullopt, "", false);
   become_primary(history_.position());
 }
@@ -216,6 +218,7 @@ void Replication::become_replica(const replication::Address& primary, Bytes by, 
   // replicas.
   if (was_primary && !hands_over) replicas_.close_syncing("this server is no longer a primary");
   lease_.follow();
+  guardian_.on_follow(primary);
   acknowledgements_.release_all();
   if (was_primary) history_.on(primary_clock::RoleChanged{.is_primary = false});
   node_.logger().set_role('S');
@@ -335,6 +338,9 @@ void Replication::on_acks(Feed& feed) {
   if (feed.core().is_in_doubt()) return acknowledgements_.remove_replica(feed.id());
   const log::Offset acked(feed.core().acked());
   if (!is_replica()) dropped_.on_copied(history_.now().id, acked);
+  if (quorum_.is_on() ? quorum_.voter_of(feed.core()) != nullptr
+                      : feed.core().profile().listening_port != 0)
+    guardian_.on_copied();
   quorum_.on_confirmed(feed.core());
   if (acknowledgements_.on_replica(feed.id(), acked, log::Offset(feed.core().fsynced())))
     replicas_.note_change();

@@ -68,6 +68,7 @@ class Replication final : private UpstreamOwner,
   Arrivals& arrivals() { return arrivals_; }
   FullSyncs& full_syncs() { return full_syncs_; }
   const Upstream& upstream() const { return upstream_; }
+  Guardian& guardian() { return guardian_; }
   const Guardian& guardian() const { return guardian_; }
   const DroppedWrites& dropped_writes() const { return dropped_; }
 

@@ -174,10 +174,24 @@ Result<> tell_peer(Call& call) {
   return {};
 }
 
+Result<> hear_of_loading(Call& call) {
+  const std::int64_t port = parse_int(call.arg(3)).value_or(0);
+  if (port <= 0 || port > 65535) return fail("invalid port");
+  Node& node = node_of(call);
+  node.env().main_loop().post(
+      [&node, member = replication::Address{std::string(call.arg(2)), static_cast<int>(port)}] {
+        const Worker::Inside inside(node.main_worker());
+        node.replication().guardian().hear_of_loading(member);
+      });
+  call.reply.ok();
+  return {};
+}
+
 // A Sentinel regards this node as the primary, and returns the stamp of our last answer.
 Result<> lease(Call& call) {
   if (call.size() == 2 && equals_ignoring_case(call.arg(1), "peer")) return tell_peer(call);
   if (call.size() != 4) return fail("wrong number of arguments for 'lease' command");
+  if (call.is(1, "loading")) return hear_of_loading(call);
   const auto voters = parse_int(call.arg(2)), stamp = parse_int(call.arg(3));
   if (!voters || !stamp) return fail(Errc::not_an_integer);
   constexpr std::int64_t kVotersMax = 1'000'000;
@@ -335,7 +349,7 @@ constexpr CommandSpec kTable[] = {
      .group = Group::server,
      .arity = at_least(2),
      .flags = kAdmin | Flag::stale | Flag::no_multi,
-     .syntax = "sentinel-id voters stamp | PEER",
+     .syntax = "sentinel-id voters stamp | PEER | LOADING host port",
      .run = lease},
     {.name = "psync",
      .summary =

@@ -12,6 +12,10 @@
 
 namespace banyan::node {
 
+// The error with which a voter that restores a backup answers the others. Versions that know no
+// restore treat it like any other load.
+inline constexpr Bytes kVoterRestores = "LOADING This voter is restoring a backup for its group.";
+
 struct VoterQuestion {
   enum class Kind : std::uint8_t { state, promise, leads };
   Kind kind = Kind::state;

@@ -78,6 +78,8 @@ class Aof final : public Durability {
   Figures figures() const;
   // Whether the files contain everything that was promised.
   bool is_complete() const { return plan_.state() == storage::AofPlan::State::complete; }
+  // Whether that is still true after finish().
+  bool has_all_writes() const { return is_complete() && !writer_->has_failed(); }
 
  private:
   struct WaitingReplies {  // replies of one turn of a worker

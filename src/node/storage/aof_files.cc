@@ -105,8 +105,8 @@ Result<persist::AofFile> AofFiles::write_base() {
   return base;
 }
 
-// New records cannot follow those of a repaired base, because the data no longer belong to that
-// history. The old files stay on the disk, for a recovery by hand.
+// After a repair or a restore, new records cannot follow the old ones, because the data no longer
+// belong to that history. The old files stay on the disk, for a recovery by hand.
 Result<> AofFiles::replace_files() {
   TRY(const persist::AofFile base, write_base());
   const persist::AofFile increment = manifest_.next_increment(folder_->stem());

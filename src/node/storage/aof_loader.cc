@@ -298,10 +298,10 @@ Restored AofLoader::take_restored() {
   CHECK(next_ == files_.size() && reader_ == nullptr);
   restored_.stream_db = session_.database;
   restored_.is_from_aof = true;
-  if (has_unplaced_write_ || restored_.is_repaired) restored_.last_write.emplace();
-  // The records name a position, but without the keys that the repair left out, these data are
-  // not those of that position.
-  if (restored_.is_repaired) restored_.position.reset();
+  // The positions in the records hold only on the base that they were written for.
+  const bool has_its_base = restored_.origin == Restored::Origin::saved;
+  if (has_unplaced_write_ || !has_its_base) restored_.last_write.emplace();
+  if (!has_its_base) restored_.position.reset();
   if (!restored_.position || restored_.position->offset != tail_end_) restored_.tail.clear();
   return std::move(restored_);
 }

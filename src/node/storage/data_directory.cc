@@ -2,73 +2,61 @@
 
 #include <fmt/core.h>
 
-#include <cerrno>
-#include <cstring>
-
 #include "base/number.h"
 #include "base/take_until.h"
+#include "base/text_file.h"
 #include "data/persist/rdb_head.h"
 
 namespace banyan::node {
 
-namespace {
-
-std::string snapshot_path(const config::Persistence& settings) {
-  return settings.directory + '/' + settings.rdb_file;
-}
-
-std::string note_path(const config::Persistence& settings) {
-  return snapshot_path(settings) + ".shutdown";
-}
-
-// The time of the snapshot's data; 0 if there is no snapshot.
-UnixMs cut_of_snapshot(Files& files, const config::Persistence& settings) {
-  const auto head = persist::read_rdb_head(files, snapshot_path(settings));
-  return head ? head->cut().value_or(0) : 0;
-}
-
-}  // namespace
-
-Result<> DataDirectory::lock(const config::Persistence& settings) {
-  locks_.clear();
-  std::vector<std::string> names;
-  if (!settings.save_points.empty() && !settings.rdb_file.empty())
-    names.push_back(settings.rdb_file);
-  if (settings.append_only) names.push_back(settings.aof_directory + '.' + settings.aof_file);
-  for (const std::string& name : names) {
-    const std::string path = fmt::format("{}/{}.lock", settings.directory, name);
-    auto locked = files_.lock(path);
-    if (!locked && locked.error().describe().contains(std::strerror(EWOULDBLOCK)))
-      return fail(
-          fmt::format("Another server keeps its data in {}, and holds the lock {}. Give each "
-                      "server its own 'dir', or different file names",
-                      settings.directory, path));
-    if (locked) locks_.push_back(*std::move(locked));
-  }
-  return {};
-}
-
 // Without the note the next start only fails to recognise a restore, so errors are passed over.
-void DataDirectory::leave_note(const config::Persistence& settings, bool is_primary, UnixMs now) {
-  if (settings.save_points.empty() && !settings.append_only) return;
+void DataDirectory::leave_note(bool is_primary, bool has_whole_aof, UnixMs now) {
+  if (settings_.save_points.empty() && !settings_.append_only) return;
+  const auto head = persist::read_rdb_head(files_, snapshot_path());
   const std::string text =
       fmt::format("{} {} {} {}\n", is_primary ? "primary" : "replica",
-                  settings.append_only ? "aof" : "rdb", cut_of_snapshot(files_, settings), now);
-  if (const auto file = files_.create(note_path(settings))) (void)(*file)->write_all(text);
+                  has_whole_aof ? "aof" : "rdb", head ? head->cut().value_or(0) : 0, now);
+  if (const auto file = files_.create(note_path())) (void)(*file)->write_all(text);
 }
 
-void DataDirectory::take_note(const config::Persistence& settings) {
-  const Result<std::string> note = read_whole_file(files_, note_path(settings));
-  if (!note || !files_.remove(note_path(settings))) return;
+void DataDirectory::open() {
+  pending_path_ = snapshot_path() + ".restoring";
+  is_restoring_ = files_.exists(pending_path_);
+  const Result<std::string> note = read_whole_file(files_, note_path());
+  if (!note || !files_.remove(note_path())) return;
   Bytes rest = trim(*note);
-  was_primary_ = take_until(rest, ' ') == "primary";
+  const bool was_primary = take_until(rest, ' ') == "primary";
   const bool had_aof = take_until(rest, ' ') == "aof";
   const auto own_cut = parse_int(take_until(rest, ' ')), ended = parse_int(rest);
-  const UnixMs cut = cut_of_snapshot(files_, settings);
+  const auto head = persist::read_rdb_head(files_, snapshot_path());
+  if (!own_cut || !ended || !head || !head->cut()) return;
+  const bool is_other = head->cut() != own_cut, is_older = head->cut() <= ended;
   const bool lacks_aof =
-      had_aof && !files_.exists(settings.directory + '/' + settings.aof_directory);
-  // A later snapshot is that of another program, which has used the directory meanwhile.
-  has_backup_ = own_cut && ended && cut != 0 && cut <= *ended && (cut != *own_cut || lacks_aof);
+      had_aof && !files_.exists(settings_.directory + '/' + settings_.aof_directory);
+  // Redis, or a version that knows no notes, may have served the group from this directory since.
+  const bool may_be_successors = !is_older && head->position && !head->last_write;
+  const bool has_backup = (is_other || lacks_aof) && !may_be_successors && !head->is_repaired;
+  shutdown_ = {.was_primary = was_primary,
+               .had_whole_aof = had_aof && head->had_aof == true,
+               .has_other_snapshot = is_other,
+               .has_backup = has_backup,
+               .has_older_snapshot = has_backup && is_older};
+}
+
+Result<> DataDirectory::begin_restore(const std::string& declaration) {
+  is_restoring_ = true;
+  Result<> noted = declaration.empty() ? write_whole_file(files_, pending_path_, "")
+                                       : files_.rename(declaration, pending_path_);
+  if (noted) return files_.sync_directory(settings_.directory);
+  // In a read-only directory the snapshot stays as it is, so the declaration remains true.
+  if (!settings_.append_only) return {};
+  return std::unexpected(std::move(noted).error().in("Cannot record the restore"));
+}
+
+Result<> DataDirectory::end_restore() {
+  if (!is_restoring_.exchange(false) || !files_.exists(pending_path_)) return {};
+  TRY_DO(files_.remove(pending_path_));
+  return files_.sync_directory(directory_of(pending_path_));
 }
 
 }  // namespace banyan::node

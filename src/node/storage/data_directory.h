@@ -1,17 +1,16 @@
-// DataDirectory: keeps a second server away from this one's data files, and notices whether a
-// person has replaced the snapshot while the server was shut down.
+// DataDirectory: the two small files with which a server tells its next start about its data files.
 //
 // Vocabulary   At a clean shutdown the server leaves a *note* that says which files it had. The
 //              next start reads and removes it. A copy of the whole directory keeps both in
 //              agreement, so only a restore makes them differ.
-// Invariants   The server holds a lock for each kind of file that it writes by itself, if the
-//              directory lets it create one.
-// Threads      The main worker's. The calls block on the disk.
+//              A restore is *pending* from the start that finds its declaration
+//              (data/persist/restore_declaration.h) until the group has taken the data over, so
+//              that a crash in between does not undo it.
+// Threads      The main worker's. The calls block on the disk. is_restoring(): any.
 #pragma once
 
-#include <memory>
+#include <atomic>
 #include <string>
-#include <vector>
 
 #include "base/files.h"
 #include "config/settings.h"
@@ -20,21 +19,37 @@ namespace banyan::node {
 
 class DataDirectory {
  public:
-  explicit DataDirectory(Files& files) : files_(files) {}
+  // What the note says, compared with the present files. Without a note, all of these are false.
+  struct Shutdown {
+    bool was_primary = false;
+    bool had_whole_aof = false;
+    bool has_other_snapshot = false;
+    bool has_backup = false;          // a person has put the snapshot there
+    bool has_older_snapshot = false;  // the same, and it dates from before the shutdown
+  };
 
-  // At the start, and whenever the settings name other files.
-  Result<> lock(const config::Persistence& settings);
+  DataDirectory(Files& files, const config::Persistence& settings)
+      : files_(files), settings_(settings) {}
 
-  void leave_note(const config::Persistence& settings, bool is_primary, UnixMs now);
+  void leave_note(bool is_primary, bool has_whole_aof, UnixMs now);
   // Before the data are loaded.
-  void take_note(const config::Persistence& settings);
-  bool has_backup() const { return has_backup_; }    // in the place of the snapshot
-  bool was_primary() const { return was_primary_; }  // at the shutdown
+  void open();
+  const Shutdown& last_shutdown() const { return shutdown_; }
+
+  // Takes the place of the file `declaration`, unless that is empty.
+  Result<> begin_restore(const std::string& declaration);
+  bool is_restoring() const { return is_restoring_; }
+  Result<> end_restore();
 
  private:
+  std::string snapshot_path() const { return settings_.directory + '/' + settings_.rdb_file; }
+  std::string note_path() const { return snapshot_path() + ".shutdown"; }
+
   Files& files_;
-  std::vector<std::unique_ptr<File>> locks_;
-  bool has_backup_ = false, was_primary_ = false;
+  const config::Persistence& settings_;
+  Shutdown shutdown_;
+  std::string pending_path_;
+  std::atomic<bool> is_restoring_ = false;
 };
 
 }  // namespace banyan::node

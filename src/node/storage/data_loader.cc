@@ -31,6 +31,7 @@ constexpr Bytes kKnownAux[] = {persist::kAuxSite,
                                "cluster-asm-task",
                                persist::kAuxLastWrite,
                                persist::kAuxRepaired,
+                               persist::kAuxStoresMembers,
                                persist::kAuxWatched};
 constexpr std::size_t kUnknownAuxMax = 16;  // that are named in the log
 }  // namespace
@@ -125,7 +126,7 @@ Result<> DataLoader::on_end() {
 Restored restored_by(const DataLoader& loader) {
   Restored restored{.stream_db = 0, .expired = loader.expired()};
   restored.last_write = loader.origin().last_write;
-  restored.is_repaired = loader.origin().was_repaired;
+  if (loader.origin().was_repaired) restored.origin = Restored::Origin::salvage;
   restored.was_watched = loader.origin().was_watched;
   // The stream continues in a database that this node lacks, so it cannot be followed from here.
   if (!loader.origin().has_stream_db) return restored;

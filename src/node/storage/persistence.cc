@@ -4,7 +4,6 @@
 #include "node/clients/all_workers.h"
 #include "node/node.h"
 #include "node/storage/aof.h"
-#include "node/storage/newest_copy.h"
 #include "node/storage/snapshots.h"
 
 namespace banyan::node {
@@ -16,7 +15,8 @@ constexpr Duration kSaveRetryPause = 5s;  // after a save that failed
 
 Persistence::Persistence(Node& node)
     : node_(node),
-      directory_(node.env().files()),
+      directory_(node.env().files(), node.settings().persistence),
+      locks_(node),
       delay_(node.env().main_loop(), node.settings().persistence.key_load_delay) {}
 
 DataLoader::Options Persistence::loader_options() const {
@@ -32,14 +32,28 @@ DataLoader::Options Persistence::loader_options() const {
 Result<> Persistence::start_loading() {
   CHECK(loader_ == nullptr && !is_loading());
   stats_ = {.started = node_.main_worker().loop().now()};
-  directory_.take_note(node_.settings().persistence);
-  TRY(const DataSource source, choose_data(node_, directory_.has_backup()));
-  if (source == DataSource::nothing) return {};
+  directory_.open();
+  choice_ = std::make_unique<DataChoice>(node_, directory_, node_.snapshots().path(),
+                                         locks_.may_use_aof());
+  TRY(const DataSource source, choice_->begin());
+  if (source != DataSource::nothing) return open(source);
+  choice_.reset();
+  TRY_DO(directory_.end_restore());
+  const std::string& inherited = locks_.inherited_snapshot();
+  if (inherited.empty() || !node_.env().files().exists(inherited)) return {};
+  choice_ = std::make_unique<DataChoice>(node_, directory_, inherited, false);
+  on_new_data();
+  return open(DataSource::snapshot);
+}
+
+Result<> Persistence::open(DataSource source) {
+  if (source == DataSource::undecided) return {};
   if (source == DataSource::append_only_file) {
     TRY(aof_, AofLoader::open(node_, loader_options()));
+    if (aof_ == nullptr) return fail("The append-only file was removed during the start.");
     return {};
   }
-  const std::string path = node_.snapshots().path();
+  const std::string& path = choice_->snapshot();
   loader_ = std::make_unique<DataLoader>(node_.keyspace(), loader_options(),
                                          node_.log_history().observer());
   TRY_IN(
@@ -71,14 +85,23 @@ Result<bool> Persistence::load_aof_slice() {
   return done;
 }
 
+// Returns true when all data are loaded.
+Result<bool> Persistence::go_on() {
+  if (aof_ != nullptr) return load_aof_slice();
+  if (reader_ != nullptr) return load_slice(*reader_, *loader_);
+  TRY(const DataSource source, choice_->go_on());
+  TRY_DO(open(source));
+  return false;
+}
+
 bool Persistence::step() {
   if (!is_loading() || delay_.must_wait()) return false;
-  const Result<bool> done = aof_ ? load_aof_slice() : load_slice(*reader_, *loader_);
+  const Result<bool> done = go_on();
   if (!done) {
-    if (aof_) {
+    if (reader_ == nullptr) {
       node_.logger().warning("{}", done.error().describe());
     } else {
-      node_.logger().warning("Cannot load the snapshot {}: {}.", node_.snapshots().path(),
+      node_.logger().warning("Cannot load the snapshot {}: {}.", choice_->snapshot(),
                              done.error().describe());
       node_.logger().warning(
           "The server exits because it cannot load its data. Check the file with banyan-check, or "
@@ -86,6 +109,7 @@ bool Persistence::step() {
     }
     aof_.reset();
     reader_.reset();
+    choice_.reset();
     node_.env().stop(1);
     return false;
   }
@@ -112,11 +136,21 @@ Persistence::LoadStats Persistence::load_stats() const {
 void Persistence::finish_loading() {
   stats_ = load_stats();
   const Duration took = node_.main_worker().loop().precise_now() - stats_.started;
-  if (const std::unique_ptr<AofLoader> aof = std::move(aof_)) {
-    node_.logger().notice("Loaded the append-only file in {:.3f} seconds.",
-                          std::chrono::duration<double>(took).count());
-    return node_.on_loaded(aof->take_restored());
+  Restored restored = aof_ ? aof_->take_restored() : adopt_snapshot();
+  node_.logger().notice("Loaded the {} in {:.3f} seconds.", aof_ ? "append-only file" : "snapshot",
+                        std::chrono::duration<double>(took).count());
+  if (directory_.is_restoring()) {
+    restored.origin = Restored::Origin::backup;
+    on_new_data();
   }
+  aof_.reset();
+  choice_.reset();
+  node_.on_loaded(restored);
+  // The snapshot with the new history must be complete before a replica gets a copy.
+  if (has_new_data_ && !node_.policy().loading) tick();
+}
+
+Restored Persistence::adopt_snapshot() {
   reader_.reset();
   node_.main_worker().alone([&] {
     (void)node_.keyspace().exchange(loader_->take());
@@ -128,14 +162,10 @@ void Persistence::finish_loading() {
                         counted(stats_.keys_loaded, "key"),
                         counted(stats_.keys_expired, "expired key"),
                         empty == 0 ? "" : " and " + counted(empty, "empty key"));
-  node_.logger().notice("Loaded the snapshot in {:.3f} seconds.",
-                        std::chrono::duration<double>(took).count());
   const std::unique_ptr<DataLoader> loader = std::move(loader_);
   Restored restored = restored_by(*loader);
-  restored.is_backup = directory_.has_backup() && directory_.was_primary() && !restored.is_repaired;
-  // Until the next snapshot, another restart would not know of the restore.
-  has_new_data_ = restored.is_backup;
-  node_.on_loaded(restored);
+  restored.may_hide_group = choice_->may_hide_group();
+  return restored;
 }
 
 Result<> Persistence::reload() {

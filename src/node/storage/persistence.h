@@ -10,8 +10,10 @@
 
 #include "data/persist/rdb_file.h"
 #include "node/storage/aof_loader.h"
+#include "node/storage/data_choice.h"
 #include "node/storage/data_directory.h"
 #include "node/storage/data_loader.h"
+#include "node/storage/file_locks.h"
 #include "node/storage/key_delay.h"
 
 namespace banyan::node {
@@ -24,7 +26,7 @@ class Persistence {
 
   // Opens the files. After that, step() loads them in slices.
   Result<> start_loading();
-  bool is_loading() const { return reader_ != nullptr || aof_ != nullptr; }
+  bool is_loading() const { return choice_ != nullptr; }
   bool step();  // true while it could go on at once
   // DEBUG RELOAD: loads everything at once, and replaces the present data.
   Result<> reload();
@@ -32,6 +34,7 @@ class Persistence {
   Result<> reload_aof();
 
   DataDirectory& directory() { return directory_; }
+  FileLocks& locks() { return locks_; }
 
   void tick();
   // The node has taken over data that its snapshot lacks, and must not wait for a save point.
@@ -46,13 +49,18 @@ class Persistence {
 
  private:
   DataLoader::Options loader_options() const;
+  Result<> open(DataSource source);
+  Result<bool> go_on();
   std::size_t slice_bytes() const;
   Result<bool> load_slice(persist::RdbFileReader& reader, const DataLoader& loader);
   Result<bool> load_aof_slice();
+  Restored adopt_snapshot();
   void finish_loading();
 
   Node& node_;
   DataDirectory directory_;
+  FileLocks locks_;
+  std::unique_ptr<DataChoice> choice_;  // until the data are loaded
   std::unique_ptr<AofLoader> aof_;
   std::unique_ptr<DataLoader> loader_;
   std::unique_ptr<persist::RdbFileReader> reader_;

@@ -168,9 +168,8 @@ bool Snapshots::is_last() const { return node_.pause().is_on(PausePurpose::shutd
 
 Result<> Snapshots::start_file(Over over, const std::function<void()>& at_cut) {
   kind_ = Kind::save;
-  saved_path_ = path();
   stats_.last_attempt = node_.main_worker().loop().now();
-  Result<> started = start({saved_path_}, std::move(over), at_cut);
+  Result<> started = start({}, std::move(over), at_cut);
   if (started && !is_last())
     node_.logger().notice("Saving the snapshot {} in the background.", saved_path_);
   return started;
@@ -200,12 +199,17 @@ Result<> Snapshots::start_copy(const std::string& path, Over over) {
   return start({path}, std::move(over), [] {});
 }
 
-Result<std::unique_ptr<Snapshots::Output>> Snapshots::open(const Base& file) {
+// The path of a save depends on the lock that the node gets, so `file` does not name it.
+Result<std::unique_ptr<Snapshots::Output>> Snapshots::open(Base file) {
   if (node_.persistence().is_loading()) return fail("this server has not loaded all its data yet");
   if (is_torn_ && kind_ != Kind::copy)
     return fail(
         "this replica has applied only part of a transaction, and cannot save until it has "
         "completed a full synchronisation");
+  if (kind_ == Kind::save) {
+    TRY_DO(node_.persistence().locks().before_save());
+    file.path = saved_path_ = path();
+  }
   const config::Persistence& s = node_.settings().persistence;
   persist::RdbFileWriter::Options options;
   if (!(kind_ == Kind::base ? s.aof_incremental_fsync : s.rdb_incremental_fsync))
@@ -340,8 +344,7 @@ void Snapshots::note_success() {
 
 Result<> Snapshots::save_now() {
   kind_ = Kind::save;
-  saved_path_ = path();
-  if (Result<> written = write_now({saved_path_}); !written) {
+  if (Result<> written = write_now({}); !written) {
     node_.logger().warning("Cannot save the snapshot: {}", written.error().text());
     return written;
   }

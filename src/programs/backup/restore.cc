@@ -70,6 +70,9 @@ Result<> restore_to_directory(const Repository& repository, const CommandLine& t
   ExtractionOptions options = told.extraction;
   options.temporary_directory = told.directory;
   TRY(const Extracted totals, extract(repository, plan, options, target));
+  repository.console.say(
+      "dump.rdb.restore declares the restore, so if this server belongs to a stopped group, these "
+      "data will replace those of the whole group");
   return report(told, totals,
                 result_as_text(told, plan, totals, totals.keys, told.directory + "/dump.rdb"));
 }

@@ -1,5 +1,6 @@
 #include "programs/check/aof_check.h"
 
+#include "data/persist/restore_declaration.h"
 #include "programs/check/aof_scan.h"
 #include "programs/check/file_parts.h"
 
@@ -13,6 +14,8 @@ class AofCheck {
 
   // `label` is what the file is called: "BASE AOF".
   Result<> check(Bytes label, const std::string& name, const std::string& path, bool is_last);
+  // After check(): a server must load the writes up to the wanted time, and no later snapshot.
+  Result<> declare_if_truncated(const std::string& place) const;
 
  private:
   Result<> cut_at_time(const std::string& name, const std::string& path, const AofScan& scan,
@@ -23,6 +26,7 @@ class AofCheck {
   const Console& console_;
   const AofRepair& repair_;
   std::optional<persist::AofPosition> position_;
+  bool is_truncated_ = false;  // to a time
 };
 
 Result<> AofCheck::check(Bytes label, const std::string& name, const std::string& path,
@@ -88,6 +92,19 @@ Result<> AofCheck::cut_at_time(const std::string& name, const std::string& path,
   TRY(const std::string kept, cut_off(console_.files, path, whole));
   console_.say("Successfully truncated AOF {} to timestamp {}; the removed part is saved in {}",
                name, *repair_.until, kept);
+  is_truncated_ = true;
+  return {};
+}
+
+Result<> AofCheck::declare_if_truncated(const std::string& place) const {
+  if (!is_truncated_) return {};
+  std::string path = place;
+  if (place == ".") {
+    TRY(path, console_.files.working_directory());
+  }
+  TRY_DO(persist::declare_restore(console_.files, path, console_.now));
+  console_.say("The file {} tells the next server that these data are restored.",
+               persist::declaration_of(path));
   return {};
 }
 
@@ -104,6 +121,7 @@ Result<> check_all(const Console& console, const std::string& folder,
   for (const persist::AofFile& file : manifest.increments)
     TRY_DO(check.check("INCR AOF", file.name, folder + "/" + file.name,
                        &file == &manifest.increments.back()));
+  TRY_DO(check.declare_if_truncated(folder));
   console.say("All AOF files and manifest are valid");
   return {};
 }

@@ -260,7 +260,7 @@ Result<> Server::start() {
   TRY_DO(moved);
   TRY_DO(logs);
   TRY_DO(on_phase_(Phase::starting));
-  if (!sentinel_) TRY_DO(persistence_.directory().lock(settings().persistence));
+  if (!sentinel_) TRY_DO(persistence_.locks().start());
   TRY_DO(rename_commands(settings().security.renamed_commands, registry_));
   if (const Result<> configured = load_certificates(settings()); !configured)
     return fail(fmt::format("Cannot set up TLS. {}", configured.error().text()));
@@ -284,6 +284,7 @@ Result<> Server::start() {
 }
 
 Result<> Server::start_loading() {
+  replication_->guardian().read_members();
   TRY_DO(persistence_.start_loading());
   if (persistence_.is_loading()) {
     policy_.loading = true;
@@ -300,7 +301,7 @@ void Server::on_loaded(const Restored& restored) {
   main_worker().alone([&] {
     replication_->restore(restored);
     snapshots_->stats().dirty_at_save = count_changes(*this);
-    if (const Result<> begun = begin_serving(restored.is_repaired); !begun) {
+    if (const Result<> begun = begin_serving(restored.origin != Restored::Origin::saved); !begun) {
       logger_.warning("{}", begun.error().text());
       return env_.stop(1);
     }
@@ -428,8 +429,7 @@ void Server::close_for_good() {
   defragmentation_.stop();
   if (cluster_driver_ != nullptr) cluster_driver_->save_before_exit();
   if (!sentinel_ && !policy_.loading)
-    persistence_.directory().leave_note(settings().persistence, !policy_.is_replica,
-                                        env_.unix_ms());
+    persistence_.directory().leave_note(!policy_.is_replica, aof_.has_all_writes(), env_.unix_ms());
 }
 
 void Server::refuse(Stream& stream, Bytes why) {

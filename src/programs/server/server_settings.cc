@@ -121,9 +121,10 @@ void Server::add_network_hooks() {
 }
 
 void Server::add_file_hooks() {
-  config_.on_change({"dir", "dbfilename", "save", "appendonly"}, [this](Settings& settings) {
-    return sentinel_ ? Result<>() : persistence_.directory().lock(settings.persistence);
-  });
+  config_.on_change({"dir", "dbfilename", "save", "appendonly", "port"},
+                    [this](Settings& settings) {
+                      return sentinel_ ? Result<>() : persistence_.locks().on_settings(settings);
+                    });
   config_.on_change({"dir"},
                     [this](Settings& settings) { return change_directory(*this, settings); });
   config_.on_change({"logfile"}, [this](Settings& settings) -> Result<> {

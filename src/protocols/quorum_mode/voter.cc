@@ -172,10 +172,34 @@ void Voter::handle(const LeadWanted&, const Data&, Instant, Actions&) { wants_to
 
 void Voter::handle(const FollowOrdered&, const Data&, Instant, Actions& out) {
   takeover_until_ = {};
+  is_restoring_ = false;
   give_up(out);
 }
 
 void Voter::handle(const LeadCancelled&, const Data&, Instant, Actions&) { wants_to_lead_ = false; }
+
+void Voter::handle(const DataRestored&, const Data&, Instant, Actions& out) {
+  is_restoring_ = true;
+  is_sure_ = false;
+  out.emplace_back(
+      LogLine{LogLevel::warning,
+              "This voter has restored data. Unless the group has a leader, it will "
+              "lead when the other voters have started, and they will copy its data."});
+}
+
+// A group that is running does not wait, because that voter will only catch up with it.
+void Voter::handle(const RestoreHeard& event, const Data&, Instant now, Actions& out) {
+  if (had_leader_ || (is_restoring_ && self_ <= event.voter)) return;
+  is_restoring_ = false;
+  if (now >= awaits_restore_until_)
+    out.emplace_back(LogLine{
+        LogLevel::warning,
+        fmt::format("The voter {} is restoring a backup, so this voter waits for it to lead.",
+                    event.voter)});
+  restorer_ = event.voter;
+  awaits_restore_until_ = now + kAbandoned;
+  if (state_ != State::following) yield_turn(now, out);
+}
 
 void Voter::give_up(Actions& out) {
   wants_to_lead_ = has_stepped_down_ = false;
@@ -258,6 +282,7 @@ void Voter::handle(const Answered& event, const Data& data, Instant now, Actions
   if (!electorate_.knows(event.voter) || event.voter == self_) return;
   const std::optional<Roster>& roster = event.answer.roster;
   if (roster && electorate_.is_other_group(*roster)) return void(peers_.all().erase(event.voter));
+  if (event.voter == restorer_) awaits_restore_until_ = {};
   Peer& peer = peers_.note_answer(event.voter, event.answer, now);
   // The voter has started with the files of another voter, which may lack writes that it has
   // confirmed.
@@ -307,6 +332,7 @@ bool Voter::follows_us(const Answer& answer) const {
 // another leader.
 bool Voter::may_start(Instant now) const {
   if (now < listens_until_) return false;
+  if (now < awaits_restore_until_) return false;
   std::size_t without_leader = 1;
   for (const auto& [voter, peer] : peers_.all()) {
     const Answer* const its = peers_.recent_answer(voter, now);
@@ -326,6 +352,7 @@ bool Voter::may_start(Instant now) const {
 void Voter::decide(const Data& data, Instant now, Actions& out) {
   CHECK(state_ == State::asking);
   DCHECK(std::ranges::all_of(votes_, [&](const auto& v) { return v.second.promised == promise_; }));
+  if (now < awaits_restore_until_) return;
   std::size_t given = 0, sure = 0, missing = 0;
   for (const std::string& voter : voters()) {
     const auto vote = votes_.find(voter);
@@ -337,6 +364,7 @@ void Voter::decide(const Data& data, Instant now, Actions& out) {
   const bool is_elected = is_voter() && (sure >= majority() || has_all);
   elected_by_ = is_elected ? voters() : forced_voters(now);
   if (elected_by_.empty()) return;
+  if (is_restoring_) return lead(now, out);
   if (!is_elected || sure < majority())
     out.emplace_back(LogLine{LogLevel::notice,
                              "No majority of the voters is sure to have all confirmed writes, so "
@@ -360,10 +388,17 @@ void Voter::handle(const DataChanged&, const Data& data, Instant now, Actions& o
   be_sure_if_complete(data);
 }
 
+void Voter::note_leader() {
+  had_leader_ = true;
+  is_restoring_ = false;
+  awaits_restore_until_ = {};
+}
+
 void Voter::lead(Instant now, Actions& out) {
   CHECK(state_ == State::asking || state_ == State::fetching);
   CHECK(!marker_end_);  // The marker of an earlier epoch must not make anything certain.
   state_ = State::leading;
+  note_leader();
   is_sure_ = true;
   complete_from_.reset();
   wants_to_lead_ = false;
@@ -395,6 +430,7 @@ void Voter::handle(const LeaderHeard& event, const Data& data, Instant now, Acti
   if (is_admitted && event.leader.epoch >= promise_.epoch &&
       event.leader.epoch >= data.rank.epoch) {
     leader_heard_at_ = now;
+    note_leader();
     if (state_ != State::following || wants_to_lead_) give_up(out);
     if (!is_sure_ && (!complete_from_ || complete_from_->epoch != event.leader.epoch))
       complete_from_ = Rank{event.leader.epoch, event.end};

@@ -31,6 +31,10 @@
 //              The operator can *force* a list without the voters that are gone, either by making
 //              it the wish of all voters that it names, or by ordering a *takeover*. After a
 //              takeover, the list consists of the voters that answered.
+//              The operator can also *restore* a stopped group from a backup on one voter. That
+//              voter leads without fetching, so that all writes which the backup lacks are given up.
+//              Until then it answers no candidate, and the others wait for it. If several voters
+//              were restored, the one with the lowest name counts.
 // Threads      None.
 // Failure      tick() repeats messages that were lost. A voter that cannot persist its promise does
 //              not give it, because later actions wait for Persist.
@@ -113,6 +117,10 @@ struct Answered {
 struct CannotVote {
   std::string voter;
 };
+struct DataRestored {};  // the node has started from a backup that the group is to take over
+struct RestoreHeard {    // that voter is loading such a backup, or wants to lead with it
+  std::string voter;
+};
 struct MarkerWritten {  // after Lead
   std::int64_t end = 0;
 };
@@ -121,9 +129,10 @@ struct Confirmed {  // a voter has our log up to this offset
   std::int64_t offset = 0;
 };
 struct DataChanged {};  // this voter has received data while following or fetching
-using Event = std::variant<LeadOrdered, LeadWanted, FollowOrdered, LeadCancelled, TakeoverOrdered,
-                           FoundSelf, VotersOrdered, PromiseAsked, LeaderHeard, StateAsked,
-                           Answered, CannotVote, MarkerWritten, Confirmed, DataChanged>;
+using Event =
+    std::variant<LeadOrdered, LeadWanted, FollowOrdered, LeadCancelled, TakeoverOrdered, FoundSelf,
+                 VotersOrdered, PromiseAsked, LeaderHeard, StateAsked, Answered, CannotVote,
+                 DataRestored, RestoreHeard, MarkerWritten, Confirmed, DataChanged>;
 
 // ---- Actions.
 struct Persist {  // store this promise and the current Seat
@@ -211,6 +220,7 @@ class Voter {
   State state() const { return state_; }
   const Promise& promise() const { return promise_; }
   bool is_sure() const { return is_sure_; }
+  bool is_restoring() const { return is_restoring_; }
   const std::string& self() const { return self_; }
   bool is_voter() const { return electorate_.has(self_); }
   // Whether only this node's own settings name it as a voter, while the others have a roster
@@ -251,6 +261,8 @@ class Voter {
   void handle(const StateAsked& event, const Data& data, Instant now, Actions& out);
   void handle(const Answered& event, const Data& data, Instant now, Actions& out);
   void handle(const CannotVote& event, const Data& data, Instant now, Actions& out);
+  void handle(const DataRestored& event, const Data& data, Instant now, Actions& out);
+  void handle(const RestoreHeard& event, const Data& data, Instant now, Actions& out);
   void handle(const MarkerWritten& event, const Data& data, Instant now, Actions& out);
   void handle(const Confirmed& event, const Data& data, Instant now, Actions& out);
   void handle(const DataChanged& event, const Data& data, Instant now, Actions& out);
@@ -271,6 +283,7 @@ class Voter {
   bool may_start(Instant now) const;
   void ask(const Data& data, Instant now, Actions& out);
   void decide(const Data& data, Instant now, Actions& out);
+  void note_leader();
   void lead(Instant now, Actions& out);
   void be_sure_if_complete(const Data& data);
   bool has_promised(const Peer& peer) const;
@@ -299,6 +312,10 @@ class Voter {
   bool is_sure_;
   bool wants_to_lead_ = false;
   bool has_stepped_down_ = false;
+  bool is_restoring_ = false;
+  bool had_leader_ = false;  // since the start of this node
+  std::string restorer_;     // the other voter whose restore this one waits for
+  Instant awaits_restore_until_{};
   std::optional<Instant> now_{};  // the time of the last call
   Instant leader_heard_at_{};
   std::optional<Instant> adrift_since_{};

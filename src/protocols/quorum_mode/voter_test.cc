@@ -43,6 +43,37 @@ TEST_F(VoterTest, leads_with_the_promise_of_a_majority) {
             nullptr);
 }
 
+TEST_F(VoterTest, a_restored_voter_leads_without_the_later_data_of_the_others) {
+  after(DataRestored{});
+  after(RestoreHeard{"b"});
+  after(LeadOrdered{});
+  const Answer later{.promised = voter.promise(), .rank = {Epoch{}, 900}, .is_sure = true};
+  EXPECT_EQ(find<Lead>(after(Answered{"b", later})), nullptr) << "its own vote is not sure";
+  EXPECT_NE(find<Lead>(after(Answered{"c", later})), nullptr);
+  EXPECT_FALSE(voter.is_restoring());
+}
+
+TEST_F(VoterTest, a_restore_ends_if_the_group_has_a_leader) {
+  after(DataRestored{});
+  EXPECT_NE(find<Follow>(after(LeaderHeard{1, {Epoch{3}, "b"}})), nullptr);
+  EXPECT_FALSE(voter.is_restoring());
+}
+
+TEST_F(VoterTest, a_voter_that_has_just_started_waits_for_a_restore) {
+  after(RestoreHeard{"c"});
+  after(LeadOrdered{});
+  const Answered vote{"b", {.promised = voter.promise(), .is_sure = true}};
+  EXPECT_EQ(find<Lead>(after(vote)), nullptr);
+  now += Voter::kAbandoned;
+  EXPECT_NE(find<Lead>(after(vote)), nullptr) << "the restored voter has fallen silent";
+}
+
+TEST_F(VoterTest, a_running_group_does_not_wait_for_a_restore) {
+  after(LeaderHeard{1, {Epoch{3}, "b"}});
+  after(RestoreHeard{"c"});
+  lead();
+}
+
 TEST(OnlyVoter, leads_if_it_is_the_primary) {
   Voter voter({}, false);
   voter.set_voters("a", {"a"});

@@ -124,6 +124,7 @@ void Leadership::tick(Instant now, std::vector<LogLine>& out) {
         {Level::warning,
          "No replica with newer data has taken over, so this primary serves clients again."});
   }
+  if (now < awaits_until_) return report(now, out);
   const bool has_waited = now - since_ >= kAskMin;
   if (state_ == State::asking && is_on() && has_waited && now < until_) state_ = State::leading;
   if (state_ == State::asking && !is_on() && (has_waited || until_ > since_)) state_ = State::off;

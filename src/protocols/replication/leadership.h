@@ -4,7 +4,7 @@
 //   off      leases are turned off, and the primary behaves like Redis
 //   asking   the primary has restarted in a group. It serves no clients until its replicas have had
 //            time to connect and a majority of the Sentinels has answered. Without leases, either
-//            of the two is enough.
+//            of the two is enough. That time begins again while a member is loading its data.
 //   behind   it has stepped down for a replica (safekeeping.h), and waits for its promotion. It
 //            returns to `asking` when no replica has claimed the role for kClaimLasts.
 //   leading  writes are acknowledged as long as the lease lasts
@@ -56,6 +56,8 @@ class Leadership {
   // A Sentinel, one of `voters`, regards us as the primary. Our reply to it carries the stamp
   // `now`.
   void hear(const std::string& sentinel, std::size_t voters, Instant stamp, Instant now);
+  // A member of the group is loading its data, which may be newer than ours.
+  void await_member(Instant now) { awaits_until_ = now + kAskMin; }
   void step_down(Instant now);
   void tick(Instant now, std::vector<LogLine>& out);
 
@@ -82,6 +84,7 @@ class Leadership {
   Instant since_{};  // earlier stamps date from before this node last became a primary
   Instant until_{};
   Instant claimed_at_{};
+  Instant awaits_until_{};
   State told_ = State::off;  // the state that was last logged
   bool told_lease_ = false;
   std::map<std::string, Heard> heard_;

@@ -220,6 +220,20 @@ TEST_F(LeadershipTest, a_primary_that_was_watched_waits_for_its_replicas_without
   EXPECT_EQ(leadership.state(), State::off) << "the Sentinels have compared it with all members";
 }
 
+TEST_F(LeadershipTest, a_restarted_primary_waits_until_a_loading_member_could_connect) {
+  for (const Duration lease : {0ms, 500ms}) {
+    leadership.set_length(lease, now);
+    leadership.lead(Cause::rejoin, now);
+    for (int second = 0; second < 600; ++second) {
+      leadership.await_member(now);
+      heard_by(3, 1s);
+      ASSERT_EQ(leadership.state(), State::asking);
+    }
+    heard_by(3, Leadership::kAskMin - 1s);
+    EXPECT_NE(leadership.state(), State::asking);
+  }
+}
+
 TEST(LeadershipModel, no_primary_acknowledges_writes_while_another_may_be_elected) {
   std::uint64_t led = 0;
   const Seeds seeds = seeds_for_test(300);

@@ -67,8 +67,7 @@ bool Safekeeping::refuses(const quorum::History& offer, bool is_ordered, Instant
 quorum::Tenure Safekeeping::tenure(const quorum::History& present, Instant now) const {
   using quorum::Tenure;
   if (!has_restarted_) return is_ordered_ ? Tenure::ordered : Tenure::settled;
-  if ((!loaded_write_ || has_repaired_data_) && now - young_since_ < quorum::kYoung)
-    return Tenure::blank;
+  if (!loaded_write_ && now - young_since_ < quorum::kYoung) return Tenure::blank;
   return present.last_write == loaded_write_ ? Tenure::restarted : Tenure::settled;
 }
 

@@ -32,8 +32,6 @@ class Safekeeping {
 
   // Without this call nothing is claimed or refused. `loaded` is the history of the node's files.
   void start(const quorum::History& loaded, bool is_primary, Instant now);
-  // The loaded data are incomplete, so as a primary this node ranks with one that started empty.
-  void on_repaired_data() { has_repaired_data_ = true; }
   void on_watched(Instant now) { watched_at_ = now; }
   void on_order_pending(Instant now) { pending_at_ = now; }
   void set_may_lead(bool may_lead) { may_lead_ = may_lead; }
@@ -64,6 +62,7 @@ class Safekeeping {
 
   // `present` is the history of this node, which is a primary.
   quorum::Tenure tenure(const quorum::History& present, Instant now) const;
+  // This primary has stepped down for a member, or waits for one.
   void on_given_way(Instant now) { young_since_ = now; }
 
  private:
@@ -76,7 +75,6 @@ class Safekeeping {
   std::optional<Refusal> refusal_;
   Order follow_order_ = Order::none;  // the last order to follow since the node was in step
   bool may_lead_ = true, has_only_loaded_ = false, has_restarted_ = false, is_ordered_ = false;
-  bool has_repaired_data_ = false;
 };
 
 }  // namespace banyan::replication

@@ -73,8 +73,8 @@ struct Committed {
 struct SyncEnded {};    // or another moment to look at its outcome
 struct RepliesWait {};  // for what appendfsync promises
 struct DiskAwaited {};  // by WAITAOF
-using Event = std::variant<Opened, Enabled, Disabled, DataReplaced, Promoted, IncrementCreated, BaseWritten,
-                           Committed, SyncEnded, RepliesWait, DiskAwaited>;
+using Event = std::variant<Opened, Enabled, Disabled, DataReplaced, Promoted, IncrementCreated,
+                           BaseWritten, Committed, SyncEnded, RepliesWait, DiskAwaited>;
 
 // ---- Actions.
 struct Write {};  // what no reply has written: entries of a primary's stream, and of expired keys

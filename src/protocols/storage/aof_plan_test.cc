@@ -72,6 +72,29 @@ struct AofPlanTest : testing::Test {  // drives one plan by hand
   }
 };
 
+TEST_F(AofPlanTest, writes_wait_on_a_node_that_is_promoted_with_incomplete_files) {
+  open(FsyncPolicy::always);
+  after(DataReplaced{});
+  after(Promoted{});
+  log_is(10, 10, 10);
+  after(SyncEnded{});
+  EXPECT_EQ(find<RefuseWrites>(), nullptr);
+  EXPECT_FALSE(may_reply(10));
+  EXPECT_TRUE(may_reply(10, /*is_writer=*/false));
+  rewrite_until(Rewrite::committing);
+  after(Committed{true});
+  EXPECT_TRUE(may_reply(10));
+}
+
+TEST_F(AofPlanTest, writes_are_refused_if_the_rewrite_after_a_promotion_fails) {
+  open(FsyncPolicy::always);
+  after(DataReplaced{});
+  after(Promoted{});
+  after(IncrementCreated{false});
+  after(SyncEnded{});
+  EXPECT_NE(find<RefuseWrites>(), nullptr);
+}
+
 TEST_F(AofPlanTest, a_file_that_is_switched_on_promises_nothing_until_its_base_is_there) {
   view.is_open = false;
   after(Enabled{});

@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 
 #include "base/crc.h"
+#include "data/persist/restore_declaration.h"
 
 namespace banyan::backup {
 namespace {
@@ -109,7 +110,8 @@ Result<> DirectoryTarget::finish() {
   TRY_DO(file_->sync());
   TRY_DO(files_.rename(temporary_, path_));
   file_.reset();
-  return files_.sync_directory(directory_);
+  TRY_DO(files_.sync_directory(directory_));
+  return persist::declare_restore(files_, path_, env_.unix_ms());
 }
 
 }  // namespace banyan::backup
