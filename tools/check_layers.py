@@ -25,7 +25,12 @@ KERNEL = [
     (r"(?<![\w.>])(?:std::)?getenv\s*\(", "the environment"),
 ]
 EVERYWHERE = [(r"\b__builtin_prefetch\b", "what prefetch_line() makes safe"),
-              (r"\bshrink_to_fit\b", "what does nothing without exceptions: use free_spare_room()")]
+              (r"\bshrink_to_fit\b", "what does nothing without exceptions: use free_spare_room()"),
+              # Newer standard libraries declare these in headers such as <chrono>, and a call with
+              # a std::string then finds them. A name that follows a type is being declared.
+              (r"(?:(?<=return )|(?<![\w.>:])(?<![\w>] ))"
+               r"(?:quoted|vformat|format_to|format_to_n|formatted_size|println)\(",
+               "a name without its namespace that std has too")]
 THREADS = [
     (r"#\s*include\s*<(?:thread|mutex|shared_mutex|condition_variable|atomic|future|semaphore"
      r"|latch|barrier|stop_token)>", "a header for threads"),

@@ -90,10 +90,10 @@ void print(const Value& value, std::size_t indent, std::string& out) {
       out += "-" + value.text;
       return;
     case Value::Kind::bulk:
-      out += quoted(value.text);
+      out += resp::quoted(value.text);
       return;
     case Value::Kind::verbatim:
-      out += "=" + value.text.substr(0, 4) + quoted(Bytes(value.text).substr(4));
+      out += "=" + value.text.substr(0, 4) + resp::quoted(Bytes(value.text).substr(4));
       return;
     case Value::Kind::big_number:
       out += "(" + value.text;

@@ -54,6 +54,11 @@ class LayersTest(Tree):
         self.assertIn("src/data/store/a.cc: data/store/ may not include dispatch/a.h",
                       self.errors())
 
+    def test_a_call_that_a_newer_standard_library_would_capture_is_found(self):
+        self.write("src/resp/a.cc", "std::string quoted(Bytes text);\nout += resp::quoted(text);\n"
+                                    "out += quoted(text);\nreturn quoted(text);\n")
+        self.assertEqual(re.findall(r"a\.cc:(\d)", self.errors()), ["3", "4"])
+
     def test_no_program_includes_another(self):
         self.write("src/programs/proxy/core/a.h")
         self.write("src/programs/proxy/main.cc", '#include "programs/proxy/core/a.h"\n')
