@@ -1,4 +1,5 @@
 """tools/install on machines that lack something."""
+import re
 import shutil
 import subprocess
 import tempfile
@@ -45,6 +46,19 @@ class InstallTest(unittest.TestCase):
         self.assertEqual(code, 1)
         self.assertIn("no network", said)
         self.assertTrue(said[-1].startswith("apt-get update && apt-get install"), said)
+
+    @unittest.skipUnless(shutil.which("dpkg-query"), "this is no Debian")
+    def test_the_package_of_each_included_header_is_listed(self):
+        names = {name for folder in ("src", "sim", "fuzz", "bench")
+                 for path in (ROOT / folder).rglob("*") if path.suffix in (".h", ".cc")
+                 for name in re.findall(r"^#include <(.*\..*)>", path.read_text(), re.M)}
+        found = subprocess.run(["dpkg-query", "-S", *(f"/usr/include/{name}" for name in names)],
+                               capture_output=True, text=True).stdout
+        needed = set(re.findall(r"^[^: ]+(?=:)", found, re.M))
+        self.assertIn("libgtest-dev", needed)
+        of_compiler = {"libc6-dev", "linux-libc-dev"}
+        listed = set((ROOT / "tools/packages.txt").read_text().splitlines())
+        self.assertEqual(needed - of_compiler - listed, set())
 
 
 if __name__ == "__main__":
