@@ -13,12 +13,22 @@ namespace {
 // Each server iterates in its own order, so every page must come from the same server.
 bool has_cursor(const CommandFacts& facts) { return facts.name.ends_with("scan"); }
 
+// Returns whether all keys that start with `beginning` have the same place.
+bool decides_place(const Deployment& deployment, Bytes beginning) {
+  if (deployment.slots == 0)
+    return deployment.placement == nullptr || deployment.placement->decides(beginning);
+  using Kind = topology::Tag::Kind;
+  const bool is_codis = deployment.slots == topology::Placement::kCodisSlots;
+  const topology::Tag tag{.kind = is_codis ? Kind::pair_or_none : Kind::pair};
+  return tag.part_of(beginning).size() < beginning.size();
+}
+
 // Returns whether all keys that match a SORT pattern are in `place`. Cluster nodes check this
 // themselves.
 bool is_in_place(const Router& router, Bytes pattern, Place place) {
   const Bytes beginning = pattern.substr(0, pattern.find('*'));
   return router.is_cluster() ||
-         (router.deployment().placement->decides(beginning) && router.place_of(beginning) == place);
+         (decides_place(router.deployment(), beginning) && router.place_of(beginning) == place);
 }
 
 }  // namespace

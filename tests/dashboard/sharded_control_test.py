@@ -120,6 +120,23 @@ def test_clients_neither_see_nor_change_control_keys(nodes: Nodes):
         assert "syntax" in proxy.error_of("FLUSHALL", "SOON")
 
 
+def test_sort_takes_only_patterns_that_stay_in_the_slot_of_its_key(nodes: Nodes):
+    _, proxy = start_groups(nodes, nodes.banyan(), nodes.banyan())
+    with proxy.client() as client:
+        for tag in ("{a}", "{b}", "{}"):
+            client.call("MSET", f"{tag}x", 2, f"{tag}y", 1)
+            client.call("RPUSH", tag, "x", "y")
+            by = (tag, "BY", f"{tag}*")
+            assert client.call("SORT", *by) == [b"y", b"x"]
+            assert client.call("SORT_RO", *by, "GET", f"{tag}*") == [b"1", b"2"]
+            client.call("MULTI")
+            client.call("SORT", *by, "STORE", f"{tag}sorted")
+            assert client.call("EXEC") == [2]
+    for option in ("BY", "GET"):
+        for pattern in ("*", "a*", "{b}*", "{a*}", "*{a}"):
+            assert "CROSSSLOT" in proxy.error_of("SORT", "{a}", option, pattern), pattern
+
+
 def wait_served(proxy: Proxy, primary: Node, value: str) -> None:
     wait_until(lambda: proxy.call("SET", KEYS[0], value)
                and primary.call("GET", KEYS[0]) == value.encode(), "it is served", WITHIN_S)
