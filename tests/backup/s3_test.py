@@ -3,6 +3,7 @@ import os
 import random
 import threading
 import time
+from contextlib import closing
 from http.server import BaseHTTPRequestHandler, HTTPServer
 from urllib.parse import parse_qs
 
@@ -13,6 +14,7 @@ from lib import peers
 from lib.backup import Recorder, backup_program
 from lib.cluster import ClusterClient, make_cluster, wait_agreed, wait_ok
 from lib.digest import first_difference
+from lib.distance import Distance
 from lib.nodes import Nodes
 from lib.seaweedfs import BUCKET, S3Server, secret_of
 from lib.wait import wait_until
@@ -126,3 +128,22 @@ def test_restores_are_exact_through_kills_a_failover_and_a_reshard(nodes: Nodes)
 
 
 test_restores_are_exact_through_kills_a_failover_and_a_reshard.limit_s = 1500 if IS_SOAK else 400
+
+
+@peers.needs("seaweedfs")
+def test_a_single_backup_of_many_shards_goes_to_a_distant_bucket(nodes: Nodes):
+    primaries, _ = make_cluster(nodes, 7, 0, threads=1)
+    with closing(ClusterClient(*primaries)) as client:
+        for number in range(100):
+            client.call("SET", f"key{number}", number)
+    s3 = S3Server(nodes)
+    near, far = s3.destination(), s3.destination()
+    with closing(Distance(s3.port, 0.02)) as link:
+        far.options[far.options.index(s3.endpoint)] = f"http://{link.address}"
+        for _ in range(2):
+            far.succeed("create", url(primaries[0]), "--keep", "0s")
+    assert near.states() == ["verified"]
+    assert near.restored().call("DBSIZE") == 100
+
+
+test_a_single_backup_of_many_shards_goes_to_a_distant_bucket.limit_s = 120

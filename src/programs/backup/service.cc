@@ -150,7 +150,7 @@ void Service::check_destination() {
 // ---- Each tick.
 
 void Service::tick() {
-  constexpr std::uint64_t kSnapshotsPerShardMax = 3;
+  constexpr std::uint64_t kSnapshotsPerShardMax = 6;
   if (!on_end_) return;
   timer_ = loop_.call_after(kServiceTick, [this] { tick(); });
   const Status now = status();
@@ -168,8 +168,7 @@ void Service::tick() {
       end(fail(Errc::need_more, "the source now consists of sharded groups"));
     return;
   }
-  if (is_single() && !newest_ &&
-      recorder_.count_snapshots() > kSnapshotsPerShardMax * (recorder_.count_shards() + 1))
+  if (is_single() && !newest_ && recorder_.most_snapshots_of_a_shard() > kSnapshotsPerShardMax)
     return end(fail("the source has repeatedly aborted its snapshot; its log may say why"));
   if (!is_single()) {
     if (const UnixMs time = loop_.unix_ms(); time >= renews_at_) {

@@ -98,6 +98,7 @@ std::unique_ptr<BaseUpload> Recorder::begin_base(const std::string& shard) {
       Base{.object = base_name(now, {writer_, ++base_count_}, repository_.keys),
            .shard = shard,
            .time = now});
+  ++base_counts_[shard];
   bases_.push_back(base);
   return std::make_unique<BaseUpload>(repository_, packers_.at(base_count_ % packers_.size()), base,
                                       [this] { wake(); });
@@ -259,6 +260,10 @@ void Recorder::close_segment() {
 }
 
 // ---- Queries.
+
+std::uint64_t Recorder::most_snapshots_of_a_shard() const {
+  return base_counts_.empty() ? 0 : std::ranges::max(base_counts_ | std::views::values);
+}
 
 std::optional<std::pair<std::uint64_t, std::uint64_t>> Recorder::snapshot_progress() const {
   std::pair<std::uint64_t, std::uint64_t> keys;

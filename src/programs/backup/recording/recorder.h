@@ -62,7 +62,7 @@ class Recorder final : private changes::ShardReader, private ShardRecorder::Owne
   UnixMs stored_until() const { return stored_until_; }
   std::size_t waiting_bytes() const;
   std::uint64_t count_snapshots() const { return base_count_; }
-  std::size_t count_shards() const { return shards_.size(); }
+  std::uint64_t most_snapshots_of_a_shard() const;
   // Returns how many keys of the wanted bases have arrived, and how many there are.
   std::optional<std::pair<std::uint64_t, std::uint64_t>> snapshot_progress() const;
   BaseNumber last_base() const { return {writer_, base_count_}; }
@@ -101,6 +101,7 @@ class Recorder final : private changes::ShardReader, private ShardRecorder::Owne
   UnixMs renew_before_ = 0, stored_until_ = 0;
   std::optional<BackupAges> report_;
   std::uint64_t base_count_ = 0;
+  std::map<std::string, std::uint64_t> base_counts_;  // by shard
   std::vector<std::weak_ptr<const Base>> bases_;
 
   Instant asks_at_{}, closes_at_{};
