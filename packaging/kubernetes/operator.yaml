@@ -19,7 +19,7 @@ rules:
 - {apiGroups: [""], resources: [configmaps], verbs: [get, list, create, patch]}
 - {apiGroups: [""], resources: [secrets], verbs: [get, create, patch]}
 - {apiGroups: [""], resources: [pods], verbs: [list, patch, delete]}
-- {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [list, patch]}
+- {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [list, patch, delete]}
 - {apiGroups: [""], resources: [events], verbs: [create]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

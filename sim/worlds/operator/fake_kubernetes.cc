@@ -81,6 +81,7 @@ HttpResponse FakeKubernetes::answer(const HttpRequest& request) {
     write(plural, name, object);
   } else if (request.method == "DELETE") {
     if (at(body, "preconditions.uid") != at(object, "metadata.uid")) return {409, {}, "{}"};
+    if (plural == kubernetes::kClaim.plural) lose_volume(name.substr(name.find('-') + 1));
     if (plural == "pods")
       end_pod(found->second);
     else
@@ -127,7 +128,8 @@ void FakeKubernetes::keep_set(Object& set) {
     const std::string name = fmt::format("{}-{}", kubernetes::name_of(set), ordinal);
     const bool is_wanted = ordinal < at(set, "spec.replicas").integer;
     if (!is_wanted && pods.contains(name)) {
-      lose_volume(name);
+      if (at(set, "spec.persistentVolumeClaimRetentionPolicy.whenScaled").text == "Delete")
+        lose_volume(name);
       end_pod(pods[name]);
     }
     // A pod takes a while to start.
@@ -148,6 +150,9 @@ void FakeKubernetes::create_pod(const Object& set, const std::string& name) {
   world_.network().add_name(
       fmt::format("{}.{}.space.svc.cluster.local", name, at(set, "spec.serviceName").text),
       volumes_.at(name));
+  Object claim = at(set, "spec.volumeClaimTemplates").items.at(0);
+  merge(claim, "metadata", {{"name", "data-" + name}});
+  write(kubernetes::kClaim.plural, "data-" + name, std::move(claim));
   Object pod = at(set, "spec.template");
   merge(pod, "metadata", {{"name", name}});
   merge(pod, "spec", {{"nodeName", fmt::format("node{}", name.back())}});

@@ -173,6 +173,29 @@ class OperatorWorld {
                    world_.rng().below(2) == 0 ? CrashKind::kill : CrashKind::power_cut);
   }
 
+  void patch_sets(const std::string& body) {
+    for (const auto& [name, set] : kubernetes_.all(kubernetes::kStatefulSet))
+      CHECK(user_.patch(kubernetes::kStatefulSet, name, body));
+  }
+
+  void wait_for_whole_pass() {
+    stage_.wait_until("a whole pass", [this, passes = passes_] { return passes_ > passes + 1; });
+  }
+
+  // The sets first get the policy that earlier versions gave them.
+  void scale_to_zero_and_back() {
+    is_writing_ = false;
+    change({{"paused", true}});
+    wait_for_whole_pass();
+    patch_sets(R"({"spec":{"persistentVolumeClaimRetentionPolicy":{"whenScaled":"Delete"}}})");
+    for (int set = 0; set <= shards_; ++set) wait_for_whole_pass();
+    note("scaling all sets to zero");
+    patch_sets(R"({"spec":{"replicas":0}})");
+    stage_.wait_until("no pod is left", [this] { return kubernetes_.all(kPod).empty(); });
+    change({{"paused", false}});
+    settle();
+  }
+
   void set_secret(const std::string& name, const std::string& lines) {
     const kubernetes::Texts data = {{"password", kubernetes::to_base64(lines)}};
     CHECK(
@@ -249,6 +272,8 @@ class OperatorWorld {
   void check_shape() {
     if (std::ssize(servers()) != shards_ * copies_)
       return stage_.fail("the number of pods is wrong");
+    if (kubernetes_.all(kubernetes::kClaim).size() != kubernetes_.all(kPod).size())
+      return stage_.fail("the number of claims is wrong");
     deploy::Wire wire = make_wire([] { return true; });
     wire.log_in(secret("shop-internal"), false);
     for (const std::string& name : servers()) {
@@ -287,6 +312,7 @@ class OperatorWorld {
       is_settled = !is_open || left == 1 || world_.rng().below(3) != 0;
       if (is_settled) settle();
     }
+    scale_to_zero_and_back();
     check_writes();
     is_over_ = true;
   }

@@ -68,10 +68,10 @@ Texts with_role(Texts labels, Bytes role) {
 }  // namespace
 
 Wanted wanted(const Resource& resource, const Kind& kind, const std::string& name,
-              const Texts& labels, json::Members members) {
+              const Texts& labels, json::Members members, Texts annotations) {
   const std::string digest = users::sha256_hex(json::write_object(members)).substr(0, 16);
-  const json::Fragment metadata =
-      resource.metadata(name, labels, {{std::string(kDigestAnnotation), digest}});
+  annotations.emplace(kDigestAnnotation, digest);
+  const json::Fragment metadata = resource.metadata(name, labels, annotations);
   return {
       &kind, name, digest, json::write([&](json::Writer& out) {
         out.begin_object();
@@ -84,18 +84,21 @@ Wanted wanted(const Resource& resource, const Kind& kind, const std::string& nam
 // Kubernetes replaces a pod that is gone, but the operator decides when an outdated one goes.
 Wanted stateful_set(const Resource& resource, const Set& set, Bytes password,
                     const Object* present) {
+  Texts annotations = {{std::string(kMembersAnnotation), std::to_string(set.replicas)}};
+  if (!set.released_claim.empty()) annotations.emplace(kReleasedAnnotation, set.released_claim);
   return wanted(
       resource, kStatefulSet, resource.name_of(set), resource.selector(set),
-      {{"spec", json::object(
-                    {{"replicas", set.replicas},
-                     {"serviceName", resource.name_for("pods")},
-                     {"podManagementPolicy", "Parallel"},
-                     {"updateStrategy", json::object({{"type", "OnDelete"}})},
-                     {"persistentVolumeClaimRetentionPolicy",
-                      json::object({{"whenDeleted", "Retain"}, {"whenScaled", "Delete"}})},
-                     {"selector", matching(resource.selector(set))},
-                     {"template", member_pod(resource, set, password).json},
-                     {"volumeClaimTemplates", json::array({claim_of(resource, set, present)})}})}});
+      {{"spec",
+        json::object({{"replicas", set.replicas},
+                      {"serviceName", resource.name_for("pods")},
+                      {"podManagementPolicy", "Parallel"},
+                      {"updateStrategy", json::object({{"type", "OnDelete"}})},
+                      {"persistentVolumeClaimRetentionPolicy",
+                       json::object({{"whenDeleted", "Retain"}, {"whenScaled", "Retain"}})},
+                      {"selector", matching(resource.selector(set))},
+                      {"template", member_pod(resource, set, password).json},
+                      {"volumeClaimTemplates", json::array({claim_of(resource, set, present)})}})}},
+      std::move(annotations));
 }
 
 std::vector<Wanted> objects_for_members(const Resource& resource, const std::vector<Set>& sets) {

@@ -16,7 +16,7 @@ struct Wanted {
 
 // The parts of the object other than its kind and its metadata are in `members`.
 Wanted wanted(const Resource& resource, const Kind& kind, const std::string& name,
-              const Texts& labels, json::Members members);
+              const Texts& labels, json::Members members, Texts annotations = {});
 
 // The claims of a StatefulSet cannot be changed, so those of `present` stay if it is not null.
 Wanted stateful_set(const Resource& resource, const Set& set, Bytes password,

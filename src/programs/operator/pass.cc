@@ -52,6 +52,7 @@ class Pass {
         }));
     TRY_DO(trust_authority());
     TRY_DO(inventory_.read());
+    TRY_DO(retain_claims());
     sets_ = resource_.sets(inventory_.all(kStatefulSet));
     tools_.wire.log_in(passwords_.internal, description_.tls.has_value());
     view_ = deploy::observe(tools_.wire, description_, passwords_.hashes,
@@ -61,6 +62,7 @@ class Pass {
     if (awaits_restore()) report_.health->not_serving = "The backup has not been restored yet.";
     if (description_.is_paused) return Step{Step::Kind::blocked, "The resource is paused."};
     TRY_DO(label_roles());
+    TRY_DO(remove_released_claims());
     TRY_DO(keep_objects());
     // A pod that is deleted before its set has seen the new template returns with the old one.
     if (inventory_.has_written() || !std::ranges::all_of(inventory_.all(kStatefulSet), is_observed))
@@ -83,6 +85,30 @@ class Pass {
     for (const char* key : {"tls.crt", "tls.key", "ca.crt"})
       if (texts[key].empty()) return fail(fmt::format("The Secret {} has no key {}.", name, key));
     return tools_.trust(texts["ca.crt"]);
+  }
+
+  // The sets of earlier versions let Kubernetes delete claims. They are corrected even while the
+  // resource is paused, because that is when people scale them by hand.
+  Result<> retain_claims() {
+    for (const Object& set : inventory_.all(kStatefulSet))
+      if (at(set, "spec.persistentVolumeClaimRetentionPolicy.whenScaled").text == "Delete")
+        TRY_DO(inventory_.patch(
+            kStatefulSet, set, "the retention policy",
+            R"({"spec":{"persistentVolumeClaimRetentionPolicy":{"whenScaled":"Retain"}}})"));
+    return {};
+  }
+
+  // The write that removes a member also names its claim, so an operator that is killed after it
+  // still knows which claim may go. This must run before the set is written again.
+  Result<> remove_released_claims() {
+    for (const Object& set : inventory_.all(kStatefulSet)) {
+      const Object* const claim = inventory_.find(
+          kClaim, fmt::format("data-{}-{}", name_of(set), at(set, "spec.replicas").integer));
+      if (claim != nullptr && at(*claim, "metadata.uid").text ==
+                                  at(set, "metadata.annotations", kReleasedAnnotation).text)
+        TRY_DO(inventory_.remove(kClaim, *claim));
+    }
+    return {};
   }
 
   // The Services of a group without proxies select these labels. Nothing else reads them.
@@ -138,6 +164,8 @@ class Pass {
       if (step.member->is_sentinel) set = sets_.back();
       CHECK(resource_.members_of(set).back().name == step.member->name);
       --set.replicas;
+      if (const Object* const claim = inventory_.find(kClaim, "data-" + step.member->name))
+        set.released_claim = at(*claim, "metadata.uid").text;
       TRY_DO(ensure_set(set));
     }
     return step;
@@ -153,7 +181,7 @@ class Pass {
     return NextStep();
   }
 
-  // The controller of a set deletes the claims of its pods, so the set stays until they are gone.
+  // A set stays until its pods are gone, so that the resource is not ready before then.
   Result<NextStep> remove_empty_sets() {
     for (const Set& set : sets_) {
       if (set.replicas > 0) continue;

@@ -89,7 +89,9 @@ std::vector<Set> Resource::sets(const std::vector<Object>& present) const {
     const auto shard =
         static_cast<int>(parse_int(at(each, "metadata.labels", kShardLabel).text).value_or(0));
     Set& set = all.try_emplace({is_of_sentinels, shard}, Set{is_of_sentinels, shard}).first->second;
-    set.replicas = std::max(set.replicas, static_cast<int>(at(each, "spec.replicas").integer));
+    const auto members = parse_int(at(each, "metadata.annotations", kMembersAnnotation).text);
+    set.replicas = std::max({set.replicas, static_cast<int>(members.value_or(0)),
+                             static_cast<int>(at(each, "spec.replicas").integer)});
   }
   std::vector<Set> ordered;
   for (const auto& [key, set] : all) ordered.push_back(set);

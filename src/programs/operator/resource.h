@@ -18,6 +18,10 @@ inline constexpr Bytes kShardLabel = "banyan.example.org/shard";
 inline constexpr Bytes kRoleLabel = "banyan.example.org/role";
 // On a pod, the digest of all that only a restart changes; on other objects, that of their JSON.
 inline constexpr Bytes kDigestAnnotation = "banyan.example.org/digest";
+// On a set: the number of its members, which `kubectl scale` does not change, and the uid of the
+// claim of a member that the operator has just removed.
+inline constexpr Bytes kMembersAnnotation = "banyan.example.org/members";
+inline constexpr Bytes kReleasedAnnotation = "banyan.example.org/released-claim";
 
 // Where pods find the Secrets and the ConfigMap.
 inline constexpr Bytes kInternalFolder = "/etc/banyan/internal", kTlsFolder = "/etc/banyan/tls";
@@ -35,8 +39,9 @@ struct Defaults {
 struct Set {
   bool is_of_sentinels = false;
   int shard = 0;
-  int wanted = 0;    // pods
-  int replicas = 0;  // pods that it has, which includes the leavers
+  int wanted = 0;                   // pods
+  int replicas = 0;                 // pods that it has, which includes the leavers
+  std::string released_claim = {};  // see kReleasedAnnotation
 };
 
 struct Resource {
