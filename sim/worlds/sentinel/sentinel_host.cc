@@ -84,7 +84,8 @@ void SentinelHost::tell(const Event& event) {
 
 void SentinelHost::fail_over(const std::string& group) {
   Actions actions;
-  (void)core_->fail_over(group, rng_.chance(0.5), scheduler_.now(), actions);
+  (void)core_->fail_over(group, static_cast<sentinel::Manner>(rng_.below(3)), scheduler_.now(),
+                         actions);
   carry_out(actions);
 }
 

@@ -43,10 +43,13 @@ Result<> reply_when_stored(Call& call) {
 
 Result<> sentinel_fail_over(Call& call) {
   const std::string name(call.arg(2));
-  if (call.size() > 4 || (call.size() == 4 && !call.is(3, "coordinated")))
-    return fail(Errc::syntax);
+  using sentinel::Manner;
+  Manner manner = Manner::plain;
+  if (call.size() == 4 && call.is(3, "coordinated")) manner = Manner::coordinated;
+  if (call.size() == 4 && call.is(3, "force")) manner = Manner::forced;
+  if (call.size() > 3 && manner == Manner::plain) return fail(Errc::syntax);
   TRY_DO(driver_of(call).run([&](Sentinel& core, Instant now, auto& out) {
-    return core.fail_over(name, call.size() == 4, now, out);
+    return core.fail_over(name, manner, now, out);
   }));
   call.reply.ok();
   return {};

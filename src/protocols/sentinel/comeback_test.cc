@@ -88,7 +88,7 @@ TEST_F(ComebackTest, one_that_is_back_behind_the_order_follows_as_soon_as_it_can
 
 // While we still lead our failover, another Sentinel gives the old primary its role back.
 TEST_F(ComebackTest, one_that_has_followed_and_leads_again_is_left_alone) {
-  tell([&](Actions& out) { EXPECT_TRUE(core.fail_over("g", false, now, out)); });
+  tell([&](Actions& out) { EXPECT_TRUE(core.fail_over("g", Manner::forced, now, out)); });
   servers["r2"].is_link_up = false;  // so that the failover takes a while
   run_for(1s);
   ASSERT_EQ(group().failover.state, Failover::State::reconfigure_replicas);
@@ -164,7 +164,7 @@ struct HandoverTest : GroupForTest {
 };
 
 TEST_F(HandoverTest, the_primary_takes_its_role_back_when_its_successor_dies) {
-  tell([&](Actions& out) { EXPECT_TRUE(core.fail_over("g", true, now, out)); });
+  tell([&](Actions& out) { EXPECT_TRUE(core.fail_over("g", Manner::coordinated, now, out)); });
   run_for(100ms);
   ASSERT_TRUE(was_sent("p", "FAILOVER TO r1"));
   hand_over();

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "protocols/sentinel/comeback.h"
 #include "protocols/sentinel/election.h"
+#include "protocols/sentinel/handover.h"
 #include "protocols/sentinel/identity.h"
 #include "protocols/sentinel/lease.h"
 #include "protocols/sentinel/monitoring.h"
@@ -20,7 +21,6 @@ using State = Failover::State;
 constexpr Duration kFreshInfoWait = 200ms;  // for offsets as they are at the election
 constexpr Duration kPromotionPoll = 100ms, kPromotionRush = 200ms;
 constexpr Duration kRepeatPause = 1s;   // before the order to the chosen replica is repeated
-constexpr Duration kHandoverMax = 5s;   // for which the primary may hold up its writers
 constexpr Duration kAttemptPause = 5s;  // behind an attempt that failed
 
 [[maybe_unused]] bool may_enter(State from, State to) {
@@ -108,7 +108,23 @@ void wait_for_votes(Group& group, Step& step) {
   if (step.now >= failover.next_round && asks_for_votes(group, step)) start_round(group, step);
 }
 
+bool tries_handover(const Group& group) {
+  return group.failover.order.is_plain && group.failover.order.is_coordinated;
+}
+
+// A primary that hangs gets no order to hand over, because it would run it when it continues.
+bool awaits_sign_of_life(Group& group, Step& step) {
+  const bool has_answered = group.primary.info && group.primary.info_at >= group.failover.started &&
+                            group.primary.commands.is_up();
+  std::string obstacle = find_obstacle(group, step.now);
+  if (!has_answered && step.now - group.failover.since > kMuteAfter)
+    obstacle = "the primary does not answer";
+  if (!obstacle.empty()) go_on_without_primary(group, obstacle, step);
+  return obstacle.empty() && !has_answered;
+}
+
 void select(Group& group, Step& step) {
+  if (tries_handover(group) && awaits_sign_of_life(group, step)) return;
   const bool is_stale = std::ranges::any_of(group.replicas, [&](const Peer& replica) {
     return replica.commands.is_up() && !replica.is_down() &&
            replica.info_at < group.failover.started;
@@ -129,10 +145,6 @@ void select(Group& group, Step& step) {
   step.announce(Level::notice, "+failover-state-send-slaveof-noone", group, *chosen);
 }
 
-Duration handover_max(const Group& group) {
-  return std::min<Duration>(kHandoverMax, group.settings.failover_timeout);
-}
-
 // It was chosen for the data of its last process.
 bool is_other_process(const Group& group, const Peer& chosen) {
   return chosen.met_at > group.failover.since && chosen.info->is_replica;
@@ -146,7 +158,8 @@ bool is_lost(Group& group, const Peer& chosen, const Step& step) {
 
 void send_no_one(Group& group, Peer& chosen, Step& step) {
   if (is_lost(group, chosen, step) || is_other_process(group, chosen) ||
-      group.primary.met_at > group.failover.since)
+      group.primary.met_at > group.failover.since ||
+      (tries_handover(group) && !group.primary.commands.is_up()))
     return enter(group, State::select_replica, step);
   // If the old primary is back, the other Sentinels will soon give it leases again.
   if (must_have_turned(group) && step.self.clock - group.failover.voted_at > kTurnedFor / 2) {
@@ -165,6 +178,8 @@ void send_no_one(Group& group, Peer& chosen, Step& step) {
   if (group.failover.order.is_coordinated) {
     if (!group.primary.commands.is_up() || group.primary.identity == Peer::Identity::stranger)
       return abort(group, "-failover-abort-master-unreachable", step);
+    group.failover.refusal.clear();
+    if (group.primary.info) group.failover.handed_replid = group.primary.info->replid;
     const Address to = chosen.listed_as.value_or(step.self.told(chosen.address));
     const auto limit = std::chrono::ceil<std::chrono::milliseconds>(handover_max(group));
     group.primary.commands.send(CommandLink::Request::handover,
@@ -219,9 +234,59 @@ bool has_lost_election(const Peer& chosen, AwakeInstant ordered_at) {
          chosen.info_at - ordered_at > kHandoverMax;
 }
 
+// The chosen replica may be taking over at this moment, unless another one has more of the data.
+void force_promotion(Group& group, const Peer& chosen, Bytes reason, Step& step) {
+  go_on_without_primary(group, reason, step);
+  const Peer* const best = select_replica(group, step);
+  const bool is_outdone = best && best->info->offset > chosen.info->offset;
+  const bool stays_chosen = !is_outdone && !is_other_process(group, chosen);
+  enter(group, stays_chosen ? State::send_no_one : State::select_replica, step);
+}
+
+// Returns whether the handover of a plain failover is still awaited.
+bool follow_handover(Group& group, const Peer& chosen, Step& step) {
+  using Next = HandoverVerdict::Next;
+  const auto [next, reason] = judge_handover(group, chosen, step.now);
+  switch (next) {
+    case Next::wait:
+      return true;
+    case Next::choose_again:
+      enter(group, State::select_replica, step);
+      break;
+    case Next::force:
+      force_promotion(group, chosen, reason, step);
+      break;
+    case Next::refused:
+    case Next::timed_out:
+      step.out.push_back(LogLine{
+          Level::warning,
+          fmt::format("The failover of {0} is cancelled, because {1}. SENTINEL FAILOVER {0} FORCE "
+                      "promotes a replica even if writes are lost.",
+                      group.settings.name, reason)});
+      abort(group,
+            next == Next::refused ? "-failover-abort-refused" : "-failover-abort-slave-timeout",
+            step);
+      break;
+  }
+  return false;
+}
+
+// The old primary follows already, but its clients and its file do not know. If it is stuck in its
+// handover, it refuses REPLICAOF, and the writers that it has paused must not continue.
+void confirm_demotion(Group& group, const Peer& chosen, Step& step) {
+  Peer& old = group.primary;
+  if (old.info->is_handing_over) {
+    disconnect_clients(group, old, step);
+    old.commands.send(CommandLink::Request::other, {command_name(group, old, "FAILOVER"), "ABORT"},
+                      step.out);
+  }
+  send_replicaof(group, old, &chosen.address, step);
+}
+
 void wait_for_promotion(Group& group, Peer& chosen, Step& step) {
   const AwakeInstant since = group.failover.since;
   if (!chosen.info || chosen.info->is_replica || chosen.info_at <= since) {
+    if (tries_handover(group) && !follow_handover(group, chosen, step)) return;
     const State next = after_order(group, chosen, step);
     if (next != State::wait_promotion) return enter(group, next, step);
     // After this time the primary has given up the handover.
@@ -248,10 +313,9 @@ void wait_for_promotion(Group& group, Peer& chosen, Step& step) {
   step.tell_clients(group, true, chosen.address);
   group.for_each_peer([](Peer& peer) { peer.hello_sent_at.reset(); });
   watch(group, step);  // which tells all of it
-  // The old primary follows already, but its clients and its file do not know.
   if (!group.failover.order.is_coordinated && successor_of(group) == &chosen &&
       may_order(group.primary))
-    send_replicaof(group, group.primary, &chosen.address, step);
+    confirm_demotion(group, chosen, step);
   if (!group.failover.order.is_coordinated) return;
   group.primary.handed_over_at = group.primary.moved_at = step.now;  // its last INFO is outdated
   for (Peer* const peer : {&chosen, &group.primary})  // they got no order, so their files are old
@@ -365,6 +429,15 @@ void start_failover(Group& group, const Order& order, Step& step) {
   ask_info_of_members(group, step);
 }
 
+void go_on_without_primary(Group& group, Bytes reason, Step& step) {
+  group.failover.order.is_coordinated = false;
+  step.out.push_back(LogLine{
+      Level::warning,
+      fmt::format("The failover of {} goes on without a handover, because {}. The most recent "
+                  "writes may be lost.",
+                  group.settings.name, reason)});
+}
+
 void advance_failover(Group& group, Step& step) {
   DCHECK(!step.self.is_tilted);
   for (State before = State::none; before != group.failover.state;) {
@@ -399,6 +472,8 @@ void advance_failover(Group& group, Step& step) {
 void on_handover(Group& group, const resp::Value& reply, Step& step) {
   const bool is_refused = reply.kind == resp::Value::Kind::error;
   if (!is_refused || group.failover.state != State::wait_promotion) return;
+  group.failover.refusal = reply.text;
+  if (group.failover.order.is_plain) return;  // follow_handover() decides
   step.out.push_back(LogLine{Level::warning, fmt::format("The primary of {} does not hand over: {}",
                                                          group.settings.name, reply.text)});
   abort(group, "-failover-abort-refused", step);

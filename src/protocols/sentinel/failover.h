@@ -7,7 +7,8 @@
 //   any state up to send_no_one --the primary is back (comeback.h)--> none
 //
 // A coordinated failover sends its order to the primary instead of the replica: the primary pauses
-// writes until the replica has everything, and hands over, so that nothing is lost.
+// writes until the replica has everything, and hands over, so that nothing is lost. A plain
+// SENTINEL FAILOVER begins that way, and goes on without a primary that cannot (handover.h).
 //
 // Invariants   Only an elected leader changes roles. Exception: a failover forced by an
 //              administrator goes on without a majority after kForcedWait. From the promotion on,
@@ -24,6 +25,8 @@ inline constexpr Duration kForcedWait = 1s;
 // Starts when the primary is agreed to be down and the last attempt is long enough ago.
 void start_failover_if_needed(Group& group, Step& step);
 void start_failover(Group& group, const Order& order, Step& step);
+// From here on, the failover is not coordinated. `reason` is for the log.
+void go_on_without_primary(Group& group, Bytes reason, Step& step);
 // Advances the failover as far as possible now.
 void advance_failover(Group& group, Step& step);
 // The primary's reply to the order to hand over its role.

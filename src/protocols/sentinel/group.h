@@ -124,6 +124,7 @@ struct Lease {
 struct Order {
   bool is_forced = false;       // by a person: it goes on without a majority
   bool is_coordinated = false;  // the primary hands its role over, and loses nothing
+  bool is_plain = false;        // it ceases to be coordinated if the primary cannot (handover.h)
   PeerId wanted = 0;            // the new primary; 0: the best
 };
 
@@ -152,6 +153,8 @@ struct Failover {
   bool is_delay_told = false;
   bool lacked_replica = false;  // which is why this attempt ended
   PeerId promoted = 0;
+  std::string handed_replid{};              // the primary's, when it was told to hand over
+  std::string refusal{};                    // its error in reply to that
   std::optional<AwakeInstant> looked_at{};  // when all was ready: is the primary still gone?
 };
 

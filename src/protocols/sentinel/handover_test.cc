@@ -7,7 +7,7 @@ namespace {
 struct CoordinatedFailover : GroupForTest {
   Result<> hand_over() {
     Result<> result;
-    tell([&](Actions& out) { result = core.fail_over("g", true, now, out); });
+    tell([&](Actions& out) { result = core.fail_over("g", Manner::coordinated, now, out); });
     return result;
   }
 };

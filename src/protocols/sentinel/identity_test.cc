@@ -228,7 +228,7 @@ TEST_F(HistoriesTest, a_failover_can_be_ordered_while_the_replicas_lag_by_a_few_
   begin_with_histories();
   for (const char* host : {"r1", "r2"}) servers[host].more = told(400, first, 0, "settled");
   speak_for(11s);
-  tell([&](Actions& out) { EXPECT_TRUE(core.fail_over("g", true, now, out)); });
+  tell([&](Actions& out) { EXPECT_TRUE(core.fail_over("g", Manner::coordinated, now, out)); });
 }
 
 TEST_F(HistoriesTest, a_new_replica_with_other_data_does_not_replace_an_empty_primary) {

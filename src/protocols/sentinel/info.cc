@@ -63,6 +63,8 @@ void read_identity(Bytes name, Bytes value, Info& info) {
   if (name == "master_replid") info.replid = value;
   if (name == "primary_is_behind") info.is_behind = value == "1";
   if (name == "replica_only_loaded") info.has_only_loaded = value == "1";
+  if (name == "master_failover_state") info.is_handing_over = value != "no-failover";
+  if (name == "primary_lease_state") info.is_asking = value == "asking";
   if (name == "primary_is_leaving") info.is_leaving = value == "1";
 }
 

@@ -21,9 +21,10 @@ struct Info {
   std::vector<Address> replicas;  // that a primary knows
   std::int64_t offset = 0;        // how much data it has
   bool has_keys = false;
-  bool is_loading = false;  // its data, from a file
-  bool has_quorum = false;  // repl-ack-mode quorum
-  bool is_voter = false;    // and it is in repl-voters
+  bool is_loading = false;       // its data, from a file
+  bool is_handing_over = false;  // it is running FAILOVER
+  bool has_quorum = false;       // repl-ack-mode quorum
+  bool is_voter = false;         // and it is in repl-voters
   // Of Banyan servers: the number of writes dropped since the start because the new primary did not
   // have them, and the last file with such writes.
   std::int64_t dropped_writes = 0;
@@ -31,6 +32,7 @@ struct Info {
   quorum::Tenure tenure = quorum::Tenure::settled;  // of a primary
   // Of a Banyan primary:
   bool is_behind = false;                // it has restarted, and a replica has writes that it lacks
+  bool is_asking = false;                // it has restarted, and waits for its first lease
   bool is_leaving = false;               // it wants to hand its role over and shut down
   std::vector<Address> better_replicas;  // for which it has stepped down; they are not connected
   std::vector<Address> refused_replicas;  // that cannot hold its data, and get no writes

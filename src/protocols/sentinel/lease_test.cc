@@ -178,7 +178,7 @@ TEST_F(LeaseTest, a_sentinel_that_turned_gives_the_old_primary_no_lease_for_a_wh
 
 TEST_F(LeaseTest, after_an_order_the_new_one_gets_leases_when_the_old_one_needs_none) {
   begin(9000);
-  tell([&](Actions& out) { ASSERT_TRUE(core.fail_over("g", false, now, out)); });
+  tell([&](Actions& out) { ASSERT_TRUE(core.fail_over("g", Manner::forced, now, out)); });
   servers["p"].lease_ms = 0;  // as a replica says
   run_for(2s);
   const std::string next = group().primary.address.host;

@@ -25,7 +25,7 @@ bool is_urgent(const Group& group, const Peer& peer, const Step& step) {
   if (peer.kind == Peer::Kind::primary)
     return step.now - peer.met_at < step.self.periods.info || is_unfit(peer) ||
            group.failover.order.is_coordinated ||
-           (peer.info && (peer.info->is_replica || peer.info->is_leaving));
+           (peer.info && (peer.info->is_replica || peer.info->is_leaving || peer.info->is_asking));
   return in_trouble || (peer.info && (peer.info->link_down > 0s || !peer.info->is_link_up));
 }
 
@@ -123,6 +123,10 @@ void send_what_is_due(Group& group, Peer& peer, Step& step) {
   peer.commands.ping_if_due(command_name(group, peer, "PING"),
                             std::min(periods.ping, group.settings.down_after), step.now, step.out);
   if (peer.is_data() && (!peer.is_info_current || peer.identity == Peer::Identity::stranger))
+    return;
+  // A primary that has paused writes would hold the hello, and with it our later requests.
+  if (&peer == &group.primary && group.failover.order.is_coordinated &&
+      group.failover.state == Failover::State::wait_promotion)
     return;
   // Before it is on disk: others must not send clients to a primary that was replaced, and an older
   // configuration, which a restart may bring back, has no effect.

@@ -6,6 +6,7 @@
 #include "base/glob.h"
 #include "protocols/sentinel/conf_lines.h"
 #include "protocols/sentinel/failover.h"
+#include "protocols/sentinel/handover.h"
 #include "protocols/sentinel/selection.h"
 #include "protocols/sentinel/sentinel.h"
 
@@ -27,6 +28,26 @@ std::string describe(const GroupOption& option) {
   std::string text = option.name;
   for (const std::string& value : option.values) text += ' ' + value;
   return text;
+}
+
+bool has_candidate(Group& group, const Order& order, const Step& step) {
+  const Order before = std::exchange(group.failover.order, order);
+  const bool is_found = select_replica(group, step) != nullptr;
+  group.failover.order = before;
+  return is_found;
+}
+
+// Returns why a plain failover does not even try a handover, or nothing if it does.
+std::string reason_to_force(Group& group, const Step& step) {
+  std::string obstacle = find_obstacle(group, step.now);
+  const auto& info = group.primary.info;
+  if (!obstacle.empty() || !info) return obstacle;
+  if (info->is_replica && !info->is_handing_over) return "the primary has become a replica";
+  // One of these takes no writes, and the other confirms none that its successor could lack.
+  if ((info->is_asking || info->has_quorum) &&
+      !has_candidate(group, {.is_forced = true, .is_coordinated = true}, step))
+    return "no replica is connected to the primary";
+  return {};
 }
 
 }  // namespace
@@ -60,22 +81,31 @@ Result<> Sentinel::remove(const std::string& name, Instant now, Actions& out) {
   return {};
 }
 
-Result<> Sentinel::fail_over(const std::string& name, bool is_coordinated, Instant now,
-                             Actions& out) {
+Result<> Sentinel::fail_over(const std::string& name, Manner manner, Instant now, Actions& out) {
   Group* group = find_group(name);
   if (!group) return fail("No such master with that name");
   if (group->failover.state != Failover::State::none)
     return fail(Errc::custom, "INPROG Failover already in progress");
+  const bool is_coordinated = manner == Manner::coordinated;
   if (is_coordinated && !group->primary.commands.is_up())
     return fail("The primary cannot be reached to hand over its role");
   if (is_coordinated && group->primary.missing_rights.contains("+failover"))
     return fail(fmt::format("The user {} lacks the permission +failover on the primary",
                             group->settings.auth_user));
   Step step{advance_clock(now, out), self_, out};
-  if (!select_replica(*group, step))
+  const bool is_plain = manner == Manner::plain;
+  const std::string reason = is_plain ? reason_to_force(*group, step) : "";
+  const Order order{.is_forced = true,
+                    .is_coordinated = manner != Manner::forced && reason.empty(),
+                    .is_plain = is_plain};
+  // Beside a primary that answers, the plain command forces only if an automatic failover would
+  // find a replica too.
+  const bool is_cautious = !reason.empty() && !is_mute(group->primary, step.now);
+  if (!has_candidate(*group, is_cautious ? Order{} : order, step))
     return fail(Errc::custom, "NOGOODSLAVE No suitable replica to promote");
   out.push_back(LogLine{Level::notice, "SENTINEL FAILOVER starts a failover of '" + name + "'"});
-  start_failover(*group, {.is_forced = true, .is_coordinated = is_coordinated}, step);
+  start_failover(*group, order, step);
+  if (!reason.empty()) go_on_without_primary(*group, reason, step);
   end_step(step);
   return {};
 }

@@ -75,8 +75,7 @@ class Sentinel {
   void introduce_groups(Instant now, Actions& out);  // after a start
   Result<> monitor(const GroupConfiguration& group, Instant now, Actions& out);
   Result<> remove(const std::string& name, Instant now, Actions& out);
-  // Coordinated: the primary hands over, and nothing is lost.
-  Result<> fail_over(const std::string& name, bool is_coordinated, Instant now, Actions& out);
+  Result<> fail_over(const std::string& name, Manner manner, Instant now, Actions& out);
   // Changes all of the options or, if one is refused, none.
   Result<> set(const std::string& name, std::span<const GroupOption> options, Instant now,
                Actions& out);

@@ -365,8 +365,8 @@ TEST_F(SentinelTest, the_old_primary_follows_when_it_comes_back) {
 TEST_F(SentinelTest, a_forced_failover_needs_no_dead_primary_and_no_votes) {
   others["s1"].votes_for_us = others["s2"].votes_for_us = false;
   run_for(5s);
-  tell([&](Actions& out) { EXPECT_TRUE(core.fail_over("g", false, now, out)); });
-  tell([&](Actions& out) { EXPECT_FALSE(core.fail_over("g", false, now, out)); });
+  tell([&](Actions& out) { EXPECT_TRUE(core.fail_over("g", Manner::forced, now, out)); });
+  tell([&](Actions& out) { EXPECT_FALSE(core.fail_over("g", Manner::forced, now, out)); });
   run_for(3s);
   EXPECT_TRUE(heard("+switch-master"));
   EXPECT_TRUE(was_sent("p", "SLAVEOF r")) << "the old primary accepts writes that will be lost";

@@ -60,6 +60,13 @@ struct Periods {
   Duration stable = 30s;  // for which a preferred primary must be in step to get its role back
 };
 
+// The forms of SENTINEL FAILOVER.
+enum class Manner : std::uint8_t {
+  plain,        // coordinated if the primary can hand its role over, and otherwise forced
+  coordinated,  // never without the primary
+  forced,       // without the primary, whatever that loses
+};
+
 using PeerId = std::uint64_t;
 enum class LinkKind : std::uint8_t { commands, messages };
 struct LinkId {

@@ -113,7 +113,7 @@ TEST_F(UpkeepTest, a_new_primary_tells_its_history_at_once) {
 
 TEST_F(UpkeepTest, a_coordinated_failover_asks_the_primary_to_hand_over) {
   run_for(5s);
-  tell([&](Actions& out) { EXPECT_TRUE(core.fail_over("g", true, now, out)); });
+  tell([&](Actions& out) { EXPECT_TRUE(core.fail_over("g", Manner::coordinated, now, out)); });
   run_for(1s);
   EXPECT_TRUE(was_sent("p", "FAILOVER TO r1 6379 TIMEOUT 5000"));
   EXPECT_FALSE(was_sent("r1", "SLAVEOF NO ONE"));
@@ -126,7 +126,7 @@ TEST_F(UpkeepTest, a_coordinated_failover_asks_the_primary_to_hand_over) {
 
 TEST_F(UpkeepTest, a_server_that_reports_a_role_change_is_asked_at_once) {
   run_for(5s);
-  tell([&](Actions& out) { EXPECT_TRUE(core.fail_over("g", true, now, out)); });
+  tell([&](Actions& out) { EXPECT_TRUE(core.fail_over("g", Manner::coordinated, now, out)); });
   run_for(1s);
   servers["r1"].is_replica = false;
   servers["p"] = {.follows = "r1"};
@@ -146,7 +146,7 @@ TEST_F(UpkeepTest, writes_that_a_server_had_to_drop_are_told_of_once) {
 TEST_F(UpkeepTest, a_primary_that_does_not_hand_over_keeps_its_role) {
   run_for(5s);
   refusals = {"FAILOVER"};
-  tell([&](Actions& out) { EXPECT_TRUE(core.fail_over("g", true, now, out)); });
+  tell([&](Actions& out) { EXPECT_TRUE(core.fail_over("g", Manner::coordinated, now, out)); });
   run_for(1s);
   EXPECT_TRUE(heard("-failover-abort-refused"));
   EXPECT_EQ(group().primary.address.host, "p");

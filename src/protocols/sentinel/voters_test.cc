@@ -62,7 +62,7 @@ TEST_F(VotersTest, a_failover_outranks_a_configuration_epoch_above_the_epoch_of_
                                .group = "g",
                                .primary = {"p", 6379},
                                .config_epoch = Epoch{5000}})});
-  tell([&](Actions& out) { ASSERT_TRUE(core.fail_over("g", false, now, out)); });
+  tell([&](Actions& out) { ASSERT_TRUE(core.fail_over("g", Manner::forced, now, out)); });
   run_for(3s);
   EXPECT_GT(group().config_epoch, Epoch{5000});
 }
