@@ -40,11 +40,11 @@ const Peer& Group::leader() const {
   return next ? *next : primary;
 }
 
-// A Sentinel that knows fewer Sentinels than its quorum has lost its state, or has yet to meet the
-// others. It must not pass for a majority, and assumes that the quorum is one.
+// A Sentinel that has lost its state, or has yet to meet the others, must not pass for a majority.
+// It assumes that the number which it expects is one.
 std::size_t Group::electorate() const {
   const std::size_t known = 1 + sentinels.size();
-  return known < settings.quorum ? 2 * settings.quorum - 1 : known;
+  return lacks_sentinels() ? 2 * sentinels_min - 1 : known;
 }
 
 void Step::see_epoch(Epoch epoch, const Group& group) {

@@ -175,6 +175,7 @@ struct Group {
   // the primary.
   const Peer& leader() const;
   const Address& current_primary() const { return leader().address; }
+  bool lacks_sentinels() const { return 1 + sentinels.size() < sentinels_min; }
   // The number of Sentinels among which a majority is counted, this one included.
   std::size_t electorate() const;
   // Whether this Sentinel and the others for which `holds` is true are a majority.
@@ -193,6 +194,9 @@ struct Group {
   GroupSettings settings;
   Epoch config_epoch{};
   quorum::Ballot ballot;
+  // A list of Sentinels that has begun empty is incomplete until it has this many, with this one.
+  std::size_t sentinels_min = 1;
+  bool is_incomplete_told = false;
   VotePromise vote_promise{};
   std::optional<AwakeInstant> voted_at{};  // for another
   Peer primary;

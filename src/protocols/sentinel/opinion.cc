@@ -61,12 +61,30 @@ void warn_of_lost_majority(const Group& group, Step& step) {
   const auto down =
       static_cast<std::size_t>(std::ranges::count_if(group.sentinels, &Peer::is_down));
   if (group.lease.length == 0s || all - down >= quorum::majority(all)) return;
+  const std::string lower_quorum =
+      all - down < group.settings.quorum
+          ? fmt::format(", and then SENTINEL SET {} quorum {}", group.settings.name, all - down)
+          : "";
   step.out.push_back(LogLine{
       Level::warning,
       fmt::format(
           "{} of the {} Sentinels of {} are down, so its primary may get no lease and refuse "
-          "writes. If they are permanently lost, send SENTINEL RESET {} to the others.",
-          down, all, group.settings.name, group.settings.name)});
+          "writes. If they are permanently lost, send SENTINEL RESET {} to the others{}.",
+          down, all, group.settings.name, group.settings.name, lower_quorum)});
+}
+
+void warn_of_incomplete_list(Group& group, Step& step) {
+  if (group.lease.length == 0s || !group.lacks_sentinels() || !group.primary.info ||
+      step.now - group.primary.met_at < 2 * step.self.periods.publish ||
+      std::exchange(group.is_incomplete_told, true))
+    return;
+  step.out.push_back(LogLine{
+      Level::warning,
+      fmt::format(
+          "This Sentinel knows only {0} of the {1} Sentinels that {2} needs for a lease, so "
+          "its primary may refuse writes. Start the others. If they are permanently lost, "
+          "send SENTINEL SET {2} quorum {0}.",
+          1 + group.sentinels.size(), group.sentinels_min, group.settings.name)});
 }
 
 }  // namespace
@@ -89,6 +107,7 @@ bool is_down_early(const Group& group, const Step& step) {
 }
 
 void judge_peers(Group& group, Step& step) {
+  warn_of_incomplete_list(group, step);
   if (is_gone(group, group.primary)) release_gone_primary(group);
   group.for_each_peer([&](Peer& peer) {
     const bool is_down = seems_down(group, peer, step);

@@ -128,6 +128,7 @@ Result<> Sentinel::set(const std::string& name, std::span<const GroupOption> opt
   const bool is_new_user = settings.auth_user != group->settings.auth_user ||
                            settings.auth_pass != group->settings.auth_pass;
   group->settings = std::move(settings);
+  group->sentinels_min = std::min(group->sentinels_min, group->settings.quorum);
   for (const GroupOption& option : options)
     step.announce(Level::warning, "+set", *group, group->primary, describe(option));
   if (is_new_user)
@@ -149,6 +150,8 @@ std::size_t Sentinel::reset(Bytes pattern, Instant now, Actions& out) {
     if (const Address next = group.current_primary(); next != group.primary.address)
       switch_primary(group, next, step);
     group.for_each_peer([&](Peer& peer) { drop_links(peer, step); });
+    group.sentinels_min = std::min(group.settings.quorum, quorum::majority(group.electorate()));
+    group.is_incomplete_told = false;
     group.replicas.clear();
     group.sentinels.clear();
     group.opinions.forget_all();

@@ -67,6 +67,7 @@ void Sentinel::add_group(const GroupConfiguration& configuration, Step& step) {
       configuration.settings,
       Peer(self_.next_peer(), Peer::Kind::primary, configuration.primary, step.now));
   group.config_epoch = configuration.config_epoch;
+  if (configuration.sentinels.empty()) group.sentinels_min = group.settings.quorum;
   group.ballot = quorum::Ballot({configuration.vote_epoch, {}});
   if (configuration.vote_epoch > configuration.config_epoch) group.voted_at = step.now;
   group.lease = {.length = configuration.lease,
@@ -289,6 +290,7 @@ Configuration Sentinel::configuration() const {
     for (const Peer& replica : group.replicas)
       saved.replicas.push_back(self_.kept(
           replica.address == group.current_primary() ? group.primary.address : replica.address));
+    if (group.lacks_sentinels()) continue;  // a list in the file counts as complete
     for (const Peer& peer : group.sentinels)
       saved.sentinels.push_back({self_.kept(peer.address), peer.run_id});
   }
