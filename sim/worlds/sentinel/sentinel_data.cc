@@ -273,6 +273,8 @@ std::string DataNode::info() const {
     if (!is_linked_) text += fmt::format("master_link_down_since_seconds:{}\r\n", down.count());
   } else {
     text += fmt::format("role:master\r\nmaster_repl_offset:{}\r\n", offset());
+    if (leadership_.is_on())
+      text += fmt::format("primary_lease_state:{}\r\n", to_string(leadership_.state()));
     for (std::size_t i = 0; i < replicas_.size(); ++i)
       text += fmt::format("slave{}:ip={},port=6379,state=online,offset={},lag=0\r\n", i,
                           address_of(replicas_[i]).host, offset());

@@ -34,9 +34,9 @@ bool has_returned(const Group& group) {
   if (link.since() < started)
     return std::max(link.alive_at(), primary.info_at) > started;  // it was away for a moment
   // With leases, the old primary serves no clients before Sentinels give it a lease again, and
-  // these have turned against it.
-  return !must_have_turned(group) && primary.info && primary.info_at >= link.since() &&
-         !primary.info->is_replica &&
+  // these have turned against it. Restored data must not be replaced, however.
+  return (!must_have_turned(group) || is_restored(primary)) && primary.info &&
+         primary.info_at >= link.since() && !primary.info->is_replica &&
          std::ranges::none_of(group.replicas,
                               [&](const Peer& replica) { return outdoes(replica, primary); });
 }

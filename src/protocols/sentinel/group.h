@@ -82,7 +82,12 @@ struct Peer {
   AwakeInstant refuses_since{};      // to copy that primary
   AwakeInstant met_at{};             // its present process
   quorum::History member_history{};  // of the last member that was there before
-  bool may_hang = false;             // on its link to a primary that has restarted
+  bool was_replica = false;          // that member
+  bool is_clone = false;             // a stranger that was made from a copy of the group's data
+  bool may_lead = true;              // by its priority, which a server reports only as a replica
+  std::optional<AwakeInstant> loaded_at{};  // its files, if we saw it load them at its start
+  bool is_wait_told = false;                // for that load
+  bool may_hang = false;                    // on its link to a primary that has restarted
   std::optional<AwakeInstant> rebooted_at{};
   bool is_script_ended = false;  // by us, since it counts as down
   bool is_behind = false;        // a primary that says so: a replica holds newer data

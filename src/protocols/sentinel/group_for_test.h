@@ -56,6 +56,7 @@ struct GroupForTest : testing::Test {
   std::set<std::string> refusing;          // those of them that say so
   std::set<std::string> forbidden;         // commands that our user may not run
   std::set<std::string> refusals;          // commands that are answered with an error
+  std::string refusal = "ERR no";          // that error
   bool stores = true, is_disk_full = false, resolves = true, hears_hellos = true;
 
   Instant now{1000s};
@@ -63,6 +64,7 @@ struct GroupForTest : testing::Test {
   std::map<LinkId, std::string> links;
   std::vector<Announce> events;
   std::vector<Answer> answers;
+  std::vector<std::string> log;
   std::vector<RunProgram> programs;
   std::vector<std::pair<std::string, std::string>> commands;  // host, words; without PING and INFO
   std::vector<quorum::Promises::Number> writes;               // while !stores
@@ -97,6 +99,9 @@ struct GroupForTest : testing::Test {
   std::string text_of(const std::string& name) const {
     const auto found = std::ranges::find(events, name, &Announce::name);
     return found == events.end() ? "" : found->text;
+  }
+  std::ptrdiff_t times_logged(Bytes part) const {
+    return std::ranges::count_if(log, [&](const std::string& line) { return line.contains(part); });
   }
   bool was_sent(const std::string& host, const std::string& part) const {
     return std::ranges::any_of(commands, [&](const auto& command) {
@@ -184,7 +189,7 @@ struct GroupForTest : testing::Test {
                    },
                    [&](const Answer& a) { answers.push_back(a); },
                    [&](const Announce& a) { events.push_back(a); },
-                   [](const LogLine&) {},
+                   [&](const LogLine& a) { log.push_back(a.text); },
                    [&](const Resolve& a) {
                      const auto ip = ips.find(a.host);
                      if (resolves) tell(Resolved{a.host, {ip == ips.end() ? a.host : ip->second}});
@@ -215,7 +220,7 @@ struct GroupForTest : testing::Test {
     const std::string& name = send.words[0];
     using Kind = resp::Value::Kind;
     resp::Value reply = resp::Value::of_text(Kind::simple, name == "PING" ? "PONG" : "OK");
-    if (refusals.contains(name)) reply = resp::Value::of_text(Kind::error, "ERR no");
+    if (refusals.contains(name)) reply = resp::Value::of_text(Kind::error, refusal);
     if (name == "INFO") reply = resp::Value::of_text(Kind::bulk, info(servers[host]));
     if (name == "SENTINEL") reply = opinion(others[host], send.words);
     if (name == "LEASE")

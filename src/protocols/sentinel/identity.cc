@@ -25,7 +25,7 @@ bool is_of_group(const Info& info, const quorum::History& other) {
 bool has_brought_other_data(const Group& group, const Peer& peer) {
   const Info& info = *peer.info;
   return &peer != &group.primary && info.has_only_loaded && info.has_keys &&
-         has_marked_history(info) && group.primary.info &&
+         has_marked_history(info) && group.primary.info && !is_restored(group.primary) &&
          has_marked_history(*group.primary.info) &&
          is_of_group(*group.primary.info, peer.member_history);
 }
@@ -57,11 +57,58 @@ bool has_left_group(const Group& group, const Peer& peer) {
   return &peer == &group.primary && (info.tenure == quorum::Tenure::restarted || has_later_term);
 }
 
+bool is_known_id(const Group& group, Bytes replid) {
+  const auto knows = [&](const Peer& each) {
+    return each.member_history.has_followed(replid) ||
+           (each.identity == Identity::member && each.info->history.has_followed(replid));
+  };
+  return knows(group.primary) || std::ranges::any_of(group.replicas, knows);
+}
+
+// If the process follows no member, and has brought writes that were made after its data had left
+// the group, returns the position at which they left.
+const quorum::Position* find_fork(const Group& group, const Peer& peer) {
+  const Info& info = *peer.info;
+  const auto& [line, last_write, is_guess] = info.history;
+  const bool follows_member =
+      info.is_replica && (info.primary == group.primary.address ||
+                          std::ranges::count(group.replicas, info.primary, &Peer::address) > 0);
+  if (&peer == &group.primary || follows_member || is_guess || !has_marked_history(info) ||
+      !last_write || is_known_id(group, last_write->replid))
+    return nullptr;
+  const auto fork = std::find_if(line.rbegin(), line.rend(), [&](const quorum::Position& end) {
+    return is_known_id(group, end.replid);
+  });
+  if (fork == line.rend() || fork == line.rbegin()) return nullptr;
+  // A primary has made the writes under its present id at this address, as a member may do.
+  const auto brought = info.is_replica ? line.rbegin() : std::next(line.rbegin());
+  return brought->offset > fork->offset ? &*fork : nullptr;
+}
+
+// Tells a server that was made from a backup from a member that has led while we could not see it.
+// Such a member was a primary or has been promoted, and it continues the data that it had.
+bool is_clone(const Group& group, const Peer& peer) {
+  const quorum::Position* const fork = find_fork(group, peer);
+  if (!fork || peer.is_clone) return fork != nullptr;
+  const auto term_of = [](Bytes replid) { return quorum::Lineage::of(replid).term; };
+  const std::uint32_t term = term_of(peer.info->replid);
+  const bool is_promoted = term > term_of(fork->replid);
+  if (!peer.member_history.line.empty())
+    return (peer.was_replica && !is_promoted) ||
+           (!peer.member_history.is_guess &&
+            !quorum::has_all_of(peer.info->history, peer.member_history));
+  // We have never seen the member. A former primary has an earlier term than its successor.
+  const Peer& primary = group.primary;
+  return primary.identity == Identity::member && !is_promoted &&
+         term == term_of(primary.info->replid) && !is_restored(primary) && !outdoes(peer, primary);
+}
+
 bool is_related(const Group& group, const Peer& peer) {
   const Info& info = *peer.info;
   if (has_left_group(group, peer)) return false;
   if (info.is_behind && info.tenure == quorum::Tenure::blank) return true;
   if (is_of_group(info, peer.member_history)) return true;
+  if (is_restored(group.primary) && is_of_group(info, group.primary.member_history)) return true;
   if (has_brought_other_data(group, peer)) return false;
   const auto is_kin = [&](const Peer& other) {
     if (&other == &peer) return false;
@@ -111,14 +158,16 @@ bool is_foreign(const Group& group, const Peer& peer) {
 
 Identity identity_of(const Group& group, const Peer& peer, const Step& step) {
   if (peer.info->is_loading) return peer.identity;
-  const bool is_kin = is_related(group, peer);
-  if (!is_kin && is_foreign(group, peer)) return Identity::stranger;
-  if (awaits_witness(group, peer, step.now)) return Identity::unknown;
-  if (is_kin) return Identity::member;
   const bool may_tell = &peer == &group.primary || group.primary.is_down() ||
                         group.primary.identity != Identity::unknown;
   const bool is_confirmed =
       step.self.names.has_address(peer.address.host, peer.commands.remote_host(), peer.met_at);
+  if (is_restored(peer)) return is_confirmed ? Identity::member : Identity::unknown;
+  if (!may_tell && find_fork(group, peer)) return Identity::unknown;
+  const bool is_kin = is_related(group, peer);
+  if (!is_kin && is_foreign(group, peer)) return Identity::stranger;
+  if (awaits_witness(group, peer, step.now)) return Identity::unknown;
+  if (is_kin) return Identity::member;
   return may_tell && is_confirmed ? Identity::member : Identity::unknown;
 }
 
@@ -159,7 +208,11 @@ void judge_losses(Group& group, Step& step) {
 
 void note_process(Peer& peer, const Info& info, const Step& step) {
   if (peer.info && peer.info->run_id == info.run_id) return;
-  if (peer.info && peer.identity == Identity::member) peer.member_history = peer.info->history;
+  if (peer.info && peer.identity == Identity::member) {
+    peer.member_history = peer.info->history;
+    peer.was_replica = peer.info->is_replica;
+  }
+  peer.is_clone = false;
   peer.identity = Identity::unknown;
   peer.met_at = step.now;
 }
@@ -175,11 +228,18 @@ void judge_identities(Group& group, Step& step) {
     if (!peer.is_data()) return;
     leave_old_address(peer, step);
     if (peer.identity == Identity::member || !peer.info) return;
-    set_identity(group, peer, identity_of(group, peer, step), step);
+    const bool was_clone = std::exchange(peer.is_clone, is_clone(group, peer));
+    if (was_clone && !peer.is_clone) set_identity(group, peer, Identity::unknown, step);
+    set_identity(group, peer, peer.is_clone ? Identity::stranger : identity_of(group, peer, step),
+                 step);
     if (peer.identity == Identity::unknown)
       step.self.names.ask_again(peer.address.host, peer.met_at, step.now, step.out);
   });
   judge_losses(group, step);
+}
+
+bool is_restored(const Peer& peer) {
+  return peer.kind == Peer::Kind::primary && peer.info && peer.info->is_restored;
 }
 
 bool has_joined_other_group(const Group& group, const Peer& replica) {

@@ -5,8 +5,8 @@
 //
 // Vocabulary   A process is a *member* if it follows a member, or if its history has the lineage of
 //              a member's (quorum/lineage.h). It is a *stranger* if it has keys of another group,
-//              follows a primary of another group, or comes to the primary's address with writes
-//              that were made outside the group. What shows nothing either way, such as an empty
+//              follows a primary of another group, or comes with writes that were made
+//              outside the group. A restored primary is a member whatever its data are. What shows nothing either way, such as an empty
 //              server or a Redis, is a member as soon as a new lookup of its name has confirmed the
 //              address.
 // Invariants   A member stays one as long as its process lives. A stranger counts as down, and gets
@@ -28,6 +28,8 @@ void note_sentinel_id(const Group& group, Peer& sentinel, const resp::Value& rep
 // longer have.
 void judge_identities(Group& group, Step& step);
 
+// It is at the primary's address, and an administrator has restored its data.
+bool is_restored(const Peer& peer);
 // The replica has been told to follow a server outside the group, and has its data.
 bool has_joined_other_group(const Group& group, const Peer& replica);
 // The primary would give way to this server, which has writes that it has lost in a restart.

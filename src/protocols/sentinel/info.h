@@ -33,6 +33,7 @@ struct Info {
   // Of a Banyan primary:
   bool is_behind = false;                // it has restarted, and a replica has writes that it lacks
   bool is_asking = false;                // it has restarted, and waits for its first lease
+  bool is_restored = false;              // an administrator has declared its data to be a restore
   bool is_leaving = false;               // it wants to hand its role over and shut down
   std::vector<Address> better_replicas;  // for which it has stepped down; they are not connected
   std::vector<Address> refused_replicas;  // that cannot hold its data, and get no writes
@@ -41,6 +42,7 @@ struct Info {
   bool is_link_up = false;
   Duration link_down{};          // since when; 0 when it is up
   bool has_only_loaded = false;  // its files; it has not been in step since its start
+  bool is_syncing = false;       // it receives or loads a snapshot of its primary
   bool refuses_copy = false;     // it keeps writes that its primary lacks
   std::int64_t priority = 100;
   bool is_announced = true;

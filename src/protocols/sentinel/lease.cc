@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "protocols/sentinel/identity.h"
+#include "protocols/sentinel/loading.h"
 #include "protocols/sentinel/monitoring.h"
 
 namespace banyan::sentinel {
@@ -28,7 +29,7 @@ Peer& named_primary(Group& group) {
 // that no member has more, and that no failover is about to replace it.
 bool may_confirm(const Group& group, const Peer& peer, const Step& step) {
   return peer.info && peer.info->tenure == quorum::Tenure::restarted && may_order(peer) &&
-         group.failover.state == Failover::State::none &&
+         !peer.is_doubted && group.failover.state == Failover::State::none &&
          step.now - peer.commands.since() >= kSettled &&
          std::ranges::all_of(group.replicas, [&](const Peer& replica) {
            return may_order(replica) && replica.info_at >= peer.met_at;
@@ -41,6 +42,7 @@ bool may_give(Group& group, const Peer& peer, const Step& step) {
   if (&peer != &named_primary(group) || peer.stamp == 0 || !is_free || peer.is_down() ||
       peer.identity == Peer::Identity::stranger || peer.has_lost_writes)
     return false;
+  if (&peer == &group.primary && awaits_comparison(group, step.now)) return false;
   if (lease.length == 0s) return may_confirm(group, peer, step);
   return step.now - peer.met_at >= kObjectionTime &&
          (step.now >= lease.turned_until || lease.against != peer.address) &&

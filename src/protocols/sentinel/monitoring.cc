@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "protocols/sentinel/hello.h"
 #include "protocols/sentinel/identity.h"
+#include "protocols/sentinel/loading.h"
 
 namespace banyan::sentinel {
 namespace {
@@ -319,6 +320,7 @@ void on_info(Group& group, Peer& peer, Bytes text, Step& step) {
   info.primary = step.ours(group, info.primary);
   for (Address& address : info.refused_replicas) address = step.ours(group, address);
   note_dropped_writes(group, peer, info, step);
+  note_loading(peer, info, step.now);
   note_process(peer, info, step);
   note_run_id(group, peer, info, step);
   note_role(group, peer, info, step);

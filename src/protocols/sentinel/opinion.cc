@@ -30,11 +30,20 @@ bool is_silent(const Group& group, const Peer& peer, const Step& step) {
 bool loads_needlessly(const Group& group) {
   const Peer& primary = group.primary;
   return primary.info && primary.info->is_loading && primary.info->is_ours &&
-         std::ranges::any_of(group.replicas, [&](const Peer& replica) {
+         !is_restored(primary) && std::ranges::any_of(group.replicas, [&](const Peer& replica) {
            return replica.info && !replica.is_down() && !replica.info->has_only_loaded &&
                   replica.info->replid == primary.member_history.id() &&
                   quorum::has_all_of(replica.info->history, primary.member_history);
          });
+}
+
+// The primary has started as a replica, or its successor leads. The timeout gives the other members
+// time to appear, which they do not need if all of them answer.
+bool is_ready_for_successor(const Group& group) {
+  const Peer* const next = successor_of(group);
+  return std::ranges::all_of(group.replicas,
+                             [](const Peer& each) { return may_order(each) && !each.is_down(); }) &&
+         (group.primary.info->has_only_loaded || (next && !next->info->is_replica));
 }
 
 bool seems_down(const Group& group, const Peer& peer, const Step& step) {
@@ -45,12 +54,16 @@ bool seems_down(const Group& group, const Peer& peer, const Step& step) {
   if (peer.kind != Peer::Kind::primary) return peer.identity == Peer::Identity::stranger;
   if (is_unfit(peer)) return true;
   const bool has_left_role = successor_of(group) || (peer.info && peer.info->has_only_loaded);
-  if (has_left_role && peer.info_at - peer.role_since > std::max(patience, kHandedOverMin))
+  const Duration as_replica = peer.info_at - peer.role_since;
+  if (has_left_role && as_replica > kHandedOverMin &&
+      (as_replica > patience || is_ready_for_successor(group)))
     return true;
   // The server reports that it is a replica, and no Sentinel has made it a primary again.
   if (peer.info && peer.info->is_replica &&
       step.now - peer.role_since > patience + 2 * step.self.periods.info)
     return true;
+  // One of ours that has loaded its files refuses clients only while it waits for a member.
+  if (peer.info && peer.info->is_ours && !peer.info->is_loading) return false;
   Duration reboot = group.settings.reboot_down_after;
   if (reboot == 0s && loads_needlessly(group)) reboot = patience;
   return reboot > 0s && peer.rebooted_at && step.now - *peer.rebooted_at > reboot;

@@ -15,8 +15,8 @@ constexpr Duration kFreshInfo = 1s;
 bool is_primary_well(const Group& group, const Step& step) {
   const Peer& primary = group.primary;
   return primary.info && !primary.info->is_replica && !primary.is_down() &&
-         !primary.info->is_loading && !is_unfit(primary) && !group.agreed_down_since &&
-         step.now - primary.info_at < 2 * step.self.periods.info;
+         !primary.info->is_loading && !is_unfit(primary) && !primary.is_doubted &&
+         !group.agreed_down_since && step.now - primary.info_at < 2 * step.self.periods.info;
 }
 
 // A leader has this long to announce its result. After a restart we do not know when we voted, only

@@ -4,6 +4,7 @@
 #include <tuple>
 
 #include "protocols/sentinel/identity.h"
+#include "protocols/sentinel/loading.h"
 
 namespace banyan::sentinel {
 namespace {
@@ -23,7 +24,8 @@ Duration link_down_max(const Group& group, const Step& step) {
   const Peer& primary = group.primary;
   if (!primary.down_since) return base;
   const Duration known = base + (step.now - *primary.down_since);
-  if (primary.info && !primary.info->is_replica && !primary.is_behind && !is_unfit(primary))
+  if (primary.info && !primary.info->is_replica && !primary.is_behind && !is_unfit(primary) &&
+      !primary.info->is_asking)
     return known;
   Duration least = Duration::max();
   for (const Peer& replica : group.replicas)
@@ -36,9 +38,26 @@ bool holds_data(const Info& info) {
   return info.is_link_up || info.link_down > 0s || info.offset > 1;
 }
 
+// A restore gives a server no rank unless it is at the primary's address.
+bool is_promoted_by_hand(const Info& info) {
+  return info.tenure == Tenure::ordered && !info.is_restored;
+}
+
 bool has_restarted(const Info& info) {
-  return info.has_only_loaded || (!info.history.is_guess && (info.tenure == Tenure::restarted ||
-                                                             info.tenure == Tenure::blank));
+  return info.has_only_loaded || info.is_restored ||
+         (!info.history.is_guess &&
+          (info.tenure == Tenure::restarted || info.tenure == Tenure::blank));
+}
+
+// Only SENTINEL FAILOVER with an option passes over a replica that is loading. The plain command
+// passes over a primary that is, since it is the order to replace that server.
+bool must_wait_for_load(const Group& group, const Info& info, const Step& step) {
+  const Order& order = group.failover.order;
+  if (!has_restarted(info) || info.is_voter || (order.is_forced && !order.is_plain)) return false;
+  return (group.failover.state != Failover::State::none && !order.is_forced &&
+          is_awaited(group.primary, step.now)) ||
+         std::ranges::any_of(group.replicas,
+                             [&](const Peer& other) { return is_awaited(other, step.now); });
 }
 
 // The files of a member may be of any age, and a primary that has stopped together with it may be
@@ -68,6 +87,7 @@ bool is_suitable(const Group& group, const Peer& replica, Duration link_down, co
   if (replica.is_down() || !replica.commands.is_up() || !replica.info ||
       replica.identity != Peer::Identity::member || replica.is_same_process(group.primary))
     return false;
+  if (must_wait_for_load(group, *replica.info, step)) return false;
   if (has_joined_other_group(group, replica) || must_wait_for_others(group, replica, step))
     return false;
   if (is_locked_out(group, replica)) return false;
@@ -96,8 +116,7 @@ bool shares_history(const Group& group, const Peer& replica) {
 bool may_succeed(const Group& group, const Peer& replica) {
   const Peer& primary = group.primary;
   const Info& info = *replica.info;
-  if (group.failover.order.is_forced || info.is_voter || info.tenure == Tenure::ordered)
-    return true;
+  if (group.failover.order.is_forced || info.is_voter || is_promoted_by_hand(info)) return true;
   if (outdoes(replica, primary)) return true;
   if (is_unfit(primary) && primary.identity != Peer::Identity::stranger)
     return primary.info->history.is_guess && info.replid != primary.info->replid;
@@ -136,7 +155,8 @@ bool needs_voter(const Group& group) {
 bool may_lead_again(const Group& group, const Step& step) {
   const Peer& primary = group.primary;
   return primary.commands.is_up() && step.now - primary.info_at <= kFreshInfoMax &&
-         !primary.info->is_loading && primary.info->priority != 0 && holds_data(*primary.info);
+         !primary.info->is_loading && primary.info->priority != 0 && holds_data(*primary.info) &&
+         !must_wait_for_load(group, *primary.info, step);
 }
 
 }  // namespace
@@ -170,7 +190,7 @@ Peer* select_replica(Group& group, const Step& step) {
     const Info& info = *replica->info;
     const bool is_outdone = std::ranges::any_of(
         candidates, [&](const Peer* other) { return has_less(group, *replica, *other); });
-    return std::tuple(is_outdone, info.tenure != Tenure::ordered, !shares_history(group, *replica),
+    return std::tuple(is_outdone, !is_promoted_by_hand(info), !shares_history(group, *replica),
                       info.priority, -info.offset, Bytes(replica->run_id));
   };
   Peer* const best = candidates.empty() ? nullptr : std::ranges::min(candidates, {}, rank);

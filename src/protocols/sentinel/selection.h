@@ -5,6 +5,8 @@
 // that has diverged from the primary's. A primary that has given way is replaced only by a member
 // whose history contains its own. In a group with repl-ack-mode quorum, only voters are chosen.
 //
+// A server that has restarted is not chosen while another member is loading its files (loading.h).
+//
 // A replica whose history is contained in that of another comes last, unless both have followed the
 // primary to its end. Next, one that a person has promoted goes first, then those with the history
 // of the last primary, then the lowest priority number, the most data and the lowest run id.

@@ -9,6 +9,7 @@
 #include "protocols/sentinel/failover.h"
 #include "protocols/sentinel/identity.h"
 #include "protocols/sentinel/lease.h"
+#include "protocols/sentinel/loading.h"
 #include "protocols/sentinel/monitoring.h"
 #include "protocols/sentinel/opinion.h"
 #include "protocols/sentinel/repair.h"
@@ -132,6 +133,7 @@ void Sentinel::decide(Group& group, Step& step) {
   judge_identities(group, step);
   judge_peers(group, step);
   judge_agreement(group, step);
+  report_waits(group, step);
   if (self_.is_tilted) return;
   start_failover_if_needed(group, step);
   advance_failover(group, step);

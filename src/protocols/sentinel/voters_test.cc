@@ -87,5 +87,50 @@ TEST_F(VotersTest, an_address_that_stands_for_all_is_not_announced) {
   EXPECT_FALSE(was_sent("p", "0.0.0.0"));
 }
 
+struct QuorumTest : GroupForTest {
+  void set_quorum(const char* value) {
+    const GroupOption option{"quorum", {value}};
+    tell([&](Actions& out) { EXPECT_TRUE(core.set("g", std::span(&option, 1), now, out)); });
+  }
+  void reset() {
+    tell([&](Actions& out) { core.reset("g", now, out); });
+  }
+  std::size_t electorate_after_restart() const {
+    return Sentinel(core.configuration(), 1, now).groups().front().electorate();
+  }
+};
+
+TEST_F(QuorumTest, a_raised_quorum_does_not_change_the_majority) {
+  set_quorum("5");
+  EXPECT_EQ(group().electorate(), 3U);
+  EXPECT_EQ(electorate_after_restart(), 3U);
+  reset();
+  EXPECT_EQ(group().electorate(), 3U);
+}
+
+TEST_F(QuorumTest, two_new_sentinels_of_five_are_no_majority_after_a_restart_either) {
+  Configuration first = configuration();
+  first.groups[0].settings.quorum = 3;
+  first.groups[0].sentinels.clear();
+  core = Sentinel(first, 1, now);
+  hear_hello("s1", 'a', Epoch{0}, "p");
+  EXPECT_EQ(group().electorate(), 5U);
+  EXPECT_EQ(electorate_after_restart(), 5U);
+}
+
+TEST_F(QuorumTest, the_last_sentinel_names_the_commands_that_make_it_a_majority) {
+  servers["p"].lease_ms = 1000;
+  kill("s1");
+  kill("s2");
+  run_for(5s);
+  EXPECT_EQ(times_logged("and then SENTINEL SET g quorum 1"), 1);
+  reset();
+  run_for(20s);
+  EXPECT_EQ(times_logged("send SENTINEL SET g quorum 1"), 1);
+  EXPECT_EQ(group().electorate(), 3U);
+  set_quorum("1");
+  EXPECT_EQ(group().electorate(), 1U);
+}
+
 }  // namespace
 }  // namespace banyan::sentinel
