@@ -54,6 +54,11 @@ std::uint64_t count_keys(store::Keyspace& keyspace) {
 
 }  // namespace
 
+bool is_persistent(const Node& node) {
+  const config::Persistence& settings = node.settings().persistence;
+  return settings.append_only || !settings.save_points.empty();
+}
+
 DroppedFiles DroppedWrites::folder() const {
   return {node_.env().files(), node_.settings().persistence.directory};
 }
@@ -180,18 +185,25 @@ void DroppedWrites::save_snapshot() {
   const replication::Position& last = part_->last_write;
   const std::string name = folder().name_for(
       fmt::format("{}-{}.rdb", last.replid.substr(0, 8), last.offset), node_.env().unix_ms());
+  // The callback also reports a snapshot that cannot start, but not the reason.
   const Result<> started =
       snapshots.start_copy(folder().path_of(name), [this, name, count](bool ok, std::int64_t) {
         finish(ok ? Result<std::string>(name) : fail("the snapshot failed; see the log"), count,
                "keys are kept in the snapshot {}, because the primary lacks writes to them.");
       });
-  if (!started) error_ = kCannotSave + started.error().describe();
+  if (!started && !error_.empty()) error_ = kCannotSave + started.error().describe();
 }
 
 // `what` is the log message that follows the count, with a placeholder for the file name.
 void DroppedWrites::finish(const Result<std::string>& name, std::uint64_t count, Bytes what) {
   is_saving_ = false;
-  if (!name) {
+  if (!name && !is_persistent(node_)) {
+    count_ += count;
+    node_.logger().warning(
+        "Writes that the primary does not have are lost, because they cannot be saved: {}. This "
+        "replica has no persistence, so it copies the primary anyway.",
+        name.error().describe());
+  } else if (!name) {
     part_.reset();
     error_ = kCannotSave + name.error().describe();
   } else if (count > 0) {

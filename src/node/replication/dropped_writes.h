@@ -10,6 +10,7 @@
 //              history, even if the synchronisation starts several times.
 // Threads      The main worker's; the file is made in the background. INFO reads alone.
 // Failure      If the file cannot be written, error() says why, and the data must not be replaced.
+//              A node without persistence only logs the loss, because it must work without a disk.
 #pragma once
 
 #include <functional>
@@ -25,6 +26,9 @@
 namespace banyan::node {
 
 class Node;
+
+// Whether the node has save points or an append-only file.
+bool is_persistent(const Node& node);
 
 class DroppedWrites {
  public:
@@ -44,7 +48,7 @@ class DroppedWrites {
 
   bool is_saving() const { return is_saving_; }
   const std::string& error() const { return error_; }
-  // The number of writes that were saved since the start. A snapshot counts with its keys.
+  // The number of writes that were dropped since the start. A snapshot counts with its keys.
   std::uint64_t count() const { return count_; }
   const std::vector<std::string>& files() const { return files_; }  // in `dir`, the oldest first
 
