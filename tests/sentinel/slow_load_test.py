@@ -62,6 +62,21 @@ def test_it_waits_with_leases_and_without_any_data_of_its_own(nodes: Nodes):
     check_wait_for_loading_replica(group)
 
 
+def test_the_sentinels_name_the_replica_to_a_primary_that_has_lost_its_disk(nodes: Nodes):
+    group = lose_power(nodes, **NO_LEASES)
+    primary, replica, _ = group.data
+    for name in ("dump.rdb", f"members-{primary.port}.conf"):
+        (primary.folder / name).unlink()
+    launch_slowly(replica)
+    primary.start()
+    for node in group.sentinels:
+        node.start("--sentinel")
+    wait_until(lambda: awaited(primary) == replica.address, "the primary waits", 30)
+    assert primary.error_of("SET", "key", 1).startswith("LOADING")
+    finish_loading(replica)
+    wait_until(lambda: primary.call("EXISTS", "late999"), "it has copied the replica", SWITCH)
+
+
 def test_the_wait_ends_by_an_order_or_with_the_replica(nodes: Nodes):
     primary, replica, _ = lose_power(nodes, **NO_LEASES).data
     launch_slowly(replica)

@@ -56,8 +56,23 @@ void check_route(const Group& group, Peer& peer, Step& step) {
                      step.out);
 }
 
+// A primary that has lost its disk, or ran an earlier version, does not know its members.
+void name_loading_members(const Group& group, Peer& peer, Step& step) {
+  using quorum::Tenure;
+  if (&peer != &group.primary || !peer.info ||
+      (peer.info->tenure != Tenure::blank && peer.info->tenure != Tenure::restarted))
+    return;
+  for (const Peer& member : group.replicas)
+    if (is_awaited(member, step.now))
+      peer.commands.send(CommandLink::Request::other,
+                         {command_name(group, peer, "LEASE"), "LOADING", member.address.host,
+                          std::to_string(member.address.port)},
+                         step.out);
+}
+
 void send(Group& group, Peer& peer, Step& step) {
   Lease& lease = group.lease;
+  name_loading_members(group, peer, step);
   check_route(group, peer, step);
   std::int64_t stamp = 0;
   if (may_give(group, peer, step)) {
