@@ -77,6 +77,25 @@ def test_the_sentinels_name_the_replica_to_a_primary_that_has_lost_its_disk(node
     wait_until(lambda: primary.call("EXISTS", "late999"), "it has copied the replica", SWITCH)
 
 
+def test_it_waits_with_the_files_of_a_version_that_stored_no_members(nodes: Nodes):
+    group = lose_power(nodes, rdbchecksum="no", rdbcompression="no", **NO_LEASES)
+    primary, replica, _ = group.data
+    (primary.folder / f"members-{primary.port}.conf").unlink()
+    snapshot = primary.folder / "dump.rdb"
+    for field in (b"banyan-watched", b"banyan-stores-members"):
+        snapshot.write_bytes(snapshot.read_bytes().replace(field, field.upper()))
+    launch_slowly(replica)
+    for node in group.sentinels:
+        node.start("--sentinel")
+    writer = Beside(group)
+    primary.start()
+    wait_until(lambda: awaited(primary) == replica.address, "the primary waits", 30)
+    finish_loading(replica)
+    wait_until(lambda: primary.call("EXISTS", "late999"), "it has copied the replica", SWITCH)
+    writer.stop()
+    assert not writer.acknowledged
+
+
 def test_the_wait_ends_by_an_order_or_with_the_replica(nodes: Nodes):
     primary, replica, _ = lose_power(nodes, **NO_LEASES).data
     launch_slowly(replica)

@@ -59,6 +59,22 @@ void Guardian::hold_writes() {
   });
 }
 
+// A Sentinel shows that there is a group after all. Its hello would wait in the pause, and hold up
+// its other commands, so it is recognised by its subscription.
+void Guardian::release_writes() {
+  if (!node_.pause().is_on(PausePurpose::restart)) return;
+  node_.main_worker().alone([&] {
+    const bool is_undecided = tenure() == quorum::Tenure::restarted && !lease_.is_in_doubt();
+    if (is_undecided) {
+      const dispatch::PubSub& pubsub = node_.shared().pubsub;
+      if (pubsub.subscriber_count(dispatch::Topic::channel, "__sentinel__:hello") == 0) return;
+      core_.on_watched(now());
+      lease_.restart(true);
+    }
+    node_.pause().end(PausePurpose::restart);
+  });
+}
+
 void Guardian::tick() {
   const config::Settings& settings = node_.settings();
   core_.set_may_lead(node_.policy().failed_write.empty() && settings.replication.priority != 0 &&
@@ -69,6 +85,7 @@ void Guardian::tick() {
   if (settings.cluster.enabled || lease_.has_sentinel()) core_.on_order_pending(now());
   if (!lease_.is_behind()) successors_.clear();
   if (!has_started_ || settings.replication.needs_quorum()) return;
+  release_writes();
   remember_members();
   await_members();
   if (is_restored_ && stored_.membership().members().empty()) end_restore();
@@ -109,7 +126,7 @@ void Guardian::await_members() {
 }
 
 // This primary may lack the file with its members, because it has lost its disk or ran an earlier
-// version. It begins to wait only if it could still step down, and no replica depends on it.
+// version. If it serves clients already, it stops only while it is blank and has not been copied.
 void Guardian::hear_of_loading(const replication::Address& member) {
   if (!has_started_ || node_.policy().is_replica || node_.settings().cluster.enabled) return;
   replication::Membership& membership = stored_.membership();
@@ -117,10 +134,7 @@ void Guardian::hear_of_loading(const replication::Address& member) {
   core_.on_watched(now());
   membership.see_member(member, now());
   const quorum::Tenure held = core_.tenure(node_.log_history().describe_alone(), now());
-  const bool is_new =
-      (held == quorum::Tenure::blank && !was_copied_) ||
-      (held == quorum::Tenure::restarted && node_.pause().is_on(PausePurpose::restart));
-  if (is_new && !lease_.is_in_doubt()) lease_.restart(true);
+  if (held == quorum::Tenure::blank && !was_copied_ && !lease_.is_in_doubt()) lease_.restart(true);
 }
 
 void Guardian::on_copied() {
@@ -130,8 +144,6 @@ void Guardian::on_copied() {
 
 void Guardian::on_follow(const replication::Address& primary) {
   is_restored_ = false;
-  if (node_.pause().is_on(PausePurpose::restart))
-    node_.main_worker().alone([&] { node_.pause().end(PausePurpose::restart); });
   if (!node_.persistence().directory().is_restoring()) return;
   node_.logger().warning(
       "The restore has no effect on the group, because this server is a replica of {} and takes "

@@ -63,6 +63,7 @@ class Guardian {
  private:
   Instant now() const;
   void hold_writes();
+  void release_writes();
   void remember_members();
   void await_members();
   void end_restore();
