@@ -158,7 +158,7 @@ Result<> ClusterDriver::load() {
              : "Loaded the saved cluster configuration",
       configuration.myself().id.text());
   begin(configuration);
-  if (state().self().is_primary()) leftover_keys_.restore(configuration.left);
+  leftover_keys_.restore(configuration.left);
   TRY_DO(nodes_conf_.write());
   if (state().self().is_primary()) return {};
   const cluster::Node* primary = state().find(state().self().primary);
@@ -178,6 +178,7 @@ void ClusterDriver::begin(const Configuration& configuration) {
   core_ =
       std::make_unique<Cluster>(configuration, cluster_settings(), random_seed(node_.env()), now());
   data_status_.follow({});
+  saved_slots_.reset();
   routes_.forget();
 }
 
@@ -193,13 +194,14 @@ Result<> ClusterDriver::listen() {
 Result<> ClusterDriver::start() {
   TRY_DO(listen());
   shard_voters_.start();
-  leftover_keys_.go_on();
+  moved_keys_.start();
   // A replica that comes to a node without any other belongs to another cluster, and could not take
   // its place.
   if (state().nodes.size() == 1 && !node_.settings().replication.needs_quorum())
     node_.replication().follow(std::nullopt, "");
   if (is_primary()) claim_stray_keys(*this, slot_keys_, leftover_keys_);
   if (const cluster::Node* primary = state().find(state().self().primary)) judge_loaded(*primary);
+  saved_slots_.reset();
   tick();
   return {};
 }
@@ -289,7 +291,8 @@ void ClusterDriver::tick() {
   links_.close_useless(
       static_cast<std::size_t>(node_.settings().cluster.link_send_buffer_max_bytes));
   if (state().settings.no_failover == may_take_over(node_)) on_settings();
-  tell(data_status_.look());
+  saved_slots_.tick();
+  report_data();
   if (state().settings.watches) report_unacknowledged();
   run([](Cluster& core, Time time, Actions& out) { core.tick(time, out); });
   const replication::ReplicaLink& link = node_.replication().upstream().link();
@@ -300,11 +303,20 @@ void ClusterDriver::tick() {
   }
   shard_voters_.tick();
   leftover_keys_.tick();
+  moved_keys_.tick();
   shutdown_failover_.tick();
   const bool is_silent = must_fall_silent(*this);
   links_.hold_back(is_silent);
   node_.replication().quorum().links().set_silent(is_silent);
   if (node_.settings().cluster.slot_stats) slot_sizes_.step();
+}
+
+void ClusterDriver::report_data() {
+  DataSeen seen = data_status_.look();
+  seen.saved = saved_slots_.slots();
+  seen.departed = moved_keys_.slots();
+  seen.departed.add_all(leftover_keys_.departed());
+  tell(seen);
 }
 
 void ClusterDriver::report_unacknowledged() {
@@ -320,8 +332,9 @@ void ClusterDriver::report_unacknowledged() {
 
 // A replica that is to take over waits for the last byte, so report it at once.
 bool ClusterDriver::on_turn() {
-  if (state().handover.until && !state().self().is_primary()) tell(data_status_.look());
-  return slot_migrations_.step();
+  if (state().handover.until && !state().self().is_primary()) report_data();
+  const bool more = leftover_keys_.step();
+  return slot_migrations_.step() || more;
 }
 
 void ClusterDriver::carry_out(const Action& action) {
@@ -339,7 +352,13 @@ void ClusterDriver::carry_out(const Action& action) {
                  [&](const Lead&) { lead(); },
                  [&](const PauseWrites& a) { pause(a.length); },
                  [&](const ResumeWrites&) { resume(); },
-                 [&](const DropSlots& a) { drop_slots(*this, a); },
+                 [&](const DropSlots& a) {
+                   saved_slots_.on_lost(a.slots);
+                   leftover_keys_.protect(a.slots, slot_migrations_.leaving());
+                   drop_slots(*this, a);
+                   // The slots may return before the next tick, and must not count as saved then.
+                   node_.env().main_loop().post([this] { report_data(); });
+                 },
                  [&](const Deliver& a) { deliver(a); },
                  [&](const LogLine& a) { node_.logger().write(a); },
              },
@@ -348,8 +367,8 @@ void ClusterDriver::carry_out(const Action& action) {
 
 Configuration ClusterDriver::configuration() const {
   Configuration configuration = core_->configuration(now());
-  if (!configuration.myself().primary.is_none()) return configuration;
   configuration.left = leftover_keys_.all();
+  if (!configuration.myself().primary.is_none()) return configuration;
   // The keys of incomplete migrations are deleted after a restart.
   slot_migrations_.target().slots().for_each([&](Slot slot) { configuration.left.add(slot); });
   return configuration;
@@ -384,7 +403,7 @@ void ClusterDriver::follow(const Follow& action) {
 // replica has all data.
 void ClusterDriver::on_in_step() {
   data_status_.on_in_step();
-  node_.env().main_loop().post([this] { tell(data_status_.look()); });
+  node_.env().main_loop().post([this] { report_data(); });
 }
 
 void ClusterDriver::lead() {
@@ -435,7 +454,9 @@ void ClusterDriver::delete_all_keys() {
 
 void ClusterDriver::on_replaced_data() {
   slot_migrations_.target().spoil();
-  if (!is_primary()) leftover_keys_.forget();
+  if (is_primary() || node_.policy().loading) return;
+  leftover_keys_.forget();
+  saved_slots_.reset();
 }
 
 void ClusterDriver::on_migrations() {

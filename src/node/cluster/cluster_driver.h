@@ -15,7 +15,9 @@
 #include "node/cluster/data_status.h"
 #include "node/cluster/errands.h"
 #include "node/cluster/leftover_keys.h"
+#include "node/cluster/moved_keys.h"
 #include "node/cluster/nodes_conf.h"
+#include "node/cluster/saved_slots.h"
 #include "node/cluster/shard_voters.h"
 #include "node/cluster/shutdown_failover.h"
 #include "node/cluster/site_view.h"
@@ -75,6 +77,7 @@ class ClusterDriver final : public Membership, private dispatch::OtherNodes {
  private:
   void run_core(const CoreCall& act) override;
   void tick();
+  void report_data();
   void report_unacknowledged();
   void carry_out(const cluster::Action& action);
   cluster::Settings cluster_settings() const;
@@ -109,6 +112,8 @@ class ClusterDriver final : public Membership, private dispatch::OtherNodes {
   SiteView site_view_{*this, slot_migrations_.target()};
   SlotKeys slot_keys_;
   LeftoverKeys leftover_keys_;
+  SavedSlots saved_slots_{*this};
+  MovedKeys moved_keys_{*this};
   SlotSizes slot_sizes_;
   SlotRoutes routes_;
   Errands errands_{node_};

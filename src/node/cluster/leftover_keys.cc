@@ -1,13 +1,19 @@
 #include "node/cluster/leftover_keys.h"
 
+#include "base/amounts.h"
 #include "node/clients/pause.h"
 #include "node/cluster/slot_migration/digest_walk.h"
+#include "node/replication/dropped_writes.h"
 #include "resp/by_server.h"
 
 namespace banyan::node {
 
 using cluster::Slot;
 using cluster::SlotSet;
+
+namespace {
+constexpr Duration kWaitReportPause = 60s;
+}  // namespace
 
 SlotSet LeftoverKeys::wanted() const {
   const cluster::State& state = member_.state();
@@ -23,18 +29,64 @@ SlotSet LeftoverKeys::wanted() const {
   return wanted;
 }
 
+void LeftoverKeys::restore(const SlotSet& slots) {
+  slots_ = slots;
+  rescue_.add(slots);
+}
+
+void LeftoverKeys::protect(const SlotSet& slots, const SlotSet& sent) {
+  SlotSet filled;
+  slots.for_each([&](Slot slot) {
+    if (keys_.has(slot)) filled.add(slot);
+  });
+  rescue_.add(filled.without(sent));
+  if (!is_persistent(node_)) return;
+  reports_wait_at_ = member_.now().instant + kWaitReportPause;
+  departures_.add(filled.common(sent), member_.state());
+}
+
+void LeftoverKeys::release_protected() {
+  SlotSet needless = departures_.slots();
+  needless.add_all(rescue_.slots());
+  if (needless.empty()) return;
+  const Worker::Inside inside(node_.main_worker());
+  slots_.without(wanted()).for_each([&](Slot slot) {
+    if (keys_.has(slot)) needless.remove(slot);
+  });
+  departures_.remove(needless);
+  rescue_.remove(needless);
+  rescue_.add(departures_.settle(member_.state()));
+  if (member_.is_primary()) rescue_.tick();
+  const Instant now = member_.now().instant;
+  if (departures_.slots().empty() || now < reports_wait_at_) return;
+  reports_wait_at_ = now + kWaitReportPause;
+  node_.logger().notice(
+      "This node still holds the keys of {} that it has moved, because their new owner has not "
+      "saved them yet.",
+      counted(departures_.slots().count(), "slot"));
+}
+
+// A deletion is a write, after which a restarted primary would not give way to a better replica.
+SlotSet LeftoverKeys::deletable() const {
+  const cluster::State& state = member_.state();
+  if (!member_.is_primary() || state.behind || state.awaits_replicas) return {};
+  return slots_.without(departures_.slots()).without(rescue_.slots());
+}
+
 void LeftoverKeys::add(const SlotSet& slots) {
   slots.for_each([&](Slot slot) { slots_.add(slot); });
   go_on();
 }
 
 void LeftoverKeys::go_on() {
-  if (slots_.empty() || !member_.is_primary() || std::exchange(is_deleting_, true)) return;
+  if (deletable().empty() || std::exchange(is_deleting_, true)) return;
   node_.env().main_loop().post([this] { delete_some(); });
 }
 
 // A replica receives these deletions from its primary.
 void LeftoverKeys::tick() {
+  release_protected();
+  go_on();
   if (slots_.empty() || member_.is_primary()) return;
   const SlotSet wanted = this->wanted();
   slots_.for_each([&](Slot slot) {
@@ -67,15 +119,16 @@ void LeftoverKeys::delete_some() {
   Loop& loop = node_.env().main_loop();
   const SlotSet wanted = this->wanted();  // takes its time, which is not the slice's
   const Instant end = loop.precise_now() + kWalkSlice;
-  const bool can = member_.is_primary() && !node_.pause().stills_log();
-  while (can && !slots_.empty() && loop.precise_now() < end) {
-    const Slot slot = slots_.ranges().front().first;
+  SlotSet left = deletable();
+  while (!node_.pause().stills_log() && !left.empty() && loop.precise_now() < end) {
+    const Slot slot = left.ranges().front().first;
     if (!wanted.has(slot)) delete_keys(slot);
     if (!wanted.has(slot) && keys_.has(slot)) continue;
     if (!wanted.has(slot)) emptied_.add(slot);
     slots_.remove(slot);
+    left.remove(slot);
   }
-  is_deleting_ = !slots_.empty() && member_.is_primary();
+  is_deleting_ = !left.empty();
   if (is_deleting_) loop.call_after(kWalkRest, [this] { delete_some(); });
 }
 
@@ -113,7 +166,10 @@ void LeftoverKeys::flush(Slot slot) {
   emptied_.remove(slot);
 }
 
-bool LeftoverKeys::make_room(Slot slot) {
+Result<bool> LeftoverKeys::make_room(Slot slot) {
+  if (slots_.has(slot) && rescue_.slots().has(slot) && keys_.has(slot))
+    return fail(Errc::custom,
+                fmt::format("TRYAGAIN The old keys of slot {} are being saved to a file", slot));
   const bool is_known = slots_.has(slot) || emptied_.has(slot);
   if (slots_.has(slot)) flush(slot);
   emptied_.remove(slot);

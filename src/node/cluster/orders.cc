@@ -285,7 +285,8 @@ Result<> cluster_set_slot(Call& call, ClusterDriver& driver) {
         fmt::format("Slot {} has keys in databases other than 0, which a key-by-key migration "
                     "would not move. Use CLUSTER MIGRATESLOTS",
                     slot));
-  const bool was_left = action == Action::importing && driver.leftover_keys().make_room(slot);
+  TRY(const bool was_left,
+      action == Action::importing ? driver.leftover_keys().make_room(slot) : Result<bool>(false));
   const bool has_keys = driver.has_keys(slot);
   // A tool sends several of these commands for each slot. If keys are about to leave, a restarted
   // node must know where they went, so that change is not postponed.

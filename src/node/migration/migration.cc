@@ -3,9 +3,34 @@
 #include "base/overloaded.h"
 #include "data/encodings/allocation_class.h"
 #include "node/migration/key_copy.h"
+#include "node/replication/dropped_writes.h"
 #include "resp/by_server.h"
+#include "resp/request_writer.h"
 
 namespace banyan::node {
+
+namespace {
+
+// Without REPLACE, a replay of these commands cannot overwrite a newer value.
+std::optional<LeavingKeys> keys_to_keep(Node& node, unsigned database,
+                                        const std::vector<migration::KeyCopy>& copies) {
+  if (!node.migrations().keep || !is_persistent(node) ||
+      node.settings().replication.dropped_writes_bytes_max == 0)
+    return std::nullopt;
+  LeavingKeys keys{node.keyspace().key(copies[0].key).table, "",
+                   store::Charge(node.keyspace().snapshots().memory())};
+  keys.charge.measure(node.env().thread_memory(), [&] {
+    resp::append_command(keys.commands, {"SELECT", std::to_string(database)});
+    for (const migration::KeyCopy& copy : copies)
+      resp::append_command(
+          keys.commands,
+          {"RESTORE", copy.key, std::to_string(copy.expiry == kNoExpiry ? 0 : copy.expiry),
+           copy.payload, "ABSTTL"});
+  });
+  return keys;
+}
+
+}  // namespace
 
 Migration::Migration(Node& node, DeferredReply client, const Address& to, unsigned database,
                      migration::Request request, std::vector<migration::KeyCopy> copies,
@@ -19,6 +44,7 @@ Migration::Migration(Node& node, DeferredReply client, const Address& to, unsign
         return names;
       }()),
       charge_(node.keyspace().snapshots().memory()),
+      leaving_(request.keeps ? std::nullopt : keys_to_keep(node, database, copies)),
       core_(std::move(request), std::move(copies)),
       on_over_(std::move(on_over)) {
   charge_.set(core_.memory_bytes());
@@ -26,6 +52,19 @@ Migration::Migration(Node& node, DeferredReply client, const Address& to, unsign
       client_.worker->loop(), to, static_cast<client::ConnectionHandler&>(*this),
       client::ConnectionSettings{.connect = node.connect_options(node.settings().tls.cluster)});
   watch_time();
+}
+
+void Migration::on_connected() {
+  if (!leaving_) return tell(migration::Connected{});
+  Task go_on = [this, &loop = client_.worker->loop(), lifetime = std::weak_ptr(lifetime_)] {
+    loop.post([this, lifetime] {
+      if (!lifetime.expired()) tell(migration::Connected{});
+    });
+  };
+  node_.env().main_loop().post(
+      [&node = node_, keys = *std::move(leaving_), go_on = std::move(go_on)]() mutable {
+        node.migrations().keep(std::move(keys), std::move(go_on));
+      });
 }
 
 void Migration::watch_time() {

@@ -17,6 +17,13 @@
 
 namespace banyan::node {
 
+// The keys of one MIGRATE in a cluster, as the commands that would restore them.
+struct LeavingKeys {
+  std::uint32_t slot = 0;
+  std::string commands;
+  store::Charge charge;
+};
+
 class Migration final : private client::ConnectionHandler {
  public:
   // `on_over` is called once, in a later turn.
@@ -25,7 +32,7 @@ class Migration final : private client::ConnectionHandler {
             std::move_only_function<void()> on_over);
 
  private:
-  void on_connected() override { tell(migration::Connected{}); }
+  void on_connected() override;
   void on_failed(const Error&) override { tell(migration::Disconnected{.was_connected = false}); }
   void on_closed(const Error&) override { tell(migration::Disconnected{}); }
 
@@ -41,7 +48,9 @@ class Migration final : private client::ConnectionHandler {
   const unsigned database_;
   std::vector<std::string> names_;  // of all keys
   store::Charge charge_;            // for the copies, and the commands that carry them
+  std::optional<LeavingKeys> leaving_;
   migration::KeyMigration core_;
+  const std::shared_ptr<bool> lifetime_ = std::make_shared<bool>();  // for late callbacks
   std::optional<client::Connection> connection_;
   std::move_only_function<void()> on_over_;
   TimerId timer_ = TimerId::none;
@@ -61,6 +70,10 @@ class Migrations {
         node, client, to, database, std::move(request), std::move(copies),
         [&own, number] { own.running.erase(number); });
   }
+
+  // A cluster node sets this to keep a copy of keys before they are sent. It is called on the main
+  // worker.
+  std::function<void(LeavingKeys keys, Task go_on)> keep;
 
  private:
   struct OfWorker {

@@ -23,6 +23,10 @@ std::vector<std::string> DroppedFiles::list() const {
 std::string DroppedFiles::name_for(const std::string& ending, UnixMs now) const {
   for (const std::string& name : list())
     if (name.ends_with('-' + ending)) return name;
+  return new_name(ending, now);
+}
+
+std::string DroppedFiles::new_name(const std::string& ending, UnixMs now) {
   return fmt::format("{}{}-{}", kDroppedPrefix, now / 1000, ending);
 }
 

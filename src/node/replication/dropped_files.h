@@ -16,6 +16,7 @@ struct DroppedFiles {
   static constexpr std::size_t kFilesMax = 16;
 
   std::vector<std::string> list() const;
+  static std::string new_name(const std::string& ending, UnixMs now);
   // Returns the name of the existing file with this ending, or else a new name.
   std::string name_for(const std::string& ending, UnixMs now) const;
   // Removes the oldest files until the rest fits, but never `newest`. Returns the removed names.

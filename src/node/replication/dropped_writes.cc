@@ -68,7 +68,8 @@ void DroppedWrites::start() { files_ = folder().list(); }
 void DroppedWrites::tick() {
   if (awaits_turn_) save_snapshot();
   const Instant now = node_.main_worker().loop().now();
-  if (files_.empty() || now - looked_at_ < 1s) return;
+  // A cluster node also writes such files for the keys of slots that it has lost.
+  if ((files_.empty() && !node_.settings().cluster.enabled) || now - looked_at_ < 1s) return;
   looked_at_ = now;
   look_at_files("");
 }

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "protocols/cluster/claims.h"
 #include "protocols/cluster/comeback.h"
+#include "protocols/cluster/departures.h"
 #include "protocols/cluster/election.h"
 #include "protocols/cluster/failures.h"
 #include "protocols/cluster/feed.h"
@@ -90,6 +91,7 @@ void Cluster::tick(Time now, Actions& out) {
     judge_requests(step);
     run_grant(step);
     judge_adopted(step);
+    ask_for_saves(step);
     leave_sub_replica(step);
     migrate_replica(step);
   });
@@ -244,6 +246,7 @@ void Cluster::hear_gossip(const Received& event, Node* sender, Step& step) {
   if ((is_later || is_unproven) && header.primary != sender->primary) ping(*sender, step);
   on_vanished_marks(*sender, step);
   on_comeback_marks(*sender, step);
+  on_unsaved_slots(*sender, event);
   const auto& gossip = std::get<Gossip>(event.message->body);
   on_gossip(*sender, gossip, step);
   if (header.statement >= sender->statement) on_open_slots(*sender, gossip, step);

@@ -63,6 +63,9 @@ struct DataSeen {
   // If we are behind: the replicas whose histories contain ours, the best first. One is missing if
   // it replicates from another address than the one that it has in the cluster.
   std::vector<NodeId> successors{};
+  // See departures.h. Without persistence, `saved` is nullopt.
+  std::optional<SlotSet> saved{};
+  SlotSet departed{};
   // As in Redis, 0 while a replica gets its data, so that clients are not sent to it.
   std::uint64_t told_offset() const { return is_syncing ? 0 : offset; }
 };

@@ -26,6 +26,7 @@ enum class ExtensionType : std::uint16_t {
   open_slots = 0x425a,  // to or from one node
   ended = 0x425b,       // nodes whose process has ended
   our_client_port = 0x425c,
+  unsaved = 0x425d,  // a bitmap of slots
 };
 
 Result<> check_zone(Bytes) { return {}; }  // nodes.conf does not have it
@@ -142,6 +143,7 @@ void write_extensions(Writer& out, const Gossip& gossip) {
     for (const NodeId& id : gossip.ended) data.bytes(id.text());
     write_extension(out, ExtensionType::ended, data.bytes());
   }
+  if (!gossip.unsaved.empty()) write_extension(out, ExtensionType::unsaved, gossip.unsaved.bytes());
   for (const auto& [end, slots] : group(gossip.open_slots)) {
     Writer data;
     data.bytes(end.first.text());
@@ -159,7 +161,7 @@ std::uint16_t count_extensions(const Gossip& gossip) {
                                     (gossip.labels.client_port != 0) +
                                     (gossip.labels.client_tls_port != 0) + !gossip.shard.is_none() +
                                     is_special(gossip) + !gossip.ended.empty() +
-                                    group(gossip.open_slots).size());
+                                    !gossip.unsaved.empty() + group(gossip.open_slots).size());
 }
 
 Result<> read_extension(Reader& in, bool is_from_ours, Gossip& gossip) {
@@ -174,6 +176,10 @@ Result<> read_extension(Reader& in, bool is_from_ours, Gossip& gossip) {
   Reader data(bytes);
   if (type == ExtensionType::open_slots) return read_open_slots(data, gossip.open_slots);
   if (type == ExtensionType::ended) return read_ended(data, gossip.ended);
+  if (type == ExtensionType::unsaved) {
+    if (bytes.size() != SlotSet::kBytes) return refuse("the set of unsaved slots has a wrong size");
+    gossip.unsaved = SlotSet::from_bytes(bytes);
+  }
   if (type == ExtensionType::replica) {
     gossip.priority = static_cast<int>(data.number<std::uint32_t>() & 0x7fffffff);
     const auto feeder = data.id(true);

@@ -38,6 +38,7 @@ struct Gossip {  // of PING, PONG, MEET
   NodeId feeder{};
   // Between servers of ours: nodes whose process has ended, as the sender finds: see failures.h.
   std::vector<NodeId> ended{};
+  SlotSet unsaved{};  // between servers of ours: see departures.h
   // Earlier versions of ours read the zone in the extension that Valkey has for a port. So the
   // zone and the ports have other numbers between our servers.
   bool has_our_numbers = false;
@@ -45,7 +46,7 @@ struct Gossip {  // of PING, PONG, MEET
   bool operator==(const Gossip& other) const {  // in what it says, however it is written
     const auto said = [](const Gossip& g) {
       return std::tie(g.entries, g.labels, g.forgotten, g.shard, g.open_slots, g.priority, g.feeder,
-                      g.ended);
+                      g.ended, g.unsaved);
     };
     return said(*this) == said(other);
   }

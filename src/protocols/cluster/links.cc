@@ -304,6 +304,8 @@ Message gossip(MessageType type, const Node* to, Step& step) {
       body.priority = state.settings.priority;
       body.feeder = step.self().feeder;
       body.ended = state.ended;
+      if (state.data.saved && state.told.primary.is_none())
+        body.unsaved = state.told.slots.without(*state.data.saved);
       if (to->primary == state.id) body.open_slots = state.told.open_slots;
     }
   }

@@ -9,6 +9,7 @@
 //   feed        replicas of replicas               search    members with new addresses
 //   vanished    machines without power             fence     a cut-off primary stops early
 //   comeback    a primary that restarts with fewer data
+//   departures  moved slots that their new owner has not saved yet
 //   replica_migration    replicas move to primaries that have none
 //
 // Vocabulary   A *voter* is a primary that owns slots. A *majority* is one of all voters. *Told* is
@@ -68,6 +69,7 @@ struct Node {
   // Of a primary:
   Epoch config_epoch{};
   SlotSet slots{};
+  SlotSet saved_slots{};               // those whose keys are on its disk: see departures.h
   SlotSet released{};                  // of its slots: those that it does not claim any more
   Instant released_at{};               // since then there are some
   std::vector<NodeId> predecessors{};  // the last one first

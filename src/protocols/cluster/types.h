@@ -66,7 +66,11 @@ class SlotSet {
   void add(Slot slot);
   void add(Range range);
   void remove(Slot slot);
+  void add_all(const SlotSet& other) {
+    other.without(*this).for_each([this](Slot slot) { add(slot); });
+  }
   SlotSet without(const SlotSet& other) const;
+  SlotSet common(const SlotSet& other) const { return without(without(other)); }
   std::size_t count() const { return bits_ ? bits_->count : 0; }
   std::size_t count_common(const SlotSet& other) const;  // slots that both have
   bool empty() const { return bits_ == nullptr; }
