@@ -31,6 +31,8 @@ cluster::DataSeen DataStatus::look() {
     return seen;
   }
   seen.primary = source_;
+  const Worker::Inside inside(node.main_worker());
+  seen.history = node.log_history().describe_alone();
   // A former primary that refuses a worse copy has the shard's data, though it has never synced.
   const bool keeps_own = !is_whole_ && replication.upstream().link().safekeeping().refusal();
   seen.is_whole = is_whole_ || is_loaded_ || keeps_own;

@@ -9,6 +9,7 @@
 #include "protocols/cluster/fence.h"
 #include "protocols/cluster/links.h"
 #include "protocols/cluster/vanished.h"
+#include "protocols/quorum/lineage.h"
 #include "protocols/quorum/rounds.h"
 
 namespace banyan::cluster {
@@ -62,8 +63,24 @@ bool competes(const Node& node, const State& state) {
          !node.has(kNoFailover);
 }
 
-// Counts the replicas of our primary that go before this one: those with more data, or with the
-// same amount and a better priority; then those in the primary's zone; then by id.
+// Returns `greater` if the other replica has better data than this one. Offsets decide within one
+// replication id, and for a server that reports no history.
+std::strong_ordering compare_data(const Node& other, const DataSeen& data) {
+  const std::optional<CopyReport> own = data.told_copy();
+  if (!own || !other.copy || own->history.id() == other.copy->history.id())
+    return other.offset <=> data.offset;
+  const quorum::Relation relation = quorum::compare(other.copy->history, own->history);
+  if (relation == quorum::Relation::contains) return std::strong_ordering::greater;
+  if (relation == quorum::Relation::contained) return std::strong_ordering::less;
+  // Clients have last seen the copy that has followed the primary most recently.
+  const auto recency = [](const CopyReport& copy) {
+    return std::pair(-std::int64_t{copy.age_s}, quorum::Lineage::of(copy.history.id()).term);
+  };
+  return recency(*other.copy) <=> recency(*own);
+}
+
+// Counts the replicas of our primary that go before this one: those with better data, or with equal
+// data and a better priority; then those in the primary's zone; then by id.
 std::size_t rank(const Step& step) {
   const State& state = step.state;
   const Node* primary = state.find(state.self().primary);
@@ -77,10 +94,10 @@ std::size_t rank(const Step& step) {
   const std::size_t delay = state.data.is_whole ? 0 : 2;
   return delay + static_cast<std::size_t>(std::ranges::count_if(state.nodes, [&](const auto& each) {
            const Node& node = each.second;
-           return competes(node, state) && !has_ended(node, step.now) &&
-                  !node.vanishing.has_vanished() &&
-                  (node.offset > state.data.offset ||
-                   (node.offset == state.data.offset && place(node) < place(state.self())));
+           if (!competes(node, state) || has_ended(node, step.now) || node.vanishing.has_vanished())
+             return false;
+           const std::strong_ordering order = compare_data(node, state.data);
+           return std::is_gt(order) || (std::is_eq(order) && place(node) < place(state.self()));
          }));
 }
 

@@ -1,6 +1,7 @@
 #include "protocols/cluster/election.h"
 
 #include "protocols/cluster/failures.h"
+#include "protocols/cluster/links.h"
 #include "protocols/cluster/parts_for_test.h"
 
 namespace banyan::cluster {
@@ -49,6 +50,39 @@ struct Voter : PartsForTest {
     return sent(MessageType::vote).size();
   }
 };
+
+TEST_F(Candidate, compares_histories_instead_of_their_offsets) {
+  const std::string old(40, '1'), ours(40, '2'), later(40, '3');
+  state.data.history = {.line = {{old, 50}, {ours, 100}}, .last_write = {{ours, 90}}};
+  const auto rank = [&](const quorum::History& history, std::uint32_t age_s) {
+    node('y').offset = static_cast<std::uint64_t>(history.line.back().offset);
+    node('y').copy = {history, age_s};
+    state.election = {};
+    run();
+    return state.election.rank;
+  };
+  EXPECT_EQ(rank({{{old, 900}}, {{old, 40}}}, 0), 0U) << "only pings have made its log longer";
+  EXPECT_EQ(rank({{{ours, 95}, {later, 9}}, {{later, 9}}}, 60), 1U) << "it contains our data";
+  const quorum::History diverged{{{old, 900}}, {{old, 900}}};
+  EXPECT_EQ(rank(diverged, 60), 0U);
+  state.settings.validity_factor = 0;
+  state.data.silence = 70s;
+  EXPECT_EQ(rank(diverged, 60), 1U);
+}
+
+TEST_F(Candidate, tells_its_history_only_to_replicas_of_its_shard_that_run_banyan) {
+  state.data.history = {.line = {{std::string(40, '1'), 100}}};
+  const auto told = [&](char who, bool is_ours) {
+    node(who).set(kExtensions, true);
+    node(who).is_ours = is_ours;
+    Step now_step = step();
+    const Message sent = gossip(MessageType::ping, &node(who), now_step);
+    return std::get<Gossip>(decode(encode(sent)).value().body).copy;
+  };
+  EXPECT_EQ(told('y', true), CopyReport{*state.data.history});
+  EXPECT_FALSE(told('y', false));
+  EXPECT_FALSE(told('b', true));
+}
 
 TEST_F(Candidate, lets_those_go_first_that_a_person_prefers) {
   const auto rank = [&] {

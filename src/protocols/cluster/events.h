@@ -66,8 +66,14 @@ struct DataSeen {
   // See departures.h. Without persistence, `saved` is nullopt.
   std::optional<SlotSet> saved{};
   SlotSet departed{};
+  std::optional<quorum::History> history{};  // of a replica
   // As in Redis, 0 while a replica gets its data, so that clients are not sent to it.
   std::uint64_t told_offset() const { return is_syncing ? 0 : offset; }
+  std::optional<CopyReport> told_copy() const {
+    if (!history || told_offset() == 0) return std::nullopt;
+    return CopyReport{*history,
+                      static_cast<std::uint32_t>((is_whole ? silence : kNeverHeard) / 1s)};
+  }
 };
 struct Paused {  // the answer to PauseWrites: nothing is written behind this offset
   std::uint64_t offset = 0;

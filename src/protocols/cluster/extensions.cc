@@ -27,6 +27,7 @@ enum class ExtensionType : std::uint16_t {
   ended = 0x425b,       // nodes whose process has ended
   our_client_port = 0x425c,
   unsaved = 0x425d,  // a bitmap of slots
+  copy = 0x425e,     // the age and the history of a replica's data
 };
 
 Result<> check_zone(Bytes) { return {}; }  // nodes.conf does not have it
@@ -138,6 +139,12 @@ void write_extensions(Writer& out, const Gossip& gossip) {
     data.padded(gossip.feeder.text(), NodeId::kBytes);
     write_extension(out, ExtensionType::replica, data.bytes());
   }
+  if (gossip.copy) {
+    Writer data;
+    data.number(gossip.copy->age_s);
+    data.bytes(gossip.copy->history.text());
+    write_extension(out, ExtensionType::copy, data.bytes());
+  }
   if (!gossip.ended.empty()) {
     Writer data;
     for (const NodeId& id : gossip.ended) data.bytes(id.text());
@@ -157,11 +164,11 @@ void write_extensions(Writer& out, const Gossip& gossip) {
 std::uint16_t count_extensions(const Gossip& gossip) {
   const auto labels = std::ranges::count_if(
       kLabels, [&](const LabelKind& each) { return !(gossip.labels.*each.label).empty(); });
-  return static_cast<std::uint16_t>(static_cast<std::size_t>(labels) + gossip.forgotten.size() +
-                                    (gossip.labels.client_port != 0) +
-                                    (gossip.labels.client_tls_port != 0) + !gossip.shard.is_none() +
-                                    is_special(gossip) + !gossip.ended.empty() +
-                                    !gossip.unsaved.empty() + group(gossip.open_slots).size());
+  return static_cast<std::uint16_t>(
+      static_cast<std::size_t>(labels) + gossip.forgotten.size() +
+      (gossip.labels.client_port != 0) + (gossip.labels.client_tls_port != 0) +
+      !gossip.shard.is_none() + is_special(gossip) + !gossip.ended.empty() +
+      !gossip.unsaved.empty() + gossip.copy.has_value() + group(gossip.open_slots).size());
 }
 
 Result<> read_extension(Reader& in, bool is_from_ours, Gossip& gossip) {
@@ -179,6 +186,12 @@ Result<> read_extension(Reader& in, bool is_from_ours, Gossip& gossip) {
   if (type == ExtensionType::unsaved) {
     if (bytes.size() != SlotSet::kBytes) return refuse("the set of unsaved slots has a wrong size");
     gossip.unsaved = SlotSet::from_bytes(bytes);
+  }
+  if (type == ExtensionType::copy) {
+    const auto age_s = data.number<std::uint32_t>();
+    const Bytes text = data.bytes(data.rest());
+    if (auto history = quorum::History::parse(text.substr(0, text.find('\0'))))
+      gossip.copy = CopyReport{*std::move(history), age_s};
   }
   if (type == ExtensionType::replica) {
     gossip.priority = static_cast<int>(data.number<std::uint32_t>() & 0x7fffffff);

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "protocols/cluster/types.h"
+#include "protocols/quorum/history.h"
 
 namespace banyan::cluster {
 
@@ -26,6 +27,13 @@ struct Forgotten {
 };
 inline constexpr int kPriorityDefault = 100;
 
+// What a replica tells the other replicas of its primary about its data, for their rank.
+struct CopyReport {
+  quorum::History history;
+  std::uint32_t age_s = 0;  // since these data were last in step with the primary
+  bool operator==(const CopyReport&) const = default;
+};
+
 struct Gossip {  // of PING, PONG, MEET
   std::vector<GossipEntry> entries{};
   Labels labels{};  // of the sender
@@ -36,6 +44,7 @@ struct Gossip {  // of PING, PONG, MEET
   // Of replicas of ours: see state.h.
   int priority = kPriorityDefault;
   NodeId feeder{};
+  std::optional<CopyReport> copy{};
   // Between servers of ours: nodes whose process has ended, as the sender finds: see failures.h.
   std::vector<NodeId> ended{};
   SlotSet unsaved{};  // between servers of ours: see departures.h
@@ -46,7 +55,7 @@ struct Gossip {  // of PING, PONG, MEET
   bool operator==(const Gossip& other) const {  // in what it says, however it is written
     const auto said = [](const Gossip& g) {
       return std::tie(g.entries, g.labels, g.forgotten, g.shard, g.open_slots, g.priority, g.feeder,
-                      g.ended, g.unsaved);
+                      g.ended, g.unsaved, g.copy);
     };
     return said(*this) == said(other);
   }

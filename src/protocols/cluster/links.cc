@@ -303,6 +303,8 @@ Message gossip(MessageType type, const Node* to, Step& step) {
     if (to->is_ours) {
       body.priority = state.settings.priority;
       body.feeder = step.self().feeder;
+      if (!to->primary.is_none() && to->primary == step.self().primary)
+        body.copy = state.data.told_copy();
       body.ended = state.ended;
       if (state.data.saved && state.told.primary.is_none())
         body.unsaved = state.told.slots.without(*state.data.saved);

@@ -119,6 +119,7 @@ void on_gossip(Node& sender, const Gossip& gossip, Step& step) {
     sender.priority = gossip.priority;
     sender.feeder = gossip.feeder;
   }
+  sender.copy = gossip.copy;
   if (sender.labels != labels) step.changed();
   for (const Forgotten& forgotten : gossip.forgotten) {
     const Node* node = state.find(forgotten.id);

@@ -59,7 +59,8 @@ struct Node {
   std::uint16_t flags = 0;
   NodeId primary{};
   std::uint64_t offset = 0;
-  int priority = kPriorityDefault;  // as a replica: the lowest goes first
+  std::optional<CopyReport> copy{};  // of another replica of our primary
+  int priority = kPriorityDefault;   // as a replica: the lowest goes first
   NodeId feeder{};                 // a replica from which it would rather take its data: see feed.h
   bool is_ours = false;            // a server of this make
   bool reads_client_ipv4 = false;  // Redis 8 would take that extension for its secret
