@@ -1,10 +1,13 @@
 """Nodes that return without their data, or at other addresses."""
+import os
+
 from cluster.cluster_death_test import key_of
 from cluster.slot_migration_test import move, moves, wait_over
 from lib.cluster import ClusterClient, join, make_cluster, my_id, slot_of, table, wait_ok
 from lib.dropped import wait_saved
 from lib.nodes import Node, Nodes, server_path
 from lib.wait import wait_until
+from server.metrics_test import health, monitored
 
 OPTIONS = {"cluster_enabled": "yes", "cluster_node_timeout": 2000, "repl_diskless_sync_delay": 0,
            "save": ""}
@@ -38,6 +41,49 @@ def test_a_primary_that_returns_empty_gives_its_slots_to_its_replica(nodes: Node
 def test_a_primary_that_returns_empty_gives_its_slots_to_a_replica_of_redis(nodes: Nodes):
     primary, replica = nodes.banyan(**OPTIONS), nodes.redis(**OPTIONS)
     expect_takeover(primary, replica, return_empty(nodes, primary, replica))
+
+
+def return_during_load(nodes: Nodes, primary: Node, replica: Node) -> None:
+    """Only the replica has saved the keys. It loads them for longer than any fixed wait."""
+    join([primary], [replica])
+    with primary.client() as client:
+        for number in range(140):
+            client.call("SET", number, os.urandom(2000))
+    nodes.wait_in_step(primary, replica)
+    replica.call("SAVE")
+    for node in (replica, primary):
+        node.kill()
+    replica.launch("--key-load-delay", "100000", "--loading-process-events-interval-bytes", "1024")
+    wait_until(lambda: replica.info("persistence")["loading"] == "1", "the replica loads")
+    primary.start()
+    wait_until(lambda: "is loading its files" in primary.info()["writes_refusal"], "INFO says why")
+    assert "is loading its files" in primary.log()
+
+
+def check_wait_for_load(nodes: Nodes, replica: Node) -> None:
+    primary = nodes.banyan(**OPTIONS)
+    return_during_load(nodes, primary, replica)
+    wait_until(lambda: not primary.error_of("SET", "early", 1) or not leads(primary),
+               "the wait ends", 60)
+    assert not leads(primary), "the empty primary has taken a write"
+    wait_until(lambda: primary.call("DBSIZE") == 140, "the old primary copies the keys", 30)
+
+
+def test_a_restarted_primary_waits_for_a_loading_replica(nodes: Nodes):
+    check_wait_for_load(nodes, nodes.banyan(**OPTIONS))
+
+
+def test_a_restarted_primary_waits_for_a_loading_replica_of_redis(nodes: Nodes):
+    # With another factor, Redis does not stand for election with data from its files.
+    check_wait_for_load(nodes, nodes.redis(cluster_replica_validity_factor=0, **OPTIONS))
+
+
+def test_a_restarted_primary_serves_when_its_loading_replica_dies(nodes: Nodes):
+    (primary, port), replica = monitored(nodes, **OPTIONS), nodes.banyan(**OPTIONS)
+    return_during_load(nodes, primary, replica)
+    assert health(port) == (503, primary.info()["writes_refusal"])
+    replica.kill()
+    wait_ok([primary])
 
 
 def test_a_primary_that_returns_empty_takes_no_slots_before_it_has_given_way(nodes: Nodes):

@@ -4,7 +4,9 @@
 
 #include "node/admin/shutdown.h"
 #include "node/clients/worker.h"
+#include "node/cluster/cluster_driver.h"
 #include "node/replication/replication.h"
+#include "protocols/cluster/comeback.h"
 
 namespace banyan::node {
 
@@ -22,6 +24,12 @@ dispatch::Service readiness_of(Node& node) {
     service.reads = service.writes = fail(
         Errc::custom,
         "LOADING This restarted primary waits for members that are loading their data: " + awaited);
+  if (const ClusterDriver* driver = node.cluster_driver(); driver != nullptr && !service.writes) {
+    const std::string wait =
+        cluster::describe_wait(driver->state(), node.main_worker().loop().precise_now());
+    if (!wait.empty()) service.writes = fail(Errc::custom, "CLUSTERDOWN " + wait);
+    if (!wait.empty() && !service.reads) service.reads = service.writes;
+  }
   return service;
 }
 

@@ -301,6 +301,7 @@ void ClusterDriver::tick() {
     const Worker::Inside inside(node_.main_worker());
     node_.replication().follow(std::optional(link.primary()), "");
   }
+  report_loading_replicas(*this, replica_survey_);
   shard_voters_.tick();
   leftover_keys_.tick();
   moved_keys_.tick();

@@ -15,6 +15,7 @@
 #include "node/cluster/data_status.h"
 #include "node/cluster/errands.h"
 #include "node/cluster/leftover_keys.h"
+#include "node/cluster/loading_replicas.h"
 #include "node/cluster/moved_keys.h"
 #include "node/cluster/nodes_conf.h"
 #include "node/cluster/saved_slots.h"
@@ -117,6 +118,7 @@ class ClusterDriver final : public Membership, private dispatch::OtherNodes {
   SlotSizes slot_sizes_;
   SlotRoutes routes_;
   Errands errands_{node_};
+  MemberSurvey replica_survey_{node_};
   ShardVoters shard_voters_{*this};
   bool uses_tls_ = false;  // the bus
 };

@@ -14,6 +14,7 @@ class MemberSurvey::Link final : client::ConnectionHandler {
   const replication::Address& address() const { return address_; }
   std::string name() const { return replication::format_address(address_.host, address_.port); }
   bool is_loading() const { return is_loading_; }
+  bool has_answered() const { return has_answered_; }
 
   void ask() {
     const Instant now = node_.main_worker().loop().now();
@@ -29,7 +30,7 @@ class MemberSurvey::Link final : client::ConnectionHandler {
   void on_failed(const Error&) override { close(); }
   void on_closed(const Error&) override { close(); }
   void close() {
-    is_loading_ = false;
+    is_loading_ = has_answered_ = false;
     may_lead_ = true;
     connection_.reset();
   }
@@ -54,6 +55,7 @@ class MemberSurvey::Link final : client::ConnectionHandler {
   void on_pong(const resp::Value& reply) {
     const Bytes error = reply.is_error() ? Bytes(reply.text) : Bytes();
     const bool was_loading = std::exchange(is_loading_, may_lead_ && error.starts_with("LOADING"));
+    has_answered_ = true;
     if (is_loading_ && !was_loading) ask_priority();
     const bool is_refused =
         error.starts_with("NOAUTH") || error.starts_with("NOPERM") || error.starts_with("DENIED");
@@ -76,7 +78,7 @@ class MemberSurvey::Link final : client::ConnectionHandler {
   const replication::Address address_;
   std::unique_ptr<client::Connection> connection_;
   Instant asked_at_{};
-  bool is_loading_ = false, may_lead_ = true, has_refused_ = false;
+  bool is_loading_ = false, may_lead_ = true, has_refused_ = false, has_answered_ = false;
 };
 
 MemberSurvey::MemberSurvey(Node& node) : node_(node) {}
@@ -90,6 +92,12 @@ void MemberSurvey::ask(const std::vector<replication::Address>& members) {
     if (std::ranges::count(links_, member, &Link::address) == 0)
       links_.push_back(std::make_unique<Link>(node_, member));
   for (const auto& link : links_) link->ask();
+}
+
+std::optional<bool> MemberSurvey::is_loading(const replication::Address& member) const {
+  const auto link = std::ranges::find(links_, member, &Link::address);
+  if (link == links_.end() || !(*link)->has_answered()) return std::nullopt;
+  return (*link)->is_loading();
 }
 
 std::string MemberSurvey::loading() const {

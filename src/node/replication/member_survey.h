@@ -9,6 +9,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -26,6 +27,8 @@ class MemberSurvey {
   void ask(const std::vector<replication::Address>& members);
   // The addresses of the loading members, with commas between them.
   std::string loading() const;
+  // Returns nullopt if the member has not answered on the present connection.
+  std::optional<bool> is_loading(const replication::Address& member) const;
 
  private:
   class Link;

@@ -127,6 +127,8 @@ void Cluster::handle(const DataSeen& event, Step& step) {
   run_election(step);
 }
 
+void Cluster::handle(const LoadSeen& event, Step& step) { on_load_seen(event, step); }
+
 void Cluster::handle(const Paused& event, Step& step) { on_paused(event.offset, step); }
 
 void Cluster::handle(const Stored& event, Step& step) {

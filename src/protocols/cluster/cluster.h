@@ -85,6 +85,7 @@ class Cluster {
   void handle(const Received& event, Step& step);
   void handle(const Stored& event, Step& step);
   void handle(const DataSeen& event, Step& step);
+  void handle(const LoadSeen& event, Step& step);
   void handle(const Paused& event, Step& step);
   void handle(const Unacknowledged& event, Step& step);
   void on_own_message(const Received& event, Step& step);

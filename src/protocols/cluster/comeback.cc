@@ -1,5 +1,7 @@
 #include "protocols/cluster/comeback.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "protocols/cluster/handover.h"
@@ -17,15 +19,31 @@ bool is_working_replica(const Node& node, const State& state) {
   return node.primary == state.id && node.is_working();
 }
 
-bool may_have_more(const Node& node, const State& state) {
+// The replica is loading, or has just finished and may not have connected yet. The cluster may
+// have declared it failed meanwhile.
+bool is_coming(const Node& node, const State& state, Instant now) {
+  if (node.primary != state.id || !node.loading_at || now - *node.loading_at >= kComebackMax)
+    return false;
+  return !node.loaded_at || node.answered_at < *node.loaded_at + kOffsetsKnown;
+}
+
+bool may_have_more(const Node& node, const State& state, Instant now) {
+  if (is_coming(node, state, now)) return true;
   return is_working_replica(node, state) &&
          (node.answered_at == Instant{} || node.offset > state.data.offset);
+}
+
+std::string describe_wait_for(const Node& replica) {
+  return fmt::format(
+      "This primary has restarted and waits for its replica {}, which {}may have newer data.",
+      replica.label(), replica.loading_at && !replica.loaded_at ? "is loading its files and " : "");
 }
 
 // A replica that has not answered since our start may be starting, too, and have the most data.
 bool awaits_first_answer(const Step& step) {
   return step.real < step.state.comeback_until &&
          std::ranges::any_of(step.state.nodes, [&](const auto& each) {
+           if (is_coming(each.second, step.state, step.real)) return true;
            return is_working_replica(each.second, step.state) &&
                   each.second.answered_at == Instant{};
          });
@@ -86,8 +104,40 @@ void give_way(Step& step) {
 bool waits_for_replicas(const Step& step) {
   const State& state = step.state;
   return step.real < state.comeback_until && state.self().is_voter() &&
-         std::ranges::any_of(state.nodes,
-                             [&](const auto& each) { return may_have_more(each.second, state); });
+         std::ranges::any_of(state.nodes, [&](const auto& each) {
+           return may_have_more(each.second, state, step.real);
+         });
+}
+
+// In quorum mode the voters of the shard decide whose data count.
+bool may_be_loading(const Node& node, const State& state, Instant now) {
+  return now < state.comeback_until && state.self().is_voter() && !state.settings.stays_in_shard &&
+         node.primary == state.id && !node.has(kNoFailover) && !node.loaded_at;
+}
+
+void on_load_seen(const LoadSeen& event, Step& step) {
+  State& state = step.state;
+  Node* node = state.find(event.replica);
+  if (!node || !may_be_loading(*node, state, step.real)) return;
+  if (!event.is_loading) {
+    // Another node may have its former address. Only an answer on the bus proves who is there.
+    if (node->answered_at != Instant{}) node->loaded_at = step.real;
+    return;
+  }
+  node->loading_at = step.real;
+  state.comeback_until = step.real + kComebackMax;
+  if (state.behind) state.behind->complains_at = step.real + kStuckAfter;
+  if (step.real < node->load_logged_until) return;
+  node->load_logged_until = step.real + kComplaintPause;
+  step.log(Level::notice, describe_wait_for(*node));
+}
+
+std::string describe_wait(const State& state, Instant now) {
+  if (!state.awaits_replicas) return "";
+  const Node* awaited = nullptr;
+  for (const auto& [id, node] : state.nodes)
+    if (awaited ? is_coming(node, state, now) : may_have_more(node, state, now)) awaited = &node;
+  return awaited ? describe_wait_for(*awaited) : "";
 }
 
 void run_comeback(Step& step) {
@@ -96,7 +146,7 @@ void run_comeback(Step& step) {
   state.awaits_replicas = waits_for_replicas(step);
   if (state.awaits_replicas)
     for (auto& [id, node] : state.nodes)
-      if (may_have_more(node, state)) beat(node, step);
+      if (may_have_more(node, state, step.real)) beat(node, step);
   step.self().marks.is_behind = state.data.is_behind && step.self().is_voter();
   if (!step.self().marks.is_behind) return state.behind.reset();
   if (!state.behind) {

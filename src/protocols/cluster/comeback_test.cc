@@ -41,6 +41,32 @@ TEST_F(RestartedPrimary, waits_for_replicas_that_may_have_more_but_not_for_ever)
   EXPECT_FALSE(waits_for_replicas(step()));
 }
 
+TEST_F(RestartedPrimary, waits_for_a_loading_replica_until_that_falls_silent) {
+  tell_offset('x', 200);
+  node('y').set(kFailed, true);
+  for (int second = 0; second < 600; ++second, now += 1s) {
+    Step now_step = step();
+    on_load_seen({id('y'), true}, now_step);
+    run_behind();
+  }
+  EXPECT_TRUE(describe_wait(state, now).contains("is loading"));
+  EXPECT_TRUE(receivers(MessageType::handover).empty());
+  now += kComebackMax;
+  run_behind();
+  EXPECT_EQ(describe_wait(state, now), "");
+  EXPECT_EQ(receivers(MessageType::handover), std::vector{id('x')});
+}
+
+TEST_F(RestartedPrimary, gives_a_replica_that_has_loaded_time_to_connect) {
+  for (const char c : {'x', 'y'}) tell_offset(c, 100);
+  Step now_step = step();
+  for (const bool is_loading : {true, false}) on_load_seen({id('y'), is_loading}, now_step);
+  EXPECT_TRUE(waits_for_replicas(step()));
+  now += 2s;
+  tell_offset('y', 100);
+  EXPECT_FALSE(waits_for_replicas(step()));
+}
+
 TEST_F(RestartedPrimary, offers_its_slots_to_the_replica_with_the_most_data) {
   tell_offset('x', 200);
   run_behind();

@@ -84,7 +84,13 @@ struct Unacknowledged {
   LinkId link;
   Duration length{};
 };
-using Event = std::variant<Connected, Closed, Received, Stored, DataSeen, Paused, Unacknowledged>;
+// A replica of a restarted primary has answered on its port for clients: see comeback.h.
+struct LoadSeen {
+  NodeId replica;
+  bool is_loading = false;
+};
+using Event =
+    std::variant<Connected, Closed, Received, Stored, DataSeen, Paused, Unacknowledged, LoadSeen>;
 
 // ---- Actions.
 struct Connect {

@@ -120,6 +120,11 @@ struct Node {
   AwakeInstant suspected_until{};  // by one of its deputies
   quorum::OpinionsOf<NodeId> vanish_reports{};
 
+  // Of a replica, while we come back: see comeback.h.
+  std::optional<Instant> loading_at{};  // when it last said that it is loading
+  std::optional<Instant> loaded_at{};   // when it first said that it is not
+  Instant load_logged_until{};
+
   // See fence.h.
   std::optional<Instant> deputy_until{};  // it is our deputy, and its term ends then
   Instant appointed_until{};              // until then our answers may tell it so
