@@ -66,6 +66,17 @@ Result<InodePtr> Disk::open_or_create(const std::string& path) {
 }
 
 Result<> Disk::rename(const std::string& from, const std::string& to) {
+  if (is_directory(from)) {
+    TRY_DO(check_parent(to));
+    if (exists(to)) return os_fail(is_directory(to) ? ENOTEMPTY : ENOTDIR);
+    if (faults_.rename_error > 0 && rng_.chance(faults_.rename_error)) return os_fail(EIO);
+    Change names;
+    for (const auto& [path, inode] : view_)
+      if (path == from || path.starts_with(from + '/'))
+        names.insert(names.end(), {{path, nullptr}, {to + path.substr(from.size()), inode}});
+    change(std::move(names));
+    return {};
+  }
   TRY(const InodePtr inode, open(from));
   TRY_DO(check_parent(to));
   if (is_directory(to)) return os_fail(EISDIR);

@@ -172,6 +172,18 @@ TEST(DiskPowerCut, a_rename_is_durable_only_when_its_directory_is_synced) {
             std::set<std::string>{"new"});
 }
 
+TEST(DiskPowerCut, a_directory_is_renamed_with_its_files) {
+  const auto seen = after_power_cuts([](DiskTest& t) {
+    ASSERT_TRUE(t.files.make_directories("old"));
+    t.disk.put("/data/old/f", "kept");
+    ASSERT_TRUE(t.files.rename("old", "new"));
+    EXPECT_FALSE(t.files.exists("old") || t.files.exists("old/f"));
+    ASSERT_TRUE(t.files.rename("new/f", "f"));
+    ASSERT_TRUE(t.files.sync_directory("/data"));
+  });
+  EXPECT_EQ(seen, std::set<std::string>{"kept"});
+}
+
 TEST(DiskPowerCut, a_rename_without_a_sync_of_the_file_may_leave_it_empty) {
   const auto seen = after_power_cuts([](DiskTest& t) {
     t.disk.put("/data/f", "old");

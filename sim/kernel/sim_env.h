@@ -46,7 +46,9 @@ class SimEnv final : public Env, public HostServices {
 
   Loop& main_loop() override { return loop_; }
   Loop& start_worker(const std::string& name) override;
-  bool has_threads() const override { return true; }
+  bool has_threads() const override { return has_threads_; }
+  // For a world that looks for no races, before it creates the node.
+  void do_without_threads() { has_threads_ = false; }
   unsigned cpu_count() const override { return 1; }
   Files& files() override { return files_; }
   UnixMs unix_ms() override { return place_.clock.unix_ms(place_.scheduler.now()); }
@@ -96,6 +98,7 @@ class SimEnv final : public Env, public HostServices {
   int oom_score_ = 0, oom_score_min_ = -1000;
   std::string process_title_;
   bool is_stopping_ = false;
+  bool has_threads_ = true;
 };
 
 }  // namespace banyan::sim
