@@ -1,7 +1,8 @@
 // banyan-sim <world> [--seed N | --seeds A..B] [--trace]: runs a world for one seed or a range.
 // banyan-sim crowd <nodes>: how so many cores of Cluster replace ten primaries, and how much they
 // say.
-// banyan-sim search <mode> <depth | events>: tries all sequences of so many events, or one of them.
+// banyan-sim search <setup> <depth | events> [seconds]: tries all sequences of so many events, or
+// one of them.
 //
 // Exit code 0 = all held, 1 = a seed failed (the first one is shown), 2 = wrong arguments.
 #include <algorithm>
@@ -18,6 +19,8 @@
 
 namespace banyan::sim {
 namespace {
+
+constexpr const char* kSearchSeconds = "1200";
 
 struct Arguments {
   const WorldSpec* world = nullptr;
@@ -92,27 +95,31 @@ void print_usage() {
   fmt::print(stderr,
              "banyan-sim <world> [--seed N | --seeds A..B] [--trace]\n"
              "banyan-sim crowd <nodes>\n"
-             "banyan-sim search sentinel|leases|cluster <depth | event,event,...>\n");
+             "banyan-sim search sentinel|leases|cluster|quorum[-aof|-mixed]"
+             "[-files|-loads|-restores|-slots] <depth [seconds] | event,event,...>\n");
   for (const WorldSpec& world : all_worlds())
     fmt::print(stderr, "  {:12} {}\n", world.name, world.summary);
 }
 
-int search_histories(std::string_view name, std::string_view what) {
-  const auto* const named = std::ranges::find(histories::kModeNames, name);
-  const auto depth = parse_unsigned(what);
-  if (named == histories::kModeNames.end() || depth == 0U || depth > 16U) {
+int search_histories(std::string_view name, std::string_view what, std::string_view limit) {
+  const auto setup = histories::Setup::parse(name);
+  const auto depth = parse_unsigned(what), seconds = parse_unsigned(limit);
+  if (!setup || depth == 0U || depth > 16U || !seconds || *seconds == 0 || *seconds > INT32_MAX) {
     print_usage();
     return 2;
   }
-  const auto mode = static_cast<histories::Mode>(named - histories::kModeNames.begin());
   if (!depth) {
-    const Result<> held = histories::replay(mode, what, true);
+    const Result<> held = histories::replay(*setup, what, true);
     if (!held) fmt::print("{}\n", held.error().describe());
     return held ? 0 : 1;
   }
-  const auto report = histories::search(mode, static_cast<unsigned>(*depth));
-  fmt::print("{}, depth {}: {} sequences played, {} states concluded, {} findings\n", name, *depth,
-             report.sequences, report.states, report.findings);
+  const auto report =
+      histories::search(*setup, static_cast<unsigned>(*depth), std::chrono::seconds(*seconds));
+  fmt::print("{}, depth {} completed: {} sequences played, {} states concluded, {} findings\n",
+             name, report.depth, report.sequences, report.states, report.findings);
+  if (report.depth < *depth)
+    fmt::print("The limit of {} seconds ended the search during depth {}.\n", *seconds,
+               report.depth + 1);
   return report.findings == 0 ? 0 : 1;
 }
 
@@ -122,7 +129,8 @@ int search_histories(std::string_view name, std::string_view what) {
 int main(int argc, char** argv) {
   using namespace banyan::sim;
   if (argc == 3 && std::string_view(argv[1]) == "crowd") return weigh_crowd(argv[2]);
-  if (argc == 4 && std::string_view(argv[1]) == "search") return search_histories(argv[2], argv[3]);
+  if ((argc == 4 || argc == 5) && std::string_view(argv[1]) == "search")
+    return search_histories(argv[2], argv[3], argc == 5 ? argv[4] : kSearchSeconds);
   const auto arguments = parse(std::span(argv + 1, static_cast<std::size_t>(argc - 1)));
   if (!arguments) {
     fmt::print(stderr, "{}\n", arguments.error().describe());

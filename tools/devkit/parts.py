@@ -275,7 +275,7 @@ def search_jobs(size: Size, needs: Builds) -> list[Job]:
     return [Job(f"sim search {mode}", partial(run_search, mode, depth), "sim",
                 after=needs.need("checked", "sim", ["banyan-sim"]), guess_s=10,
                 command=f"./dev sim histories --search {mode} {depth}")
-            for mode in programs.SEARCH_MODES]
+            for mode in (programs.ALL_SEARCHES if size.is_full else programs.SEARCHES)]
 
 
 def sim_jobs(size: Size, needs: Builds) -> list[Job]:

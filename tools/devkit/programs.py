@@ -12,7 +12,12 @@ from .common import BUILD, CPUS, ROOT, DevError, run, say
 
 SIM_SEEDS = 200  # of each world, in ./dev test --all
 FEWER_SEEDS = {"dashboard": 25, "operator": 24}  # in its place
-SEARCH_MODES = ["sentinel", "leases", "cluster"]
+# The setups of the search of histories that every run of the tests takes, and those of a full run.
+SEARCHES = ["sentinel", "leases", "cluster", "quorum", "sentinel-aof-files", "leases-mixed-loads",
+            "quorum-restores", "cluster-slots"]
+ALL_SEARCHES = [*SEARCHES, "sentinel-mixed", "cluster-mixed-files", "quorum-files",
+                "sentinel-mixed-loads", "cluster-mixed-loads", "quorum-loads", "sentinel-restores",
+                "leases-aof-restores", "cluster-restores", "cluster-aof-slots"]
 CHAOS_PROGRAMS = ["banyan", "banyan-server", "banyan-proxy", "banyan-dashboard", "banyan-relay",
                   "banyan-backup", "banyan-client-driver"]
 
@@ -40,14 +45,15 @@ def sim_command(words: list[str]) -> int:
     options.add_argument("--seed", type=int, help="one seed")
     options.add_argument("--seeds", default=f"1..{SIM_SEEDS}", help="a range of seeds: 1..1000")
     options.add_argument("--trace", action="store_true", help="print every event")
-    options.add_argument("--search", nargs=2, metavar=("MODE", "DEPTH"),
+    options.add_argument("--search", nargs=2, metavar=("SETUP", "DEPTH"),
                          help="for the world `histories`: try all sequences of so many events, or "
-                              f"one that a search has printed; MODE: {', '.join(SEARCH_MODES)}")
+                              "one that a search has printed; see docs/testing/histories.md")
+    options.add_argument("--seconds", nargs=1, default=[], help="the time limit of a search (1200)")
     options.add_argument("--preset", default="checked")
     chosen = options.parse_args(words)
     program = sim_program(chosen.preset)
     if chosen.search:
-        return run([program, "search", *chosen.search])
+        return run([program, "search", *chosen.search, *chosen.seconds])
     worlds = [chosen.world] if chosen.world else sim_worlds(program)
     if not worlds:
         raise DevError("banyan-sim has no worlds")

@@ -34,6 +34,8 @@ struct Visits {
   }
 
   SearchReport report;
+  std::chrono::steady_clock::time_point deadline;
+  bool is_cut_short;
   std::array<State, kStatesMax> states;
 };
 
@@ -62,7 +64,10 @@ bool holds(Sequence& sequence) {
 void continue_with(Sequence& sequence, unsigned events_left, Visits& visits) {
   for (const Event& event : sequence.possible_events()) {
     const std::string text = sequence.text() + (sequence.text().empty() ? "" : ",") + event.text();
-    ++visits.report.sequences;
+    visits.is_cut_short = std::chrono::steady_clock::now() >= visits.deadline;
+    if (visits.is_cut_short) return;
+    const bool is_new = events_left == 1;  // the shorter ones were counted at their own depth
+    if (is_new) ++visits.report.sequences;
     const bool has_held = in_child([&] {
       sequence.play(event);
       Visits::State& state = visits.find(sequence.describe_state());
@@ -79,57 +84,62 @@ void continue_with(Sequence& sequence, unsigned events_left, Visits& visits) {
       continue_with(sequence, left, visits);
       return true;
     });
-    if (has_held) continue;
+    if (has_held || std::exchange(visits.find("finding " + text).is_concluded, true)) continue;
     ++visits.report.findings;
     fmt::print("{}\n", text);
   }
 }
 
-Result<> conclude(Mode mode, Sequence& sequence, bool trace) {
+Result<> conclude(const Setup& setup, Sequence& sequence, bool trace) {
   const Result<> concluded = sequence.conclude();
   if (concluded && trace) fmt::print("{}\n{}\n", sequence.logs(), sequence.text());
   if (concluded) return {};
-  return fail(fmt::format("{}\n{}, {}: {}", sequence.logs(),
-                          kModeNames.at(static_cast<std::size_t>(mode)), sequence.text(),
+  return fail(fmt::format("{}\n{}, {}: {}", sequence.logs(), setup.name(), sequence.text(),
                           concluded.error().text()));
 }
 
 }  // namespace
 
-SearchReport search(Mode mode, unsigned depth) {
+SearchReport search(const Setup& setup, unsigned depth, std::chrono::seconds limit) {
   void* const memory =
       ::mmap(nullptr, sizeof(Visits), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
   CHECK(memory != MAP_FAILED && depth > 0);
   Visits& visits = *static_cast<Visits*>(memory);
-  Sequence sequence(mode, kSearchSeed);
-  continue_with(sequence, depth, visits);
+  Sequence sequence(setup, kSearchSeed);
+  visits.deadline = std::chrono::steady_clock::now() + limit;
+  for (unsigned events = 1; events <= depth && !visits.is_cut_short; ++events) {
+    continue_with(sequence, events, visits);
+    if (!visits.is_cut_short) visits.report.depth = events;
+  }
   const SearchReport report = visits.report;
   CHECK(::munmap(memory, sizeof(Visits)) == 0);
   return report;
 }
 
-Result<> replay(Mode mode, Bytes events, bool trace) {
-  Sequence sequence(mode, kSearchSeed);
+Result<> replay(const Setup& setup, Bytes events, bool trace) {
+  Sequence sequence(setup, kSearchSeed);
+  const std::vector<Event> known = setup.events();
   while (!events.empty()) {
     const Bytes name = take_until(events, ',');
-    const std::optional<Event> event = Event::parse(name);
-    if (!event) return fail(fmt::format("no event is called '{}'", name));
+    const auto event = std::ranges::find(known, name, &Event::text);
+    if (event == known.end()) return fail(fmt::format("{} has no event '{}'", setup.name(), name));
     sequence.play(*event);
     (void)sequence.describe_state();  // as in the search, where its questions take time
   }
-  return conclude(mode, sequence, trace);
+  return conclude(setup, sequence, trace);
 }
 
 Result<> run_random_sequence(std::uint64_t seed, bool trace) {
-  const auto mode = static_cast<Mode>(seed % kModeNames.size());
-  Sequence sequence(mode, seed);
+  constexpr std::array kModes = {Mode::sentinel, Mode::leases, Mode::cluster};
+  const Setup setup{.mode = kModes.at(seed % kModes.size())};
+  Sequence sequence(setup, seed);
   Rng rng(seed);
   for (unsigned played = 0; played < kRandomEvents; ++played) {
     const std::vector<Event> events = sequence.possible_events();
     // Without writes, all copies would be equal.
     sequence.play(rng.chance(0.2) ? Event{} : events[rng.below(events.size())]);
   }
-  return conclude(mode, sequence, trace);
+  return conclude(setup, sequence, trace);
 }
 
 }  // namespace banyan::sim::histories
