@@ -95,7 +95,7 @@ class Deployment:
         self.clock_library = compile_clock(folder) if "wrong-clock" in faults else None
         self.disk_library = compile_library(folder) \
             if faults & {"power-loss", "withdrawn-route", "power-loss-after-rejoining",
-                         "slow-disk", "hung-disk"} else None
+                         "power-loss-after-slot-move", "slow-disk", "hung-disk"} else None
         self.names = Counter[str]()
         self.sites: list[Site] = []
         self.strangers: list[Member] = []

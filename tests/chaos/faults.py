@@ -5,6 +5,7 @@ import time
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, ExitStack, contextmanager, suppress
 from dataclasses import dataclass
+from functools import partial
 
 from . import setups
 from .deployment import Deployment, Site, any_group
@@ -16,6 +17,7 @@ from .story import Blow
 
 SHUTDOWN_LIMIT_S = 20  # a primary waits up to ten seconds for its replicas
 REJOINED_S = 2
+SLOW_LOAD_S = 8
 
 
 @dataclass
@@ -159,6 +161,26 @@ def sigterm(scene: Scene) -> Iterator[None]:
 
 
 @contextmanager
+def load_slowly(scene: Scene) -> Iterator[None]:
+    """The replicas shut down, and the primary is killed. All start together, but the replicas,
+    whose files may have more than the primary's, need much longer to load them."""
+    primary, = scene.blow.members
+    replicas = [each for each in scene.deployment.site_of(primary).group_of(primary).servers
+                if each is not primary and each.pid]
+    terminate(scene.deployment, replicas)
+    with kill(scene):
+        yield
+        for replica in replicas:
+            replica.start("--key-load-delay", str(SLOW_LOAD_S * 1_000_000))
+    scene.blow.members = [primary, *replicas]
+    time.sleep(SLOW_LOAD_S)
+    for replica in replicas:
+        insist(partial(replica.call, "CONFIG", "SET", "key-load-delay", 0), 10)
+        if b"key-load-delay" in (replica.folder / "server.conf").read_bytes():
+            insist(partial(replica.call, "CONFIG", "REWRITE"), 10)
+
+
+@contextmanager
 def freeze(scene: Scene) -> Iterator[None]:
     for member in scene.blow.members:
         member.signal(signal.SIGSTOP)
@@ -255,6 +277,8 @@ FAULTS = Table("fault", [
     Fault("kill", ENDS, strike=kill, serves="all", isolates=True, weight=3),
     Fault("power-loss", ENDS, strike=lose_power, serves="all", isolates=True, weight=3),
     Fault("sigterm", ENDS, strike=sigterm, serves="all", weight=1.5),
+    Fault("slow-load", (*setups.ONE_SITE_OF_OURS, "a-primary", "as-it-was from-old-backup"),
+          "no-persistence sharded-without-sentinels", strike=load_slowly),
     Fault("killed-container", VANISHES, strike=kill_container, serves="all", isolates=True,
           is_noticed_early=True),
     Fault("withdrawn-route", VANISHES, strike=withdraw_route, serves="all", isolates=True,

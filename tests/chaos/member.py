@@ -121,12 +121,12 @@ class Member:
         subprocess.run(["cp", self.program, copy], check=True)
         return copy
 
-    def start(self) -> None:
+    def start(self, *more: str) -> None:
         with self.lock, self.host.inside(), self.log.open("a") as log:
             self.disk.synchronise()
             # A Popen that is no longer referred to would collect its process behind our back.
             self.processes.append(subprocess.Popen(
-                [self.install(), *self.arguments], cwd=self.folder,
+                [self.install(), *self.arguments, *more], cwd=self.folder,
                 env=os.environ | self.environment, stdin=subprocess.DEVNULL, stdout=log,
                 stderr=subprocess.STDOUT))
             self.pid, self.is_wanted, self.is_frozen = self.processes[-1].pid, True, False

@@ -9,7 +9,7 @@ from pathlib import Path
 
 from lib.nodes import working_folders
 
-from . import assembly, backups, configuration, copies, setups, shards
+from . import assembly, backups, configuration, copies, restarts, setups, shards
 from .deployment import Group, any_group
 from .faults import FAULTS, terminate
 from .member import Kind, Member
@@ -21,7 +21,7 @@ from .story import Blow
 HANDOVER_S = 6  # after which a failover that has not happened is ordered again
 
 
-def order_failover(operator: Operator, group: Group) -> None:
+def order_failover(operator: Operator, group: Group, is_plain: bool) -> None:
     deployment = operator.deployment
     site = deployment.site_of(group.servers[0])
     replicas = [each for each in group.replicas() if each.is_up and not each.is_follower]
@@ -33,10 +33,10 @@ def order_failover(operator: Operator, group: Group) -> None:
         successor.call("CLUSTER", "FAILOVER")
     else:
         sentinel = operator.chance.choice([each for each in site.sentinels if each.is_banyan])
-        sentinel.call("SENTINEL", "FAILOVER", group.name, "COORDINATED")
+        sentinel.call("SENTINEL", "FAILOVER", group.name, *([] if is_plain else ["COORDINATED"]))
 
 
-def fail_over(operator: Operator, group: Group | None = None) -> None:
+def fail_over(operator: Operator, group: Group | None = None, is_plain: bool = False) -> None:
     chosen = group or any_group(operator.site, operator.chance)
     old = operator.insist(chosen.primary)
     operator.note(f"{old} is to hand over its role")
@@ -46,7 +46,7 @@ def fail_over(operator: Operator, group: Group | None = None) -> None:
 
     def attempt() -> None:
         if chosen.primary() is old:
-            order_failover(operator, chosen)
+            order_failover(operator, chosen, is_plain)
             try:
                 insist(require_successor, HANDOVER_S)
             except TooLate:
@@ -256,8 +256,12 @@ ALONE = FAULTS.names()  # an operator would not go on with these while something
 # The dashboard moves no slots to a group that evicts keys.
 SHARDS = (f"{setups.CLUSTERS} {setups.SHARDED}",
           f"{setups.CLUSTERS} no-memory-limit near-maxmemory defragmenting")
+# Sharded groups keep their map of slots in a key, which FLUSHALL would delete.
+FLUSHED = (*setups.ONE_SITE_OF_OURS, f"sentinel leases quorum {setups.CLUSTERS}")
 OPERATIONS = Table("operation", [
     Operation("failover", excludes="servers", weight=2),
+    Operation("plain-failover", ("sentinel leases quorum", "banyan-only"),
+              run=partial(fail_over, is_plain=True)),
     Operation("rolling-upgrade", excludes=ALONE, run=upgrade_some),
     Operation("change-version", ("from-previous-banyan",), ALONE, run=change_version),
     Operation("add-node", excludes="servers", run=add_node, weight=1.5),
@@ -271,4 +275,10 @@ OPERATIONS = Table("operation", [
     Operation("remove-site", (setups.SITES,), ALONE, run=remove_site),
     Operation("change-password", ("acl-users",), ALONE, run=change_password),
     Operation("restore", ("backups",), ALONE, run=backups.restore_deleted_keys),
+    Operation("declared-restore", (*FLUSHED, "no-memory-limit"),
+              f"{ALONE} no-persistence replica-reads", run=restarts.restore_group),
+    Operation("restarts-after-flush", (*FLUSHED, "no-memory-limit", "aof-always"), ALONE,
+              run=restarts.restart_twice_after_flush),
+    Operation("power-loss-after-slot-move", (*setups.ONE_SITE_OF_OURS, setups.CLUSTERS),
+              f"{ALONE} no-persistence", run=restarts.lose_power_after_slot_move),
 ], least=0)

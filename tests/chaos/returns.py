@@ -10,7 +10,8 @@ from .member import Kind, Member
 from .patience import insist, require
 from .rows import Row, Table
 
-STOPPING = "kill power-loss sigterm killed-container withdrawn-route power-loss-after-rejoining"
+STOPPING = "kill power-loss sigterm killed-container withdrawn-route power-loss-after-rejoining " \
+    "slow-load"
 WITH_DATA = "a-primary a-replica a-machine the-relay-target"
 DATA_FILES = ("dump.rdb", "appendonlydir")
 WITHOUT_HISTORY = "without-history"  # marks a backup of the append-only files of another product

@@ -14,6 +14,7 @@ PROXIES = "proxy proxy-with-replica-reads pinned-proxy repeating-proxy home-prox
 RELAYS_TO_SERVER = "relay-to-server relay-per-shard"
 RELAYS = f"{RELAYS_TO_SERVER} relay-to-file"
 MEMORY_LIMITS = "near-maxmemory full-cache defragmenting"
+ONE_SITE_OF_OURS = ("banyan-only", "one-site")
 FAILURE_TIMEOUT_S = 2  # down-after-milliseconds and cluster-node-timeout, unless all are defaults
 
 
